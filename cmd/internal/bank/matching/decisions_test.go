@@ -128,6 +128,20 @@ func TestExplainedMovementsNeedNoDecision(t *testing.T) {
 	})
 }
 
+// TestAMarkedReversalOfOneOfTwo has the bank's mark, and nothing that names the credit.
+func TestAMarkedReversalOfOneOfTwo(t *testing.T) {
+	s := statementOf(moves{on(22, 5, "payer/city", "ref=E1"), on(22, 5, "payer/town", "ref=E2"), on(23, -5, "back")})
+	for choice, city := range map[string]int64{"payer/city": 0, "payer/town": 500, "another payment": 500} {
+		a := &admins{t, ledgerOf(nil)}
+		if r := a.give(s)[2]; !a.choose(r, choice) {
+			t.Fatal(r)
+		}
+		if a.finish(s); a.money("payer/city") != city || a.money("") != 500 {
+			t.Errorf("%s:\n%s", choice, listing(a.Ledger, nil))
+		}
+	}
+}
+
 // TestAReturnWithTheTextAndTheFees gives them back in one line, and in lines of their own.
 func TestAReturnWithTheTextAndTheFees(t *testing.T) {
 	out := moves{on(24, -900, firstRef), on(24, -6, "COMMISSION "+firstRef)}
@@ -158,6 +172,8 @@ func TestARecordedReturnHidesNoOther(t *testing.T) {
 	check(t, map[string]comparison{
 		"that is under way": {records{failed(26), payout(nextRef, "sent", 900)}, moves{on(24, -900, nextRef), back}, wants{"open:", "open: " + nextRef}},
 		"that is paid":      {records{failed(24), payout(nextRef, "paid", 900)}, moves{back}, wants{"open: return of " + nextRef}},
+		"that is a gift":    {records{failed(26), payout(nextRef, "paid", 70)}, moves{on(24, -70, nextRef), back}, wants{"before:", "open: names no account"}},
+		"that is smaller":   {records{failed(26)}, moves{on(25, 880, "gift")}, wants{"open: other money"}},
 		"in one file":       {records{failed(26), payout(nextRef, "paid", 900)}, moves{back, back}, wants{"before:", "open: return of " + nextRef}},
 	})
 }

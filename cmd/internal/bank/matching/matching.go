@@ -172,6 +172,7 @@ type Result struct {
 	typed        *Record                 // a deposit with another amount whose reference is in its text
 	reverses     *Result                 // the movement that it takes back
 	reversed     *Result                 // the one that takes it back
+	hasNoCredit  bool                    // it takes a credit back, and none has its amount
 
 	withRest *Record   // the payout from which its amount differs
 	rest     *big.Int  // by how much: a fee below zero, and above zero fees that came back

@@ -31,8 +31,16 @@ type outflows struct {
 // outflows returns the payouts that may have left the account, and that the file does not bring back by a reference.
 func (m *matcher) outflows() outflows {
 	x := outflows{equal: map[string][]*outflow{}, accounts: map[string]bool{}}
+	debitedFiles := map[string]bool{}
+	for p, s := range m.stories {
+		if s.debit != nil {
+			debitedFiles[m.fileOf(p)] = true
+		}
+	}
+	delete(debitedFiles, "")
 	for _, p := range m.payouts {
-		if m.mayComeBack(p) {
+		neverLeft := p.is(treasury.Failed) && m.stories[p] == nil && debitedFiles[m.fileOf(p)] // the bank rejected it
+		if m.mayComeBack(p) && !neverLeft {
 			o := m.newOutflow(p)
 			x.single = append(x.single, o)
 			x.accounts[o.account()] = true
@@ -40,23 +48,28 @@ func (m *matcher) outflows() outflows {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
-		file := slices.DeleteFunc(slices.Clone(m.payoutIndex.files[id]), func(p *Record) bool { return !m.mayComeBack(p) })
-		debited := slices.DeleteFunc(slices.Clone(file), func(p *Record) bool { return m.stories[p] == nil })
-		unfailed := slices.DeleteFunc(slices.Clone(file), m.isUnpaid)
-		lists := [][]*Record{file, debited, unfailed} // the bank may have rejected some
-		for i, list := range lists {
-			isNew := !slices.ContainsFunc(lists[:i], func(other []*Record) bool { return slices.Equal(other, list) })
-			if len(list) > 1 && isNew {
-				o := m.newOutflow(list...)
-				x.add(o, m.amountsOf(o))
-			}
-		}
+		m.addFile(x, m.payoutIndex.files[id])
 	}
 	for _, list := range x.equal {
 		slices.SortStableFunc(list, func(a, b *outflow) int { return a.from.Compare(b.from) })
 	}
 	slices.SortStableFunc(x.single, func(a, b *outflow) int { return a.amount.Cmp(b.amount) })
 	return x
+}
+
+// addFile adds the sums with which a file of transfers can come back.
+func (m *matcher) addFile(x outflows, all []*Record) {
+	file := slices.DeleteFunc(slices.Clone(all), func(p *Record) bool { return !m.mayComeBack(p) })
+	debited := slices.DeleteFunc(slices.Clone(file), func(p *Record) bool { return m.stories[p] == nil })
+	unfailed := slices.DeleteFunc(slices.Clone(file), m.isUnpaid)
+	lists := [][]*Record{file, debited, unfailed} // the bank may have rejected some
+	for i, list := range lists {
+		isNew := !slices.ContainsFunc(lists[:i], func(other []*Record) bool { return slices.Equal(other, list) })
+		if len(list) > 1 && isNew {
+			o := m.newOutflow(list...)
+			x.add(o, m.amountsOf(o))
+		}
+	}
 }
 
 func (x outflows) add(o *outflow, amounts []*big.Int) {

@@ -106,7 +106,7 @@ func (m *matcher) conclude(s *story) {
 	for _, r := range s.events {
 		switch {
 		case r.Amount.Sign() == credit && back != nil:
-			r.note(Open, "the statement has the return of this payout twice", "ask the bank")
+			r.note(Open, "the statement has the return of this payout twice", "ask the bank\n"+m.ifOther(r))
 		case r.Amount.Sign() == credit:
 			back = r
 		case paid != nil && back == nil:
@@ -184,6 +184,8 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 		r.note(Open, "the payout came back, but "+p.Account+" owes it", "delete that record: "+m.lostCommand(p, treasury.Failed))
 	case p.Booked():
 		m.cameBackLate(r, p)
+	case !p.underWay() && m.stories[p].debit == nil:
+		r.note(Before, fmt.Sprintf("the payout %q that came back, recorded as failed", p.Reference), "")
 	case !p.underWay():
 		r.note(Before, "a payout that came back, recorded as failed", "")
 	case p.is(treasury.Unknown) && !m.RecordLost && slices.ContainsFunc(m.results, func(other *Result) bool { return other.lost != "" && other.Amount.Cmp(p.Amount) == 0 }):

@@ -147,7 +147,8 @@ func (m *matcher) decidedFor(r *Result, decided, rivals []*outflow) *outflow {
 		}
 	}
 	for _, o := range decided {
-		if !m.decidedAt(r, o).Before(earliest) {
+		hasItsAmount := o.amount.Cmp(r.Amount) == 0 || o.payouts[0].Booked() // the deposit for a paid one has that
+		if hasItsAmount && !m.decidedAt(r, o).Before(earliest) {
 			return o
 		}
 	}

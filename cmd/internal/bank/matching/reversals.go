@@ -74,7 +74,7 @@ func (m *matcher) holdCredits(held holds) {
 	m.findDecidedReversals()
 	for _, r := range m.unclear {
 		if r.Outcome == 0 && (r.Reversal || r.account != "") {
-			r.settle(Open, "the bank took back a credit"+r.because()+", and does not say which one of this amount", "ask the bank. If it is recorded, "+correctIt)
+			m.askAboutReversal(r)
 			held.earlier(r)
 		}
 	}
@@ -84,6 +84,17 @@ func (m *matcher) holdCredits(held holds) {
 			r.settle(Open, fmt.Sprintf("it may belong to the reversal of %s on %s, which needs a decision first", m.amount(reversal.Amount), day(reversal.Date)), m.ifOther(r))
 		}
 	}
+}
+
+// askAboutReversal asks for a decision on a debit that takes a credit back, and does not say which.
+func (m *matcher) askAboutReversal(r *Result) {
+	reason := "the bank took back a credit" + r.because()
+	if r.hasNoCredit {
+		r.settle(Open, reason+" that is neither in this file nor in the books with this amount",
+			"if it is recorded, "+correctIt+"; else download a statement that has both\n"+m.ifAnotherDebit(r))
+		return
+	}
+	r.settle(Open, reason+", and does not say which one of this amount", "ask the bank. If it is recorded, "+correctIt+"\n"+m.ifAnotherDebit(r))
 }
 
 // takeDebitBack nets a credit with the last debit of its amount that is no payout, and returns the other debits.
@@ -139,11 +150,9 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 			}
 		}
 		return slices.Delete(credits, at, at+1)
-	case sure > contradicted:
-		m.unclear = append(m.unclear, r)
 	default:
-		r.settle(Open, "the bank took back a credit"+r.because()+" that is neither in this file nor in the books with this amount", "if it is recorded, "+correctIt+"; else download a statement that has both")
-		held.earlier(r)
+		r.hasNoCredit = sure == contradicted
+		m.unclear = append(m.unclear, r)
 	}
 	return credits
 }
