@@ -76,6 +76,7 @@ var layers = [][]layer{
 		{path: "cmd/internal/desk", what: "the actions of a browser"},
 		{path: "cmd/internal/notify", what: "messages for other systems"},
 		{path: "cmd/internal/claimcheck", what: "the checks of a claim's units"},
+		{path: "cmd/internal/claimfile", what: "the reader of a company's file"},
 		{path: "cmd/internal/claimproof", what: "the proof of a claim"},
 		{path: "cmd/internal/bank/...", what: "bank files and books", siblings: true},
 		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},

@@ -1,6 +1,6 @@
 // Package fund plans the commands of a claim, which is one company's month in a fund.
 //
-// A plan is a pure function of a [Sheet] and of [Answers], which hold the responses of the API and the time.
+// A plan is a pure function of a [Sheet], or of a company's [claimfile.File], and of [Answers], which hold the responses of the API and the time.
 // It returns payloads without headers, notes and problems. The caller reads, shows, signs and sends.
 // A plan leaves out what the cluster has already, so a verb can be run again after an interruption.
 //
@@ -25,7 +25,7 @@
 //	fits.go                a row against its open readings, and the past of its meter
 //	sheet.go               writing and reading sheets; cells.go has their quantities, shares and ticks
 //	submission.go          Submit
-//	deliveries.go          the rows of a company's sheet; houses.go lists the unknown ones
+//	deliveries.go          the deliveries of a company's file; houses.go lists the unknown ones
 //	entry.go, times.go     the state of one meter in the month, and the times of its readings
 //	registers.go           the units of a sheet with counters
 //	ranges.go              the check that ranges of a register count no units twice

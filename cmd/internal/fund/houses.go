@@ -2,9 +2,9 @@ package fund
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -14,18 +14,17 @@ import (
 
 // NewHouses returns the sheet with which the admins register the connected houses that a company's sheet has and the
 // cluster lacks. It has only their ids. Without such houses it has no rows. It needs the answers Agreement and Meters.
-func NewHouses(a Answers, sheet Sheet, month claim.Month) table.Sheet {
+func NewHouses(a Answers, file claimfile.File, month claim.Month) table.Sheet {
 	s := newSubmission(a, month)
 	market, from := s.marketOfHouses(a.Agreement.Lines)
 	out, listed := table.Sheet{Numbers: []string{"capacity", "decimals", "start", "highest"}}, map[string]bool{}
-	for _, l := range sheet.Rows {
-		name, connections := l.Cells[meterCell], strings.ToLower(l.Cells[connectionsCell])
-		id, err := intervals.MeterID(name)
+	for _, u := range file.Unknown {
+		id, err := intervals.MeterID(u.Name)
 		_, known := a.Meters[id]
-		if err != nil || known || listed[id] || s.damageOf(name) != "" {
+		if err != nil || known || listed[id] {
 			continue
 		}
-		if connections == "1" || connectedMarks[connections] == "1" {
+		if u.IsHouse && s.damageOf(u.Name) == "" {
 			listed[id] = true
 			out.Rows = append(out.Rows, []string{id, market, s.name.Provider, s.name.Payer, "1", "1h", "0", from, "0", "1"})
 		}

@@ -111,7 +111,7 @@ func TestSubmitHasTheBoundsOfTheRules(t *testing.T) {
 func TestWarningsOfSubmit(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.passUntil(december)
-	sheet := must(ReadSheet("in.csv", []byte("Meter,kWh\ne-1,600\n"), DeliveryColumns))
+	sheet := w.read(december, "Meter,kWh\ne-1,600\n")
 	laterLine := []api.AgreementLine{{Market: "mwh", From: january.Month.End()}}
 	for name, c := range map[string]struct {
 		change func(a *Answers, mwh *api.Market)

@@ -110,7 +110,9 @@ func (s *submission) isBeforeBase(e *entry, rows []delivery) bool {
 func (s *submission) counterBefore(e *entry, rows []delivery) (counter uint64, known bool) {
 	if previous := rows[0].previous; previous != nil {
 		if *previous != e.start.register && !s.beginsWithExchange(e) {
-			s.count(otherCounter, e)
+			if !rows[0].isFirstReading { // the reader has named those
+				s.count(otherCounter, e)
+			}
 			if *previous < e.start.register && !e.hasSettled() {
 				s.count(countedBefore, e)
 			}

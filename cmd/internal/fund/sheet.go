@@ -133,23 +133,8 @@ func ReadSheetWith(name string, file []byte, columns []table.Column, o table.Lis
 	if err != nil {
 		return Sheet{}, fmt.Errorf("%s: %w", name, err)
 	}
-	if columns[claimPlace].Title == "claim" {
-		if err := settleFilled(&list); err != nil {
-			return Sheet{}, fmt.Errorf("%s: %w", name, err)
-		}
-	}
-	for i, column := range columns {
-		if column.Units == nil || columns[claimPlace].Title == "claim" {
-			continue
-		}
-		// A title that is a unit itself, such as kWh, gives it to the cells.
-		title, _, _ := strings.Cut(list.Titles[i], " ")
-		if list.Remarks[i] == "" && slices.ContainsFunc(column.Units, func(u string) bool { return strings.EqualFold(u, title) }) {
-			list.Remarks[i] = title
-		}
-		if err := words.SettleQuantities(list, i); err != nil {
-			return Sheet{}, fmt.Errorf("%s: %w", name, err)
-		}
+	if err := settleFilled(&list); err != nil {
+		return Sheet{}, fmt.Errorf("%s: %w", name, err)
 	}
 	switch {
 	case len(list.Rows) == 0:

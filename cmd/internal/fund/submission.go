@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -41,17 +42,17 @@ type submission struct {
 	joins    closings // those among them whose units the registers include
 }
 
-// Submit plans the readings of a month from a sheet with [DeliveryColumns], at most so many in one command.
+// Submit plans the readings of a month from a company's file, at most so many in one command.
 // The caller gives each payload a random salt. It needs the answers Now, Money, Agreement, Markets, Meters and Open,
-// and the Rows of this claim and of the earlier ones that have returned rows. If the sheet [Sheet.HasRegisters],
+// and the Rows of this claim and of the earlier ones that have returned rows. If the file has counters,
 // it also needs the Rows of the claims with refunds, and the ended Disputes of their markets.
-func Submit(a Answers, sheet Sheet, month claim.Month, most int) Plan[*fsm.SubmitReadings] {
+func Submit(a Answers, file claimfile.File, month claim.Month, most int) Plan[*fsm.SubmitReadings] {
 	s := newSubmission(a, month)
 	if a.Now < month.End() {
 		s.Problem(0, "%s has not ended yet. Submit it from %s on", month, words.Time(month.End()))
 		return Plan[*fsm.SubmitReadings]{Findings: s.Findings}
 	}
-	delivered := s.readDeliveries(sheet)
+	delivered := s.readDeliveries(file)
 	for _, id := range s.ids {
 		if m := s.meters[id]; delivered[id] != nil {
 			s.plan(m, delivered[id])

@@ -104,7 +104,7 @@ func TestCommandsWithStatedUnitsFit(t *testing.T) {
 		w.asAdmin(&fsm.SetMeters{Meters: meters})
 	}
 	w.passUntil(december)
-	sheet := must(ReadSheet("in.csv", []byte(strings.Join(lines, "\n")+"\n"), DeliveryColumns))
+	sheet := w.read(december, strings.Join(lines, "\n")+"\n")
 	carryOut(w, "sola", Submit(w.answers(), sheet, december.Month, unlimited))
 	if c := w.claim(december); c.Rows != 600 {
 		t.Errorf("%d rows", c.Rows)
@@ -141,7 +141,7 @@ func TestARowWithoutAQuorumIsSentAgain(t *testing.T) {
 	w := submitted(t, "vera")
 	a := w.answers()
 	a.Rows[december][0].Stage = "returned"
-	sheet := must(ReadSheet("in.csv", []byte("Meter,kWh\ne-1,100\ne-2,100\n"), DeliveryColumns))
+	sheet := w.read(december, "Meter,kWh\ne-1,100\ne-2,100\n")
 	plan := Submit(a, sheet, december.Month, unlimited)
 	carryOut(w, "sola", plan)
 	if rows := plan.Payloads[0].Readings; len(rows) != 1 || rows[0].Supersedes == nil || rows[0].Register != 100*kWh {
@@ -398,7 +398,7 @@ func TestTheSheetOfUnknownHouses(t *testing.T) {
 	w.passUntil(january)
 	file := "Meter,Customer,kWh,Connections\nh-0,a,,1\nHouse 17,b,,yes\n=cmd|x,c,,1\nhouse 17,d,,1\nh-99,e,,0\ne-9,f,5,\n1.2E+19,g,,1\n"
 	var out bytes.Buffer
-	s := NewHouses(w.answers(), must(ReadSheet("in.csv", []byte(file), DeliveryColumns)), january.Month)
+	s := NewHouses(w.answers(), w.read(january, file), january.Month)
 	s.Unmarked = true
 	if err := s.CSV(&out); err != nil {
 		t.Fatal(err)

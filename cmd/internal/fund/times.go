@@ -77,17 +77,23 @@ func (s *submission) stopsOf(e *entry) (stops []stop) {
 	return append(stops, last)
 }
 
-// hasDates records a problem if a meter has units, a boundary divides its days, and the sheet has no dates.
+// hasDates records a problem if a boundary divides the days of a row with units.
 func (s *submission) hasDates(e *entry, stops []stop, list []delivery) bool {
-	if list[0].dated || totalOf(list) == 0 {
-		return true
-	}
 	for _, st := range stops {
-		if s.endsDay(e, st) && st.day < s.endOf(e.meter) {
+		if !s.endsDay(e, st) || st.day >= s.endOf(e.meter) {
+			continue
+		}
+		isDivided := func(d delivery) bool { return d.units > 0 && d.covers(st.day) }
+		switch {
+		case !list[0].dated && totalOf(list) > 0:
 			s.Problem(e.line, "meter %s: the agreement changes on %s. Add the column Date, with a row for the days before and one for those after",
 				e.Meter, words.Time(st.at))
-			return false
+		case list[0].dated && slices.ContainsFunc(list, isDivided):
+			s.Problem(e.line, "meter %s: the agreement changes on %s, within the days of one value. Give values for single days", e.Meter, words.Time(st.at))
+		default:
+			continue
 		}
+		return false
 	}
 	return true
 }

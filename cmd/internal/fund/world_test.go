@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -235,10 +238,32 @@ func (w *world) answers() Answers {
 	return a
 }
 
-// submit plans a CSV file, whose lines are given.
-func (w *world) submit(n claim.Name, lines ...string) Plan[*fsm.SubmitReadings] {
-	sheet := must(ReadSheet("in.csv", []byte(strings.Join(lines, "\n")+"\n"), DeliveryColumns))
-	return Submit(w.answers(), sheet, n.Month, 5)
+// tryRead reads a company's file with some flags, such as "values=register".
+func (w *world) tryRead(n claim.Name, text string, flags ...string) (claimfile.File, error) {
+	path := filepath.Join(w.t.TempDir(), "in.csv")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		w.t.Fatal(err)
+	}
+	request := RequestOf(w.answers(), n.Month)
+	for _, flag := range flags {
+		name, value, _ := strings.Cut(flag, "=")
+		if err := request.Options.Set(name, value); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	return claimfile.Read(path, request)
+}
+
+func (w *world) read(n claim.Name, text string) claimfile.File { return must(w.tryRead(n, text)) }
+
+// submit plans a CSV file, whose lines are given. An error of its reader is the only problem.
+func (w *world) submit(n claim.Name, lines ...string) (plan Plan[*fsm.SubmitReadings]) {
+	file, err := w.tryRead(n, strings.Join(lines, "\n")+"\n")
+	if err != nil {
+		plan.Problem(0, "%v", err)
+		return plan
+	}
+	return Submit(w.answers(), file, n.Month, 5)
 }
 
 // filled writes the sheet of a claim, makes changes such as "e-1 Eligible=5 Reason=sample", and reads it again.

@@ -3,9 +3,11 @@
 package scripts
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 // A company is late, has new houses and exchanges a device. Each signer is told before anything is closed.
@@ -70,4 +72,41 @@ func TestOldSheetsPutNothingBackUnnoticed(t *testing.T) {
 			t.Errorf("the approver is not told %q: %s", caution, approved)
 		}
 	}
+}
+
+// The hourly counters of two months are two claims. The hour between the files is paid once, and each day at its price.
+func TestAPlatformsExportIsAClaim(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "", "--dispute-window 1h --max-reading-age 200d", "none")
+	first, second := monthAgo(3), monthAgo(2)
+	begins, err := time.Parse("2006-01", first)
+	f.must(err)
+	files := map[string][]string{}
+	for at := begins; at.Before(begins.AddDate(0, 2, 0)); at = at.Add(time.Hour) {
+		status := "actual"
+		if at.Day() == 10 && at.Hour() == 12 {
+			status = "estimated"
+		}
+		month := at.Format("2006-01")
+		files[month] = append(files[month], fmt.Sprintf("Amina Okello|000123|%s+03:00|%.0f|%s", at.Format("2006-01-02T15:04:05"), at.Sub(begins).Hours(), status))
+	}
+	for month, lines := range files {
+		f.write(month+".csv", append([]string{"customer|serial|timestamp|counter_kwh|quality"}, lines...)...)
+	}
+	submit := func(file, month string) string {
+		return "claim submit " + file + ".csv --key sola.key --yes --month " + month
+	}
+
+	claimed := fmt.Sprintf(`mwh: %d kWh on 1 meter`, len(files[first])-1)
+	f.expect(1, submit(first, first), "1 estimated", fmt.Sprintf("with --count-status estimated: %d kWh", len(files[first])-1), "Nothing was signed")
+	f.expect(0, submit(first, first)+" --count-status estimated --save-format sola", claimed, "Next time: --format sola")
+	f.run("claim sheet --month %s --out check.csv --key vera.key", first)
+	f.run("claim sign check.csv --key vera.key --yes")
+	f.expect(0, submit(first, first)+" --format sola", "unchanged: 1 meter")
+	f.expect(1, submit(first, second)+" --format sola", "it has values from "+first, "give the file of that month")
+
+	// The price doubles after 15 days. The first reading adds the last hour of the month before.
+	hours, cheap := len(files[second]), 15*24+1
+	cents := 10*cheap + 20*(hours-cheap)
+	f.expect(0, submit(second, second)+" --format sola", fmt.Sprintf(`mwh: %d kWh on 1 meter`, hours), fmt.Sprintf(`%d\.%02d USD claimed`, cents/100, cents%100))
 }

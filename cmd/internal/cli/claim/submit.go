@@ -28,23 +28,33 @@ import (
 func submitCommand() *cli.Command {
 	return &cli.Command{
 		Name: "submit", Usage: "sign and send a company's results of one month", ArgsUsage: "FILE",
-		Description: `FILE is an xlsx or CSV sheet with the column Meter. Each row has one of these values:
+		Description: `FILE is the company's sheet, or the export of its metering platform.
+
+A sheet (xlsx or CSV) has the column Meter, and in each row one of these values:
 
    Delivered (kWh)   the units of the month, or of the day in the column Date
    Register (kWh)    the meter's counter at the end of the month, or of that day
    Connections       1 for a house that is connected now, with its own meter id
 
-Other columns, such as the names of customers, are never sent. The column Date is needed if the
-price or the ceiling of the agreement changed within the month; a Register is then needed for the
-day before the change. "Previous register (kWh)" can give the counter at which a row's units began.
-That is needed after a false reading, and for a month with two devices.
+Start and end readings, a month, a unit, a status and totals are read and checked. Other columns,
+such as the names of customers, are never sent. The column Date is needed if the price or the
+ceiling changed within the month; a Register is then needed for the day before the change.
+"Previous register (kWh)" is needed after a false reading, and for a month with two devices.
+
+An export has hourly or daily values or counters, in any form that energy import reads, and takes
+the same flags. Its days and its month are those of its own clocks, or of --tz.
+
+If a file can be read in two ways, submit shows both sums and asks, or names the flag.
+--save-format keeps the answers for the next month.
 
    tallyvault claim submit november.xlsx --month 2026-11 --key sola.key
+   tallyvault claim submit hours.csv --month 2026-11 --skip-status faulty --save-format sola --key sola.key
 
 You can give a corrected file until the verifier has signed. Only the changed rows are sent.
 The same file sends returned rows again. A house that was struck out can be claimed in a later month.
 For unknown houses, FILE-new-houses.csv is written, with which the admins register them.`,
-		Flags:  signerFlags("the provider", monthFlag(), &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}),
+		Flags: append(signerFlags("the provider", monthFlag(), &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}),
+			fileFlags()...),
 		Before: shell.NeedsAnd(checkMonth, "month", "key", "genesis"),
 		Action: connected(submit),
 	}
@@ -61,20 +71,20 @@ func submit(r *run) error {
 		return err
 	}
 	n := claim.Name{Payer: agreement.Payer, Provider: provider, Month: month}
-	sheet, err := r.readSheet(fund.DeliveryColumns)
+	a, claims, err := r.submissionAnswers(agreement, n)
 	if err != nil {
 		return err
 	}
-	if len(sheet.Ignored) > 0 {
-		r.say("Not read, and never sent: the columns %.40q.\n", sheet.Ignored)
-	}
-	a, err := r.submissionAnswers(agreement, n, sheet.HasRegisters())
+	file, err := r.readCompanyFile(fund.RequestOf(a, month))
 	if err != nil {
 		return err
 	}
-	plan := fund.Submit(a, sheet, month, r.mostRows())
+	if err := r.addEarlierRows(&a, n, claims, file.HasCounters()); err != nil {
+		return err
+	}
+	plan := fund.Submit(a, file, month, r.mostRows())
 	if err := r.show(plan.Findings); err != nil {
-		r.writeNewHouses(fund.NewHouses(a, sheet, month))
+		r.writeNewHouses(fund.NewHouses(a, file, month))
 		return err
 	}
 	if err := r.sendReadings(plan.Payloads); err != nil || signing.ModeOf(r.c).Check {
@@ -84,13 +94,21 @@ func submit(r *run) error {
 	return err
 }
 
-// submissionAnswers reads the answers that [fund.Submit] needs.
-func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name, registers bool) (a fund.Answers, err error) {
+// submissionAnswers reads the answers that [fund.RequestOf] needs, and the claims of the pair.
+func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name) (a fund.Answers, claims []api.Claim, err error) {
 	a = fund.Answers{Now: r.node.Now().UnixMilli(), Money: r.money, Agreement: agreement}
-	claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
-	if err != nil {
-		return a, err
+	if claims, err = readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}}); err != nil {
+		return a, nil, err
 	}
+	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
+		return a, nil, err
+	}
+	a.Meters, a.Open, err = r.openReadings(n)
+	return a, claims, err
+}
+
+// addEarlierRows reads the further answers that [fund.Submit] needs.
+func (r *run) addEarlierRows(a *fund.Answers, n claim.Name, claims []api.Claim, registers bool) (err error) {
 	var names []claim.Name
 	refunded := map[string]bool{} // by market
 	for _, c := range claims {
@@ -108,18 +126,12 @@ func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name, registers
 	for market := range refunded {
 		ended, err := readAll(r, api.GetDisputes, url.Values{"market": {market}, "ended": {"true"}})
 		if err != nil {
-			return a, err
+			return err
 		}
 		a.Disputes = append(a.Disputes, ended...)
 	}
-	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
-		return a, err
-	}
-	if a.Meters, a.Open, err = r.openReadings(n); err != nil {
-		return a, err
-	}
 	a.Rows, err = r.rows(names)
-	return a, err
+	return err
 }
 
 // writeNewHouses writes the sheet with which the admins register unknown houses. The claim has failed already, so a

@@ -87,8 +87,8 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 		Read: func(answers []doubt.Flag) (intervals.File, error) { return source.Read(path, answers) },
 		Sum:  SumOf,
 	})
-	if err == nil && source.Format == meterdata.Auto {
-		err = checkCSVFlags(c, meterdata.Format(file.Summary.Format))
+	if err == nil {
+		err = source.CheckFlags(c, file.Summary)
 	}
 	if err != nil {
 		if s := file.Summary; s.Skipped > 1 || s.Skipped == 1 && !errors.Is(err, s.Errors[0]) { // the error may be the only problem
@@ -127,6 +127,14 @@ func SumOf(file intervals.File) string {
 		text += "; " + phrase.Count(uint64(file.Summary.Skipped), "row") + " not used"
 	}
 	return text
+}
+
+// CheckFlags rejects the flags for CSV files if the content of the file has shown another format.
+func (s Source) CheckFlags(c *cli.Context, read intervals.Summary) error {
+	if s.Format != meterdata.Auto {
+		return nil
+	}
+	return checkCSVFlags(c, meterdata.Format(read.Format))
 }
 
 // generalFlags are the settings that also apply to files other than CSV.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -90,7 +90,7 @@ func (h *history) someUnits(most int64) int64 {
 // giveFile plans a file, and leaves out the meters that the plan refuses.
 func (h *history) giveFile(n claim.Name, file []line) {
 	for len(file) > 0 {
-		plan := fund.Submit(h.read(n.Payer), sheetOf(file), n.Month, math.MaxInt)
+		plan := fund.Submit(h.read(n.Payer), deliveriesOf(file), n.Month, math.MaxInt)
 		if !h.isRefused(fmt.Sprint("the file ", n, file), plan.Findings) {
 			planned := h.view()
 			h.soonOrLater(func() {
@@ -102,7 +102,6 @@ func (h *history) giveFile(n claim.Name, file []line) {
 			})
 			return
 		}
-		const firstLine = 2
 		at := plan.Problems[0].Line - firstLine
 		if at < 0 {
 			return
@@ -112,18 +111,20 @@ func (h *history) giveFile(n claim.Name, file []line) {
 	}
 }
 
-func sheetOf(file []line) fund.Sheet {
-	text := "Meter,Date,Delivered (kWh),Connections\n"
-	for _, l := range file {
-		lastDay := time.UnixMilli(l.until - 1).UTC().Format(time.DateOnly)
-		cells := []string{l.meter, lastDay, cell(l.meter, l.units), ""}
-		if isHouse(l.meter) {
-			cells[2], cells[3] = "", cells[2]
-		}
-		text += strings.Join(cells, ",") + "\n"
+// deliveriesOf returns the lines as those of a sheet with dates.
+func deliveriesOf(file []line) claimfile.File {
+	const day = 24 * time.Hour
+	f := claimfile.File{Deliveries: map[string][]claimfile.Delivery{}}
+	for i, l := range file {
+		lastDay := time.UnixMilli(l.until - 1).Truncate(day)
+		d := claimfile.Delivery{Line: firstLine + i, From: lastDay.UnixMilli(), Until: lastDay.Add(day).UnixMilli(), Units: uint64(l.units)}
+		f.Deliveries[l.meter] = append(f.Deliveries[l.meter], d)
 	}
-	return must(fund.ReadSheet("in.csv", []byte(text), fund.DeliveryColumns))
+	return f
 }
+
+// firstLine is that below the titles.
+const firstLine = 2
 
 func (h *history) sendReadings(n claim.Name, file []line, payloads []*fsm.SubmitReadings) {
 	defer func() { h.onAccepted = nil }()

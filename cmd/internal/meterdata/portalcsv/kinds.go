@@ -146,6 +146,9 @@ func (c *collector) decideKind(g *group) error {
 	case g.unit.kind == powerUnit:
 		g.kind = intervals.AveragePower
 		return nil
+	case given == intervals.RegisterValue && c.layout.values[g.column].opening > 0: // The values are differences already.
+		g.kind = intervals.IntervalEnergy
+		return nil
 	case given != "":
 		g.kind = given
 		g.large = g.isRegister() || g.power > evidence.MostSite/10

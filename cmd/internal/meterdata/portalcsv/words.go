@@ -147,6 +147,9 @@ type Meaning struct {
 // MeaningOf returns the meaning of a title.
 func MeaningOf(title string) Meaning {
 	l, u := newLabel(title), headerUnit(title)
+	if u.kind == noUnit {
+		u = headerUnit(strings.Join(l.words, " ")) // as in energyKwh
+	}
 	m := Meaning{
 		Words: l.words, Meter: l.is(topicMeter), Quality: l.is(topicQuality), Opening: l.is(openingWords), Closing: l.is(closingWords),
 		Register: l.is(topicRegister), Usage: l.is(topicImport), Energy: l.is(topicEnergy), Export: l.is(topicExport),

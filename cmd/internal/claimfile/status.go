@@ -1,0 +1,140 @@
+package claimfile
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+)
+
+var (
+	statusTitles = listOf("status- state quality validity statut estado stato zustand qualitat- qualite calidad")
+	// otherStatuses are not those of a reading.
+	otherStatuses = listOf("payment- pay invoice- bill- marital employment loan kyc")
+
+	// soundWords say that a value was measured. In a column of statuses, every other word needs a decision.
+	soundWords = listOf(`ok okay active on online connected actual a valid validated verified measured metered read real normal good working operational
+		functional in service revenue quality raw approved confirmed complete paid unpaid actif activo ativo aktiv reel w gemessen wahr`)
+	// doubtfulWords show a status under any title.
+	doubtfulWords = listOf(`estimat- estimad- estime- geschatzt- ersatzwert- substitut- interpolat- extrapolat- assumed fault- defect- defekt- broken disconnect-
+		tamper- bypass- inactive suspended offline invalid`)
+)
+
+// isStatus reports whether a column of texts has the status of each row.
+func (c *column) isStatus() bool {
+	words := c.meaning.Words
+	if doubtfulWords.in(words) && c.all(isBox) {
+		return true
+	}
+	// State is also a part of a country.
+	isTitled := statusTitles.in(words) && !otherStatuses.in(words)
+	if isTitled && !slices.Equal(words, []string{"state"}) {
+		return true
+	}
+	return slices.ContainsFunc(c.distinct(), func(cell string) bool {
+		words := portalcsv.MeaningOf(cell).Words
+		return doubtfulWords.in(words) || isTitled && len(words) > 0 && soundWords.covers(words)
+	})
+}
+
+func isBox(cell string) bool {
+	_, is := table.Tick(cell)
+	return is || cell == "0" || cell == "1"
+}
+
+// statusOf returns the word for a cell under a title, or "" if the cell raises no doubt.
+func statusOf(title, cell string) string {
+	named, words := portalcsv.MeaningOf(title), portalcsv.MeaningOf(cell).Words
+	ticked, _ := table.Tick(cell)
+	switch {
+	case doubtfulWords.in(named.Words) && (ticked || cell == "1"):
+		return intervals.QualityWord(title)
+	case doubtfulWords.in(named.Words) && isBox(cell), ticked, soundWords.covers(words):
+		return ""
+	case doubtfulWords.in(words), title == "", named.Quality, statusTitles.in(named.Words):
+		return intervals.QualityWord(cell)
+	}
+	return "" // a remark
+}
+
+// statuses decides whether rows with a status count, and remembers them for a question or a note.
+type statuses struct {
+	options                intervals.ClaimOptions
+	words                  map[[2]string]string // by title and cell
+	open, counted, skipped map[string]int       // values, by word
+	columns                map[string]string    // of each open word, as a flag names it
+}
+
+// counts reports whether a value with this status counts. One without a decision does, until [statuses.question].
+func (s *statuses) counts(title, flag, cell string) bool {
+	if cell == "" {
+		return true
+	}
+	if s.words == nil {
+		s.words, s.columns = map[[2]string]string{}, map[string]string{}
+		s.open, s.counted, s.skipped = map[string]int{}, map[string]int{}, map[string]int{}
+	}
+	word, known := s.words[[2]string{title, cell}]
+	if !known {
+		word = statusOf(title, cell)
+		s.words[[2]string{title, cell}] = word
+	}
+	isWord := func(given string) bool { return intervals.QualityWord(given) == word }
+	switch {
+	case word == "":
+	case slices.ContainsFunc(s.options.SkippedStatus, isWord):
+		s.skipped[word]++
+		return false
+	case slices.ContainsFunc(s.options.CountedStatus, isWord):
+		s.counted[word]++
+	default:
+		s.open[word]++
+		s.columns[word] = flag
+	}
+	return true
+}
+
+// question asks about the first status without a decision.
+func (s *statuses) question() error {
+	if len(s.open) == 0 {
+		return nil
+	}
+	word := slices.Min(slices.Collect(maps.Keys(s.open)))
+	answers := []doubt.Answer{
+		doubt.With("count-status", word).Means("they are claimed"),
+		doubt.With("skip-status", word).Means("they are left out"),
+	}
+	if column := s.columns[word]; column != "" {
+		answers = append(answers, doubt.With("ignore-column", column).Means("all rows are claimed"))
+	}
+	return doubt.Ask(fmt.Sprintf("the file has values with a status that may not count: %s", byWord(s.open)), answers...)
+}
+
+func (s *statuses) notes() (notes []string) {
+	if len(s.counted) > 0 {
+		notes = append(notes, "Claimed with their status, as you chose: "+byWord(s.counted)+".")
+	}
+	if len(s.skipped) > 0 {
+		notes = append(notes, "Left out for their status, as you chose: "+byWord(s.skipped)+".")
+	}
+	return notes
+}
+
+// byWord lists the first words with their numbers, such as "3 estimated, 1 faulty".
+func byWord(counts map[string]int) string {
+	const shown = 8
+	var texts []string
+	for _, word := range slices.Sorted(maps.Keys(counts)) {
+		if len(texts) == shown {
+			texts = append(texts, "and others")
+			break
+		}
+		texts = append(texts, fmt.Sprintf("%d %s", counts[word], word))
+	}
+	return strings.Join(texts, ", ")
+}

@@ -1,0 +1,169 @@
+package claimfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+)
+
+var energyUnits = []string{"Wh", "kWh", "MWh"}
+
+// The documented titles. A column with one of them has its role whatever its cells are.
+var (
+	meterTitle       = table.Column{Title: "meter", Also: []string{"meter id", "meter no", "meter no.", "meter number", "meter serial"}}
+	dateTitle        = table.Column{Title: "date", Also: []string{"day"}}
+	unitTitle        = table.Column{Title: "unit"}
+	previousTitle    = table.Column{Title: "previous register", Units: energyUnits}
+	deliveredTitle   = table.Column{Title: "delivered", Also: []string{"kwh delivered", "claimed"}, Units: energyUnits}
+	usageTitle       = table.Column{Title: "consumption", Also: []string{"usage"}}
+	energyTitle      = table.Column{Title: "energy", Also: []string{"wh", "kwh", "mwh", "quantity"}}
+	registerTitle    = table.Column{Title: "register", Also: []string{"reading", "meter reading", "end reading"}, Units: energyUnits}
+	connectionsTitle = table.Column{Title: "connections", Also: []string{"connection", "connected"}}
+)
+
+// A kind is the meaning that its title gives to a column of numbers.
+type kind int
+
+const (
+	unknownKind kind = iota
+	harmless         // money, a count, a balance: it cannot change the energy
+	someEnergy       // the energy of the period, or a counter
+	usedEnergy       // the energy of the period
+	opening          // the counter at the beginning
+	closing          // the counter at the end
+	eitherEnd        // one of two counters, such as Last reading
+)
+
+// documentedKinds are the documented titles of the columns with energy.
+var documentedKinds = []struct {
+	title table.Column
+	kind  kind
+}{{deliveredTitle, usedEnergy}, {usageTitle, usedEnergy}, {energyTitle, someEnergy}, {previousTitle, opening}, {registerTitle, closing}}
+
+// A wordList has words in lower case. One that ends with a hyphen may continue there.
+type wordList []string
+
+func listOf(text string) wordList { return strings.Fields(text) }
+
+func (l wordList) has(word string) bool {
+	return slices.ContainsFunc(l, func(entry string) bool {
+		stem, isOpen := strings.CutSuffix(entry, "-")
+		return word == stem || isOpen && strings.HasPrefix(word, stem)
+	})
+}
+
+// in reports whether the list has one of some words.
+func (l wordList) in(words []string) bool { return slices.ContainsFunc(words, l.has) }
+
+// covers reports whether the list has all of some words.
+func (l wordList) covers(words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool { return !l.has(word) })
+}
+
+// Words that the importer's vocabulary lacks. A title without any of them leads to a question, never to a guess.
+var (
+	openingWords  = listOf("prev from before first open bf")
+	closingWords  = listOf("present this to after curr close cf")
+	readingWords  = listOf("reading- read rdg leitura- releve- lectura-")
+	fillerWords   = listOf("meter energy value kwh wh mwh in of at the de du del total")
+	usageWords    = listOf("consum- conso usage used deliver- supplied verbrauch- verbruik-")
+	asideWords    = listOf("balance- credit- remaining limit- target average avg mean max- min peak expected forecast- ytd threshold per")
+	factorWords   = listOf("multipli- mf ct ratio factor faktor wandler-")
+	harmlessWords = listOf(`no nr number id sn code phone mobile tel telephone contact account acct tariff- tarif- tier class category fee fees paid payment-
+		vat tax arrears debt charge lat latitude lon lng longitude gps size people persons members age zip postcode ward zone capacity phase- days months
+		year token receipt invoice pole voltage customer household house`)
+
+	// eventWords name a date that says nothing of the month of delivery.
+	eventWords = listOf(`install- commission- since connect- register- registr- join- birth- creat- paid payment- due print- export- generat- issue- updat-
+		invoice- agreement contract- tariff- expir- valid activat- signed submit- prepared by name customer visit- inspect- calibrat- purchas- recharge-`)
+)
+
+// currency matches the code of a currency in a title, such as KES.
+var currency = regexp.MustCompile(`[( _][A-Z]{3}\)?$`)
+
+// kindOf returns the kind of a column of numbers. The words are those of its title, without a month.
+func kindOf(title string, m portalcsv.Meaning, words []string) kind {
+	isEnergy := m.Unit != "" || m.Energy || slices.Contains(words, "units")
+	isEarlier := m.Opening || openingWords.in(words) || slices.Contains(words, "last")
+	isMoney := m.Money || currency.MatchString(title)
+	switch counter := counterKind(m, words); {
+	case m.Other, asideWords.in(words):
+		return harmless
+	case counter != unknownKind:
+		return counter
+	case isEarlier, m.Export:
+		return unlessMoney(isMoney && m.Unit == "", unknownKind)
+	case m.Unit == "" && isMoney && !slices.Contains(words, "units"):
+		return harmless
+	case m.Register, readingWords.in(words):
+		return closing
+	case slices.Contains(words, "total") && (isEnergy || m.Usage):
+		return someEnergy // of the month, or since the meter was new
+	case usageWords.in(words), m.Usage && m.Unit != "":
+		return usedEnergy
+	case isEnergy:
+		return someEnergy
+	case harmlessWords.in(words), m.Meter:
+		return harmless
+	}
+	return unknownKind
+}
+
+func unlessMoney(isMoney bool, k kind) kind {
+	if isMoney {
+		return harmless
+	}
+	return k
+}
+
+// counterKind returns the kind of a title that only names one end of a counter, such as Opening reading or End (kWh).
+// Previous month (kWh) is no such title.
+func counterKind(title portalcsv.Meaning, words []string) kind {
+	found := unknownKind
+	isReading := title.Register || readingWords.in(words)
+	for _, word := range words {
+		switch m := portalcsv.MeaningOf(word); {
+		case m.Opening, openingWords.has(word):
+			found = opening
+		case m.Closing, closingWords.has(word):
+			found = closing
+		case word == "last":
+			found = eitherEnd
+		case m.Register, readingWords.has(word), fillerWords.has(word), isReading && monthWords.has(word):
+		default:
+			return unknownKind
+		}
+	}
+	return found
+}
+
+// bracketed matches the remark of a title.
+var bracketed = regexp.MustCompile(`[(\[](?:in )?([^()\[\]]+)[)\]]`)
+
+// unitIn returns the unit of energy that a text names, or "".
+func unitIn(text string) string { return spelledUnit(text, portalcsv.MeaningOf(text).Unit) }
+
+// spelledUnit spells a unit of a text as quantities do. A small m means milli.
+func spelledUnit(text, lower string) string {
+	prefix, isEnergy := strings.CutSuffix(lower, "wh")
+	switch {
+	case !isEnergy:
+		return lower
+	case prefix == "k", prefix == "m" && strings.Contains(text, "mWh"):
+		return prefix + "Wh"
+	}
+	return strings.ToUpper(prefix) + "Wh"
+}
+
+// isUnit reports whether a cell has a unit of energy, and nothing else.
+func isUnit(cell string) bool {
+	const longest = len("in kilowatt hours")
+	if len(cell) > longest || strings.ContainsAny(cell, "0123456789") {
+		return false
+	}
+	m := portalcsv.MeaningOf(cell)
+	return m.Unit != "" && listOf("in kwh wh mwh gwh kilowatt- watt- hour-").covers(m.Words)
+}

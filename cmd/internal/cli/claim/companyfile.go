@@ -1,0 +1,58 @@
+package claim
+
+import (
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+)
+
+// fileFlags describe a company's file: those of the importer, and the decisions that only a claim needs.
+func fileFlags() []cli.Flag {
+	return append(importer.FormatFlags(),
+		&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
+		&cli.StringSliceFlag{Name: "count-status", Usage: "`WORD` of a status with which a row is claimed, such as estimated; repeatable"},
+		&cli.StringSliceFlag{Name: "skip-status", Usage: "`WORD` of a status with which a row is left out, such as faulty; repeatable"},
+		&cli.StringSliceFlag{Name: "channel", Usage: "`NAME` of the channel that is claimed if a meter has several, such as import or e1; repeat it for their sum"},
+		&cli.StringFlag{Name: "other-months", Usage: "skip leaves out the values of other months"},
+		&cli.StringFlag{Name: "unusable-rows", Usage: "skip leaves out the rows of an export that cannot be used"},
+		&cli.StringFlag{Name: "count-from", Usage: "file or cluster: the start of a series of counters, if its first reading and the cluster's register leave a doubt"},
+		importer.SaveFormatFlag(),
+	)
+}
+
+// readCompanyFile reads the file of claim submit. On a terminal it asks the questions that the file leaves open.
+func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error) {
+	source, err := importer.NewSource(r.c)
+	if err != nil {
+		return claimfile.File{}, err
+	}
+	path := r.c.Args().First()
+	request.Format = source.Format
+	read := func(answers []doubt.Flag) (file claimfile.File, err error) {
+		answered := request
+		if answered.Options, err = source.Options(answers); err != nil {
+			return file, err
+		}
+		return claimfile.Read(path, answered)
+	}
+	file, answers, err := shell.ReadAsking(r.c, doubt.Reader[claimfile.File]{Read: read, Sum: request.Sum})
+	importer.PrintProblems(r.c, file.Summary)
+	if err != nil {
+		return file, shell.WithAdvice(fmt.Errorf("%s: %w", path, err), "Nothing was signed.")
+	}
+	if err := source.CheckFlags(r.c, file.Summary); err != nil {
+		return file, err
+	}
+	for _, note := range file.Notes {
+		r.say("%s\n", note)
+	}
+	if len(file.Problems) > 0 {
+		return file, nil // the plan shows them
+	}
+	return file, source.SaveFormat(r.c, answers, file.Summary)
+}
