@@ -76,7 +76,10 @@ func (c *column) findKind() {
 	months, words := c.grid.mentions(c.title)
 	c.months = months
 	if day, is := c.grid.day(dayInText.FindString(c.title)); is && len(months) == 0 {
-		c.months = []claim.Month{monthAt(day.AddDate(0, 0, -readingDelay))}
+		if c.meaning.Register || readingWords.in(c.meaning.Words) {
+			day = day.AddDate(0, 0, -readingDelay)
+		}
+		c.months = []claim.Month{monthAt(day)}
 	}
 	for _, d := range documentedKinds {
 		if d.title.Has(c.title) {
@@ -138,7 +141,10 @@ func (g *grid) unitColumn() *column {
 }
 
 func (g *grid) statusColumns() []*column {
-	return g.free(func(c *column) bool { return len(c.distinct()) > 0 && c.meaning.Unit == "" && c.isStatus() })
+	return g.free(func(c *column) bool {
+		claimsHouses := connectionsTitle.Has(c.title) && (g.hasHouses || !g.hasEnergy || !c.isAlwaysFilled())
+		return len(c.distinct()) > 0 && c.meaning.Unit == "" && !claimsHouses && c.isStatus()
+	})
 }
 
 // eachColumn returns an answer for each of some columns.
@@ -191,6 +197,10 @@ func (c *column) most(passes func(cell string) bool) bool {
 		}
 	}
 	return passed > 0 && 2*passed >= len(cells)
+}
+
+func (c *column) isAlwaysFilled() bool {
+	return !slices.ContainsFunc(c.grid.sample, func(i int) bool { return c.of(c.grid.Rows[i]) == "" })
 }
 
 // isRowNumber reports whether the column counts several rows, from 1 on.

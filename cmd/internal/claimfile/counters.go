@@ -41,7 +41,7 @@ func (r *reader) startsInFile(c run) bool {
 		return inFile
 	}
 	r.starts.fromFile = append(r.starts.fromFile, c.meter.Meter.Meter)
-	if c.until < r.Month.End() && c.meter.Until == 0 {
+	if c.until != 0 && c.until < r.Month.End() && c.meter.Until == 0 {
 		r.starts.lostTails = append(r.starts.lostTails, c.meter.Meter.Meter)
 	}
 	return true
@@ -54,7 +54,9 @@ func (r *reader) provenStart(c run) (inFile, sure bool) {
 	lastRead := claim.NearestMidnight(m.StartAt)
 	switch {
 	case lastRead > claim.NearestMidnight(begins): // the month is decided, or the device was exchanged
-		return !c.isDocumented, true
+		return !c.isDocumented && c.from != c.until, true
+	case c.from == c.until: // a single reading has all that the device has ever counted
+		return false, c.first == m.Start
 	case c.first < m.Start && c.isDocumented:
 		return false, true // the planner names the fall
 	case c.first < m.Start: // another device, or the last claim had the first readings

@@ -34,11 +34,12 @@ func (s *sheet) checkMonth() error {
 	case !slices.ContainsFunc(s.outside, isAbsent):
 		return s.askOtherMonths()
 	default:
-		for _, o := range s.outside {
-			s.problem(o.Line, "meter %s: %s", o.meter, o.problem)
-		}
+		var advice string
 		if len(s.rows) > 0 {
-			s.problem(0, "to claim only the rows of %s, give %s", s.Month, doubt.Typed(skipOtherMonths().Flags))
+			advice = ". To leave out the rows of other months, give " + doubt.Typed(skipOtherMonths().Flags)
+		}
+		for _, o := range s.outside {
+			s.problem(o.Line, "meter %s: %s%s", o.meter, o.problem, advice)
 		}
 	}
 	return nil
@@ -83,10 +84,12 @@ func (s *sheet) chooseStart(m Meter, rows []exact) {
 	slices.SortStableFunc(rows, func(a, b exact) int { return cmp.Compare(a.Until, b.Until) })
 	first, last := rows[0], rows[len(rows)-1]
 	hasOpening := slices.ContainsFunc(rows, func(e exact) bool { return e.previous != nil || !e.IsCounter })
-	if hasOpening || first.Until == 0 || first.Until == last.Until {
+	isDocumented := s.closing != nil && registerTitle.Has(s.closing.title)
+	isSingle := first.Until == last.Until
+	if hasOpening || isSingle && (isDocumented || m.Start > 0) {
 		return
 	}
-	c := run{meter: m, from: first.Until, until: last.Until, step: dayMs, isDocumented: s.closing != nil && registerTitle.Has(s.closing.title)}
+	c := run{meter: m, from: first.Until, until: last.Until, step: dayMs, isDocumented: isDocumented}
 	var rounding words.Rounding
 	c.first, _ = rounding.Down(first.steps, m.Unit, m.Decimals) // addMeter names a number that is too large
 	c.last, _ = rounding.Down(last.steps, m.Unit, m.Decimals)

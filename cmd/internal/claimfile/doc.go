@@ -23,7 +23,9 @@
 //	route.go                the choice between the two readers
 //	sheet.go                the rows of a sheet
 //	times.go, dated.go      its columns of dates and months; rows of other months
+//	heading.go              the month above its titles
 //	values.go               its columns of energy and counters; quantities.go has their numbers and units
+//	beside.go               the other columns with numbers
 //	series.go               daily energy, or daily counters
 //	totals.go               its rows of totals
 //	export.go               the importer's result; channels.go chooses among the series of a meter

@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
@@ -23,16 +22,17 @@ const (
 )
 
 // errNoSheet says that a file is no table with a column of meters.
-var errNoSheet = errors.New("no line has the titles of the columns: want Meter, or name that column with --meter-column")
+var errNoSheet = errors.New("no table with a column of meters")
 
 // A grid is a table with a column of meters.
 type grid struct {
 	table.List
 	calendar
-	heading []table.Row // the lines above the titles; line 0 is the name of the sheet
-	columns []*column
-	meter   *column
-	sample  []int // the rows that show what a column has: those of registered meters, if there are any
+	heading              []table.Row // the lines above the titles; line 0 is the name of the sheet
+	columns              []*column
+	meter                *column
+	hasEnergy, hasHouses bool  // by the registered meters of its rows
+	sample               []int // the rows that show what a column has: those of registered meters, if there are any
 }
 
 // readGrid reads a file as a table, and finds its titles and its column of meters.
@@ -142,7 +142,7 @@ func (r *reader) findTitles(rows []table.Row) int {
 	if best >= 0 {
 		return best
 	}
-	first := slices.IndexFunc(rows, func(row table.Row) bool { return r.metersIn(row) > 0 && hasNumber(row) })
+	first := slices.IndexFunc(rows, func(row table.Row) bool { return r.metersIn(row) > 0 && hasValue(row) })
 	for i := first - 1; i >= 0; i-- {
 		filled := rows[i].Filled()
 		isFull := len(filled) > 1 && 2*len(filled) > len(rows[first].Filled())
@@ -152,6 +152,8 @@ func (r *reader) findTitles(rows []table.Row) int {
 	}
 	return min(first, 1) - 1
 }
+
+func hasValue(row table.Row) bool { return hasNumber(row) || slices.ContainsFunc(row.Cells, isBox) }
 
 func hasNumber(row table.Row) bool { return slices.ContainsFunc(row.Cells, isQuantity) }
 
@@ -171,7 +173,12 @@ func (r *reader) findMeters(g *grid) (err error) {
 	}
 	g.meter.taken = true
 	g.MoveTotals(g.isTotal(r.names))
-	g.sampleRows(func(row table.Row) bool { return r.names.isMeter(g.meter.of(row)) })
+	g.sampleRows(func(row table.Row) bool {
+		m, known := r.names.find(g.meter.of(row))
+		g.hasEnergy = g.hasEnergy || m.isEnergy()
+		g.hasHouses = g.hasHouses || known && !m.isEnergy()
+		return known
+	})
 	return nil
 }
 
@@ -213,17 +220,19 @@ func isMeterTitle(m portalcsv.Meaning) bool {
 	return m.Meter && !slices.Equal(m.Words, []string{"nr"}) || slices.Contains(m.Words, "id")
 }
 
-// isTotal returns the test for a row that has no meter, and the label of a total or no text at all.
+// isTotal returns the test for a row with the label of a total in place of its meter or its time.
 func (g *grid) isTotal(n names) func(table.Row) bool {
 	hasLabel := func(cell string) bool { return slices.ContainsFunc(strings.Fields(cell), table.IsTotal) }
-	hasText := func(cell string) bool {
-		return table.IsDate(cell) || strings.ContainsFunc(cell, unicode.IsLetter) && !isQuantity(cell)
-	}
+	times := g.free(func(c *column) bool { return timeWords.in(c.meaning.Words) })
 	return func(row table.Row) bool {
-		if name := g.meter.of(row); name != "" {
-			return !n.isMeter(name) && hasLabel(name)
+		name := g.meter.of(row)
+		switch {
+		case name == "":
+			return slices.ContainsFunc(row.Cells, hasLabel)
+		case n.isMeter(name):
+			return slices.ContainsFunc(times, func(c *column) bool { return !hasDigit(c.of(row)) && hasLabel(c.of(row)) })
 		}
-		return slices.ContainsFunc(row.Cells, hasLabel) || !slices.ContainsFunc(row.Cells, hasText)
+		return hasLabel(name)
 	}
 }
 

@@ -29,11 +29,11 @@ var monthNames = [12]wordList{
 }
 
 var (
-	monthWords = listOf("month monat mois mes mese maand mwezi bulan period periode periodo zeitraum abrechnungsmonat abrechnungszeitraum yyyymm")
+	monthWords = listOf("month mth monat mois mes mese maand mwezi bulan period periode periodo zeitraum abrechnungsmonat abrechnungszeitraum yyyymm")
 	// monthQualifiers may stand beside them in the title of a column of months.
-	monthQualifiers = listOf("billing bill billed report- claim delivery service reading consumption accounting of de year name no number yyyy mm")
+	monthQualifiers = listOf("billing bill billed invoice report- claim delivery service reading consumption accounting of de year name no number yyyy mm")
 
-	yearThenMonth = regexp.MustCompile(`^(20\d\d)[-/. _]?[mM]?(\d{1,2})$`)
+	yearThenMonth = regexp.MustCompile(`^(20\d\d)[-/. _年년]? ?[mM]?(\d{1,2})[月월]?$`)
 	monthThenYear = regexp.MustCompile(`^(\d{1,2})[-/. _]?(20\d\d)$`)
 	shortMonth    = regexp.MustCompile(`^[mM]?(\d{1,2})(?:[-/.](\d\d))?$`)
 
@@ -210,7 +210,7 @@ func numberOfMonth(word string, anyAbbreviation bool) int {
 }
 
 func wordsOf(text string) []string {
-	return portalcsv.MeaningOf(letterDigit.ReplaceAllString(text, "$1$3 $2$4")).Words
+	return portalcsv.WordsOf(letterDigit.ReplaceAllString(text, "$1$3 $2$4"))
 }
 
 // whole returns the number that some digits are, or 0.

@@ -21,7 +21,7 @@ func (c *column) quantities() (*table.List, error) {
 	}
 	var evidence []int
 	for _, other := range c.grid.columns {
-		if other.kind != harmless && other.kind != unknownKind {
+		if !other.kind.isAside() && other.kind != unknownKind {
 			evidence = append(evidence, other.place)
 		}
 	}
@@ -68,7 +68,7 @@ func (s *sheet) unitOf(c *column, row table.Row) string {
 func (s *sheet) findCommonUnit() {
 	for _, c := range s.columns {
 		switch {
-		case c.kind == harmless, c.meaning.Unit == "":
+		case c.kind.isAside(), c.meaning.Unit == "":
 		case s.commonUnit != "" && s.commonUnit != c.unit:
 			s.commonUnit = ""
 			return

@@ -34,7 +34,7 @@ func (g *grid) isExport(o intervals.Options) bool {
 	values := g.free(func(c *column) bool {
 		return c.documented && (o.ValueColumn == "" || g.PlaceOf(o.ValueColumn) == c.place)
 	})
-	dates := g.free(func(c *column) bool { return dateTitle.Has(c.title) && c.most(isDayCell) })
+	dates := g.free(func(c *column) bool { return c.isDateTitle() && c.most(isDayCell) })
 	switch {
 	case o.TimeColumn != "" && (len(dates) == 0 || g.PlaceOf(o.TimeColumn) != dates[0].place):
 		return true
@@ -104,7 +104,7 @@ func (g *grid) hasHours(date *column) bool {
 // compares them.
 func (g *grid) hasRival(value *column) bool {
 	isRival := func(c *column) bool {
-		return c != value && c.kind != harmless && !dateTitle.Has(c.title) && c.hasNumbers() && c.overlaps(value)
+		return c != value && !c.kind.isAside() && !c.isDateTitle() && c.hasNumbers() && c.overlaps(value)
 	}
 	return value.kind == someEnergy && len(g.free(isRival)) > 0
 }
@@ -135,7 +135,7 @@ func (g *grid) dayColumns() []dayColumn {
 			}
 		}
 	}
-	hasDates := len(g.free(func(c *column) bool { return dateTitle.Has(c.title) || c.hasTimes() && c.most(g.isDay) })) > 0
+	hasDates := len(g.free(func(c *column) bool { return c.isDateTitle() || c.hasTimes() && c.most(g.isDay) })) > 0
 	switch {
 	case inMonth > 1 || inMonth == 1 && len(dated) == 2 && dated[0].kind != closing:
 		return dated

@@ -44,7 +44,9 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	}
 	slices.Sort(all)
 	c := days[0].column
-	isDelivered := c.documented && isUnit(c.title) && f.RisesByChance(1) // the short form of that title
+	// The title kWh is short for Delivered. It settles a few days, such as those before and after a change of the price.
+	const few = 4
+	isDelivered := c.documented && isUnit(c.title) && f.Values <= few*len(byMeter)
 	hints := evidence.Hints{Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs)}
 	switch shape := f.Judge(hints); {
 	case shape.IsRegister():

@@ -24,6 +24,7 @@ type sheet struct {
 	spelledUnits map[string]string // by the cell of that column
 	commonUnit   string
 	statuses     []*column
+	hasOwnStarts bool // see needsOpenings
 
 	rows    map[string][]exact // by the id of the meter
 	outside []outsider
@@ -66,6 +67,7 @@ func (r *reader) readSheet(g *grid) error {
 		s.chooseStart(s.Meters[id], s.rows[id])
 		s.addMeter(s.Meters[id], s.rows[id])
 	}
+	s.checkDayTotals()
 	s.noteColumns()
 	return nil
 }
@@ -108,7 +110,11 @@ func (s *sheet) findRoles(g *grid) (err error) {
 			return err
 		}
 	}
-	return s.findValues()
+	if err := s.findValues(); err != nil {
+		return err
+	}
+	s.hasOwnStarts = s.needsOpenings()
+	return nil
 }
 
 func setTaken(columns []*column, taken bool) {
@@ -173,7 +179,11 @@ func (s *sheet) addRow(at int) error {
 		s.remarks = append(s.remarks, row)
 		return nil
 	}
-	if !s.names.selects(name) {
+	if name != "" && !s.names.selects(name) {
+		return nil
+	}
+	if name == "" {
+		s.problem(row.Line, "the row has no meter, and is no total of the other rows: add its meter, or correct it")
 		return nil
 	}
 	if !known {
@@ -249,6 +259,9 @@ func (s *sheet) deliveryIn(at int, m Meter) (e exact, err error) {
 	if e.previous, err = s.stepsIn(s.opening, at, m); err != nil {
 		return e, fmt.Errorf("column %s: %w", s.opening, err)
 	}
+	if e.previous == nil && s.hasOwnStarts {
+		return e, fmt.Errorf("it has no start reading in %s: fill it in, with 0 for a new device", s.opening)
+	}
 	return e, nil
 }
 
@@ -306,6 +319,7 @@ func (s *sheet) place(row table.Row, m Meter, e exact, day string, month claim.M
 	id := m.Meter.Meter
 	switch {
 	case w != nil:
+		e.Until = cmp.Or(e.Until, month.End())
 		s.outside = append(s.outside, outsider{id, e, fmt.Sprintf("its month is %s, and --month is %s: give each month in its own file. %s", month, s.Month, w.advice())})
 	case day != "" && claim.MonthOf(e.Until) != s.Month:
 		s.outside = append(s.outside, outsider{id, e, s.noDay(day).Error()})

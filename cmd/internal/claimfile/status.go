@@ -19,28 +19,49 @@ var (
 
 	// soundWords say that a value was measured. In a column of statuses, every other word needs a decision.
 	soundWords = listOf(`ok okay active on online connected actual a valid validated verified measured metered read real normal good working operational
-		functional in service revenue quality raw approved confirmed complete paid unpaid actif activo ativo aktiv reel w gemessen wahr`)
+		functional new in service revenue quality raw approved confirmed complete paid unpaid actif activo ativo aktiv reel w gemessen wahr`)
 	// doubtfulWords show a status under any title.
-	doubtfulWords = listOf(`estimat- estimad- estime- geschatzt- ersatzwert- substitut- interpolat- extrapolat- assumed fault- defect- defekt- broken disconnect-
+	doubtfulWords = listOf(`est estimat- estimad- estime- geschatzt- ersatzwert- substitut- interpolat- extrapolat- assumed fault- defect- defekt- broken disconnect-
 		tamper- bypass- inactive suspended offline invalid`)
 )
 
 // isStatus reports whether a column of texts has the status of each row.
 func (c *column) isStatus() bool {
 	words := c.meaning.Words
-	if doubtfulWords.in(words) && c.all(isBox) {
+	if (doubtfulWords.in(words) || isSoundTitle(words)) && c.all(isBox) {
 		return true
 	}
 	// State is also a part of a country.
-	isTitled := statusTitles.in(words) && !otherStatuses.in(words)
+	isTitled := isStatusTitle(words)
 	if isTitled && !slices.Equal(words, []string{"state"}) {
 		return true
 	}
 	return slices.ContainsFunc(c.distinct(), func(cell string) bool {
-		words := portalcsv.MeaningOf(cell).Words
-		return doubtfulWords.in(words) || isTitled && len(words) > 0 && soundWords.covers(words)
+		words := portalcsv.WordsOf(cell)
+		return isDoubtful(words) || isTitled && len(words) > 0 && soundWords.covers(words)
 	})
 }
+
+func isStatusTitle(words []string) bool {
+	isReadType := readingWords.in(words) && listOf("type method code flag").in(words)
+	return isReadType || statusTitles.in(words) && !otherStatuses.in(words)
+}
+
+// isSoundTitle reports whether a title such as Active names a sound status, which its boxes confirm or deny.
+func isSoundTitle(words []string) bool {
+	return len(words) > 0 && listOf("is active working verified valid online connected actual").covers(words)
+}
+
+// isDoubtful reports whether some words show a status wherever they stand.
+func isDoubtful(words []string) bool {
+	if at := slices.Index(words, "not"); at >= 0 && listOf("working read connected").in(words[at:]) {
+		return true
+	}
+	return slices.ContainsFunc(words, func(word string) bool { return doubtfulWords.has(word) && (word != "est" || len(words) == 1) })
+}
+
+// wordOf spells a status as the flags take it.
+func wordOf(text string) string { return strings.Join(strings.Fields(strings.ToLower(text)), "-") }
 
 func isBox(cell string) bool {
 	_, is := table.Tick(cell)
@@ -49,17 +70,23 @@ func isBox(cell string) bool {
 
 // statusOf returns the word for a cell under a title, or "" if the cell raises no doubt.
 func statusOf(title, cell string) string {
-	named, words := portalcsv.MeaningOf(title), portalcsv.MeaningOf(cell).Words
+	named, words := portalcsv.MeaningOf(title), portalcsv.WordsOf(cell)
 	ticked, _ := table.Tick(cell)
+	isYes := ticked || cell == "1"
 	switch {
-	case doubtfulWords.in(named.Words) && (ticked || cell == "1"):
-		return intervals.QualityWord(title)
-	case doubtfulWords.in(named.Words) && isBox(cell), ticked, soundWords.covers(words):
-		return ""
-	case doubtfulWords.in(words), title == "", named.Quality, statusTitles.in(named.Words):
-		return intervals.QualityWord(cell)
+	case isBox(cell) && doubtfulWords.in(named.Words):
+		if isYes {
+			return wordOf(title)
+		}
+	case isBox(cell) && isSoundTitle(named.Words):
+		if !isYes {
+			return wordOf("not " + title)
+		}
+	case ticked, soundWords.covers(words):
+	case isDoubtful(words), title == "", named.Quality, isStatusTitle(named.Words):
+		return wordOf(cell)
 	}
-	return "" // a remark
+	return "" // sound, or a remark
 }
 
 // statuses decides whether rows with a status count, and remembers them for a question or a note.
@@ -84,7 +111,7 @@ func (s *statuses) counts(title, flag, cell string) bool {
 		word = statusOf(title, cell)
 		s.words[[2]string{title, cell}] = word
 	}
-	isWord := func(given string) bool { return intervals.QualityWord(given) == word }
+	isWord := func(given string) bool { return wordOf(given) == word || intervals.QualityWord(given) == word }
 	switch {
 	case word == "":
 	case slices.ContainsFunc(s.options.SkippedStatus, isWord):

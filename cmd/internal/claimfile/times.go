@@ -19,7 +19,7 @@ const readingDelay = 5
 // A witness is a column, or a pair of them, that names the month of each row.
 type witness struct {
 	columns []*column
-	monthOf func(table.Row) (claim.Month, bool)
+	monthOf func(cells []string) (claim.Month, bool)
 }
 
 // times has the columns that place a row in time.
@@ -28,6 +28,7 @@ type times struct {
 	date       *column
 	monthFirst []bool // the orders in which dates are tried
 	witnesses  []witness
+	agreed     [][]string // of each witness: the last cells that named the expected month
 }
 
 // findTimes gives their roles to all columns with dates or months.
@@ -37,7 +38,7 @@ func (g *grid) findTimes(o intervals.Options) (t *times, err error) {
 		return nil, err
 	}
 	hasMonths := func(c *column) bool { return c.all(g.isMonth) }
-	for _, c := range g.free(func(c *column) bool { return dateTitle.Has(c.title) && !hasMonths(c) }) {
+	for _, c := range g.free(func(c *column) bool { return c.isDateTitle() && !hasMonths(c) }) {
 		if t.date != nil {
 			break
 		}
@@ -50,6 +51,7 @@ func (g *grid) findTimes(o intervals.Options) (t *times, err error) {
 		t.addWitness(c)
 	}
 	t.addPeriods()
+	t.agreed = make([][]string, len(t.witnesses))
 	return t, nil
 }
 
@@ -58,6 +60,8 @@ func (c calendar) isMonth(cell string) bool {
 	return is
 }
 
+func (c *column) isDateTitle() bool { return dateTitle.Has(c.title) && c.meaning.Unit == "" }
+
 func (c *column) isMonthTitle() bool {
 	words := c.meaning.Words
 	return monthWords.in(words) && slices.Concat(monthWords, monthQualifiers).covers(words)
@@ -65,29 +69,40 @@ func (c *column) isMonthTitle() bool {
 
 // addWitness takes a column whose title or cells are those of months or years.
 func (t *times) addWitness(c *column) {
-	isNear := func(read func(string) (claim.Month, bool)) func(string) bool {
-		return func(cell string) bool {
-			month, is := read(cell)
-			return is && t.isNear(month)
-		}
-	}
-	var read func(cell string) (claim.Month, bool)
+	read := t.titledCell
 	switch words := c.meaning.Words; {
 	case c.isMonthTitle():
-		read = t.titledCell
 	case eventWords.in(words), c.meaning.Unit != "":
 		return
-	case len(words) == 1 && listOf("year jahr annee ano anno jaar mwaka").in(words):
+	case len(words) == 1 && listOf("year yyyy jahr annee ano anno jaar mwaka").in(words):
 		read = t.inYear
-	case c.most(isNear(t.cell)) && (c.kind == unknownKind || !c.all(isQuantity) || c.all(isNear(t.cell))):
-		read = t.titledCell
-	case c.most(isNear(t.period)):
-		read = t.titledCell
+	case (monthWords.in(words) || slices.Equal(words, []string{"mm"})) && c.hasNumbersOfMonths():
+	case c.all(t.isLikelyMonth), c.most(t.isLikelyMonth) && c.most(hasDigit) && !c.all(isQuantity):
 	default:
 		return
 	}
 	c.taken = true
-	t.witnesses = append(t.witnesses, witness{[]*column{c}, func(row table.Row) (claim.Month, bool) { return read(c.of(row)) }})
+	t.witnesses = append(t.witnesses, witness{[]*column{c}, func(cells []string) (claim.Month, bool) { return read(cells[0]) }})
+}
+
+// hasNumbersOfMonths reports whether all cells are numbers of months near the expected one.
+func (c *column) hasNumbersOfMonths() bool {
+	return c.kind != closing && c.kind != opening && c.all(func(cell string) bool {
+		month, is := c.grid.month(0, whole(cell))
+		return is && c.grid.isNext(month)
+	})
+}
+
+// isNext reports whether a month is at most two from the expected one.
+func (c calendar) isNext(m claim.Month) bool { return m+2 >= c.expected && m <= c.expected+2 }
+
+// isLikelyMonth reports whether a cell under an unknown title is a month or a period. April may be a customer.
+func (c calendar) isLikelyMonth(cell string) bool {
+	month, is := c.cell(cell)
+	if !is {
+		month, is = c.period(cell)
+	}
+	return is && (c.isNext(month) || hasDigit(cell) && c.isNear(month))
 }
 
 // inYear returns the expected month in the year that a cell names.
@@ -111,7 +126,7 @@ func (t *times) addPeriods() {
 		for _, to := range dated {
 			if !from.taken && !to.taken && t.isPeriod(from, to) {
 				from.taken, to.taken = true, true
-				monthOf := func(row table.Row) (claim.Month, bool) { return t.between(from.of(row), to.of(row)) }
+				monthOf := func(cells []string) (claim.Month, bool) { return t.between(cells[0], cells[1]) }
 				t.witnesses = append(t.witnesses, witness{[]*column{from, to}, monthOf})
 			}
 		}
@@ -148,14 +163,19 @@ func (t *times) isPeriod(from, to *column) bool {
 // if all rows agree on one that is near.
 func (t *times) addDate(c *column) {
 	isReading := readingWords.in(c.meaning.Words) || c.meaning.Closing
+	if !t.hasEnergy || slices.Contains(c.meaning.Words, "last") && !isReading {
+		return // the day of a connection, or of the last payment
+	}
 	monthOf := func(cell string) (claim.Month, bool) {
 		day, is := t.day(cell)
 		const halfMonth = 15
 		switch late := day.UnixMilli() >= t.expected.End(); {
 		case c.isBeginning():
 			return monthAt(day.AddDate(0, 0, halfMonth)), is
-		case late:
+		case late && isReading:
 			return monthAt(day.AddDate(0, 0, -halfMonth)), is
+		case late: // such as the day on which the sheet was made
+			return t.expected, is
 		case isReading && !timeOfDay.MatchString(cell):
 			return monthAt(day.AddDate(0, 0, -readingDelay)), is
 		}
@@ -163,10 +183,10 @@ func (t *times) addDate(c *column) {
 	}
 	isOther := func(cell string) bool {
 		month, is := monthOf(cell)
-		return is && month != t.expected && month+2 >= t.expected && month <= t.expected+2
+		return is && month != t.expected && t.isNext(month)
 	}
 	if c.all(isOther) {
-		t.witnesses = append(t.witnesses, witness{[]*column{c}, func(row table.Row) (claim.Month, bool) { return monthOf(c.of(row)) }})
+		t.witnesses = append(t.witnesses, witness{[]*column{c}, func(cells []string) (claim.Month, bool) { return monthOf(cells[0]) }})
 	}
 }
 
@@ -230,14 +250,16 @@ func (t *times) monthOf(row table.Row) (claim.Month, *witness, error) {
 		for _, c := range w.columns {
 			cells = append(cells, c.of(row))
 		}
-		month, is := w.monthOf(row)
-		switch {
-		case slices.Contains(cells, ""):
+		if slices.Contains(cells, "") || slices.Equal(cells, t.agreed[i]) {
+			continue
+		}
+		switch month, is := w.monthOf(cells); {
 		case !is:
 			return 0, nil, fmt.Errorf("%.60q is no single month: write it like %s. %s", strings.Join(cells, " to "), t.expected, w.advice())
 		case month != t.expected:
 			return month, &t.witnesses[i], nil
 		}
+		t.agreed[i] = cells
 	}
 	return t.expected, nil, nil
 }
@@ -248,36 +270,4 @@ func (w witness) advice() string {
 		flags = append(flags, "--ignore-column "+phrase.Quote(c.flag))
 	}
 	return "If that is not the month of delivery, give " + strings.Join(flags, " ")
-}
-
-// checkHeading compares the months that stand outside the rows with the expected one. It returns the problem.
-func (t *times) checkHeading(lines []table.Row) *Problem {
-	var other *Problem
-	for _, line := range lines {
-		text := strings.Join(line.Filled(), " ")
-		months, words := t.mentions(text)
-		if day, is := t.day(dayInText.FindString(text)); is && len(months) == 0 && monthWords.in(words) {
-			months = append(months, monthAt(day))
-		}
-		switch {
-		case slices.Contains(months, t.expected):
-			return nil
-		case len(months) == 0, other != nil, !t.isNear(months[0]), isAboutEvent(text):
-		default:
-			other = &Problem{line.Line, fmt.Sprintf("%.60q names %s, and --month is %s: give the file of that month, or correct that text", text, months[0], t.expected)}
-		}
-	}
-	return other
-}
-
-// isAboutEvent reports whether a word such as "printed" stands shortly before the first month in a line.
-func isAboutEvent(line string) bool {
-	words := wordsOf(line)
-	at := slices.IndexFunc(words, func(word string) bool { return numberOfMonth(word, false) > 0 || whole(word) > 0 })
-	if at < 0 {
-		return false
-	}
-	before := words[max(0, at-2):at]
-	isSubject := listOf("export invoice for").in(before) || monthWords.in(before)
-	return eventWords.in(before) && !isSubject || words[at] == "may" && !hasDigit(line) && len(words) > at+2
 }

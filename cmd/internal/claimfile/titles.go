@@ -29,7 +29,8 @@ type kind int
 
 const (
 	unknownKind kind = iota
-	harmless         // money, a count, a balance: it cannot change the energy
+	harmless         // money or a count: it cannot change the energy
+	unlikely         // a word says so, but the title has others too
 	someEnergy       // the energy of the period, or a counter
 	usedEnergy       // the energy of the period
 	opening          // the counter at the beginning
@@ -65,12 +66,12 @@ func (l wordList) covers(words []string) bool {
 
 // Words that the importer's vocabulary lacks. A title without any of them leads to a question, never to a guess.
 var (
-	openingWords  = listOf("prev from before first open bf")
-	closingWords  = listOf("present this to after curr close cf")
+	openingWords  = listOf("prev from before first open bf debut inicial iniziale")
+	closingWords  = listOf("present this to after curr close cf fin finale atual")
 	readingWords  = listOf("reading- read rdg leitura- releve- lectura-")
 	fillerWords   = listOf("meter energy value kwh wh mwh in of at the de du del total")
 	usageWords    = listOf("consum- conso usage used deliver- supplied verbrauch- verbruik-")
-	asideWords    = listOf("balance- credit- remaining limit- target average avg mean max- min peak expected forecast- ytd threshold per")
+	asideWords    = listOf("balance- credit- remaining limit- target average avg mean max- min expected forecast- ytd threshold per")
 	factorWords   = listOf("multipli- mf ct ratio factor faktor wandler-")
 	harmlessWords = listOf(`no nr number id sn code phone mobile tel telephone contact account acct tariff- tarif- tier class category fee fees paid payment-
 		vat tax arrears debt charge lat latitude lon lng longitude gps size people persons members age zip postcode ward zone capacity phase- days months
@@ -78,7 +79,7 @@ var (
 
 	// eventWords name a date that says nothing of the month of delivery.
 	eventWords = listOf(`install- commission- since connect- register- registr- join- birth- creat- paid payment- due print- export- generat- issue- updat-
-		invoice- agreement contract- tariff- expir- valid activat- signed submit- prepared by name customer visit- inspect- calibrat- purchas- recharge-`)
+		invoice- agreement contract- tariff- expir- valid activat- signed submi- prepared by name customer visit- inspect- calibrat- purchas- recharge-`)
 )
 
 // currency matches the code of a currency in a title, such as KES.
@@ -86,18 +87,17 @@ var currency = regexp.MustCompile(`[( _][A-Z]{3}\)?$`)
 
 // kindOf returns the kind of a column of numbers. The words are those of its title, without a month.
 func kindOf(title string, m portalcsv.Meaning, words []string) kind {
-	isEnergy := m.Unit != "" || m.Energy || slices.Contains(words, "units")
-	isEarlier := m.Opening || openingWords.in(words) || slices.Contains(words, "last")
-	isMoney := m.Money || currency.MatchString(title)
+	hasUnits := m.Unit != "" || slices.Contains(words, "units")
+	isEnergy := hasUnits || m.Energy
 	switch counter := counterKind(m, words); {
-	case m.Other, asideWords.in(words):
+	case m.Other, currency.MatchString(title) && !hasUnits && counter == unknownKind && strings.ToUpper(title) != title:
 		return harmless
 	case counter != unknownKind:
 		return counter
-	case isEarlier, m.Export:
-		return unlessMoney(isMoney && m.Unit == "", unknownKind)
-	case m.Unit == "" && isMoney && !slices.Contains(words, "units"):
-		return harmless
+	case asideWords.in(words), m.Money && !hasUnits:
+		return asideKind(words)
+	case m.Opening, m.Export, openingWords.in(words), slices.Contains(words, "last"):
+		return unknownKind
 	case m.Register, readingWords.in(words):
 		return closing
 	case slices.Contains(words, "total") && (isEnergy || m.Usage):
@@ -107,17 +107,24 @@ func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 	case isEnergy:
 		return someEnergy
 	case harmlessWords.in(words), m.Meter:
-		return harmless
+		return asideKind(words)
 	}
 	return unknownKind
 }
 
-func unlessMoney(isMoney bool, k kind) kind {
-	if isMoney {
-		return harmless
+// asideKind returns the kind of a title that names no energy. It is harmless only if all its words say so.
+func asideKind(words []string) kind {
+	isOther := func(word string) bool {
+		return !harmlessWords.has(word) && !asideWords.has(word) && word != "total" && !portalcsv.MeaningOf(word).Money
 	}
-	return k
+	if slices.ContainsFunc(words, isOther) {
+		return unlikely
+	}
+	return harmless
 }
+
+// isAside reports whether a title makes energy unlikely.
+func (k kind) isAside() bool { return k == harmless || k == unlikely }
 
 // counterKind returns the kind of a title that only names one end of a counter, such as Opening reading or End (kWh).
 // Previous month (kWh) is no such title.

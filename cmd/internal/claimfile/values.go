@@ -1,6 +1,7 @@
 package claimfile
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -53,6 +54,9 @@ func (s *sheet) findValues() (err error) {
 	}
 	if s.used != nil {
 		s.findDifference()
+		if err := s.checkBesideEnergy(); err != nil {
+			return err
+		}
 	}
 	if s.closing != nil && (s.used == nil || !s.used.overlaps(s.closing)) {
 		return s.checkBesideCounter()
@@ -91,7 +95,9 @@ func (s *sheet) takeFlagged() (err error) {
 // findOtherMonths sets aside the columns whose titles name another month. That before may have the opening counters.
 func (s *sheet) findOtherMonths() error {
 	others := s.free(func(c *column) bool { return c.isOfOtherMonth() && c.mayHaveEnergy() })
-	isValue := func(c *column) bool { return !c.isOfOtherMonth() && c.mayHaveEnergy() && c.kind != opening }
+	isValue := func(c *column) bool {
+		return !c.isOfOtherMonth() && c.mayHaveEnergy() && c.kind != opening && c.kind != unlikely
+	}
 	hasValues := s.flagged != nil || len(s.free(isValue)) > 0
 	if s.flagged.isOfOtherMonth() {
 		others = []*column{s.flagged}
@@ -138,6 +144,11 @@ func (s *sheet) findCounters() (err error) {
 	}
 	closings := s.ofKind(closing)
 	hasUsed := slices.ContainsFunc(s.ofKind(usedEnergy), func(c *column) bool { return c.documented })
+	isAlone := s.opening == nil && len(closings) == 1 && len(s.ofKind(usedEnergy, someEnergy)) == 0
+	if isAlone && s.Options.Values == intervals.IntervalEnergy {
+		s.flagged = cmp.Or(s.flagged, closings[0]) // the flag overrules the title
+		s.flagged.taken = true
+	}
 	if s.flagged != nil || hasUsed && len(closings) > 1 {
 		return nil
 	}
@@ -149,6 +160,7 @@ func (s *sheet) findCounters() (err error) {
 func (s *sheet) findUsed() (err error) {
 	c := s.flagged
 	if c == nil {
+		s.explainParts()
 		if c, err = s.takeOne(s.usedCandidates(), "value-column"); err != nil {
 			return err
 		}
@@ -254,69 +266,4 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 func (s *sheet) mayContinue(c *column) bool {
 	above := s.share(func(i int) bool { return c.at(i) >= s.startAt(i, c) }, c)
 	return above >= 0.5 && s.share(func(i int) bool { return s.startAt(i, c) > 0 }, c) > 0
-}
-
-// lowerThan returns the unknown columns that can have the start readings for a column. Under a documented title of
-// energy they must stand just below it.
-func (s *sheet) lowerThan(c *column) []*column {
-	return slices.DeleteFunc(s.ofKind(unknownKind, someEnergy, closing), func(other *column) bool {
-		isClose := s.share(func(i int) bool { return 2*other.at(i) >= c.at(i) && other.at(i) < c.at(i) }, c, other) >= 0.5
-		const few = 3
-		isConstant := len(other.distinct()) == 1 && len(s.sample) >= few && !isClose
-		return !other.isBelow(c) || isConstant || c.documented && c.kind == someEnergy && !isClose
-	})
-}
-
-// findDifference takes two columns whose difference is the energy in most rows, so that the other rows are checked.
-func (s *sheet) findDifference() {
-	if s.opening != nil && s.closing != nil {
-		return
-	}
-	const tried = 12 // columns
-	candidates := s.ofKind(unknownKind, someEnergy, opening, closing, eitherEnd)
-	candidates = candidates[:min(len(candidates), tried)]
-	either := func(c *column) []*column {
-		if c != nil {
-			return []*column{c}
-		}
-		return candidates
-	}
-	for _, from := range either(s.opening) {
-		for _, to := range either(s.closing) {
-			fits := func(i int) bool { return s.used.at(i) > 0 && math.Abs(to.at(i)-from.at(i)-s.used.at(i)) < 1e-6 }
-			if from != to && s.share(fits, from, to, s.used) > 0.5 {
-				s.opening, s.closing = from, to
-				from.taken, to.taken = true, true
-				return
-			}
-		}
-	}
-}
-
-// checkBesideCounter asks about the columns that would change the units of a counter.
-func (s *sheet) checkBesideCounter() error {
-	isFactor := func(c *column) bool {
-		isTitled := factorWords.in(c.meaning.Words) && !slices.Contains(c.meaning.Words, "power")
-		return isTitled && s.share(func(i int) bool { return c.at(i) != 1 }, c, s.closing) > 0
-	}
-	if factors := s.free(isFactor); len(factors) > 0 {
-		return doubt.Ask(fmt.Sprintf("the column %s may multiply the counters. If it does, add the column Delivered (kWh)", factors[0]),
-			doubt.With("ignore-column", factors[0].flag).Means("the counters are the energy"))
-	}
-	if s.opening != nil {
-		return nil
-	}
-	for _, c := range s.lowerThan(s.closing) {
-		differs := func(i int) bool { return math.Abs(c.at(i)-s.startAt(i, s.closing)) > 1e-6 }
-		if s.share(differs, c, s.closing) == 0 {
-			continue // it has the cluster's registers
-		}
-		answers := []doubt.Answer{doubt.With("opening-column", c.flag).Means("the counter at the start")}
-		if s.flagged == nil && s.Options.Values == "" {
-			answers = append(answers, doubt.With("value-column", c.flag).And("values", string(intervals.IntervalEnergy)).Means("the energy"))
-		}
-		answers = append(answers, doubt.With("ignore-column", c.flag).Means("the counters go on from the cluster's registers"))
-		return doubt.Ask(fmt.Sprintf("the numbers of the column %s are below the counters in %s", c, s.closing), answers...)
-	}
-	return nil
 }

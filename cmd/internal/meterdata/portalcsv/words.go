@@ -161,3 +161,6 @@ func MeaningOf(title string) Meaning {
 	}
 	return m
 }
+
+// WordsOf returns [Meaning.Words] alone, which is much cheaper.
+func WordsOf(text string) []string { return newLabel(text).words }
