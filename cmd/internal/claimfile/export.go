@@ -78,6 +78,8 @@ func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
 		switch {
 		case errors.Is(err, intervals.ErrNoZone) && o.TZ == nil: // a claim needs only the days, which local times name
 			o.TZ = time.UTC
+		case errors.Is(err, intervals.ErrNoInterval) && o.Interval == 0: // the day of a single value is enough too
+			o.Interval = time.Hour
 		case asks && o.MeterColumns == nil && r.meterColumnsIn(question) != nil:
 			o.MeterColumns = r.meterColumnsIn(question)
 		case err != nil && !asks && g == nil:

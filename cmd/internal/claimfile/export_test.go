@@ -67,6 +67,7 @@ func TestLayoutsOfPlatforms(t *testing.T) {
 		{"Datum;Zähler;Verbrauch in kWh" + strings.ReplaceAll(twice(27, func(m, i int) string {
 			return fmt.Sprintf("%d/11/2026;%d;%.2f", i+1, m, use(i))
 		}), ".", ","), "", "15.4 kWh on 2 meters\\."},
+		{"Date,47001,47002|2026-11-30,41.5,4", "values=interval", "45.5 kWh on 2 meters"},
 		{hourly(5, 5, "Z"), "", "0.35 kWh on 1 meter"},
 	})
 }

@@ -35,7 +35,9 @@ type Meter struct {
 	StartAt int64 // unix ms
 }
 
-func (m Meter) isEnergy() bool { return unit.InKWh("0", m.Unit) != "" }
+func (m Meter) isEnergy() bool {
+	return slices.Contains(energyUnits, m.Unit) || m.Unit != "" && unit.InKWh("0", m.Unit) != ""
+}
 
 func (m Meter) quantity(units uint64) string {
 	return unit.ForPeople(unit.Plain(units, m.Decimals), m.Unit)

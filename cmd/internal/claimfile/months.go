@@ -136,8 +136,8 @@ func (c calendar) period(text string) (claim.Month, bool) {
 	return c.between(days[0], days[1])
 }
 
-// longestPeriod is that of a billing cycle. A longer one has more than a month's energy.
-const longestPeriod = 45 * 24 * time.Hour
+// billingCycle is the longest period of a row. A longer one has more than a month's energy.
+const billingCycle = 45 * 24 * time.Hour
 
 // between returns the month that has most of the days between two dates.
 func (c calendar) between(from, to string) (month claim.Month, is bool) {
@@ -146,7 +146,7 @@ func (c calendar) between(from, to string) (month claim.Month, is bool) {
 		first, isFirst := table.ParseDay(from, monthFirst)
 		last, isLast := table.ParseDay(to, monthFirst)
 		length := last.Sub(first)
-		if !isFirst || !isLast || length < 0 || length > longestPeriod {
+		if !isFirst || !isLast || length < 0 || length > billingCycle {
 			continue
 		}
 		middle := monthAt(first.Add(length / 2))

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -37,7 +38,10 @@ func (c *column) isStatus() bool {
 		return true
 	}
 	return slices.ContainsFunc(c.distinct(), func(cell string) bool {
-		words := portalcsv.WordsOf(cell)
+		words := strings.FieldsFunc(strings.ToLower(cell), func(r rune) bool { return !unicode.IsLetter(r) })
+		if strings.ContainsFunc(cell, func(r rune) bool { return r > unicode.MaxASCII }) {
+			words = portalcsv.WordsOf(cell) // too slow for all names of customers
+		}
 		return isDoubtful(words) || isTitled && len(words) > 0 && soundWords.covers(words)
 	})
 }

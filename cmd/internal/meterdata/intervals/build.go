@@ -10,6 +10,9 @@ import (
 	"time"
 )
 
+// ErrNoInterval concerns a file that has one time for each meter.
+var ErrNoInterval = errors.New("the times in the file do not show the length of an interval: set --interval")
+
 // Build assigns a time span to every value and returns the file. This needs all values,
 // because they determine the interval length.
 func (b *Builder) Build() (File, error) {
@@ -50,7 +53,7 @@ func (b *Builder) chooseInterval() error {
 		step := mostFrequentStep(b.meters)
 		haveLengths := slices.ContainsFunc(b.meters, func(m *MeterBuilder) bool { return len(m.values) > 0 && m.values[0].length > 0 })
 		if !haveLengths && (step < MinInterval || step > MaxInterval) {
-			return errors.New("the times in the file do not show the length of an interval: set --interval")
+			return ErrNoInterval
 		}
 		b.options.Interval = step
 	}
