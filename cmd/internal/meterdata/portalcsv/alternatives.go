@@ -187,7 +187,7 @@ func (c *collector) isOutOfScale(g, other *group) bool {
 	f := g.figures
 	scale := max(other.figures.Highest, -other.figures.Lowest)
 	switch {
-	case g.mayCount() && other.mayCount() && f.Varies() && c.b.Options().Values != intervals.IntervalEnergy:
+	case g.mayCount() && other.mayCount() && c.b.Options().Values != intervals.IntervalEnergy:
 		return false
 	case g.shape.IsRegister() && other.shape.IsRegister(), g.unit.kind != noUnit && f.Values >= manyValues:
 		return false

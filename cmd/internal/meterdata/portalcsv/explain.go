@@ -343,6 +343,8 @@ func (x *explainer) isProven(found evidence.Finding, g, source *group) bool {
 	switch {
 	case found.Proven(x.pairs):
 		return true
+	case found.Checks == 0 && x.c.b.Options().Values == intervals.RegisterValue:
+		return false // Both are registers.
 	case found.Relation == evidence.Counter && g.label.isRegister() && g.figures.Values == len(g.streams):
 		return true // A single reading has no energy.
 	case len(x.groups) > fewColumns:
