@@ -103,7 +103,7 @@ func TestFlagsOfColumns(t *testing.T) {
 		{metered("a,b,c", "<,x,{use}\n<,y,{other}", 3), "type-column=b", "x 0.8; y 0.485"},
 		{"a,b,c\n2026-11-17 00:00,2026-11-17 02:00,500\n", "tz=UTC end-column=b unit=w", "c 1"},
 		{"a,b,c\n2026-11-17,1,0.7\n2026-11-17,2,0.4\n", "tz=UTC clock-column=b", "c 1.1"},
-		{"time,Meterstand,b\n2026-11-17T00:00Z,500,0.21\n2026-11-17T01:00Z,500,0.24\n", "values=register", "b 0.03; Meterstand 0"},
+		{"time,Meterstand,Export\n2026-11-17T00:00Z,500,0.21\n2026-11-17T01:00Z,500,0.24\n", "values=register", "Export 0.03; Meterstand 0"},
 		{metered("a,b", "<,{use}", 3), "ignore-column=9", `no ignored column "9" in the header ["a" "b"]`},
 	} {
 		var o intervals.Options

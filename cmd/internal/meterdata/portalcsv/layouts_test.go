@@ -150,7 +150,7 @@ func newSample(r *rand.Rand) sample {
 	if g.comma {
 		s.full[len(s.full)-1].Value = "comma"
 	}
-	if !isRegister {
+	if !isRegister && (!wide || g.rows > 2) { // Two rows of a sheet cannot show that a counter began again.
 		g.addDerived(uses, wide)
 	}
 	s.text = g.text()
