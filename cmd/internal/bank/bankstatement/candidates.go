@@ -114,11 +114,13 @@ func (t *sheet) withSigns(r reading) (list []reading) {
 		}
 		r.unusedSigns = append(r.unusedSigns, c.column)
 	}
-	list = append(list, r)
-	if !t.profiles[r.amount].signed {
-		list = append(list, byBalance)
+	switch {
+	case t.profiles[r.amount].signed:
+		return []reading{r}
+	case t.Oldest == wentOut:
+		return []reading{byBalance}
 	}
-	return list
+	return append(list, r, byBalance)
 }
 
 // signsAreBalances reports whether the flags say that only the balance shows the signs.
@@ -243,6 +245,9 @@ func (t *sheet) withEnds(r reading) []reading {
 	}
 	if t.maySummarise(r.sequence.oldest, r.side) && t.maySummarise(r.sequence.newest, r.side) {
 		list = append(list, with(endsBalances))
+	}
+	if r.balance != none && t.maySummarise(r.sequence.oldest, r.side) {
+		list = append(list, with(endsOpening))
 	}
 	if t.maySummarise(r.sequence.lastRow, r.side) {
 		list = append(list, with(endsTotalled))

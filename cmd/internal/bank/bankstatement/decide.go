@@ -35,13 +35,14 @@ func strongest(all []*reading) (best []*reading, proven bool) {
 	named := having(func(r *reading) bool { return r.named })
 	for _, level := range []fit{fits, fitsAtEnds} {
 		if both := having(func(r *reading) bool { return r.named && r.fit == level }); len(both) > 0 {
-			return leastUnread(both), true
+			return append(leastUnread(both), rivalsOfOpening(both, named)...), true
 		}
 	}
 	if standing := having(func(r *reading) bool { return r.named && r.fit != fails }); len(standing) > 0 {
 		named = standing
 	}
-	if best = append(named, leastUnread(having(func(r *reading) bool { return r.fit == fits }))...); len(best) > 0 {
+	fitting := leastUnread(having(func(r *reading) bool { return r.fit == fits }))
+	if best = slices.Concat(named, fitting, rivalsOfOpening(fitting, all)); len(best) > 0 {
 		return best, true
 	}
 	if standing := having(func(r *reading) bool { return r.fit != fails }); len(standing) > 0 {
@@ -50,7 +51,19 @@ func strongest(all []*reading) (best []*reading, proven bool) {
 	if signed := having(func(r *reading) bool { return r.signed }); len(signed) > 0 {
 		return signed, true
 	}
+	if whole := having(func(r *reading) bool { return !r.partial }); len(whole) > 0 {
+		return whole, false
+	}
 	return all, false
+}
+
+// rivalsOfOpening returns the readings with the oldest row as a movement, if the balances fit it as the opening balance.
+// They also fit the first deposit on a new account.
+func rivalsOfOpening(best, others []*reading) []*reading {
+	if !slices.ContainsFunc(best, func(r *reading) bool { return r.ends == endsOpening }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(others), func(r *reading) bool { return r.ends != endsMove || r.fit != untested })
 }
 
 // leastUnread returns the readings that leave the fewest lines unread.

@@ -53,15 +53,18 @@
 //	rows.go        its titles and rows
 //	titles.go      the titles and words that are known
 //	numerals.go    amounts as people write them
+//	spellings.go   cells that only a flag or the currency explains
 //	days.go        days as people write them
 //	columns.go     the columns without amounts
 //	lines.go       what a row is under any reading
-//	money.go       the columns with numbers
+//	profiles.go    the numbers in each column
+//	money.go       the roles that flags and titles give them
 //	signs.go       the columns with words for the sign
 //	sequence.go    the orders of the rows
 //	reading.go     a reading, and a row under it
 //	candidates.go  all readings
 //	evidence.go    what speaks for each
+//	balances.go    whether the balances fit one
 //	totals.go      rows with totals
 //	decide.go      the choice among the readings
 //	questions.go   the flags that tell them apart

@@ -1,8 +1,7 @@
 package bankstatement
 
 import (
-	"errors"
-	"math/big"
+	"maps"
 	"slices"
 )
 
@@ -12,11 +11,13 @@ type evidence struct {
 	guessedFee   bool  // no title says that its column of fees has fees
 	unusedSigns  []int // columns that may have signs, and are taken for text
 
-	named  bool // flags or known titles give its columns their roles
-	signed bool // no other column has amounts, and these have signs
-	fit    fit
-	steps  int // from one balance to the next that hold
-	unread int // lines, as far as the balances were followed
+	named    bool // flags or known titles give its columns their roles, and it leaves no amounts out
+	signed   bool // no other column has amounts, and these have signs
+	partial  bool // it leaves out a column with amounts in the other rows, and no flag or title names its own
+	fit      fit
+	byChance bool // the balances fit, and prove nothing
+	steps    int  // from one balance to the next that hold
+	unread   int  // lines, as far as the balances were followed
 }
 
 // fit is what the balances say of a reading.
@@ -36,10 +37,11 @@ func (t *sheet) weigh(list []reading) (left []*reading) {
 		if !t.allowsMark(r) {
 			continue
 		}
-		r.named = t.isNamed(r)
+		r.named = t.isStated(r) && len(t.leftOut(r)) == 0
 		t.followBalances(r)
 		if t.isPossible(r) && t.allowsEnds(r) {
 			r.signed = !r.named && t.hasOwnSigns(r)
+			r.partial = !t.isStated(r) && len(t.leftOut(r)) > 0
 			left = append(left, r)
 		}
 	}
@@ -50,19 +52,22 @@ func (t *sheet) weigh(list []reading) (left []*reading) {
 // by known titles stands against them: the file then lacks a row, and is refused for that.
 func (t *sheet) isPossible(r *reading) bool {
 	switch {
-	case r.guessedFee, r.byBalance && !t.signsAreBalances():
+	case r.guessedFee:
 		return r.fit == fits
+	case r.byBalance && !t.signsAreBalances():
+		return r.fit == fits || r.byChance
 	case r.balance != none && len(t.money.balances) == 0:
 		return r.fit != fails && r.steps > 0
 	}
 	return true
 }
 
-// isNamed reports whether flags or known titles state the columns of a reading, and it leaves no amounts out.
-func (t *sheet) isNamed(r *reading) bool {
-	m := t.money
-	isStated := slices.Contains(m.amounts, r.amount) || r.amount == none && r.in == m.in && r.out == m.out
-	return isStated && len(t.leftOut(r)) == 0
+// isStated reports whether flags or known titles state the columns of a reading.
+func (t *sheet) isStated(r *reading) bool {
+	if r.amount != none {
+		return slices.Contains(t.money.amounts, r.amount)
+	}
+	return r.in == t.money.in && r.out == t.money.out
 }
 
 // leftOut returns the columns that have amounts just where the one column of a reading has none.
@@ -110,120 +115,43 @@ func (t *sheet) hasOnlyAmounts(r *reading) bool {
 	})
 }
 
-// followBalances tests whether each balance follows from the one before. For a reading by known titles it is enough
-// that the last follows from the first, because some banks shuffle the rows of a day.
-func (t *sheet) followBalances(r *reading) {
-	if r.balance == none && !t.statesBalances {
-		return
-	}
-	t.followSteps(r)
-	isTrusted := r.named && !r.guessedFee && !r.byBalance && (r.balance == none || len(t.money.balances) > 0)
-	switch {
-	case r.fit == fails && isTrusted:
-		r.fit = t.followEnds(r)
-	case r.fit == fails && t.isConstant(r.balance):
-		r.fit, r.steps = untested, 0
-	case r.fit == fits && t.fitsByChance(r):
-		r.fit = untested
-	}
-}
-
-// fitsByChance reports whether the balances prove nothing of a reading that fits them. It may take rows or the other
-// one of two columns for balances, or the numbers of the rows for amounts.
-func (t *sheet) fitsByChance(r *reading) bool {
-	if len(t.leftOut(r)) > 0 || r.balance == none && r.ends == endsBalances {
-		return true
-	}
-	if len(t.money.balances) == 0 && r.balance != none && t.alternate(r.moneyIn()[0], r.balance) {
-		return true
-	}
-	counts := func(column int) bool { return t.profiles[column].counts }
-	return !r.named && slices.ContainsFunc(r.moneyIn(), counts) || r.guessedFee && counts(r.fees[0])
-}
-
-func (t *sheet) isConstant(column int) bool { return column != none && !t.profiles[column].changes }
-
-// followSteps stops at the first balance that does not follow. A balance in a line without a day may be another
-// one, such as the money that is available. So it only counts if it fits, at least apart from the sign.
-func (t *sheet) followSteps(r *reading) {
-	var before *big.Int
-	sum, change := new(big.Int), new(big.Int)
-	moved, charged := false, false // since before, and in any step
-	loose := false                 // before is of a line without a day
-	for e := range t.entries(r) {
-		if e.err != nil {
-			if !isOfOtherMoney(e.err) {
-				r.unread++
-				before = nil
-			}
-			continue
-		}
-		sum.Add(sum, e.change())
-		moved = moved || e.change().Sign() != 0
-		charged = charged || e.fee != nil && before != nil
-		if e.balance == nil {
-			continue
-		}
-		isLoose := t.lines[e.index].kind == undated
-		switch {
-		case before == nil:
-		case change.Sub(e.balance, before).Cmp(sum) == 0:
-			r.steps++
-			if moved && (charged || !r.guessedFee) {
-				r.fit = fits
-			}
-		case !loose && !isLoose || change.CmpAbs(sum) == 0:
-			r.fit = fails
-			return
-		case !loose:
-			continue
-		}
-		before, loose = e.balance, isLoose
-		sum.SetInt64(0)
-		moved = false
-	}
-}
-
-// isOfOtherMoney reports whether a line is left out because it cannot have changed the balance.
-func isOfOtherMoney(err error) bool {
-	return errors.Is(err, errUnbooked) || errors.As(err, new(otherCurrencyError))
-}
-
-func (t *sheet) followEnds(r *reading) fit {
-	var ends balanceEnds
-	for e := range t.entries(r) {
-		if e.err == nil && t.lines[e.index].kind != undated {
-			ends.add(e)
-		}
-	}
-	opening, closing := ends.result()
-	switch {
-	case opening == nil:
-		return untested
-	case opening.Add(opening, &ends.total).Cmp(closing) == 0:
-		return fitsAtEnds
-	}
-	return fails
-}
-
 // assumesTooMuch reports whether the balances fit a simpler reading of the same column, or prove less than this one says.
 func (t *sheet) assumesTooMuch(r *reading, all []*reading) bool {
 	if r.fit != fits {
 		return false
 	}
 	if r.amount == none {
-		// Amounts without signs can go both ways in one column, so later debits do not prove the oldest row.
-		return r.in == none && !r.named && !t.hasBlankNeighbour(r.out) && !t.profiles[r.out].signed
+		return r.in == none && !t.profiles[r.out].signed && !t.provesOldest(r)
 	}
 	return r.byBalance && slices.ContainsFunc(all, func(other *reading) bool {
-		isSimpler := other.amount == r.amount && !other.byBalance || t.isHalfOfPair(other, r.amount)
-		return isSimpler && other.fit == fits && other.mark == r.mark && (other.named || other.sequence == r.sequence)
+		isRival := other.fit == fits && other.mark == r.mark && slices.Equal(other.moneyIn(), r.moneyIn())
+		return isRival && t.provesOldest(other) && (other.named || other.sequence == r.sequence)
 	})
 }
 
-// isHalfOfPair reports whether a reading has only a column for debits, and the file seems to have one for credits.
-func (t *sheet) isHalfOfPair(r *reading, column int) bool {
-	return r.out == column && r.in == none && (r.named || t.hasBlankNeighbour(column))
+// provesOldest reports whether a reading of one column has a reason for the direction of the oldest movement. The
+// balances only prove that of the later ones, and a column without signs may have both.
+func (t *sheet) provesOldest(r *reading) bool {
+	switch {
+	case r.byBalance:
+		return false
+	case r.side != none:
+		return r.named || hasBothWays(r.words)
+	}
+	return r.named || t.hasBlankNeighbour(r.moneyIn()[0]) || t.opensWithZero(r)
+}
+
+func hasBothWays(words map[string]bool) bool {
+	ways := slices.Collect(maps.Values(words))
+	return slices.Contains(ways, true) && slices.Contains(ways, false)
+}
+
+// opensWithZero reports whether the oldest movement is the first money on the account.
+func (t *sheet) opensWithZero(r *reading) bool {
+	for e := range t.movements(r) {
+		return e.amount.Sign() > 0 && e.balance != nil && e.balance.Cmp(e.change()) == 0
+	}
+	return false
 }
 
 // marksOf returns what the numbers of a reading show of their decimal mark. In a workbook, cells of the type number
@@ -263,10 +191,16 @@ func (t *sheet) separatesThousands(m marks, mark byte) bool {
 	return t.Money.Decimals == 0 || m.whole || hasMark(m.fine, mark)
 }
 
-// allowsEnds reports whether the last row has the sum of the others, if a reading takes it for a balance or a total.
+// allowsEnds reports whether the arithmetic supports a reading that takes the first or the last row for no movement.
 func (t *sheet) allowsEnds(r *reading) bool {
-	if r.ends == endsMove || t.Ends != "" {
+	switch {
+	case r.ends == endsMove || t.Ends != "":
 		return true
+	case r.ends == endsOpening:
+		return r.fit == fits && t.endsAddUp(r)
 	}
-	return r.fit != fails && t.endsAddUp(r)
+	if r.fit == fails || !t.endsAddUp(r) {
+		return false
+	}
+	return r.ends == endsBalances && r.fit == fits || !t.addsUpByChance(r)
 }

@@ -74,17 +74,26 @@ func newExport(seed uint64) *export {
 	}
 	if e.way == byBalanceAlone || r.IntN(3) > 0 {
 		e.roles = append(e.roles, "balance")
-		e.forward = e.way == byBalanceAlone || r.IntN(4) == 0
+		e.forward = r.IntN(4) == 0
 	}
 	for _, role := range []string{"row", "code", "number", "empty"} {
 		if r.IntN(5) == 0 {
 			e.roles = append(e.roles, role)
 		}
 	}
+	if e.way == byBalanceAlone && e.claimsOneWay() {
+		e.forward = true
+	}
 	if r.IntN(2) == 0 {
 		r.Shuffle(len(e.roles), func(i, j int) { e.roles[i], e.roles[j] = e.roles[j], e.roles[i] })
 	}
 	return e
+}
+
+// claimsOneWay reports whether a column without signs would pass for one of a single direction: by its title, by an
+// empty column beside it, or as the first money on an account. Only an opening balance can show that it has both.
+func (e *export) claimsOneWay() bool {
+	return e.titles == "known" || e.has("empty") || e.opening == -2*e.amounts[0]
 }
 
 // drawMovements prefers what misleads a reader: few rows, one direction, and round or equal amounts.
@@ -259,6 +268,11 @@ func (e *export) flags() []doubt.Flag {
 		a = a.And("in-word", "приход").And("out-word", "расход")
 	case byBalanceAlone:
 		a = a.And("sign-column", strconv.Itoa(1+slices.Index(e.roles, "balance")))
+		oldest := cameIn
+		if e.amounts[0] < 0 {
+			oldest = wentOut
+		}
+		a = a.And("oldest-row", oldest)
 	}
 	order := oldestFirst
 	if e.newestFirst {
@@ -297,7 +311,8 @@ func (e *export) provesItself() bool {
 	byTitles := e.titles == "known" && e.way < byUnknownWord
 	const enough = 6 // rows, against chance among small amounts
 	byBalances := e.has("balance") && len(e.amounts) >= enough && !e.days[0].Equal(e.days[len(e.days)-1])
-	return showsMark && (byTitles || byBalances && (e.forward || e.way <= bySuffix))
+	hasSigns := e.way == bySuffix || e.way == bySign && slices.Min(e.amounts) < 0
+	return showsMark && (byTitles || byBalances && (e.forward || hasSigns))
 }
 
 // A table gives its movements or a question, never another sum.

@@ -48,6 +48,12 @@ var (
 // placeOf reports whether a text is that of a balance, and whether it opens or closes a period.
 func placeOf(text string) (place int, is bool) {
 	text = strings.ToLower(text)
+	switch strings.TrimPrefix(text, "bal ") {
+	case "brought forward", "b/f":
+		return -1, true
+	case "carried forward", "c/f":
+		return 1, true
+	}
 	if !strings.Contains(text, "al") && !strings.Contains(text, "solde") && !strings.Contains(text, "stand") {
 		return 0, false // without the cost of the pattern
 	}

@@ -27,6 +27,7 @@ type Options struct {
 
 	InWords, OutWords []string // in the column for the sign
 	Booked, Unbooked  []string // further words in a column for the status
+	CurrencyWords     []string
 	IgnoreLines       []string
 
 	Decimal, Dates, Order, Oldest, Ends string // one of the choices of their settings
@@ -43,10 +44,11 @@ const (
 
 // The choices of the other settings.
 const (
-	decimalPoint, decimalComma           = "point", "comma"
-	oldestFirst, newestFirst             = "oldest-first", "newest-first"
-	cameIn, wentOut                      = "in", "out"
-	endsMove, endsBalances, endsTotalled = "movements", "balances", "total"
+	decimalPoint, decimalComma = "point", "comma"
+	oldestFirst, newestFirst   = "oldest-first", "newest-first"
+	cameIn, wentOut            = "in", "out"
+	endsMove, endsTotalled     = "movements", "total"
+	endsBalances, endsOpening  = "balances", "opening"
 )
 
 // Setting is a flag that says how a table is read.
@@ -87,6 +89,7 @@ func (o *Options) settings() []Setting {
 		{Name: "text-column", many: &o.Texts, Usage: column + "with the payer's text"},
 		{Name: "party-column", one: &o.Party, Usage: column + "with the name of the other side"},
 		{Name: "currency-column", one: &o.Currency, Usage: column + "with the currency of the amounts"},
+		{Name: "currency-word", many: &o.CurrencyWords, Usage: "a `WORD` with which the bank writes the cluster's currency"},
 		{Name: "status-column", many: &o.Statuses, Usage: column + "that says whether a row is booked"},
 		{Name: "booked-word", many: &o.Booked, Usage: "a further `WORD` that marks a booked row in a column for the status"},
 		{Name: "unbooked-word", many: &o.Unbooked, Usage: "a further `WORD` that marks a row that moved no money"},
@@ -109,8 +112,8 @@ func (o *Options) settings() []Setting {
 			Usage: "`DIRECTION` of the oldest movement, in or out, if only the balance shows the signs",
 		},
 		{
-			Name: "end-rows", one: &o.Ends, choices: []string{endsMove, endsBalances, endsTotalled},
-			Usage: "`KIND` of the first and the last row, if the last has the sum of the others: movements, balances or total",
+			Name: "end-rows", one: &o.Ends, choices: []string{endsMove, endsBalances, endsOpening, endsTotalled},
+			Usage: "`KIND` of the first and the last row, if their sums leave that open: movements, balances, opening or total",
 		},
 	}
 }

@@ -157,7 +157,10 @@ func (t *sheet) feesAnswer(r *reading) (a doubt.Answer) {
 func (t *sheet) endsProblem(list []*reading) string {
 	r := list[slices.IndexFunc(list, func(r *reading) bool { return r.ends != endsMove })]
 	i := r.sequence.newest
-	if r.ends == endsTotalled {
+	switch r.ends {
+	case endsOpening:
+		return fmt.Sprintf("line %d may be the opening balance, or the first money on the account", t.lines[r.sequence.oldest].Line)
+	case endsTotalled:
 		i = r.sequence.lastRow
 	}
 	return fmt.Sprintf("line %d has the sum of the other rows, so it may be a balance or a total", t.lines[i].Line)
@@ -201,6 +204,9 @@ func (t *sheet) answers(r *reading) []doubt.Flag {
 	own := t.Options
 	own.Amount, own.In, own.Out, own.Sign = "", "", "", ""
 	own.IgnoreLines, own.Oldest = nil, ""
+	if own.Ends == endsMove {
+		own.Ends = ""
+	}
 	own.Dates = t.provenDates
 	own.Fees = nil
 	for _, column := range r.fees {

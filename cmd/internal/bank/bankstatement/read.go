@@ -142,6 +142,9 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 	if len(all) == 0 {
 		return nil, errors.New("the archive has no statement: " + wanted)
 	}
+	if len(all) > 1 && (o.IgnoreLines != nil || o.Oldest != "") {
+		return nil, errors.New("--ignore-line and --oldest-row are about one file, and the archive has several: unpack it")
+	}
 	all[0].Notes = append(all[0].Notes, notes...)
 	return all, nil
 }

@@ -48,6 +48,17 @@ func (r *reading) numbersIn() []int {
 	return list
 }
 
+// takesForBalance reports whether a line is an end of the table that is a balance, whatever it looks like.
+func (r *reading) takesForBalance(i int) bool {
+	switch r.ends {
+	case endsBalances:
+		return i == r.sequence.oldest || i == r.sequence.newest
+	case endsOpening:
+		return i == r.sequence.oldest
+	}
+	return false
+}
+
 // entry is a line under a reading.
 type entry struct {
 	index    int // of the line
@@ -179,7 +190,7 @@ func (lr lineReader) isBlank(i int) bool {
 // statesBalance reports whether a line with a day is a balance, and no movement. It is if it has only a balance, in
 // any wording. A payer can write "balance" too: her row has an amount beside the balance.
 func (lr lineReader) statesBalance(e entry) bool {
-	if lr.r.ends == endsBalances && lr.r.sequence.isEnd(e.index) {
+	if lr.r.takesForBalance(e.index) {
 		return true
 	}
 	if lr.lines[e.index].label == "" {

@@ -22,7 +22,7 @@ var errNoMovement = errors.New("no row has a date and an amount, so it is empty,
 
 // readTable reads a CSV file or a workbook.
 func readTable(file []byte, o Options) (page, error) {
-	all, err := readRows(file)
+	all, err := readRows(file, o)
 	if err != nil {
 		return page{}, err
 	}
@@ -37,6 +37,11 @@ func readTable(file []byte, o Options) (page, error) {
 		return page{}, err
 	}
 	p := t.page(r)
+	for _, r := range all.Rows {
+		if t.isIgnored(r) {
+			p.Notes = append(p.Notes, fmt.Sprintf("Line %d is left out: %q.", r.Line, strings.Join(r.Filled(), " | ")))
+		}
+	}
 	for _, name := range all.Unread {
 		p.Notes = append(p.Notes, fmt.Sprintf("The sheet %q is not read: check that it names your account and currency.", name))
 	}
@@ -46,10 +51,21 @@ func readTable(file []byte, o Options) (page, error) {
 	return p, nil
 }
 
-// readRows splits a file with the separator that gives the most rows with a day and an amount.
-func readRows(file []byte) (table.Table, error) {
+// readRows splits a file into rows, of which some have a day and an amount.
+func readRows(file []byte, o Options) (table.Table, error) {
+	s := spellingOf(o)
+	all, err := splitRows(file, s)
+	if errors.Is(err, errNoMovement) {
+		s.packedDays = true
+		return splitRows(file, s)
+	}
+	return all, err
+}
+
+// splitRows splits a file with the separator that gives the most rows with a day and an amount.
+func splitRows(file []byte, s spelling) (table.Table, error) {
 	all, err := table.Read(file, func(r table.Row) int {
-		switch {
+		switch r = s.usual(r); {
 		case isTitles(r):
 			return 2 // a decimal comma separates the rows too, but not their titles
 		case isData(r):
@@ -63,7 +79,8 @@ func readRows(file []byte) (table.Table, error) {
 	if len(all.Rows) > 2*maxBookings {
 		return all, errTooMany
 	}
-	for _, r := range all.Rows {
+	for i, r := range all.Rows {
+		all.Rows[i] = s.usual(r)
 		if len(r.Cells) > maxColumns {
 			return all, fmt.Errorf("line %d has more than %d columns, so it is no table of movements: %s", r.Line, maxColumns, wanted)
 		}
@@ -125,7 +142,7 @@ func (t *sheet) describeShape() string {
 	if t.titles.Cells == nil {
 		return fmt.Sprintf("%d columns and no titles", t.width)
 	}
-	return fmt.Sprintf("the titles %q", t.titles.Filled())
+	return fmt.Sprintf("the titles %q", t.titles.Cells)
 }
 
 func newSheet(rows []table.Row, o Options) *sheet {
@@ -150,7 +167,7 @@ func newSheet(rows []table.Row, o Options) *sheet {
 }
 
 func (t *sheet) isIgnored(r table.Row) bool {
-	return slices.Contains(t.IgnoreLines, strconv.Itoa(r.Line))
+	return len(t.IgnoreLines) > 0 && slices.Contains(t.IgnoreLines, strconv.Itoa(r.Line))
 }
 
 // headLines is how far below the first row with a day and an amount the titles can be.

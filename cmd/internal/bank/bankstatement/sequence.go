@@ -14,8 +14,6 @@ type sequence struct {
 	lastRow        int // the one of these that is the last in the file
 }
 
-func (s *sequence) isEnd(i int) bool { return i == s.oldest || i == s.newest }
-
 // findSequences lists the orders of the lines, the likeliest first. The days leave open in which order the rows of
 // one day stand. A bank may also have booked the rows as they stand, whatever their days are.
 func (t *sheet) findSequences() {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // emptyWord stands for an empty cell among the words for the sign.
@@ -76,7 +77,7 @@ func (t *sheet) signColumns(amount int) (list []signColumn) {
 		return nil
 	}
 	for column := range t.width {
-		if column == amount || !t.isFree(column) || t.profiles[column].amounts > 0 || len(t.words(column)) == 0 {
+		if column == amount || !t.isFree(column) || !t.hasWordsOrCodes(column) {
 			continue
 		}
 		if c := t.readSignColumn(column, amount); t.maySign(c) {
@@ -96,10 +97,12 @@ func (t *sheet) certainSignColumn(amount int) int {
 		_, known := knownSign(word)
 		return known || isFlagged(word)
 	}
-	for _, column := range t.titled(titleSide) {
-		if column != amount && !t.profiles[column].fraction {
-			return column
-		}
+	titled := slices.DeleteFunc(t.titled(titleSide), func(column int) bool { return column == amount || t.profiles[column].fraction })
+	if slices.Contains(titled, amount+1) { // another one may belong to the balance
+		return amount + 1
+	}
+	if len(titled) > 0 {
+		return titled[0]
 	}
 	found := none
 	for column := range t.width {
@@ -135,9 +138,28 @@ func (t *sheet) maySign(c signColumn) bool {
 		return false
 	case t.titles.Cells == nil && len(c.unknown) == 1 && t.isOnlyText(c.column):
 		return false
+	case only(c.unknown, anyWord.MatchString):
+		return true
+	case len(c.unknown) > 2:
+		return false
+	case only(c.unknown, isOneCharacter):
+		return true
 	}
-	repeats := len(c.unknown) <= 2 && t.profiles[c.column].others > 2
-	return only(c.unknown, anyWord.MatchString) || repeats && only(c.unknown, twoWords.MatchString)
+	isText := t.isOnlyText(c.column) && t.profiles[c.column].others <= 2
+	return !isText && only(c.unknown, twoWords.MatchString)
+}
+
+func isOneCharacter(word string) bool { return utf8.RuneCountInString(word) == 1 }
+
+// hasWordsOrCodes reports whether a column has no numbers, or only two codes such as 0 and 1.
+func (t *sheet) hasWordsOrCodes(column int) bool {
+	list, p := t.words(column), t.profiles[column]
+	if p.amounts == 0 {
+		return len(list) > 0
+	}
+	numbersRows := p.counts && !slices.Contains(list, "0")
+	isCode := func(word string) bool { return word == "0" || word == "1" || word == "2" }
+	return len(list) == 2 && only(list, isCode) && !numbersRows && slices.Contains(t.money.possible, column)
 }
 
 // isOnlyText reports whether no other column can have the texts of the movements.

@@ -24,8 +24,11 @@ var (
 	titleText    = regexp.MustCompile(`descri|text|detail|memo|narrat|refer|purpose|message|remark|note|zweck|libell|concepto|causale|omschrijving|mededeling|name|payee|payer|^nom\b|naam|contrepartie`)
 	titleAccount = regexp.MustCompile(`^(iban )?(auftragskonto|kontoinhaber)|^own (account|iban)|^rekening(nummer)?$|^numéro de compte$|^iban/bban$|^account( number| no\.?| iban)?$`)
 	// titleAside matches further titles of columns that have neither amounts nor their signs.
-	titleAside = regexp.MustCompile(`particular|categor|channel|branch|countr|\bcity|\bbank$|product|cheque|\bchq|\bcheck|receipt|limit|creditor|debitor|` +
+	titleAside = regexp.MustCompile(`particular|categor|channel|branch|countr|\bcity|\bbank$|product|cheque|\bchq|\bcheck|receipt\b|limit|creditor|debitor|` +
+		`sender|recipient|beneficiar|counter.?part|customer|merchant|partner|empfänger|auftraggeber|^(from|to|user|account|method|location|source|tags?|labels?)$|` +
 		`\b(number|no|nr|id|iban|bic|rate|time)\b|nummer`)
+	// titlePaid matches a title of amounts that the holder of the account or the other side may have paid.
+	titlePaid = regexp.MustCompile(`\b(paid|sent|spent)\b`)
 	// exactAmount matches titles that mean nothing but the amount, such as "Betrag (EUR)".
 	exactAmount = regexp.MustCompile(`^(amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb)( ?\(.*\)| in eur| eur)?$`)
 	// titleCurrency matches what can be a currency in such a title.
@@ -41,10 +44,10 @@ var (
 // Words for the sign.
 var (
 	// wordIn and wordOut match the words that banks write in a column for the sign.
-	wordIn  = regexp.MustCompile(`^(\+|c|cr|crdt|credit|crédit|credito|crédito|k|kredit|kreedit|h|haben|haber|avere|bij|in|incoming|eingang|gutschrift|deposit|ma)\.?$`)
-	wordOut = regexp.MustCompile(`^(-|d|dr|db|dbit|debit|débit|debito|débito|debet|deebet|s|soll|debe|dare|af|out|outgoing|ausgang|belastung|lastschrift|withdrawal|wn)\.?$`)
+	wordIn  = regexp.MustCompile(`^(\+|c|cr|crdt|credit|crédit|credito|crédito|k|kredit|kreedit|h|haben|haber|avere|bij|(money |paid )?in|incoming|eingang|gutschrift|deposit|ma)\.?$`)
+	wordOut = regexp.MustCompile(`^(-|d|dr|db|dbit|debit|débit|debito|débito|debet|deebet|s|soll|debe|dare|af|(money |paid )?out|outgoing|ausgang|belastung|lastschrift|withdrawal|wn)\.?$`)
 	// wordMeans matches a word for the means of a payment. A column of such words has no signs.
-	wordMeans = regexp.MustCompile(`transfer|überweisung|virement|bonifico|overboeking|top.?up|^(sepa|wire|ach|swift)$`)
+	wordMeans = regexp.MustCompile(`transfer|überweisung|virement|bonifico|overboeking|top.?up|faster payment|^(sepa|wire|ach|swift|bacs)$`)
 	// titleSide matches the title of the column for the sign.
 	titleSide = regexp.MustCompile(`^([dcsh]|dr|cr)[ /-]?([dcksh]|cr|dr)$|(deb|soll|\baf\b).*(cred|kre|haben|bij)|(cred|haben).*(deb|soll)|cdtdbt|^sign$|direction|richtung|^sens$|^in ?/ ?out$`)
 	// titleKind matches that of a column which may have such words.

@@ -78,23 +78,66 @@ func (t *sheet) isTotalled(column int) bool {
 // endsAddUp reports whether the rows that a reading takes for balances or a total agree with the movements.
 func (t *sheet) endsAddUp(r *reading) bool {
 	s := r.sequence
-	lr := t.readerFor(r)
-	sum, count := new(big.Int), 0
-	for e := range t.entries(r) {
-		if e.err == nil && !e.isBalance {
-			sum.Add(sum, e.change())
-			count++
-		}
+	if s.oldest == s.newest {
+		return false
 	}
+	lr := t.readerFor(r)
+	if r.ends == endsOpening { // the next balance shows the rest
+		return r.balance != none && lr.balances[s.oldest].isBlank()
+	}
+	sum, count := t.sumOf(r)
 	if r.ends == endsTotalled {
 		total, err := lr.asWritten(s.lastRow)
-		return err == nil && count > 1 && at(lr.balances, s.lastRow).isBlank() && total.Cmp(sum) == 0
+		return err == nil && at(lr.balances, s.lastRow).isBlank() && total.Cmp(sum) == 0
 	}
 	opening, closing := lr.ownBalance(s.oldest), lr.ownBalance(s.newest)
-	if opening == nil || closing == nil || count == 0 || sum.Sign() == 0 {
+	if opening == nil || closing == nil || count == 0 {
 		return false
 	}
 	return sum.Add(sum, opening).Cmp(closing) == 0
+}
+
+// sumOf returns the sum and the number of the movements of a reading.
+func (t *sheet) sumOf(r *reading) (sum *big.Int, count int) {
+	sum = new(big.Int)
+	for e := range t.movements(r) {
+		sum.Add(sum, e.change())
+		count++
+	}
+	return sum, count
+}
+
+// addsUpByChance reports whether the last row may well be a payment, although it has the sum of the others. Equal and
+// round amounts often add up. The names of two balances have a word in common.
+func (t *sheet) addsUpByChance(r *reading) bool {
+	s := r.sequence
+	sum, count := t.sumOf(r)
+	last := s.newest
+	if r.ends == endsTotalled {
+		last = s.lastRow
+	}
+	if sum.Sign() == 0 || r.ends == endsTotalled && count < 2 {
+		return true
+	}
+	const roundDigits = 2
+	total, _ := t.readerFor(r).asWritten(last) // it adds up
+	if len(strings.Trim(total.String(), "-0")) > roundDigits {
+		return false
+	}
+	return r.ends == endsTotalled || !t.haveOwnWord(s.oldest, s.newest)
+}
+
+// haveOwnWord reports whether the texts of two lines have a word in common that no other line has.
+func (t *sheet) haveOwnWord(a, b int) bool {
+	words := func(i int) []string { return strings.Fields(fold(strings.Join(t.phrases(t.lines[i].Row), " "))) }
+	shared := slices.DeleteFunc(words(a), func(word string) bool { return !slices.Contains(words(b), word) })
+	for i := 0; i < len(t.lines) && len(shared) > 0; i++ {
+		if i != a && i != b {
+			others := words(i)
+			shared = slices.DeleteFunc(shared, func(word string) bool { return slices.Contains(others, word) })
+		}
+	}
+	return len(shared) > 0
 }
 
 // ownBalance returns the amount of a line if that can be the balance, or nil.
@@ -146,8 +189,8 @@ type totalsCheck struct {
 // has their value. Otherwise it may be a movement, and is listed.
 func (t *sheet) checkTotals(r *reading, entries []entry, p *page) {
 	c := totalsCheck{lineReader: t.readerFor(r), page: p}
-	if r.ends == endsTotalled && r.sequence.lastRow != none && !t.endsAddUp(r) {
-		p.Gaps = append(p.Gaps, fmt.Sprintf("line %d does not have the total of the movements", t.lines[r.sequence.lastRow].Line))
+	if t.Ends != "" && r.ends != endsMove && !t.endsAddUp(r) {
+		p.Gaps = append(p.Gaps, fmt.Sprintf("its first and last row do not add up as --end-rows %s says", r.ends))
 	}
 	if !slices.ContainsFunc(t.lines, func(l line) bool { return l.kind == undated }) {
 		return
@@ -181,7 +224,7 @@ func (c *totalsCheck) check(i int) {
 	case isSummary:
 		c.page.Notes = append(c.page.Notes, fmt.Sprintf("Line %d has no day, and is no movement: %q.", l.Line, strings.Join(l.Filled(), " ")))
 	case isAmount(l.Cell(max(c.r.amount, c.r.in))) || isAmount(l.Cell(c.r.out)) || l.Cell(c.day) == "":
-		c.page.leaveOut(l.Line, l.Filled(), errNoDate)
+		c.page.leaveOut(l.Line, l.Filled(), fmt.Errorf("it has no day: if it is no movement, add --ignore-line %d", l.Line))
 	}
 }
 
@@ -206,10 +249,18 @@ func (c *totalsCheck) mayBeMovement(i int) bool {
 		balance := c.balances[i].minor
 		return balance != nil && balance.Cmp(c.page.Closing) != 0 && balance.Cmp(c.page.Opening) != 0
 	}
-	if c.hasMoney(i, c.r.moneyIn()[0]) && c.r.in != none && c.r.out != none && c.hasMoney(i, c.r.out) {
-		return false
+	return !c.aloneFillsBoth(i) && !c.isSumOfSeveral(i)
+}
+
+// aloneFillsBoth reports whether a line has numbers in the columns for both directions, and no movement has.
+func (c *totalsCheck) aloneFillsBoth(i int) bool {
+	fillsBoth := func(j int) bool { return !at(c.amounts, j).isBlank() && !at(c.outs, j).isBlank() }
+	for j := range c.lines {
+		if c.lines[j].mayMove() && fillsBoth(j) {
+			return false
+		}
 	}
-	return !c.isSumOfSeveral(i)
+	return fillsBoth(i)
 }
 
 // isSumOfSeveral reports whether a line below the movements has an amount that none of them has, beside a mere name.

@@ -50,7 +50,8 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	}
 	if err := r.Check(); err != nil {
 		return r, shell.WithAdvice(fmt.Errorf("nothing is recorded from %s:\n  %w", path, err),
-			"Download the file again, whole and unchanged, or in another format. If the bank wrote it so, ask the bank, and record single movements by hand.")
+			"Download the file again, whole and unchanged, or in another format. If a line of a table is no movement, leave it out with --ignore-line. "+
+				"If the bank wrote it so, ask the bank, and record single movements by hand.")
 	}
 	ledger, err := readLedger(ctx, c, nodes)
 	if err != nil {

@@ -35,10 +35,11 @@ have. Nothing is changed.
 
    tallyvault treasury reconcile statement.csv --month 2026-11 --key auditor.key --genesis genesis.json
 
-The column with the amounts is found by its title or by the balance. If that is not clear, name
-it. Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
+A table is read if its titles or balances prove one reading. Otherwise you see the sums of each,
+and choose one; --save-bank-format keeps your answers for the next file.
+Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
 
-   tallyvault treasury reconcile statement.csv --amount-column "Paid in" --out-column "Paid out"`,
+   tallyvault treasury reconcile statement.csv --in-column Inn --out-column Ut --save-bank-format sparebank`,
 		Flags:  slices.Concat(shell.PeriodFlags(), readingFlags(), shell.ReadFlags()),
 		Action: treasuryReconcile,
 	}
