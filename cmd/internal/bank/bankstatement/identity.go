@@ -40,6 +40,7 @@ var (
 	smallNumber = regexp.MustCompile(`^\d{1,4}$`)
 	// longNumber matches a cell with nothing but a longer one.
 	longNumber = regexp.MustCompile(`^\d[\d /-]{4,}$`)
+	nonDigit   = regexp.MustCompile(`\P{Nd}`)
 	// identityForm matches the result of [Identity.String].
 	identityForm = regexp.MustCompile(`^~([a-z2-7]{4}(?:\.[a-z2-7]{4})+)(?: (\d\d:\d\d(?::\d\d)?))?$`)
 )
@@ -63,6 +64,9 @@ func (m Movement) Identity() Identity {
 		case mark == "1", fraction.FindString(mark) == strings.TrimLeft(mark, "+-"):
 		case smallNumber.MatchString(mark):
 			words = append(words, mark)
+		case rounded.MatchString(mark):
+		case !strings.ContainsFunc(mark, unicode.IsLetter): // a spreadsheet may have grouped its digits
+			codes = append(codes, wordsOf(nonDigit.ReplaceAllString(mark, ""))...)
 		default:
 			codes = append(codes, wordsOf(mark)...)
 		}
@@ -143,16 +147,16 @@ func ParseIdentity(text string) (Identity, bool) {
 func (id Identity) HasReferenceOf(m Movement) bool {
 	return slices.ContainsFunc(m.References, func(reference string) bool {
 		words := wordsOf(reference)
-		return len(words) == 1 && !smallNumber.MatchString(words[0]) && slices.Contains(id.codes, digest(m.Amount, words[0]))
+		return len(words) == 1 && !smallNumber.MatchString(words[0]) && id.has(digest(m.Amount, words[0]))
 	})
 }
 
 // Compare compares the identities of two movements with the same amount. Another layout may show more, fewer or other
 // codes and words of one movement, so there it takes both the time and a code to prove two.
 func (id Identity) Compare(other Identity) Likeness {
-	otherCodes := !hasAll(id.codes, other.codes) && !hasAll(other.codes, id.codes)
+	otherCodes := !id.hasAll(other.codes) && !other.hasAll(id.codes)
 	otherTime := !strings.HasPrefix(id.clock, other.clock) && !strings.HasPrefix(other.clock, id.clock)
-	sameSecond := id.clock == other.clock && len(id.clock) == len(time.TimeOnly)
+	sameSecond := id.clock == other.clock && id.hasSeconds()
 	if id.layout != other.layout {
 		switch {
 		case otherCodes && otherTime && !mayBeZones(id.clock, other.clock):
@@ -163,6 +167,8 @@ func (id Identity) Compare(other Identity) Likeness {
 		return Same
 	}
 	switch {
+	case otherCodes && sameSecond && slices.ContainsFunc(id.codes, other.has):
+		return Unclear // a spreadsheet may have changed one code
 	case otherCodes:
 		return Different
 	case otherTime && len(id.codes) > 0 && mayBeZones(id.clock, other.clock):
@@ -175,8 +181,15 @@ func (id Identity) Compare(other Identity) Likeness {
 	return Same
 }
 
-func hasAll(codes, some []string) bool {
-	return !slices.ContainsFunc(some, func(code string) bool { return !slices.Contains(codes, code) })
+// hasSeconds reports whether the time is exact. Some banks write 00:00:00 or 12:00:00 into every row.
+func (id Identity) hasSeconds() bool {
+	return len(id.clock) == len(time.TimeOnly) && !strings.HasSuffix(id.clock, ":00")
+}
+
+func (id Identity) has(code string) bool { return slices.Contains(id.codes, code) }
+
+func (id Identity) hasAll(codes []string) bool {
+	return !slices.ContainsFunc(codes, func(code string) bool { return !id.has(code) })
 }
 
 // mayBeZones reports whether two times of day can be one moment in two time zones.
