@@ -2,7 +2,6 @@ package table
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,11 +43,10 @@ type List struct {
 
 // ListOptions are a person's answers to the questions of a list.
 type ListOptions struct {
-	Decimal string            // "point", "comma", or "" if the file must show it
-	Places  map[string]string // by [Column.Title]: the title that the file has for it, or its number from 1
+	Decimal string // "point", "comma", or "" if the file must show it
 }
 
-// With returns the options with further flags: decimal, and TITLE-column for the place of a column.
+// With returns the options with further flags.
 func (o ListOptions) With(flags []doubt.Flag) (ListOptions, error) {
 	for _, f := range flags {
 		if err := o.Set(f.Name, f.Value); err != nil {
@@ -58,15 +56,8 @@ func (o ListOptions) With(flags []doubt.Flag) (ListOptions, error) {
 	return o, nil
 }
 
-// Set applies one flag. Copies of the options do not change.
+// Set applies one flag.
 func (o *ListOptions) Set(flag, value string) error {
-	if title, is := strings.CutSuffix(flag, "-column"); is {
-		places := map[string]string{}
-		maps.Copy(places, o.Places)
-		places[strings.ReplaceAll(title, "-", " ")] = value
-		o.Places = places
-		return nil
-	}
 	if flag != decimalFlag {
 		return fmt.Errorf("--%s is no option of a list", flag)
 	}
@@ -86,7 +77,7 @@ func ReadList(file []byte, columns []Column) (List, error) {
 // out rows that repeat the titles or have none of the known cells, and sets rows of totals apart.
 func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 	chance := min(1, strings.Count(required(columns), ",")) // One title may be there by chance, unless the list needs no more.
-	t, err := Read(file, func(r Row) int { return max(0, o.titlesIn(r, columns)-chance) })
+	t, err := Read(file, func(r Row) int { return max(0, titlesIn(r, columns)-chance) })
 	if err != nil {
 		return List{}, err
 	}
@@ -95,12 +86,12 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 	}
 	first, most := 0, 0
 	for i, r := range t.Rows[:min(len(t.Rows), sampleRows)] {
-		if count := o.titlesIn(r, columns); count > most {
+		if count := titlesIn(r, columns); count > most {
 			first, most = i, count
 		}
 	}
 	l := List{Unread: t.Unread, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
-	if err := l.findColumns(columns, o.Places); err != nil {
+	if err := l.findColumns(columns); err != nil {
 		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
 	}
 	if at := slices.IndexFunc(t.Rows[:first], l.looksLikeRow); at >= 0 {
@@ -115,15 +106,9 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 }
 
 // titlesIn returns the number of known columns whose titles a row has.
-func (o ListOptions) titlesIn(r Row, columns []Column) (count int) {
+func titlesIn(r Row, columns []Column) (count int) {
 	for _, c := range columns {
-		var has bool
-		if name, chosen := o.Places[c.Title]; chosen {
-			has = placeOf(name, r) >= 0
-		} else {
-			has = slices.ContainsFunc(r.Cells, c.has)
-		}
-		if has {
+		if slices.ContainsFunc(r.Cells, c.has) {
 			count++
 		}
 	}
@@ -245,27 +230,15 @@ func IsDate(cell string) bool {
 	return dayFirst || monthFirst || month
 }
 
-// findColumns finds the place of each column among the titles. A column that a person has chosen has no other role.
-func (l *List) findColumns(columns []Column, chosen map[string]string) error {
-	free := slices.Clone(l.Header.Cells)
-	for _, title := range slices.Sorted(maps.Keys(chosen)) {
-		at := placeOf(chosen[title], l.Header)
-		if at < 0 {
-			return fmt.Errorf("there is no column %.40q: the titles are %.40q", chosen[title], l.Header.Filled())
-		}
-		if free[at] == "" {
-			return fmt.Errorf("the column %.40q is named for two roles", l.Header.Cells[at])
-		}
-		free[at] = ""
-	}
+// findColumns finds the place of each column among the titles.
+func (l *List) findColumns(columns []Column) error {
+	titles := l.Header.Cells
 	for _, c := range columns {
-		at := slices.IndexFunc(free, c.has)
-		switch name, isChosen := chosen[c.Title]; {
-		case isChosen:
-			at = placeOf(name, l.Header)
+		at := slices.IndexFunc(titles, c.has)
+		switch {
 		case at < 0 && !c.Optional:
 			return fmt.Errorf("no column has the title %q: want %s", c.Title, required(columns))
-		case at >= 0 && slices.ContainsFunc(free[at+1:], c.has):
+		case at >= 0 && slices.ContainsFunc(titles[at+1:], c.has):
 			return fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
 		}
 		remark, _ := c.remarkIn(l.Header.Cell(at))
