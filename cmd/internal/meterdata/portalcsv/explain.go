@@ -396,6 +396,7 @@ func (x *explainer) drop(found evidence.Finding, g, source *group, asRegister bo
 	case found.Relation == evidence.Copy && !x.isDifference(g), found.Checks == 0:
 	case !asRegister:
 		source.shape = evidence.Intervals
+	case found.Relation == evidence.Counter && found.Breaks == 0: // Equal steps are those of a copy too.
 	case source.figures.Falls == 0:
 		source.shape = evidence.Register
 	}

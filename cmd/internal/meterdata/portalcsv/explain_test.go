@@ -64,6 +64,7 @@ func TestFurtherColumns(t *testing.T) {
 		{"both readings and the use", "time,Previous Reading,Current Reading,Consumption", "<,{opening},{counter},{use}", 3, "Consumption 0.8"},
 		{"both readings", "time,Previous Reading,Current Reading", "<,{opening},{counter}", 3, "Current Reading 0.8"},
 		{"both readings below unknown titles", "time,Awali,Mwisho", "<,{opening},{counter}", 9, "--value-column Mwisho --opening-column Awali"},
+		{"a copy that rises", "time,Today,Kiasi", "<,{other},{other}", 2, "--values interval or --values register"},
 		{"a sheet of meters", "time,Amina,Baraka", "<,{use},{other}", 3, "Amina 0.8; Baraka 0.485"},
 		{"one with their sum", "time,Amina,Baraka,Jumla", "<,{use},{other},{sum}", 3, "Amina 0.8; Baraka 0.485"},
 		{"one with a flat load", "time,Amina,Flat", "<,{use},0.12", 3, "Amina 0.8; Flat 0.36"},
@@ -104,6 +105,7 @@ func TestFlagsOfColumns(t *testing.T) {
 		{"a,b,c\n2026-11-17 00:00,2026-11-17 02:00,500\n", "tz=UTC end-column=b unit=w", "c 1"},
 		{"a,b,c\n2026-11-17,1,0.7\n2026-11-17,2,0.4\n", "tz=UTC clock-column=b", "c 1.1"},
 		{"time,Meterstand,Export\n2026-11-17T00:00Z,500,0.21\n2026-11-17T01:00Z,500,0.24\n", "values=register", "Export 0.03; Meterstand 0"},
+		{metered("a,kWh", "<,{Wh}%", 3), "unit=kwh", `the column "kWh" has percentages: if they are energy, format its cells as numbers`},
 		{metered("a,b", "<,{use}", 3), "ignore-column=9", `no ignored column "9" in the header ["a" "b"]`},
 	} {
 		var o intervals.Options

@@ -150,7 +150,7 @@ func newSample(r *rand.Rand) sample {
 	if g.comma {
 		s.full[len(s.full)-1].Value = "comma"
 	}
-	if !isRegister && (!wide || g.rows > 2) { // Two rows of a sheet cannot show that a counter began again.
+	if !isRegister && (!wide || g.rows > 2) { // Among several meters, fewer rows show no relation.
 		g.addDerived(uses, wide)
 	}
 	s.text = g.text()
@@ -162,6 +162,9 @@ func (g *generator) uses() []usage {
 	start := time.Date(2026, 10, 29+g.IntN(3), 0, 0, 0, 0, time.UTC)
 	if g.step < 24*time.Hour && g.IntN(2) == 0 {
 		start = start.Add(time.Duration(g.IntN(24)) * time.Hour)
+	}
+	if g.rows == 2 { // A counter that begins again in its only step has the numbers of a further meter.
+		start = time.Date(2026, 10, 29, 0, 0, 0, 0, time.UTC)
 	}
 	uses := make([]usage, g.meters)
 	for m := range uses {

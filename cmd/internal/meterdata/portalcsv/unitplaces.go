@@ -18,6 +18,8 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	hasOwn := v.unit.kind != noUnit && v.unit.kind != otherUnit
 	v.unitAt = l.unitColumn(v.index, hasOwn)
 	switch beside := l.otherUnit(*v); {
+	case l.columns[v.index].affix == "%":
+		return fmt.Errorf("the column %q has percentages: if they are energy, format its cells as numbers", l.names[v.index])
 	case hasOwn && beside != "" && o.Unit == "":
 		return doubt.Ask(fmt.Sprintf("the title %q names another unit than %q beside its values", l.names[v.index], beside),
 			doubt.With("unit", string(v.unit.name)), unitAnswer(beside))
