@@ -74,7 +74,7 @@ func (t *sheet) sortNumbers(taken []int) {
 func (t *sheet) mayHaveMoney(column int) bool {
 	p := t.profiles[column]
 	switch {
-	case t.directionOf(column) != "" || t.hasTitle(column, titleAmount):
+	case t.isTitledMoney(column):
 		return true
 	case p.amounts < p.others:
 		return false
@@ -123,7 +123,7 @@ func (t *sheet) takeTitles() {
 func (t *sheet) onlyColumnFor(direction string) int {
 	found := none
 	for column, p := range t.profiles {
-		hasText := p.amounts == 0 && p.others > 0
+		hasText := p.amounts == 0 && p.others > 0 && !t.replacesAmounts(column)
 		isOther := t.hasRole(column) || t.hasTitle(column, titleBalance) || t.hasTitle(column, titleFee)
 		if hasText || isOther || t.directionOf(column) != direction {
 			continue
@@ -134,6 +134,23 @@ func (t *sheet) onlyColumnFor(direction string) int {
 		found = column
 	}
 	return found
+}
+
+// replacesAmounts reports whether a column is filled only in rows without an amount. Its cells are damaged amounts then.
+func (t *sheet) replacesAmounts(column int) bool {
+	for i := range t.lines {
+		if l := &t.lines[i]; !l.mayMove() || isBlank(l.Cell(column)) {
+			continue
+		}
+		if slices.ContainsFunc(t.money.possible, func(other int) bool { return t.isTitledMoney(other) && t.hasMoney(i, other) }) {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *sheet) isTitledMoney(column int) bool {
+	return t.directionOf(column) != "" || t.hasTitle(column, titleAmount)
 }
 
 // titledAmounts returns the columns whose titles state that they have all amounts.

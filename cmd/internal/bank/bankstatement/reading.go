@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"math/big"
+	"regexp"
 	"slices"
 )
 
@@ -194,10 +195,30 @@ func (lr lineReader) statesBalance(e entry) bool {
 		return true
 	}
 	if lr.lines[e.index].label == "" {
-		return e.balance != nil && lr.isBlank(e.index)
+		return e.balance != nil && lr.isBlank(e.index) && !lr.mayLackAmount(e.index)
 	}
 	amount, err := lr.asWritten(e.index)
 	return e.balance == nil || err != nil || amount.Sign() == 0 || amount.CmpAbs(e.balance) == 0
+}
+
+// accountName matches a text such as payer/city.
+var accountName = regexp.MustCompile(`\pL{2,}/\pL{2,}`)
+
+// mayLackAmount reports whether a line with only a balance could be a payment whose amount is lost, or unreadable in
+// the next column. The balance before it would show that, but the oldest line has none.
+func (lr lineReader) mayLackAmount(i int) bool {
+	if i != lr.r.sequence.oldest {
+		return false
+	}
+	l := &lr.lines[i]
+	texts := lr.phrases(l.Row)
+	if reference(l.Cell(lr.reference)) != "" || slices.ContainsFunc(texts, accountName.MatchString) {
+		return true
+	}
+	own := lr.r.moneyIn()
+	return len(own) == 1 && len(texts) > 1 && slices.ContainsFunc([]int{own[0] - 1, own[0] + 1}, func(other int) bool {
+		return !isBlank(l.Cell(other)) && lr.profiles[other].others == 1
+	})
 }
 
 // asWritten returns a balance that stands in the columns of the amounts.

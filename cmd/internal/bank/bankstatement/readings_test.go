@@ -162,8 +162,14 @@ func TestBalancesAndTotalsAreKnownByArithmetic(t *testing.T) {
 	const rows, balanced = "2026-12-13,a 1,800.00\n2026-12-14,b 2,-30.50\n", "2026-12-13,a 1,800.00,1000.00\n2026-12-14,b 2,-30.50,969.50\n"
 	const titles, pair = "Date,Text,Amount\n", "Date,Text,Debit,Credit\n2026-12-13,a 1,,800.00\n2026-12-14,b 2,30.50,\n"
 	runTables(t, map[string]tableTest{
-		"rows with only a balance": {text: "Date,Text,Amount,Rest\n2026-12-01,Overført,,200.00\n" + balanced + "2026-12-31,Videre,,969.50\n", want: proven},
-		"the same without days":    {text: "Date,Text,Ut,Inn,Rest\n,Overført,,,200.00\n2026-12-13,a 1,800.00,,-600.00\n", want: "12-13 -80000; 20000 to -60000"},
+		"rows with only a balance":        {text: "Date,Text,Amount,Rest\n2026-12-01,Overført,,200.00\n" + balanced + "2026-12-31,Videre,,969.50\n", want: proven},
+		"the same without days":           {text: "Date,Text,Ut,Inn,Rest\n,Overført,,,200.00\n2026-12-13,a 1,800.00,,-600.00\n", want: "12-13 -80000; 20000 to -60000"},
+		"a lost amount in the oldest row": {text: "Date,Text,Amount,Balance\n2026-12-01,payer/city,,200.00\n" + balanced, want: inAndOut + "; line 2: its amount cannot be read; 20000 to 96950"},
+		"the only credit is damaged":      {text: "Date,Debit,Credit\n2026-12-13,0,n/a\n2026-12-14,30.50,0\n", want: "12-14 -3050; line 2: its amount cannot be read"},
+		"the same under other titles": {
+			text: "Date,Text,Ut,Inn,Balance\n2026-12-13,grant,,#REF!,1000.00\n2026-12-14,rent,30.50,,969.50\n", flags: "--out-column ut",
+			want: "12-14 -3050; line 2: its amount cannot be read; 100000 to 96950",
+		},
 		"a lost amount":            {text: "Date,Text,Amount,Balance\n" + balanced + "2026-12-15,c 3,,900.00\n", want: inAndOut + "; a gap; 20000 to 90000"},
 		"another kind of balance":  {text: "Date,Text,Amount,Rest\n" + balanced + ",Disponibelt,,500.00\n", want: proven},
 		"balances in both columns": {text: "Date,Text,Amount,Rest\n2026-12-01,Overført,200.00,200.00\n" + balanced + "2026-12-31,Videre,969.50,969.50\n", want: proven},
