@@ -101,7 +101,7 @@ func (e *export) seriesOf(c channel, decimals int) (s series, err error) {
 		if until <= begins || until > ends {
 			continue
 		}
-		covered += p.MeasuredAt - p.IntervalStart
+		covered += e.onCalendar(p.MeasuredAt) - e.onCalendar(p.IntervalStart)
 		if hasEnergy := p.Register > s.points[i-1].Register; hasEnergy && !e.status.counts(e.statusTitle, e.statusTitle, p.Quality) {
 			s.hasSkips = true
 			s.extend(stretch{until - dayMs, until, i, i})
@@ -111,7 +111,7 @@ func (e *export) seriesOf(c channel, decimals int) (s series, err error) {
 	}
 	e.countOutside(s, 0, before)
 	e.countOutside(s, through, len(s.points)-1)
-	if missing := ends - begins - covered; !s.isCounter && missing > longDay-dayMs && len(s.stretches) > 0 {
+	if missing := ends - begins - covered; !s.isCounter && missing > 0 && len(s.stretches) > 0 {
 		e.gaps = append(e.gaps, c.meter.Meter.Meter)
 		e.missing += missing
 	}

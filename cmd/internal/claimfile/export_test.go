@@ -82,6 +82,7 @@ func TestAnHourBelongsToTheFilesOwnDay(t *testing.T) {
 		{hourly(-240, 959, ""), "other-months=skip", "198 kWh.*Left out, as you chose: 132 kWh"},
 		{hourly(-744, -1, ""), "other-months=skip", "refused: it has values from 2026-10-01"},
 		{hourly(-744, 2, ""), "other-months=skip", "refused: it has values from 2026-10-01"},
+		{hourly(0, 718, ""), "", "197.75 kWh.*warning: values are missing for 1 meter"},
 		{hourly(0, 47, ""), "", "13.2 kWh.*warning: values are missing for 1 meter"},
 	})
 	file, err := Read(save(t, "in.csv", hourly(0, 719, "+03:00")), company())
