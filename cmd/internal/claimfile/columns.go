@@ -37,7 +37,7 @@ func (g *grid) findColumns(ignored []string) error {
 	titles := slices.Clone(g.Titles)
 	if len(g.Rows) > 0 && !slices.ContainsFunc(g.Rows[0].Cells, hasDigit) && isUnits(g.Rows[0]) {
 		for i, cell := range g.Rows[0].Cells {
-			if cell != "" {
+			if cell != "" && cell != "-" {
 				titles[i] += " (" + strings.Trim(cell, "()[]") + ")"
 			}
 		}
@@ -67,8 +67,10 @@ func (g *grid) findColumns(ignored []string) error {
 
 func hasDigit(cell string) bool { return strings.ContainsAny(cell, "0123456789") }
 
+// isUnits reports whether a row has a unit of energy, and otherwise only dashes and currencies.
 func isUnits(row table.Row) bool {
-	return slices.ContainsFunc(row.Cells, isUnit) && (row.Cells[0] == "" || isUnit(row.Cells[0]))
+	isOther := func(cell string) bool { return cell != "-" && !isUnit(cell) && !currency.MatchString(" "+cell) }
+	return slices.ContainsFunc(row.Cells, isUnit) && !slices.ContainsFunc(row.Filled(), isOther)
 }
 
 // findKind sets the kind and the months of the title.

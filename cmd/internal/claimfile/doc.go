@@ -28,6 +28,7 @@
 //	beside.go               the other columns with numbers
 //	series.go               daily energy, or daily counters
 //	totals.go               its rows of totals
+//	importer.go             the options with which the importer reads an export
 //	export.go               the importer's result; channels.go chooses among the series of a meter
 //	days.go                 the days of an export
 //	status.go, counters.go  statuses, and the start of a series of counters, for both readers

@@ -2,15 +2,12 @@ package claimfile
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/big"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -64,68 +61,6 @@ func (r *reader) readExport(path string, g *grid) error {
 	}
 	e.noteReading(file.Summary)
 	return e.checkUnusable(file.Summary)
-}
-
-// importFile calls the importer. It answers those questions that do not concern a claim, or that its meters settle.
-func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
-	o, err := g.withColumns(r.Options)
-	if err != nil {
-		return intervals.File{}, err
-	}
-	for {
-		file, err := meterdata.ReadFile(path, r.Format, o)
-		question, asks := errors.AsType[*doubt.Question](err)
-		switch {
-		case errors.Is(err, intervals.ErrNoZone) && o.TZ == nil: // a claim needs only the days, which local times name
-			o.TZ = time.UTC
-		case errors.Is(err, intervals.ErrNoInterval) && o.Interval == 0: // the day of a single value is enough too
-			o.Interval = time.Hour
-		case asks && o.MeterColumns == nil && r.meterColumnsIn(question) != nil:
-			o.MeterColumns = r.meterColumnsIn(question)
-		case err != nil && !asks && g == nil:
-			return file, fmt.Errorf("%w. A sheet of the month needs the title Meter, or --meter-column", err)
-		default:
-			return file, err
-		}
-	}
-}
-
-// meterColumnsIn returns the columns of an answer that takes each of them as a meter, if all of them are registered.
-func (r *reader) meterColumnsIn(q *doubt.Question) []string {
-	isUnknown := func(title string) bool { return !r.names.isMeter(bracketed.ReplaceAllString(title, "")) }
-	for _, a := range q.Answers {
-		if len(a.Flags) != 1 || a.Flags[0].Name != "meter-columns" {
-			continue
-		}
-		if titles := strings.Split(a.Flags[0].Value, ","); !slices.ContainsFunc(titles, isUnknown) {
-			return titles
-		}
-	}
-	return nil
-}
-
-// withColumns adds the columns that the company's meters and the cells have shown to the importer's options.
-func (g *grid) withColumns(o intervals.Options) (intervals.Options, error) {
-	if g == nil || o.Layout == intervals.Wide {
-		return o, nil
-	}
-	o.MeterColumn = cmp.Or(o.MeterColumn, g.meter.flag)
-	if c := g.unitColumn(); c != nil {
-		o.UnitColumn = cmp.Or(o.UnitColumn, c.flag)
-	}
-	if o.QualityColumn != "" {
-		return o, nil
-	}
-	doubtful := slices.DeleteFunc(g.statusColumns(), func(c *column) bool {
-		return c.all(func(cell string) bool { return statusOf(c.title, cell) == "" })
-	})
-	if len(doubtful) > 1 {
-		return o, doubt.Ask(fmt.Sprintf("the columns %v have statuses, and only one can decide", doubtful), eachColumn("quality-column", doubtful)...)
-	}
-	if len(doubtful) == 1 {
-		o.QualityColumn = doubtful[0].flag
-	}
-	return o, nil
 }
 
 // onCalendar returns the instant at which clocks in UTC show the date and time that the file's clocks show at another.

@@ -68,6 +68,7 @@ func TestLayoutsOfPlatforms(t *testing.T) {
 			return fmt.Sprintf("%d/11/2026;%d;%.2f", i+1, m, use(i))
 		}), ".", ","), "", "15.4 kWh on 2 meters\\."},
 		{"Date,47001,47002|2026-11-30,41.5,4", "values=interval", "45.5 kWh on 2 meters"},
+		{"Time,m-1,m-2,m-3" + rows(0, 47, func(i int) string { return fmt.Sprintf("%s,%.2f,%.2[2]f,%.2f", hour(i), use(i), 2*use(i)) }), "", "52.8 kWh on 3 meters"},
 		{hourly(5, 5, "Z"), "", "0.35 kWh on 1 meter"},
 	})
 }

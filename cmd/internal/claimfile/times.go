@@ -135,7 +135,7 @@ func (t *times) addPeriods() {
 		if !c.taken && t.date == nil {
 			t.addDate(c)
 		}
-		c.taken = true
+		c.kind = harmless // 30.11.2026 is no number
 	}
 }
 
@@ -186,6 +186,7 @@ func (t *times) addDate(c *column) {
 		return is && month != t.expected && t.isNext(month)
 	}
 	if c.all(isOther) {
+		c.taken = true
 		t.witnesses = append(t.witnesses, witness{[]*column{c}, func(cells []string) (claim.Month, bool) { return monthOf(cells[0]) }})
 	}
 }

@@ -98,12 +98,13 @@ func (s Source) SaveFormat(c *cli.Context, answers []doubt.Flag, read intervals.
 		return nil
 	case isShipped(name):
 		return shell.Usage("--save-format %s: the program has a format with this name; choose another one", name)
-	case read.Format != string(meterdata.CSV):
-		return shell.Usage("--save-format is for csv files; %s files need no answers", read.Format)
 	}
 	o, err := s.Options(answers)
 	if err != nil {
 		return err
+	}
+	if read.Format != string(meterdata.CSV) && o.Claim.IsEmpty() {
+		return shell.Usage("--save-format is for csv files; %s files need no answers", read.Format)
 	}
 	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read.Understood).String())
 	if err != nil {

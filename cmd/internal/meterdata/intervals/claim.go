@@ -23,6 +23,11 @@ const (
 	FromCluster = "cluster" // it counts from the register that the cluster has
 )
 
+// IsEmpty reports whether the options have no answer.
+func (o ClaimOptions) IsEmpty() bool {
+	return len(o.CountedStatus)+len(o.SkippedStatus)+len(o.Channels) == 0 && o.OtherMonths+o.UnusableRows+o.CountFrom == ""
+}
+
 // answer fills in those answers that the options leave open.
 func (o *ClaimOptions) answer(with ClaimOptions) {
 	o.OtherMonths = cmp.Or(o.OtherMonths, with.OtherMonths)
