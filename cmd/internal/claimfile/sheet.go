@@ -281,7 +281,8 @@ func (s *sheet) checkDifference(at int, m Meter, used *big.Rat) error {
 	off := new(big.Rat).Sub(to, from)
 	if off.Sub(off, used).Abs(off).Cmp(room) > 0 {
 		row := s.Rows[at]
-		return doubt.Ask(fmt.Sprintf("%s is %s, but the counters go from %s to %s. Correct the row, or choose", s.used, s.used.of(row), s.opening.of(row), s.closing.of(row)),
+		return doubt.Ask(fmt.Sprintf("%s is %s, but the counters go from %s to %s. Correct the row, or choose",
+			s.used, s.used.of(row), s.opening.of(row), s.closing.of(row)),
 			doubt.With("ignore-column", s.opening.flag).Means("the energy counts"), s.byCounters())
 	}
 	isClaimed := m.Start > 0 && m.StartAt <= s.begins() && m.StartAt > m.CountsFrom && used.Sign() > 0

@@ -108,7 +108,8 @@ func (s *sheet) findOtherMonths() error {
 		return nil
 	}
 	last := others[len(others)-1]
-	return fmt.Errorf("line %d: the title %s names %s, and --month is %s: give the file of that month, or correct the title", s.Header.Line, last, last.months[0], s.Month)
+	return fmt.Errorf("line %d: the title %s names %s, and --month is %s: give the file of that month, or correct the title",
+		s.Header.Line, last, last.months[0], s.Month)
 }
 
 // demote changes the kind of a column of another month.

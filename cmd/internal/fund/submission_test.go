@@ -409,3 +409,13 @@ func TestTheSheetOfUnknownHouses(t *testing.T) {
 		t.Errorf("%s", &out)
 	}
 }
+
+// The price doubles on 2028-02-16. One value cannot have both prices.
+func TestAnExportIsDividedAtEachBoundary(t *testing.T) {
+	const periods = "Meter,From,To,Delivered (kWh)"
+	w := newWorld(t, "vera")
+	w.passUntil(february)
+	wantProblem(t, w.submit(february, periods, "e-1,2028-02-01,2028-02-20,30", "e-1,2028-02-21,2028-02-29,10").Findings, "within the days of one value")
+	w.settleMonth(february, periods, "e-1,2028-02-01,2028-02-15,30", "e-1,2028-02-16,2028-02-29,10")
+	w.wantUsed("500")
+}

@@ -238,20 +238,13 @@ func (w *world) answers() Answers {
 	return a
 }
 
-// tryRead reads a company's file with some flags, such as "values=register".
-func (w *world) tryRead(n claim.Name, text string, flags ...string) (claimfile.File, error) {
+// tryRead reads a company's file.
+func (w *world) tryRead(n claim.Name, text string) (claimfile.File, error) {
 	path := filepath.Join(w.t.TempDir(), "in.csv")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		w.t.Fatal(err)
 	}
-	request := RequestOf(w.answers(), n.Month)
-	for _, flag := range flags {
-		name, value, _ := strings.Cut(flag, "=")
-		if err := request.Options.Set(name, value); err != nil {
-			w.t.Fatal(err)
-		}
-	}
-	return claimfile.Read(path, request)
+	return claimfile.Read(path, RequestOf(w.answers(), n.Month))
 }
 
 func (w *world) read(n claim.Name, text string) claimfile.File { return must(w.tryRead(n, text)) }
