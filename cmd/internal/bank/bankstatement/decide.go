@@ -48,8 +48,8 @@ func strongest(all []*reading) (best []*reading, proven bool) {
 	if standing := having(func(r *reading) bool { return r.fit != fails }); len(standing) > 0 {
 		all = standing
 	}
-	if signed := having(func(r *reading) bool { return r.signed }); len(signed) > 0 {
-		return signed, true
+	if slices.ContainsFunc(all, func(r *reading) bool { return r.signed }) {
+		return having(func(r *reading) bool { return r.signed || r.byChance }), true
 	}
 	if whole := having(func(r *reading) bool { return !r.partial }); len(whole) > 0 {
 		return whole, false

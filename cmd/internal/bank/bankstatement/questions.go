@@ -76,7 +76,8 @@ func (t *sheet) firstOpen(list []*reading, topics []topic) int {
 
 func (t *sheet) amountsProblem(list []*reading) string {
 	r := list[0]
-	if slices.ContainsFunc(list, func(r *reading) bool { return r.fit == fails }) && slices.ContainsFunc(list, func(r *reading) bool { return r.fit == fits }) {
+	has := func(f fit) bool { return slices.ContainsFunc(list, func(r *reading) bool { return r.fit == f }) }
+	if has(fails) && has(fits) {
 		return "its titles and its balances disagree on the amounts"
 	}
 	sameColumns := !slices.ContainsFunc(list, func(other *reading) bool { return !slices.Equal(other.moneyIn(), r.moneyIn()) })

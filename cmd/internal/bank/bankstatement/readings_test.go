@@ -170,6 +170,10 @@ func TestBalancesAndTotalsAreKnownByArithmetic(t *testing.T) {
 			text: "Date,Text,Ut,Inn,Balance\n2026-12-13,grant,,#REF!,1000.00\n2026-12-14,rent,30.50,,969.50\n", flags: "--out-column ut",
 			want: "12-14 -3050; line 2: its amount cannot be read; 100000 to 96950",
 		},
+		"an account that is emptied": {
+			text: "Dag,A,B\n2026-12-13,,3.00\n2026-12-14,-3.00,0.00\n",
+			want: "(12-13 300; 12-14 -300 or 12-14 -300; 300 to 0)",
+		},
 		"a lost amount":            {text: "Date,Text,Amount,Balance\n" + balanced + "2026-12-15,c 3,,900.00\n", want: inAndOut + "; a gap; 20000 to 90000"},
 		"another kind of balance":  {text: "Date,Text,Amount,Rest\n" + balanced + ",Disponibelt,,500.00\n", want: proven},
 		"balances in both columns": {text: "Date,Text,Amount,Rest\n2026-12-01,Overført,200.00,200.00\n" + balanced + "2026-12-31,Videre,969.50,969.50\n", want: proven},

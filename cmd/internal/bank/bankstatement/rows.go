@@ -119,6 +119,7 @@ type sheet struct {
 	// What was found once.
 	values     map[valuesKey][]value
 	partnersOf map[int][]int
+	totalled   map[int]bool
 }
 
 // prepare finds all that does not depend on the reading of the amounts.
@@ -146,7 +147,7 @@ func (t *sheet) describeShape() string {
 }
 
 func newSheet(rows []table.Row, o Options) *sheet {
-	t := &sheet{Options: o, values: map[valuesKey][]value{}, partnersOf: map[int][]int{}}
+	t := &sheet{Options: o, values: map[valuesKey][]value{}, partnersOf: map[int][]int{}, totalled: map[int]bool{}}
 	at, begin := findTitles(rows)
 	if at >= 0 {
 		t.titles.Line = rows[at].Line

@@ -54,11 +54,14 @@ func (t *sheet) readSignColumn(column, amount int) signColumn {
 			continue
 		}
 		word := t.signWord(i, column)
-		if in, known := t.signOf(word); known {
+		switch in, known := t.signOf(word); {
+		case known:
 			c.known[word] = in
-		} else if !l.mayMove() || amounts[i].signed || !t.hasMoney(i, amount) {
+		case !l.mayMove() || amounts[i].signed || !t.hasMoney(i, amount):
 			continue
-		} else if len(c.unknown) <= fewWords && !slices.Contains(c.unknown, word) {
+		case len(c.unknown) > fewWords:
+			return c
+		case !slices.Contains(c.unknown, word):
 			c.unknown = append(c.unknown, word)
 		}
 		seen[l.Cell(column)] = true

@@ -72,7 +72,10 @@ func (t *sheet) hasSumOfOthers(i, column int) bool {
 func (t *sheet) isTotalled(column int) bool {
 	last := len(t.lines) - 1
 	p := t.profiles[column]
-	return t.lines[last].kind == undated && p.minus+p.plain > 1 && t.hasSumOfOthers(last, column)
+	if _, known := t.totalled[column]; !known {
+		t.totalled[column] = t.lines[last].kind == undated && p.minus+p.plain > 1 && t.hasSumOfOthers(last, column)
+	}
+	return t.totalled[column]
 }
 
 // endsAddUp reports whether the rows that a reading takes for balances or a total agree with the movements.
