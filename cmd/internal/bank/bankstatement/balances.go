@@ -26,15 +26,16 @@ func (t *sheet) followBalances(r *reading) {
 }
 
 // fitsByChance reports whether the balances prove nothing of a reading that fits them. It may take rows or the other
-// one of two columns for balances, or the numbers of the rows for amounts.
+// one of two columns for balances, or the numbers of the rows for money.
 func (t *sheet) fitsByChance(r *reading) bool {
 	if len(t.leftOut(r)) > 0 || r.balance == none && r.ends == endsBalances {
 		return true
 	}
-	if len(t.money.balances) == 0 && r.balance != none && t.alternate(r.moneyIn()[0], r.balance) {
+	counts := func(column int) bool { return t.profiles[column].counts }
+	isGuessed := len(t.money.balances) == 0 && r.balance != none
+	if isGuessed && (counts(r.balance) || t.alternate(r.moneyIn()[0], r.balance)) {
 		return true
 	}
-	counts := func(column int) bool { return t.profiles[column].counts }
 	return !r.named && slices.ContainsFunc(r.moneyIn(), counts) || r.guessedFee && counts(r.fees[0])
 }
 

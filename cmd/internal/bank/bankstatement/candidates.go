@@ -133,7 +133,7 @@ func (t *sheet) withBalances(r reading) (list []reading) {
 	columns := t.money.balances
 	if len(columns) == 0 {
 		columns = slices.DeleteFunc(t.guesses(), func(column int) bool {
-			return slices.Contains(r.moneyIn(), column) || column == r.side || !t.mayHaveBalances(column)
+			return slices.Contains(r.moneyIn(), column) || column == r.side || !t.mayHaveBalances(&r, column)
 		})
 		columns = append(columns, none)
 	}
@@ -145,9 +145,13 @@ func (t *sheet) withBalances(r reading) (list []reading) {
 	return list
 }
 
-// mayHaveBalances reports whether a column has neither the title of amounts nor the numbers of the rows.
-func (t *sheet) mayHaveBalances(column int) bool {
-	return t.directionOf(column) == "" && !t.hasTitle(column, exactAmount) && !t.profiles[column].counts
+// mayHaveBalances reports whether a column has no title of amounts. Beside known amounts, numbers that follow each
+// other are those of the rows.
+func (t *sheet) mayHaveBalances(r *reading, column int) bool {
+	if t.profiles[column].counts && t.isStated(r) {
+		return false
+	}
+	return t.directionOf(column) == "" && !t.hasTitle(column, exactAmount)
 }
 
 // withFees returns a reading with its fees included in the amounts and on top of them. Beside a balance, any other
