@@ -3,6 +3,7 @@ package fund
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math/big"
 	"strings"
 
@@ -26,6 +27,8 @@ func (w row) exact(title string, all uint64) (*big.Rat, error) {
 	text := w.cells[title]
 	share, isShare := shareIn(text)
 	switch {
+	case !isShare && title != "claimed" && !strings.ContainsAny(text, "0123456789"):
+		return nil, fmt.Errorf("%.40q is no quantity: write a number, a percentage, or x for all", text)
 	case !isShare:
 		return words.ExactQuantity(withUnit(text, cmp.Or(w.cells["unit"], ShownUnit(w.Unit))), w.Unit, w.Decimals)
 	case title == "claimed":

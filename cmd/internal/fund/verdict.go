@@ -136,7 +136,8 @@ func (b *ballot) noteAmount(signed []row, verdicts map[string]verdict) {
 		}
 	}
 	if len(signed) > 0 {
-		b.Note("  You accept %s of the %s that they claim. A ceiling can pay less.", b.money.Amount(eligible.String()), b.money.Amount(claimed.String()))
+		b.Note("  You accept %s of the %s that they claim. Each row is rounded down here, and a ceiling can pay less.",
+			b.money.Amount(eligible.String()), b.money.Amount(claimed.String()))
 	}
 	if unpriced > 0 {
 		b.Note("  You also accept %s, whose price the node does not state.", counted(unpriced, "repaired house"))
