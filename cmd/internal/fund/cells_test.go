@@ -34,7 +34,7 @@ func claimOfWh(claimed ...uint64) Answers {
 
 // eligibleIn returns the Wh that a file makes eligible, in order of meter, and its notes.
 func eligibleIn(a Answers, file []byte, flags []doubt.Flag) (eligible []uint64, notes []string, err error) {
-	sheet, err := ReadSheetWith("check", file, VerdictColumns, must(table.ListOptions{}.With(flags)))
+	sheet, err := ReadSheet("check", file, VerdictColumns, must(table.ListOptions{}.With(flags)))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -64,6 +64,7 @@ func TestCellsOfEligible(t *testing.T) {
 		{"Eligible", "101%", "101% is more than all"},
 		{"Eligible", "20 ¤", "the market counts MWh, not"},
 		{"Eligible", "#DIV/0!", "want digits"},
+		{"Eligible", "ü", "write a number, a percentage, or x for all"},
 		{"Eligible", "2026-03-01", "want digits"},
 		{"Eligible", "0.8 (or a percentage)", "want digits"},
 		{"Eligible (%)", "80", "[33200] []"},
@@ -273,7 +274,7 @@ func unknownMeters(n int) (Answers, Sheet) {
 		a.Open = append(a.Open, api.Reading{Meter: fmt.Sprint("m-", 1000+i)})
 		fmt.Fprintf(&file, "%s,other-%d,kWh,1,1,\ngrant/other-%[2]d/2027-12,m-1000,kWh,1,1,\n", december, i)
 	}
-	return a, must(ReadSheet("check.csv", []byte(file.String()), VerdictColumns))
+	return a, must(ReadSheet("check.csv", []byte(file.String()), VerdictColumns, table.ListOptions{}))
 }
 
 func TestUnknownMetersTakeLinearWork(t *testing.T) {

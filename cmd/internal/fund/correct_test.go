@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -230,7 +231,7 @@ func oneRow(eligible string, receipts ...any) Plan[*fsm.Correct] {
 	var file bytes.Buffer
 	fmt.Fprintf(&file, "Claim,Meter,Unit,Claimed,Eligible\n%s,e-1,kWh,100,%s\n", n, eligible)
 	facts := CorrectionFacts{Receipts: receipts, Agreements: []api.Agreement{{Payer: "grant", Provider: "sola"}}}
-	return Correct(a, must(ReadSheet("in.csv", file.Bytes(), CorrectionColumns)), "", facts, unlimited)
+	return Correct(a, must(ReadSheet("in.csv", file.Bytes(), CorrectionColumns, table.ListOptions{})), "", facts, unlimited)
 }
 
 func TestCorrectSettlementsWithoutMoney(t *testing.T) {

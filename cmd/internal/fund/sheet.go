@@ -123,12 +123,7 @@ type Sheet struct {
 }
 
 // ReadSheet reads some columns of an xlsx or CSV file. Errors begin with its name.
-func ReadSheet(name string, file []byte, columns []table.Column) (Sheet, error) {
-	return ReadSheetWith(name, file, columns, table.ListOptions{})
-}
-
-// ReadSheetWith is like [ReadSheet] with a person's answers.
-func ReadSheetWith(name string, file []byte, columns []table.Column, o table.ListOptions) (Sheet, error) {
+func ReadSheet(name string, file []byte, columns []table.Column, o table.ListOptions) (Sheet, error) {
 	list, err := o.ReadList(file, columns)
 	if err != nil {
 		return Sheet{}, fmt.Errorf("%s: %w", name, err)

@@ -278,7 +278,7 @@ func (w *world) filled(n claim.Name, columns []table.Column, changes ...string) 
 	if err := s.Write(&file, "sheet.csv"); err != nil {
 		w.t.Fatal(err)
 	}
-	return must(ReadSheet("sheet.csv", file.Bytes(), columns))
+	return must(ReadSheet("sheet.csv", file.Bytes(), columns, table.ListOptions{}))
 }
 
 func (w *world) sign(n claim.Name, changes ...string) Plan[*fsm.Attest] {

@@ -9,7 +9,7 @@ import (
 func benchmarkList(b *testing.B, file []byte) {
 	b.ReportAllocs()
 	for b.Loop() {
-		l, err := ReadList(file, []Column{{Title: "meter"}, {Title: "size"}})
+		l, err := (ListOptions{}).ReadList(file, []Column{{Title: "meter"}, {Title: "size"}})
 		if err == nil {
 			err = l.SettleNumbers(1)
 		}

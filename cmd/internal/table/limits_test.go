@@ -80,7 +80,7 @@ func TestLimitsOfXML(t *testing.T) {
 
 func TestEmptyCellsAtTheEndOfCSV(t *testing.T) {
 	commas := strings.Repeat(",", sheetColumns-3)
-	l, err := ReadList([]byte("meter,size,"+commas+"\na,1,"+commas+"\nb,2,"+commas+"x\n"), []Column{{Title: "meter"}, {Title: "size"}})
+	l, err := (ListOptions{}).ReadList([]byte("meter,size,"+commas+"\na,1,"+commas+"\nb,2,"+commas+"x\n"), []Column{{Title: "meter"}, {Title: "size"}})
 	if err != nil || len(l.Rows) != 2 || len(l.Whole[0].Cells) != paddedCells || l.Short != 0 {
 		t.Errorf("%v, %v", l.Rows, err)
 	}

@@ -68,11 +68,6 @@ func (o *ListOptions) Set(flag, value string) error {
 	return nil
 }
 
-// ReadList is [ListOptions.ReadList] without any answers.
-func ReadList(file []byte, columns []Column) (List, error) {
-	return ListOptions{}.ReadList(file, columns)
-}
-
 // ReadList reads a text or workbook with known columns, in any order. Lines may stand above the titles. It leaves
 // out rows that repeat the titles or have none of the known cells, and sets rows of totals apart.
 func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {

@@ -10,7 +10,7 @@ import (
 
 // listOf returns the rows of a list with names and numbers, or the error.
 func listOf(text string) string {
-	l, err := ReadList([]byte(text), []Column{{Title: "meter", Also: []string{"meter id"}}, {Title: "size"}, {Title: "place", Optional: true}})
+	l, err := (ListOptions{}).ReadList([]byte(text), []Column{{Title: "meter", Also: []string{"meter id"}}, {Title: "size"}, {Title: "place", Optional: true}})
 	if err == nil {
 		err = l.SettleNumbers(1)
 	}
@@ -54,7 +54,7 @@ func TestReadList(t *testing.T) {
 func FuzzList(f *testing.F) {
 	f.Add([]byte("x\nSize;meter\n1.250,5;a\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		l, err := ReadList(file, []Column{{Title: "meter"}, {Title: "size"}})
+		l, err := (ListOptions{}).ReadList(file, []Column{{Title: "meter"}, {Title: "size"}})
 		if err != nil || l.SettleNumbers(1) != nil {
 			return
 		}

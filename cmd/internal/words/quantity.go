@@ -71,18 +71,13 @@ func ParseQuantity(text, market string, decimals uint8) (uint64, error) {
 	return FromFlag.Quantity(text, market, decimals)
 }
 
-// ParseCapacity is like [ParseQuantity] for the most that a meter counts in an hour: "5kW", "5 kWp" and "5 kWh/h" are the same.
-func ParseCapacity(text, market string, decimals uint8) (uint64, error) {
-	return FromFlag.Capacity(text, market, decimals)
-}
-
 // Quantity is [ParseQuantity] for a number of this origin.
 func (o Origin) Quantity(text, market string, decimals uint8) (uint64, error) {
 	number, typed := SplitQuantity(text)
 	return o.registerUnits(text, number, typed, market, decimals)
 }
 
-// Capacity is [ParseCapacity] for a number of this origin.
+// Capacity is like [Origin.Quantity] for the most that a meter counts in an hour: "5kW", "5 kWp" and "5 kWh/h" are the same.
 func (o Origin) Capacity(text, market string, decimals uint8) (uint64, error) {
 	number, typed := SplitQuantity(text)
 	if _, err := sizeOf(typed, market); err != nil {

@@ -88,7 +88,7 @@ func TestParseCapacity(t *testing.T) {
 		{"5 kVA", "kWh", 3, "not kVA"},
 		{"350 W", "MWh", 3, "more than the 3 decimals"},
 	} {
-		got, err := ParseCapacity(test.text, test.market, test.decimals)
+		got, err := FromFlag.Capacity(test.text, test.market, test.decimals)
 		checkParsed(t, test.text, got, err, test.want)
 	}
 }
@@ -142,7 +142,7 @@ func TestSettleQuantities(t *testing.T) {
 		"id;x\na;1,200\nb;0,95\n":                                    "1.2000|0.95|",
 		"id,x\na,\"1,250 kWh\"\n":                                    "may have decimals or thousands",
 	} {
-		list, err := table.ReadList([]byte(text), []table.Column{{Title: "id"}, {Title: "x"}})
+		list, err := table.ListOptions{}.ReadList([]byte(text), []table.Column{{Title: "id"}, {Title: "x"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,7 +164,7 @@ func FuzzParseQuantity(f *testing.F) {
 	f.Add("0.0812 EUR/kWh", uint8(2))
 	f.Fuzz(func(t *testing.T, text string, decimals uint8) {
 		decimals %= 10
-		_, _ = ParseCapacity(text, "MWh", decimals)
+		_, _ = FromFlag.Capacity(text, "MWh", decimals)
 		_, _ = ParsePrice(text, phrase.Money{Symbol: "EUR", Decimals: decimals}, "kWh")
 		if n, err := ParseQuantity(text, "MWh", decimals); err == nil {
 			if again, err := ParseQuantity(unit.Plain(n, decimals), "MWh", decimals); err != nil || again != n {

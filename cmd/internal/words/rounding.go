@@ -42,19 +42,6 @@ type Rounding struct {
 	dropped map[string]*big.Rat // by the unit of the market, and in that unit
 }
 
-// Quantity is like [ParseQuantity] for a cell of a sheet. It ignores noise, and rounds further decimals down.
-func (r *Rounding) Quantity(text, market string, decimals uint8) (uint64, error) {
-	steps, err := ExactQuantity(text, market, decimals)
-	if err != nil {
-		return 0, err
-	}
-	units, err := r.Down(steps, market, decimals)
-	if err != nil {
-		return 0, fmt.Errorf("%.64q: %w", text, err)
-	}
-	return units, nil
-}
-
 // exactDecimals of a step are enough to tell noise from a fraction.
 const exactDecimals = 24
 

@@ -24,13 +24,13 @@ func TestRoundingOfOneCell(t *testing.T) {
 		"0.9 Wh":                       {0, true},
 	} {
 		var r Rounding
-		got, err := r.Quantity(text, "MWh", 6)
+		got, err := roundedDown(&r, text)
 		if err != nil || got != want.wh || (r.Note("row") != "") != want.rounded {
 			t.Errorf("%s: %d, %v, %q; want %+v", text, got, err, r.Note("row"), want)
 		}
 	}
 	for _, text := range []string{"", "-0.0001 kWh", "80%", "TRUE", "2026-11-01", "5 €", "1/3", "99999999999999999999 kWh"} {
-		if got, err := new(Rounding).Quantity(text, "MWh", 6); err == nil {
+		if got, err := roundedDown(new(Rounding), text); err == nil {
 			t.Errorf("%q is read as %d", text, got)
 		}
 	}
@@ -54,4 +54,13 @@ func TestRoundingOfSums(t *testing.T) {
 	if got, want := r.Note("meter"), "Rounded down to the decimals of the meter: 2 meters, by 0.00105 kWh in all."; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
+}
+
+// roundedDown reads a cell for a meter that counts Wh in a market of MWh.
+func roundedDown(r *Rounding, text string) (uint64, error) {
+	steps, err := ExactQuantity(text, "MWh", 6)
+	if err != nil {
+		return 0, err
+	}
+	return r.Down(steps, "MWh", 6)
 }

@@ -83,7 +83,7 @@ func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 		return fund.Sheet{}, err
 	}
 	sheet, err := shell.ReadList(r.c, func(o table.ListOptions) (fund.Sheet, error) {
-		return fund.ReadSheetWith(r.c.Args().First(), file, columns, o)
+		return fund.ReadSheet(r.c.Args().First(), file, columns, o)
 	}, fund.Sheet.Sum)
 	if len(sheet.Unread) > 0 {
 		r.say("Not read: the sheets %.40q, which lack the titles.\n", sheet.Unread)

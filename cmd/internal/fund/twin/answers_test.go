@@ -128,7 +128,7 @@ func (h *history) fill(a fund.Answers, n claim.Name, columns []table.Column, typ
 	}
 	var file bytes.Buffer
 	h.check(sheet.Write(&file, "sheet.csv"))
-	return must(fund.ReadSheet("sheet.csv", file.Bytes(), columns))
+	return must(fund.ReadSheet("sheet.csv", file.Bytes(), columns, table.ListOptions{}))
 }
 
 // cell writes units of a meter as a sheet has them.
