@@ -49,6 +49,7 @@ func (s status) code() string { return strings.ToUpper(first(s.Text, s.Code, s.O
 const (
 	rejected = "RJCT"
 	partly   = "PART"
+	changed  = "ACWC"
 )
 
 var (
@@ -92,8 +93,9 @@ func (r statusReport) page() page {
 	p := page{name: "the report"}
 	group, named := r.Status.code(), map[string]int{}
 	for _, in := range r.Instructions {
+		code := statusOf(in.Status, in.Reasons, group)
 		in.File, in.Reasons = first(in.File, r.File), slices.Concat(in.Reasons, r.Reasons)
-		p.readInstruction(in, group, named)
+		p.readInstruction(in, code, named)
 	}
 	whole := instruction{File: first(r.File), Reasons: r.Reasons}
 	switch {
@@ -111,14 +113,22 @@ func (r statusReport) page() page {
 	return p
 }
 
-// readInstruction reads a payment instruction, which may inherit the status of its file. inFile counts the transfers
+// statusOf returns the status of a part of a file. It inherits that of the whole, unless that is harmless and the part
+// has a reason of its own. Only an acceptance with a change explains one.
+func statusOf(own status, reasons []reason, whole string) string {
+	if len(reasons) > 0 && whole != changed && slices.Contains(harmless, whole) {
+		return own.code()
+	}
+	return first(own.code(), whole)
+}
+
+// readInstruction reads a payment instruction with its status. inFile counts the transfers
 // that the report names, by status. A status for the whole instruction counts as all of them.
-func (p *page) readInstruction(in instruction, group string, inFile map[string]int) {
-	code := first(in.Status.code(), group)
+func (p *page) readInstruction(in instruction, code string, inFile map[string]int) {
 	p.accept(in.File, code)
 	before, named := len(p.Rejections), map[string]int{}
 	for _, t := range in.Transfers {
-		own := first(t.Status.code(), code)
+		own := statusOf(t.Status, t.Reasons, code)
 		named[own]++
 		inFile[own]++
 		p.readTransfer(t, own, in)

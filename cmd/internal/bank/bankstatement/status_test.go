@@ -66,6 +66,7 @@ func TestStatusesOfSeveralLevels(t *testing.T) {
 		return element("NbOfTxsPerSts", element("DtldNbOfTxs", n)+element("DtldSts", code))
 	}
 	mismatch, accepted := element("TxSts", "RVNM"), element("PmtInfSts", "ACCP")
+	closed := element("StsRsnInf", element("Rsn", element("Cd", "AC04")))
 	pending := statusFile(10, group("PDNG"), "", "")
 	for name, test := range map[string]struct{ file, want string }{
 		"a mismatch that is named":   {statusFile(10, group("RVCM")+count("1", "RVNM")+count("7", "RCVC"), "", mismatch), "F-0001 RVNM"},
@@ -77,6 +78,9 @@ func TestStatusesOfSeveralLevels(t *testing.T) {
 		"harmless counts":            {statusFile(3, count("0", "RJCT")+count("2", "ACCP"), "", ""), ""},
 		"a part without details":     {statusFile(3, group("PART"), accepted, ""), "F RJCT"},
 		"a block against its group":  {statusFile(3, group("RJCT"), accepted, ""), "F RJCT"},
+		"a reason without a status":  {statusFile(10, group("ACCP"), "", closed), "F-0001 AC04"},
+		"the same for a block":       {statusFile(10, group("ACCP"), closed, ""), "F AC04"},
+		"the reason for a change":    {statusFile(10, group("ACWC"), "", closed), ""},
 		"no status":                  {statusFile(3, "", "", ""), "F"},
 		"the bank's own":             {statusFile(14, "", "", element("TxSts", element("Prtry", "on hold"))), "F-0001 ON HOLD"},
 		"a recipient in version 03":  {statusFile(3, "", "", mismatch+"<OrgnlTxRef><Cdtr><Nm>Sun</Nm></Cdtr></OrgnlTxRef>"), "F-0001 RVNM Sun"},
