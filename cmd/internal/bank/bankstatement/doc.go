@@ -70,4 +70,5 @@
 //	questions.go   the flags that tell them apart
 //	table.go       the movements and balances of the chosen one
 //	texts.go       the texts of a movement
+//	marks.go       the cells that tell it from another
 package bankstatement

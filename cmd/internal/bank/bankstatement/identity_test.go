@@ -18,7 +18,8 @@ func TestCopiesOfRows(t *testing.T) {
 		"numbered rows":     {"Pos.," + titles + "1,QZ9,2026-12-02,fee,-1.00\n2,QA71X0,2026-12-03 09:01:10,Pay Bill payer/city,+5.00\n", 2},
 		"fewer cells":       {"Date,Details,Amount\n2026-12-03,Pay Bill payer/city,+5.00\n", 1},
 		"another receipt":   {strings.Replace(first, "QA71X0", "QA71X1", 1), 2},
-		"another time":      {strings.Replace(first, "09:01:10", "09:01:11", 1), 2},
+		"both":              {strings.Replace(first, "0,2026-12-03 09:01", "1,2026-12-03 09:02", 1), 2},
+		"only another time": {strings.Replace(first, "09:01:10", "09:01:11", 1), 0},
 		"another payer":     {strings.Replace(first, "city", "town", 1), 2},
 		"another zone":      {strings.Replace(first, "09:01:10", "12:01:10", 1), 0},
 		"another's wording": {"Date,Text,Amount\n2026-12-03,Transfer payer/city,+5.00\n", 0},
@@ -39,7 +40,7 @@ func TestAnIdentityIsReadAgain(t *testing.T) {
 	m := Movement{Texts: []string{"a1 b22 c333 d4444 e55555 f666666"}, Marks: []string{"254700000001", "23:59:59"}}
 	text := m.Identity().String()
 	again, valid := ParseIdentity(text)
-	if !valid || len(text) != 39 || again.String() != text || again.Compare(m.Identity()) != Same {
+	if !valid || len(text) != 44 || again.String() != text || again.Compare(m.Identity()) != Same {
 		t.Errorf("%q is read as %q, %v", text, again, valid)
 	}
 }

@@ -47,6 +47,7 @@ type Movement struct {
 	// columns without a role, such as the number of a receipt, then the time of day as 15:04:05. A running number
 	// of the rows is no mark, because it changes with the download.
 	Marks   []string
+	Weak    WeakCells
 	Balance *big.Int // after the row of a table, or nil
 	// Layout is equal for all exports of one kind. For a table it has the sorted titles.
 	Layout string

@@ -1,9 +1,7 @@
 package bankstatement
 
 import (
-	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,20 +10,20 @@ import (
 // textReader reads the cells that have no amount and no word with a meaning.
 type textReader struct {
 	lineReader
-	isText, mayMark []bool // by column
-	layout          string
-	unsigned        bool
+	isText   []bool // by column
+	marker   marker
+	layout   string
+	unsigned bool
 }
 
 func (t *sheet) textReaderFor(r *reading) textReader {
 	taken := slices.Concat(r.numbersIn(), []int{t.day, r.side}, t.money.fees, t.statuses)
-	tr := textReader{lineReader: t.readerFor(r), isText: make([]bool, t.width), mayMark: make([]bool, t.width), layout: t.describeLayout()}
+	tr := textReader{lineReader: t.readerFor(r), isText: make([]bool, t.width), layout: t.describeLayout()}
 	tr.unsigned = t.isUnsigned(r) && r.fit != fits
 	for column := range tr.isText {
 		tr.isText[column] = !t.ignored[column] && !slices.Contains(taken, column)
-		isOpen := t.isFree(column) || !t.hasRole(column) && strings.Contains(t.titles.Cell(column), "refer")
-		tr.mayMark[column] = tr.isText[column] && isOpen && !t.hasTitle(column, titleBalance)
 	}
+	tr.marker = t.markerFor(tr.isText)
 	return tr
 }
 
@@ -52,7 +50,7 @@ func (tr textReader) movement(e entry) Movement {
 	m.Order = reference(l.Cell(tr.order))
 	m.Party = l.Cell(tr.party)
 	m.Text = first(strings.Join(texts, ", "), m.Party)
-	m.Marks = tr.marksOfRow(l)
+	m.Marks, m.Weak = tr.marker.read(l)
 	m.Layout = tr.layout
 	m.Unsigned = tr.unsigned
 	tr.addMoreText(&m, e.index+1)
@@ -81,50 +79,6 @@ func (tr textReader) addMoreText(m *Movement, from int) {
 		m.Texts = append(m.Texts, l.Filled()...)
 		m.Text += " " + strings.Join(l.Filled(), " ")
 	}
-}
-
-// marksOfRow returns [Movement.Marks].
-func (tr textReader) marksOfRow(l *line) (list []string) {
-	time := clockIn(l.Cell(tr.day))
-	for column, cell := range l.Cells {
-		if cell == "" || !tr.mayMark[column] || !strings.ContainsAny(plain(cell), "0123456789") {
-			continue
-		}
-		if own := clockIn(cell); own != "" || isDay(cell) {
-			time = first(time, own)
-		} else if !strings.Contains(cell, " ") && !tr.isRowNumber(cell, column) {
-			list = append(list, cell)
-		}
-	}
-	return append(list, filled(time)...)
-}
-
-// isRowNumber tells the running number of a row from that of a receipt, which is longer.
-func (tr textReader) isRowNumber(cell string, column int) bool {
-	const receiptDigits = 5
-	return tr.profiles[column].counts && len(cell) < receiptDigits
-}
-
-// clock matches a time of day: alone, or before or behind a day.
-var clock = regexp.MustCompile(`(?i)(?:^|[ T])([012]?\d)(:[0-5]\d(?::[0-5]\d)?)(?:\.\d+)? ?([AP]M)?`)
-
-// clockIn returns the time of day in a cell as 15:04 or 15:04:05, or "".
-func clockIn(cell string) string {
-	if cell = plain(cell); !strings.Contains(cell, ":") {
-		return ""
-	}
-	part := clock.FindStringSubmatch(cell)
-	if part == nil || part[0] != cell && !isDay(cell) {
-		return ""
-	}
-	hour, _ := strconv.Atoi(part[1]) // it has only digits
-	switch strings.ToUpper(part[3]) {
-	case "AM":
-		hour %= 12
-	case "PM":
-		hour = hour%12 + 12
-	}
-	return fmt.Sprintf("%02d%s", hour, part[2])
 }
 
 // describeLayout returns [Movement.Layout].
