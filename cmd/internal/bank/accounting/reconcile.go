@@ -96,13 +96,56 @@ func balanceOf(balances map[string]*big.Int) string {
 	return "0"
 }
 
+// cancelled returns the debits of failed payouts and their returns, if the period has both. The books have moved no
+// money for them, and neither has the bank.
+func (b *Books) cancelled(results []*matching.Result) map[*matching.Result]bool {
+	returns := map[*matching.Record]*matching.Result{}
+	for _, m := range results {
+		for _, p := range m.Returns {
+			if m.Outcome == matching.Before && len(m.Records) == 0 {
+				returns[p] = m
+			}
+		}
+	}
+	found := map[*matching.Result]bool{}
+	for _, m := range results {
+		if m.Outcome != matching.Before {
+			continue
+		}
+		if list := b.returnsOf(m, returns); len(list) > 0 {
+			for _, one := range append(list, m) {
+				found[one] = true
+			}
+		}
+	}
+	return found
+}
+
+// returnsOf returns the credits that bring back exactly the part of a debit that the books lack, or nil.
+func (b *Books) returnsOf(debit *matching.Result, returns map[*matching.Record]*matching.Result) (list []*matching.Result) {
+	left := new(big.Int).Set(debit.Amount)
+	for _, p := range debit.Records {
+		if b.has(p) {
+			left.Sub(left, p.Amount)
+		} else if back := returns[p]; back != nil && !slices.Contains(list, back) {
+			left.Add(left, back.Amount)
+			list = append(list, back)
+		}
+	}
+	if left.Sign() != 0 {
+		return nil
+	}
+	return list
+}
+
 // compare lists the movements and the transfers of the period that do not stand for each other.
 func (b *Books) compare(results []*matching.Result, records []*matching.Record, r *Reconciliation) {
 	onlyStatement, onlyBooks, found := new(big.Int), new(big.Int), map[*matching.Record]bool{}
+	cancelled := b.cancelled(results)
 	for _, m := range results {
 		d := Difference{Date: day(m.Date), Amount: m.Amount.String(), Text: strings.Join(m.Texts, ", "), Reason: m.Reason, Next: m.Next}
 		outside := slices.IndexFunc(m.Records, func(record *matching.Record) bool { return !b.has(record) })
-		if len(m.Records) > 0 && outside < 0 {
+		if len(m.Records) > 0 && outside < 0 || cancelled[m] {
 			for _, record := range m.Records {
 				found[record] = true
 			}

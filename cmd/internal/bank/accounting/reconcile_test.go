@@ -96,6 +96,8 @@ func TestReconcile(t *testing.T) {
 // TestAdvice covers each reason. No advice may lose money or record it twice.
 func TestAdvice(t *testing.T) {
 	const id = "a48b"
+	const bothLines = "\nand: tallyvault deposit --account treasury --amount 4.00 --reference '2026-11-10 4.00 provider/sun' --post" +
+		"\nand: tallyvault treasury debit --account treasury --amount 4.00 --reference 'debit of the failed wire 9' --note 'a transfer that came back' --post"
 	pay, fail := "tallyvault treasury record-payout a48b --reference 'wire 9' --result paid --post", "tallyvault treasury record-payout a48b --reference 'wire 9' --result failed --post"
 	for name, test := range map[string]struct {
 		state string // of a payout of 4.00 with the reference "wire 9"
@@ -106,8 +108,9 @@ func TestAdvice(t *testing.T) {
 		"came back":               {"sent", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;RETURN WIRE 9;4.00"}, "-400 a payout that came back: see the movement with the return\n400 the payout came back -> " + fail},
 		"came back, newest first": {"unknown", []string{"2026-11-10;RETURN WIRE 9;4.00", "2026-11-09;wire 9;-4.00"}, "-400 a payout that came back: see the movement with the return\n400 the payout came back -> " + fail},
 		"came back later":         {"paid", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;wire 9;4.00"}, "400 the payout came back after it was recorded as paid, so the money belongs to Sun again -> tallyvault deposit --account provider/sun --amount 4.00 --reference 'return of wire 9' --post"},
-		"recorded as failed":      {"failed", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;wire 9;4.00"}, "-400 a payout that came back: see the movement with the return\n400 a payout that came back, recorded as failed"},
-		"returned without text":   {"sent", []string{"2026-11-10;payout to provider/sun;4.00"}, "400 perhaps it is the payout \"wire 9\" to Sun, which came back: nothing else explains its amount -> if it brings back the payout \"wire 9\" to Sun: " + fail + "\nif it is other money: tallyvault deposit --account ACCOUNT --amount 4.00 --reference '2026-11-10 4.00 provider/sun' --post"},
+		"recorded as failed":      {"failed", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;wire 9;4.00"}, ""},
+		"only its return":         {"failed", []string{"2026-11-10;wire 9;4.00"}, "400 the payout \"wire 9\" that came back, recorded as failed"},
+		"returned without text":   {"sent", []string{"2026-11-10;payout to provider/sun;4.00"}, "400 perhaps it is the payout \"wire 9\" to Sun, which came back: nothing else explains its amount -> if it brings back the payout \"wire 9\" to Sun: " + fail + bothLines + "\nif it is other money: tallyvault deposit --account ACCOUNT --amount 4.00 --reference '2026-11-10 4.00 provider/sun' --post"},
 		"sent without text":       {"sent", []string{"2026-11-10;Sun;-4.00"}, "-400 perhaps it is the payout \"wire 9\" to Sun, whose result is not recorded -> " + pay + "\nif it is a fee or another payment: tallyvault treasury debit --account treasury --amount 4.00 --reference 'debit 2026-11-10 4.00' --note 'payment past the ledger' --post"},
 		"another amount":          {"paid", []string{"2026-11-09;wire 9;-3.00"}, "-300 the books have another amount for \"wire 9\", -4.00 EUR -> if it is a fee: tallyvault treasury debit --account treasury --amount 3.00 --reference 'debit 2026-11-09 3.00 ~' --note 'fee of the bank' --post\nif the bank paid too little, ask the bank: tallyvault explain receipt/90"},
 		"chargeback":              {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77 chargeback;-60.00"}, "-6000 the bank took back the deposit \"RE-77\" of City -> tallyvault deposit reverse RE-77 --post"},
@@ -146,6 +149,23 @@ func TestSums(t *testing.T) {
 	r := reconcile(t, b, "2026-11-10;TV-20261110-080000-3F9A 2 payments;-15.50", "2026-11-11;TV-20261110-080000-3F9A-0002;-12.50")
 	if r.Matched != 1 || len(r.Statement) != 1 || r.Statement[0].Reason != "the statement has this payout twice" || len(r.Books) != 1 {
 		t.Errorf("%+v", r)
+	}
+}
+
+// TestAFailedPayoutAndItsReturn has them in the books, also as a part of a sum.
+func TestAFailedPayoutAndItsReturn(t *testing.T) {
+	const file = "TV-20261110-080000-3F9A"
+	b := booksOf(t, "2026-11")
+	b.keep(matching.Record{Reference: file + "-0001", State: "paid", Amount: big.NewInt(-300), At: b.period.From.AddDate(0, 0, 12), Withdrawal: "p"})
+	b.keep(matching.Record{Reference: file + "-0002", State: "failed", Amount: big.NewInt(-1250), At: b.period.From, Withdrawal: "q"})
+	back := "2026-11-11;RVSL " + file + "-0002;12.50"
+	for _, rows := range [][]string{
+		{"2026-11-10;" + file + " 2 payments;-15.50", back},
+		{"2026-11-10;" + file + "-0001;-3.00", "2026-11-10;" + file + "-0002;-12.50", back},
+	} {
+		if r := reconcile(t, b, rows...); r.Matched != len(rows) || len(r.Statement) != 0 || r.OnlyBooks != "-300" { // the books have another payout
+			t.Errorf("%+v", r)
+		}
 	}
 }
 

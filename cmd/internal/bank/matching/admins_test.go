@@ -41,7 +41,11 @@ func (a *admins) run(line string) {
 		p.State, p.At = after("--result"), a.Now
 	case words[1] == "reverse":
 		d := a.find(after("reverse"), credit)
-		a.add(debited(payouts.Encode(returnOf+d.Reference), "paid", d.Account, 0), -d.Amount.Int64())
+		back := debited(payouts.Encode(returnOf+d.Reference), "paid", d.Account, 0)
+		if slices.Contains(words, "--note") {
+			back.Payee = after("--note")
+		}
+		a.add(back, -d.Amount.Int64())
 	case words[1] == "debit":
 		a.add(debited(after("--reference"), "paid", after("--account"), 0), -a.cents(after("--amount")))
 	case words[0] == "deposit":

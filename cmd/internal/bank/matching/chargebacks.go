@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -17,7 +19,6 @@ type inflow struct {
 	deposit *Record
 	from    time.Time // the first day on which it can be taken back
 	until   time.Time
-	choice  string // the advice for that, once it is needed
 	doubted bool
 }
 
@@ -87,24 +88,54 @@ func (m *matcher) findDecidedReversals() {
 	for amount, list := range reversed {
 		reversed[amount] = slices.DeleteFunc(list, func(in *inflow) bool { return !m.isUndone(in) })
 	}
-	for _, r := range m.unclear {
-		list := before(reversed, r)
-		for _, in := range list[max(0, len(list)-compared):] {
-			if r.Outcome == 0 && m.isDecidedFor(r, in) {
-				m.depositReversed(r, in.deposit, holds{})
-			}
+	for _, isProven := range []func(*Result, *inflow) bool{m.isNamedBy, hasCredit} {
+		for _, r := range m.unclear {
+			m.findReversal(r, before(reversed, r), isProven)
 		}
 	}
 }
+
+// findReversal lets the reversal of a deposit stand for a debit, if that is proven. It notes the others that may.
+func (m *matcher) findReversal(r *Result, list []*inflow, isProven func(*Result, *inflow) bool) {
+	r.undone = nil
+	for _, in := range list[max(0, len(list)-compared):] {
+		switch {
+		case r.Outcome != 0 || !m.mayBeDecidedFor(r, in):
+		case isProven(r, in):
+			m.depositReversed(r, in.deposit, holds{})
+		default:
+			r.undone = append(r.undone, in)
+		}
+	}
+}
+
+// takenBackBy begins the note of a reversal that names its line of the bank.
+const takenBackBy = "the bank took it back with the "
+
+// noteFor returns that note.
+func (m *matcher) noteFor(r *Result) string {
+	return takenBackBy + r.identified(m.feeFamily(r, r.Amount))
+}
+
+// isNamedBy reports whether the note of a deposit's reversal names a debit.
+func (m *matcher) isNamedBy(r *Result, in *inflow) bool {
+	note := m.corrected(in.deposit)[0].Payee
+	rest, named := strings.CutPrefix(note, takenBackBy+m.feeFamily(r, r.Amount)+" ")
+	identity, valid := bankstatement.ParseIdentity(rest)
+	return named && valid && identity.Compare(r.ownIdentity()) != bankstatement.Different
+}
+
+// hasCredit reports whether the file shows that the money of a deposit came. Otherwise it may have been a mistake.
+func hasCredit(_ *Result, in *inflow) bool { return in.credit != nil }
 
 // isUndone reports whether the admins have reversed the deposit of an inflow.
 func (m *matcher) isUndone(in *inflow) bool {
 	return in.deposit != nil && len(m.corrections) > 0 && m.isReversed(in.deposit)
 }
 
-// isDecidedFor reports whether the reversal of a deposit can be the record of a debit. If the file begins after
+// mayBeDecidedFor reports whether the reversal of a deposit can be the record of a debit. If the file begins after
 // the credit, that record may be about an earlier debit, so it must not be older than this one.
-func (m *matcher) isDecidedFor(r *Result, in *inflow) bool {
+func (m *matcher) mayBeDecidedFor(r *Result, in *inflow) bool {
 	correction := m.corrected(in.deposit)[0]
 	if m.taken[correction] || !in.mayBeTakenBy(r) {
 		return false
@@ -134,6 +165,11 @@ func (m *matcher) doubtDebits() {
 				open = append(open, list[i])
 			}
 		}
+		for _, in := range r.undone {
+			if !m.taken[m.corrected(in.deposit)[0]] {
+				open = append(open, in)
+			}
+		}
 		if len(open) > 0 {
 			m.askAboutDebit(r, open)
 			m.doubtInflows(r, list)
@@ -155,10 +191,7 @@ func (r *Result) isUnexplained() bool {
 func (m *matcher) askAboutDebit(r *Result, open []*inflow) {
 	var choices []string
 	for _, in := range open[:min(len(open), listed)] {
-		if in.choice == "" {
-			in.choice = m.ifTakenBack(in)
-		}
-		choices = append(choices, in.choice)
+		choices = append(choices, m.ifTakenBack(r, in))
 	}
 	if len(open) > listed {
 		choices = append(choices, "if it takes back an earlier one of this amount, "+correctIt)
@@ -172,18 +205,26 @@ func (m *matcher) askAboutDebit(r *Result, open []*inflow) {
 }
 
 // ifTakenBack returns the advice for a debit that takes an inflow back. The books keep that decision as a deposit and
-// its reversal, which stand for the two lines.
-func (m *matcher) ifTakenBack(in *inflow) string {
-	if d := in.deposit; d != nil {
-		choice := fmt.Sprintf("if it takes back the deposit %q of %s: ", d.Reference, d.Party)
-		if d.Waits != "" {
-			choice += "tallyvault command approve " + phrase.Quote(d.Waits) + "\nand: "
-		}
-		return choice + reverseCommand(d.Reference)
+// its reversal, whose note names the debit. A reversal without that note gets both lines booked once more.
+func (m *matcher) ifTakenBack(r *Result, in *inflow) string {
+	reverse := func(reference string) string {
+		return fmt.Sprintf("tallyvault deposit reverse %s --note %s --post", phrase.Quote(payouts.Encode(reference)), phrase.Quote(m.noteFor(r)))
 	}
-	c := in.credit
-	reference := m.referenceOf(c)
-	return fmt.Sprintf("if it takes back the credit of %s: %s\nand: %s", day(c.Date), m.depositCommand(c.account, c.Amount, reference), reverseCommand(reference))
+	d := in.deposit
+	if d == nil {
+		c := in.credit
+		reference := m.referenceOf(c)
+		return fmt.Sprintf("if it takes back the credit of %s: %s\nand: %s", day(c.Date), m.depositCommand(c.account, c.Amount, reference), reverse(reference))
+	}
+	choice := fmt.Sprintf("if it takes back the deposit %q of %s", d.Reference, d.Party)
+	switch {
+	case m.isUndone(in):
+		right := payouts.CorrectionOf + d.Reference
+		return choice + ", whose reversal does not name this line: " + m.depositCommand(d.Account, d.Amount, right) + "\nand: " + reverse(right)
+	case d.Waits != "":
+		return choice + ": tallyvault command approve " + phrase.Quote(d.Waits) + "\nand: " + reverse(d.Reference)
+	}
+	return choice + ": " + reverse(d.Reference)
 }
 
 // doubtInflows keeps the credits that a debit may take back from being recorded. An earlier debit has doubted a

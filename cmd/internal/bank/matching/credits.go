@@ -47,6 +47,8 @@ func (m *matcher) decideDeposits() {
 			r.settle(Open, "its day is in the future, so it may only be planned", "wait for the statement of that day")
 		case r.Amount.BitLen() > 128:
 			r.settle(Open, "this is more than the ledger can hold", "ask the bank")
+		case r.account == "" && r.refunds != nil:
+			m.askAboutRefund(r)
 		case r.account == "":
 			r.settle(Open, "no deposit has its reference or amount, and "+r.why, command)
 		default:

@@ -45,6 +45,14 @@ func dilemmas() map[string]dilemma {
 	one, income := payoutsIn("sent", 900), on(24, 900, "payer/city December", "ref=E1")
 	either := map[string]string{back: "[failed]", other: "[paid]"}
 	deposited := func() records { return records{deposit("E1", "payer/city", 900)} }
+	reversed := func() records {
+		return append(deposited(), with(debited("return of E1", "paid", "payer/city", 900), func(r *Record) { r.At = december(25) }))
+	}
+	ofCity := func(state string) func() records {
+		return func() records {
+			return records{with(payout(firstRef, state, 900), func(r *Record) { r.Account = "payer/city" })}
+		}
+	}
 	return map[string]dilemma{
 		"a return":            {one, 0, then(900, out), either},
 		"less a charge":       {one, 0, then(880, out), either},
@@ -72,6 +80,16 @@ func dilemmas() map[string]dilemma {
 		"a debit after a return": {
 			one, 0, then(-900, out, on(24, 900, firstRef)), map[string]string{"if it did": "[paid]", fee: "[failed]"},
 		},
+		"that names the owner": {
+			ofCity("sent"), 0, func(text string) moves { return moves{out, on(25, 900, text+" payer/city")} }, either,
+		},
+		"that names the owner, without its debit": {
+			ofCity("failed"), -900, func(text string) moves { return moves{on(25, 900, text+" payer/city", "ref=E7")} }, map[string]string{back: "[failed]"},
+		},
+		"of a failed payout":        {payoutsIn("failed", 900), -900, then(900), map[string]string{back: "[failed]"}},
+		"after a rejected payout":   {payoutsIn("failed", 900), 0, then(900), map[string]string{other: "[failed]"}},
+		"a debit after a mistake":   {reversed, 0, then(-900), map[string]string{fee: "[]"}},
+		"a debit after a reversal":  {reversed, 900, then(-900), map[string]string{"takes back": "[]"}},
 		"a debit after a credit":    {payoutsIn(""), 0, then(-900, income), map[string]string{"takes back": "[]", fee: "[]"}},
 		"a debit after a deposit":   {deposited, 900, then(-900), map[string]string{"takes back": "[]", fee: "[]"}},
 		"a debit after both":        {deposited, 0, then(-900, income), map[string]string{"takes back": "[]", fee: "[]"}},
@@ -97,7 +115,7 @@ func (d dilemma) follow(t *testing.T, wording, choice, states string) {
 	t.Helper()
 	a, s := &admins{t, ledgerOf(d.records())}, statementOf(d.movements(wording))
 	results := a.give(s)
-	asked := results[slices.IndexFunc(results, func(r *Result) bool { return r.Text == wording })]
+	asked := results[slices.IndexFunc(results, func(r *Result) bool { return strings.HasPrefix(r.Text, wording) })]
 	recorded := slices.ContainsFunc(results, func(r *Result) bool { return r.Outcome == Now })
 	if asked.Outcome != Open || asked.Income || recorded || !a.choose(asked, choice) {
 		t.Fatalf("want only a question, with that choice:\n%s", listing(a.Ledger, results))
@@ -113,7 +131,12 @@ func TestExplainedMovementsNeedNoDecision(t *testing.T) {
 	two := payoutsIn("sent", 900, 900)
 	long := func(r *Record) { r.At = december(-40) }
 	check(t, map[string]comparison{
-		"a payer's deposit":      {two(), moves{out, next, on(25, 900, "payer/city")}, wants{"now: paid", "now: paid", "now: payer/city"}},
+		"a payer's deposit": {two(), moves{out, next, on(25, 900, "payer/city")}, wants{"now: paid", "now: paid", "now: payer/city"}},
+		"one after her paid payout": {
+			records{with(payout(firstRef, "paid", 900), func(r *Record) { r.Account = "payer/city" })},
+			moves{out, on(25, 900, "payer/city")},
+			wants{"before:", "now: payer/city"},
+		},
 		"a payout after it":      {two(), moves{on(24, 900, "payer/city"), out}, wants{"now: payer/city", "now: paid"}},
 		"a recorded gift":        {append(two(), deposit("G1", "treasury", 900)), moves{out, on(25, 900, "gift", "ref=G1")}, wants{"now: paid", "before:"}},
 		"one that a text names":  {append(two(), deposit("bank 19", "treasury", 900)), moves{out, on(25, 900, "BANK 19")}, wants{"now: paid", "before:"}},
@@ -150,7 +173,7 @@ func TestAReturnWithTheTextAndTheFees(t *testing.T) {
 		choice string
 	}{
 		{moves{on(25, 906, "冲正 "+firstRef)}, "came back"},
-		{moves{on(25, 900, "冲正 "+firstRef), on(25, 6, "冲正 "+firstRef)}, "--account ACCOUNT"},
+		{moves{on(25, 900, "冲正 "+firstRef), on(25, 6, "冲正 "+firstRef)}, "deposit --account treasury --amount 6.00"},
 	} {
 		a, s := &admins{t, ledgerOf(payoutsIn("sent", 900)())}, statementOf(slices.Concat(out, test.back))
 		results := a.give(s)
@@ -174,8 +197,37 @@ func TestARecordedReturnHidesNoOther(t *testing.T) {
 		"that is paid":      {records{failed(24), payout(nextRef, "paid", 900)}, moves{back}, wants{"open: return of " + nextRef}},
 		"that is a gift":    {records{failed(26), payout(nextRef, "paid", 70)}, moves{on(24, -70, nextRef), back}, wants{"before:", "open: names no account"}},
 		"that is smaller":   {records{failed(26)}, moves{on(25, 880, "gift")}, wants{"open: other money"}},
-		"in one file":       {records{failed(26), payout(nextRef, "paid", 900)}, moves{back, back}, wants{"before:", "open: return of " + nextRef}},
+		"in one file":       {records{failed(26), payout(nextRef, "paid", 900)}, moves{back, back}, wants{"open: " + debitOfFailed + firstRef, "open: return of " + nextRef}},
 	})
+}
+
+// TestADecisionStandsForOneLine decides on a line in a download of its own. An equal one then needs its own decision,
+// and the whole statement none.
+func TestADecisionStandsForOneLine(t *testing.T) {
+	for name, test := range map[string]struct {
+		records       records
+		original      movement
+		first, second string
+	}{
+		"a failed payout":    {payoutsIn("failed", 900)(), on(24, -900, firstRef), "brings back", "--account ACCOUNT"},
+		"a reversed deposit": {records{deposit("E1", "payer/city", 900)}, on(24, 900, "payer/city", "ref=E1"), "takes back", "another payment"},
+	} {
+		a, amount := &admins{t, ledgerOf(test.records)}, -test.original.Amount.Int64()/100
+		lines := moves{on(25, amount, "X", "marks=QA71X0 09:01:10"), on(25, amount, "X", "marks=QB82Y1 09:07:45")}
+		for i, choice := range []string{test.first, test.second} {
+			s := statementOf(lines[i : i+1])
+			r := a.give(s)[0]
+			if r.Outcome == Foreign { // nothing is left that it can take back
+				a.run(r.Next)
+			} else if r.Outcome != Open || !a.choose(r, choice) {
+				t.Fatalf("%s, line %d: %v", name, i+1, r)
+			}
+			a.finish(s)
+		}
+		if a.finish(statementOf(append(moves{test.original}, lines...))); a.money("") != 100*amount {
+			t.Errorf("%s:\n%s", name, listing(a.Ledger, nil))
+		}
+	}
 }
 
 func TestFeesBesideTheirPayouts(t *testing.T) {
@@ -248,7 +300,7 @@ func TestTwoDownloads(t *testing.T) {
 		"fewer columns":           {first, row("b", "", "tla1b2c3d4"), Before},
 		"no seconds":              {first, row("b", "Paybill", "TLA1B2C3D4 09:01"), Before},
 		"a code in the text":      {first, row("b", "TLA1B2C3D4", ""), Before},
-		"another balance":         {row("a", "", "1,005.00"), row("a", "", "1,010.00"), Before},
+		"a number with decimals":  {row("a", "", "1,005.00"), row("a", "", "1,010.00"), Open},
 		"with a reference":        {first, moves{on(23, 5, "payer/city", "ref=TLA1B2C3D4")}, Before},
 		"another receipt":         {row("a", "", "QA71X0 09:01:10"), row("a", "", "QB82Y1 09:01:10"), Now},
 		"of the same phone":       {first, row("a", "Pay Bill", "TLA9X8Y7Z6 254700000001 09:07:45"), Now},

@@ -29,12 +29,14 @@
 //
 // # Opposite movements
 //
-// The words of a bank mean nothing. A credit is explained by its deposit, by the account that it names, or by the
-// reference of a payout. Any other one needs a decision if it has the amount of a payout, and so does that payout.
-// The same holds for a debit without a record that has the amount of a credit or a deposit.
+// The words of a bank mean nothing. A credit is explained by its deposit, by the reference of a payout, or by an account
+// that it names and that is not the payout's own. Any other one needs a decision if it has the amount of a payout, and
+// so does that payout. The same holds for a debit without a record that has the amount of a credit or a deposit.
 //
-// The books keep each decision as an ordinary record: a failed payout, a deposit, its reversal, or a debit. The first
-// and the third do not name their movement, so they stand for it by amount and time.
+// The books keep each decision as an ordinary record: a failed payout, a deposit, its reversal, or a debit. A payout can
+// fail without a debit, and a deposit can be a mistake. So the failure or the reversal stands for a movement only if the
+// file has the original one. Otherwise the decision names its movement: a reversal in its note, and the return of a
+// failed payout as a deposit, which a debit cancels.
 //
 // # Corrections
 //
@@ -44,6 +46,7 @@
 //	correction of B4          is the right record, and stands for the movement from then on
 //	debit 2026-12-31 4.90     is a fee of the bank on that day
 //	refund of the fees of B4  came back together with the payout B4
+//	debit of the failed B4    cancels the deposit for the return of the payout B4
 //
 // # Files, in reading order
 //

@@ -119,6 +119,17 @@ func (m *matcher) findRefund(r *Result) {
 	}
 }
 
+// askAboutRefund offers the deposit for a fee that comes back in a line of its own, to the account that bears the fee.
+func (m *matcher) askAboutRefund(r *Result) {
+	fee := r.refunds
+	account := m.bearer(fee.Amount)
+	if len(fee.Records) > 0 {
+		account = fee.Records[0].Account
+	}
+	reason := fmt.Sprintf("the bank gave back a fee of the payout %q, probably: it has that text and amount", fee.feeOf.Reference)
+	r.settle(Open, reason, m.depositCommand(account, r.Amount, m.referenceOf(r)))
+}
+
 // ofOtherDay reports whether a record is the debit for a fee of another time than that of a movement.
 func (r *Record) ofOtherDay(of *Result) bool {
 	part := feeForm.FindStringSubmatch(r.Reference)

@@ -41,7 +41,10 @@ func (m *matcher) guessPayouts() {
 			continue
 		}
 		named := claimText.FindStringSubmatch(r.Text)
-		free := func(p *Record) bool { return !m.taken[p] && (named == nil || mayPayClaim(p, named[1])) }
+		free := func(p *Record) bool {
+			isInDoubt := r.undone != nil && payouts.IsCorrection(p.Reference) // [matcher.doubtDebits] asks about it
+			return !m.taken[p] && !isInDoubt && (named == nil || mayPayClaim(p, named[1]))
+		}
 		if id := files[r.Amount.String()]; id != "" {
 			r.settle(Open, "perhaps it is the sum of the payouts of "+id+", whose results are not recorded", fromNotification)
 		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.underWay() }); p != nil {

@@ -21,7 +21,7 @@ type line struct {
 	receipt, clock string
 	choice         []string // words of the right choice, if it needs a decision
 	payout         *Record  // that it pays or brings back
-	decided        bool
+	decided        int      // a download without its original may ask once more
 }
 
 // A history is an account at such a bank. It has few amounts, so equal ones are frequent.
@@ -121,13 +121,13 @@ func (h *history) download(t *testing.T, from, to int) bankstatement.Statement {
 	return s
 }
 
-// decide makes one true decision, and reports whether one is asked that was not made before.
+// decide makes one true decision, and reports whether one is asked.
 func (h *history) decide(a *admins, results []*Result) bool {
 	for _, r := range results {
 		l := h.lines[slices.IndexFunc(h.lines, func(l *line) bool { return slices.Contains(r.Texts, l.receipt) })]
 		isAsked := r.Outcome == Open || r.Likely
-		if isAsked && l.choice != nil && !l.decided && a.choose(r, l.choice...) {
-			l.decided = true
+		if isAsked && l.choice != nil && l.decided < 2 && a.choose(r, l.choice...) {
+			l.decided++
 			return true
 		}
 	}
@@ -172,6 +172,18 @@ func TestHistories(t *testing.T) {
 	}
 }
 
+// addMistakes adds records that the bank has never seen: a payout that it rejected, and a deposit that was mistyped.
+func (h *history) addMistakes(a *admins, day int) {
+	euros := 100 * (1 + h.Int64N(h.amounts))
+	onDay := func(r *Record) { r.At = december(day).Add(19 * time.Hour) }
+	switch typo := fmt.Sprint("mistyped ", day); h.IntN(4) {
+	case 0:
+		a.Records = append(a.Records, with(payout(fmt.Sprint("rejected ", day), "failed", euros), onDay))
+	case 1:
+		a.Records = append(a.Records, with(deposit(typo, "provider/sun", euros), onDay), with(debited(returnOf+typo, "paid", "provider/sun", euros), onDay))
+	}
+}
+
 func (h *history) live(t *testing.T) (decisions int) {
 	t.Helper()
 	a := &admins{t, ledgerOf(nil)}
@@ -182,6 +194,7 @@ func (h *history) live(t *testing.T) (decisions int) {
 				a.Records = append(a.Records, l.payout)
 			}
 		}
+		h.addMistakes(a, to)
 		a.Now, last = december(to).Add(20*time.Hour), to
 		s := h.download(t, from, to)
 		made, done := h.follow(a, s)

@@ -156,6 +156,8 @@ type Result struct {
 	// Records have its reference and amount, or with Likely only its amount. The parts of a sum can share one.
 	Records []*Record
 	Likely  bool
+	// Returns are the failed payouts that it brings back with their exact amounts.
+	Returns []*Record
 
 	Income  bool    // it is money that came in, and no transfer that came back
 	Deposit *Record // to record, if the outcome is Now
@@ -172,11 +174,13 @@ type Result struct {
 	typed        *Record                 // a deposit with another amount whose reference is in its text
 	reverses     *Result                 // the movement that it takes back
 	reversed     *Result                 // the one that takes it back
+	undone       []*inflow               // reversed deposits that it may take back, although nothing shows that
 	hasNoCredit  bool                    // it takes a credit back, and none has its amount
 
 	withRest *Record   // the payout from which its amount differs
 	rest     *big.Int  // by how much: a fee below zero, and above zero fees that came back
 	feeOf    *Record   // the payout that it names, and that another movement has with its exact amount
+	refunds  *Result   // the fee of a payout that it gives back
 	lessThan []*Record // the payouts that it names with too small an amount, if there is no such movement
 	isReturn bool      // a reference or a decision proves that it brings a payout back
 	reported []*Record // the payouts that it rejects or holds

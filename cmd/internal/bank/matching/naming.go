@@ -137,7 +137,10 @@ func (m *matcher) setAsideFee(r *Result, n naming, exact exactMovements) bool {
 			return true
 		}
 		isItsAmount := func(fee *Result) bool { return fee.Amount.CmpAbs(r.Amount) == 0 }
-		return exact[credit][s.payout] || slices.ContainsFunc(s.fees, isItsAmount)
+		if i := slices.IndexFunc(s.fees, isItsAmount); i >= 0 {
+			r.refunds = s.fees[i]
+		}
+		return exact[credit][s.payout] || r.refunds != nil
 	}
 	return false
 }

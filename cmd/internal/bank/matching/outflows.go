@@ -19,6 +19,8 @@ type outflow struct {
 	debit   *Result   // nil if the statement does not have it
 	from    time.Time // the first day on which it can come back
 	doubted bool      // its debit needs a decision
+
+	hasUnnamedDebit bool // a debit without a reference has its amount
 }
 
 // outflows finds them by the amount of a credit.
@@ -43,7 +45,9 @@ func (m *matcher) outflows() outflows {
 		if m.mayComeBack(p) && !neverLeft {
 			o := m.newOutflow(p)
 			x.single = append(x.single, o)
-			x.accounts[o.account()] = true
+			for _, account := range o.accounts() {
+				x.accounts[account] = true
+			}
 			x.add(o, m.amountsOf(o))
 		}
 	}
@@ -83,6 +87,9 @@ func (x outflows) add(o *outflow, amounts []*big.Int) {
 // mayComeBack reports whether a record is a transfer whose return the file does not have.
 func (m *matcher) mayComeBack(p *Record) bool {
 	if p.isDebit() || p.isOwed() || payouts.IsCorrection(p.Reference) {
+		return false
+	}
+	if m.bookedDebit(p) != nil {
 		return false
 	}
 	if s := m.stories[p]; s != nil && (s.debit != nil || s.back != nil || s.rejection != nil) {
@@ -187,13 +194,38 @@ func (o *outflow) isRecent(r *Result) bool {
 
 func (o *outflow) isUnderWay() bool { return slices.ContainsFunc(o.payouts, (*Record).underWay) }
 
-// account returns the account that the return of an outflow may name without being a deposit for it, or "".
-func (o *outflow) account() string {
+// accounts returns those that the return of an outflow may name without being a deposit for them.
+func (o *outflow) accounts() (list []string) {
 	if o.debit != nil && o.debit.account != "" {
-		return o.debit.account
+		list = append(list, o.debit.account)
 	}
-	if own := o.payouts[0].Account; strings.HasPrefix(own, string(treasury.Provider(""))) {
-		return own
+	for _, p := range o.payouts {
+		list = append(list, p.Account)
 	}
-	return ""
+	return list
+}
+
+// isPaidTo reports whether all payouts of an outflow are recorded as paid to a payer. Their return is a deposit of
+// that payer, like any other credit that names her.
+func (o *outflow) isPaidTo(account string) bool {
+	isOther := func(p *Record) bool { return !p.Booked() || p.Account != account }
+	return strings.HasPrefix(account, string(treasury.Payer(""))) && !slices.ContainsFunc(o.payouts, isOther)
+}
+
+// hasLeft reports whether the file or the books show that the money of an outflow left the account. A result of
+// failed does not: the bank may have rejected the transfer.
+func (o *outflow) hasLeft() bool {
+	return o.debit != nil || o.hasUnnamedDebit || slices.ContainsFunc(o.payouts, (*Record).Booked)
+}
+
+// debitOfFailed begins the reference of the debit that books the bank's line for a failed payout. The deposit for its
+// return then stands for the other line, and the payout explains no further credit.
+const debitOfFailed = "debit of the failed "
+
+// bookedDebit returns that debit for a payout, or nil.
+func (m *matcher) bookedDebit(p *Record) *Record {
+	if !p.is(treasury.Failed) {
+		return nil
+	}
+	return m.named[debit][normal(debitOfFailed+p.Reference)]
 }

@@ -131,6 +131,10 @@ func (m *matcher) conclude(s *story) {
 	if paid != nil && back == nil && !m.checkRecipient(paid, p) {
 		return
 	}
+	if paid != nil && back == nil && m.bookedDebit(p) != nil {
+		m.concludeBooked(paid, m.bookedDebit(p))
+		return
+	}
 	if paid != nil && paid.rest == nil {
 		paid.Records = append(paid.Records, p)
 	}
@@ -138,6 +142,9 @@ func (m *matcher) conclude(s *story) {
 	switch {
 	case back != nil:
 		m.concludeReturned(back, p)
+		if p.is(treasury.Failed) && back.rest == nil {
+			back.Returns = append(back.Returns, p)
+		}
 		outcome := Before
 		if p.underWay() {
 			outcome = back.Outcome
@@ -147,6 +154,17 @@ func (m *matcher) conclude(s *story) {
 		}
 	case paid != nil:
 		m.concludePaid(paid, p)
+	}
+}
+
+// concludeBooked lets a debit in the books stand for the line of a failed payout.
+func (m *matcher) concludeBooked(r *Result, booked *Record) {
+	m.taken[booked] = true
+	r.note(Before, "a payout that came back, recorded as a debit of "+booked.Account+owedBy(booked), "")
+	if r.rest == nil {
+		r.Records = append(r.Records, booked)
+	} else {
+		r.withRest = booked
 	}
 }
 

@@ -1,6 +1,7 @@
 package matching
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
@@ -19,6 +20,9 @@ func (m *matcher) findReturns(unlinked []*Result) {
 	}
 	x := m.outflows()
 	for _, r := range unlinked {
+		if r.Amount.Sign() == debit {
+			m.noteUnnamedDebit(x, r)
+		}
 		if r.Amount.Sign() != credit || r.namesPayer() && !x.accounts[r.account] {
 			continue
 		}
@@ -27,7 +31,7 @@ func (m *matcher) findReturns(unlinked []*Result) {
 		open, decided := m.sortOutflows(r, equal[beyond:])
 		if len(open) == 0 && m.decidedFor(r, decided, nil) == nil {
 			smaller, decidedSmaller := m.sortOutflows(r, x.above(r))
-			open = slices.DeleteFunc(smaller, func(o *outflow) bool { return !o.isUnderWay() })
+			open = slices.DeleteFunc(smaller, func(o *outflow) bool { return !o.isUnderWay() && !m.hasFailedSince(r, o) })
 			decided = append(decided, decidedSmaller...)
 		}
 		if len(open)+len(decided) == 0 || m.isMentioned(r) {
@@ -45,8 +49,27 @@ func (m *matcher) findReturns(unlinked []*Result) {
 	}
 }
 
+// noteUnnamedDebit notes a debit that names nothing, for the outflows with its amount. A paid payout explains it better.
+func (m *matcher) noteUnnamedDebit(x outflows, r *Result) {
+	list := x.equal[new(big.Int).Neg(r.Amount).String()]
+	if len(list) == 0 || r.account != "" {
+		return
+	}
+	if m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.mayStandFor(r) }) != nil {
+		return
+	}
+	for _, o := range list[max(0, len(list)-compared):] {
+		o.hasUnnamedDebit = true
+	}
+}
+
 // zones is by how much the day of a bank can begin before that of UTC.
 const zones = 14 * time.Hour
+
+// hasFailedSince reports whether an outflow without a known debit has failed on the day of a credit, or later.
+func (m *matcher) hasFailedSince(r *Result, o *outflow) bool {
+	return !o.hasLeft() && !m.decidedAt(r, o).Before(r.Date.Add(-zones))
+}
 
 // namesPayer reports whether a credit explains itself: its text names an account, and the bank marks no reversal.
 func (r *Result) namesPayer() bool { return !r.Reversal && r.account != "" }
@@ -66,10 +89,11 @@ func (m *matcher) sortOutflows(r *Result, list []*outflow) (open, decided []*out
 	namesPayer := r.namesPayer()
 	for _, o := range list {
 		switch {
-		case namesPayer && o.account() != r.account, !o.isRecent(r):
+		case namesPayer && !slices.Contains(o.accounts(), r.account), !o.isRecent(r):
 		case slices.ContainsFunc(o.payouts, m.cameBack): // with an earlier credit
-		case !slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.isBack(r, p) }):
+		case o.hasLeft() && !slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.isBack(r, p) }):
 			decided = append(decided, o)
+		case namesPayer && o.isPaidTo(r.account):
 		default:
 			open = append(open, o)
 		}
@@ -205,7 +229,7 @@ func (m *matcher) askAboutReturn(r *Result, open, decided []*outflow) {
 	slices.Reverse(open) // the latest first
 	slices.SortStableFunc(open, func(a, b *outflow) int { return a.rank() - b.rank() })
 	for _, o := range open[:min(len(open), listed)] {
-		r.choices = append(r.choices, "if it brings back "+m.nameOf(o)+": "+m.returnCommands(r, o.payouts))
+		r.choices = append(r.choices, "if it brings back "+m.nameOf(o)+": "+m.outflowCommands(r, o))
 	}
 	if more := len(open) - listed; more > 0 {
 		r.choices = append(r.choices, fmt.Sprintf("for the other %d, take the ID and the reference from: tallyvault treasury withdrawals", more))
@@ -279,6 +303,24 @@ func (m *matcher) doubtOutflow(r *Result, o *outflow) {
 			s.debit.Next = "if it came back: " + m.returnCommands(r, o.payouts)
 		}
 	}
+}
+
+// outflowCommands returns the commands that record a credit as the return of an outflow. If the file lacks the debit,
+// a result of failed cannot stand for the credit, so one account gets both lines of the bank, which cancel each other.
+func (m *matcher) outflowCommands(r *Result, o *outflow) string {
+	if o.hasLeft() {
+		return m.returnCommands(r, o.payouts)
+	}
+	var results, debits []string
+	own := cmp.Or(r.account, string(treasury.Treasury))
+	for _, p := range o.payouts {
+		if !m.isBack(r, p) {
+			results = append(results, resultCommand(p, treasury.Failed))
+		}
+		debits = append(debits, m.debitCommand(own, p.Amount, debitOfFailed+p.Reference, "a transfer that came back"))
+	}
+	back := m.depositCommand(own, r.Amount, m.referenceOf(r))
+	return strings.Join(slices.Concat(results, []string{back}, debits), "\nand: ")
 }
 
 // returnCommands returns the commands that record a credit as the return of some payouts, one on each line.
