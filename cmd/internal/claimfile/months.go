@@ -12,22 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
-// monthNames are in English, German, French, Spanish, Portuguese, Italian, Dutch, Swahili and Indonesian.
-var monthNames = [12]wordList{
-	listOf("january januar janvier enero janeiro gennaio januari"),
-	listOf("february februar fevrier febrero fevereiro febbraio februari"),
-	listOf("march marz maerz mars marzo marco maart machi maret"),
-	listOf("april avril abril aprile aprili"),
-	listOf("may mai mayo maio maggio mei"),
-	listOf("june juni juin junio junho giugno"),
-	listOf("july juli juillet julio julho luglio julai"),
-	listOf("august aout agosto augustus agosti agustus"),
-	listOf("september septembre septiembre setembro settembre septemba"),
-	listOf("october oktober octobre octubre outubro ottobre oktoba"),
-	listOf("november novembre noviembre novembro novemba"),
-	listOf("december dezember decembre diciembre dezembro dicembre desemba desember"),
-}
-
 var (
 	monthWords = listOf("month mth monat mois mes mese maand mwezi bulan period periode periodo zeitraum abrechnungsmonat abrechnungszeitraum yyyymm")
 	// monthQualifiers may stand beside them in the title of a column of months.
@@ -202,11 +186,10 @@ func (c calendar) named(words []string, isMonth bool) (months []claim.Month, res
 
 // numberOfMonth returns the number of the month with a name, or 0.
 func numberOfMonth(word string, anyAbbreviation bool) int {
-	const shortest = 3
-	abbreviates := func(name string) bool { return len(word) >= shortest && strings.HasPrefix(name, word) }
-	return 1 + slices.IndexFunc(monthNames[:], func(names wordList) bool {
-		return names.has(word) || abbreviates(names[0]) || anyAbbreviation && slices.ContainsFunc(names, abbreviates)
-	})
+	if number, isPlain := table.MonthNamed(word); isPlain || anyAbbreviation {
+		return number
+	}
+	return 0
 }
 
 func wordsOf(text string) []string {

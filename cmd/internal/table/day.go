@@ -14,22 +14,6 @@ var (
 	nameDay    = regexp.MustCompile(`^(\pL{3,})[-. ]*(\d{1,2})[-., ]+(\d{4})$`)
 )
 
-// months are the beginnings of the months' names in the larger languages of Europe, and in Arabic.
-var months = []string{
-	"jan jän ene gen янв січ ιαν يناير",
-	"feb fév fev фев лют φεβ فبراير",
-	"mar mär mrt maa мар бер μαρ μάρ مارس",
-	"apr avr abr апр кві απρ أبريل",
-	"may mai mag mei maj май мая тра μαΐ μαϊ μάι μαι مايو",
-	"jun juin giu июн чер ιουν ιούν يونيو",
-	"jul juil lug июл лип ιουλ ιούλ يوليو",
-	"aug aoû ago авг сер αυγ αύγ أغسطس",
-	"sep set сен вер σεπ سبتمبر",
-	"oct okt ott out окт жов οκτ أكتوبر",
-	"nov ноя лис νοε νοέ نوفمبر",
-	"dec dez déc dic des дек гру δεκ ديسمبر",
-}
-
 // ParseDay reads a day as people, banks and spreadsheets write it, and ignores a time behind it. Numbers as in 7/12/2026 need the order.
 func ParseDay(cell string, monthFirst bool) (time.Time, bool) {
 	if cell = strings.TrimSpace(cell); len(cell) < 6 || len(cell) > 40 {
@@ -57,17 +41,7 @@ func ParseDay(cell string, monthFirst bool) (time.Time, bool) {
 }
 
 // monthOf returns the number of a month.
-func monthOf(name string) string {
-	name = strings.ToLower(name)
-	for i, beginnings := range months {
-		for _, beginning := range strings.Fields(beginnings) {
-			if strings.HasPrefix(name, beginning) {
-				return strconv.Itoa(i + 1)
-			}
-		}
-	}
-	return "0"
-}
+func monthOf(name string) string { return strconv.Itoa(MonthInDate(strings.ToLower(name))) }
 
 // DayOf returns the beginning of a day in UTC. A year may have two digits.
 func DayOf(year, month, day string) (time.Time, bool) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // moment is a date, a time of day, or both, as a cell has them.
@@ -150,7 +151,7 @@ func (s *scanner) date(m *moment) bool {
 	for words := 0; words < 2 && s.atLetter(); words++ { // a weekday, and a month
 		word := s.word()
 		s.skip(". ,")
-		if month, ahead := monthOf(word), *s; month > 0 && ahead.afterMonth(m, month) {
+		if month, ahead := tables.MonthInDate(word), *s; month > 0 && ahead.afterMonth(m, month) {
 			*s = ahead
 			return true
 		}
@@ -191,7 +192,7 @@ func (s *scanner) numericDate(m *moment) bool {
 	s.skip(" ")
 	s.take(links...)
 	if s.atLetter() && digits <= 2 {
-		month := monthOf(s.word())
+		month := tables.MonthInDate(s.word())
 		s.skip(" .,-/")
 		s.take(links...)
 		year, yearDigits := s.number()
