@@ -69,7 +69,7 @@ func hasDigit(cell string) bool { return strings.ContainsAny(cell, "0123456789")
 
 // isUnits reports whether a row has a unit of energy, and otherwise only dashes and currencies.
 func isUnits(row table.Row) bool {
-	isOther := func(cell string) bool { return cell != "-" && !isUnit(cell) && !currency.MatchString(" "+cell) }
+	isOther := func(cell string) bool { return cell != "-" && !isUnit(cell) && !capitals.MatchString(cell) }
 	return slices.ContainsFunc(row.Cells, isUnit) && !slices.ContainsFunc(row.Filled(), isOther)
 }
 

@@ -24,8 +24,8 @@ type run struct {
 
 // counterStarts remembers the choices of starts, for a question or a note.
 type counterStarts struct {
-	doubtful            []run
-	fromFile, lostTails []string // ids of meters
+	doubtful                       []run
+	fromFile, lostHeads, lostTails []string // ids of meters
 }
 
 // startsInFile reports whether a counter counts from its first reading, and not from the cluster's register.
@@ -41,6 +41,9 @@ func (r *reader) startsInFile(c run) bool {
 		return inFile
 	}
 	r.starts.fromFile = append(r.starts.fromFile, c.meter.Meter.Meter)
+	if begins, _ := r.daysOf(c.meter); c.from > begins {
+		r.starts.lostHeads = append(r.starts.lostHeads, c.meter.Meter.Meter)
+	}
 	if c.until != 0 && c.until < r.Month.End() && c.meter.Until == 0 {
 		r.starts.lostTails = append(r.starts.lostTails, c.meter.Meter.Meter)
 	}
@@ -76,8 +79,8 @@ func (r *reader) provenStart(c run) (inFile, sure bool) {
 		return false, jump <= possible
 	case lastRead < claim.NearestMidnight(begins): // a month without a claim lies between
 		return true, true
-	case float64(jump) <= usual && jump <= possible:
-		return r.Options.Claim.CountFrom == intervals.FromFile, true
+	case float64(jump) <= usual && jump <= possible: // --count-from settles only a doubt, since it may be saved for other meters
+		return false, true
 	}
 	return true, jump > max(possible, grown)
 }
@@ -100,6 +103,10 @@ func (s counterStarts) question() error {
 func (s counterStarts) notes() (notes []string) {
 	if len(s.fromFile) > 0 {
 		notes = append(notes, "Counted from the first reading of the month, which is not the cluster's register: "+someMeters(s.fromFile)+".")
+	}
+	if len(s.lostHeads) > 0 {
+		notes = append(notes, "warning: the energy before the first reading is NOT claimed for "+someMeters(s.lostHeads)+
+			". To claim the whole month, give a file that begins with the last reading of the month before.")
 	}
 	if len(s.lostTails) > 0 {
 		notes = append(notes, "warning: the readings end before the month does for "+someMeters(s.lostTails)+

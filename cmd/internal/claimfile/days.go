@@ -102,7 +102,7 @@ func (e *export) seriesOf(c channel, decimals int) (s series, err error) {
 			continue
 		}
 		covered += e.onCalendar(p.MeasuredAt) - e.onCalendar(p.IntervalStart)
-		if hasEnergy := p.Register > s.points[i-1].Register; hasEnergy && !e.status.counts(e.statusTitle, e.statusTitle, p.Quality) {
+		if hasEnergy := p.Register > s.points[i-1].Register; hasEnergy && !e.status.counts(e.statusColumn, p.Quality) {
 			s.hasSkips = true
 			s.extend(stretch{until - dayMs, until, i, i})
 			continue
@@ -156,10 +156,10 @@ func (e *export) place(p intervals.Point, isCounter bool) (from, until int64) {
 	return from, until
 }
 
-// countOutside adds the energy between two points to that of other months. A counter needs one reading beyond each
-// end of the month.
+// countOutside adds the energy between two points to that of other months. A counter needs a reading beyond each
+// end of the month, so its file may have one more day there.
 func (e *export) countOutside(s series, first, last int) {
-	isEdge := s.isCounter && last == first+1 && len(s.stretches) > 0
+	isEdge := s.isCounter && last > first && len(s.stretches) > 0
 	if isEdge && s.points[last].MeasuredAt-s.points[first].MeasuredAt <= longDay {
 		return
 	}

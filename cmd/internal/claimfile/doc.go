@@ -21,15 +21,17 @@
 //	grid.go, columns.go     the titles of a table, its meters, and facts about each column
 //	titles.go, months.go    the meaning of a title; months as people write them
 //	route.go                the choice between the two readers
-//	sheet.go                the rows of a sheet
+//	sheet.go, row.go        the rows of a sheet, and the values of one
 //	times.go, dated.go      its columns of dates and months; rows of other months
 //	heading.go              the month above its titles
 //	values.go               its columns of energy and counters; quantities.go has their numbers and units
-//	beside.go               the other columns with numbers
+//	beside.go, factor.go    the other columns with numbers: start readings, and factors
+//	parts.go, tariffs.go    energy in several columns, or in several rows
 //	series.go               daily energy, or daily counters
 //	totals.go               its rows of totals
 //	importer.go             the options with which the importer reads an export
 //	export.go               the importer's result; channels.go chooses among the series of a meter
 //	days.go                 the days of an export
 //	status.go, counters.go  statuses, and the start of a series of counters, for both readers
+//	marks.go                statuses under unknown titles
 package claimfile

@@ -15,8 +15,9 @@ import (
 // An export is a file that the importer has read, while its values become deliveries.
 type export struct {
 	*reader
-	zone        *time.Location // of the file's calendar
-	statusTitle string
+	zone         *time.Location // of the file's calendar
+	delay        int64          // ms from the time of a value in the file to that of its reading
+	statusColumn statusColumn
 
 	inside  int      // meters with values in the month
 	outside big.Rat  // kWh at other times
@@ -34,8 +35,11 @@ func (r *reader) readExport(path string, g *grid) error {
 	e := &export{reader: r, zone: cmp.Or(r.Options.TZ, file.Summary.Zone)}
 	for _, c := range file.Summary.Columns {
 		if c.Role == "quality" {
-			e.statusTitle = c.Name
+			e.statusColumn = statusColumn{title: c.Name, flag: c.Name, isUnknown: g.hasMarksIn(c.Name)}
 		}
+	}
+	if e.isReadAtNight(file.Summary, g) {
+		e.delay = dayMs
 	}
 	from, until := e.onCalendar(file.Summary.From), e.onCalendar(file.Summary.To)
 	// The last hours of last month's file may lie in this month.
@@ -63,10 +67,21 @@ func (r *reader) readExport(path string, g *grid) error {
 	return e.checkUnusable(file.Summary)
 }
 
+// isReadAtNight reports whether a file has counters beside dates without times. They are those at the end of each date,
+// as in a sheet, unless the file goes on into the next month.
+func (e *export) isReadAtNight(s intervals.Summary, g *grid) bool {
+	isEnergy := func(m intervals.MeterSummary) bool { return m.Kind != intervals.RegisterValue }
+	if g == nil || e.Options.Labels != "" || slices.ContainsFunc(s.Meters, isEnergy) || e.onCalendar(s.To) >= e.Month.End() {
+		return false
+	}
+	times := slices.DeleteFunc(slices.Clone(g.columns), func(c *column) bool { return c == g.meter || !c.hasTimes() })
+	return len(times) == 1 && times[0].most(g.isDay) && !times[0].most(timeOfDay.MatchString)
+}
+
 // onCalendar returns the instant at which clocks in UTC show the date and time that the file's clocks show at another.
 func (e *export) onCalendar(at int64) int64 {
 	_, offset := time.UnixMilli(at).In(e.zone).Zone()
-	return at + int64(offset)*1000
+	return at + int64(offset)*1000 + e.delay
 }
 
 func spanText(from, until int64) string {

@@ -100,8 +100,12 @@ func (r Request) Sum(f File) string {
 		return "the file is refused: " + f.Problems[0].Text
 	}
 	sums := map[string]*big.Rat{} // by the unit of the market
-	for id, list := range f.Deliveries {
-		m := r.Meters[id]
+	var falling []string
+	for _, id := range slices.Sorted(maps.Keys(f.Deliveries)) {
+		m, list := r.Meters[id], f.Deliveries[id]
+		if m.falls(list) {
+			falling = append(falling, id)
+		}
 		units, _ := new(big.Rat).SetString(unit.Plain(m.unitsOf(list), m.Decimals)) // it is a number
 		sums[m.Unit] = units.Add(units, cmp.Or(sums[m.Unit], new(big.Rat)))
 	}
@@ -113,7 +117,27 @@ func (r Request) Sum(f File) string {
 	if len(f.Unknown) > 0 {
 		text += ", and " + count(len(f.Unknown), "unknown meter")
 	}
+	if len(falling) > 0 {
+		text += ", but the counter falls for " + someMeters(falling) + ", which needs a correction"
+	}
 	return text
+}
+
+// falls reports whether a counter of a meter is below the one before it. [Meter.unitsOf] has nothing for that row.
+func (m Meter) falls(list []Delivery) bool {
+	counter := m.Start
+	for _, d := range list {
+		if d.Previous != nil {
+			counter = *d.Previous
+		}
+		if d.IsCounter && d.Units < counter {
+			return true
+		}
+		if d.IsCounter {
+			counter = d.Units
+		}
+	}
+	return false
 }
 
 // unitsOf adds up the deliveries of a meter, which are in order of time. The planner also knows refunds and exchanges.

@@ -58,6 +58,7 @@ func (r *reader) readGrid(path string) (*grid, error) {
 		return nil, errNoSheet
 	}
 	g := &grid{calendar: calendar{r.Month}, heading: append([]table.Row{{Cells: []string{t.Sheet}}}, t.Rows[:first]...)}
+	t.Rows = r.joinTitles(t.Rows, first)
 	g.List, err = t.Below(first, string(r.Options.Decimal))
 	if errors.Is(err, table.ErrTooLarge) {
 		return nil, errNoSheet
@@ -151,6 +152,29 @@ func (r *reader) findTitles(rows []table.Row) int {
 		}
 	}
 	return min(first, 1) - 1
+}
+
+// joinTitles makes one row of two rows of titles, such as Reading above both Previous and Current.
+func (r *reader) joinTitles(rows []table.Row, first int) []table.Row {
+	if first+1 == len(rows) || hasNumber(rows[first+1]) || r.metersIn(rows[first+1]) > 0 {
+		return rows
+	}
+	upper, lower := rows[first], rows[first+1]
+	joined := table.Row{Line: upper.Line}
+	var group string
+	spans := false
+	for i := range max(len(upper.Cells), len(lower.Cells)) {
+		if upper.Cell(i) == "" && lower.Cell(i) != "" && i > 0 && lower.Cell(i-1) != "" {
+			spans = true
+		} else {
+			group = upper.Cell(i)
+		}
+		joined.Cells = append(joined.Cells, strings.TrimSpace(lower.Cell(i)+" "+group))
+	}
+	if !spans {
+		return rows
+	}
+	return slices.Replace(rows, first, first+2, joined)
 }
 
 func hasValue(row table.Row) bool { return hasNumber(row) || slices.ContainsFunc(row.Cells, isBox) }

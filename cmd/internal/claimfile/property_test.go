@@ -24,13 +24,15 @@ type layout struct {
 	start   []int   // the counters at the beginning
 	step    time.Duration
 
-	unit      string
-	separator string
-	titles    []string
-	cells     []func(meter, step int) string
-	flags     []doubt.Flag // name each role
-	truth     map[string]uint64
-	isPlain   bool // all titles are usual ones, and the values cannot be counters
+	unit          string
+	hasUnitColumn bool
+	separator     string
+	titles        []string
+	cells         []func(meter, step int) string
+	flags         []doubt.Flag // name each role
+	truth         map[string]uint64
+	total         func(column int) string // of the last row, or nil
+	isPlain       bool                    // all titles are usual ones, and the values cannot be counters
 }
 
 func pick[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
@@ -47,9 +49,13 @@ func newLayout(seed uint64) *layout {
 		steps = min(size/meters, int(30*24*time.Hour/l.step))
 		most = 400 * int(l.step.Hours())
 	}
+	sameStart := pick(l.Rand, 0, 0, 0, 100_000)
 	for i := range meters {
 		l.meters = append(l.meters, fmt.Sprint("SM-", 4100+7*i))
 		l.start = append(l.start, 10*pick(l.Rand, 2_000+l.IntN(9_000), 50_000+l.IntN(900_000)))
+		if sameStart > 0 {
+			l.start[i] = sameStart
+		}
 		l.use = append(l.use, nil)
 		for range steps {
 			l.use[i] = append(l.use[i], 10*(3+l.IntN(most/10)))
@@ -82,12 +88,51 @@ func (l *layout) add(flag, title string, cell func(meter, step int) string) {
 }
 
 func (l *layout) addEnergy(flag, title string, wh func(meter, step int) int) {
-	l.add(flag, title+" ("+l.unit+")", func(meter, step int) string {
-		if l.unit == "Wh" {
-			return fmt.Sprint(wh(meter, step))
+	if !l.hasUnitColumn {
+		title += " (" + l.unit + ")"
+	}
+	l.add(flag, title, func(meter, step int) string { return l.energy(wh(meter, step)) })
+}
+
+func (l *layout) energy(wh int) string {
+	if l.unit == "Wh" {
+		return fmt.Sprint(wh)
+	}
+	return l.decimal(wh / 10)
+}
+
+// addStatus marks some meters as estimated, in known or unknown words. Their energy does not count.
+func (l *layout) addStatus() {
+	words := pick(l.Rand, [2]string{"Actual", "Estimated"}, [2]string{"A", "E"}, [2]string{"sahihi", "kisio"}, [2]string{"", "*"})
+	isMarked := map[int]bool{}
+	for meter := 1; meter < len(l.meters); meter += 1 + l.IntN(5) {
+		isMarked[meter] = true
+		l.truth[strings.ToLower(l.meters[meter])] = 0
+		l.isPlain = false
+	}
+	title := l.title("Reading basis", "Flag")
+	if words[0] == "sahihi" {
+		l.isPlain = false
+	}
+	if words[1] == "*" {
+		title = "Alama"
+	}
+	l.add("", title, func(meter, _ int) string {
+		if isMarked[meter] {
+			return words[1]
 		}
-		return l.decimal(wh(meter, step) / 10)
+		return words[0]
 	})
+	l.flags = append(l.flags, doubt.Flag{Name: "count-status", Value: "sahihi"}, doubt.Flag{Name: "skip-status", Value: words[1]})
+}
+
+// addTotal adds a row with the sum of the last column, which has the energy.
+func (l *layout) addTotal() {
+	sum, summed := 0, len(l.titles)-1
+	for meter := range l.meters {
+		sum += l.before(meter, len(l.use[meter])) - l.start[meter]
+	}
+	l.total = func(column int) string { return map[int]string{0: "Total", summed: l.energy(sum)}[column] }
 }
 
 func (l *layout) decimal(hundredths int) string {
@@ -123,7 +168,14 @@ func (l *layout) addColumns() {
 		month := pick(l.Rand, "2026-11", "November", "202611")
 		l.add("", l.title("Month", "Billing period"), func(int, int) string { return month })
 	}
+	l.hasUnitColumn = l.IntN(6) == 0
+	if l.hasUnitColumn {
+		l.add("unit-column", l.title("Unit", "UoM"), func(int, int) string { return l.unit })
+	}
 	l.addValues()
+	if l.step == 0 && l.IntN(4) == 0 {
+		l.addStatus()
+	}
 	if l.IntN(2) == 0 {
 		l.add("ignore-column", l.title("Customer", "Village"), func(meter, _ int) string { return fmt.Sprintf("Ada %c", 'A'+meter%26) })
 	}
@@ -138,9 +190,21 @@ func (l *layout) addValues() {
 	closing := func() string { return l.title("End reading", "Current reading", "Register") }
 	opening := func() string { return l.title("Start reading", "Opening reading", "Previous register") }
 	values, firstStep := "interval", 0
-	switch shape := l.IntN(5); {
-	case shape == 0:
+	switch shape := l.IntN(6); {
+	case shape == 5 && l.step == 0: // two tariffs
+		night := func(meter, step int) int { return l.used(meter, step) / 30 * 10 }
+		l.addEnergy("value-column", used(), func(meter, step int) int { return l.used(meter, step) - night(meter, step) })
+		if l.hasUnitColumn { // nothing else shows that the column has energy
+			l.addEnergy("add-column", "Night usage", night)
+		} else {
+			l.addEnergy("add-column", l.title("Night", "Off-peak usage"), night)
+		}
+		l.isPlain = false
+	case shape == 0, shape == 5:
 		l.addEnergy("value-column", used(), l.used)
+		if l.IntN(2) == 0 {
+			l.addTotal()
+		}
 	case shape == 1:
 		l.addEnergy("opening-column", opening(), l.before)
 		l.addEnergy("value-column", closing(), l.after)
@@ -184,6 +248,9 @@ func (l *layout) text() string {
 		for step := range l.use[meter] {
 			text += line(func(column int) string { return l.cells[column](meter, step) })
 		}
+	}
+	if l.total != nil {
+		text += line(l.total)
 	}
 	return text
 }

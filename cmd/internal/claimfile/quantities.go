@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -42,6 +43,28 @@ func (c *column) titleUnit() string {
 		return remark[1]
 	}
 	return ""
+}
+
+// isMeasure reports whether a cell is a unit of any quantity, such as kWh, kVArh or m3. A single letter may be a status.
+func isMeasure(cell string) bool {
+	const longest = len("kilolitres")
+	if len(cell) < 2 || len(cell) > longest || hasDigit(cell[:1]) || strings.Contains(cell, " ") {
+		return isUnit(cell)
+	}
+	return isUnit(cell) || portalcsv.MeaningOf("("+strings.ToLower(cell)+")").Other
+}
+
+// mayHaveUnits reports whether a column has the unit of each row, although not all of them are units of energy.
+func (c *column) mayHaveUnits() bool {
+	switch {
+	case unitTitle.Has(c.title):
+		return !c.hasNumbers()
+	case len(c.distinct()) > fewWords:
+		return false
+	case listOf("unit units uom measure einheit unite unidad unidade").in(portalcsv.WordsOf(strings.ToLower(c.title))):
+		return slices.ContainsFunc(c.distinct(), isMeasure)
+	}
+	return c.most(isUnit)
 }
 
 // unitInRow returns the unit that a row's own cell names.
@@ -111,8 +134,9 @@ func (s *sheet) stepsIn(c *column, at int, m Meter) (*big.Rat, error) {
 	case typed != "" || !isNumber:
 	case named == "" && m.isEnergy():
 		return nil, fmt.Errorf("%s %w", text, errNoUnit)
-	case !strings.EqualFold(named, own) && slices.Contains(energyUnits, own):
-		return nil, fmt.Errorf("the title %s says %s, and the column %s says %s: correct one of them", c, named, s.unit, own)
+	case s.hasMeasures && own != "" && own != "-" && !strings.EqualFold(named, own):
+		return nil, fmt.Errorf("the title %s says %s, and the column %s says %.20s: correct one of them, or give %s",
+			c, named, s.unit, own, doubt.With("ignore-column", s.unit.flag))
 	default:
 		text = strings.TrimSpace(text + " " + named)
 	}

@@ -84,20 +84,20 @@ func (c calendar) isDay(cell string) bool {
 
 // hasHours reports whether a meter has several rows for a day, and they have times.
 func (g *grid) hasHours(date *column) bool {
-	sameDay := g.repeats(func(row table.Row) string {
+	dayOf := func(row table.Row) string {
 		if day, is := table.ParseDay(date.of(row), false); is {
 			return day.String()
 		}
 		day, _, _ := strings.Cut(date.of(row), " ")
 		return day
-	})
+	}
 	hasClocks := func(c *column) bool {
 		if c == date {
 			return c.most(timeOfDay.MatchString)
 		}
 		return c.hasTimes() || slices.Contains(c.meaning.Words, "period") && len(c.distinct()) > 1
 	}
-	return sameDay && len(g.free(hasClocks)) > 0
+	return len(g.free(hasClocks)) > 0 && g.repeats(dayOf)
 }
 
 // hasRival reports whether a title such as Energy stands beside another column that may have the energy. The importer

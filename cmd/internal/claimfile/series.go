@@ -46,11 +46,19 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	c := days[0].column
 	// The title kWh is short for Delivered. It settles a few days, such as those before and after a change of the price.
 	const few = 4
-	isDelivered := c.documented && isUnit(c.title) && f.Values <= few*len(byMeter)
+	isShort := f.Values <= few*len(byMeter)
+	isDelivered := c.documented && isUnit(c.title) && isShort
+	isTitled := deliveredTitle.Has(c.title) // only many rises speak against this title, and they never overrule it
+	if isTitled && (isShort || f.Rises < few) {
+		return intervals.IntervalEnergy, nil
+	}
 	hints := evidence.Hints{Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs)}
 	switch shape := f.Judge(hints); {
-	case shape.IsRegister():
+	case shape.IsRegister() && !isTitled:
 		return intervals.RegisterValue, nil
+	case shape == evidence.FlatRate && !f.IsZero():
+		s.note("warning: the small, round values are read as the energy of each day. If they are counters, give --values register.")
+		return intervals.IntervalEnergy, nil
 	case shape == evidence.Intervals, shape == evidence.FlatRate, shape == evidence.Unclear && belowStart:
 		return intervals.IntervalEnergy, nil
 	}

@@ -24,7 +24,9 @@ type sheet struct {
 	spelledUnits map[string]string // by the cell of that column
 	commonUnit   string
 	statuses     []*column
-	hasOwnStarts bool // see needsOpenings
+	marks        []*column // those among them with unknown titles
+	hasMeasures  bool      // the column of units has one, so its other words are units too
+	hasOwnStarts bool      // see needsOpenings
 
 	rows    map[string][]exact // by the id of the meter
 	outside []outsider
@@ -60,6 +62,7 @@ func (r *reader) readSheet(g *grid) error {
 			return err
 		}
 	}
+	s.addTariffs()
 	if err := s.checkMonth(); err != nil {
 		return err
 	}
@@ -97,7 +100,8 @@ func (s *sheet) findRoles(g *grid) (err error) {
 		return err
 	}
 	reserved := g.free(func(c *column) bool {
-		return c.place == g.PlaceOf(s.Options.ValueColumn) || c.place == g.PlaceOf(s.Options.OpeningColumn)
+		names := append([]string{s.Options.ValueColumn, s.Options.OpeningColumn, s.Options.Claim.FactorColumn}, s.Options.Claim.AddedColumns...)
+		return slices.ContainsFunc(names, func(name string) bool { return c.place == g.PlaceOf(name) })
 	})
 	setTaken(reserved, true)
 	if s.times, err = g.findTimes(s.Options); err != nil {
@@ -113,6 +117,12 @@ func (s *sheet) findRoles(g *grid) (err error) {
 	if err := s.findValues(); err != nil {
 		return err
 	}
+	if err := s.findTariffs(); err != nil {
+		return err
+	}
+	s.marks = g.free((*column).marksRows)
+	setTaken(s.marks, true)
+	s.statuses = append(s.statuses, s.marks...)
 	s.hasOwnStarts = s.needsOpenings()
 	return nil
 }
@@ -130,11 +140,12 @@ func (s *sheet) findUnitAndStatus(g *grid) (err error) {
 	if s.unit == nil {
 		s.unit = g.unitColumn()
 	}
-	if titled := g.free(func(c *column) bool { return unitTitle.Has(c.title) && !c.hasNumbers() }); s.unit == nil && len(titled) > 0 {
-		s.unit = titled[0]
+	if others := g.free((*column).mayHaveUnits); s.unit == nil && len(others) > 0 {
+		s.unit = others[0]
 	}
 	if s.unit != nil {
 		s.unit.taken = true
+		s.hasMeasures = slices.ContainsFunc(s.unit.distinct(), isMeasure)
 	}
 	flagged, err := g.take("quality-column", s.Options.QualityColumn)
 	if err != nil {
@@ -163,7 +174,7 @@ func (s *sheet) noValues() error {
 }
 
 func (s *sheet) valueColumns() []*column {
-	columns := []*column{s.used, s.opening, s.closing, s.connections}
+	columns := append([]*column{s.used, s.opening, s.closing, s.connections}, s.added...)
 	for _, d := range s.days {
 		columns = append(columns, d.column)
 	}
@@ -175,11 +186,11 @@ func (s *sheet) addRow(at int) error {
 	row := s.Rows[at]
 	name := s.meter.of(row)
 	m, known := s.names.find(name)
-	if !known && !slices.ContainsFunc(s.valueColumns(), func(c *column) bool { return c.of(row) != "" }) {
+	if !known && !isFilled(row, s.valueColumns()) {
 		s.remarks = append(s.remarks, row)
 		return nil
 	}
-	if name != "" && !s.names.selects(name) {
+	if name != "" && (!s.names.selects(name) || !s.isChosen(row)) {
 		return nil
 	}
 	if name == "" {
@@ -221,6 +232,9 @@ func (s *sheet) addDeliveries(at int, m Meter) error {
 	}
 	for _, d := range s.days {
 		steps, err := s.stepsIn(d.column, at, m)
+		if err == nil {
+			err = s.multiply(s.factor, at, steps)
+		}
 		if err == nil && steps != nil {
 			err = s.place(row, m, exact{Delivery: Delivery{IsCounter: s.daysAreCounters}, steps: steps}, d.day, month, witness)
 		}
@@ -231,80 +245,11 @@ func (s *sheet) addDeliveries(at int, m Meter) error {
 	return nil
 }
 
-// deliveryIn reads the units or counters of a row.
-func (s *sheet) deliveryIn(at int, m Meter) (e exact, err error) {
-	row := s.Rows[at]
-	hasEnergy := s.used.of(row) != "" || s.closing.of(row) != ""
-	switch house := s.connections.of(row); {
-	case house != "" && hasEnergy:
-		return e, errors.New("it has 2 values: a connection has a row and a meter id of its own")
-	case house != "":
-		e.steps, err = connectionsIn(house, m)
-		return e, err
-	case !hasEnergy && !s.counts(row):
-		return exact{steps: new(big.Rat), Delivery: Delivery{IsCounter: s.used == nil}}, nil
-	case !hasEnergy:
-		return e, errors.New("it has 0 values: fill one of the columns Delivered, Register and Connections, with 0 if there was nothing")
-	}
-	if s.used.of(row) != "" {
-		if e.steps, err = s.stepsIn(s.used, at, m); err != nil {
-			return e, err
-		}
-		return e, s.checkDifference(at, m, e.steps)
-	}
-	e.IsCounter = true
-	if e.steps, err = s.stepsIn(s.closing, at, m); err != nil {
-		return e, err
-	}
-	if e.previous, err = s.stepsIn(s.opening, at, m); err != nil {
-		return e, fmt.Errorf("column %s: %w", s.opening, err)
-	}
-	if e.previous == nil && s.hasOwnStarts {
-		return e, fmt.Errorf("it has no start reading in %s: fill it in, with 0 for a new device", s.opening)
-	}
-	return e, nil
-}
-
-// checkDifference compares the energy of a row with its two counters. Each of the three may be rounded.
-func (s *sheet) checkDifference(at int, m Meter, used *big.Rat) error {
-	from, notFrom := s.stepsIn(s.opening, at, m)
-	to, notTo := s.stepsIn(s.closing, at, m)
-	if notFrom != nil || notTo != nil || from == nil || to == nil {
-		return nil //nolint:nilerr // the row needs no counters
-	}
-	room := big.NewRat(1, 1)
-	for c, steps := range map[*column]*big.Rat{s.opening: from, s.closing: to, s.used: used} {
-		if place := s.lastPlace(c, at, steps); place.Cmp(room) > 0 {
-			room = place
-		}
-	}
-	off := new(big.Rat).Sub(to, from)
-	if off.Sub(off, used).Abs(off).Cmp(room) > 0 {
-		row := s.Rows[at]
-		return doubt.Ask(fmt.Sprintf("%s is %s, but the counters go from %s to %s. Correct the row, or choose",
-			s.used, s.used.of(row), s.opening.of(row), s.closing.of(row)),
-			doubt.With("ignore-column", s.opening.flag).Means("the energy counts"), s.byCounters())
-	}
-	isClaimed := m.Start > 0 && m.StartAt <= s.begins() && m.StartAt > m.CountsFrom && used.Sign() > 0
-	if isClaimed && to.Cmp(new(big.Rat).SetUint64(m.Start)) == 0 && s.date == nil && s.witnesses == nil {
-		return fmt.Errorf("the cluster has counted up to %s already, so this row would count twice. Give the file of this month. "+
-			"If these are other units, give %s", m.quantity(m.Start), doubt.With("ignore-column", s.opening.flag))
-	}
-	return nil
-}
-
-// byCounters returns the answer with which the difference of the counters counts.
-func (s *sheet) byCounters() doubt.Answer {
-	answer := doubt.With("ignore-column", s.used.flag)
-	if s.flagged != nil || s.opening.kind != opening || s.closing.kind != closing {
-		answer = answer.And("opening-column", s.opening.flag).And("value-column", s.closing.flag).And("values", string(intervals.RegisterValue))
-	}
-	return answer.Means("the counters count")
-}
-
 // counts reports whether all statuses of a row let it count.
 func (s *sheet) counts(row table.Row) bool {
-	return !slices.ContainsFunc(s.statuses, func(c *column) bool { return !s.status.counts(c.title, c.flag, c.of(row)) })
+	return !slices.ContainsFunc(s.statuses, func(c *column) bool {
+		return !s.status.counts(statusColumn{c.title, c.flag, slices.Contains(s.marks, c)}, c.of(row))
+	})
 }
 
 // place adds a delivery to its meter, or to the rows of other months. day may be empty.
@@ -354,6 +299,12 @@ func (s *sheet) noteColumns() {
 		s.note("Read: the counters in %s, less those in %s.", s.closing, s.opening)
 	case s.used == nil && s.closing != nil && !registerTitle.Has(s.closing.title):
 		s.note("Read: the counters in %s.", s.closing)
+	}
+	if len(s.added) > 0 {
+		s.note("Added, as you chose: the columns %v.", s.added)
+	}
+	if s.factor != nil {
+		s.note("Multiplied, as you chose: by the column %s.", s.factor)
 	}
 	var unread []string
 	for _, c := range s.free(func(c *column) bool { return len(c.distinct()) > 0 }) {

@@ -23,7 +23,7 @@ var (
 		functional new in service revenue quality raw approved confirmed complete paid unpaid actif activo ativo aktiv reel w gemessen wahr`)
 	// doubtfulWords show a status under any title.
 	doubtfulWords = listOf(`est estimat- estimad- estime- geschatzt- ersatzwert- substitut- interpolat- extrapolat- assumed fault- defect- defekt- broken disconnect-
-		tamper- bypass- inactive suspended offline invalid`)
+		tamper- bypass- inactive suspended offline invalid void voided cancelled canceled`)
 )
 
 // isStatus reports whether a column of texts has the status of each row.
@@ -47,8 +47,8 @@ func (c *column) isStatus() bool {
 }
 
 func isStatusTitle(words []string) bool {
-	isReadType := readingWords.in(words) && listOf("type method code flag").in(words)
-	return isReadType || statusTitles.in(words) && !otherStatuses.in(words)
+	isReadType := readingWords.in(words) && listOf("type method code flag basis").in(words)
+	return isReadType || slices.Equal(words, []string{"flag"}) || statusTitles.in(words) && !otherStatuses.in(words)
 }
 
 // isSoundTitle reports whether a title such as Active names a sound status, which its boxes confirm or deny.
@@ -93,6 +93,23 @@ func statusOf(title, cell string) string {
 	return "" // sound, or a remark
 }
 
+// A statusColumn is the source of some statuses.
+type statusColumn struct {
+	title, flag string
+	isUnknown   bool // its title has no meaning, so a tick may confirm or deny
+}
+
+// wordFor returns the word for a cell, or "" if the cell raises no doubt.
+func (c statusColumn) wordFor(cell string) string {
+	switch {
+	case !c.isUnknown:
+		return statusOf(c.title, cell)
+	case isSound(cell), cell == "-":
+		return ""
+	}
+	return wordOf(cell)
+}
+
 // statuses decides whether rows with a status count, and remembers them for a question or a note.
 type statuses struct {
 	options                intervals.ClaimOptions
@@ -102,7 +119,7 @@ type statuses struct {
 }
 
 // counts reports whether a value with this status counts. One without a decision does, until [statuses.question].
-func (s *statuses) counts(title, flag, cell string) bool {
+func (s *statuses) counts(c statusColumn, cell string) bool {
 	if cell == "" {
 		return true
 	}
@@ -110,10 +127,10 @@ func (s *statuses) counts(title, flag, cell string) bool {
 		s.words, s.columns = map[[2]string]string{}, map[string]string{}
 		s.open, s.counted, s.skipped = map[string]int{}, map[string]int{}, map[string]int{}
 	}
-	word, known := s.words[[2]string{title, cell}]
+	word, known := s.words[[2]string{c.title, cell}]
 	if !known {
-		word = statusOf(title, cell)
-		s.words[[2]string{title, cell}] = word
+		word = c.wordFor(cell)
+		s.words[[2]string{c.title, cell}] = word
 	}
 	isWord := func(given string) bool { return wordOf(given) == word || intervals.QualityWord(given) == word }
 	switch {
@@ -125,7 +142,7 @@ func (s *statuses) counts(title, flag, cell string) bool {
 		s.counted[word]++
 	default:
 		s.open[word]++
-		s.columns[word] = flag
+		s.columns[word] = c.flag
 	}
 	return true
 }
@@ -140,10 +157,12 @@ func (s *statuses) question() error {
 		doubt.With("count-status", word).Means("they are claimed"),
 		doubt.With("skip-status", word).Means("they are left out"),
 	}
+	subject := "the file"
 	if column := s.columns[word]; column != "" {
+		subject = fmt.Sprintf("the column %.40q", column)
 		answers = append(answers, doubt.With("ignore-column", column).Means("all rows are claimed"))
 	}
-	return doubt.Ask(fmt.Sprintf("the file has values with a status that may not count: %s", byWord(s.open)), answers...)
+	return doubt.Ask(fmt.Sprintf("%s has a status with which values may not count: %s", subject, byWord(s.open)), answers...)
 }
 
 func (s *statuses) notes() (notes []string) {

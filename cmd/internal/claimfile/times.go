@@ -3,7 +3,6 @@ package claimfile
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -28,12 +27,13 @@ type times struct {
 	date       *column
 	monthFirst []bool // the orders in which dates are tried
 	witnesses  []witness
-	agreed     [][]string // of each witness: the last cells that named the expected month
+	ends       map[string]int64 // by date: the results of endOfDay
+	agreed     [][]string       // of each witness: the last cells that named the expected month
 }
 
 // findTimes gives their roles to all columns with dates or months.
 func (g *grid) findTimes(o intervals.Options) (t *times, err error) {
-	t = &times{grid: g}
+	t = &times{grid: g, ends: map[string]int64{}}
 	if t.date, err = g.take("time-column", o.TimeColumn); err != nil {
 		return nil, err
 	}
@@ -225,8 +225,11 @@ func (t *times) chooseOrder(cells []string, given intervals.DateOrder) {
 // endOfDay returns the midnight after the day in a cell. A bare number is a day of the given month.
 func (t *times) endOfDay(cell string, month claim.Month) (end int64, err error) {
 	text := cell
-	if n, err := strconv.Atoi(cell); err == nil && len(cell) <= 2 {
-		text = fmt.Sprintf("%s-%02d", month, n)
+	if len(cell) <= 2 {
+		text = fmt.Sprintf("%s-%02d", month, whole(cell))
+	}
+	if end, known := t.ends[text]; known {
+		return end, nil
 	}
 	for _, monthFirst := range t.monthFirst {
 		day, valid := table.ParseDay(text, monthFirst)
@@ -237,6 +240,7 @@ func (t *times) endOfDay(cell string, month claim.Month) (end int64, err error) 
 	if end <= 0 {
 		return 0, t.noDay(cell)
 	}
+	t.ends[text] = end
 	return end, nil
 }
 

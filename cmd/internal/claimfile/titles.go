@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/currency"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -72,30 +74,50 @@ var (
 	fillerWords   = listOf("meter energy value kwh wh mwh in of at the de du del total")
 	usageWords    = listOf("consum- conso usage used deliver- supplied verbrauch- verbruik-")
 	asideWords    = listOf("balance- credit- remaining limit- target average avg mean max- min expected forecast- ytd threshold per")
-	factorWords   = listOf("multipli- mf ct ratio factor faktor wandler-")
 	harmlessWords = listOf(`no nr number id sn code phone mobile tel telephone contact account acct tariff- tarif- tier class category fee fees paid payment-
 		vat tax arrears debt charge lat latitude lon lng longitude gps size people persons members age zip postcode ward zone capacity phase- days months
-		year token receipt invoice pole voltage customer household house`)
+		year token receipt invoice pole voltage customer household house ref reference band group type block plot room floor occupant resident adult children
+		bulb lamp light socket appliance panel feeder transformer breaker amp`)
+
+	// plainEnergyWords make a title that names energy, and nothing else.
+	plainEnergyWords = listOf("units energy kwh wh mwh in billed")
+	// undeliveredWords name energy beside that which a meter has delivered.
+	undeliveredWords = listOf("purchas- bought vend- token- topup generat- produc- loss- lost")
 
 	// eventWords name a date that says nothing of the month of delivery.
 	eventWords = listOf(`install- commission- since connect- register- registr- join- birth- creat- paid payment- due print- export- generat- issue- updat-
 		invoice- agreement contract- tariff- expir- valid activat- signed submi- prepared by name customer visit- inspect- calibrat- purchas- recharge-`)
 )
 
-// currency matches the code of a currency in a title, such as KES.
-var currency = regexp.MustCompile(`[( _][A-Z]{3}\)?$`)
+// capitals matches three capitals at the end of a title.
+var capitals = regexp.MustCompile(`(?:^|[( _])([A-Z]{3})\)?$`)
+
+// currencyIn returns the code of a currency at the end of a title in lower case, such as kes, or "".
+func currencyIn(title string) string {
+	found := capitals.FindStringSubmatch(title)
+	if found == nil {
+		return ""
+	}
+	if _, err := currency.ParseISO(found[1]); err != nil {
+		return ""
+	}
+	return strings.ToLower(found[1])
+}
 
 // kindOf returns the kind of a column of numbers. The words are those of its title, without a month.
 func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 	hasUnits := m.Unit != "" || slices.Contains(words, "units")
 	isEnergy := hasUnits || m.Energy
+	code := currencyIn(title)
 	switch counter := counterKind(m, words); {
-	case m.Other, currency.MatchString(title) && !hasUnits && counter == unknownKind && strings.ToUpper(title) != title:
+	case m.Other && m.Unit != "":
+		return unlikely
+	case m.Other, code != "" && !hasUnits && strings.HasSuffix(title, ")"):
 		return harmless
 	case counter != unknownKind:
 		return counter
-	case asideWords.in(words), m.Money && !hasUnits:
-		return asideKind(words)
+	case asideWords.in(words), (m.Money || code != "") && !hasUnits:
+		return asideKind(words, code)
 	case m.Opening, m.Export, openingWords.in(words), slices.Contains(words, "last"):
 		return unknownKind
 	case m.Register, readingWords.in(words):
@@ -106,16 +128,22 @@ func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 		return usedEnergy
 	case isEnergy:
 		return someEnergy
-	case harmlessWords.in(words), m.Meter:
-		return asideKind(words)
+	case slices.ContainsFunc(words, isHarmless), m.Meter:
+		return asideKind(words, "")
 	}
 	return unknownKind
 }
 
-// asideKind returns the kind of a title that names no energy. It is harmless only if all its words say so.
-func asideKind(words []string) kind {
+func isHarmless(word string) bool {
+	return harmlessWords.has(word) || harmlessWords.has(strings.TrimSuffix(word, "s"))
+}
+
+// asideKind returns the kind of a title that names no energy. It is harmless only if all its words say so, which a
+// unit of energy never does. code is that of its currency.
+func asideKind(words []string, code string) kind {
 	isOther := func(word string) bool {
-		return !harmlessWords.has(word) && !asideWords.has(word) && word != "total" && !portalcsv.MeaningOf(word).Money
+		isMoney := word == code && len(words) > 1 || portalcsv.MeaningOf(word).Money
+		return !isHarmless(word) && !asideWords.has(word) && word != "total" && !isMoney
 	}
 	if slices.ContainsFunc(words, isOther) {
 		return unlikely
@@ -126,12 +154,15 @@ func asideKind(words []string) kind {
 // isAside reports whether a title makes energy unlikely.
 func (k kind) isAside() bool { return k == harmless || k == unlikely }
 
+// carried joins the words of B/F and C/F, which stand for brought and carried forward.
+var carried = strings.NewReplacer("b f", "bf", "c f", "cf")
+
 // counterKind returns the kind of a title that only names one end of a counter, such as Opening reading or End (kWh).
 // Previous month (kWh) is no such title.
 func counterKind(title portalcsv.Meaning, words []string) kind {
 	found := unknownKind
 	isReading := title.Register || readingWords.in(words)
-	for _, word := range words {
+	for word := range strings.FieldsSeq(carried.Replace(strings.Join(words, " "))) {
 		switch m := portalcsv.MeaningOf(word); {
 		case m.Opening, openingWords.has(word):
 			found = opening

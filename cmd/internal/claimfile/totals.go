@@ -39,7 +39,7 @@ func (s *sheet) summedColumns() []*column {
 	if s.unit != nil && len(s.unit.distinct()) > 1 {
 		return nil
 	}
-	columns := []*column{s.used, s.connections}
+	columns := append([]*column{s.used, s.connections}, s.added...)
 	if s.used == nil {
 		columns = append(columns, s.opening, s.closing)
 	}

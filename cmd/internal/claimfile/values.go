@@ -2,6 +2,7 @@ package claimfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,8 +14,12 @@ import (
 
 // values has the columns from which a row's units come. Each may be nil.
 type values struct {
-	used             *column // the energy of the period
-	opening, closing *column // the counters at its ends
+	used             *column   // the energy of the period
+	opening, closing *column   // the counters at its ends
+	added            []*column // to the energy, or else to the closing counter
+	factor           *column   // it multiplies them
+	includedFactor   *column   // the energy has it, and the counters do not
+	tariff           *column   // it tells the rows of a meter apart
 	connections      *column
 	days             []dayColumn
 	daysAreCounters  bool
@@ -37,8 +42,11 @@ func (s *sheet) findValues() (err error) {
 			return err
 		}
 	}
+	if s.factor, err = s.take("factor-column", s.Options.Claim.FactorColumn); err != nil {
+		return err
+	}
 	if len(s.days) > 0 {
-		return nil
+		return s.findFactor()
 	}
 	if err := s.takeFlagged(); err != nil {
 		return err
@@ -52,8 +60,24 @@ func (s *sheet) findValues() (err error) {
 	if err := s.findUsed(); err != nil {
 		return err
 	}
+	return s.checkOtherNumbers()
+}
+
+// checkOtherNumbers asks about the columns without a role that would change the units.
+func (s *sheet) checkOtherNumbers() error {
+	if s.used == nil && s.closing == nil {
+		return nil
+	}
+	if s.used == nil && s.opening != nil && len(s.added) > 0 {
+		return errors.New("--add-column cannot add counters with start readings: add a column with the energy of each tariff")
+	}
 	if s.used != nil {
-		s.findDifference()
+		s.findDifference(s.used)
+	}
+	if err := s.findFactor(); err != nil {
+		return err
+	}
+	if s.used != nil {
 		if err := s.checkBesideEnergy(); err != nil {
 			return err
 		}
@@ -76,7 +100,11 @@ func (s *sheet) takeOne(list []*column, flag string) (*column, error) {
 		list[0].taken = true
 		return list[0], nil
 	}
-	return nil, doubt.Ask(fmt.Sprintf("the columns %v can have the same role", list), eachColumn(flag, list)...)
+	problem := fmt.Sprintf("the columns %v can have the same role", list)
+	if flag == "value-column" {
+		return nil, askValues(problem, list)
+	}
+	return nil, doubt.Ask(problem, eachColumn(flag, list)...)
 }
 
 func (s *sheet) ofKind(kinds ...kind) []*column {
@@ -88,8 +116,10 @@ func (s *sheet) takeFlagged() (err error) {
 	if s.opening, err = s.take("opening-column", s.Options.OpeningColumn); err != nil {
 		return err
 	}
-	s.flagged, err = s.take("value-column", s.Options.ValueColumn)
-	return err
+	if s.flagged, err = s.take("value-column", s.Options.ValueColumn); err != nil {
+		return err
+	}
+	return s.takeAdded()
 }
 
 // findOtherMonths sets aside the columns whose titles name another month. That before may have the opening counters.
@@ -162,6 +192,9 @@ func (s *sheet) findUsed() (err error) {
 	c := s.flagged
 	if c == nil {
 		s.explainParts()
+		if s.findByDifference() {
+			return nil
+		}
 		if c, err = s.takeOne(s.usedCandidates(), "value-column"); err != nil {
 			return err
 		}
@@ -219,13 +252,18 @@ func (s *sheet) meterAt(sampled int) Meter {
 
 // startAt returns the cluster's register for a row of the sample, in the unit of a column.
 func (s *sheet) startAt(sampled int, c *column) float64 {
+	return s.inUnitOf(sampled, c, s.meterAt(sampled).Start)
+}
+
+// inUnitOf converts steps of the meter in a row of the sample to the unit of a column.
+func (s *sheet) inUnitOf(sampled int, c *column, steps uint64) float64 {
 	m := s.meterAt(sampled)
 	named := s.unitOf(c, s.Rows[s.sample[sampled]])
 	if named == "" {
 		named = unit.KWh
 	}
 	power, _ := unit.Power(named, m.Unit)
-	return float64(m.Start) / math.Pow10(power+int(m.Decimals))
+	return float64(steps) / math.Pow10(power+int(m.Decimals))
 }
 
 // isCounter decides whether the only column of values has counters, or asks.
@@ -235,7 +273,7 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 		return given == intervals.RegisterValue, nil
 	case s.Options.OpeningColumn != "" && c.kind != usedEnergy, c.kind == closing:
 		return true, nil
-	case s.date != nil && s.opening == nil && !deliveredTitle.Has(c.title):
+	case s.date != nil && s.opening == nil:
 		if kind, err := s.kindOfDays([]dayColumn{{column: c}}); kind != "" || err != nil {
 			return kind == intervals.RegisterValue, err
 		}
@@ -251,7 +289,7 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 		return false, nil
 	case s.opening != nil:
 		return false, doubt.Ask(fmt.Sprintf("the column %s stands beside the start readings in %s", c, s.opening), interval, register)
-	case len(lower) > 0:
+	case len(lower) > 0 && !s.isBelowStart(c):
 		answers := []doubt.Answer{interval}
 		for _, other := range lower {
 			answers = append(answers, register.And("opening-column", other.flag).Means("the counter at its end, and that at its start"))

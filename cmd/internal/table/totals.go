@@ -47,7 +47,7 @@ func (l List) CheckTotals(column int) error {
 	}
 	if wrong, _ := l.misfit(column, s, '.', ','); wrong != nil {
 		return fmt.Errorf("line %d has the total %.40q in the column %.40q, but all rows add up to %s: a row may be missing or wrong, so correct it or the total",
-			wrong.Line, wrong.Cells[column], l.Titles[column], strings.TrimSpace(unit.Shift(s.upTo[len(s.upTo)-1].FloatString(s.decimals), 0)+" "+s.unit))
+			wrong.Line, wrong.Cells[column], l.Titles[column], strings.TrimSpace(unit.Shift(s.upTo[len(s.upTo)-1].FloatString(min(s.decimals, summedDecimals)), 0)+" "+s.unit))
 	}
 	return nil
 }

@@ -26,6 +26,9 @@ type Source struct {
 
 // NewSource parses the flags of [FormatFlags], and --meter and --strict if the command has them.
 func NewSource(c *cli.Context) (Source, error) {
+	if err := RejectRepeats(c, func(name string) bool { return strings.Contains(name, "-column") }); err != nil {
+		return Source{}, err
+	}
 	format, saved, err := chooseFormat(c.String("format"))
 	if err != nil {
 		return Source{}, shell.Usage("--format: %v", err)

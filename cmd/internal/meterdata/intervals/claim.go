@@ -11,6 +11,8 @@ type ClaimOptions struct {
 	CountedStatus []string // words of a status with which a row counts
 	SkippedStatus []string // and those with which it is left out
 	Channels      []string // the channels that count, if a meter has several
+	AddedColumns  []string // of a sheet: their energy is added to that of the value column
+	FactorColumn  string   // of a sheet: it multiplies the values
 	OtherMonths   string   // [Skip], or empty
 	UnusableRows  string   // likewise
 	CountFrom     string   // [FromFile], [FromCluster], or empty
@@ -25,7 +27,8 @@ const (
 
 // IsEmpty reports whether the options have no answer.
 func (o ClaimOptions) IsEmpty() bool {
-	return len(o.CountedStatus)+len(o.SkippedStatus)+len(o.Channels) == 0 && o.OtherMonths+o.UnusableRows+o.CountFrom == ""
+	lists := slices.Concat(o.CountedStatus, o.SkippedStatus, o.Channels, o.AddedColumns)
+	return len(lists) == 0 && o.FactorColumn+o.OtherMonths+o.UnusableRows+o.CountFrom == ""
 }
 
 // answer fills in those answers that the options leave open.
@@ -33,6 +36,10 @@ func (o *ClaimOptions) answer(with ClaimOptions) {
 	o.OtherMonths = cmp.Or(o.OtherMonths, with.OtherMonths)
 	o.UnusableRows = cmp.Or(o.UnusableRows, with.UnusableRows)
 	o.CountFrom = cmp.Or(o.CountFrom, with.CountFrom)
+	o.FactorColumn = cmp.Or(o.FactorColumn, with.FactorColumn)
+	if len(o.AddedColumns) == 0 {
+		o.AddedColumns = with.AddedColumns
+	}
 	if len(o.Channels) == 0 {
 		o.Channels = with.Channels
 	}

@@ -62,6 +62,8 @@ var settings = []Setting{
 	list("count-status", func(o *Options) *[]string { return &o.Claim.CountedStatus }),
 	list("skip-status", func(o *Options) *[]string { return &o.Claim.SkippedStatus }),
 	list("channel", func(o *Options) *[]string { return &o.Claim.Channels }),
+	list("add-column", func(o *Options) *[]string { return &o.Claim.AddedColumns }),
+	word("factor-column", func(o *Options) *string { return &o.Claim.FactorColumn }),
 	word("other-months", func(o *Options) *string { return &o.Claim.OtherMonths }),
 	word("unusable-rows", func(o *Options) *string { return &o.Claim.UnusableRows }),
 	word("count-from", func(o *Options) *string { return &o.Claim.CountFrom }),
