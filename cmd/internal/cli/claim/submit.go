@@ -36,7 +36,8 @@ A sheet (xlsx or CSV) has the column Meter, and in each row one of these values:
    Register (kWh)    the meter's counter at the end of the month, or of that day
    Connections       1 for a house that is connected now, with its own meter id
 
-Start and end readings, a month, a unit, a status and totals are read and checked. Other columns,
+Start and end readings, a month, a unit, a status and totals are read and checked. --add-column
+adds the energy of a further tariff, and --factor-column multiplies it. Other columns,
 such as the names of customers, are never sent. The column Date is needed if the price or the
 ceiling changed within the month; a Register is then needed for the day before the change.
 "Previous register (kWh)" is needed after a false reading, and for a month with two devices.
