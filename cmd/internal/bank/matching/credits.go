@@ -130,7 +130,8 @@ func (m *matcher) doubtByAmount(r *Result, spare spareDeposits) {
 	case len(list) == 1:
 		r.settle(Open, fmt.Sprintf("perhaps it is recorded, before a charge or as a part of its sum: %s has a deposit of %s with the reference %q", d.Party, m.amount(d.Amount), d.Reference), "")
 	default:
-		r.settle(Open, fmt.Sprintf("perhaps its parts are recorded: %d deposits from %q on add up to it", len(list), list[0].Reference), list[0].Lookup())
+		r.settle(Open, fmt.Sprintf("perhaps its parts are recorded: %d deposits from %q on add up to it", len(list), list[0].Reference),
+			list[0].Lookup()+"\n"+m.ifOther(r))
 	}
 }
 

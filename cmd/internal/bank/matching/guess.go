@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -61,7 +62,15 @@ func (m *matcher) guessPayouts() {
 
 // mayStandFor reports whether a payout or a debit in the books can be about a movement that lacks its reference.
 func (r *Record) mayStandFor(movement *Result) bool {
-	return r.Booked() && !r.ofOtherDay(movement) && !r.isOfOther(movement)
+	if !r.Booked() || r.namesItsLine() {
+		return false
+	}
+	return !r.ofOtherDay(movement) && !r.isOfOther(movement)
+}
+
+// namesItsLine reports whether a debit is a decision on one line of the bank, so that it stands for no other.
+func (r *Record) namesItsLine() bool {
+	return strings.HasPrefix(r.Reference, debitOfFailed) || r.isDebit() && strings.HasPrefix(r.Payee, takenBackBy)
 }
 
 // guessFee finds a debit that may stand for the fee of a payout. Equal fees are usual, so the debit for another

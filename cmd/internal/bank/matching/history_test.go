@@ -21,7 +21,7 @@ type line struct {
 	receipt, clock string
 	choice         []string // words of the right choice, if it needs a decision
 	payout         *Record  // that it pays or brings back
-	decided        int      // a download without its original may ask once more
+	decided        int      // a download without its original may ask again
 }
 
 // A history is an account at such a bank. It has few amounts, so equal ones are frequent.
@@ -87,7 +87,7 @@ func (h *history) pay(day, later int, cents int64, comesBack bool) {
 	text := "TRF/" + p.Reference + "/SUN"
 	h.add(day, -cents, text).payout = p
 	for range h.IntN(3) {
-		h.add(day, -50, h.wording()+" "+text)
+		h.add(day, -50, h.wording()+" "+text, "another payment")
 	}
 	if comesBack {
 		h.add(later, cents, h.wording(), "brings back", p.Reference).payout = p
@@ -126,8 +126,24 @@ func (h *history) decide(a *admins, results []*Result) bool {
 	for _, r := range results {
 		l := h.lines[slices.IndexFunc(h.lines, func(l *line) bool { return slices.Contains(r.Texts, l.receipt) })]
 		isAsked := r.Outcome == Open || r.Likely
-		if isAsked && l.choice != nil && l.decided < 2 && a.choose(r, l.choice...) {
+		if isAsked && l.choice != nil && l.decided < 3 && h.choose(a, r, l) {
 			l.decided++
+			return true
+		}
+	}
+	return false
+}
+
+// choose makes the choice for a line. The books may have taken an equal return for it, whose choice is then left.
+func (h *history) choose(a *admins, r *Result, l *line) bool {
+	if a.choose(r, l.choice...) {
+		return true
+	}
+	for _, equal := range append([]*line{l}, h.lines...) {
+		if l.payout == nil || equal.payout == nil || equal.cents != l.cents || equal.decided == 0 {
+			continue
+		}
+		if a.choose(r, equal.payout.Reference) {
 			return true
 		}
 	}
@@ -198,11 +214,7 @@ func (h *history) live(t *testing.T) (decisions int) {
 		a.Now, last = december(to).Add(20*time.Hour), to
 		s := h.download(t, from, to)
 		made, done := h.follow(a, s)
-		if decisions += made; !done { // the advice for a decision that the download cannot recognise
-			s = h.download(t, 1, to)
-			made, done = h.follow(a, s)
-			decisions += made
-		}
+		decisions += made
 		if !done || a.money("") != h.balance(to) {
 			t.Fatalf("day %d: the books have %d, the bank %d\n%s", to, a.money(""), h.balance(to), listing(a.Ledger, a.give(s)))
 		}

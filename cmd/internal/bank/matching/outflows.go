@@ -89,8 +89,8 @@ func (m *matcher) mayComeBack(p *Record) bool {
 	if p.isDebit() || p.isOwed() || payouts.IsCorrection(p.Reference) {
 		return false
 	}
-	if m.bookedDebit(p) != nil {
-		return false
+	if m.bookedDebit(p) != nil || slices.ContainsFunc(m.byReference[normal(returnOf+p.Reference)], m.isReversed) {
+		return false // a deposit under the reference of its line stands for the return
 	}
 	if s := m.stories[p]; s != nil && (s.debit != nil || s.back != nil || s.rejection != nil) {
 		return s.out > 0

@@ -238,8 +238,8 @@ func (m *matcher) askAboutReturn(r *Result, open, decided []*outflow) {
 	if d := m.typedDeposit(r); d != nil && len(open) > 0 && open[0].isUnderWay() {
 		r.choices = append(r.choices, fmt.Sprintf("if it is the deposit %q, record each of these payouts as paid: %s", d.Reference, resultCommand(open[0].payouts[0], treasury.Paid)))
 	}
-	if len(decided) > 0 {
-		r.choices = append(r.choices, "if it is the recorded return of "+m.nameOf(decided[0])+": give a statement that also has its debit")
+	for _, o := range decided[:min(len(decided), listed)] {
+		r.choices = append(r.choices, "if it is the recorded return of "+m.nameOf(o)+": "+m.ifRecordedReturn(r, o))
 	}
 	reason := "perhaps it is " + m.nameOf(slices.Concat(open, decided)[0])
 	if len(open) > 1 {
@@ -249,6 +249,16 @@ func (m *matcher) askAboutReturn(r *Result, open, decided []*outflow) {
 	for _, o := range open {
 		m.doubtOutflow(r, o)
 	}
+}
+
+// ifRecordedReturn returns the advice for a credit whose decision the file cannot tell from that on an equal one.
+// A deposit with the reference of the credit replaces the one that names only the payout.
+func (m *matcher) ifRecordedReturn(r *Result, o *outflow) string {
+	d := m.returnDeposit(r, o.payouts[0])
+	if len(o.payouts) > 1 || d == nil || !sameAmount(d, r) {
+		return "give a statement that also has its debit"
+	}
+	return m.depositCommand(d.Account, r.Amount, m.referenceOf(r)) + "\nand: " + reverseCommand(d.Reference)
 }
 
 // rank orders outflows by how likely they are to come back in this file.
