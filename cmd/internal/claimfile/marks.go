@@ -20,11 +20,13 @@ var (
 		village- town city site- location place area region district county country province state ward zone sector community settlement estate parish subcounty lga
 		street road address plot block building floor flat unit room grid minigrid project programme program cluster branch feeder transformer line pole phase
 		tariff- tarif- plan package rate band tier class category segment group currency company provider operator agent officer reader collector technician staff
-		make model brand manufacturer vendor technology email note- remark- comment- description weekday
+		make model brand manufacturer vendor technology email note- remark- comment- description weekday weather tou prepaid postpaid subsid- kit system product
 		nom prenom nombre nome naam nama jina mteja kijiji mtaa kata wilaya mkoa eneo kunde- ort dorf ville commune quartier localite aldea pueblo comunidad aldeia bairro desa
 		adresse direccion endereco sexe sexo categori- kategorie bemerkung- observa- maelezo`)
 	// typeWords name such a column too, unless one of its cells is a sound status.
 	typeWords = listOf("type kind typ tipo aina source use purpose")
+	// labelFillers may stand beside the words of a label.
+	labelFillers = listOf("of by the de du la ya meter type no id code full first last")
 )
 
 // marksRows reports whether a column without a role has few words that set some rows apart from others.
@@ -37,16 +39,29 @@ func (c *column) marksRows() bool {
 	if slices.ContainsFunc(cells, isSound) {
 		return true
 	}
-	if typeWords.in(c.meaning.Words) || c.most(isName) {
+	if typeWords.in(c.meaning.Words) || c.mentionsLabel() || c.most(isName) || c.all(isTariff) {
 		return false
 	}
 	return !c.describesMeters()
 }
 
-func (c *column) isLabelTitle() bool {
-	words := c.meaning.Words
-	return c.meaning.Money || labelWords.in(words) || otherStatuses.in(words) || eventWords.in(words)
+func isLabel(word string) bool {
+	return labelWords.has(word) || otherStatuses.has(word) || eventWords.has(word)
 }
+
+// mentionsLabel reports whether a word of the title names a label. Valid and Connected name a status.
+func (c *column) mentionsLabel() bool {
+	words := c.meaning.Words
+	return !isSoundTitle(words) && (c.meaning.Money || slices.ContainsFunc(words, isLabel))
+}
+
+// isLabelTitle reports whether the title names a label and nothing else, unlike Site check.
+func (c *column) isLabelTitle() bool {
+	isOther := func(word string) bool { return !isLabel(word) && !labelFillers.has(word) && !statusTitles.has(word) }
+	return c.mentionsLabel() && !slices.ContainsFunc(c.meaning.Words, isOther)
+}
+
+func isTariff(cell string) bool { return tariffWords.in(portalcsv.WordsOf(cell)) }
 
 func isSound(cell string) bool {
 	words := portalcsv.WordsOf(cell)

@@ -98,7 +98,8 @@ func (s *sheet) explainParts() {
 // mayHaveMore reports whether a column has energy of this month by its title, and is no counter by it.
 func (c *column) mayHaveMore() bool {
 	hasUnit := c.meaning.Unit != "" && (c.kind == someEnergy || c.kind == unknownKind && c.meaning.Export)
-	return (hasUnit || c.kind == usedEnergy) && c.mayHaveEnergy() && !c.isOfOtherMonth()
+	isTariff := c.kind == unknownKind && !c.isDateTitle() && len(c.meaning.Words) > 0 && append(listOf("off"), tariffWords...).covers(c.meaning.Words)
+	return (hasUnit || isTariff || c.kind == usedEnergy) && c.mayHaveEnergy() && !c.isOfOtherMonth()
 }
 
 // sumAt adds up some columns in a row of the sample.

@@ -64,7 +64,8 @@ func (c *column) mayHaveUnits() bool {
 	case listOf("unit units uom measure einheit unite unidad unidade").in(portalcsv.WordsOf(strings.ToLower(c.title))):
 		return slices.ContainsFunc(c.distinct(), isMeasure)
 	}
-	return c.most(isUnit)
+	isMoney := func(cell string) bool { return portalcsv.MeaningOf("(" + cell + ")").Money }
+	return c.most(isUnit) || c.all(isMeasure) && !c.mentionsLabel() && !c.most(isMoney)
 }
 
 // unitInRow returns the unit that a row's own cell names.

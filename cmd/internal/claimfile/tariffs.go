@@ -18,13 +18,13 @@ import (
 func (s *sheet) findTariffs() error {
 	candidates := s.free(func(c *column) bool {
 		hasFew := len(c.distinct()) > 1 && len(c.distinct()) <= fewWords
-		return hasFew && c.isAlwaysFilled() && (!c.hasNumbers() || listOf("tarif- register rate").in(c.meaning.Words))
+		return hasFew && c.isAlwaysFilled() && (!c.hasNumbers() || c.hasCounts())
 	})
 	if len(candidates) == 0 || s.used == nil && s.opening != nil || !s.repeats(s.timeOf) {
 		return nil
 	}
 	at := slices.IndexFunc(candidates, func(c *column) bool {
-		return !s.repeats(func(row table.Row) string { return s.timeOf(row) + c.of(row) })
+		return s.hasMeterWithAll(c) && !s.repeats(func(row table.Row) string { return s.timeOf(row) + c.of(row) })
 	})
 	if at < 0 {
 		return nil // the planner names the rows that stand twice
@@ -47,6 +47,21 @@ func (s *sheet) findTariffs() error {
 		s.note("Left out, as you chose: the rows %s.", byWord(left))
 	}
 	return nil
+}
+
+// hasMeterWithAll reports whether one meter has all words of a column. No meter has the names of all customers.
+func (s *sheet) hasMeterWithAll(c *column) bool {
+	seen := map[string][]string{}
+	for _, at := range s.sample {
+		name, cell := s.meter.of(s.Rows[at]), c.of(s.Rows[at])
+		if !slices.Contains(seen[name], cell) {
+			seen[name] = append(seen[name], cell)
+		}
+		if len(seen[name]) == len(c.distinct()) {
+			return true
+		}
+	}
+	return false
 }
 
 // timeOf returns the cells that place a row in time.

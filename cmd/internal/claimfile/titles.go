@@ -77,7 +77,8 @@ var (
 	harmlessWords = listOf(`no nr number id sn code phone mobile tel telephone contact account acct tariff- tarif- tier class category fee fees paid payment-
 		vat tax arrears debt charge lat latitude lon lng longitude gps size people persons members age zip postcode ward zone capacity phase- days months
 		year token receipt invoice pole voltage customer household house ref reference band group type block plot room floor occupant resident adult children
-		bulb lamp light socket appliance panel feeder transformer breaker amp`)
+		bulb lamp light socket appliance panel feeder transformer breaker amp ksh ush tsh naira cfa fcfa rs`)
+	tariffWords = listOf("day night peak offpeak shoulder ht nt hp hc nacht- nuit noche")
 
 	// plainEnergyWords make a title that names energy, and nothing else.
 	plainEnergyWords = listOf("units energy kwh wh mwh in billed")
@@ -106,6 +107,7 @@ func currencyIn(title string) string {
 
 // kindOf returns the kind of a column of numbers. The words are those of its title, without a month.
 func kindOf(title string, m portalcsv.Meaning, words []string) kind {
+	words = strings.Fields(abbreviations.Replace(" " + strings.Join(words, " ") + " "))
 	hasUnits := m.Unit != "" || slices.Contains(words, "units")
 	isEnergy := hasUnits || m.Energy
 	code := currencyIn(title)
@@ -116,6 +118,8 @@ func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 		return harmless
 	case counter != unknownKind:
 		return counter
+	case m.Money && !hasUnits && bracketed.MatchString(title): // the remark is a currency
+		return asideKind(portalcsv.WordsOf(bracketed.ReplaceAllString(title, "")), "")
 	case asideWords.in(words), (m.Money || code != "") && !hasUnits:
 		return asideKind(words, code)
 	case m.Opening, m.Export, openingWords.in(words), slices.Contains(words, "last"):
@@ -154,15 +158,15 @@ func asideKind(words []string, code string) kind {
 // isAside reports whether a title makes energy unlikely.
 func (k kind) isAside() bool { return k == harmless || k == unlikely }
 
-// carried joins the words of B/F and C/F, which stand for brought and carried forward.
-var carried = strings.NewReplacer("b f", "bf", "c f", "cf")
+// abbreviations joins the letters of S/N, and of B/F and C/F for brought and carried forward.
+var abbreviations = strings.NewReplacer(" b f ", " bf ", " c f ", " cf ", " s n ", " sn ")
 
 // counterKind returns the kind of a title that only names one end of a counter, such as Opening reading or End (kWh).
 // Previous month (kWh) is no such title.
 func counterKind(title portalcsv.Meaning, words []string) kind {
 	found := unknownKind
 	isReading := title.Register || readingWords.in(words)
-	for word := range strings.FieldsSeq(carried.Replace(strings.Join(words, " "))) {
+	for _, word := range words {
 		switch m := portalcsv.MeaningOf(word); {
 		case m.Opening, openingWords.has(word):
 			found = opening
