@@ -16,6 +16,12 @@ var total = regexp.MustCompile(`(?i)^(grand |sub[- ]?|sous-|zwischen|gesamt)?(to
 // IsTotal reports whether a cell is the label of a row of totals.
 func IsTotal(cell string) bool { return total.MatchString(cell) }
 
+// totalWord matches a part of a longer label, such as "Total fees".
+var totalWord = regexp.MustCompile(`(?i)total|summe`)
+
+// MentionsTotal reports whether a cell may be the label of any total, also of one that is not the sum of the rows.
+func MentionsTotal(cell string) bool { return IsTotal(cell) || totalWord.MatchString(cell) }
+
 // MoveTotals moves further rows to the totals. [ReadList] finds only those with a label and with several empty cells,
 // since another row may have such a name.
 func (l *List) MoveTotals(isTotal func(Row) bool) {
