@@ -64,7 +64,8 @@ func (t *sheet) amountColumns() (list []reading) {
 	}
 	for _, column := range guesses {
 		add(column, none, none)
-		if p := t.profiles[column]; p.plain >= p.minus && !slices.Contains(m.amounts, column) {
+		hasAll := slices.Contains(m.amounts, column) || t.hasTitle(column, titleGross) || t.hasTitle(column, titleNet)
+		if p := t.profiles[column]; p.plain >= p.minus && !hasAll {
 			add(none, none, column)
 		}
 	}
@@ -238,17 +239,24 @@ func (t *sheet) withEnds(r reading) []reading {
 	with := func(ends string) reading {
 		other := r
 		other.ends = ends
+		if ends == endsBalances || ends == endsMove && t.endsWithLabels(r.sequence) {
+			return t.withTurnover(other)
+		}
 		return other
 	}
 	if t.Ends != "" {
 		return []reading{with(t.Ends)}
 	}
-	list := []reading{r}
+	list := []reading{with(endsMove)}
 	if r.guessedFee {
 		return list
 	}
 	if t.maySummarise(r.sequence.oldest, r.side) && t.maySummarise(r.sequence.newest, r.side) {
-		list = append(list, with(endsBalances))
+		balanced := with(endsBalances)
+		if len(balanced.turnover) > 1 { // three sums do not hold by chance
+			return []reading{balanced}
+		}
+		list = append(list, balanced)
 	}
 	if r.balance != none && t.maySummarise(r.sequence.oldest, r.side) {
 		list = append(list, with(endsOpening))

@@ -197,7 +197,7 @@ func (t *sheet) findStatuses() {
 }
 
 func (t *sheet) isBooked(word string) bool {
-	return statusBooked.MatchString(word) || hasWord(t.Booked, word)
+	return statusBooked.MatchString(word) || hasWord(t.Booked, first(word, emptyWord)) || hasWord(t.Booked, word)
 }
 
 func (t *sheet) isUnbooked(word string) bool {

@@ -16,6 +16,12 @@ func (t *sheet) decide() (*reading, error) {
 		return nil, doubt.Ask("it is not clear which column has the amounts. There are "+strings.Join(t.names(), ", "), otherColumns)
 	}
 	best, proven := strongest(all)
+	if err := t.checkScale(best[0]); err != nil && proven {
+		return nil, err
+	}
+	if err := t.askForNet(best[0]); err != nil {
+		return nil, err
+	}
 	if !proven && t.hasMovements(best) || !t.agree(best) {
 		return nil, t.ask(best, proven)
 	}
@@ -23,7 +29,7 @@ func (t *sheet) decide() (*reading, error) {
 	if err := t.checkFlags(r); err != nil {
 		return nil, err
 	}
-	return r, nil
+	return r, t.askForStatus(r)
 }
 
 // strongest returns the readings with the best evidence, and whether that proves them. Titles and balances have the
@@ -156,6 +162,7 @@ func (t *sheet) withoutAnswers() *sheet {
 	free.InWords, free.OutWords = nil, nil
 	free.money = moneyColumns{}
 	free.partnersOf = map[int][]int{}
+	free.classes = map[int]classes{}
 	if free.findMoney() != nil {
 		return nil
 	}

@@ -30,10 +30,12 @@
 //
 // If they all give the same movements, the table is read. Otherwise [Read] returns a [doubt.Question]. Balances never
 // prove a scale: 750.250 needs another amount that shows the decimal mark, or money with fewer decimals. A title such as
-// Amount says that amounts without a sign came in, unless a column may have words for the sign.
+// Amount says that amounts without a sign came in, but only if every other column is known to be harmless. Without
+// balances, a column that may have the amounts after a charge, or a status, is a question too.
 //
 // Every row below the titles is a movement or a balance, or it is in [Statement.Unbooked] or [Statement.Unread] with
-// the reason. The only other rows have no amount, or a total. Totals are compared with the movements.
+// the reason. The only other rows have no amount, a total, or a summary below movements that the balances prove. Totals
+// are compared with the movements.
 //
 // # Files, in reading order
 //
@@ -60,14 +62,17 @@
 //	profiles.go    the numbers in each column
 //	money.go       the roles that flags and titles give them
 //	signs.go       the columns with words for the sign
+//	harmless.go    the columns that cannot have them
 //	sequence.go    the orders of the rows
 //	reading.go     a reading, and a row under it
 //	candidates.go  all readings
 //	evidence.go    what speaks for each
 //	balances.go    whether the balances fit one
 //	totals.go      rows with totals
+//	footer.go      summaries below the movements
 //	decide.go      the choice among the readings
 //	questions.go   the flags that tell them apart
+//	rivals.go      the questions about net amounts and statuses
 //	table.go       the movements and balances of the chosen one
 //	texts.go       the texts of a movement
 //	marks.go       the cells that tell it from another

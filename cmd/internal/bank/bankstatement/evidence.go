@@ -136,9 +136,23 @@ func (t *sheet) provesOldest(r *reading) bool {
 	case r.byBalance:
 		return false
 	case r.side != none:
-		return r.named || hasBothWays(r.words)
+		isOpen := r.guessedWords && len(r.words) > allMeanings && !t.repeatsOldestWord(r)
+		return !isOpen && (r.named || hasBothWays(r.words))
 	}
 	return r.named || t.hasBlankNeighbour(r.moneyIn()[0]) || t.opensWithZero(r)
+}
+
+// repeatsOldestWord reports whether a later movement has the word for the sign that the oldest one has.
+func (t *sheet) repeatsOldestWord(r *reading) bool {
+	oldest := ""
+	for e := range t.movements(r) {
+		word := t.signWord(e.index, r.side)
+		if word == oldest {
+			return true
+		}
+		oldest = first(oldest, word)
+	}
+	return false
 }
 
 func hasBothWays(words map[string]bool) bool {
@@ -194,7 +208,7 @@ func (t *sheet) separatesThousands(m marks, mark byte) bool {
 // allowsEnds reports whether the arithmetic supports a reading that takes the first or the last row for no movement.
 func (t *sheet) allowsEnds(r *reading) bool {
 	switch {
-	case r.ends == endsMove || t.Ends != "":
+	case r.ends == endsMove || t.Ends != "" || len(r.turnover) > 1:
 		return true
 	case r.ends == endsOpening:
 		return r.fit == fits && t.endsAddUp(r)

@@ -40,11 +40,28 @@ type export struct {
 	opening int64
 
 	way                          int
+	words                        signWords
+	failed                       string // the status of a further row that moved no money, or ""
 	titles                       string // known, unknown or none
 	roles                        []string
 	mark, group                  string
 	trimmed, arabic, workbook    bool
 	forward, totals, newestFirst bool // forward: rows have the balances brought and carried forward
+}
+
+// signWords are the words for money in and out, and a title that is known or that says nothing.
+type signWords struct{ in, out, title string }
+
+var unknownSigns = []signWords{
+	{"Приход", "Расход", "Type"},
+	{"Incoming SEPA credit transfer", "Outgoing SEPA credit transfer", "Type"},
+	{"Bonifico in entrata", "Bonifico in uscita", "Operazione"},
+	{"Przelew przychodzący krajowy", "Przelew wychodzący krajowy", "Operacja"},
+	{"Income", "Expense", "Category"},
+	{"", "Obciążenie", "Znak"},
+	{"C01", "D01", "Clave"},
+	{"195", "495", "Code"},
+	{"2", "1", "Type"},
 }
 
 func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
@@ -81,7 +98,15 @@ func newExport(seed uint64) *export {
 			e.roles = append(e.roles, role)
 		}
 	}
-	if e.way == byBalanceAlone && e.claimsOneWay() {
+	e.words = oneOf(r, unknownSigns...)
+	if e.way <= byColumnAndMinus && r.IntN(6) == 0 {
+		e.roles = append(e.roles, "status")
+		e.failed = oneOf(r, "Unsuccessful", "Rechazada", "Avvisad", "Declined")
+	}
+	if e.titles == "known" && e.way <= byKnownWord && r.IntN(6) == 0 {
+		e.roles = append(e.roles, "levy", "gross")
+	}
+	if e.hasTwin() {
 		e.forward = true
 	}
 	if r.IntN(2) == 0 {
@@ -90,10 +115,17 @@ func newExport(seed uint64) *export {
 	return e
 }
 
-// claimsOneWay reports whether a column without signs would pass for one of a single direction: by its title, by an
-// empty column beside it, or as the first money on an account. Only an opening balance can show that it has both.
-func (e *export) claimsOneWay() bool {
-	return e.titles == "known" || e.has("empty") || e.opening == -2*e.amounts[0]
+// hasTwin reports whether another export has the same bytes, so that no reader could tell them apart. Only the
+// balances show the signs here, and none stands before the oldest row. In the twin, that row goes the way of all others.
+func (e *export) hasTwin() bool {
+	if e.way != byBalanceAlone {
+		return false
+	}
+	oldest, later := e.amounts[0], e.amounts[1:]
+	goesAlone := !slices.ContainsFunc(later, func(amount int64) bool { return amount > 0 == (oldest > 0) })
+	looksLikeCredits := oldest < 0 && (e.titles == "known" || e.opening == -2*oldest)
+	looksLikeOneOfTwo := e.has("empty") && len(later) > 0
+	return goesAlone && (looksLikeCredits || looksLikeOneOfTwo)
 }
 
 // drawMovements prefers what misleads a reader: few rows, one direction, and round or equal amounts.
@@ -162,7 +194,7 @@ func (e *export) cellsOf(amount int64) map[string]string {
 	case byKnownWord:
 		return map[string]string{"amount": size, "sign": []string{"C", "D"}[direction]}
 	case byUnknownWord:
-		return map[string]string{"amount": size, "sign": []string{"Приход", "Расход"}[direction]}
+		return map[string]string{"amount": size, "sign": []string{e.words.in, e.words.out}[direction]}
 	}
 	return map[string]string{"amount": size}
 }
@@ -188,7 +220,16 @@ func (e *export) rows() (list []map[string]string) {
 		row["row"] = strconv.Itoa(i + 1)
 		row["code"] = fmt.Sprint("TX", e.IntN(1e6))
 		row["number"] = strconv.Itoa(1e8 + e.IntN(1e8))
+		row["status"] = "Successful"
+		levy := max(amount, -amount) / 20
+		row["levy"] = e.number(levy)
+		row["gross"] = e.number(amount + levy)
 		list = append(list, row)
+		if i == 0 && e.failed != "" {
+			row = e.cellsOf(amount)
+			row["date"], row["text"], row["status"] = e.days[i].Format(form), "payer/town 1", e.failed
+			list = append(list, row)
+		}
 	}
 	forward(e.days[len(e.days)-1])
 	if e.newestFirst {
@@ -202,18 +243,21 @@ func (e *export) rows() (list []map[string]string) {
 
 var knownTitles = map[string]string{
 	"date": "Date", "text": "Description", "amount": "Amount", "in": "Credit", "out": "Debit", "sign": "Type", "balance": "Balance",
-	"row": "No.", "code": "Receipt", "number": "Document", "empty": "Extra",
+	"row": "No.", "code": "Receipt", "number": "Document", "empty": "Extra", "status": "Result", "levy": "Levy", "gross": "Billed",
 }
 
 func (e *export) file(t *rapid.T) string {
 	titles := make([]string, len(e.roles))
-	letters := []rune(oneOf(e.Rand, "бвгджзклмнпрст", "βγδζθκλμξπφχψω", "日期摘要支出收入余额金账户号", "ابتثجحخدذرزسشص"))
+	letters := []rune(oneOf(e.Rand, "бвгджзклмнпрстфх", "βγδζθκλμξπφχψωαε", "日期摘要支出收入余额金账户号码名", "ابتثجحخدذرزسشصضط"))
 	sheet := table.Sheet{Rows: [][]string{titles}}
 	for i, role := range e.roles {
 		if titles[i] = knownTitles[role]; e.titles != "known" {
 			titles[i] = string(letters[i : i+3])
 		}
-		if slices.Contains([]string{"amount", "in", "out", "balance"}, role) {
+		if role == "sign" && e.titles == "known" && e.way == byUnknownWord {
+			titles[i] = e.words.title
+		}
+		if slices.Contains([]string{"amount", "in", "out", "balance", "levy", "gross"}, role) {
 			sheet.Numbers = append(sheet.Numbers, titles[i])
 		}
 	}
@@ -258,14 +302,14 @@ func (e *export) text(rows [][]string) string {
 func (e *export) flags() []doubt.Flag {
 	var a doubt.Answer
 	for i, role := range e.roles {
-		if slices.Contains([]string{"row", "code", "number", "empty"}, role) {
+		if slices.Contains([]string{"row", "code", "number", "empty", "levy", "gross"}, role) {
 			role = "ignore"
 		}
 		a = a.And(role+"-column", strconv.Itoa(i+1))
 	}
 	switch e.way {
 	case byUnknownWord:
-		a = a.And("in-word", "приход").And("out-word", "расход")
+		a = a.And("in-word", first(e.words.in, emptyWord)).And("out-word", e.words.out)
 	case byBalanceAlone:
 		a = a.And("sign-column", strconv.Itoa(1+slices.Index(e.roles, "balance")))
 		oldest := cameIn
@@ -308,7 +352,7 @@ func (e *export) leadsToTruth(file string, given []doubt.Flag, depth int) bool {
 // provesItself reports whether known titles, or balances over several days, leave one reading. The decimal mark must not be in doubt.
 func (e *export) provesItself() bool {
 	showsMark := e.workbook && e.way != bySuffix || e.money.Decimals == 0 || e.money.Decimals == 2 && !e.trimmed
-	byTitles := e.titles == "known" && e.way < byUnknownWord
+	byTitles := e.titles == "known" && e.way < byUnknownWord && !e.has("levy")
 	const enough = 6 // rows, against chance among small amounts
 	byBalances := e.has("balance") && len(e.amounts) >= enough && !e.days[0].Equal(e.days[len(e.days)-1])
 	hasSigns := e.way == bySuffix || e.way == bySign && slices.Min(e.amounts) < 0

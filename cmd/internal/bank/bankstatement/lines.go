@@ -35,8 +35,7 @@ const (
 func (l *line) mayMove() bool { return l.kind == dated && l.problem == nil && l.label == "" }
 
 var (
-	// sumRow matches a row below the movements that has a total.
-	sumRow         = regexp.MustCompile(`(?i)balance|saldo|solde|kontostand|total|summe`)
+	balanceWord    = regexp.MustCompile(`(?i)balance|saldo|solde|kontostand`)
 	pendingHeading = regexp.MustCompile(`^(pending|reserved|vorgemerkte?|nicht gebuchte|opérations à venir)( \pL+)?:?$`)
 	// balanceRow matches the whole text of a row with a balance, which may end with its day.
 	balanceRow = regexp.MustCompile(`^((opening|starting|start|beginning|initial|previous|old|anfangs|start|eröffnungs|alter|vorheriger|begin|ancien)|` +
@@ -44,6 +43,9 @@ var (
 		`(?: (brought forward|b/f|initial|inicial|iniziale|anterior|précédent|d'ouverture|at start|vortrag)| (carried forward|c/f|finale?|de clôture|at end))?` +
 		`(?: (?:as of|as at|at|on|per|am|vom|au|al))?[-\d./: ]*$`)
 )
+
+// mentionsSum reports whether a cell may be the name of a total or of a balance.
+func mentionsSum(cell string) bool { return table.MentionsTotal(cell) || balanceWord.MatchString(cell) }
 
 // placeOf reports whether a text is that of a balance, and whether it opens or closes a period.
 func placeOf(text string) (place int, is bool) {
@@ -131,7 +133,7 @@ func (t *sheet) isRemark(r table.Row) bool {
 // isUndated reports whether a row has no day at all. Another row without a readable day is a damaged movement.
 func (t *sheet) isUndated(r table.Row) bool {
 	day := plain(r.Cell(t.day))
-	if sumRow.MatchString(day) {
+	if mentionsSum(day) {
 		return len(r.Filled()) > 1
 	}
 	return !strings.ContainsAny(day, "0123456789") && !slices.ContainsFunc(r.Cells, isDay) && !t.isUnbooked(fold(day))

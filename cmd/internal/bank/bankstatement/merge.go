@@ -40,6 +40,7 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		s.Notes = filled(append(s.Notes, p.Notes...)...)
 		if s.Answers == nil {
 			s.Answers = p.Answers
+			s.Unsaved = p.Unsaved
 		}
 		for _, gap := range p.Gaps {
 			s.Gaps = append(s.Gaps, p.name+": "+gap)
@@ -150,7 +151,7 @@ func (p *page) checkBalances(money phrase.Money) {
 	}
 	if gap := p.Missing(); gap.Sign() != 0 {
 		p.Gaps = append(p.Gaps, fmt.Sprintf("the balances do not add up: %s and movements of %s give %s, but the closing balance is %s",
-			money.Amount(p.Opening.String()), money.Amount(p.Total().String()), money.Amount(new(big.Int).Add(p.Opening, p.Total()).String()), money.Amount(p.Closing.String())))
+			money.Amount(p.Opening.String()), money.Amount(p.Total().String()), money.Amount(new(big.Int).Add(p.Opening, p.Total()).String()), money.Amount(p.Closing.String()))+p.gapAdvice)
 	}
 }
 

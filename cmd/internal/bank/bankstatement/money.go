@@ -2,6 +2,7 @@ package bankstatement
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 )
 
@@ -177,20 +178,50 @@ func (t *sheet) titledAmounts() []int {
 }
 
 // mayGoOneWay reports whether a column with the title of amounts may have only those of one direction. It has no
-// signs then, and another column with such a title is empty, or it is empty itself.
+// signs then. Its title has a further word, or another column with such a title is empty, or it is empty itself.
 func (t *sheet) mayGoOneWay(column int) bool {
 	switch p := t.profiles[column]; {
 	case p.signed:
 		return false
 	case !p.moves():
 		return slices.ContainsFunc(t.money.possible, func(other int) bool { return t.profiles[other].moves() })
-	case t.hasTitle(column, titlePaid):
+	case !t.hasPlainTitle(column) && t.certainSignColumn(column) == none && (p.plain == 1 || len(t.money.balances) == 0):
 		return true
 	}
 	return slices.ContainsFunc([]int{column - 1, column + 1}, func(other int) bool {
 		isAlike := t.hasTitle(other, titleAmount) && !t.hasTitle(column, exactAmount) && !t.hasTitle(other, titleSent)
 		return t.isBlankColumn(other) && (isAlike || t.directionOf(other) == cameIn)
 	})
+}
+
+// hasPlainTitle reports whether a title names nothing but the amount, its currency and its scale.
+func (t *sheet) hasPlainTitle(column int) bool {
+	title := titleScaled.ReplaceAllString(t.titles.Cell(column), " ")
+	isPlain := func(word string) bool {
+		isMoney := isCurrency(word) || checkCurrency(word, t.Money) == nil || word == spellingOf(t.Options).local
+		return isMoney || hasWord(t.CurrencyWords, word) || plainAmount.MatchString(word) || titleMinor.MatchString(word)
+	}
+	return only(lettersOf(title), isPlain)
+}
+
+// hasMinorUnits reports whether a column has whole numbers of the money's smallest unit, by its title.
+func (t *sheet) hasMinorUnits(column int) bool {
+	const centDecimals = 2
+	name := titleMinor.FindString(t.titles.Cell(column))
+	fitsMoney := name == "minor" || name == "fils" || t.Money.Decimals == centDecimals
+	return name != "" && fitsMoney && !t.profiles[column].fraction && !t.hasTitle(column, titleBothUnits)
+}
+
+// checkScale refuses a reading if the title of one of its columns states a scale that is not understood.
+func (t *sheet) checkScale(r *reading) error {
+	for _, column := range r.numbersIn() {
+		isMinor := t.hasTitle(column, titleMinor) && !t.hasTitle(column, titleBothUnits)
+		if t.hasTitle(column, titleScaled) || isMinor && !t.hasMinorUnits(column) {
+			return fmt.Errorf("the title %q says that its numbers are not in whole %s: download the statement with exact amounts, or correct the title",
+				t.titles.Cell(column), t.Money.Symbol)
+		}
+	}
+	return nil
 }
 
 // currencyInTitle returns the currency in the title of a column, or "".
@@ -219,8 +250,12 @@ func (t *sheet) valuesOf(column int, mark byte) []value {
 	key := valuesKey{column, mark}
 	if t.values[key] == nil {
 		list := make([]value, len(t.lines))
+		money := t.Money
+		if t.hasMinorUnits(column) {
+			money.Decimals = 0
+		}
 		for i := range t.lines {
-			list[i] = parseValue(t.lines[i].Cell(column), t.Money, mark)
+			list[i] = parseValue(t.lines[i].Cell(column), money, mark)
 		}
 		t.values[key] = list
 	}

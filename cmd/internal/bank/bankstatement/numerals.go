@@ -19,9 +19,6 @@ var (
 	digits  = strings.NewReplacer(".", "", ",", "", "'", "")
 )
 
-// zeros are the first digits of the scripts that have their own.
-var zeros = []rune{'٠', '۰', '०', '০', '๐', '၀'}
-
 // arabicPoint is never anything but a decimal mark.
 const arabicPoint = '٫'
 
@@ -30,7 +27,7 @@ func plain(cell string) string {
 	if utf8.RuneCountInString(cell) == len(cell) {
 		return cell
 	}
-	return strings.TrimSpace(strings.Map(plainRune, cell))
+	return strings.TrimSpace(table.Western(strings.Map(plainRune, cell)))
 }
 
 func plainRune(c rune) rune {
@@ -41,19 +38,10 @@ func plainRune(c rune) rune {
 		return -1
 	case unicode.IsSpace(c):
 		return ' '
-	case c >= '！' && c <= '～': // the full-width forms
-		return c - '！' + '!'
 	case c == '−', c == '–':
 		return '-'
 	case c == '’', c == '٬':
 		return '\''
-	case c == arabicPoint:
-		return '.'
-	}
-	for _, zero := range zeros {
-		if c >= zero && c <= zero+9 {
-			return c - zero + '0'
-		}
 	}
 	return c
 }

@@ -34,12 +34,21 @@ type Options struct {
 
 	shape string // of the table for which these options were saved, if they have a column's number
 	saved bool   // they were given for another file
+
+	savedIgnores int      // how many of Ignore are saved
+	seen         []string // the words that these columns had, if they could have signs
 }
 
 // The orders of a date such as 03/04/26.
 const (
 	DayFirst   = "day-first"
 	MonthFirst = "month-first"
+)
+
+// The further forms of a day that is only a number: 261221, and the 46377 of a spreadsheet.
+const (
+	yearFirst  = "year-first"
+	serialDays = "serial"
 )
 
 // The choices of the other settings.
@@ -100,8 +109,8 @@ func (o *Options) settings() []Setting {
 			Usage: "the decimal `MARK`, point or comma, for amounts such as 750.250 (default: detected)",
 		},
 		{
-			Name: "dates", one: &o.Dates, choices: []string{DayFirst, MonthFirst},
-			Usage: "day-first or month-first, for dates such as 03/04/26 (default: detected)",
+			Name: "dates", one: &o.Dates, choices: []string{DayFirst, MonthFirst, yearFirst, serialDays},
+			Usage: "day-first or month-first, for dates such as 03/04/26 or 030426; year-first for 260403; serial for 46115 (default: detected)",
 		},
 		{
 			Name: "row-order", one: &o.Order, choices: []string{oldestFirst, newestFirst},
@@ -153,8 +162,11 @@ func (o Options) with(flags []doubt.Flag) (Options, error) {
 	return o, nil
 }
 
-// shapeKey stands among saved answers beside the flags.
-const shapeKey = "table"
+// The keys that stand among saved answers beside the flags.
+const (
+	shapeKey = "table"
+	seenKey  = "seen"
+)
 
 // FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
 func FormatAnswers(answers []doubt.Flag) string {
@@ -174,11 +186,17 @@ func ParseAnswers(text string) (Options, error) {
 		}
 		flag, value, _ := strings.Cut(line, " ")
 		value = strings.TrimSpace(value)
-		if flag == shapeKey {
+		switch flag {
+		case shapeKey:
 			o.shape = value
-		} else if err := o.Set(flag, value); err != nil {
-			return Options{}, fmt.Errorf("line %d: %w", i+1, err)
+		case seenKey:
+			o.seen = append(o.seen, value)
+		default:
+			if err := o.Set(flag, value); err != nil {
+				return Options{}, fmt.Errorf("line %d: %w", i+1, err)
+			}
 		}
 	}
+	o.savedIgnores = len(o.Ignore)
 	return o, nil
 }

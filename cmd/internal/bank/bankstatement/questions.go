@@ -38,17 +38,75 @@ func (t *sheet) ask(list []*reading, proven bool) error {
 	if proven {
 		chosen = t.firstOpen(list, topics)
 	}
-	var answers []doubt.Answer
+	answers := distinct(list, topics[chosen].answer)
+	if chosen > 0 {
+		return doubt.Ask(topics[chosen].problem(list), answers...)
+	}
+	// A long list becomes several questions: the columns with the amounts, the one with the signs, and its words.
+	for _, coarser := range []func(*reading) doubt.Answer{t.signColumnAnswer, t.moneyFlags} {
+		if fewer := distinct(list, coarser); len(answers) > fewAnswers && len(fewer) > 1 && !slices.ContainsFunc(fewer, t.isGiven) {
+			answers = fewer
+		}
+	}
+	if len(distinct(list, t.moneyFlags)) == 1 {
+		answers = append(answers, t.statusesInsteadOfSigns(list)...)
+	}
+	if len(distinct(list, t.signColumnAnswer)) == 1 && slices.ContainsFunc(list, func(r *reading) bool { return len(r.words) > allMeanings }) {
+		answers = append(answers, otherWords)
+	}
+	if len(t.money.possible) > mostGuesses && !t.money.flagged {
+		answers = append(answers, otherColumns)
+	}
+	return doubt.Ask(t.amountsProblem(list), answers...)
+}
+
+// fewAnswers is the number of answers among which a person can choose at once.
+const fewAnswers = 6
+
+// otherWords is the answer for a column with more words than a question can combine.
+var otherWords = doubt.Like("--in-word WORD for each word that marks money that came in")
+
+// distinct returns the different answers of some readings.
+func distinct(list []*reading, answerOf func(*reading) doubt.Answer) (answers []doubt.Answer) {
 	for _, r := range list {
-		answer := topics[chosen].answer(r)
+		answer := answerOf(r)
 		if !slices.ContainsFunc(answers, func(known doubt.Answer) bool { return slices.Equal(known.Flags, answer.Flags) }) {
 			answers = append(answers, answer)
 		}
 	}
-	if chosen == 0 && len(t.money.possible) > mostGuesses {
-		answers = append(answers, otherColumns)
+	return answers
+}
+
+// isGiven reports whether an answer has only flags that the options have already, so that it would settle nothing.
+func (t *sheet) isGiven(a doubt.Answer) bool {
+	flags := lookup{sheet: t}
+	for _, s := range t.settings() {
+		for _, f := range a.Flags {
+			if f.Name == s.Name && !slices.Contains(flags.all(s.values()), flags.or(f.Value, none)) {
+				return false
+			}
+		}
 	}
-	return doubt.Ask(topics[chosen].problem(list), answers...)
+	return true
+}
+
+// signColumnAnswer leaves the words for the sign to the next question.
+func (t *sheet) signColumnAnswer(r *reading) doubt.Answer {
+	if r.side == none {
+		return t.amountsAnswer(r)
+	}
+	return t.moneyFlags(r).And("sign-column", t.name(r.side))
+}
+
+// statusesInsteadOfSigns returns the answers in which a column that may have the signs says whether a row is booked.
+func (t *sheet) statusesInsteadOfSigns(list []*reading) (answers []doubt.Answer) {
+	for column := range t.width {
+		isGuessed := func(r *reading) bool { return r.fit != fits && slices.Contains(r.unusedSigns, column) }
+		if slices.ContainsFunc(list, isGuessed) && t.hasUnknownWords(t.classesOf(column)) {
+			answers = append(answers, t.statusAnswers(t.classesOf(column))...)
+		}
+	}
+	return answers
 }
 
 // firstOpen returns the first topic whose answer changes the movements when all later ones have the same answers.
@@ -81,7 +139,15 @@ func (t *sheet) amountsProblem(list []*reading) string {
 		return "its titles and its balances disagree on the amounts"
 	}
 	sameColumns := !slices.ContainsFunc(list, func(other *reading) bool { return !slices.Equal(other.moneyIn(), r.moneyIn()) })
+	var sides []string
+	for _, other := range list {
+		if other.side != none {
+			sides = filled(append(sides, strconv.Quote(t.name(other.side)))...)
+		}
+	}
 	switch {
+	case sameColumns && len(sides) > 1:
+		return "no amount has a sign, and one of the columns " + strings.Join(sides, ", ") + " may show it"
 	case sameColumns && r.side != none:
 		words := slices.Sorted(maps.Keys(r.words))
 		return fmt.Sprintf("no amount has a sign, and the column %q has %s", t.name(r.side), strings.Join(words, ", "))
@@ -94,7 +160,7 @@ func (t *sheet) amountsProblem(list []*reading) string {
 // amountsAnswer returns the flags that leave only the columns and signs of a reading.
 func (t *sheet) amountsAnswer(r *reading) doubt.Answer {
 	a := t.amountFlags(r)
-	for _, column := range slices.Concat(r.unusedSigns, t.leftOut(r)) {
+	for _, column := range slices.Concat(t.withoutSigns(r), t.leftOut(r)) {
 		a = a.And("ignore-column", t.name(column))
 	}
 	if r.guessedFee {
@@ -111,24 +177,39 @@ func (t *sheet) amountsAnswer(r *reading) doubt.Answer {
 	return a
 }
 
-// amountFlags returns the flags that name the columns and signs of a reading.
-func (t *sheet) amountFlags(r *reading) (a doubt.Answer) {
-	name := func(flag string, column int) {
-		if column != none {
-			a = a.And(flag, t.name(column))
-		}
+// withoutSigns returns the columns that may have signs, and for which a reading has no use.
+func (t *sheet) withoutSigns(r *reading) []int {
+	if r.side != none || r.byBalance { // its flags name the source of the signs
+		return nil
 	}
-	name("amount-column", r.amount)
+	return slices.DeleteFunc(slices.Clone(r.unusedSigns), func(column int) bool { return slices.Contains(r.numbersIn(), column) })
+}
+
+// andColumn returns an answer with a flag for a column, unless that is none.
+func (t *sheet) andColumn(a doubt.Answer, flag string, column int) doubt.Answer {
+	if column == none {
+		return a
+	}
+	return a.And(flag, t.name(column))
+}
+
+// moneyFlags returns the flags that name the columns with the amounts of a reading.
+func (t *sheet) moneyFlags(r *reading) doubt.Answer {
+	a := t.andColumn(doubt.Answer{}, "amount-column", r.amount)
 	if t.Amount != "" && r.out != none {
-		name("amount-column", r.in) // beside --out-column it means the same, and it is given
+		a = t.andColumn(a, "amount-column", r.in) // beside --out-column it means the same, and it is given
 	} else {
-		name("in-column", r.in)
+		a = t.andColumn(a, "in-column", r.in)
 	}
-	name("out-column", r.out)
-	name("sign-column", r.side)
+	return t.andColumn(a, "out-column", r.out)
+}
+
+// amountFlags returns the flags that name the columns and signs of a reading.
+func (t *sheet) amountFlags(r *reading) doubt.Answer {
+	a := t.andColumn(t.moneyFlags(r), "sign-column", r.side)
 	if r.byBalance {
-		name("balance-column", r.balance)
-		name("sign-column", r.balance)
+		a = t.andColumn(a, "balance-column", r.balance)
+		a = t.andColumn(a, "sign-column", r.balance)
 	}
 	for _, word := range slices.Sorted(maps.Keys(r.words)) {
 		if r.words[word] {
@@ -219,6 +300,9 @@ func (t *sheet) answers(r *reading) []doubt.Flag {
 	if shown := t.marksOf(r).shown; own.Decimal == "" && len(shown) == 1 {
 		own.Decimal = markAnswer(&reading{mark: shown[0]}).Flags[0].Value
 	}
+	for _, other := range t.rivalsOf(r) {
+		own.Ignore = append(slices.Clip(own.Ignore), t.name(other.column))
+	}
 	flags := t.amountFlags(r).Flags
 	for _, s := range own.settings() {
 		for _, value := range s.values() {
@@ -227,8 +311,25 @@ func (t *sheet) answers(r *reading) []doubt.Flag {
 			}
 		}
 	}
+	for _, word := range t.seenWords(r) {
+		flags = append(flags, doubt.Flag{Name: seenKey, Value: word})
+	}
 	if slices.ContainsFunc(flags, isNumber) {
 		flags = append(flags, doubt.Flag{Name: shapeKey, Value: t.describeShape()})
+	}
+	return flags
+}
+
+// unsaved returns the flags that hold only for this file.
+func (t *sheet) unsaved() (flags []doubt.Flag) {
+	for _, number := range t.IgnoreLines {
+		flags = append(flags, doubt.Flag{Name: "ignore-line", Value: number})
+	}
+	if t.Oldest != "" {
+		flags = append(flags, doubt.Flag{Name: "oldest-row", Value: t.Oldest})
+	}
+	if t.Ends == endsMove {
+		flags = append(flags, doubt.Flag{Name: "end-rows", Value: t.Ends})
 	}
 	return flags
 }

@@ -31,6 +31,7 @@ type page struct {
 	name        string
 	kind        string // its format, and for XML its element
 	account     string
+	gapAdvice   string    // follows the message that the balances do not add up
 	accepted    []string  // files and transfers that a report accepts
 	settled     []string  // those of them that the bank has paid
 	from, until time.Time // days of its balances

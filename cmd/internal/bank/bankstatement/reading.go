@@ -25,6 +25,7 @@ type reading struct {
 	mark     byte // before the fraction of an amount that does not show its own, or 0 if all do
 	sequence *sequence
 	ends     string // what the first and the last row are
+	turnover []int  // the lines with a day that have the sums of the debits and of the credits
 
 	foreign error // why the amounts are no money of the cluster
 
@@ -173,7 +174,7 @@ func (lr lineReader) entry(i int) entry {
 		if e.balance == nil {
 			e.balance, e.err = lr.asWritten(i)
 		}
-	case lr.r.ends == endsTotalled && i == lr.r.sequence.lastRow:
+	case lr.r.ends == endsTotalled && i == lr.r.sequence.lastRow, slices.Contains(lr.r.turnover, i):
 		e = entry{index: i, amount: zero, isBalance: true}
 	case l.status != nil:
 		e.err = l.status

@@ -57,7 +57,13 @@ func readRows(file []byte, o Options) (table.Table, error) {
 	all, err := splitRows(file, s)
 	if errors.Is(err, errNoMovement) {
 		s.packedDays = true
-		return splitRows(file, s)
+		all, err = splitRows(file, s)
+	}
+	if errors.Is(err, errNoMovement) {
+		err = rewriteNumberedDays(all.Rows, o)
+	}
+	if errors.Is(err, errNoMovement) {
+		err = askForCurrency(all.Rows, o)
 	}
 	return all, err
 }
@@ -120,6 +126,7 @@ type sheet struct {
 	values     map[valuesKey][]value
 	partnersOf map[int][]int
 	totalled   map[int]bool
+	classes    map[int]classes
 }
 
 // prepare finds all that does not depend on the reading of the amounts.
@@ -148,6 +155,7 @@ func (t *sheet) describeShape() string {
 
 func newSheet(rows []table.Row, o Options) *sheet {
 	t := &sheet{Options: o, values: map[valuesKey][]value{}, partnersOf: map[int][]int{}, totalled: map[int]bool{}}
+	t.classes = map[int]classes{}
 	at, begin := findTitles(rows)
 	if at >= 0 {
 		t.titles.Line = rows[at].Line

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode/utf8"
 )
 
 // emptyWord stands for an empty cell among the words for the sign.
@@ -80,11 +79,8 @@ func (t *sheet) signColumns(amount int) (list []signColumn) {
 		return nil
 	}
 	for column := range t.width {
-		if column == amount || !t.isFree(column) || !t.hasWordsOrCodes(column) {
-			continue
-		}
-		if c := t.readSignColumn(column, amount); t.maySign(c) {
-			list = append(list, c)
+		if t.maySign(column, amount) {
+			list = append(list, t.readSignColumn(column, amount))
 		}
 	}
 	return list
@@ -128,55 +124,11 @@ func (t *sheet) hasOnlySigns(column int, isKnown func(word string) bool) bool {
 	return only(list, isKnown) && (!only(list, isBlank) || t.profiles[column].others > 0)
 }
 
-// maySign reports whether a column without a known title could have the signs of amounts that have none.
-func (t *sheet) maySign(c signColumn) bool {
-	switch {
-	case len(c.known) > 0:
-		return !only(t.words(c.column), isBlank)
-	case len(c.unknown) > fewWords || slices.Contains(c.unknown, emptyWord) || only(c.unknown, wordMeans.MatchString):
-		return false
-	case t.hasTitle(c.column, titleKind):
-		return len(c.unknown) > 0
-	case t.hasTitle(c.column, titleAside):
-		return false
-	case t.titles.Cells == nil && len(c.unknown) == 1 && t.isOnlyText(c.column):
-		return false
-	case only(c.unknown, anyWord.MatchString):
-		return true
-	case len(c.unknown) > 2:
-		return false
-	case only(c.unknown, isOneCharacter):
-		return true
-	}
-	isText := t.isOnlyText(c.column) && t.profiles[c.column].others <= 2
-	return !isText && only(c.unknown, twoWords.MatchString)
-}
-
-func isOneCharacter(word string) bool { return utf8.RuneCountInString(word) == 1 }
-
-// hasWordsOrCodes reports whether a column has no numbers, or only two codes such as 0 and 1.
-func (t *sheet) hasWordsOrCodes(column int) bool {
-	list, p := t.words(column), t.profiles[column]
-	if p.amounts == 0 {
-		return len(list) > 0
-	}
-	numbersRows := p.counts && !slices.Contains(list, "0")
-	isCode := func(word string) bool { return word == "0" || word == "1" || word == "2" }
-	return len(list) == 2 && only(list, isCode) && !numbersRows && slices.Contains(t.money.possible, column)
-}
-
-// isOnlyText reports whether no other column can have the texts of the movements.
-func (t *sheet) isOnlyText(column int) bool {
-	for other, p := range t.profiles {
-		if other != column && p.others > 0 && !t.hasRole(other) {
-			return false
-		}
-	}
-	return true
-}
+// allMeanings is the number of unknown words for which meanings returns every way.
+const allMeanings = 3
 
 // meanings returns the ways to understand the words of a column: each of its unknown words as the only one for money
-// that came in, none of them, and both of two.
+// that came in, two of three, all and none.
 func (c signColumn) meanings() (list []map[string]bool) {
 	with := func(in ...string) map[string]bool {
 		words := maps.Clone(c.known)
@@ -188,7 +140,12 @@ func (c signColumn) meanings() (list []map[string]bool) {
 	for _, word := range c.unknown {
 		list = append(list, with(word))
 	}
-	if len(c.unknown) == 2 || len(c.unknown) > 2 && c.certain {
+	if len(c.unknown) == allMeanings {
+		for i := range c.unknown {
+			list = append(list, with(slices.Delete(slices.Clone(c.unknown), i, i+1)...))
+		}
+	}
+	if len(c.unknown) > 1 {
 		list = append(list, with(c.unknown...))
 	}
 	return append(list, with())

@@ -5,12 +5,15 @@ import (
 	"math/big"
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // page returns the movements and balances of a reading, and lists the other rows.
 func (t *sheet) page(r *reading) page {
 	p := page{kind: "CSV", name: "the table", account: t.ownAccount}
 	p.Answers = t.answers(r)
+	p.Unsaved = t.unsaved()
 	if t.undecided {
 		order, other := DayFirst, MonthFirst
 		if t.monthFirst {
@@ -35,16 +38,28 @@ func (t *sheet) page(r *reading) page {
 		}
 	}
 	p.Opening, p.Closing = ends.result()
+	if r.balance != none {
+		p.gapAdvice = fmt.Sprintf(". If the column %q has another balance than that after each row, such as that at the end of the day, add %s",
+			t.name(r.balance), doubt.Flag{Name: "ignore-column", Value: t.name(r.balance)})
+	}
+	footer := t.footerOf(r, byLine, &p)
 	for i, e := range byLine {
 		switch l := &t.lines[i]; {
+		case e.err != nil && i >= footer && t.isSummary(r, l, &p):
+			p.noteSummary(l)
 		case e.err != nil:
 			p.leaveOut(l.Line, l.Filled(), e.err)
 		case e.isBalance && l.kind == dated:
 			p.Notes = append(p.Notes, fmt.Sprintf("Line %d is a balance, and no movement: %q.", l.Line, strings.Join(t.phrases(l.Row), ", ")))
 		}
 	}
-	t.checkTotals(r, byLine, &p)
+	t.checkTotals(r, byLine, footer, &p)
 	return p
+}
+
+// noteSummary names a line with numbers that is no movement.
+func (p *page) noteSummary(l *line) {
+	p.Notes = append(p.Notes, fmt.Sprintf("Line %d has no day, and is no movement: %q.", l.Line, strings.Join(l.Filled(), " ")))
 }
 
 // withFee takes a fee into account that the amount does not include. A credit is what remains of it. The fee of a

@@ -6,17 +6,21 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
-// totalOfAll matches the name of a total that must be that of the movements. "Total fees" need not be.
-var totalOfAll = regexp.MustCompile(`^(grand )?(totals?|totale|totaal|summe|sum|gesamt)( (amount|debits?|credits?|withdrawals?|deposits?))?:?$`)
+// totalOf matches what may follow the label of a total that must be that of the movements. "Total fees" need not be.
+var totalOf = regexp.MustCompile(` (amount|debits?|credits?|withdrawals?|deposits?):?$`)
 
 func (t *sheet) isNamedTotal(l *line) bool {
-	return slices.ContainsFunc(l.Cells, func(cell string) bool { return totalOfAll.MatchString(fold(cell)) })
+	return slices.ContainsFunc(l.Cells, func(cell string) bool {
+		return !strings.Contains(cell, "(") && table.IsTotal(totalOf.ReplaceAllString(fold(cell), ""))
+	})
 }
 
 // maySummarise reports whether the text of a line could be the name of a balance or a total in any language.
-// Its word for the sign is no text.
+// Its word for the sign is no text, nor is an IBAN that all rows have.
 func (t *sheet) maySummarise(i, side int) bool {
 	if i == none {
 		return false
@@ -25,7 +29,9 @@ func (t *sheet) maySummarise(i, side int) bool {
 	if !l.mayMove() || l.Cell(t.reference) != "" {
 		return false
 	}
-	texts := slices.DeleteFunc(t.phrases(l.Row), func(text string) bool { return text == l.Cell(side) })
+	texts := slices.DeleteFunc(t.phrases(l.Row), func(text string) bool {
+		return text == l.Cell(side) || onlyIBAN(text) != "" && len(t.words(slices.Index(l.Cells, text))) == 1
+	})
 	return len(texts) == 1 && balanceName.MatchString(plain(texts[0]))
 }
 
@@ -186,12 +192,16 @@ type totalsCheck struct {
 	lineReader
 	all, above, part turnover // of the file, of the lines so far, and of those since the last total
 	page             *page
+
+	footer   int             // the index of the first line below movements that the balances prove
+	fillBoth bool            // a movement has numbers in the columns for both directions
+	sizes    map[string]bool // of the movements, once they are needed
 }
 
 // checkTotals accounts for each line that has an amount and no day. It is a total or a balance in any wording if it
 // has their value. Otherwise it may be a movement, and is listed.
-func (t *sheet) checkTotals(r *reading, entries []entry, p *page) {
-	c := totalsCheck{lineReader: t.readerFor(r), page: p}
+func (t *sheet) checkTotals(r *reading, entries []entry, footer int, p *page) {
+	c := totalsCheck{lineReader: t.readerFor(r), page: p, footer: footer}
 	if t.Ends != "" && r.ends != endsMove && !t.endsAddUp(r) {
 		p.Gaps = append(p.Gaps, fmt.Sprintf("its first and last row do not add up as --end-rows %s says", r.ends))
 	}
@@ -202,6 +212,7 @@ func (t *sheet) checkTotals(r *reading, entries []entry, p *page) {
 		if t.lines[i].kind == dated && !e.isBalance {
 			c.all.add(c.lineReader, e)
 		}
+		c.fillBoth = c.fillBoth || t.lines[i].mayMove() && c.fillsBoth(i)
 	}
 	for i, e := range entries {
 		switch kind := t.lines[i].kind; {
@@ -217,15 +228,17 @@ func (t *sheet) checkTotals(r *reading, entries []entry, p *page) {
 
 func (c *totalsCheck) check(i int) {
 	l := &c.lines[i]
-	isSummary := sumRow.MatchString(strings.Join(l.Cells, " ")) || c.isNamedTotal(l)
+	isSummary := slices.ContainsFunc(l.Cells, mentionsSum) || c.isNamedTotal(l)
 	in, out, err := c.cells(i)
 	switch {
 	case err == nil && c.isKnown(in, isSummary) && c.isKnown(out, isSummary) && (isSummary || !c.mayBeMovement(i)):
 	case err == nil && c.isNamedTotal(l) && c.r.foreign == nil:
 		c.page.Gaps = append(c.page.Gaps, fmt.Sprintf("the total in line %d is not that of the movements, which have %s in and %s out",
 			l.Line, c.Money.Amount(c.all.in.String()), c.Money.Amount(c.all.out.String())))
-	case isSummary:
-		c.page.Notes = append(c.page.Notes, fmt.Sprintf("Line %d has no day, and is no movement: %q.", l.Line, strings.Join(l.Filled(), " ")))
+	case isSummary || i >= c.footer && c.isSummary(c.r, l, c.page):
+		if strings.ContainsAny(plain(strings.Join(l.Cells, "")), "0123456789") {
+			c.page.noteSummary(l)
+		}
 	case isAmount(l.Cell(max(c.r.amount, c.r.in))) || isAmount(l.Cell(c.r.out)) || l.Cell(c.day) == "":
 		c.page.leaveOut(l.Line, l.Filled(), fmt.Errorf("it has no day: if it is no movement, add --ignore-line %d", l.Line))
 	}
@@ -252,18 +265,13 @@ func (c *totalsCheck) mayBeMovement(i int) bool {
 		balance := c.balances[i].minor
 		return balance != nil && balance.Cmp(c.page.Closing) != 0 && balance.Cmp(c.page.Opening) != 0
 	}
-	return !c.aloneFillsBoth(i) && !c.isSumOfSeveral(i)
+	aloneFillsBoth := c.fillsBoth(i) && !c.fillBoth
+	return !aloneFillsBoth && !c.isSumOfSeveral(i)
 }
 
-// aloneFillsBoth reports whether a line has numbers in the columns for both directions, and no movement has.
-func (c *totalsCheck) aloneFillsBoth(i int) bool {
-	fillsBoth := func(j int) bool { return !at(c.amounts, j).isBlank() && !at(c.outs, j).isBlank() }
-	for j := range c.lines {
-		if c.lines[j].mayMove() && fillsBoth(j) {
-			return false
-		}
-	}
-	return fillsBoth(i)
+// fillsBoth reports whether a line has numbers in the columns for both directions.
+func (c *totalsCheck) fillsBoth(i int) bool {
+	return !at(c.amounts, i).isBlank() && !at(c.outs, i).isBlank()
 }
 
 // isSumOfSeveral reports whether a line below the movements has an amount that none of them has, beside a mere name.
@@ -273,10 +281,13 @@ func (c *totalsCheck) isSumOfSeveral(i int) bool {
 	if c.above.count != c.all.count || len(texts) > 1 || len(texts) == 1 && !balanceName.MatchString(plain(texts[0])) {
 		return false
 	}
-	for j := range c.lines {
-		if amount, err := c.asWritten(j); c.lines[j].mayMove() && err == nil && amount.CmpAbs(total) == 0 {
-			return false
+	if c.sizes == nil {
+		c.sizes = map[string]bool{}
+		for j := range c.lines {
+			if amount, err := c.asWritten(j); c.lines[j].mayMove() && err == nil {
+				c.sizes[amount.Abs(amount).String()] = true
+			}
 		}
 	}
-	return true
+	return !c.sizes[total.Abs(total).String()]
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -140,6 +141,9 @@ func saveBankFormat(c *cli.Context, s bankstatement.Statement) error {
 		return fmt.Errorf("saving the bank format: %w", err)
 	}
 	shell.PrintMessage(c, "Saved the answers in %s. Next time: --bank-format %s\n", path, name)
+	if len(s.Unsaved) > 0 {
+		shell.PrintMessage(c, "Not saved, because it holds only for this file: %s\n", doubt.Typed(s.Unsaved))
+	}
 	return nil
 }
 
