@@ -59,7 +59,10 @@ func (r *reader) readGrid(path string) (*grid, error) {
 	}
 	g := &grid{calendar: calendar{r.Month}, heading: append([]table.Row{{Cells: []string{t.Sheet}}}, t.Rows[:first]...)}
 	t.Rows = r.joinTitles(t.Rows, first)
-	g.List, err = t.Below(first, string(r.Options.Decimal))
+	separator := table.SeparatorName(t.Separator)
+	r.file.Summary.Titles = t.Rows[first].Cells
+	r.file.Summary.Understood.Separator = separator
+	g.List, err = t.Below(first, string(r.Options.DecimalBeside(separator)))
 	if errors.Is(err, table.ErrTooLarge) {
 		return nil, errNoSheet
 	}

@@ -49,6 +49,16 @@ var Separators = []struct {
 	Name string
 }{{',', "comma"}, {';', "semicolon"}, {'\t', "tab"}, {'|', "bar"}}
 
+// SeparatorName returns the name of a separator, or "".
+func SeparatorName(mark rune) string {
+	for _, s := range Separators {
+		if s.Mark == mark {
+			return s.Name
+		}
+	}
+	return ""
+}
+
 // Dialect is the way in which a text separates its cells.
 type Dialect struct {
 	Separator rune

@@ -106,7 +106,7 @@ func (s Source) SaveFormat(c *cli.Context, answers []doubt.Flag, read intervals.
 	if read.Format != string(meterdata.CSV) && o.Claim.IsEmpty() {
 		return shell.Usage("--save-format is for csv files; %s files need no answers", read.Format)
 	}
-	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read.Understood).String())
+	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read).String())
 	if err != nil {
 		return fmt.Errorf("saving the format: %w", err)
 	}

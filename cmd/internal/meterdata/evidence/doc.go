@@ -4,14 +4,19 @@
 //
 // # One column
 //
-// [Figures.Judge] returns the [Shape] of a column: energy of intervals, or the readings of a register.
+// [Figures.Judge] returns the [Shape] of a column. It makes one test for each reading, from titles and numbers. If one
+// reading is possible, it is the result. Otherwise the reader must ask, at any number of rows.
 //
-// Values that fall again and again are intervals. Values that never fall are a register if the title says so, or if
-// they are too large for intervals and creep upwards. They are intervals if the title says so and they do not
-// resemble a register. All others are [Unclear], at any number of rows, and the reader must ask.
+//	reading    possible                                        impossible
+//	intervals  unless a reason on the right holds              below the title of a register, unless they fall again
+//	                                                           and again; too large and steady; a counter of each day
+//	register   they never or rarely fall, hardly move, or      a plausible use below a title that names intervals
+//	           climb in small steps; dips, wrong readings
+//	           and an exchange of the meter may be among them
+//	balance    they mostly fall, or sink in small steps        a few such steps below a title that names intervals
 //
-// One exception keeps files that people type by hand: a round value of up to 2.5 kWh that repeats, or rises once,
-// is a [FlatRate].
+// Scripts for earlier releases need one exception, the [FlatRate]: one or two different round values of up to 2.5 kWh,
+// or a 1 without a unit in each row.
 //
 // # Two columns
 //

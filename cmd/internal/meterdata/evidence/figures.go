@@ -22,26 +22,22 @@ type Figures struct {
 	Span                 int64 // ms from the first to the last value, over all meters
 
 	creeps      int // rises by a small part of the value
-	slides      int // falls by a small part of the value
-	drops       int // falls by half of the value or more, as after the exchange of a meter
 	repeats     int // of a value other than zero
-	oddRepeats  int // those of a value that is not round
 	odd         int // values that are not round
+	outages     int // returns from zero to the height before it
 	newDays     int // falls from one day to the next
 	newMonths   int // those of them from one month to the next
 	afterNewDay int64
 	biggestRise int64
+	course      course
 }
-
-// A step is small if it is at most one smallPart of the value.
-const smallPart = 10
 
 // isRound reports whether a value is a multiple of 50 Wh, or less than the step of a usual register.
 func isRound(value int64) bool { return value%(KWh/20) == 0 || value < KWh/1000 }
 
 // Add counts the values of one meter. The zone has the days of the file.
 func (f *Figures) Add(s Series, zone *time.Location) {
-	var start, then, before int64
+	var start, then, before, aboveZero int64
 	for i := range s.Count {
 		now, value := s.At(i)
 		f.addValue(value)
@@ -51,10 +47,19 @@ func (f *Figures) Add(s Series, zone *time.Location) {
 		case value > before:
 			f.addRise(before, value)
 		case value < before:
-			f.addFall(before, value)
+			f.Falls++
 			f.addRestart(time.UnixMilli(then).In(zone), time.UnixMilli(now).In(zone), value)
 		case value != 0:
-			f.addRepeat(value)
+			f.repeats++
+		}
+		if value > 0 {
+			if aboveZero > 0 {
+				f.course.add(aboveZero, value)
+			}
+			if before <= 0 && aboveZero > SmallValue && isSmallStep(aboveZero, value) {
+				f.outages++
+			}
+			aboveZero = value
 		}
 		then, before = now, value
 	}
@@ -83,16 +88,6 @@ func (f *Figures) addRise(before, value int64) {
 	}
 }
 
-func (f *Figures) addFall(before, value int64) {
-	f.Falls++
-	switch {
-	case value <= before/2:
-		f.drops++
-	case before-value <= before/smallPart:
-		f.slides++
-	}
-}
-
 func (f *Figures) addRestart(then, now time.Time, value int64) {
 	if then.YearDay() == now.YearDay() {
 		return
@@ -102,13 +97,6 @@ func (f *Figures) addRestart(then, now time.Time, value int64) {
 	f.Counted = Sum(f.Counted, value)
 	if then.Month() != now.Month() {
 		f.newMonths++
-	}
-}
-
-func (f *Figures) addRepeat(value int64) {
-	f.repeats++
-	if !isRound(value) {
-		f.oddRepeats++
 	}
 }
 

@@ -1,7 +1,9 @@
 package evidence
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -55,6 +57,43 @@ func (c Column) Increases() Column {
 	}
 	c.Meters = meters
 	return c
+}
+
+// Add returns the sum of some columns, for each meter and time.
+func Add(columns ...Column) Column {
+	sum := Column{Meters: map[string]Series{}, Step: columns[0].Step}
+	sums := map[string]map[int64]int64{}
+	for _, c := range columns {
+		sum.Resolution = max(sum.Resolution, c.Resolution)
+		for name, s := range c.Meters {
+			if sums[name] == nil {
+				sums[name] = map[int64]int64{}
+			}
+			for i := range s.Count {
+				at, value := s.At(i)
+				sums[name][at] = Sum(sums[name][at], value)
+			}
+		}
+	}
+	for name, byTime := range sums {
+		times := slices.Sorted(maps.Keys(byTime))
+		sum.Meters[name] = Series{Count: len(times), At: func(i int) (ms, value int64) { return times[i], byTime[times[i]] }}
+	}
+	return sum
+}
+
+// AreTopUps reports whether a column has the amounts by which a balance rises, beside the energy by which it falls.
+func AreTopUps(amounts, balance, energy Column, zone *time.Location) bool {
+	bought := Column{Meters: map[string]Series{}, Resolution: energy.Resolution} // A top-up is not rounded.
+	for name, s := range amounts.Meters {
+		bought.Meters[name] = Series{Count: s.Count, At: func(i int) (ms, value int64) {
+			ms, value = s.At(i)
+			return ms, -value
+		}}
+	}
+	without := Relate(balance, energy, zone)
+	with := Relate(balance, Add(energy, bought), zone)
+	return with.Relation == Balance && with.Checks > without.Checks && with.Breaks*2 < without.Breaks
 }
 
 // Finding is a relation that the values do not contradict, with the evidence for it.

@@ -122,8 +122,10 @@ func (t *trial) compare(s Series, used *cursor) {
 		switch {
 		case !t.fits(value, within):
 			isCut := t.relation == PeriodSum && within.incomplete && within.rows > 0 && value > within.energy
-			if isNew || !isCut {
+			if isNew {
 				t.fail(isCut)
+			} else if _, before := s.At(i - 1); !isCut || value != before { // A period has only one sum.
+				t.fail(false)
 			}
 		case isNew:
 			t.check(value, within)

@@ -141,7 +141,10 @@ func (s *strays) value(i int) int64 {
 // muchMore is the ratio of a wrong step to the energy that the meter really counted.
 const muchMore = 4
 
-// dropLow drops the readings since a fall, if the next one jumps back over it.
+// dipPart is the part of a reading by which a register may dip. A new meter would begin far lower.
+const dipPart = 10
+
+// dropLow drops the readings since a fall, if the next one jumps back over it or ends a dip.
 func (s *strays) dropLow(next int64) {
 	for len(s.falls) > 0 {
 		at := s.falls[len(s.falls)-1]
@@ -150,7 +153,8 @@ func (s *strays) dropLow(next int64) {
 			return
 		}
 		s.falls = s.falls[:len(s.falls)-1]
-		if jump := next - s.value(len(s.kept)-1); jump >= (before-s.value(at))/2 && jump/muchMore >= next-before {
+		fall, jump := before-s.value(at), next-s.value(len(s.kept)-1)
+		if fall <= before/dipPart || jump >= fall/2 && jump/muchMore >= next-before {
 			s.kept = s.kept[:at]
 		}
 	}

@@ -161,6 +161,10 @@ type Options struct {
 	Values   Kind
 	Negative Negative
 
+	// DecimalSeparator names the separator of the columns in the file that a saved Decimal comes from. See
+	// [Options.DecimalBeside].
+	DecimalSeparator string
+
 	// Decimals sets the unit of the registers to 10^-Decimals kWh. Zero means
 	// DefaultDecimals; WholeKWh means no decimals.
 	Decimals int
@@ -182,6 +186,9 @@ type Limit struct {
 
 // Answer fills in those answers about a CSV file that the options leave open.
 func (o *Options) Answer(with Options) {
+	if o.Decimal == "" {
+		o.DecimalSeparator = with.DecimalSeparator
+	}
 	o.Unit, o.Dates, o.Decimal = cmp.Or(o.Unit, with.Unit), cmp.Or(o.Dates, with.Dates), cmp.Or(o.Decimal, with.Decimal)
 	o.Labels, o.Values, o.Negative = cmp.Or(o.Labels, with.Labels), cmp.Or(o.Values, with.Values), cmp.Or(o.Negative, with.Negative)
 	o.TZ, o.Interval = cmp.Or(o.TZ, with.TZ), cmp.Or(o.Interval, with.Interval)
@@ -206,6 +213,15 @@ func (o *Options) Answer(with Options) {
 		o.OpeningColumn = cmp.Or(o.OpeningColumn, with.OpeningColumn)
 		o.ValueColumn, o.ExportColumn, o.MeterColumns, o.MeterColumn = with.ValueColumn, with.ExportColumn, with.MeterColumns, with.MeterColumn
 	}
+}
+
+// DecimalBeside returns the decimal mark for a file with a separator of columns, or "". A saved mark does not hold for
+// another separator, because another program has written that file.
+func (o Options) DecimalBeside(separator string) DecimalMark {
+	if o.DecimalSeparator != "" && o.DecimalSeparator != separator {
+		return ""
+	}
+	return o.Decimal
 }
 
 // checkAnswers validates the answers to questions about a CSV file.

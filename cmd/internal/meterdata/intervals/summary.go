@@ -22,6 +22,7 @@ type Summary struct {
 	Understood Understood
 
 	Columns []Column // all of them
+	Titles  []string // of the columns by their places, if the file has any
 
 	// Zone is the time zone of the file's days. Day is one day that is complete for most
 	// meters; people compare its energy with another source.

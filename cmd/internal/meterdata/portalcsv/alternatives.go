@@ -65,8 +65,8 @@ func (g *group) suspect(other *group, words string) {
 }
 
 // checkAlternatives returns a question if a column that nothing explains may still be no further energy. Columns
-// count beside each other if they have different flows, are parts of one by tariff or phase, or are alike and
-// have names of their own, as in a sheet of meters.
+// count beside each other if they have different flows, are parts of one by tariff or phase, have titles of one
+// pattern, or are at least three alike, as in a sheet of meters.
 func (c *collector) checkAlternatives(groups []*group) error {
 	o := c.b.Options()
 	named := o.ValueColumn != "" || len(o.MeterColumns) > 0
@@ -88,6 +88,7 @@ func (c *collector) checkAlternatives(groups []*group) error {
 			g.suspect(groups[(i+1)%len(groups)], unknownMeaning)
 		}
 	}
+	c.suspectStrangers(groups)
 	for _, g := range groups {
 		for _, s := range g.suspicions {
 			if s.other.reason == "" && (o.Layout != intervals.Wide || s.words == mayBePart) {
@@ -124,6 +125,39 @@ func (c *collector) suspectFlows(groups []*group) {
 			g.suspect(other, mayBePart)
 		}
 	}
+}
+
+// suspectStrangers suspects columns whose titles do not show that they are peers: if there are only two, or if they
+// have almost the same values. A person who names the meters knows the columns.
+func (c *collector) suspectStrangers(groups []*group) {
+	named := c.b.Options().Meters
+	if len(groups) > fewColumns || len(named) > 0 && !slices.Contains(named, "*") {
+		return
+	}
+	for i, g := range groups {
+		for _, other := range groups[:i] {
+			switch {
+			case !c.areStrangers(g, other):
+			case g.figures.Falls > 0 && g.figures.Values > 2 && g.isNearCopyOf(other, 30):
+				g.suspect(other, "has almost the values of %q, as a second meter of the same energy has")
+			case len(groups) == 2:
+				g.suspect(other, "may be a further meter beside %q, or something else, such as gas or money")
+			}
+		}
+	}
+}
+
+// areStrangers reports whether two columns have values, and titles that are not ids, flows, tariffs or of one pattern.
+func (c *collector) areStrangers(a, b *group) bool {
+	switch {
+	case a.column == b.column, a.figures.IsZero(), b.figures.IsZero(), a.isAddend && b.isAddend:
+		return false
+	case arePeers(a, b), hasDigit(a.label.text) && hasDigit(b.label.text) && a.foreign && b.foreign:
+		return false
+	case a.flow != "" && b.flow != "": // see suspectFlows
+		return false
+	}
+	return c.b.Options().ExportColumn == "" && !(a.label.is(series) && b.label.is(series))
 }
 
 // usualGroup returns the group that most probably has energy: a small one of those that explain others, else of those
@@ -206,12 +240,15 @@ func haveOwnFlows(a, b *group) bool {
 	return isNamed(a) && isNamed(b) && a.flow != b.flow
 }
 
-// areParts reports whether two columns of one flow are parts of it, by tariff or phase. They are not if other times
-// stand between them, or if they have the same sum in other units or intervals.
+// areParts reports whether two columns of one flow are parts of it, by tariff or phase. They are not if one is a
+// total, if other times stand between them, or if they have the same sum in other units or intervals.
 func (c *collector) areParts(g, other *group) bool {
 	a, b := c.layout.values[g.column].index, c.layout.values[other.column].index
 	if (g.step != other.step || g.unit != other.unit) && g.energy() > 0 && isNear(g.energy(), other.energy(), 20) ||
 		slices.ContainsFunc(c.layout.otherTimes, func(i int) bool { return i > min(a, b) && i < max(a, b) }) {
+		return false
+	}
+	if g.total != other.total && g.figures.Varies() && other.figures.Varies() {
 		return false
 	}
 	return g.quantity == other.quantity || g.label.is(series) && other.label.is(series) && !g.foreign && !other.foreign
@@ -223,12 +260,13 @@ type traits struct {
 	named, flow    string // the flow that it names; that, or import for energy without any other word
 	quantity       string
 	foreign, daily bool
+	total          bool
 }
 
 func (c *collector) traitsOf(column int) traits {
 	v := c.layout.values[column]
 	l := c.layout.columns[v.index].label
-	t := traits{l, c.layout.flow(v), c.layout.flow(v), l.quantity(), l.isForeign(), l.is(topicDaily)}
+	t := traits{l, c.layout.flow(v), c.layout.flow(v), l.quantity(), l.isForeign(), l.is(topicDaily), l.namesTotal()}
 	if t.flow == "" && !t.foreign && (!l.is(topicMeter) || l.is(topicRegister)) {
 		t.flow = string(intervals.Import)
 	}

@@ -9,6 +9,7 @@ type aside struct {
 
 const (
 	battery    = "energy into or out of a battery"
+	aPart      = "a part of another column"
 	comparison = "a forecast, a target or another comparison"
 )
 
@@ -21,7 +22,7 @@ var asides = []aside{
 	{comparison, topicOf(`forecast- prognos- -prognose predict- previs- prevu- pronostic- expected erwartet- budget- target- ziel- objectif- objetivo- obiettivo- planned geplant- baseline-
 		benchmark- neighbo- nachbar- voisin- vecin- vicin- buren similar efficient vorjahr- vorjahres- nominal- nenn- installed installiert-`)},
 	{"a limit", topicOf(`limit- -limit -grenze -grenzwert abregel- threshold- grenswaarde- limite`)},
-	{"a part of another column", topicOf(`davon thereof waarvan dont restnetz- restbezug- anteil- ideell- eigendeckung- energiegemeinschaft- community-`)},
+	{aPart, topicOf(`varav heraf hvorav josta davon thereof waarvan dont restnetz- restbezug- anteil- ideell- eigendeckung- energiegemeinschaft- community-`)},
 	{"losses", topicOf(`loss losses verlust- -verlust -verluste perte- perdid- perdit- verlies- straty`)},
 	{"avoided or saved", topicOf(`avoided saved saving- gespart- vermieden- einspar-`)},
 }
@@ -30,6 +31,9 @@ var asides = []aside{
 func (l label) asideReason() string {
 	if l.mentions("last year", "previous year") {
 		return "another year"
+	}
+	if l.has("of", "which") || l.has("di", "cui") || l.has("w", "tym") {
+		return aPart
 	}
 	for _, one := range asides {
 		if l.is(one.words) && !(one.reason == "heat" && l.is(pumps)) {

@@ -17,7 +17,7 @@ type calendarCase struct{ name, text, want string }
 // Local times are those of Berlin.
 func TestCalendar(t *testing.T) {
 	for _, c := range slices.Concat(totalRows(), zonedFiles(), shortDates(), timeForms(), dateColumns()) {
-		file, err := readFile(c.text, intervals.Options{TZ: mustZone(t, "Europe/Berlin")})
+		file, err := readFlat(c.text, intervals.Options{TZ: mustZone(t, "Europe/Berlin")})
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue

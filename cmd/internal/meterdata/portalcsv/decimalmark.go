@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 const (
@@ -139,7 +140,7 @@ func decimalMark(columns []marks) (mark intervals.DecimalMark, decided bool) {
 
 // decideMark decides the decimal mark by the options, or by the numbers of the file.
 func (c *collector) decideMark(separator rune) error {
-	given := c.b.Options().Decimal
+	given := c.b.Options().DecimalBeside(tables.SeparatorName(separator))
 	var columns []marks
 	for _, v := range c.layout.values {
 		column := c.layout.columns[v.index]
@@ -197,7 +198,7 @@ func (c *collector) settleOpen(groups []*group) error {
 	switch asThousands, _ := powersOf(groups); {
 	case asThousands > evidence.MostSite:
 		return c.scaleOpen(groups, -3)
-	case tiny && coarse && !c.likely:
+	case tiny && !c.likely && (coarse || c.table.Separator == ','):
 		c.mark = decimalMarks[1-slices.Index(decimalMarks[:], c.mark)]
 		c.b.Summary().Understood.Decimal = c.mark
 		return nil

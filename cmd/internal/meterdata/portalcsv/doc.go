@@ -33,7 +33,7 @@
 //	timeline               instants, also on days when clocks change
 //	parts                  files of an archive, and rows of meters without a name
 //	rows, signs            rows that repeat others, and values below zero
-//	totals                 rows with the sum of others
+//	totals                 rows and columns with the sum of others
 //	kinds, explain         intervals or registers, and columns that follow from others
 //	alternatives           the question about columns that may count the same energy
 //	emitter, holds         intervals for the builder, and the time for which a value lasts
@@ -52,7 +52,8 @@
 // A column counts as further energy only if nothing explains it: neither its title, nor a relation
 // of its numbers to another column, which package evidence tests. The remaining columns count beside
 // each other if they have different flows, such as import and export, are the tariffs or phases of
-// one, or are alike, as in a sheet of meters. The reader asks about all others.
+// one, have titles of one pattern, or are at least three alike, as in a sheet of meters. The reader asks
+// about all others.
 //
 // Two columns of times that differ by the interval of the rows are the start and the end of one table.
 //

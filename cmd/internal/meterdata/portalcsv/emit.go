@@ -27,6 +27,7 @@ type group struct {
 
 	reason     string // why it does not count, if other groups explain it
 	explains   bool   // it explains another group
+	isAddend   bool   // another group has its sum with others
 	suspicions []suspicion
 
 	kind     intervals.Kind
@@ -200,7 +201,11 @@ func (c *collector) decide() (groups []*group, err error) {
 	if groups, err = c.explain(groups); err != nil {
 		return nil, err
 	}
+	c.renameValues(groups)
 	followOthers(groups)
+	if err := c.explainMeters(groups); err != nil {
+		return nil, err
+	}
 	if groups, err = c.explainRows(groups); err != nil {
 		return nil, err
 	}
@@ -219,6 +224,18 @@ func (c *collector) decide() (groups []*group, err error) {
 	}
 	c.noteFlatRate(groups)
 	return groups, nil
+}
+
+// renameValues gives the plain name of each meter to the first column that still counts.
+func (c *collector) renameValues(groups []*group) {
+	explained := map[int]bool{}
+	for _, s := range c.streams {
+		explained[s.column] = true
+	}
+	for _, g := range groups {
+		delete(explained, g.column)
+	}
+	c.layout.nameValues(func(column int) bool { return !explained[column] })
 }
 
 // directionOf returns the flow of a stream: that of its category, else that of its column.

@@ -174,7 +174,10 @@ func (e *emitter) add(one entry, start, length int64, number intervals.Decimal) 
 
 // emitRegister adds the differences between the readings of a register.
 func (e *emitter) emitRegister() error {
-	entries := e.stream.entries
+	entries, err := e.withoutWrongSigns()
+	if err != nil || len(entries) == 0 {
+		return err
+	}
 	if len(entries) == 1 {
 		return e.c.skipEntry(e.stream, entries[0], errors.New("the only reading of a register: energy is the difference of two"))
 	}
@@ -193,4 +196,20 @@ func (e *emitter) emitRegister() error {
 		e.meter.BeginRegister(entries[0].number)
 	}
 	return err
+}
+
+// withoutWrongSigns returns the readings of a register without those below zero, which mark an error of the meter.
+func (e *emitter) withoutWrongSigns() ([]entry, error) {
+	if e.group.figures.Lowest >= 0 || e.group.negative != "" {
+		return e.stream.entries, nil
+	}
+	var kept []entry
+	for _, one := range e.stream.entries {
+		if one.number.Sign() >= 0 {
+			kept = append(kept, one)
+		} else if err := e.c.skipEntry(e.stream, one, errors.New("a register has no reading below zero")); err != nil {
+			return nil, err
+		}
+	}
+	return kept, nil
 }

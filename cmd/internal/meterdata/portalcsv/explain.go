@@ -1,11 +1,8 @@
 package portalcsv
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -116,8 +113,13 @@ func isMeasuredTwice(g, other *group) bool {
 	if !other.isProduction() || g.quantity == other.quantity || g.unit.kind != other.unit.kind && other.unit.kind == powerUnit {
 		return false
 	}
-	near := func(a, b entry) bool { return isNear(a.number.Micros(), b.number.Micros(), 10) }
-	return g.energy() <= other.energy() && slices.EqualFunc(g.streams, other.streams, func(a, b *stream) bool {
+	return g.energy() <= other.energy() && g.isNearCopyOf(other, 10)
+}
+
+// isNearCopyOf reports whether each value differs from that of another group by no more than one part of many.
+func (g *group) isNearCopyOf(other *group, parts int64) bool {
+	near := func(a, b entry) bool { return isNear(a.number.Micros(), b.number.Micros(), parts) }
+	return slices.EqualFunc(g.streams, other.streams, func(a, b *stream) bool {
 		return len(a.entries) <= len(b.entries) && slices.EqualFunc(a.entries, b.entries[:len(a.entries)], near)
 	})
 }
@@ -128,90 +130,6 @@ func (g *group) energy() int64 {
 		return g.figures.Counted
 	}
 	return g.signs.positive
-}
-
-// asTotals explains the groups that are the sum of the others: of those with the same flow, or of all.
-func (x *explainer) asTotals() {
-	type class struct {
-		flow     string
-		register bool
-	}
-	for _, classOf := range []func(*group) class{
-		func(g *group) class { return class{g.named, g.shape.IsRegister()} },
-		func(g *group) class { return class{register: g.shape.IsRegister()} },
-	} {
-		left := slices.DeleteFunc(slices.Clone(x.groups), func(g *group) bool { return g.reason != "" || g.isNamedBalance() })
-		for _, list := range groupBy(left, classOf) {
-			x.findTotal(list)
-		}
-	}
-}
-
-func (x *explainer) findTotal(list []*group) {
-	rank := func(g *group) int64 {
-		if g.label.is(topicTotal) {
-			return evidence.Sum(g.energy(), g.energy()/500) // It wins against its only part.
-		}
-		return g.energy()
-	}
-	total := slices.MaxFunc(list, func(a, b *group) int { return cmp.Compare(rank(a), rank(b)) })
-	parts := slices.DeleteFunc(slices.Clone(list), func(g *group) bool { return g == total })
-	sum, counting := int64(0), 0
-	for _, part := range parts {
-		if contradictFlows(total, part) {
-			return
-		}
-		sum = evidence.Sum(sum, part.energy())
-		if part.energy() > 0 {
-			counting++
-		}
-	}
-	switch {
-	case sum == 0 || !isNear(sum, total.energy(), 50):
-	case total.label.is(topicTotal) && isNear(sum, total.energy(), 1000):
-		total.reason = isTotal
-	case counting > 1:
-		x.compareTotal(total, parts)
-	}
-}
-
-// compareTotal compares a group with the sum of others in each row. A title such as m3 beside m1 is that of a meter.
-func (x *explainer) compareTotal(total *group, parts []*group) {
-	found := evidence.Relate(total.numbers(), sumOfColumns(parts), x.c.days())
-	isNumbered := arePeers(total, parts[0]) && strings.ContainsAny(total.label.text, "0123456789")
-	switch {
-	case found.Relation != evidence.Copy:
-	case total.label.is(topicTotal), !isNumbered && found.Proven(1) && total.figures.Varies():
-		total.reason = isTotal
-	case !isNumbered && found.Plausible():
-		total.suspect(parts[0], "may be the sum of other columns, such as %q")
-	}
-}
-
-const isTotal = "the sum of other columns"
-
-// sumOfColumns adds up some groups, row by row.
-func sumOfColumns(groups []*group) evidence.Column {
-	sums := map[string]map[int64]int64{}
-	resolution := int64(0)
-	for _, g := range groups {
-		resolution = max(resolution, g.numbers().Resolution)
-		for _, s := range g.streams {
-			if sums[g.keyOf(s)] == nil {
-				sums[g.keyOf(s)] = map[int64]int64{}
-			}
-			byTime := sums[g.keyOf(s)]
-			for _, e := range s.entries {
-				byTime[e.label()] = evidence.Sum(byTime[e.label()], e.number.Micros())
-			}
-		}
-	}
-	column := evidence.Column{Meters: map[string]evidence.Series{}, Step: groups[0].step, Resolution: resolution}
-	for name, byTime := range sums {
-		times := slices.Sorted(maps.Keys(byTime))
-		column.Meters[name] = evidence.Series{Count: len(times), At: func(i int) (ms, value int64) { return times[i], byTime[times[i]] }}
-	}
-	return column
 }
 
 // keyOf names the meter of a stream within its group.
@@ -356,7 +274,7 @@ func (x *explainer) isProven(found evidence.Finding, g, source *group) bool {
 	case evidence.Balance:
 		return g.label.isBalance()
 	case evidence.PeriodSum:
-		return g.daily || g.label.is(topicTotal)
+		return g.daily || g.total
 	case evidence.Copy:
 		return g.quantity == source.quantity || x.isDifference(g)
 	default:
@@ -392,6 +310,9 @@ func (x *explainer) drop(found evidence.Finding, g, source *group, asRegister bo
 	}
 	g.reason = fmt.Sprintf(relationWords[found.Relation], source.label.text)
 	source.explains = true
+	if found.Relation == evidence.Balance && found.Breaks > 0 {
+		x.asTopUps(g, source, asRegister)
+	}
 	switch {
 	case found.Relation == evidence.Copy && !x.isDifference(g), found.Checks == 0:
 	case !asRegister:
@@ -402,11 +323,30 @@ func (x *explainer) drop(found evidence.Finding, g, source *group, asRegister bo
 	}
 }
 
+// asTopUps explains the groups by whose values a balance rises.
+func (x *explainer) asTopUps(balance, use *group, asRegister bool) {
+	if len(x.groups) > fewColumns {
+		return
+	}
+	energy := use.numbers()
+	if asRegister {
+		energy = energy.Increases()
+	}
+	for _, g := range x.groups {
+		mayBe := g != use && g.reason == "" && !contradictFlows(g, use)
+		if mayBe && evidence.AreTopUps(g.numbers(), balance.numbers(), energy, x.c.days()) {
+			g.reason = fmt.Sprintf("the top-ups of the balance in %q", balance.label.text)
+		}
+	}
+}
+
 // isSuspicious reports whether a relation without proof is worth a question.
 func isSuspicious(found evidence.Finding, g, source *group) bool {
 	switch {
 	case !found.Plausible(), haveOwnFlows(g, source):
 		return false
+	case found.Relation == evidence.Balance && found.Checks <= found.Breaks && g.figures.Highest <= 2*source.figures.Highest:
+		return false // A credit lasts for more than two intervals.
 	case found.Relation == evidence.Multiple:
 		return g.unit.kind == noUnit && g.figures.Varies() && !arePeers(g, source)
 	case found.Relation == evidence.PeriodSum && g.figures.Values == source.figures.Values && !source.figures.Varies():

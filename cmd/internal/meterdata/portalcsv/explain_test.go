@@ -27,7 +27,12 @@ func metered(header, pattern string, n int) string {
 			}
 			return kWh(wh)
 		}
+		bought := 0
+		if i > 0 && i%20 == 0 {
+			bought = 10_000
+		}
 		return strings.NewReplacer(
+			"{bought}", kWh(bought), "{third}", kWh([]int{510, 63, 273}[i%3]),
 			"<", at.Format(time.RFC3339), ">", at.Add(time.Hour).Format(time.RFC3339), "{use}", kWh(use), "{Wh}", fmt.Sprint(use),
 			"{opening}", kWh(731_040+total-use), "{counter}", kWh(731_040+total), "{whole}", fmt.Sprint((731_040+total)/1000),
 			"{evening}", once(23, 731_040+total), "{morning}", once(0, 731_040+total-today+6400), "{today}", kWh(today),
@@ -65,12 +70,31 @@ func TestFurtherColumns(t *testing.T) {
 		{"both readings", "time,Previous Reading,Current Reading", "<,{opening},{counter}", 3, "Current Reading 0.8"},
 		{"both readings below unknown titles", "time,Awali,Mwisho", "<,{opening},{counter}", 9, "--value-column Mwisho --opening-column Awali"},
 		{"a copy that rises", "time,Today,Kiasi", "<,{other},{other}", 2, "--values interval or --values register"},
-		{"a sheet of meters", "time,Amina,Baraka", "<,{use},{other}", 3, "Amina 0.8; Baraka 0.485"},
+		{"a sheet of meters", "time,Amina,Baraka,Chiku", "<,{use},{other},{third}", 3, "Amina 0.8; Baraka 0.485; Chiku 0.846"},
+		{"two numbered meters", "time,House 1,House 2", "<,{use},{other}", 3, "House 1 0.8; House 2 0.485"},
+		{"two unknown titles", "time,Sähkö (kWh),Kaasu (kWh)", "<,{use},{other}", 24, "may be a further meter"},
+		{"a check meter", "time,Main (kWh),Kontrol (kWh),Pampu (kWh)", "<,{use},{use}9,{other}", 24, "--ignore-column"},
+		{"a part", "time,Consumption (kWh),of which solar (kWh)", "<,{sum},{other}", 3, "Consumption 1.285"},
+		{"a total by its OBIS number", "time,1.8.0 (kWh),1.8.1 (kWh),1.8.2 (kWh)", "<,{sum},{use},{other}", 3, "1.8.1 0.8; 1.8.2 0.485"},
+		{"one with a missing part", "time,1.8.0 (kWh),1.8.1 (kWh)", "<,{sum},{use}", 3, "may be a part"},
+		{"one of registers", "time,Index 1.8.0,Index 1.8.1,Index 1.8.2", "<,1{counter},{counter},1000", 4, "Index 1.8.1 0.8; Index 1.8.2 0"},
+		{"a numbered sum", "time,k1,k2,k3", "<,{use},{other},{sum}", 9, "may be the sum"},
+		{"rows of a total", "time,meter,kWh", "<,a,{use}\n<,b,{other}\n<,Total,{sum}", 3, "a 0.8; b 0.485"},
+		{"rows of an unknown total", "time,meter,kWh", "<,a,{use}\n<,b,{other}\n<,Yote,{sum}", 3, "--meter a --meter b"},
+		{"rows of a still register", "time,meter,kWh", "<,a,{use}\n<,b,41.207", 9, `meter "b" never fall`},
+		{"rows of quantities", "time,meter,Quantity,Value", "<,a,Energy,{use}\n<,a,Credit left,{credit}", 3, "answer with --type-column Quantity"},
+		{"top-ups and the balance", "meter,time,kWh purchased,kWh consumed,kWh balance", "m7,<,{bought},{use},{credit}", 24, "m7 6.4"},
+		{"top-ups and the credit", "meter,time,Energy (kWh),Energy purchased (kWh),Credit (kWh)", "m7,<,{use},{bought},{credit}", 24, "m7 6.4"},
+		{"top-ups alone", "time,Used (kWh),Purchased (kWh)", "<,{use},{bought}", 24, "may be a part"},
+		{"top-ups beside production", "time,Used (kWh),Purchased (kWh),Solar (kWh)", "<,{use},{bought},{other}", 24, "may be a part"},
+		{"a Russian unit", "time,\"Энергия, Вт·ч\"", "<,{Wh}", 3, "Энергия, Вт·ч 0.8"},
+		{"an unknown unit", "time,Ενέργεια (βατώρες)", "<,{use}", 3, "--unit kwh or --unit wh"},
 		{"one with their sum", "time,Amina,Baraka,Jumla", "<,{use},{other},{sum}", 3, "Amina 0.8; Baraka 0.485"},
-		{"one with a flat load", "time,Amina,Flat", "<,{use},0.12", 3, "Amina 0.8; Flat 0.36"},
+		{"one with a flat load", "time,Amina,Baraka,Flat", "<,{use},{other},0.12", 3, "Amina 0.8; Baraka 0.485; Flat 0.36"},
 		{"a counter of something else", "time,Kiasi,Gesi", "<,{use},{gas}", 24, `"Gesi" may be a counter or a balance beside "Kiasi"`},
 		{"a price", "time,Kiasi,Bei", "<,{use},{price}", 24, "may be a multiple of"},
-		{"a voltage", "time,Kiasi,Volteji", "<,{use},23{use}", 24, `"Volteji" has values of another size`},
+		{"a voltage", "time,Kiasi,Volteji", "<,{use},23{use}", 24, `"Volteji" may be a counter or a balance`},
+		{"another unit", "time,Kiasi,Ziada", "<,{use},{other}e3", 24, `"Ziada" has values of another size`},
 		{"an unknown column beside a meter", "time,meter,Kiasi,Ziada", "<,m7,{use},{other}", 24, "has an unknown meaning"},
 		{"the use, the counter and the credit in rows", "time,meter,type,kWh", "<,m7,Usage,{use}\n<,m7,Kipimo,{counter}\n<,m7,Salio,{credit}", 6, "m7/Usage 1.6"},
 		{"rows of another counter", "time,meter,type,kWh", "<,m7,Usage,{use}\n<,m7,Gesi,{gas}", 6, "--meter m7/Usage or --meter m7/Gesi"},
@@ -91,6 +115,28 @@ func TestEndsBelowUnknownTitles(t *testing.T) {
 		if err != nil || len(file.Series) != 2 || from.Hour() != 0 {
 			t.Errorf("%s: %v, %d meters from %v, want two from midnight", pattern, err, len(file.Series), from)
 		}
+	}
+}
+
+func TestEndsAsUnixNumbers(t *testing.T) {
+	text := "Muda,Saa,Kiasi\n1794877200,1794873600,0.4\n1794880800,1794877200,0.2\n1794884400,1794880800,0.7\n"
+	file, err := readFile(text, intervals.Options{})
+	if s := file.Summary; err != nil || len(s.Meters) != 1 || s.Meters[0].KWh != "1.3" || s.From != 1794873600_000 {
+		t.Errorf("%v, meters %+v; want 1.3 kWh from the earlier times", err, s.Meters)
+	}
+}
+
+func TestChanceFitAsksNothing(t *testing.T) {
+	text := "time,Shule (kWh),Zahanati (kWh),Kinu (kWh)\n2026-11-17T00:00Z,0.31,0.2,1.7\n2026-11-17T01:00Z,0.18,0.13,0.6\n2026-11-17T02:00Z,0.42,0.37,3.9\n"
+	if got, want := outcomeOf(text, intervals.Options{}), "Kinu 6.2; Shule 0.91; Zahanati 0.7"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestReasonOfColumnWithoutUnit(t *testing.T) {
+	file, err := readFile(metered("time,kilowatt_hours,energy", "<,{use},{counter}", 3), intervals.Options{})
+	if left := file.Summary.Ignored; err != nil || len(left) != 1 || !strings.Contains(left[0].Reason, "names no unit") {
+		t.Errorf("%v, left out %+v; want the missing unit as the reason", err, left)
 	}
 }
 

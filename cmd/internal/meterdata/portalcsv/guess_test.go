@@ -33,7 +33,7 @@ func TestOpenDecisions(t *testing.T) {
 		{"a day of UTC while London has summer time", "time,kWh\n" + hours("2006-01-02T15:04Z"), intervals.Options{TZ: mustLoad("Europe/London")}, "kWh  12", "09-01 00:00"},
 		{"CST in a zone without it", "time,kWh\n" + hours("2006-01-02 15:04 CST"), utc, "--tz America/Chicago or --tz Asia/Shanghai", ""},
 	} {
-		file, err := readFile(c.text, c.options)
+		file, err := readFlat(c.text, c.options)
 		got := fmt.Sprint(err)
 		if err == nil {
 			var meters []string
@@ -91,7 +91,7 @@ func TestLostTimes(t *testing.T) {
 	const good, lost = 20_000, 20_000
 	text := "time,kWh\n" + rows(good, "2026-01-01 00:00", 5*time.Minute, func(i int, at time.Time) string { return at.Format("2006-01-02 15:04") + ",0.5" }) +
 		strings.Repeat(",0.5\n", lost)
-	file, err := readFile(text, intervals.Options{TZ: time.UTC})
+	file, err := readFile(text, intervals.Options{TZ: time.UTC, Values: intervals.IntervalEnergy})
 	if err != nil || file.Summary.Skipped != lost || file.Summary.Meters[0].KWh != "10000" {
 		t.Errorf("%v, %d rows not used, want %d", err, file.Summary.Skipped, lost)
 	}

@@ -39,18 +39,35 @@ func (l *layout) nameExport(list []valueColumn) {
 }
 
 // fromGrid are parts of names for energy that came from the grid.
-var fromGrid = []string{"import", "bezug", "bezogen", "purchas", "netz", "prelev", "soutir", "grid"}
+var fromGrid = []string{"import", "bezug", "bezogen", purchases, "netz", "prelev", "soutir", "grid"}
+
+const purchases = "purchas"
 
 // dropHouse leaves out the consumption of the house if the energy from the grid has a column of
-// its own. It contains produced energy too.
+// its own. It contains produced energy too. Purchases are those of prepaid credit, unless the house has another source.
 func (l *layout) dropHouse(list []valueColumn) []valueColumn {
 	isGrid := func(v valueColumn) bool {
 		return v.direction == intervals.Import && l.columns[v.index].label.mentions(fromGrid...)
 	}
-	if !slices.ContainsFunc(list, isGrid) {
+	grid := slices.IndexFunc(list, isGrid)
+	if grid < 0 {
+		return list
+	}
+	if l.columns[list[grid].index].label.mentions(purchases) && !slices.ContainsFunc(l.columns, (*column).showsOwnSource) {
 		return list
 	}
 	return l.drop(list, "the consumption of the house; the energy from the grid has a column of its own", func(v valueColumn) bool {
-		return v.direction == intervals.Import && !isGrid(v) && !l.columns[v.index].label.isForeign()
+		house := l.columns[v.index]
+		isHouse := v.direction == intervals.Import && !isGrid(v) && !house.label.isForeign()
+		return isHouse && !l.columns[list[grid].index].mayTopUp(house)
 	})
 }
+
+// showsOwnSource reports whether a title names energy that a house produces, stores or feeds in.
+func (c *column) showsOwnSource() bool {
+	l := c.label
+	return l.is(topicProduction) || l.direction() == intervals.Export || l.mentions(selfUse...) || l.asideReason() == battery
+}
+
+// mayTopUp reports whether a column has rare values above all of the use, as purchases of prepaid credit are.
+func (c *column) mayTopUp(use *column) bool { return c.high > use.high && 2*c.filled < use.filled }

@@ -45,14 +45,15 @@ func (c *collector) hintsOf(g *group) evidence.Hints {
 	first := g.streams[0].entries
 	edges := l.hasEnds() || l.values[g.column].length > 0 || len(first) > 0 && first[0].extent == wholeMonth && c.finest < wholeMonth
 	hints := evidence.Hints{
-		Register: g.label.isRegister(),
-		Usage:    g.label.is(topicInterval) && !g.label.is(topicTotal) && !g.label.isBalance(),
-		Daily:    g.daily,
-		Balance:  g.label.isBalance() || l.hasUnknown && g.figures.IsLevel() && g.figures.Rises == 0 && !g.label.is(topicInterval),
-		Edges:    edges,
-		NoUnit:   g.unit.kind == noUnit,
-		Step:     g.step,
-		Power:    g.power,
+		Register:  g.label.isRegister(),
+		Usage:     g.label.is(topicInterval) && !g.label.is(topicTotal) && !g.label.isBalance(),
+		Daily:     g.daily,
+		Balance:   g.label.isBalance() || l.hasUnknown && g.figures.IsLevel() && g.figures.Rises == 0 && !g.label.is(topicInterval),
+		Edges:     edges,
+		EndLabels: c.b.Options().Labels == intervals.LabelEnd,
+		NoUnit:    g.unit.kind == noUnit,
+		Step:      g.step,
+		Power:     g.power,
 	}
 	if at := l.labelColumn(); at != none && !hints.Register && !hints.Daily {
 		hints.NamedEdge = l.columns[at].label.is(topicStart) || l.columns[at].label.isEnd() || l.period != none
@@ -62,7 +63,7 @@ func (c *collector) hintsOf(g *group) evidence.Hints {
 
 func (l label) isRegister() bool { return l.is(topicRegister) || l.has("meter", "reading") }
 
-func (l label) isBalance() bool { return l.is(topicBalance) }
+func (l label) isBalance() bool { return l.is(topicBalance) || l.has("credit") }
 
 // followOthers gives a group that proves nothing alone the shape of similar groups. The columns of one export have
 // the same kind if they differ only in direction, tariff or meter.
@@ -167,7 +168,53 @@ func (c *collector) decideKind(g *group) error {
 			doubt.With("values", "register"), doubt.With("unit", "wh"), doubt.With("values", "interval"))
 	}
 	g.kind = intervals.IntervalEnergy
+	if err := c.checkMeters(g); err != nil {
+		return err
+	}
 	return g.checkUnit(g.highPower)
+}
+
+// checkMeters returns a question if one meter in a column of intervals may be a register: its values never fall, and
+// are far above those of the meters whose values do.
+func (c *collector) checkMeters(g *group) error {
+	if len(g.streams) < 2 || len(c.b.Options().Meters) > 0 || c.layout.values[g.column].opening > 0 {
+		return nil
+	}
+	var still *stream
+	highest, level := int64(0), int64(evidence.SmallValue)
+	for _, s := range g.streams {
+		var f evidence.Figures
+		if s.neverFalls() {
+			f.Add(s.series(), time.UTC)
+		}
+		if f.Values > 1 && f.Creeps() && f.Lowest > level {
+			still, level = s, f.Lowest
+		}
+	}
+	if still == nil {
+		return nil
+	}
+	for _, s := range g.streams {
+		if !s.neverFalls() {
+			highest = max(highest, s.highest())
+		}
+	}
+	if highest == 0 || level/otherScale <= highest {
+		return nil
+	}
+	problem := fmt.Sprintf("the values of meter %q never fall and are far above the others, as the readings of a register are", c.nameOf(still))
+	return doubt.Ask(problem, doubt.With("values", "interval"), c.allMetersBut(still, g).Means("without it"))
+}
+
+func (s *stream) neverFalls() bool {
+	return slices.IsSortedFunc(s.entries, func(a, b entry) int { return cmp.Compare(a.number.Micros(), b.number.Micros()) })
+}
+
+func (s *stream) highest() (value int64) {
+	for _, e := range s.entries {
+		value = max(value, e.number.Micros())
+	}
+	return value
 }
 
 // noteFlatRate names the first group that counts as intervals only because its value is small and round.
@@ -181,7 +228,7 @@ func (c *collector) noteFlatRate(groups []*group) {
 func (g *group) askKind() error {
 	fact := "never fall"
 	if g.figures.Falls > 0 {
-		fact = "rarely fall"
+		fact = "rarely fall, or hardly move"
 	} else if g.figures.Rises == 0 {
 		fact = "never change"
 	}

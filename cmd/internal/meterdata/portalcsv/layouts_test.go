@@ -128,6 +128,7 @@ func newSample(r *rand.Rand) sample {
 	s := sample{rows: g.rows, base: []doubt.Flag{{Name: "tz", Value: "UTC"}, {Name: "interval", Value: g.step.String()}}}
 	uses := g.uses()
 	isRegister := g.rows > 1 && r.IntN(4) == 0
+	fault := r.IntN(6)
 	values := make([][]int, g.meters)
 	for m, u := range uses {
 		values[m] = u.wh
@@ -136,7 +137,7 @@ func newSample(r *rand.Rand) sample {
 		}
 		if isRegister {
 			values[m] = u.counter(r)
-			s.wh -= u.wh[0]
+			s.wh -= u.wh[0] + g.spoil(values[m], fault)
 		}
 	}
 	kind, title := "interval", "Consumption"
@@ -150,7 +151,7 @@ func newSample(r *rand.Rand) sample {
 	if g.comma {
 		s.full[len(s.full)-1].Value = "comma"
 	}
-	if !isRegister && (!wide || g.rows > 2) { // Among several meters, fewer rows show no relation.
+	if !isRegister {
 		g.addDerived(uses, wide)
 	}
 	s.text = g.text()
@@ -158,13 +159,35 @@ func newSample(r *rand.Rand) sample {
 	return s
 }
 
+// spoil may give a fault to the readings of a register: it stands still, dips, or has the mark of an error. It returns
+// the energy that the register then lacks.
+func (g *generator) spoil(readings []int, fault int) (wh int) {
+	last := len(readings) - 1
+	if fault == 0 {
+		wh = readings[last] - readings[0]
+		for i := range readings {
+			readings[i] = readings[0]
+		}
+		return wh
+	}
+	if last < 2 {
+		return 0
+	}
+	switch at := 1 + g.IntN(last-1); fault {
+	case 1:
+		readings[at] = readings[at-1] - 1 - g.IntN(100)
+	case 2:
+		readings[at] = 0
+	case 3:
+		readings[at] = -1000
+	}
+	return 0
+}
+
 func (g *generator) uses() []usage {
 	start := time.Date(2026, 10, 29+g.IntN(3), 0, 0, 0, 0, time.UTC)
 	if g.step < 24*time.Hour && g.IntN(2) == 0 {
 		start = start.Add(time.Duration(g.IntN(24)) * time.Hour)
-	}
-	if g.rows == 2 { // A counter that begins again in its only step has the numbers of a further meter.
-		start = time.Date(2026, 10, 29, 0, 0, 0, 0, time.UTC)
 	}
 	uses := make([]usage, g.meters)
 	for m := range uses {

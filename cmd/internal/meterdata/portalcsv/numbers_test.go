@@ -24,7 +24,6 @@ func every(step time.Duration, before, after string, values ...string) string {
 // numberFiles have numbers whose last three digits may be a fraction or thousands.
 func numberFiles() []portalCase {
 	const english, german, day = "Time,Energy (Wh)\n", "Zeit;Verbrauch (kWh)\n", 24 * time.Hour
-	point := intervals.Options{Decimal: intervals.DecimalPoint}
 	comma := intervals.Options{Decimal: intervals.DecimalComma}
 	return append(append(unitPlaces(), powerTimes()...), []portalCase{
 		{name: "thousandths of Wh", zone: "UTC", text: english + hourly("", ",", "412.125", "388.500", "401.375"), want: "Energy  1.202"},
@@ -34,7 +33,7 @@ func numberFiles() []portalCase {
 		{name: "thousandths beside many plain zeros", zone: "UTC", text: german + every(day, "", ";", "2,340", "0", "0", "0", "5,125", "5,120", "5,130", "5,140", "5,120", "5,120", "5,125", "5,125"), want: "Verbrauch import 43.345"},
 		{name: "thousands of Wh beside a small number", zone: "UTC", text: english + hourly("", ",", `"1,251"`, "950", "870"), want: "Energy  3.071"},
 		{name: "thousands of Wh with points", zone: "UTC", text: "Zeit;Verbrauch (Wh)\n" + hourly("", ";", "1.251", "1.950", "2.870"), want: "Verbrauch import 6.071"},
-		{name: "thousands of kWh in months", zone: "UTC", options: point, text: "Month,kWh\n2026-01,\"1,310\"\n2026-02,\"1,280\"\n2026-03,\"1,310\"\n", want: "kWh  3900"},
+		{name: "thousands of kWh in months", zone: "UTC", text: "Month,kWh\n2026-01,\"1,310\"\n2026-02,\"1,280\"\n2026-03,\"1,310\"\n", want: "kWh  3900"},
 		{name: "a point where the comma is usual", zone: "UTC", text: german + hourly("", ";", "2.125", "1.500", "1.375"), want: "Verbrauch import 5"},
 		{name: "the given mark", zone: "UTC", options: comma, text: english + hourly("", ",", `"1,125"`, `"1,500"`, `"1,375"`), want: "Energy  0.004"},
 		{name: "decimal commas without quotes", zone: "UTC", text: "Datum,Verbrauch kWh\n" + hourly("", ",", "0", "0,412", "1,388", "0,401 kWh"), want: "Verbrauch kWh import 2.201"},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // joinParts joins the streams that each file of an archive begins. It returns an error if files
@@ -81,14 +82,8 @@ func joined(list []*stream) *stream {
 // checkKeys returns a question if many rows have the same time and differ, and the reader does not
 // know the column that distinguishes them.
 func (c *collector) checkKeys() error {
-	l := c.layout
-	var candidates []*column
-	for i, column := range l.columns {
-		if !l.isUsed(i) && column.mayNameMeters() && (len(l.ids) == 0 || column.variety() > l.columns[l.ids[0]].variety()) {
-			candidates = append(candidates, column)
-		}
-	}
-	if c.b.Options().MeterColumn != "" || len(candidates) == 0 {
+	answers := c.layout.keyAnswers(c.b.Options())
+	if len(answers) == 0 {
 		return nil
 	}
 	for _, s := range c.streams {
@@ -100,11 +95,50 @@ func (c *collector) checkKeys() error {
 			rows[e.label()] = e.row
 		}
 		if repeated*10 > len(s.entries) {
-			return doubt.Ask(fmt.Sprintf("%d rows have the time of another row: does a column name the meter?", repeated),
-				eachColumn("meter-column", candidates)...)
+			return doubt.Ask(fmt.Sprintf("%d rows have the time of another row: does a column name the meter, or the type of each row?", repeated), answers...)
 		}
 	}
 	return nil
+}
+
+// keyAnswers returns an answer for each role in which an unused column may distinguish rows.
+func (l *layout) keyAnswers(o intervals.Options) (answers []doubt.Answer) {
+	var meters, types []*column
+	for i, c := range l.columns {
+		if l.isUsed(i) || !c.mayNameMeters() {
+			continue
+		}
+		isFiner := len(l.ids) == 0 || c.variety() > l.columns[l.ids[0]].variety()
+		switch {
+		case c.namesQuantities():
+			types = append(types, c)
+		case isFiner && o.MeterColumn == "":
+			meters = append(meters, c)
+			if len(l.ids) > 0 && !c.many {
+				types = append(types, c)
+			}
+		}
+	}
+	if len(meters) > 0 {
+		answers = eachColumn("meter-column", meters)
+	}
+	if len(types) > 0 && o.TypeColumn == "" {
+		answers = append(answers, eachColumn("type-column", types)...)
+	}
+	return answers
+}
+
+// namesQuantities reports whether a column has a few texts, and one of them names something else than energy.
+func (c *column) namesQuantities() bool {
+	if len(c.values) > fewColumns || c.label.is(topicMeter) {
+		return false
+	}
+	for text := range c.values {
+		if categoryOf(text).reason != "" || newLabel(text).isBalance() {
+			return true
+		}
+	}
+	return false
 }
 
 // mayNameMeters reports whether a column has several texts, or several whole numbers below the title of a meter.

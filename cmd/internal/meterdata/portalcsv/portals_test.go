@@ -42,7 +42,7 @@ func TestPortals(t *testing.T) {
 			if c.zone != "" {
 				c.options.TZ = mustZone(t, c.zone)
 			}
-			file, err := readFile(c.text, c.options)
+			file, err := readFlat(c.text, c.options)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,7 +75,7 @@ func TestLostRows(t *testing.T) {
 		"a value that no home can use": "time,kWh\n2026-09-01 00:00,0.5\n2026-09-01 01:00,0.4\n2026-09-01 02:00,4294967.295\n2026-09-01 03:00,0.5\n",
 		"two values for one time":      "time,kWh\n2026-09-01 00:00,0.5\n2026-09-01 01:00,0.5\n2026-09-01 01:00,0.7\n",
 	} {
-		file, err := readFile(text, intervals.Options{TZ: time.UTC})
+		file, err := readFlat(text, intervals.Options{TZ: time.UTC})
 		if err != nil || file.Summary.Skipped != 1 {
 			t.Errorf("%s: %v, %d rows not used, want 1", name, err, file.Summary.Skipped)
 		}

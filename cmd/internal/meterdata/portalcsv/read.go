@@ -36,6 +36,9 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	if err := hideColumns(all, o); err != nil {
 		return err
 	}
+	if !tables[0].nameless {
+		b.Summary().Titles = newLayout(all).names
+	}
 	from, to, err := chooseTable(all, o)
 	if err != nil {
 		return err
@@ -161,9 +164,5 @@ func (c *collector) summarize(t *table) {
 	}
 	s.Zone = cmp.Or(l.zone, c.zone, l.fixed)
 	s.Understood = intervals.Understood{Encoding: t.text.Encoding, Dates: c.order, Decimal: decimal}
-	for _, separator := range tables.Separators {
-		if separator.Mark == t.Separator {
-			s.Understood.Separator = separator.Name
-		}
-	}
+	s.Understood.Separator = tables.SeparatorName(t.Separator)
 }

@@ -30,13 +30,24 @@ func readFile(text string, o intervals.Options) (intervals.File, error) {
 	return b.Build()
 }
 
+// readFlat reads a file like readFile, and answers that values which never change are intervals. Tests of dates and
+// layouts have such values, so that their sums are easy to check.
+func readFlat(text string, o intervals.Options) (intervals.File, error) {
+	file, err := readFile(text, o)
+	if err != nil && strings.Contains(err.Error(), "never change") {
+		o.Values = intervals.IntervalEnergy
+		return readFile(text, o)
+	}
+	return file, err
+}
+
 // readAll reads a file and returns its points.
 func readAll(input io.Reader, o intervals.Options) ([]intervals.Point, intervals.Summary, error) {
 	text, err := io.ReadAll(input)
 	if err != nil {
 		return nil, intervals.Summary{}, err
 	}
-	f, err := readFile(string(text), o)
+	f, err := readFlat(string(text), o)
 	if err != nil {
 		return nil, f.Summary, err
 	}
@@ -422,6 +433,7 @@ func TestSummary(t *testing.T) {
 		Layout: intervals.Long, MeterColumn: "household", TimeColumn: "when", ValueColumns: []string{"import_kwh"},
 		Understood: intervals.Understood{Encoding: "UTF-8", Separator: "comma", Decimal: intervals.DecimalPoint, Labels: intervals.LabelStart},
 		Columns:    []intervals.Column{{Name: "household", Role: "meter"}, {Name: "when", Role: "time"}, {Name: "import_kwh", Role: "energy"}},
+		Titles:     []string{"household", "when", "import_kwh"},
 		Zone:       time.UTC, Day: intervals.Day{Date: "2022-01-01", From: at(0, 0), To: at(24, 0)},
 		Interval: 30 * time.Minute,
 		From:     at(0, 0),

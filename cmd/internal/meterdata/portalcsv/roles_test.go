@@ -46,7 +46,7 @@ func TestEveryColumnCounts(t *testing.T) {
 		{"steady use beside its register", patterned("time,Usage kWh,Meterstand kWh", "T,0.02,R", 8), intervals.Options{}, "Usage kWh 0.16"},
 		{"such a register alone", patterned("time,Export kWh", "T,312.5", 24), intervals.Options{}, "--values interval or --values register"},
 		{"one that moves once", strings.Replace(patterned("time,Export kWh", "T,1.5", 24), "1.5", "1.0", 12), intervals.Options{}, "--values interval or --values register"},
-		{"a small steady load", patterned("time,kWh", "T,0.5", 24), intervals.Options{}, "kWh 12"},
+		{"a small steady load", patterned("time,Usage kWh", "T,0.5", 24), intervals.Options{}, "Usage kWh 12"},
 		{"the factor of a transformer", patterned("Zeit,Zählerstand (kWh),Wandlerfaktor", "T,R,40", 8), intervals.Options{}, `"Wandlerfaktor" has a factor such as 40`},
 		{"the factor 1", patterned("time,kWh,Multiplier", "T,V,1", 4), intervals.Options{}, "kWh 1.6"},
 		{"nothing fed in", patterned("time,Import kWh,Export kWh", "T,V,0", 4), intervals.Options{}, "Export kWh 0; Import kWh 1.6"},

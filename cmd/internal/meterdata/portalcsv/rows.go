@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -54,7 +55,7 @@ func (c *collector) dropRepeated(list []*stream) ([]*stream, error) {
 		switch sum, others := sumBeside(s, list); {
 		case both && s.direction == intervals.Net:
 			reason = "the difference of import and export"
-		case others > 0 && isTotalOf(s) && isRounded(sum, sumOf(s)):
+		case others > 0 && newLabel(s.category).namesTotal() && isRounded(sum, sumOf(s)):
 			reason = "the sum of other rows"
 		case others > 0 && newLabel(s.category).is(topicTotal):
 			return nil, fmt.Errorf("the rows of %q may have the energy of other rows again: import the file without them", s.category)
@@ -66,11 +67,6 @@ func (c *collector) dropRepeated(list []*stream) ([]*stream, error) {
 		}
 	}
 	return kept, nil
-}
-
-// isTotalOf reports whether a category is a total by its name, or by its OBIS number such as 1.8.0.
-func isTotalOf(s *stream) bool {
-	return newLabel(s.category).is(topicTotal) || strings.HasSuffix(s.category, ".8.0") || strings.HasSuffix(s.category, ".29.0")
 }
 
 // sumBeside adds up the other streams with the same direction. Those of a register count too, as
@@ -90,6 +86,88 @@ func sumOf(s *stream) (sum int64) {
 		sum = evidence.Sum(sum, e.number.Micros())
 	}
 	return sum
+}
+
+// explainMeters finds the rows that have the sum of the other meters in a column. It leaves them out if their name is
+// that of a total, and asks about any other.
+func (c *collector) explainMeters(groups []*group) error {
+	if len(c.layout.ids) == 0 {
+		return nil
+	}
+	for _, g := range groups {
+		s, isSum := c.findSumOfMeters(g)
+		if s == nil {
+			continue
+		}
+		if isSum && tables.IsTotal(s.id) {
+			g.streams = slices.DeleteFunc(g.streams, func(other *stream) bool { return other == s })
+			c.measure([]*group{g})
+			if err := c.b.Ignore(c.nameOf(s), "the sum of other rows", len(s.entries)); err != nil {
+				return err
+			}
+		} else if len(c.b.Options().Meters) == 0 {
+			problem := fmt.Sprintf("the rows of %q may be the sum of other meters", s.id)
+			return doubt.Ask(problem, c.allMetersBut(s, g).Means("without them"), doubt.With("meter", "*").Means("all of them"))
+		}
+	}
+	return nil
+}
+
+// findSumOfMeters returns the stream that is a total by its name or by its values, and whether it has the sum of the others.
+func (c *collector) findSumOfMeters(g *group) (found *stream, isSum bool) {
+	if len(g.streams) < 2 {
+		return nil, false
+	}
+	var all, largest int64
+	counting := 0
+	for _, s := range g.streams {
+		sum := sumOf(s)
+		all = evidence.Sum(all, sum)
+		if sum > 0 {
+			counting++
+		}
+		if sum > largest || found == nil {
+			found, largest = s, sum
+		}
+	}
+	if at := slices.IndexFunc(g.streams, func(s *stream) bool { return tables.IsTotal(s.id) }); at >= 0 {
+		return g.streams[at], isRounded(all-sumOf(g.streams[at]), sumOf(g.streams[at]))
+	}
+	if counting > 2 && isRounded(all-largest, largest) && c.isSumInEachRow(found, g) {
+		return found, true
+	}
+	return nil, false
+}
+
+func (c *collector) isSumInEachRow(total *stream, g *group) bool {
+	columnOf := func(s *stream) evidence.Column {
+		return evidence.NewColumn(map[string]evidence.Series{"": s.series()}, g.step, evidence.KWh)
+	}
+	var parts []evidence.Column
+	for _, s := range g.streams {
+		if s != total && s.id != total.id {
+			parts = append(parts, columnOf(s))
+		}
+	}
+	if len(parts) < 2 || total.neverFalls() && !g.mayCount() {
+		return false
+	}
+	found := evidence.Relate(columnOf(total), evidence.Add(parts...), c.days())
+	return found.Relation == evidence.Copy && found.Proven(1)
+}
+
+// allMetersBut returns the answer that selects the other meters of a group.
+func (c *collector) allMetersBut(left *stream, g *group) doubt.Answer {
+	answer := doubt.Like("--meter NAME for each other meter")
+	if len(g.streams) > mostNames || len(c.layout.values) > 1 {
+		return answer
+	}
+	for _, s := range g.streams {
+		if s != left {
+			answer = answer.And("meter", c.nameOf(s))
+		}
+	}
+	return answer
 }
 
 // explainRows explains the types of rows in each group.
@@ -152,7 +230,7 @@ func (g *group) partOf(streams []*stream) *group {
 	if flow == "" && l.is(topicProduction) {
 		flow = production
 	}
-	t := traits{label: l, named: flow, flow: flow, quantity: l.quantity(), foreign: l.isForeign(), daily: l.is(topicDaily)}
+	t := traits{label: l, named: flow, flow: flow, quantity: l.quantity(), foreign: l.isForeign(), daily: l.is(topicDaily), total: l.namesTotal()}
 	return &group{column: g.column, unit: g.unit, streams: streams, traits: t, isType: true}
 }
 

@@ -55,6 +55,9 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 	if g.figures.Lowest >= 0 || o.Negative != "" {
 		return o.Negative, nil
 	}
+	if g.isRegister() && f.positive > 0 { // see withoutWrongSigns
+		return "", nil
+	}
 	power := func(value int64) int64 {
 		if g.kind == intervals.AveragePower {
 			return value / million

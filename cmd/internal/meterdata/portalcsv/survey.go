@@ -22,6 +22,7 @@ type column struct {
 	marks             marks
 	affix             string // the unit beside its numbers; "?" if they have several
 	low, high         int64  // of the numbers, in millionths
+	filled            int    // numbers other than zero
 	stamps            [stampForms]int
 	clocks, fractions int // numbers that can be a time of day
 
@@ -158,6 +159,9 @@ func (c *column) noteEarly(line int) {
 func (c *column) addNumber(n numeral) {
 	c.numbers++
 	c.marks.add(n)
+	if strings.ContainsAny(n.digits, "123456789") {
+		c.filled++
+	}
 	if n.affix != c.affix && c.numbers > 1 {
 		c.affix = "?"
 	} else {

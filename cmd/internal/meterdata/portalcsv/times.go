@@ -179,6 +179,29 @@ func (l *layout) findStamps() {
 		}
 		l.stamp = form
 	}
+	if l.start != none && l.end == none {
+		l.findOtherStamp()
+	}
+}
+
+// findOtherStamp finds the other end of the intervals in numbers whose title does not name it. They are the same
+// times, shifted by a step of the rows.
+func (l *layout) findOtherStamp() {
+	known := l.columns[l.start]
+	for i, c := range l.columns {
+		if i == l.start || c.stampForm() != l.stamp || c.label.is(topicIssued) || c.label.is(topicMeter) {
+			continue
+		}
+		shift, span := c.low-known.low, known.high-known.low
+		if shift == 0 || shift != c.high-known.high || span%shift != 0 || l.stamp == stampDay {
+			continue
+		}
+		l.end = i
+		if shift < 0 {
+			l.start, l.end = i, l.start
+		}
+		return
+	}
 }
 
 // isCalledEdge reports whether a title is only Start or End.

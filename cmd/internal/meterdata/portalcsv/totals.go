@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -181,4 +182,90 @@ func (s sums) judge(e *entry) (total bool, err error) {
 	}
 	e.end = to
 	return false, nil
+}
+
+// namesTotal reports whether a title is that of a total by a word, or by an OBIS number such as 1.8.0.
+func (l label) namesTotal() bool { return l.is(topicTotal) || totalCode.MatchString(l.text) }
+
+var totalCode = regexp.MustCompile(`[12]\.(8|9|29)\.0($|[^0-9.])`)
+
+// asTotals explains the groups that are the sum of the others: of those with the same flow, or of all. It compares the
+// energy of columns of one kind, and then the plain values, since the readings of registers add up too.
+func (x *explainer) asTotals() {
+	type class struct {
+		flow     string
+		register bool
+	}
+	plainSum := func(g *group) int64 { return g.signs.positive }
+	for _, pass := range []struct {
+		classOf func(*group) class
+		sumOf   func(*group) int64
+	}{
+		{func(g *group) class { return class{g.named, g.shape.IsRegister()} }, (*group).energy},
+		{func(g *group) class { return class{register: g.shape.IsRegister()} }, (*group).energy},
+		{func(g *group) class { return class{flow: g.named} }, plainSum},
+	} {
+		left := slices.DeleteFunc(slices.Clone(x.groups), func(g *group) bool { return g.reason != "" || g.isNamedBalance() })
+		for _, list := range groupBy(left, pass.classOf) {
+			x.findTotal(list, pass.sumOf)
+		}
+	}
+}
+
+func (x *explainer) findTotal(list []*group, sumOf func(*group) int64) {
+	rank := func(g *group) int64 {
+		if g.total {
+			return evidence.Sum(sumOf(g), sumOf(g)/500) // It wins against its only part.
+		}
+		return sumOf(g)
+	}
+	total := slices.MaxFunc(list, func(a, b *group) int { return cmp.Compare(rank(a), rank(b)) })
+	parts := slices.DeleteFunc(slices.Clone(list), func(g *group) bool { return g == total })
+	sum, counting := int64(0), 0
+	for _, part := range parts {
+		if contradictFlows(total, part) {
+			return
+		}
+		sum = evidence.Sum(sum, sumOf(part))
+		if sumOf(part) > 0 {
+			counting++
+		}
+	}
+	switch {
+	case sum == 0 || !isNear(sum, sumOf(total), 50):
+	case total.total && isNear(sum, sumOf(total), 1000):
+		total.reason = isTotal
+	case counting > 1:
+		x.compareTotal(total, parts)
+	}
+	for _, part := range parts {
+		part.isAddend = part.isAddend || total.reason == isTotal
+	}
+}
+
+// compareTotal compares a group with the sum of others in each row. A title such as m3 beside m1 may be that of a meter.
+func (x *explainer) compareTotal(total *group, parts []*group) {
+	found := evidence.Relate(total.numbers(), sumOfColumns(parts), x.c.days())
+	isNumbered := arePeers(total, parts[0]) && hasDigit(total.label.text)
+	isProven := found.Proven(1) && total.figures.Varies()
+	switch {
+	case found.Relation != evidence.Copy:
+	case total.total, isProven && !isNumbered:
+		total.reason = isTotal
+	case isProven, !isNumbered && found.Plausible():
+		total.suspect(parts[0], "may be the sum of other columns, such as %q")
+	}
+}
+
+func hasDigit(text string) bool { return strings.ContainsAny(text, "0123456789") }
+
+const isTotal = "the sum of other columns"
+
+// sumOfColumns adds up some groups, row by row.
+func sumOfColumns(groups []*group) evidence.Column {
+	columns := make([]evidence.Column, len(groups))
+	for i, g := range groups {
+		columns[i] = g.numbers()
+	}
+	return evidence.Add(columns...)
 }

@@ -41,10 +41,26 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 		v.unit, v.assumed = above[0], true
 	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower():
 		return askUnit("the column %q has power, but no unit", l.names[v.index])
+	case l.typed == none && v.unitAt == none && hasUnknownUnit(l.names[v.index]):
+		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
+		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	default:
 		v.unit, v.assumed = unit{}, true
 	}
 	return nil
+}
+
+var (
+	// unitPlace matches a short text without digits at the end of a title, in brackets or after a comma.
+	unitPlace = regexp.MustCompile(`[(\[,] ?([^()\[\],0-9]{1,12})[)\]]?$`)
+	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
+	unitLike = regexp.MustCompile(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
+)
+
+// hasUnknownUnit reports whether a title without a known unit has something like one in its usual place.
+func hasUnknownUnit(title string) bool {
+	found := unitPlace.FindStringSubmatch(strings.TrimSpace(fold(title)))
+	return found != nil && unitLike.MatchString(found[1]) && headerUnit(title).kind == noUnit
 }
 
 // unitColumn returns the column with the units of a column's values, or none. It is the next one behind the values, or

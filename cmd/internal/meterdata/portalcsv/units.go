@@ -73,11 +73,20 @@ func unitOf(text string) unit {
 // shortUnits converts the long names and odd spellings of units of energy and power.
 func shortUnits(text string) string {
 	text = spelledOut.Replace(text)
+	if !isASCII(text) {
+		text = otherScripts.Replace(cyrillicHours.ReplaceAllString(text, "wh"))
+	}
 	if !strings.Contains(text, "wh") {
 		return text
 	}
 	return eachHour.ReplaceAllString(text, "${1}w")
 }
+
+// cyrillicHours matches Wh in Russian and Ukrainian. otherScripts converts its prefixes, and the Chinese names.
+var (
+	cyrillicHours = regexp.MustCompile(`вт ?[·⋅∙*./-]? ?(?:час|ч|год)`)
+	otherScripts  = strings.NewReplacer("кwh", "kwh", "мwh", "mwh", "千瓦时", "kwh", "兆瓦时", "mwh", "瓦时", "wh")
+)
 
 // eachHour matches kWh/h, which is kW.
 var eachHour = regexp.MustCompile(`\b([kmg]?)wh ?(?:/|per|pro|par|por|al) ?(?:h|hr|hour|std|stunde|heure|hora|ora|uur)\b`)

@@ -61,7 +61,7 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 	for _, v := range chosen {
 		l.directions[v.direction]++
 	}
-	l.nameValues()
+	l.nameValues(func(int) bool { return true })
 	return nil
 }
 
@@ -162,6 +162,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 			continue
 		}
 		v.known = v.unit.kind != noUnit || v.direction != "" || c.label.is(topicProduction) || c.label.is(topicDelivery) || c.label.is(topicRegister) || c.label.is(topicEnergy)
+		v.doubtful = isCredit(c.label, v.unit)
 		list = append(list, v)
 	}
 	if l.nameless {
@@ -190,7 +191,7 @@ func (c *column) notEnergy(u unit) string {
 	switch l := c.label; {
 	case u.kind == otherUnit:
 		return u.reason
-	case l.is(topicCost):
+	case l.is(topicCost) && !isCredit(l, u):
 		return money
 	case l.is(topicGas) || l.has("extra", "device"): // the second meter on the port of a smart meter
 		return "gas"
@@ -206,6 +207,9 @@ func (c *column) notEnergy(u unit) string {
 	}
 	return c.label.asideReason()
 }
+
+// isCredit reports whether a title names prepaid energy. Its numbers can prove the meaning of other columns.
+func isCredit(l label, u unit) bool { return u.kind == energyUnit && l.has("credit") }
 
 // isCurrentReading reports whether "current" in a title means the latest one, and not amperes.
 func (l label) isCurrentReading() bool {
@@ -238,6 +242,9 @@ func (l *layout) dropUnknown(list []valueColumn) []valueColumn {
 		switch {
 		case c.known && (c.unit.kind != noUnit || !withUnit || c.direction != ""):
 			kept = append(kept, c)
+		case c.known:
+			l.ignored = append(l.ignored, ignoredColumn{c.index, "it names no unit, and another column has one of energy"})
+			l.hasUnknown = true
 		case withUnit || column.isWhole():
 			l.ignored = append(l.ignored, ignoredColumn{c.index, "its name is not one of energy"})
 			l.hasUnknown = true
@@ -310,16 +317,18 @@ func (l *layout) dropNet(list []valueColumn) []valueColumn {
 }
 
 // nameValues sets the suffixes of meters in files that name the meter in each row: none for the
-// first column, -export for energy fed into the grid, and the name of the column for others.
-func (l *layout) nameValues() {
+// first column, -export for energy fed into the grid, and the name of the column for others. Only the columns
+// that count take part.
+func (l *layout) nameValues(counts func(column int) bool) {
 	plain, exported := false, false
 	for i := range l.values {
 		v := &l.values[i]
 		switch {
+		case !counts(i):
 		case v.direction == intervals.Export && !exported && len(l.values) > 1:
 			v.suffix, exported = "-export", true
 		case !plain:
-			plain = true
+			v.suffix, plain = "", true
 		default:
 			v.suffix = "-" + v.name
 		}
