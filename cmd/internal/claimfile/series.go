@@ -49,7 +49,8 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	isShort := f.Values <= few*len(byMeter)
 	isDelivered := c.documented && isUnit(c.title) && isShort
 	isTitled := deliveredTitle.Has(c.title) // only many rises speak against this title, and they never overrule it
-	if isTitled && (isShort || f.Rises < few) {
+	oftenRises := f.Rises >= few && f.Rises > few*f.Falls
+	if isTitled && (isShort || !oftenRises) {
 		return intervals.IntervalEnergy, nil
 	}
 	hints := evidence.Hints{Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs)}
