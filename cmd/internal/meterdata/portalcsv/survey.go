@@ -159,7 +159,7 @@ func (c *column) noteEarly(line int) {
 func (c *column) addNumber(n numeral) {
 	c.numbers++
 	c.marks.add(n)
-	if strings.ContainsAny(n.digits, "123456789") {
+	if !isZero(n.digits) {
 		c.filled++
 	}
 	if n.affix != c.affix && c.numbers > 1 {
@@ -182,6 +182,16 @@ func (c *column) addNumber(n numeral) {
 	if !c.many && !strings.Contains(n.digits, ".") && !strings.Contains(n.digits, ",") {
 		c.distinct(n.digits)
 	}
+}
+
+// isZero reports whether a number has no digit but 0. It runs for each cell, and is faster than a search for a set.
+func isZero(digits string) bool {
+	for i := range len(digits) {
+		if digits[i] >= '1' && digits[i] <= '9' {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *column) distinct(text string) {
