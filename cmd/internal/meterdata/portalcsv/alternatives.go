@@ -127,8 +127,9 @@ func (c *collector) suspectFlows(groups []*group) {
 	}
 }
 
-// suspectStrangers suspects columns whose titles do not show that they are peers: if there are only two, or if they
-// have almost the same values. A person who names the meters knows the columns.
+// suspectStrangers suspects columns whose titles do not show that they are peers: if they have almost the same
+// values, or if only one of two has a title of energy. Two names, such as roof and barn, are two meters with a note.
+// A person who names the meters knows the columns.
 func (c *collector) suspectStrangers(groups []*group) {
 	named := c.b.Options().Meters
 	if len(groups) > fewColumns || len(named) > 0 && !slices.Contains(named, "*") {
@@ -140,8 +141,11 @@ func (c *collector) suspectStrangers(groups []*group) {
 			case !c.areStrangers(g, other):
 			case g.figures.Falls > 0 && g.figures.Values > 2 && g.isNearCopyOf(other, 30):
 				g.suspect(other, "has almost the values of %q, as a second meter of the same energy has")
-			case len(groups) == 2:
+			case len(groups) > 2:
+			case g.foreign != other.foreign:
 				g.suspect(other, "may be a further meter beside %q, or something else, such as gas or money")
+			default:
+				c.b.Note("the columns %q and %q count as two meters; if one has gas or money, add --ignore-column", other.label.text, g.label.text)
 			}
 		}
 	}

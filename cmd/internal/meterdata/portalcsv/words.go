@@ -26,7 +26,7 @@ var (
 		plausib- metodo- obtencion- metodoobtencion nature- kennzeichen- herkunft- actual- readtype source`)
 	topicUnit = topicOf(`unit units uom einheit- unite unidad- unita eenheid- enhet- enhed- jednostka-`)
 	topicCost = topicOf(`-cost- termino -price- -preis- -kosten- prix- cout- coste- precio- importe costo- -prezzo- -prijs- betrag- montant- pris- bill- -rate charges amount- bedrag- revenue- savings- credit- spend- earning- erlos- vergutung- rechnung- facture- belopp- kwota- cena-`)
-	topicGas  = topicOf(`gas gaz aardgas- -erdgas- gasverbrauch- gasusage- gasconsumption-`)
+	topicGas  = topicOf(`gas gaz kaasu- aardgas- -erdgas- gasverbrauch- gasusage- gasconsumption-`)
 	// topicOther is neither energy nor a part of the row's identity.
 	topicOther = topicOf(`temp temp- -temperatur- humidity- feuchte- soc soe battery_level ladezustand- autark- autarq- selfsufficiency voltage- spannung- tension- voltaje- current currently- instant- momentan- actueel- ampere- stromstarke- courant- corriente-
 		freq- frequenz- factor cosphi co2- carbon- emission- -irradi- -einstrahlung- radiation- wind- wasser- water- eau agua- -reactive- -blind- -reaktiv- apparent- scheinleistung- speed- count- days tage`)
