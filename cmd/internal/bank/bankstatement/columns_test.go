@@ -47,6 +47,9 @@ func TestAColumnThatDividesTheRowsIsAQuestion(t *testing.T) {
 	}
 	requireAnswer(t, "Date,Text,Amount,Sender account\n2026-12-13,a 1,8.00,"+ownIBAN+"\n", Options{Account: ownIBAN}, "12-13 -800")
 	requireAnswer(t, "Date,Text,Outgoing amount\n2026-12-13,a 1,8.00\n", Options{}, "12-13 -800")
+	for _, titles := range []string{"Amount (-),Amount (+)", "Betrag -,Notiz", "Amount,Amount"} {
+		requireAnswer(t, "Date,Text,"+titles+"\n2026-12-13,a 1,8.00,\n", Options{}, "12-13 -800")
+	}
 	const rising = "Date,Text,Amount,Type,Balance\n2026-12-11,a,1.00,Aa,9.00\n2026-12-12,b,2.00,Bb,11.00\n" +
 		"2026-12-13,c,3.00,Cc,8.00\n2026-12-14,d,4.00,Dd,4.00\n"
 	requireAnswer(t, rising, Options{}, "12-11 100; 12-12 200; 12-13 -300; 12-14 -400; 800 to 400")
@@ -69,6 +72,8 @@ func TestHarmlessColumnsAreNoQuestion(t *testing.T) {
 		{"Type", "Incoming transfer", "Deposit"},
 		{"From,To", "City,Fund", "Town,Fund"},
 		{"Beleg", "17", "31"},
+		{"Comment", "thanks", ""},
+		{"Month", "December", "December"},
 		{"Kvitto", "QX81723", "QX99120"},
 		{"Faktura", "INV-17", "INV-31"},
 		{"Klockan", "09:30", "10:15"},
@@ -108,6 +113,49 @@ func TestARowThatFailedIsNoMoney(t *testing.T) {
 	requireAnswer(t, pair("Remarks", "", "Failed - invalid account"), Options{}, want)
 	requireAnswer(t, withColumns("Holat", "Bajarildi", "Rad etildi"), Options{}, want)
 	requireAnswer(t, pair("Holat", "Bajarildi", "Rad etildi")+"2026-12-15,fee,1.00,,Bajarildi\n", Options{}, "12-13 80000; 12-15 -100; line 3 is not booked")
+}
+
+func TestAMarkBelowATitleOfFailureIsAQuestion(t *testing.T) {
+	one := func(title, cell string) string {
+		return "Date,Description,Debit,Credit," + title + "\n2026-12-13,payer/city,,800.00," + cell + "\n"
+	}
+	for _, cells := range [][3]string{
+		{"Pending", "false", "true"},
+		{"Cancelled", "No", "Yes"},
+		{"Is void", "0", "1"},
+		{"Failure reason", "", "The account has been closed"},
+		{"Error code", "", "AC04"},
+	} {
+		booked := one(cells[0], cells[1])
+		runTables(t, map[string]tableTest{cells[0]: {text: booked, want: "12-13 80000"}})
+		both := booked + "2026-12-14,payer/town,,30.50," + cells[2] + "\n"
+		requireAnswer(t, both, Options{}, "12-13 80000; 12-14 3050")
+		if got := outcome(both, Options{}, nil); strings.Count(got, "80000") != 2 || strings.Count(got, "3050") != 1 {
+			t.Errorf("%sis read as %s, want an answer without line 3", both, got)
+		}
+		requireAnswer(t, one(cells[0], cells[2]), Options{}, "12-13 80000")
+	}
+}
+
+func TestAMarkOnlyAtCreditsIsAQuestion(t *testing.T) {
+	const question = "(12-13 80000; 12-14 3050 or " + inAndOut + ")"
+	runTables(t, map[string]tableTest{
+		"CR":            {text: "Date,Amount\n2026-12-13,800.00 CR\n2026-12-14,30.50\n", want: question},
+		"a plus":        {text: "Date,Amount\n2026-12-13,+800.00\n2026-12-14,30.50\n", want: question},
+		"unknown title": {text: "Dag,Qq\n2026-12-13,800.00 CR\n2026-12-14,30.50\n", want: question},
+		"all have it":   {text: "Date,Amount\n2026-12-13,+800.00\n2026-12-14,+30.50\n", want: "12-13 80000; 12-14 3050"},
+		"balances": {
+			text: "Date,Amount,Balance\n2026-12-13,+800.00,1000.00\n2026-12-14,30.50,1030.50\n", want: "12-13 80000; 12-14 3050; 20000 to 103050",
+		},
+	})
+}
+
+func TestFurtherNamesOfABalanceAreNoMoney(t *testing.T) {
+	for _, name := range []string{"Balance Forward", "Balance b/d", "BALANCE B/FWD", "Saldovortrag"} {
+		text := "Date,Text,Debit,Credit,Balance\n2026-12-01," + name + ",,200.00,200.00\n" +
+			"2026-12-13,a 1,,800.00,1000.00\n2026-12-14,b 2,30.50,,969.50\n"
+		runTables(t, map[string]tableTest{name: {text: text, want: proven}})
+	}
 }
 
 func TestAnAmountAfterAChargeIsASecondReading(t *testing.T) {

@@ -29,6 +29,9 @@ func (t *sheet) decide() (*reading, error) {
 	if err := t.checkFlags(r); err != nil {
 		return nil, err
 	}
+	if err := t.askForBareAmounts(r); err != nil {
+		return nil, err
+	}
 	return r, t.askForStatus(r)
 }
 

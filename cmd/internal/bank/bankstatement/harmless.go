@@ -79,7 +79,7 @@ func (t *sheet) hasNewWords(c classes) bool {
 func (t *sheet) mayDivide(c classes, amount int) bool {
 	words := c.written()
 	switch {
-	case t.hasTitle(c.column, titleText):
+	case t.hasTitle(c.column, titleText) || t.hasTitle(c.column, titleComment):
 		return slices.ContainsFunc(words, func(word string) bool { return len(word) > 1 && wordOut.MatchString(word) })
 	case t.hasHarmlessTitle(c.column) || only(words, isHarmlessCell):
 		return false

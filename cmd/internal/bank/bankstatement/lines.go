@@ -40,7 +40,7 @@ var (
 	// balanceRow matches the whole text of a row with a balance, which may end with its day.
 	balanceRow = regexp.MustCompile(`^((opening|starting|start|beginning|initial|previous|old|anfangs|start|eröffnungs|alter|vorheriger|begin|ancien)|` +
 		`(closing|ending|end|final|new|schluss|abschluss|neuer|eind|nouveau)|daily|tages|tagesend|current)? ?(balance|saldo|solde|kontostand|bestand)` +
-		`(?: (brought forward|b/f|initial|inicial|iniziale|anterior|précédent|d'ouverture|at start|vortrag)| (carried forward|c/f|finale?|de clôture|at end))?` +
+		`(?: ?(brought forward|forward|b/(?:f|fwd|d)|initial|inicial|iniziale|anterior|précédent|d'ouverture|at start|vortrag)| (carried forward|c/(?:f|fwd|d)|finale?|de clôture|at end))?` +
 		`(?: (?:as of|as at|at|on|per|am|vom|au|al))?[-\d./: ]*$`)
 )
 

@@ -190,7 +190,8 @@ func (t *sheet) mayGoOneWay(column int) bool {
 	}
 	return slices.ContainsFunc([]int{column - 1, column + 1}, func(other int) bool {
 		isAlike := t.hasTitle(other, titleAmount) && !t.hasTitle(column, exactAmount) && !t.hasTitle(other, titleSent)
-		return t.isBlankColumn(other) && (isAlike || t.directionOf(other) == cameIn)
+		isTwin := t.titles.Cell(other) == t.titles.Cell(column)
+		return t.isBlankColumn(other) && (isAlike || isTwin || t.directionOf(other) == cameIn)
 	})
 }
 
@@ -201,7 +202,7 @@ func (t *sheet) hasPlainTitle(column int) bool {
 		isMoney := isCurrency(word) || checkCurrency(word, t.Money) == nil || word == spellingOf(t.Options).local
 		return isMoney || hasWord(t.CurrencyWords, word) || plainAmount.MatchString(word) || titleMinor.MatchString(word)
 	}
-	return only(lettersOf(title), isPlain)
+	return only(lettersOf(title), isPlain) && !titleMinus.MatchString(title)
 }
 
 // hasMinorUnits reports whether a column has whole numbers of the money's smallest unit, by its title.

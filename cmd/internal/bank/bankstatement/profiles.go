@@ -10,6 +10,7 @@ type profile struct {
 	amounts, others int  // cells in the rows with a day
 	minus, plain    int  // amounts of possible movements, apart from zeros
 	signed          bool // one of these has a sign
+	bare            bool // one has none
 	fraction        bool // an amount has a point or a comma
 	changes         bool // the amounts are not all equal
 	counts          bool // they number the rows
@@ -63,6 +64,9 @@ func withMark(set string, mark byte) string {
 func hasMark(set string, mark byte) bool { return strings.IndexByte(set, mark) >= 0 }
 
 func (p profile) moves() bool { return p.minus+p.plain > 0 }
+
+// marksOnlyCredits reports whether some amounts have a plus or CR, and the others no sign. These may be debits.
+func (p profile) marksOnlyCredits() bool { return p.signed && p.bare && p.minus == 0 }
 
 func (t *sheet) profileColumns() {
 	t.profiles = make([]profile, t.width)
@@ -124,6 +128,7 @@ func (p *profile) add(n numeral, l *line) {
 		return
 	}
 	p.signed = p.signed || n.sign != ""
+	p.bare = p.bare || n.sign == ""
 	if n.isNegative() {
 		p.minus++
 	} else {

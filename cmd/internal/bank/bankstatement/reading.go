@@ -262,6 +262,9 @@ func (lr lineReader) readAmounts(e *entry) error {
 	}
 	r := lr.r
 	isCredit := r.in != none
+	if lr.amounts == nil && lr.outs[e.index].signed && lr.profiles[r.out].marksOnlyCredits() {
+		in, out = out, zero
+	}
 	if r.side != none {
 		word := lr.signWord(e.index, r.side)
 		cameIn, known := r.words[word]

@@ -115,6 +115,12 @@ func (t *sheet) askForStatus(r *reading) error {
 		if unproven == nil {
 			unproven = t.unproven(r)
 		}
+		if t.hasTitle(column, titleFailure) {
+			if err := t.askForFailures(column, unproven); err != nil {
+				return err
+			}
+			continue
+		}
 		if err := t.askForRemarks(r, column, unproven); err != nil {
 			return err
 		}
@@ -209,6 +215,32 @@ func (t *sheet) statusAnswer(c classes, unbooked []string) doubt.Answer {
 	return a
 }
 
+// askForFailures returns a question if a movement has a mark in a column such as Cancelled or Error.
+func (t *sheet) askForFailures(column int, unproven []entry) error {
+	var unbooked doubt.Answer
+	var marks []string
+	for _, e := range unproven {
+		l := &t.lines[e.index]
+		if word := fold(l.Cell(column)); !wordNo.MatchString(word) {
+			unbooked.Flags = append(unbooked.Flags, doubt.Flag{Name: "ignore-line", Value: strconv.Itoa(l.Line)})
+			marks = append(marks, word)
+		}
+	}
+	if len(marks) == 0 {
+		return nil
+	}
+	problem := fmt.Sprintf(mayHaveFailed, unbooked.Flags[0].Value, marks[0], t.name(column))
+	booked := doubt.With("ignore-column", t.name(column))
+	if c := t.classesOf(column); canBeFlags(c.words) {
+		unbooked = t.statusAnswer(c, marks)
+		booked = t.statusAnswer(c, nil)
+	}
+	return doubt.Ask(problem, unbooked.Means("it moved no money"), booked.Means("it is booked"))
+}
+
+// mayHaveFailed is the problem of a line, its cell and the column of that.
+const mayHaveFailed = "line %s has %.40q in the column %q, and no balance shows that it moved money"
+
 // remarkEnd matches what follows a status in a remark such as "Failed - invalid account".
 var remarkEnd = regexp.MustCompile(` ?[-:;,(].*`)
 
@@ -235,8 +267,7 @@ func (t *sheet) askForRemarks(r *reading, column int, unproven []entry) error {
 	for _, status := range statuses {
 		booked = booked.And("booked-word", status)
 	}
-	problem := fmt.Sprintf("line %s has %.40q in the column %q, and no balance shows that it moved money",
-		lines.Flags[0].Value, cells[0], t.name(column))
+	problem := fmt.Sprintf(mayHaveFailed, lines.Flags[0].Value, cells[0], t.name(column))
 	if c := t.classesOf(column); !isMainText && canBeFlags(c.words) {
 		lines = t.statusAnswer(c, cells)
 	}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // emptyWord stands for an empty cell among the words for the sign.
@@ -154,6 +156,21 @@ func (c signColumn) meanings() (list []map[string]bool) {
 // isUnsigned reports whether a reading takes amounts for money that came in, only because nothing gives them a sign.
 func (t *sheet) isUnsigned(r *reading) bool {
 	return r.amount != none && r.side == none && !r.byBalance && !t.profiles[r.amount].signed
+}
+
+// askForBareAmounts returns a question if a column marks some amounts as credits, and nothing shows what the others are.
+func (t *sheet) askForBareAmounts(r *reading) error {
+	isSettled := t.money.flagged || r.fit == fits || r.fit == fitsAtEnds
+	if isSettled || r.amount == none || r.side != none {
+		return nil
+	}
+	if !t.profiles[r.amount].marksOnlyCredits() {
+		return nil
+	}
+	name := t.name(r.amount)
+	return doubt.Ask(fmt.Sprintf("the column %q marks some amounts as credits, and the others have no sign", name),
+		doubt.With("amount-column", name).Means("all of it came in"),
+		doubt.With("out-column", name).Means("those without a sign went out"))
 }
 
 // hasMinusDebits reports whether most amounts that a reading marks as debits have a minus too.

@@ -30,18 +30,23 @@ var (
 	// titleOtherSide and titleNumber match further titles of parties and times, and of the numbers of rows and documents.
 	titleOtherSide = regexp.MustCompile(`remitter|depositor|originator|donor|client|payor|debtor|holder|contact|company|kunde|zahler|zahlungspflichtig|absender|` +
 		`namn|navn|nimi|nombre|\bnome|nazwa|název|avsändare|avsender|afsender|mottagare|mottaker|modtager|maksaja|saaja|ordenante|ordinante|remitente|` +
-		`émetteur|bénéficiaire|tiers|tegenpartij|kontrahent|nadawca|odbiorca|плательщик|получатель|контрагент|time ?zone`)
+		`émetteur|bénéficiaire|tiers|tegenpartij|kontrahent|nadawca|odbiorca|плательщик|получатель|контрагент|time ?zone|^(month|monat|period)$`)
 	titleNumber = regexp.MustCompile(`beleg|voucher|invoice|document|serial|\b(ref|pos|seq|row|line|page|sn|s/n|sl|lp|nº|n°|№)(\b|$)|numéro|número|numero`)
 	// titleSender and titleRecipient match the titles of the two sides of a payment.
 	titleSender    = regexp.MustCompile(`^(from|von|van|de)\b|sender|payer|debtor|remitter|originator|^auftraggeber$|zahlungspflichtig|avsändare|ordenante|ordinante|nadawca|плательщик`)
 	titleRecipient = regexp.MustCompile(`^(to|an|naar)\b|recipient|receiver|payee|b[eé]n[eé]ficia|creditor|empfänger|mottagare|mottaker|modtager|odbiorca|получатель`)
 	// titleDescription matches that of the text which describes a movement.
 	titleDescription = regexp.MustCompile(`descri|narrat|text|zweck`)
+	// titleComment matches further titles of what people write.
+	titleComment = regexp.MustCompile(`comment|kommentar|bemerkung`)
 	// titleGroup matches the title of a column that sorts the rows, perhaps into income and expenses.
 	titleGroup = regexp.MustCompile(`[ck]at[eé]gor|product|^(method|mode|source|tags?|labels?)$|^payment (method|mode)$`)
 	// titleOutcome matches a title that may be that of a status.
 	titleOutcome = regexp.MustCompile(`r[eé]sult|outcome|ergebnis|esito|situa[cçtz]|^(läge|tila|stav|durum|статус|состояние|状态|状態|الحالة)$|` +
-		`^(is )?(cleared|booked|posted|settled|executed|completed?|success(ful)?|approved|confirmed|failed|pending|gebucht)\??$`)
+		`^(is )?(cleared|booked|posted|settled|executed|completed?|success(ful)?|approved|confirmed|gebucht)\??$`)
+	// titleFailure matches the title of a column that marks the rows which moved no money, or gives the reason.
+	titleFailure = regexp.MustCompile(`^(is )?(pending|cancell?ed|reversed|void(ed)?|failed|declined|rejected|storniert|vorgemerkt)\??$|` +
+		`^(error|failure|decline|reject(ion)?|cancell?ation)( (code|reason|message))?$`)
 	// titleSettled matches a title of the amounts that remain after a charge.
 	titleSettled = regexp.MustCompile(`\bnet(to|o)?\b|^netto|settle|líquido`)
 	// titleMinor and titleScaled match the titles of amounts in the smallest unit, and in thousands or more.
@@ -53,6 +58,8 @@ var (
 	plainAmount = regexp.MustCompile(`^((buchungs|umsatz|transaktions|gesamt|transactie|transaktions?)?(betrag|bedrag|belopp|beløb)|amount|umsatz|montant|importe|importo|` +
 		`kwota|value|wert|valor|summa|määrä|transaction|txn|tran|trans|booking|booked|entry|total|net|netto|gross|settled|settlement|signed|received|incoming|` +
 		`account|currency|ccy|local|euros?|dollars?|units?|and|in|en|em|w|i|of|de|del|da|la|l|opération|operación|operazione|movimiento|operacji|transakcji|\pL*währung)$`)
+	// titleMinus matches a title that has only the sign of money that went out, such as "Amount (-)".
+	titleMinus = regexp.MustCompile(`^[^+]*(\( ?- ?\)[^+]*|-)$`)
 	// exactAmount matches titles that mean nothing but the amount, such as "Betrag (EUR)".
 	exactAmount = regexp.MustCompile(`^(amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb)( ?\(.*\)| in eur| eur)?$`)
 	// titleCurrency matches what can be a currency in such a title.
@@ -72,6 +79,8 @@ var (
 	wordFailed = regexp.MustCompile(`^(failed|declined|rejected|pending|` + failed + `)$`)
 	// wordYes matches a booked row below a title such as Cleared.
 	wordYes = regexp.MustCompile(`^(y|yes|true|ja|oui|s[ií]|sim)$`)
+	// wordNo matches one below a title such as Pending.
+	wordNo = regexp.MustCompile(`^(n|no|false|nein|non|nee|não|none|n/a|null|[-—0.,]*)$`)
 )
 
 // Words for the sign.
