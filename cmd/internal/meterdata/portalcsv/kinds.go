@@ -131,10 +131,20 @@ func (f *family) shapeOf(g *group, loose bool, columns int) evidence.Shape {
 	case f.registers == f.intervals:
 	case f.registers && g.figures.Falls == 0 && (!loose || likeRegister):
 		return evidence.Register
-	case f.intervals && g.figures.RisesByChance(columns) && g.figures.Highest/otherScale <= f.highest:
+	case f.intervals && g.figures.RisesByChance(columns) && f.hasScaleOf(g):
 		return evidence.Intervals
 	}
 	return g.shape
+}
+
+// hasScaleOf reports whether the values of a group are as small as the intervals. One that stands still resembles them
+// in nothing else, so it must not be above them.
+func (f *family) hasScaleOf(g *group) bool {
+	standsStill := g.figures.Rises+g.figures.Falls == 0 && g.figures.Values > len(g.streams)
+	if standsStill {
+		return g.figures.Highest <= f.highest
+	}
+	return g.figures.Highest/otherScale <= f.highest
 }
 
 // otherScale is the ratio at which two columns no longer resemble each other.

@@ -43,6 +43,8 @@ func TestEveryColumnCounts(t *testing.T) {
 	}{
 		{"a register that stands still", patterned("time,Import kWh,Export kWh", "T,12.406,R", 8), intervals.Options{}, "never change: they may be energy of intervals, or the readings of a register"},
 		{"the same with the answer", patterned("time,Import kWh,Export kWh", "T,12.406,R", 8), intervals.Options{Values: intervals.RegisterValue}, "Export kWh 0.14; Import kWh 0"},
+		{"a low one beside intervals", patterned("time,Import kWh,Export kWh", "T,V,1.37", 8), intervals.Options{}, `"Export kWh" never change`},
+		{"a lamp beside a house", patterned("time,House 1 (kWh),House 2 (kWh)", "T,V,0.04", 8), intervals.Options{}, "House 1 3.2; House 2 0.32"},
 		{"steady use beside its register", patterned("time,Usage kWh,Meterstand kWh", "T,0.02,R", 8), intervals.Options{}, "Usage kWh 0.16"},
 		{"such a register alone", patterned("time,Export kWh", "T,312.5", 24), intervals.Options{}, "--values interval or --values register"},
 		{"one that moves once", strings.Replace(patterned("time,Export kWh", "T,1.5", 24), "1.5", "1.0", 12), intervals.Options{}, "--values interval or --values register"},
