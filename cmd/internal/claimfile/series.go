@@ -36,7 +36,7 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	var all []int64
 	for _, list := range byMeter {
 		slices.SortStableFunc(list, func(a, b dayValue) int { return cmp.Compare(a.at, b.at) })
-		f.Add(evidence.Series{Count: len(list), At: func(i int) (int64, int64) { return list[i].at, list[i].value }}, time.UTC)
+		f.Add(seriesOf(list), time.UTC)
 		all = append(all, words.Each(list, func(v dayValue) int64 { return v.value })...)
 	}
 	if f.Values == len(byMeter) {
@@ -50,7 +50,7 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	isDelivered := c.documented && isUnit(c.title) && isShort
 	isTitled := deliveredTitle.Has(c.title) // only many rises speak against this title, and they never overrule it
 	oftenRises := f.Rises >= few && f.Rises > few*f.Falls
-	if isTitled && (isShort || !oftenRises) {
+	if isTitled && (isShort || !oftenRises) || isDelivered && haveFewLeaps(byMeter) {
 		return intervals.IntervalEnergy, nil
 	}
 	hints := evidence.Hints{Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs)}
@@ -70,6 +70,25 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	return "", doubt.Ask(fmt.Sprintf("the values of %s hardly ever change their direction, as those of a counter", subject),
 		doubt.With("values", string(intervals.IntervalEnergy)).Means("the energy of each day"),
 		doubt.With("values", string(intervals.RegisterValue)).Means("the counter at its end"))
+}
+
+func seriesOf(list []dayValue) evidence.Series {
+	return evidence.Series{Count: len(list), At: func(i int) (int64, int64) { return list[i].at, list[i].value }}
+}
+
+// haveFewLeaps reports whether chance explains the rises of all meters, and none creeps or stands still as a counter does.
+func haveFewLeaps(byMeter map[string][]dayValue) bool {
+	const beyondChance = 8
+	rises := 0
+	for _, list := range byMeter {
+		var f evidence.Figures
+		f.Add(seriesOf(list), time.UTC)
+		if f.Values > 1 && f.Falls == 0 && f.Creeps() {
+			return false
+		}
+		rises += f.Rises
+	}
+	return rises < beyondChance
 }
 
 // dayValues returns the values of each meter. belowStart reports that all are too low for counters, since the

@@ -176,6 +176,10 @@ func TestDailyValuesThatMayBeCounters(t *testing.T) {
 		{"Meter,Date,Delivered (kWh)|m-1,2026-11-10,10|m-1,2026-11-20,10.5|m-1,2026-11-30,11", "", "31.5 kWh"},
 		{"Meter,Date,Energy (kWh)" + rows(1, 9, func(d int) string { return fmt.Sprintf("m-1,2026-11-%02d,1.5", d) }), "", "(asks|13.5 kWh.*small, round values)"},
 		{"Meter,Date,Delivered (kWh)" + rows(1, 20, func(d int) string { return fmt.Sprintf("m-1,2026-11-%02d,90.%d", d, d%2) }), "", "1,801 kWh"},
+		{"Meter,Date,kWh" + rows(1, 3, func(m int) string {
+			return fmt.Sprintf("m-%d,2026-11-01,2|m-%[1]d,2026-11-15,10|m-%[1]d,2026-11-30,30", m)
+		}), "", "126 kWh"},
+		{"Meter,Date,kWh" + rows(1, 3, func(m int) string { return fmt.Sprintf("m-%d,2026-11-15,200|m-%[1]d,2026-11-30,207", m) }), "", "asks"},
 		{rising("Register (kWh)", 10), "", "24 kWh"},
 		{rising("Register (kWh)", 700), "", `asks: .*begins at 700.5 kWh.*--count-from file: 13.5 kWh.*--count-from cluster: 714 kWh`},
 		{rising("Register (kWh)", 700) + "|m-1,2026-10-31,700", "", "14 kWh"},
