@@ -19,7 +19,8 @@ const triedColumns = 12
 // lowerThan returns the columns that can have the start readings for a column.
 func (s *sheet) lowerThan(c *column) []*column {
 	return slices.DeleteFunc(s.ofKind(unknownKind, unlikely, someEnergy, closing), func(other *column) bool {
-		if !other.isBelow(c) {
+		isAllowance := other.kind == unlikely && allowanceWords.in(other.meaning.Words)
+		if isAllowance || !other.isBelow(c) {
 			return true
 		}
 		if other.meaning.Unit != "" || other.kind == closing {
@@ -40,6 +41,17 @@ func (c *column) hasCounts() bool {
 	const few, small = 3, 20
 	isConstant := len(c.distinct()) == 1 && len(c.grid.sample) >= few
 	return isConstant || c.all(func(cell string) bool { return cell == "0" || whole(cell) > 0 && whole(cell) <= small })
+}
+
+// isNearOpening reports whether all numbers of a column are a little above the start readings, as end readings are.
+// The energy of a month is mostly far below them.
+func (s *sheet) isNearOpening(c *column) bool {
+	if s.opening == nil || s.opening.unit != "" && s.opening.unit != c.unit {
+		return false
+	}
+	isAbove := func(i int) bool { return c.at(i) >= s.opening.at(i) }
+	isNear := func(i int) bool { return c.at(i) < 2*s.opening.at(i) }
+	return s.share(isAbove, c, s.opening) == 1 && s.share(isNear, c, s.opening) >= 0.5
 }
 
 // isDifference reports whether most rows have the growth from one column to another in a third one.

@@ -28,6 +28,28 @@ func TestALowerColumnMayBeTheStart(t *testing.T) {
 	check(t, company().counted("m-1", 50*kWh), []example{{"Meter,Vyumba,Register (kWh)|m-1,4,60", "", "10 kWh"}})
 }
 
+func TestATitleOfUseMayHaveEndReadings(t *testing.T) {
+	check(t, company(), []example{
+		{"Meter,Start reading,Delivered (kWh)|m-1,200,241.5", "", "asks: .*: 241.5 kWh.*: 41.5 kWh"},
+		{"Meter,Start reading,Delivered (kWh)|m-1,200,241.5", "values=register", "41.5 kWh"},
+		{"Meter,Start reading,Delivered (kWh)|m-1,200,41.5|m-2,8,10", "", "51.5 kWh"},
+		{"Meter,Start reading,Delivered (kWh)|m-1,0,41.5|m-2,2,10", "", "51.5 kWh"},
+		{"Meter,Usage at start (kWh),Usage at end (kWh)|m-1,200,241.5", "", "asks: .* 241.5 kWh on 1 meter / 41.5 kWh"},
+		{"Meter,Actual usage (kWh)|m-1,41.5", "", "41.5 kWh"},
+	})
+}
+
+func TestEnergyThatWasNotDelivered(t *testing.T) {
+	check(t, company(), []example{
+		{"Meter,kWh purchased|m-1,50", "", "asks: .*has purchases.*: 50 kWh"},
+		{"Meter,Top-ups (kWh)|m-1,50", "", "asks: .*has purchases"},
+		{"Meter,Tokens (kWh)|m-1,50", "value-column=2", "50 kWh"},
+		{"Meter,Usage (kWh),Top-up (kWh)|m-1,41.5,50", "", "41.5 kWh"},
+		{"Meter,Delivered (kWh),of which solar (kWh)|m-1,41.5,30", "", "41.5 kWh"},
+		{"Meter,Prepaid credit (kWh),kWh|m-1,12,41.5", "", "41.5 kWh"},
+	})
+}
+
 func TestEnergyInSeveralColumnsOrRows(t *testing.T) {
 	const tariffs = "Meter,Tariff,Delivered (kWh)|m-1,Day,20|m-1,Night,5.5|m-2,Day,3"
 	check(t, company(), []example{
@@ -80,6 +102,7 @@ func TestWordsThatMarkRows(t *testing.T) {
 		{sheet("Valid", "Y", "N"), "", "asks: .*1 n"},
 		{sheet("Payment status,Customer name,Sarafu", "paid,Ada,USD", "late,Ben,USD"), "", "30 kWh"},
 		{sheet("Kipimo", "m3"), "", "refused: .*says m3"},
+		{sheet("Women-led", "yes", "no"), "", "30 kWh"},
 		{sheet("Type", "Home", "Shop"), "", "30 kWh"},
 		{sheet("Village,Tariff,Site name", "Kisii,A,North", "Kisii,B,South"), "", "30 kWh"},
 		{sheet("Mwenye", "Ada", "Ben", "Cy"), "", "60 kWh"},

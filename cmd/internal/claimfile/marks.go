@@ -16,7 +16,8 @@ const fewWords = 5
 
 var (
 	// labelWords name a column that describes a meter, and says nothing about its reading.
-	labelWords = listOf(`name- surname firstname lastname customer- client- consumer owner tenant holder beneficiar- user household- house- family gender sex occupation business
+	labelWords = listOf(`name- surname firstname lastname customer- client- consumer owner tenant holder beneficiar- user household- house- family gender sex women female youth productive
+		occupation business
 		village- town city site- location place area region district county country province state ward zone sector community settlement estate parish subcounty lga
 		street road address plot block building floor flat unit room grid minigrid project programme program cluster branch feeder transformer line pole phase
 		tariff- tarif- plan package rate band tier class category segment group currency company provider operator agent officer reader collector technician staff
@@ -26,7 +27,7 @@ var (
 	// typeWords name such a column too, unless one of its cells is a sound status.
 	typeWords = listOf("type kind typ tipo aina source use purpose")
 	// labelFillers may stand beside the words of a label.
-	labelFillers = listOf("of by the de du la ya meter type no id code full first last")
+	labelFillers = listOf("of by the de du la ya meter type no id code full first last led headed owned")
 )
 
 // marksRows reports whether a column without a role has few words that set some rows apart from others.

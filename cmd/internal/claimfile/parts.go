@@ -145,7 +145,7 @@ func (s *sheet) checkBesideEnergy() error {
 func (s *sheet) followsFromEnergy(c *column) bool {
 	counter := func(i int) float64 { return s.startAt(i, s.used) + s.used.at(i) }
 	switch {
-	case s.used.documented && s.used.kind == usedEnergy && undeliveredWords.in(c.meaning.Words):
+	case s.used.documented && s.used.kind == usedEnergy && c.isUndelivered():
 		return true
 	case s.share(func(i int) bool { return c.at(i) != 0 }, c) == 0:
 		return true

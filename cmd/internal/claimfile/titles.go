@@ -83,7 +83,11 @@ var (
 	// plainEnergyWords make a title that names energy, and nothing else.
 	plainEnergyWords = listOf("units energy kwh wh mwh in billed")
 	// undeliveredWords name energy beside that which a meter has delivered.
-	undeliveredWords = listOf("purchas- bought vend- token- topup generat- produc- loss- lost")
+	undeliveredWords = listOf("generat- produc- loss- lost")
+	// prepaidWords name energy that a customer has paid for, and may not have used.
+	prepaidWords = listOf("purchas- bought vend- token- topup- recharg-")
+	// allowanceWords name energy that is still to come, which no counter shows.
+	allowanceWords = listOf("credit- remaining limit- target expected forecast-")
 
 	// eventWords name a date that says nothing of the month of delivery.
 	eventWords = listOf(`install- commission- since connect- register- registr- join- birth- creat- paid payment- due print- export- generat- issue- updat-
@@ -128,6 +132,8 @@ func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 		return closing
 	case slices.Contains(words, "total") && (isEnergy || m.Usage):
 		return someEnergy // of the month, or since the meter was new
+	case isEnergy && listOf("end ending closing final").in(words):
+		return someEnergy // Consumption at end may be a counter
 	case usageWords.in(words), m.Usage && m.Unit != "":
 		return usedEnergy
 	case isEnergy:
@@ -136,6 +142,18 @@ func kindOf(title string, m portalcsv.Meaning, words []string) kind {
 		return asideKind(words, "")
 	}
 	return unknownKind
+}
+
+// isPrepaid reports whether the title of a column names purchases, and no use.
+func (c *column) isPrepaid() bool {
+	words := c.meaning.Words
+	isTopUp := strings.Contains(" "+strings.Join(words, " "), " top up")
+	return (isTopUp || prepaidWords.in(words)) && !usageWords.in(words)
+}
+
+// isUndelivered reports whether the title of a column names energy that never adds to the delivered one.
+func (c *column) isUndelivered() bool {
+	return c.isPrepaid() || undeliveredWords.in(c.meaning.Words) || portalcsv.IsAside(c.title)
 }
 
 func isHarmless(word string) bool {

@@ -198,6 +198,10 @@ func (s *sheet) findUsed() (err error) {
 		if c, err = s.takeOne(s.usedCandidates(), "value-column"); err != nil {
 			return err
 		}
+		if c != nil && c.isPrepaid() {
+			problem := fmt.Sprintf("the column %s has purchases, and the sheet has none with the energy that was delivered", c)
+			return doubt.Ask(problem, doubt.With("value-column", c.flag).Means("all of it was delivered"))
+		}
 	}
 	if c == nil {
 		return nil
@@ -278,7 +282,7 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 			return kind == intervals.RegisterValue, err
 		}
 	}
-	if c.kind == usedEnergy {
+	if c.kind == usedEnergy && !s.isNearOpening(c) {
 		return false, nil
 	}
 	interval := doubt.With("values", string(intervals.IntervalEnergy)).Means("the energy of the month")

@@ -27,6 +27,9 @@ var asides = []aside{
 	{"avoided or saved", topicOf(`avoided saved saving- gespart- vermieden- einspar-`)},
 }
 
+// IsAside reports whether a title names energy that is not imported, such as a forecast or a part of another column.
+func IsAside(title string) bool { return newLabel(title).asideReason() != "" }
+
 // asideReason returns the reason why the energy with this name is not imported, or "".
 func (l label) asideReason() string {
 	if l.mentions("last year", "previous year") {
