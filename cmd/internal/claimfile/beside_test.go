@@ -63,6 +63,7 @@ func TestEnergyInSeveralColumnsOrRows(t *testing.T) {
 		{"Meter,Date,Delivered (kWh),Total (kWh)|m-1,2026-11-01,3,53|m-1,2026-11-02,2,55", "", "5 kWh"},
 		{"Meter,Delivered (kWh),Off-peak|m-1,20,5.5", "", "asks: .*: 25.5 kWh"},
 		{"Meter,Week,Delivered (kWh)|m-1,1,20|m-1,2,5.5", "", "asks: .*--channel 1 --channel 2: 25.5 kWh"},
+		{"Meter,Night usage,Mchana,Ada,Unit|m-1,5.5,20.25,772.50,kWh|m-2,1.5,3.25,142.50,kWh", "", "asks: .*--add-column Mchana: 30.5 kWh"},
 		{tariffs, "", "asks: .*--channel Day: 23 kWh.*--channel Day --channel Night: 28.5 kWh"},
 		{tariffs, "channel=night", "5.5 kWh on 1 meter. Left out.*2 day"},
 		{tariffs, "channel=peak", "refused: --channel names no word"},
@@ -138,4 +139,13 @@ func TestNoDayBetweenTwoFilesIsLostUnsaid(t *testing.T) {
 		{counters(-24, 720), "", "198 kWh"},
 	})
 	check(t, company().counted("m-1", 699_750), []example{{counters(0, 719), "count-from=file", "198 kWh"}})
+}
+
+func TestUnknownTitlesBesideKnownOnes(t *testing.T) {
+	const days = "Meter,Date,Start reading,Mwisho,Ada,Unit|m-1,2026-11-01,7000,7400,12.00,Wh|m-1,2026-11-02,7400,9000,48.00,Wh"
+	check(t, company(), []example{
+		{days, "", "asks: .*--value-column Mwisho: .* 2 kWh"},
+		{days, "value-column=Mwisho;values=register;opening-column=3", "^2 kWh"},
+		{"Amount (KES);Mita;Usage (kWh)|2,40;m-47001;0,08|3,00;m-47002;0,10", "", "0.18 kWh"},
+	})
 }

@@ -126,12 +126,14 @@ func (r *reader) titlesIn(row table.Row) (count int) {
 	return count + 1
 }
 
-// metersIn returns 1 for a row with a registered meter and a further cell.
+// metersIn scores a row with a registered meter and a further cell. More cells and a longer name score higher,
+// because a wrong separator can cut the meter 2 out of the number 2,40.
 func (r *reader) metersIn(row table.Row) int {
-	if len(row.Cells) > 1 && slices.ContainsFunc(row.Cells, r.names.isMeter) {
-		return 1
+	at := slices.IndexFunc(row.Cells, r.names.isMeter)
+	if len(row.Cells) < 2 || at < 0 {
+		return 0
 	}
-	return 0
+	return len(row.Cells) + len(row.Cells[at])
 }
 
 // findTitles returns the place of the row of titles, or -1. Unknown titles stand above the first registered meter.

@@ -73,6 +73,14 @@ func askValues(problem string, columns []*column) error {
 		}
 		answers = append(answers, sum.Means("their sum"))
 	}
+	// A column with an unknown title may have money, so each is also offered alone beside the first.
+	if len(parts) > 2 && parts[0].kind != unknownKind {
+		for _, c := range parts[1:] {
+			if c.kind == unknownKind {
+				answers = append(answers, doubt.With("value-column", parts[0].flag).And("add-column", c.flag))
+			}
+		}
+	}
 	return doubt.Ask(problem, answers...)
 }
 

@@ -41,8 +41,10 @@ func (g *grid) isExport(o intervals.Options) bool {
 	case len(dates) == 0:
 		hasDevices := slices.ContainsFunc(values, func(c *column) bool { return c.kind == opening })
 		return !hasDevices && len(g.free((*column).hasTimes)) > 0
-	case len(values) == 0, g.hasHours(dates[0]):
+	case g.hasHours(dates[0]):
 		return true
+	case len(values) == 0: // A sheet finds the end that belongs to a start reading, under any title.
+		return len(g.free(func(c *column) bool { return c.kind == opening })) == 0
 	}
 	return o.ValueColumn == "" && slices.ContainsFunc(values, g.hasRival)
 }
