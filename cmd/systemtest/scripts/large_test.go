@@ -76,7 +76,6 @@ func TestLargeInputs(t *testing.T) {
 		reader{"treasury submit big" + ann, "", 64 * kiB},
 		reader{"meter register --file big" + desk, "", 16 * miB},
 		reader{"agreement set big" + desk, "", 16 * miB},
-		reader{"claim submit big --month " + monthAgo(1) + " --key sola.key", "", 64 * miB},
 		reader{"claim sign big --key vera.key", "", 64 * miB},
 		reader{"treasury record-payout --statement big" + desk, "", 64 * miB},
 		reader{"receipt verify big", "", 4 * miB},
@@ -95,6 +94,10 @@ func TestLargeInputs(t *testing.T) {
 	)
 	f.replaced("saved/journal/mark", 3<<30, func() { f.capped("backup verify saved", "is damaged: journal/mark") })
 	f.replaced("big", 3<<30, func() { f.capped("energy import big --dry-run", "binary data") })
+	asClaim := " --month " + monthAgo(1) + " --key sola.key"
+	for _, size := range []int64{64*miB + 1, 3 << 30} { // too large for a sheet, so it is read as meter data
+		f.replaced("big", size, func() { f.capped("claim submit big"+asClaim, "binary data") })
+	}
 	f.put("deep", strings.Repeat("[", 20_000), 0o600)
 	f.capped("oracle agent --policy deep --key vera.key --decision-log log", "nested more than 16 levels")
 	f.put("deep", strings.Repeat(`{"rules":`, 1_500), 0o600)
@@ -108,6 +111,7 @@ func TestLargeInputs(t *testing.T) {
 	for _, line := range []string{"agreement set wide.csv" + desk, "meter register --file wide.csv" + desk, "treasury reconcile wide.csv" + ann, "energy import wide.csv --dry-run"} {
 		f.capped(line, "wide.csv")
 	}
+	f.capped("claim submit wide.csv"+asClaim, "wide.csv")
 
 	f.stopNodes()
 	serve := "serve --dir fund --ops-addr 127.0.0.1:0"

@@ -134,7 +134,7 @@ func saveBankFormat(c *cli.Context, s bankstatement.Statement) error {
 		return shell.Usage("--save-bank-format is for csv files and workbooks; other files need no answers")
 	case s.Check() != nil:
 		shell.PrintMessage(c, "The answers are not saved, because the file has problems with them.\n")
-		return nil
+		return nil //nolint:nilerr // the verb reports these problems
 	}
 	path, err := settings.WriteBankFormat(name, bankstatement.FormatAnswers(s.Answers))
 	if err != nil {
