@@ -223,6 +223,9 @@ func (l *layout) addValues() {
 		l.addEnergy("value-column", closing(), l.after)
 		values = "register"
 	default: // the first reading only opens the series
+		for i := range l.start {
+			l.start[i] += 100_000 // A lower counter can continue the cluster's register, which no flag overrules.
+		}
 		l.addEnergy("value-column", l.title("Energy", "Counter"), l.after)
 		l.flags = append(l.flags, doubt.Flag{Name: "count-from", Value: "file"})
 		values, firstStep, l.isPlain = "register", 1, false

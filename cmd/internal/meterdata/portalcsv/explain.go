@@ -34,7 +34,17 @@ func (c *collector) explain(groups []*group) ([]*group, error) {
 	x.asTotals()
 	x.byRelations()
 	x.asBalances()
+	x.dropTentative()
 	return x.report()
+}
+
+// dropTentative leaves out the unknown columns that explain no register.
+func (x *explainer) dropTentative() {
+	for _, g := range x.groups {
+		if g.reason == "" && !g.explains && x.c.layout.values[g.column].tentative {
+			g.reason = unknownName
+		}
+	}
 }
 
 // report names the explained groups as ignored, and returns the others.

@@ -21,6 +21,7 @@ type valueColumn struct {
 	unitAt    int    // the column with the unit of each value, or none
 	known     bool   // its unit or name is one of energy
 	doubtful  bool   // it is unknown beside such columns, and counts only if it explains them
+	tentative bool   // it is doubtful too, but is left out without a question
 	assumed   bool   // its unit is that of the lines above the header, or kWh
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
@@ -199,7 +200,7 @@ func (c *column) notEnergy(u unit) string {
 		return "energy used where it was produced"
 	case u.kind == powerUnit && l.is(topicPeak):
 		return "a highest or lowest power, not an average"
-	case u.kind == noUnit && l.is(topicOther) && !l.isCurrentReading():
+	case u.kind == noUnit && l.namesOtherQuantity():
 		return "not energy"
 	}
 	if u.kind == energyUnit && c.label.is(averages) {
@@ -210,6 +211,11 @@ func (c *column) notEnergy(u unit) string {
 
 // isCredit reports whether a title names prepaid energy. Its numbers can prove the meaning of other columns.
 func isCredit(l label, u unit) bool { return u.kind == energyUnit && l.has("credit") }
+
+// namesOtherQuantity reports whether a title names a quantity such as amperes or a count. A bare "Counter" is a register.
+func (l label) namesOtherQuantity() bool {
+	return l.is(topicOther) && !l.isCurrentReading() && !slices.Equal(l.words, []string{"counter"})
+}
 
 // isCurrentReading reports whether "current" in a title means the latest one, and not amperes.
 func (l label) isCurrentReading() bool {
@@ -245,8 +251,11 @@ func (l *layout) dropUnknown(list []valueColumn) []valueColumn {
 		case c.known:
 			l.ignored = append(l.ignored, ignoredColumn{c.index, "it names no unit, and another column has one of energy"})
 			l.hasUnknown = true
+		case !withUnit && column.isWhole() && l.mayBeStepsOf(column, list):
+			c.tentative = true
+			kept = append(kept, c)
 		case withUnit || column.isWhole():
-			l.ignored = append(l.ignored, ignoredColumn{c.index, "its name is not one of energy"})
+			l.ignored = append(l.ignored, ignoredColumn{c.index, unknownName})
 			l.hasUnknown = true
 		default:
 			c.doubtful = true
@@ -254,6 +263,18 @@ func (l *layout) dropUnknown(list []valueColumn) []valueColumn {
 		}
 	}
 	return kept
+}
+
+const unknownName = "its name is not one of energy"
+
+// mayBeStepsOf reports whether a column may have the intervals of the only known column, which is a register.
+func (l *layout) mayBeStepsOf(c *column, list []valueColumn) bool {
+	known := slices.DeleteFunc(slices.Clone(list), func(v valueColumn) bool { return !v.known })
+	if len(known) != 1 || c.texts > 0 || c.low < 0 || c.low == c.high {
+		return false
+	}
+	register := l.columns[known[0].index]
+	return register.label.is(topicRegister) || register.label.isCurrentReading()
 }
 
 // dropCodes leaves out the columns that always have the same whole number, such as that of a product or a contract.
