@@ -73,6 +73,7 @@ func TestFurtherColumns(t *testing.T) {
 		{"a sheet of meters", "time,Amina,Baraka,Chiku", "<,{use},{other},{third}", 3, "Amina 0.8; Baraka 0.485; Chiku 0.846"},
 		{"two numbered meters", "time,House 1,House 2", "<,{use},{other}", 3, "House 1 0.8; House 2 0.485"},
 		{"whole intervals under an unknown title", "time,Kiasi,Register,unit", "<,{Wh},{counter}e3,Wh", 6, "Kiasi 1.6"},
+		{"and beside an end reading", "time,Kiasi,End reading,unit", "<,{Wh},{counter}e3,Wh", 6, "Kiasi 1.6"},
 		{"a code beside a register", "time,Msimbo,Register,unit", "<,{Wh}7,{counter},kWh", 6, "Register 1.475"},
 		{"a bare counter beside an unknown column", "time,Ada,Counter,unit", "<,{other},{counter},kWh", 6, "--value-column Counter"},
 		{"two named meters", "time,barn,roof", "<,{use},{other}", 3, "barn 0.8; roof 0.485"},

@@ -274,7 +274,7 @@ func (l *layout) mayBeStepsOf(c *column, list []valueColumn) bool {
 		return false
 	}
 	register := l.columns[known[0].index]
-	return register.label.is(topicRegister) || register.label.isCurrentReading()
+	return register.label.is(topicRegister) || register.label.has("reading")
 }
 
 // dropCodes leaves out the columns that always have the same whole number, such as that of a product or a contract.
