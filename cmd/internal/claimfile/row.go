@@ -126,7 +126,7 @@ func (s *sheet) roomIn(at int, numbers map[*column]*big.Rat) *big.Rat {
 	return room
 }
 
-// byEnergy returns the answer with which the energy counts, whatever the counters are.
+// byEnergy returns the answer with which the energy counts and the counters are ignored.
 func (s *sheet) byEnergy() doubt.Answer {
 	answer := doubt.With("ignore-column", s.opening.flag)
 	if s.closing.kind != closing {

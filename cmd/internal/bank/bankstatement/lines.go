@@ -172,7 +172,7 @@ func (t *sheet) datedLine(r table.Row, date time.Time, hasDate bool) line {
 	return l
 }
 
-// checkRow returns why a row is no movement, whatever its amount is.
+// checkRow returns why a row is no movement. It does not read the amount.
 func (t *sheet) checkRow(r table.Row, hasDate bool) error {
 	beyond := table.Row{Cells: r.Cells[min(len(r.Cells), len(t.titles.Cells)):]}
 	if t.commas && t.titles.Cells != nil && len(beyond.Filled()) > 0 {

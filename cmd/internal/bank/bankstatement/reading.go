@@ -50,7 +50,7 @@ func (r *reading) numbersIn() []int {
 	return list
 }
 
-// takesForBalance reports whether a line is an end of the table that is a balance, whatever it looks like.
+// takesForBalance reports whether this reading treats a line at an end of the table as a balance, regardless of its cells.
 func (r *reading) takesForBalance(i int) bool {
 	switch r.ends {
 	case endsBalances:

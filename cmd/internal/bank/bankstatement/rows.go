@@ -122,7 +122,7 @@ type sheet struct {
 	statesBalances bool  // a line has the name of a balance
 	statedMarks    marks // of the balances outside the columns
 
-	// What was found once.
+	// Cached results.
 	values     map[valuesKey][]value
 	partnersOf map[int][]int
 	totalled   map[int]bool

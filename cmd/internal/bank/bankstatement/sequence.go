@@ -15,7 +15,7 @@ type sequence struct {
 }
 
 // findSequences lists the orders of the lines, the likeliest first. The days leave open in which order the rows of
-// one day stand. A bank may also have booked the rows as they stand, whatever their days are.
+// one day stand. A bank may also have booked the rows as they stand, regardless of their days.
 func (t *sheet) findSequences() {
 	var rows []int
 	for i, l := range t.lines {

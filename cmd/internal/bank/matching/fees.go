@@ -119,7 +119,7 @@ func (m *matcher) findRefund(r *Result) {
 	}
 }
 
-// askAboutRefund offers the deposit for a fee that comes back in a line of its own, to the account that bears the fee.
+// askAboutRefund offers the deposit for a fee that comes back in a line of its own, to the account that pays the fee.
 func (m *matcher) askAboutRefund(r *Result) {
 	fee := r.refunds
 	account := m.bearer(fee.Amount)
@@ -170,7 +170,7 @@ func (m *matcher) ifAnotherDebit(r *Result) string {
 	return "if it is a fee or another payment: " + m.debitCommand(account, r.Amount, r.feeReference, "payment past the ledger")
 }
 
-// feeCommand returns the debit for a fee, and adds to the reason if the treasury cannot bear it.
+// feeCommand returns the debit for a fee, and adds to the reason if the treasury cannot pay it.
 func (m *matcher) feeCommand(r *Result, amount *big.Int) string {
 	account := m.bearer(amount)
 	if account != string(treasury.Treasury) {
@@ -182,7 +182,7 @@ func (m *matcher) feeCommand(r *Result, amount *big.Int) string {
 	return m.debitCommand(account, amount, r.feeReference, "fee of the bank")
 }
 
-// bearer returns the account that bears a fee: the treasury, or else the payer with the most money. An account
+// bearer returns the account that pays a fee: the treasury, or else the payer with the most money. An account
 // without the money would owe the fee, and be paid nothing meanwhile.
 func (m *matcher) bearer(amount *big.Int) string {
 	account := string(treasury.Treasury)
