@@ -18,6 +18,11 @@ func (n *Node) PolicyChain() ([]proof.Step, proof.Policy, error) {
 	return n.policyChain(n.finality.published.Newest())
 }
 
+// PolicyChanges returns the number of changes in this era that [Node.PolicyChain] includes. It reads no file.
+func (n *Node) PolicyChanges() int {
+	return len(fsm.EffectiveBefore(n.View().Changes(), n.finality.published.Newest().Size))
+}
+
 // policyChain proves the changes that a published checkpoint includes.
 func (n *Node) policyChain(published cosign.FinalCheckpoint) ([]proof.Step, proof.Policy, error) {
 	view := n.View()

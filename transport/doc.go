@@ -91,8 +91,8 @@
 // size below which everything is final, and follows all events below that size. A stream
 // reports only the newest checkpoint once it has come that far; a reader of history finds
 // the earlier ones as cuts. The last event is end, with a reason: shutdown, token_expired,
-// key_ended, behind (this node has stayed behind the reader's position for too long), or
-// unavailable.
+// key_ended, behind (this node has stayed behind the reader's position for too long),
+// unavailable, or, if the reader has asked for it, committee_changed.
 //
 // A stream has no queue. It reads the journal at the reader's pace, and the last id alone
 // determines the next event. So a slow reader costs one slot and no memory, and a reader

@@ -57,6 +57,7 @@ func (srv *Server) eventRoutes() {
 			parameter("meter", "query", "only events about this meter"),
 			parameter("provider", "query", "only events about this provider's readings and money, or about commands that it signed"),
 			parameter("Last-Event-ID", "header", "the id of the last event received; takes precedence over after"),
+			parameter(api.HeaderFollow, "header", "committee: end the stream with the reason committee_changed when the policy chain grows"),
 		},
 		Responses: srv.responses(http.StatusOK, "events; the data of each is an Event", srv.content("text/event-stream", api.Event{})),
 	}, srv.events)
@@ -70,6 +71,8 @@ func (srv *Server) events(w http.ResponseWriter, r *http.Request, reader rights.
 		return err
 	}
 	s := &stream{server: srv, reader: reader, out: w, control: http.NewResponseController(w)}
+	s.followsCommittee = r.Header.Get(api.HeaderFollow) == api.FollowCommittee
+	s.policyChanges = srv.config.Node.PolicyChanges()
 	if s.filter, err = parseEventFilter(params); err != nil {
 		return err
 	}
@@ -117,6 +120,9 @@ type stream struct {
 	scan    *cluster.Scan // nil until there is something to send
 	last    uint64        // the last leaf that the stream has passed
 	final   uint64        // size of the last checkpoint sent
+
+	followsCommittee bool // whether a change of the committee ends the stream
+	policyChanges    int  // when the stream began
 
 	pending bytes.Buffer
 	written time.Time // time of the last write
@@ -195,6 +201,9 @@ func (s *stream) endReason() string {
 	case <-s.server.stop:
 		return api.EndShutdown
 	default:
+	}
+	if s.followsCommittee && s.server.config.Node.PolicyChanges() > s.policyChanges {
+		return api.EndCommittee
 	}
 	if s.reader.Until.IsZero() {
 		return ""

@@ -69,7 +69,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 	for _, code := range fsm.Codes() {
 		m.refusals.WithLabelValues(string(code))
 	}
-	for _, reason := range []string{leftStream, slowStream, api.EndShutdown, api.EndToken, api.EndKey, api.EndBehind, api.EndFailed} {
+	for _, reason := range []string{leftStream, slowStream, api.EndShutdown, api.EndToken, api.EndKey, api.EndBehind, api.EndFailed, api.EndCommittee} {
 		m.ended.WithLabelValues(reason)
 	}
 	registry.MustRegister(m.requests, m.seconds, m.underWay, m.turnedAway, m.replaced, m.refusals, m.streams, m.ended)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/netip"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,7 +27,11 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = srv.withLog(r)
 	srv.metrics.underWay.Inc()
 	address := addressOf(r.RemoteAddr)
-	answer := &statusRecorder{ResponseWriter: w, owe: func(checks int) { srv.budgets.owe(address, checks, time.Now()) }}
+	answer := &statusRecorder{
+		ResponseWriter: w,
+		owe:            func(checks int) { srv.budgets.owe(address, checks, time.Now()) },
+		policyChanges:  srv.config.Node.PolicyChanges,
+	}
 	if conn := connOf(r); conn != nil {
 		conn.count(1)
 		defer conn.count(-1)
@@ -109,20 +114,29 @@ func loggedPath(r *http.Request) string {
 // statusRecorder remembers the status of an answer, and charges for its length.
 type statusRecorder struct {
 	http.ResponseWriter
-	status int
-	owe    func(checks int)
-	unpaid int // bytes
+	status        int
+	owe           func(checks int)
+	unpaid        int // bytes
+	policyChanges func() int
+}
+
+// begin completes the header. It does so only now, because the committee may change while a request waits.
+func (w *statusRecorder) begin(status int) {
+	if w.status == 0 {
+		w.status = status
+		w.Header().Set(api.HeaderPolicyChanges, strconv.Itoa(w.policyChanges()))
+	}
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *statusRecorder) WriteHeader(status int) {
-	w.status = cmp.Or(w.status, status)
+	w.begin(status)
 	w.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (w *statusRecorder) Write(b []byte) (int, error) {
-	w.status = cmp.Or(w.status, http.StatusOK)
+	w.begin(http.StatusOK)
 	if w.unpaid += len(b); w.unpaid >= bytesPerCheck {
 		w.owe(w.unpaid / bytesPerCheck)
 		w.unpaid %= bytesPerCheck

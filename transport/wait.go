@@ -105,7 +105,7 @@ func (srv *Server) outcome(ctx context.Context, r rights.Reader, in *outcomeInpu
 }
 
 // awaitReadings calls look with newer and newer states, until it has found readings of a market or some seconds are
-// over. It returns the number of the last state.
+// over. It returns the number of the last state. A change of the committee ends the wait too, so that the caller hears of it.
 func (srv *Server) awaitReadings(ctx context.Context, operation string, in query.Input, market string, seconds int,
 	look func(query.State, rights.Reader) (found bool, err error),
 ) (index string, err error) {
@@ -116,6 +116,7 @@ func (srv *Server) awaitReadings(ctx context.Context, operation string, in query
 	}
 	// Both waits share one deadline; otherwise the answer could come too late to be sent.
 	wait := srv.longPollFor(time.Duration(seconds) * time.Second)
+	policyChanges := srv.config.Node.PolicyChanges()
 	s, err := srv.state(ctx, in.Freshness)
 	if err != nil {
 		return "", err
@@ -127,7 +128,8 @@ func (srv *Server) awaitReadings(ctx context.Context, operation string, in query
 	srv.metrics.calls.WithLabelValues(operation, market).Inc()
 	for {
 		s.Budget = rowBudget{srv, c.address}
-		if found, err := look(s, r); found || err != nil || !wait.active(ctx) {
+		over := !wait.active(ctx) || srv.config.Node.PolicyChanges() > policyChanges
+		if found, err := look(s, r); found || err != nil || over {
 			return query.Decimal(s.Number()), err
 		}
 		wait.until(ctx, srv.config.Node.WaitApplied, s.Number()+1)

@@ -29,6 +29,8 @@ const (
 	EndKey      = "key_ended"     // the token's key may no longer read
 	EndBehind   = "behind"        // this node has stayed behind the reader's position
 	EndFailed   = "unavailable"   // the node cannot read its journal
+	// EndCommittee ends only a stream that was requested with [HeaderFollow].
+	EndCommittee = "committee_changed"
 )
 
 // Event is the data of one server-sent event.
@@ -42,7 +44,7 @@ type Event struct {
 	Readings   []Reading       `json:"readings,omitempty" doc:"the accepted readings of the command that you may read, as they were then"`
 	Receipt    json.RawMessage `json:"receipt,omitempty" doc:"the receipt as stored in the journal"`
 	Checkpoint *Checkpoint     `json:"checkpoint,omitempty" doc:"everything below its size is final; the event follows all events below that size"`
-	Reason     string          `json:"reason,omitempty" doc:"reason for the end of the stream: shutdown, token_expired, key_ended, behind, unavailable"`
+	Reason     string          `json:"reason,omitempty" doc:"reason for the end of the stream: shutdown, token_expired, key_ended, behind, unavailable, committee_changed"`
 
 	// Deprecated: use Readings. A node sets this too if the event has exactly one reading.
 	Reading *Reading `json:"reading,omitempty" hidden:"true"`

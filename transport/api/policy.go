@@ -9,6 +9,16 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
+// Headers with which a client follows the committee.
+const (
+	// HeaderPolicyChanges is in every response. It has the number of changes of the committee in this era that the
+	// node's policy chain proves. A client that has verified fewer requests the chain.
+	HeaderPolicyChanges = "Tallyvault-Policy-Changes"
+	// HeaderFollow, with the value [FollowCommittee] in a request for events, ends the stream when that number rises.
+	HeaderFollow    = "Tallyvault-Follow"
+	FollowCommittee = "committee"
+)
+
 // PolicyChain contains everything needed to verify evidence, starting from the genesis
 // hash.
 type PolicyChain struct {
