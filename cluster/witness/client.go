@@ -8,13 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/retryafter"
 )
 
 // maxAttempts bounds the requests for one cosignature: a witness may first state its size, and other nodes may move it on.
@@ -98,7 +97,7 @@ func (s submission) post(ctx context.Context, r request) (string, error) {
 		}
 		return line, nil
 	}
-	refusal := &Refusal{Status: answer.StatusCode, RetryAfter: retryAfter(answer.Header)}
+	refusal := &Refusal{Status: answer.StatusCode, RetryAfter: retryafter.Pause(answer.Header, longestInterval)}
 	if refusal.Status != http.StatusConflict {
 		return "", refusal
 	}
@@ -109,21 +108,4 @@ func (s submission) post(ctx context.Context, r request) (string, error) {
 		refusal.Size = r.old
 	}
 	return "", refusal
-}
-
-// retryAfter returns the wait that an answer demands, in seconds or as a date by the witness's own clock.
-func retryAfter(h http.Header) time.Duration {
-	text := h.Get("Retry-After")
-	if seconds, err := strconv.ParseUint(text, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
-		return time.Duration(min(seconds, uint64(longestInterval/time.Second))) * time.Second
-	}
-	until, err := http.ParseTime(text)
-	if err != nil {
-		return 0
-	}
-	now, err := http.ParseTime(h.Get("Date"))
-	if err != nil {
-		now = time.Now()
-	}
-	return min(max(until.Sub(now), 0), longestInterval)
 }

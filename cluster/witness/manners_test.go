@@ -231,11 +231,6 @@ func TestRetryAfter(t *testing.T) {
 			}
 		})
 	}
-	for text, want := range map[string]time.Duration{"": 0, "soon": 0, "-5": 0, "99999999999999999999999": longestInterval} {
-		if got := retryAfter(http.Header{"Retry-After": {text}}); got != want {
-			t.Errorf("%q: %s", text, got)
-		}
-	}
 }
 
 func TestEmptyConflict(t *testing.T) {
