@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"slices"
 	"strconv"
@@ -54,7 +53,7 @@ func TestApplyDuringSnapshot(t *testing.T) {
 	}
 	h.measure(&sent, nil) // a warm-up that is not measured
 	alone := h.measure(&sent, nil)
-	files, err := openSnapshotFiles(t.TempDir(), slog.New(slog.DiscardHandler))
+	files, err := openSnapshotFiles(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -67,7 +66,7 @@ func newBubble(t *testing.T, keep func(*testing.T, string) raftLog) *bubble {
 	var wait sync.WaitGroup
 	for i, g := range b.c.genesis.Nodes {
 		dir := t.TempDir()
-		snapshots, err := openSnapshotFiles(dir, slog.New(slog.DiscardHandler))
+		snapshots, err := openSnapshotFiles(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,7 +257,7 @@ func TestConflictingTailAfterCrash(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				inner, err := openSnapshotFiles(t.TempDir(), slog.New(slog.DiscardHandler))
+				inner, err := openSnapshotFiles(t.TempDir())
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -190,9 +190,9 @@
 // looks like an older honest one. Then the number of the next entry does not follow, this
 // node's next root contradicts the others', and the node ends.
 //
-// Of its own snapshots a node uses only the newest. If that is unreadable, or any snapshot
-// lacks a valid description, the node refuses to start ([DamagedSnapshotError]): with an
-// older one it would silently forget what it has acknowledged.
+// Of its own snapshots a node uses only the newest. If that is unreadable or lacks a valid
+// description, the node refuses to start ([DamagedSnapshotError]): with an older one it would
+// silently forget what it has acknowledged. An older snapshot may lack any of its files.
 //
 // The state from a snapshot may be ahead of the journal. The node then takes part in Raft,
 // but does not cosign and serves no receipts until the gap is closed. The leaves in the

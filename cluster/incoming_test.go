@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -36,7 +35,7 @@ func newReceiver(t *testing.T, h *history, entries int) *receiver {
 	x.ApplyBatch(h.logs[:entries])
 	v := x.view.Load()
 	x.setSnapshotHost(knownHistory{last: proof.Checkpoint{Origin: v.Origin(), Size: v.TreeSize(), Root: v.Root()}, peers: h.r.journal})
-	inner, err := openSnapshotFiles(x.dir, slog.New(slog.DiscardHandler))
+	inner, err := openSnapshotFiles(x.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

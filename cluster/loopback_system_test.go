@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // The committees of these tests use real sockets and clocks.
@@ -149,9 +150,12 @@ func TestSystemDamagedSnapshotRefused(t *testing.T) {
 			if err := os.WriteFile(tc.path, tc.damage(bytes.Clone(whole)), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			m := c.start(1)
-			c.members[1] = nil
-			err = m.exit(t)
+			node, err := New(c.config(1))
+			if err == nil {
+				ctx, cancel := context.WithTimeout(t.Context(), testrun.Deadline(patience))
+				defer cancel()
+				err = node.Run(ctx)
+			}
 			damaged, ok := errors.AsType[*DamagedSnapshotError](err)
 			if !ok || damaged.Path != filepath.Dir(newest) || !strings.Contains(err.Error(), "replace-node.md") {
 				t.Errorf("the node ends with: %v", err)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc64"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,7 +26,7 @@ func (c *committee) alterSnapshots(i int, change func(state []byte)) {
 	c.t.Helper()
 	store := &snapshotStore{replica: c.members[i].replica}
 	var err error
-	if store.snapshotFiles, err = openSnapshotFiles(filepath.Join(c.nodeDir(i), "raft"), slog.New(slog.DiscardHandler)); err != nil {
+	if store.snapshotFiles, err = inspectSnapshotFiles(filepath.Join(c.nodeDir(i), "raft")); err != nil {
 		c.t.Fatal(err)
 	}
 	for _, path := range c.snapshots(i) {

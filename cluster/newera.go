@@ -190,7 +190,7 @@ func (d dataDir) restoreStart(r *replica) error {
 
 // restoreStart gives a node that has no snapshot yet the first state of its era.
 func (n *Node) restoreStart() error {
-	files, err := openSnapshotFiles(n.dir.raft(), n.config.Logger)
+	files, err := inspectSnapshotFiles(n.dir.raft())
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func genesisServers(g *genesis.Signed) raft.Configuration {
 
 // newConsensus prepares the stores, settings and transport for Raft.
 func (n *Node) newConsensus() (*consensus, error) {
-	snapshots, err := openSnapshotFiles(n.dir.raft(), n.config.Logger)
+	snapshots, err := openSnapshotFiles(n.dir.raft())
 	if err != nil {
 		return nil, err
 	}

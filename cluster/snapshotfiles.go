@@ -1,29 +1,43 @@
 package cluster
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc64"
+	"io"
+	"io/fs"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
-// snapshotFiles are Raft's snapshots on disk. Raft's own store skips snapshots with an
-// unreadable description, Raft skips those that it cannot restore, and both continue with
-// an older one. A node that does so loses entries that it has acknowledged. So this store
-// offers only the newest snapshot and requires a description of every one.
+// snapshotFiles are Raft's snapshots on disk. Raft's own store writes them, but it neither reads nor removes them:
+//
+//   - It skips a snapshot with an unreadable description, and Raft continues with an older one. A node that does so loses
+//     entries that it has acknowledged. Here the names of the directories decide which snapshot is the newest, and only
+//     that one is offered.
+//   - It removes a snapshot file by file, so a crash leaves one that looks damaged. Here a snapshot first gets the
+//     name of an unfinished one.
+//   - It cannot be opened without writing.
 type snapshotFiles struct {
-	*raft.FileSnapshotStore
 	dir      string
+	writer   *raft.FileSnapshotStore // nil before cleanUp
+	removing sync.Mutex
 	newestAt atomic.Int64 // when the newest one was written, in unix ms; 0 if there is none
 }
 
@@ -55,72 +69,225 @@ func (e *DamagedSnapshotError) Error() string {
 
 func (e *DamagedSnapshotError) Unwrap() error { return e.Err }
 
-// openSnapshotFiles opens the snapshots in a directory. It removes unfinished ones from
-// before a crash, which Raft never reads again.
-func openSnapshotFiles(dir string, log *slog.Logger) (*snapshotFiles, error) {
-	inner, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, raftLogger(log))
-	if err != nil {
-		return nil, fmt.Errorf("open Raft's snapshots: %w", err)
-	}
-	s := &snapshotFiles{FileSnapshotStore: inner, dir: filepath.Join(dir, snapshotDir)}
-	unfinished, err := filepath.Glob(filepath.Join(s.dir, "*"+unfinishedTrail))
-	if err != nil {
-		return nil, fmt.Errorf("look for unfinished snapshots: %w", err)
-	}
-	for _, path := range unfinished {
-		if err := os.RemoveAll(path); err != nil {
-			return nil, fmt.Errorf("remove an unfinished snapshot: %w", err)
-		}
-	}
+// A snapshotName is the name of a snapshot's directory, which is also Raft's id of the snapshot.
+type snapshotName struct {
+	term, index uint64
+	at          int64 // unix ms
+}
+
+const snapshotNameFormat = "%d-%d-%d"
+
+func (n snapshotName) String() string { return fmt.Sprintf(snapshotNameFormat, n.term, n.index, n.at) }
+
+func parseSnapshotName(id string) (n snapshotName, ok bool) {
+	_, err := fmt.Sscanf(id, snapshotNameFormat, &n.term, &n.index, &n.at)
+	return n, err == nil && n.String() == id
+}
+
+// compare orders snapshots as Raft does, the older one first.
+func (n snapshotName) compare(other snapshotName) int {
+	return cmp.Or(cmp.Compare(n.term, other.term), cmp.Compare(n.index, other.index), cmp.Compare(n.at, other.at))
+}
+
+// A snapshotDescription is the content of meta.json.
+type snapshotDescription struct {
+	raft.SnapshotMeta
+	CRC []byte // CRC-64 of state.bin
+}
+
+// inspectSnapshotFiles opens the snapshots in Raft's directory for reading, and changes nothing. The newest snapshot
+// must have a valid description. An older one is never restored, so it may lack any of its files.
+func inspectSnapshotFiles(raftDir string) (*snapshotFiles, error) {
+	s := &snapshotFiles{dir: filepath.Join(raftDir, snapshotDir)}
 	kept, err := s.List()
 	if err != nil {
-		return nil, fmt.Errorf("list Raft's snapshots: %w", err)
+		return nil, err
 	}
-	if len(kept) > 0 {
-		s.recordNewest(kept[0].ID)
+	if len(kept) == 0 {
+		return s, nil
+	}
+	s.recordNewest(kept[0].ID)
+	if err := s.checkOlder(); err != nil {
+		return nil, err
 	}
 	return s, nil
 }
 
-// recordNewest records the time of the newest snapshot. Raft's id of a snapshot is its term, its index
-// and its time in unix ms.
-func (s *snapshotFiles) recordNewest(id string) {
-	at, err := strconv.ParseInt(id[strings.LastIndexByte(id, '-')+1:], 10, 64)
-	if err == nil {
-		s.newestAt.Store(at)
+// checkOlder returns an error if the newest snapshot only has the name of an older one.
+func (s *snapshotFiles) checkOlder() error {
+	names, err := s.names()
+	if err != nil || len(names) == 0 {
+		return err
 	}
-}
-
-// List implements raft.SnapshotStore.
-func (s *snapshotFiles) List() ([]*raft.SnapshotMeta, error) {
-	kept, err := s.FileSnapshotStore.List()
-	return kept[:min(len(kept), 1)], err
-}
-
-// checkDescriptions checks that every snapshot has a valid description.
-func (s *snapshotFiles) checkDescriptions() error {
-	entries, err := os.ReadDir(s.dir)
-	if err != nil {
-		return fmt.Errorf("list Raft's snapshots: %w", err)
-	}
-	for _, entry := range entries {
-		if !entry.IsDir() || strings.HasSuffix(entry.Name(), unfinishedTrail) {
+	for _, older := range names[1:] {
+		d, err := s.readDescription(older.String())
+		if err != nil {
 			continue
 		}
-		path := s.path(entry.Name())
-		data, err := limited.ReadSmall(filepath.Join(path, snapshotMeta))
-		var meta raft.SnapshotMeta
-		if err == nil {
-			err = json.Unmarshal(data, &meta)
-		}
-		if err == nil && (meta.ID != entry.Name() || meta.Version != raft.SnapshotVersionMax) {
-			err = fmt.Errorf("%s describes snapshot %q in version %d", snapshotMeta, meta.ID, meta.Version)
-		}
-		if err != nil {
-			return &DamagedSnapshotError{path, err}
+		if described, ok := parseSnapshotName(d.ID); ok && described.compare(names[0]) > 0 {
+			return &DamagedSnapshotError{s.path(older.String()), fmt.Errorf("%s describes the newer snapshot %q", snapshotMeta, d.ID)}
 		}
 	}
 	return nil
+}
+
+// openSnapshotFiles opens the snapshots in Raft's directory for reading and writing.
+func openSnapshotFiles(raftDir string) (*snapshotFiles, error) {
+	s, err := inspectSnapshotFiles(raftDir)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.cleanUp()
+}
+
+// cleanUp prepares the directory for new snapshots. It removes the remains of those that a crash left unfinished or
+// half removed.
+func (s *snapshotFiles) cleanUp() error {
+	raftDir := filepath.Dir(s.dir)
+	silent := raftLogger(slog.New(slog.DiscardHandler)) // Raft logs the errors that its store returns
+	writer, err := raft.NewFileSnapshotStoreWithLogger(raftDir, math.MaxInt, silent)
+	if err != nil {
+		return fmt.Errorf("open Raft's snapshots: %w", err)
+	}
+	s.writer = writer
+	if err := durable.SyncDir(raftDir); err != nil {
+		return fmt.Errorf("open Raft's snapshots: %w", err)
+	}
+	unfinished, _ := fs.Glob(os.DirFS(s.dir), "*"+unfinishedTrail) // the pattern is valid
+	for _, name := range unfinished {
+		if err := os.RemoveAll(s.path(name)); err != nil {
+			return fmt.Errorf("remove an unfinished snapshot: %w", err)
+		}
+	}
+	return s.removeOld()
+}
+
+// removeOld removes all but the newest snapshots. Each one disappears in one step.
+func (s *snapshotFiles) removeOld() error {
+	s.removing.Lock()
+	defer s.removing.Unlock()
+	names, err := s.names()
+	if err != nil {
+		return err
+	}
+	for _, name := range names[min(len(names), keptSnapshots):] {
+		path := s.path(name.String())
+		if err := durable.Rename(path, path+unfinishedTrail); err != nil {
+			return fmt.Errorf("remove an old snapshot: %w", err)
+		}
+		if err := os.RemoveAll(path + unfinishedTrail); err != nil {
+			return fmt.Errorf("remove an old snapshot: %w", err)
+		}
+	}
+	return nil
+}
+
+// names returns the names of the finished snapshots, the newest first. A directory with another name is an error,
+// because it may be the newest snapshot.
+func (s *snapshotFiles) names() ([]snapshotName, error) {
+	entries, err := os.ReadDir(s.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("list Raft's snapshots: %w", err)
+	}
+	var names []snapshotName
+	for _, entry := range entries {
+		name, ok := parseSnapshotName(entry.Name())
+		switch {
+		case ok:
+			names = append(names, name)
+		case entry.IsDir() && !strings.HasSuffix(entry.Name(), unfinishedTrail):
+			return nil, &DamagedSnapshotError{s.path(entry.Name()), errors.New("its name is not that of a snapshot")}
+		}
+	}
+	slices.SortFunc(names, func(a, b snapshotName) int { return b.compare(a) })
+	return names, nil
+}
+
+// recordNewest records the time of the newest snapshot.
+func (s *snapshotFiles) recordNewest(id string) {
+	if name, ok := parseSnapshotName(id); ok {
+		s.newestAt.Store(name.at)
+	}
+}
+
+// List implements raft.SnapshotStore. It returns only the newest snapshot.
+func (s *snapshotFiles) List() ([]*raft.SnapshotMeta, error) {
+	names, err := s.names()
+	if err != nil || len(names) == 0 {
+		return nil, err
+	}
+	id := names[0].String()
+	d, err := s.validDescription(id)
+	if err != nil {
+		return nil, &DamagedSnapshotError{s.path(id), err}
+	}
+	return []*raft.SnapshotMeta{&d.SnapshotMeta}, nil
+}
+
+func (s *snapshotFiles) readDescription(id string) (*snapshotDescription, error) {
+	data, err := limited.ReadSmall(filepath.Join(s.path(id), snapshotMeta))
+	if err != nil {
+		return nil, err
+	}
+	d := new(snapshotDescription)
+	return d, json.Unmarshal(data, d)
+}
+
+// validDescription reads the description of a snapshot, and compares it with the snapshot's name.
+func (s *snapshotFiles) validDescription(id string) (*snapshotDescription, error) {
+	d, err := s.readDescription(id)
+	if err != nil {
+		return nil, err
+	}
+	if d.ID != id || d.Version != raft.SnapshotVersionMax {
+		return nil, fmt.Errorf("%s describes snapshot %q in version %d", snapshotMeta, d.ID, d.Version)
+	}
+	if name, _ := parseSnapshotName(id); d.Term != name.term || d.Index != name.index {
+		return nil, fmt.Errorf("%s describes a snapshot that ends with entry %d of term %d", snapshotMeta, d.Index, d.Term)
+	}
+	return d, nil
+}
+
+// Open implements raft.SnapshotStore. It compares the state with the length and the checksum in its description.
+func (s *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	d, err := s.validDescription(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := os.Open(s.state(id))
+	if err != nil {
+		return nil, nil, err
+	}
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	size, err := io.Copy(sum, f)
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	if size != d.Size || !bytes.Equal(sum.Sum(nil), d.CRC) {
+		return nil, nil, errors.Join(fmt.Errorf("%s does not have the length and the checksum in %s", snapshotState, snapshotMeta), f.Close())
+	}
+	state := bufio.NewReader(io.NewSectionReader(f, 0, size))
+	return &d.SnapshotMeta, &completedSnapshot{Reader: state, files: []io.Closer{f}}, nil
+}
+
+// Create implements raft.SnapshotStore. cleanUp must have run.
+func (s *snapshotFiles) Create(
+	version raft.SnapshotVersion, index, term uint64, servers raft.Configuration, serversIndex uint64, t raft.Transport,
+) (raft.SnapshotSink, error) {
+	return s.writer.Create(version, index, term, servers, serversIndex, t)
+}
+
+// finish makes a written snapshot durable and the newest, and removes the oldest.
+func (s *snapshotFiles) finish(sink raft.SnapshotSink) error {
+	// Raft's store syncs its files, but not their names.
+	if err := durable.SyncDir(s.path(sink.ID()) + unfinishedTrail); err != nil {
+		return errors.Join(err, sink.Cancel())
+	}
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	s.recordNewest(sink.ID())
+	return s.removeOld()
 }
 
 func (s *snapshotFiles) path(id string) string { return filepath.Join(s.dir, id) }

@@ -45,7 +45,7 @@ func (k *snapshotSink) Close() error {
 	}
 	k.done = true
 	if k.own {
-		if err := k.complete(); err != nil {
+		if err := k.store.finish(k.SnapshotSink); err != nil {
 			return err
 		}
 		return k.store.log.trim(k.index, trailingBytes)
@@ -59,7 +59,7 @@ func (k *snapshotSink) Close() error {
 	if err != nil {
 		return errors.Join(err, k.SnapshotSink.Cancel())
 	}
-	if err := k.complete(); err != nil {
+	if err := k.store.finish(k.SnapshotSink); err != nil {
 		return err
 	}
 	k.store.rememberVerified(k.ID(), x)
@@ -74,15 +74,6 @@ func (k *snapshotSink) Close() error {
 		return nil
 	}
 	return k.store.log.chain.FollowSnapshot(k.index)
-}
-
-// complete makes the written file durable and the newest snapshot.
-func (k *snapshotSink) complete() error {
-	err := k.SnapshotSink.Close()
-	if err == nil {
-		k.store.recordNewest(k.ID())
-	}
-	return err
 }
 
 // verify verifies the received snapshot.

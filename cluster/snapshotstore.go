@@ -52,32 +52,41 @@ func newSnapshotStore(inner *snapshotFiles, log *guardedLog, r *replica, o *inco
 	}
 }
 
-// fitLog makes the log consistent with the newest snapshot before Raft is opened.
-func (s *snapshotStore) fitLog() error {
-	if err := s.checkDescriptions(); err != nil {
-		return err
-	}
-	kept, err := s.List()
+// inspectLog compares the log with the newest snapshot, and changes nothing. It returns an error if entries are missing
+// between them.
+func (s *snapshotStore) inspectLog() (fit int, err error) {
+	index, term, err := s.newestEnd()
 	if err != nil {
-		return fmt.Errorf("list Raft's snapshots: %w", err)
-	}
-	var index, term uint64
-	if len(kept) > 0 {
-		index, term = kept[0].Index, kept[0].Term
+		return 0, err
 	}
 	first, err := s.log.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("read Raft's log: %w", err)
+		return 0, fmt.Errorf("read Raft's log: %w", err)
 	}
 	if first > index+1 {
-		return fmt.Errorf("raft's log begins at entry %d and the newest snapshot ends with entry %d: a snapshot is missing, "+
+		return 0, fmt.Errorf("raft's log begins at entry %d and the newest snapshot ends with entry %d: a snapshot is missing, "+
 			"or an older one was put back: %s", first, index, rebuildAdvice)
 	}
-	if len(kept) == 0 {
-		return nil
+	return compareLog(s.log, index, term)
+}
+
+// newestEnd returns the last entry of the newest snapshot, or zeros if there is none.
+func (s *snapshotStore) newestEnd() (index, term uint64, err error) {
+	kept, err := s.List()
+	if err != nil || len(kept) == 0 {
+		return 0, 0, err
 	}
-	fit, err := compareLog(s.log, index, term)
+	return kept[0].Index, kept[0].Term, nil
+}
+
+// fitLog makes the log consistent with the newest snapshot before Raft is opened.
+func (s *snapshotStore) fitLog() error {
+	fit, err := s.inspectLog()
 	if err != nil || fit == logFits {
+		return err
+	}
+	index, _, err := s.newestEnd()
+	if err != nil {
 		return err
 	}
 	return s.dropEntries(fit, index)

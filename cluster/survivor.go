@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -90,7 +89,7 @@ func (s *Survivor) findEnd() error {
 		s.Term = l.Term
 		return err
 	}
-	files, err := openSnapshotFiles(s.dir.raft(), slog.New(slog.DiscardHandler))
+	files, err := inspectSnapshotFiles(s.dir.raft())
 	if err != nil {
 		return err
 	}
@@ -222,7 +221,7 @@ func (s *Survivor) lastNote(p *policychain.Prover, j *journal.Journal) ([]byte, 
 
 // restore installs the newest snapshot and returns the index of the next entry in the log.
 func (s *Survivor) restore(r *replica) (next uint64, err error) {
-	files, err := openSnapshotFiles(s.dir.raft(), slog.New(slog.DiscardHandler))
+	files, err := inspectSnapshotFiles(s.dir.raft())
 	if err != nil {
 		return 0, err
 	}
