@@ -43,6 +43,7 @@ var layers = [][]layer{
 	{
 		{path: "internal/limited", what: "whole inputs up to a limit"},
 		{path: "internal/wait", what: "pauses that end with a context"},
+		{path: "internal/retryafter", what: "the pause that an HTTP response asks for"},
 		{path: "internal/format", what: "the versions of local files"},
 		{path: "internal/claim", what: "the sums and samples of claims"},
 		{path: "transport/internal/feed", what: "the compact form of open readings"},
