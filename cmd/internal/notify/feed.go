@@ -35,6 +35,9 @@ type Feed struct {
 	Client  *client.Client // with a genesis
 	Cluster string
 	Path    string // of the file with the position
+	// Handover is the file in which a feed leaves its position if its webhook is gone. The next feed that has no
+	// position begins there. It is empty if the receivers share Path.
+	Handover string
 	// After is the leaf after which a feed without that file begins, or [client.FromNow].
 	After    uint64
 	Only     []string      // see [Selects]
@@ -42,6 +45,7 @@ type Feed struct {
 	Receiver Receiver
 
 	Started   func(next uint64, resumed bool)
+	TakenOver func()            // the position comes from Handover
 	Delivered func(Event) error // its error ends the feed
 	Failed    func(err error, again time.Duration)
 }
@@ -51,6 +55,7 @@ type feedRun struct {
 	Feed
 	at       position
 	savedAt  time.Time
+	tookOver bool // at is the position in Handover
 	verifier *receipt.Verifier
 	claims   claimFinder
 }
@@ -59,7 +64,7 @@ type feedRun struct {
 var errNewEra = errors.New("a new era has begun")
 
 // Run delivers events until ctx ends, and then returns nil. It retries failed requests and deliveries. It returns an
-// error if the cluster keeps rejecting the key, or if the position cannot be saved.
+// error if the cluster keeps rejecting the key, if the position cannot be saved, or if the webhook is gone ([IsGone]).
 func (f Feed) Run(ctx context.Context) (err error) {
 	lock := flock.New(f.Path + ".lock")
 	if locked, err := lock.TryLock(); err != nil || !locked {
@@ -70,12 +75,24 @@ func (f Feed) Run(ctx context.Context) (err error) {
 	if r.at, err = readPosition(f.Path, f.Cluster); err != nil {
 		return err
 	}
+	if err := r.takeOver(); err != nil {
+		return err
+	}
 	if r.at.Next > 0 {
 		f.Started(r.at.Next, true)
 	}
+	err = r.repeat(ctx)
+	if IsGone(err) {
+		return errors.Join(err, r.handOver())
+	}
+	return err
+}
+
+// repeat follows the journal again after each failure that a repetition can end.
+func (r *feedRun) repeat(ctx context.Context) error {
 	for failures, refusals := 1, 0; ; failures++ {
 		before := r.at.Next
-		f.Client.BeginAnywhere() // so that no faulty node can stop the feed
+		r.Client.BeginAnywhere() // so that no faulty node can stop the feed
 		err := r.follow(ctx)
 		if refusals++; r.at.Next != before || !refusesKey(err) {
 			refusals = 0
@@ -90,7 +107,7 @@ func (f Feed) Run(ctx context.Context) (err error) {
 			failures = 1
 		}
 		pause := min(pauseAfter(err, firstPause, failures), longestNodePause)
-		f.Failed(err, pause)
+		r.Failed(err, pause)
 		if wait.Sleep(ctx, pause) != nil {
 			return nil
 		}
@@ -280,18 +297,22 @@ func (r *feedRun) prove(ctx context.Context, leaf uint64) (content receipt.Conte
 	return content, data, err
 }
 
-// deliver repeats an event until the receiver has taken it.
+// deliver repeats an event until the receiver has taken it, or is gone.
 func (r *feedRun) deliver(ctx context.Context, e Event) error {
 	m, err := e.message()
 	for failures := 1; err == nil; failures++ {
 		failed := r.Receiver(ctx, m)
 		if failed == nil {
-			err = r.Delivered(e)
+			err = errors.Join(r.endHandover(), r.Delivered(e))
 			break
+		}
+		failed = fmt.Errorf("%s: %w", m.Title, failed)
+		if IsGone(failed) {
+			return fatalError{failed}
 		}
 		pause := pauseAfter(failed, firstPause, failures)
 		if ctx.Err() == nil {
-			r.Failed(fmt.Errorf("%s: %w", m.Title, failed), pause)
+			r.Failed(failed, pause)
 		}
 		if err := wait.Sleep(ctx, pause); err != nil {
 			return err

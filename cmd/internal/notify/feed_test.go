@@ -39,11 +39,15 @@ type node struct {
 	*committee
 	server *httptest.Server
 	path   string // of the position
-	lie    func(path string, answer []byte) []byte
+	// handover is the file of that name in a feed. goneAt is the number of events after which the receiver answers 410.
+	handover string
+	goneAt   int
+	lie      func(path string, answer []byte) []byte
 }
 
 func newNode(t *testing.T) *node {
 	n := &node{committee: newCommittee(t), path: filepath.Join(t.TempDir(), "position"), lie: func(_ string, answer []byte) []byte { return answer }}
+	n.goneAt = -1
 	n.grow(t, []byte{fsm.LeafHeader}, settlement(1, 1), settlement(1, 2), settlement(2, 3))
 	n.server = httptest.NewTLSServer(n)
 	t.Cleanup(n.server.Close)
@@ -87,8 +91,11 @@ func (n *node) run(t *testing.T, most int, only ...string) (events []string, err
 	ctx, stop := context.WithCancelCause(t.Context())
 	defer stop(nil)
 	err = Feed{
-		Client: c, Cluster: n.Genesis.ClusterID(), Path: n.path, Only: only, Timeout: time.Minute,
+		Client: c, Cluster: n.Genesis.ClusterID(), Path: n.path, Handover: n.handover, Only: only, Timeout: time.Minute,
 		Receiver: func(_ context.Context, m Message) error {
+			if len(events) == n.goneAt {
+				return &statusError{status: http.StatusGone}
+			}
 			var e Event
 			must(t, json.Unmarshal(m.Body, &e))
 			if !bytes.Equal(e.Data.Receipt, n.leaves[e.Data.Leaf]) {
@@ -97,6 +104,7 @@ func (n *node) run(t *testing.T, most int, only ...string) (events []string, err
 			events = append(events, e.Type+" "+e.Data.Object)
 			return nil
 		},
+		TakenOver: func() {},
 		Started:   func(uint64, bool) {},
 		Delivered: func(Event) error { return map[bool]error{true: errEnough}[len(events) == most] },
 		Failed:    func(err error, _ time.Duration) { stop(err) },
@@ -151,6 +159,52 @@ func TestFeedContinues(t *testing.T) {
 	}
 	if got, _ := newNode(t).run(t, 2, "claim"); !slices.Equal(got, []string{all[1], all[4]}) {
 		t.Errorf("only claims: %q", got)
+	}
+}
+
+// After a 410 at any event, the next webhook begins with that one: from the same file, or from the handover.
+func TestFeedStopsAtGone(t *testing.T) {
+	n := newNode(t)
+	for at := range len(all) {
+		for _, next := range []string{"old", "new"} {
+			dir := t.TempDir()
+			n.path = filepath.Join(dir, "old")
+			n.handover = filepath.Join(dir, "handover")
+			n.goneAt = at
+			if before, err := n.run(t, len(all)); !IsGone(err) || !slices.Equal(before, all[:at]) {
+				t.Fatalf("410 at %d: %q, %v", at, before, err)
+			}
+			n.path = filepath.Join(dir, next)
+			n.goneAt = -1
+			if after, err := n.run(t, len(all)-at); !slices.Equal(after, all[at:]) {
+				t.Errorf("410 at %d, then the %s position: %q, %v", at, next, after, err)
+			}
+			n.path = filepath.Join(dir, "unrelated")
+			if got, err := n.run(t, 1); !slices.Equal(got, all[:1]) {
+				t.Errorf("410 at %d: a later receiver begins with %q: %v", at, got, err)
+			}
+		}
+	}
+}
+
+func TestHandoverKeepsTheEarlierPosition(t *testing.T) {
+	n, dir := newNode(t), t.TempDir()
+	n.handover = filepath.Join(dir, "handover")
+	for name, delivered := range map[string]int{"slow": 3, "fast": 4} {
+		n.path = filepath.Join(dir, name)
+		_, _ = n.run(t, delivered) // the last one is not saved
+	}
+	n.goneAt = 0
+	for _, name := range []string{"fast", "slow", "fast"} {
+		n.path = filepath.Join(dir, name)
+		if _, err := n.run(t, 1); !IsGone(err) {
+			t.Fatal(err)
+		}
+	}
+	n.path = filepath.Join(dir, "new")
+	n.goneAt = -1
+	if got, err := n.run(t, 1); !slices.Equal(got, all[2:3]) {
+		t.Errorf("the new webhook begins with %q: %v", got, err)
 	}
 }
 

@@ -18,7 +18,8 @@ const (
 )
 
 // A Notifier delivers the changes of conditions. It repeats a failed one until the next change of the same
-// condition replaces it. An attempt that hangs makes room, so it holds up no other condition.
+// condition replaces it. An attempt that hangs makes room, so it holds up no other condition. A webhook's
+// Retry-After and its status 410 are about the receiver, so they hold for the messages of all conditions.
 type Notifier struct {
 	receiver Receiver
 	pause    time.Duration
@@ -28,6 +29,10 @@ type Notifier struct {
 	newest  map[string]*delivery
 	queued  chan struct{} // closed when the newest message has left the queue
 	running sync.WaitGroup
+
+	mu        sync.Mutex
+	notBefore time.Time // the end of the pause that the receiver has asked for
+	gone      error     // its answer 410
 }
 
 // A delivery is one message with its attempts.
@@ -37,7 +42,7 @@ type delivery struct {
 }
 
 // NewNotifier returns a notifier whose pauses begin with the given one. It calls failed after each failed attempt,
-// with the time until the next one, or 0 after the last.
+// with the time until the next one, or 0 after the last. After an error for which [IsGone] holds, it sends nothing more.
 func NewNotifier(r Receiver, pause time.Duration, failed func(m Message, err error, again time.Duration)) *Notifier {
 	n := &Notifier{
 		receiver: r, pause: pause, failed: failed, newest: map[string]*delivery{},
@@ -82,15 +87,49 @@ func (n *Notifier) attempt(ctx context.Context, m Message, begun func()) error {
 	n.slots <- struct{}{}
 	free := sync.OnceFunc(func() { <-n.slots })
 	defer free()
-	defer time.AfterFunc(hangsAfter, free).Stop()
+	err := n.awaitReceiver(ctx)
 	begun()
-	return n.receiver(ctx, m)
+	if err != nil {
+		return err
+	}
+	defer time.AfterFunc(hangsAfter, free).Stop()
+	err = n.receiver(ctx, m)
+	n.record(err)
+	return err
+}
+
+// awaitReceiver waits until the receiver's pause is over. It returns an error if the receiver is gone.
+func (n *Notifier) awaitReceiver(ctx context.Context) error {
+	for {
+		n.mu.Lock()
+		pause := time.Until(n.notBefore)
+		gone := n.gone
+		n.mu.Unlock()
+		if gone != nil || pause <= 0 {
+			return gone
+		}
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// record keeps the parts of an attempt's result that hold for all messages.
+func (n *Notifier) record(err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if until := time.Now().Add(requestedPause(err)); until.After(n.notBefore) {
+		n.notBefore = until
+	}
+	if IsGone(err) {
+		n.gone = err
+	}
 }
 
 // repeat makes the attempts after the first one, while lasts has not ended.
 func (n *Notifier) repeat(ctx, lasts context.Context, m Message, err error) {
 	for failures := 1; err != nil && ctx.Err() == nil; failures++ {
-		if failures == MaxAttempts || lasts.Err() != nil {
+		if failures == MaxAttempts || lasts.Err() != nil || IsGone(err) {
 			n.failed(m, err, 0)
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -49,7 +50,11 @@ func TestWebhook(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Location", "/taken")
 		w.Header().Set("Retry-After", "90")
-		w.WriteHeader(map[string]int{"/taken": 204, "/moved": 302, "/busy": 429}[r.URL.Path])
+		if r.URL.Path == "/closed" {
+			w.Header().Set("Date", "Sun, 06 Nov 1994 08:49:00 GMT")
+			w.Header().Set("Retry-After", "Sun Nov  6 08:51:00 1994")
+		}
+		w.WriteHeader(map[string]int{"/taken": 204, "/moved": 302, "/busy": 429, "/closed": 503, "/gone": 410}[r.URL.Path])
 	}))
 	send := func(path string) error {
 		hook, err := Webhook(server.URL+path+"?token=SECRET", nil)
@@ -62,6 +67,12 @@ func TestWebhook(t *testing.T) {
 	}
 	if pause := pauseAfter(send("/busy"), time.Second, 1); pause != 90*time.Second {
 		t.Errorf("the pause is %s, not that of Retry-After", pause)
+	}
+	if pause := pauseAfter(send("/closed"), time.Second, 1); pause != 2*time.Minute {
+		t.Errorf("the pause is %s, and does not end at the date in Retry-After", pause)
+	}
+	if !IsGone(send("/gone")) || IsGone(send("/closed")) {
+		t.Error("only the status 410 means that a webhook is gone")
 	}
 	if server.Close(); send("/taken") == nil || strings.Contains(send("/taken").Error(), "SECRET") {
 		t.Errorf("a server that is down: %v", send("/taken"))
@@ -114,6 +125,40 @@ func TestNotifier(t *testing.T) {
 			t.Errorf("a condition that lasts was tried at %v", at)
 		}
 	})
+}
+
+// Retry-After and 410 hold for other conditions too, and for the message that replaces the refused one.
+func TestNotifierObeysTheWebhook(t *testing.T) {
+	const pause = 3 * time.Minute
+	for name, tt := range map[string]struct {
+		answer *statusError
+		want   map[string][]time.Duration
+	}{
+		"Retry-After": {
+			&statusError{status: http.StatusTooManyRequests, retryAfter: pause},
+			map[string][]time.Duration{"raised": {0}, "cleared": {pause}, "other": {pause}},
+		},
+		"410": {&statusError{status: http.StatusGone}, map[string][]time.Duration{"raised": {0}}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := &attempts{begun: time.Now(), at: map[string][]time.Duration{}}
+			receive := func(ctx context.Context, m Message) error {
+				if err := a.receive(ctx, m); m.ID != "raised" {
+					return err
+				}
+				return tt.answer
+			}
+			n := NewNotifier(receive, time.Second, func(Message, error, time.Duration) {})
+			n.Send(t.Context(), "disk", Message{ID: "raised"})
+			_ = wait.Sleep(t.Context(), time.Minute)
+			n.Send(t.Context(), "disk", Message{ID: "cleared"})
+			n.Send(t.Context(), "payer", Message{ID: "other"})
+			n.Wait()
+			if !reflect.DeepEqual(a.at, tt.want) {
+				t.Errorf("%s: the attempts were at %v, want %v", name, a.at, tt.want)
+			}
+		})
+	}
 }
 
 // The reader of the output sees its end only when the child has ended too.

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/retryafter"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
@@ -125,8 +126,7 @@ func Webhook(address string, secrets [][]byte) (Receiver, error) {
 		if answer.StatusCode/100 == 2 {
 			return nil
 		}
-		seconds, _ := strconv.ParseUint(answer.Header.Get("Retry-After"), 10, 16)
-		return &statusError{u.Host, answer.StatusCode, time.Duration(seconds) * time.Second}
+		return &statusError{u.Host, answer.StatusCode, retryafter.Pause(answer.Header, longestPause)}
 	}, nil
 }
 
@@ -141,11 +141,22 @@ func (e *statusError) Error() string {
 	return fmt.Sprintf("the webhook at %s answered %d %s", e.host, e.status, http.StatusText(e.status))
 }
 
+// IsGone reports whether a webhook answered 410, with which it asks for no further message.
+func IsGone(err error) bool {
+	answer, is := errors.AsType[*statusError](err)
+	return is && answer.status == http.StatusGone
+}
+
+// requestedPause returns the Retry-After of a failed attempt, or 0.
+func requestedPause(err error) time.Duration {
+	if answer, is := errors.AsType[*statusError](err); is {
+		return answer.retryAfter
+	}
+	return 0
+}
+
 // pauseAfter returns the time until the next attempt. It begins with first, and doubles with each failure.
 func pauseAfter(err error, first time.Duration, failures int) time.Duration {
 	pause := min(first, longestPause) << min(failures-1, 16)
-	if answer, is := errors.AsType[*statusError](err); is {
-		pause = max(pause, answer.retryAfter)
-	}
-	return min(pause, longestPause)
+	return min(max(pause, requestedPause(err)), longestPause)
 }

@@ -177,6 +177,37 @@ func TestFailedNotificationIsRepeated(t *testing.T) {
 	f.until("a second call", func() bool { return string(f.file("calls")) == "no_answer\nno_answer\n" })
 }
 
+// goneWebhook returns the flags for a webhook that answers 410.
+func (f *fund) goneWebhook() string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) }))
+	f.Cleanup(server.Close)
+	f.put("secret", "whsec_"+base64.StdEncoding.EncodeToString(webhookSecret)+"\n", 0o600)
+	return " --webhook-secret-file secret --webhook " + server.URL
+}
+
+// The status is 2, after which systemd does not restart the service.
+func TestGoneWebhookEndsTheWatchOfConditions(t *testing.T) {
+	t.Parallel()
+	f := &fund{TB: t, dir: t.TempDir()}
+	silent := httptest.NewServer(http.NotFoundHandler())
+	defer silent.Close()
+	f.expect(2, "watch --api https://"+silent.Listener.Addr().String()+f.goneWebhook(), "no_answer raised", "answered 410 Gone", "still raised")
+}
+
+// checkGoneWebhook checks that a new URL gets the event that the old one refused, although --after would skip it.
+func checkGoneWebhook(t *testing.T, f *fund) {
+	const watch = "watch --events --only claim.paid --key ann.key"
+	f.expect(2, watch+f.goneWebhook(), "claim.paid evt_", "answered 410 Gone", "continues with this event")
+	receiver := &books{t: t}
+	server := httptest.NewServer(receiver)
+	defer server.Close()
+	stop := f.background(watch + " --after now --webhook-secret-file secret --webhook " + server.URL)
+	f.until("the refused event", func() bool { return len(receiver.events()) > 0 })
+	if out := stop(); !strings.Contains(out, "takes the position of one that answered 410") {
+		t.Errorf("watch does not say where it begins:\n%s", out)
+	}
+}
+
 // A claim was paid, and a recovery loses that. Once the transfer is recorded again, the claim, its proof and its events have it.
 func TestClaimPaidBeforeARecovery(t *testing.T) {
 	t.Parallel()
@@ -213,4 +244,5 @@ func TestClaimPaidBeforeARecovery(t *testing.T) {
 	f.put("events", "", 0o600)
 	f.background("watch --events --only claim.paid --position position --key ann.key --exec", "echo $CLAIM >>events")
 	f.until("claim.paid", func() bool { return string(f.file("events")) == name+"\n" })
+	checkGoneWebhook(t, f)
 }

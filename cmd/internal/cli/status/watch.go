@@ -39,7 +39,7 @@ reports each command that waits for her signature; with that of an auditor, all 
 --events delivers settlements, payments, withdrawals, disputes and claims instead: in order and
 at least once, each with an id and its proven receipt. An event is repeated until the program
 exits with 0, or the webhook answers with a status from 200 to 299. After a restart, watch
-continues where it was.
+continues where it was. A webhook that answers 410 ends watch with status 2.
 
    tallyvault watch --events --webhook https://books.example.org/tallyvault \
       --webhook-secret-file webhook.secret --key auditor.key --genesis genesis.json
@@ -97,13 +97,22 @@ type conditionEvent struct {
 	api.Condition
 }
 
-// watchConditions prints each change of a condition, and gives it to the receiver if there is one. Critical ones come first.
+// webhookGone returns the error for a webhook that answered 410. Its URL is a setting that only a person can correct.
+// So the exit status is 2, after which systemd does not start the service again.
+func webhookGone(err error, afterwards string) error {
+	gone := shell.Usage("%v, so it wants no further messages, and watch has stopped", err)
+	return shell.WithAdvice(gone, "Ask the receiver's operator for the right URL, and start watch with it as --webhook. %s", afterwards)
+}
+
+// watchConditions prints each change of a condition, and gives it to the receiver if there is one.
 func watchConditions(c *cli.Context, receiver notify.Receiver) error {
-	poller, err := newPoller(c)
-	if err != nil {
-		return err
-	}
+	ctx, stop := context.WithCancelCause(c.Context)
+	c.Context = ctx // ends the poller too
 	notifier := notify.NewNotifier(receiver, max(c.Duration("every"), time.Second), func(m notify.Message, err error, again time.Duration) {
+		if notify.IsGone(err) {
+			stop(fmt.Errorf("%s: %w", m.Title, err))
+			return
+		}
 		text, _ := words.Cause(err)
 		next := "It is not repeated."
 		if again > 0 {
@@ -112,8 +121,24 @@ func watchConditions(c *cli.Context, receiver notify.Receiver) error {
 		shell.PrintMessage(c, "%s: %s. %s\n", m.Title, text, next)
 	})
 	defer notifier.Wait()
-	ctx, cancel := context.WithCancel(c.Context)
-	defer cancel()
+	defer stop(nil)
+	err := followConditions(c, func(subject string, m notify.Message) {
+		if receiver != nil {
+			notifier.Send(ctx, subject, m)
+		}
+	})
+	if cause := context.Cause(ctx); notify.IsGone(cause) {
+		return webhookGone(cause, "It then reports all conditions that are still raised.")
+	}
+	return err
+}
+
+// followConditions prints and sends each change of a condition. Critical ones come first.
+func followConditions(c *cli.Context, send func(subject string, m notify.Message)) error {
+	poller, err := newPoller(c)
+	if err != nil {
+		return err
+	}
 	seen := conditionSet{}
 	return poller.repeat(func(out clusterStatus, first bool) error {
 		if r := refusalOf(out.Nodes); first && r != nil && out.Answering == 0 {
@@ -127,9 +152,7 @@ func watchConditions(c *cli.Context, receiver notify.Receiver) error {
 			if err != nil {
 				return err
 			}
-			if receiver != nil {
-				notifier.Send(ctx, e.Condition.Condition+" "+e.Object, e.message(line))
-			}
+			send(e.Condition.Condition+" "+e.Object, e.message(line))
 		}
 		return nil
 	})

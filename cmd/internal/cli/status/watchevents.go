@@ -66,7 +66,7 @@ func watchEvents(c *cli.Context, receiver notify.Receiver) error {
 	if err != nil {
 		return err
 	}
-	path, err := positionFile(c, g.ClusterID())
+	path, handover, err := positionFiles(c, g.ClusterID())
 	if err != nil {
 		return err
 	}
@@ -78,9 +78,26 @@ func watchEvents(c *cli.Context, receiver notify.Receiver) error {
 	if receiver == nil {
 		receiver = func(context.Context, notify.Message) error { return nil }
 	}
+	feed := printingFeed(c, path)
+	feed.Client = node
+	feed.Cluster = g.ClusterID()
+	feed.Handover = handover
+	feed.Receiver = receiver
+	err = feed.Run(c.Context)
+	if notify.IsGone(err) {
+		return webhookGone(err, fmt.Sprintf("It then continues with this event: the position is kept in %s.", path))
+	}
+	return err
+}
+
+// printingFeed returns a feed with the settings of the flags, which prints its progress.
+func printingFeed(c *cli.Context, path string) notify.Feed {
 	after, _ := firstPosition(c) // checkEventFlags has accepted it
 	return notify.Feed{
-		Client: node, Cluster: g.ClusterID(), Path: path, After: after, Only: c.StringSlice("only"), Timeout: c.Duration("timeout"), Receiver: receiver,
+		Path: path, After: after, Only: c.StringSlice("only"), Timeout: c.Duration("timeout"),
+		TakenOver: func() {
+			shell.PrintMessage(c, "This webhook takes the position of one that answered 410. To begin anew instead, name a new file with --position.\n")
+		},
 		Started: func(next uint64, resumed bool) {
 			shell.PrintMessage(c, "%s after leaf %d. The position is in %s.\n", map[bool]string{false: "Beginning", true: "Continuing"}[resumed], next-1, path)
 			if resumed && c.IsSet("after") {
@@ -92,25 +109,32 @@ func watchEvents(c *cli.Context, receiver notify.Receiver) error {
 			text, _ := words.Cause(err)
 			shell.PrintMessage(c, "%s. Next attempt in %s.\n", strings.TrimSuffix(text, "."), again)
 		},
-	}.Run(c.Context)
+	}
 }
 
-// positionFile returns --position, or a file that only this receiver of these events uses. So a trial with another
-// program cannot use up the events of the real one.
-func positionFile(c *cli.Context, cluster string) (string, error) {
+// positionFiles returns --position, or a file that only this receiver of these events uses. So a trial with another
+// program cannot use up the events of the real one. Such a file changes with the URL, so all webhooks for these events
+// also share one for [notify.Feed.Handover].
+func positionFiles(c *cli.Context, cluster string) (position, handover string, err error) {
 	if c.IsSet("position") {
-		return c.String("position"), nil
+		return c.String("position"), "", nil
 	}
 	saved, err := settings.SavedFile()
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(saved), 0o700)
 	}
 	if err != nil {
-		return "", shell.Usage("--position must be given, since there is no configuration directory for it: %v", err)
+		return "", "", shell.Usage("--position must be given, since there is no configuration directory for it: %v", err)
 	}
 	key, _ := filepath.Abs(shell.ReadingKey(c))
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append([]string{cluster, key, c.String("exec"), c.String("webhook")}, c.StringSlice("only")...)))
-	return filepath.Join(filepath.Dir(saved), fmt.Sprintf("events-%x.json", sum[:6])), nil
+	file := func(prefix, webhook string) string {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q", append([]string{cluster, key, c.String("exec"), webhook}, c.StringSlice("only")...)))
+		return filepath.Join(filepath.Dir(saved), fmt.Sprintf("%s-%x.json", prefix, sum[:6]))
+	}
+	if c.IsSet("webhook") {
+		handover = file("gone", "")
+	}
+	return file("events", c.String("webhook")), handover, nil
 }
 
 func printEvent(c *cli.Context, e notify.Event) error {
