@@ -94,6 +94,23 @@ type Raise struct {
 	FromHeight uint64
 }
 
+// DueAt reports whether the raise can become active at a height.
+func (r Raise) DueAt(height uint64) bool { return r.FromHeight <= height }
+
+// KnownWith reports whether a program with these newest rules knows those of the raise.
+func (r Raise) KnownWith(newest uint32) bool { return newest >= r.Number }
+
+// Support takes the newest rules that active nodes state in one tick. It returns how many of these nodes know the
+// rules of the raise, and whether they activate it once it is due. needed is k.
+func (r Raise) Support(stated []uint32, needed int) (know int, enough bool) {
+	for _, newest := range stated {
+		if r.KnownWith(newest) {
+			know++
+		}
+	}
+	return know, know >= needed
+}
+
 // activeRules are the rules that a state follows.
 type activeRules struct {
 	number  uint32
@@ -128,7 +145,7 @@ func (m *Machine) CheckRules() error { return m.state.checkRules() }
 func (s *state) checkRules() error { return KnowsRules(s.rules.number, s.rules.release) }
 
 func (s *state) raiseDue() bool {
-	return s.rules.next != Raise{} && s.rules.next.FromHeight <= s.clock.height
+	return s.rules.next != Raise{} && s.rules.next.DueAt(s.clock.height)
 }
 
 // checkCommandRules refuses a command that the active rules do not contain.
@@ -187,16 +204,16 @@ func (a *apply) activateRules() {
 	if !a.s.raiseDue() {
 		return
 	}
-	next, know := a.s.rules.next, uint32(0)
+	var stated []uint32
 	for _, st := range a.entry.ClockStatements { // only active nodes make these
-		if st.Rules >= next.Number {
-			know++
-		}
+		stated = append(stated, st.Rules)
 	}
-	if int(know) < a.s.needed() {
+	next := a.s.rules.next
+	know, enough := next.Support(stated, a.s.needed())
+	if !enough {
 		return
 	}
-	a.receipt(KindRules, &RulesReceipt{ReceiptHead: a.head(KindRules), Rules: next.Number, Release: next.Release, Nodes: know})
+	a.receipt(KindRules, &RulesReceipt{ReceiptHead: a.head(KindRules), Rules: next.Number, Release: next.Release, Nodes: uint32(know)})
 	a.s.useRules(activeRules{number: next.Number, release: next.Release})
 }
 

@@ -30,6 +30,7 @@
 //	corrections.go             corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
+//	raise.go                   the nodes that new rules stop, and the wait for their activation
 //	markets.go                 markets and meters, with marketstate.go, meters.go, meterfacts.go and exchange.go
 //	votes.go, disputes.go      votes, decisions and the removal of an oracle, with the reads in claimstate.go
 package review

@@ -136,7 +136,7 @@ var rows = map[fsm.Type]row{
 
 	// The committee.
 	fsm.TypeReplaceNode: {}, fsm.TypeCancelReplacement: {}, fsm.TypeAddNodes: {}, fsm.TypeRemoveNodes: {}, fsm.TypeSetWitnesses: {},
-	fsm.TypeRaiseRules: {cause: (*reviewer).skippedRules, triesFirstOnly: true},
+	fsm.TypeRaiseRules: {cautions: (*reviewer).activations, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
 }
 
 // of adapts a function for the payload of one command to a row.
@@ -151,7 +151,7 @@ type Demand int
 const (
 	NoNode       Demand = iota
 	AsksNode            // a node adds checks
-	ComparesMuch        // without a node, the signer misses facts of the books or the markets
+	ComparesMuch        // without a node, the signer misses facts of the books, the markets or the nodes
 	Guarded             // without a node, money could be lost
 )
 

@@ -211,11 +211,3 @@ func (r *reviewer) allAdminsNeeded(context.Context) error {
 	}
 	return nil
 }
-
-func (r *reviewer) skippedRules(ctx context.Context, c *fsm.Command) string {
-	b := c.Body().(*fsm.RaiseRules)
-	if s, err := r.Node.Status(ctx); err != nil || b.Rules <= s.Rules.Active+1 {
-		return ""
-	}
-	return fmt.Sprintf("rules %d must be active before rules %d", b.Rules-1, b.Rules)
-}

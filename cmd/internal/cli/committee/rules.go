@@ -40,10 +40,11 @@ func rulesRaiseCommand() *cli.Command {
 	return &cli.Command{
 		Name: "raise", Usage: "create the command that activates the next rules",
 		Description: `The rules become active as soon as enough nodes know them, and not before --in is over. Nodes
-with an older release stop then, until they are upgraded. The activation cannot be undone.
-Before it, "tallyvault rules keep" withdraws the decision. A new cluster begins with rules 1,
-so its admins run this once with --newest. If that takes several steps, each admin still signs
-after one question, and the program of the last one sends them in order.
+with an older release stop then, until they are upgraded; each signer sees their names. The
+activation cannot be undone. Before it, the decision waits without a time limit, and
+"tallyvault rules keep" withdraws it. A new cluster begins with rules 1, so its admins run this
+once with --newest. If that takes several steps, each admin still signs after one question, and
+the program of the last one sends them in order.
 
    tallyvault rules raise --newest --key ann.key --genesis genesis.json --post
    tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
@@ -88,9 +89,6 @@ func raiseRules(c *cli.Context, r committeeRules) error {
 	steps, err := r.stepsTo(target, c.Duration("in"))
 	if err != nil {
 		return err
-	}
-	if behind := r.behind(target); len(behind) > 0 {
-		shell.PrintMessage(c, "These nodes do not know rules %d and will stop: %s.\n", target, strings.Join(behind, ", "))
 	}
 	return signing.RunSeveral(c, "raise_rules", len(steps), func(i int, h fsm.ThresholdHeader) any {
 		steps[i].ThresholdHeader = h
@@ -180,20 +178,12 @@ func rulesIn(s api.Status) committeeRules {
 	return r
 }
 
-// behind returns the nodes that do not know the rules with a number.
-func (r committeeRules) behind(rules uint32) (names []string) {
-	for _, n := range r.Nodes {
-		if n.Known < rules {
-			names = append(names, n.Node)
-		}
-	}
-	return names
-}
-
 func (r committeeRules) String() string {
 	var b strings.Builder
 	rows := [][]string{{"node", "release", "knows rules up to"}}
+	var stated []uint32
 	for _, n := range r.Nodes {
+		stated = append(stated, n.Known)
 		known := fmt.Sprint(n.Known)
 		if !n.Running {
 			known += " (silent)"
@@ -201,12 +191,12 @@ func (r committeeRules) String() string {
 		rows = append(rows, []string{n.Node, n.Release, known})
 	}
 	fmt.Fprintf(&b, "The committee follows rules %d.\n\n%s", r.Active, shell.Table(rows))
-	know := len(r.Nodes) - len(r.behind(r.Active+1))
+	know, enough := fsm.Raise{Number: r.Active + 1}.Support(stated, r.Needed)
 	switch {
 	case r.Next != nil:
 		fmt.Fprintf(&b, "\nRules %d become active at height %s or later, once %s in operation know them.\n",
 			r.Next.Rules, phrase.Number(uint64(r.Next.FromHeight)), phrase.Count(uint64(r.Needed), "node"))
-	case know >= r.Needed:
+	case enough:
 		fmt.Fprintf(&b, "\n%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise --newest --post\n", phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
 	case know > 0:
 		fmt.Fprintf(&b, "\nRules %d can be activated once %s know them.\n", r.Active+1, phrase.Count(uint64(r.Needed), "node"))

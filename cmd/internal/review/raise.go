@@ -1,0 +1,166 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// unreadReleases is the note for the signer of an activation who has no answer of a node.
+const unreadReleases = "NOT KNOWN which nodes an activation would stop, and how long it would wait for enough upgraded ones. " +
+	"Check that with tallyvault rules show."
+
+// activations names the nodes that each raise stops, and says what it waits for.
+func (r *reviewer) activations(ctx context.Context) error {
+	status, err := r.Node.Status(ctx)
+	if err != nil {
+		return err
+	}
+	committee, err := client.Read(ctx, r.Node, api.GetNodes, nil)
+	if err != nil {
+		return err
+	}
+	r.describeActivations(bodies[fsm.RaiseRules](r), status, committee.Nodes)
+	return nil
+}
+
+func (r *reviewer) describeActivations(raises []*fsm.RaiseRules, s api.Status, members []api.Node) {
+	waits := false
+	for _, b := range raises {
+		if b.Rules <= s.Rules.Active {
+			continue // a withdrawal, or too late
+		}
+		raise := fsm.Raise{Number: b.Rules, Release: b.Release, FromHeight: b.FromHeight}
+		nodes := sortNodes(raise, s, members)
+		r.nameStopping(raise, nodes)
+		if r.describeWait(raise, s, nodes) {
+			waits = true
+		}
+	}
+	if waits {
+		r.remark("A decision that waits never expires. Until the activation, the admins can withdraw it: tallyvault rules keep --post")
+	}
+}
+
+// nodesByRules are the names of a committee's nodes, by their relation to the rules of a raise.
+type nodesByRules struct {
+	knowing       []string // running and active; they activate the rules
+	behind        []string // running
+	silentBehind  []string // at their last report
+	silentKnowing []string // at their last report
+	unknown       []string // without a report
+
+	stated []uint32 // the newest rules of each running active node, as it would state them in a tick
+}
+
+func sortNodes(raise fsm.Raise, s api.Status, members []api.Node) (n nodesByRules) {
+	reports := map[string]api.Peer{s.Node: {Reached: true, KnownRules: s.Rules.Known}}
+	for _, p := range s.Peers {
+		reports[p.Node] = p
+	}
+	for _, m := range members {
+		report := reports[m.Node]
+		active := m.Standing == fsm.Active
+		if active && report.Reached {
+			n.stated = append(n.stated, report.KnownRules)
+		}
+		knows := raise.KnownWith(report.KnownRules)
+		switch {
+		case m.Standing == fsm.Retired:
+		case report.KnownRules == 0:
+			n.unknown = append(n.unknown, m.Node)
+		case !knows && report.Reached:
+			n.behind = append(n.behind, m.Node)
+		case !knows:
+			n.silentBehind = append(n.silentBehind, m.Node)
+		case !report.Reached:
+			n.silentKnowing = append(n.silentKnowing, m.Node)
+		case active:
+			n.knowing = append(n.knowing, m.Node)
+		}
+	}
+	return n
+}
+
+// nameStopping names the nodes that stop at an activation, and those for which that is not known.
+func (r *reviewer) nameStopping(raise fsm.Raise, n nodesByRules) {
+	if len(n.behind) > 0 {
+		r.add(Caution, "These nodes do not know rules %d and will stop: %s. They stop at the activation, and continue with release %s or a newer one.",
+			raise.Number, nodeList(n.behind), phrase.Escape(raise.Release))
+	}
+	if len(n.silentBehind) > 0 {
+		r.add(Caution, "These nodes are silent, and did not know rules %d at their last report: %s. They will stop unless they are upgraded.",
+			raise.Number, nodeList(n.silentBehind))
+	}
+	if len(n.unknown) > 0 {
+		r.add(Caution, "It is NOT KNOWN whether rules %d stop these nodes, since they have not reported their release: %s.",
+			raise.Number, nodeList(n.unknown))
+	}
+	if len(n.silentKnowing) > 0 {
+		r.remark("These nodes knew rules %d at their last report, but do not count while they are silent: %s.",
+			raise.Number, nodeList(n.silentKnowing))
+	}
+	if len(slices.Concat(n.behind, n.silentBehind, n.unknown)) == 0 {
+		r.remark("All nodes know rules %d, so none will stop.", raise.Number)
+	}
+}
+
+// describeWait says when the rules become active, and reports whether the decision waits.
+func (r *reviewer) describeWait(raise fsm.Raise, s api.Status, n nodesByRules) (waits bool) {
+	know, enough := raise.Support(n.stated, s.CosignersNeeded)
+	due := raise.DueAt(uint64(s.Height))
+	if earlier := s.Rules.Next; earlier != nil && earlier.Rules == raise.Number {
+		r.remark("Rules %d are decided already, from height %s on. This replaces that decision.", raise.Number, phrase.Number(uint64(earlier.FromHeight)))
+	}
+	if !due {
+		r.remark("The decision for rules %d waits until height %s, which is %s from now.",
+			raise.Number, phrase.Number(raise.FromHeight), timeUntil(raise.FromHeight, s))
+	}
+	switch {
+	case !enough:
+		r.add(Warning, "the decision for rules %d WAITS: %d running nodes must know them, and now %s. "+
+			"Once enough do, the rules become active without another signature.", raise.Number, s.CosignersNeeded, whoKnows(n.knowing))
+	case due && raise.FromHeight > 0:
+		r.remark("Height %s has passed, so no time is left for upgrades: rules %d become active at once.", phrase.Number(raise.FromHeight), raise.Number)
+	case due:
+		r.remark("Enough nodes know rules %d, so they become active at once.", raise.Number)
+	}
+	if enough && know == s.CosignersNeeded && know < len(n.stated) {
+		r.add(Caution, "With rules %d only %s go on of the running nodes, and the committee needs all of them.", raise.Number, nodeList(n.knowing))
+	}
+	return !due || !enough
+}
+
+func whoKnows(knowing []string) string {
+	if len(knowing) == 0 {
+		return "none does"
+	}
+	return fmt.Sprintf("only %s %s", nodeList(knowing), phrase.Verb(uint64(len(knowing)), "does", "do"))
+}
+
+// timeUntil returns the time until a later height.
+func timeUntil(height uint64, s api.Status) string {
+	const century = 100 * 365 * 24 * time.Hour
+	blocks := height - uint64(s.Height)
+	if s.BlockMs > 0 && blocks > uint64(century.Milliseconds()/s.BlockMs) {
+		return "more than a century"
+	}
+	return phrase.About(int64(blocks) * s.BlockMs)
+}
+
+func nodeList(names []string) string { return phrase.List(words.Each(names, phrase.Escape), "and") }
+
+func (r *reviewer) skippedRules(ctx context.Context, c *fsm.Command) string {
+	b := c.Body().(*fsm.RaiseRules)
+	if s, err := r.Node.Status(ctx); err != nil || b.Rules <= s.Rules.Active+1 {
+		return ""
+	}
+	return fmt.Sprintf("rules %d must be active before rules %d", b.Rules-1, b.Rules)
+}
