@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/mirror"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -25,7 +26,8 @@ func MirrorCommand() *cli.Command {
 		Description: `Writes the newest checkpoint, its policy and the tiles of hashes (c2sp.org/tlog-tiles),
 and verifies all of them. With this copy everybody can check that the journal only grows,
 without a node. It shows when records were made, and nothing of their content. No key is
-needed. Run it again to add what is new:
+needed. Run it again to add what is new. Each run also checks all older tiles on the disk,
+and fetches a damaged or missing one again:
 
    tallyvault mirror /var/www/journal --genesis genesis.json
 
@@ -49,6 +51,7 @@ type writtenMirror struct {
 	Leaves     uint64   `json:"leaves"`
 	Added      uint64   `json:"added"`
 	CosignedBy []string `json:"cosigned_by"`
+	Repaired   []string `json:"repaired,omitempty"`
 }
 
 func writeMirror(c *cli.Context) error {
@@ -75,12 +78,21 @@ func writeMirror(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("verifying the checkpoint: %w", err)
 	}
-	before, err := m.Write()
+	written, err := m.Write(c.Context)
 	progress.End()
+	printRepaired(c, written.Repaired)
 	if err != nil {
 		return explainMirror(fmt.Errorf("writing the mirror: %w", err))
 	}
-	return printMirror(c, writtenMirror{m.Dir, m.Entries, m.Checkpoint.Size, m.Checkpoint.Size - before, cosigners})
+	return printMirror(c, writtenMirror{m.Dir, m.Entries, m.Checkpoint.Size, m.Checkpoint.Size - written.Before, cosigners, written.Repaired})
+}
+
+func printRepaired(c *cli.Context, files []string) {
+	if len(files) == 0 {
+		return
+	}
+	shell.PrintMessage(c, "warning: repaired %s that the mirror had damaged or missing. Check its disk, and who can write there.\n  %s\n",
+		phrase.Count(uint64(len(files)), "file"), strings.Join(words.FirstOf(files, words.ShownProblems), "\n  "))
 }
 
 // verifyMirrored verifies the note of a mirror, and adds its checkpoint, its policy, and the verified part of the chain.
@@ -115,8 +127,8 @@ func verifyMirrored(m *mirror.Mirror, g *genesis.Signed, chain api.PolicyChain) 
 func explainMirror(err error) error {
 	switch {
 	case errors.Is(err, mirror.ErrOtherHistory):
-		return shell.WithAdvice(err, "Keep the directory: it is unchanged. Unless it is the mirror of another cluster, or records were lost in a recovery, "+
-			"its checkpoint proves that the committee has signed two histories. Begin a new mirror in another directory.")
+		return shell.WithAdvice(err, "Keep the directory: it is unchanged. Unless it is the mirror of another cluster, its file checkpoint is damaged, "+
+			"or records were lost in a recovery, that checkpoint proves that the committee has signed two histories. Begin a new mirror in another directory.")
 	case errors.Is(err, mirror.ErrForged):
 		return shell.WithAdvice(err, "Use another node with --api URL, and report this one to its operator.")
 	}

@@ -7,12 +7,14 @@
 //	tile/L/N[.p/W]      hashes
 //	tile/entries/N      the leaves themselves, only in a private mirror
 //
-// Each tile is verified against the checkpoint before it is written. A later run adds only what is new, and refuses a
-// checkpoint that does not continue the one in the directory.
+// Each tile is verified against the checkpoint before it is written. A later run refuses a checkpoint that does not
+// continue the one in the directory. It verifies all stored tiles again, and fetches those that are new, damaged or
+// missing. Of the others it fetches only the few at the right end of the tree.
 package mirror
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -44,51 +46,68 @@ type Mirror struct {
 	// Checkpoint is the content of Note, which the caller has verified.
 	Checkpoint          proof.Checkpoint
 	Note, Policy, Chain []byte
-	Progress            func(done, total uint64) // in tiles
+	Progress            func(done, total uint64) // in leaves
 }
 
 // ErrOtherHistory reports a checkpoint that does not continue the one in the directory.
 var ErrOtherHistory = errors.New("the journal does not continue the checkpoint in the mirror")
 
-// Write updates the directory, and returns how many leaves it had before.
-func (m *Mirror) Write() (before uint64, err error) {
+// Written is the result of [Mirror.Write].
+type Written struct {
+	Before   uint64   // leaves that the mirror had
+	Repaired []string // files that were damaged or missing, and are right again; also set after an error
+}
+
+// Write updates the directory.
+func (m *Mirror) Write(ctx context.Context) (Written, error) {
 	old, err := m.open()
 	if err != nil {
-		return 0, err
+		return Written{}, err
 	}
-	if old.Size > m.Checkpoint.Size && old.Origin != m.Checkpoint.Origin {
-		return 0, ErrOtherHistory
-	}
-	if old.Size > m.Checkpoint.Size {
-		return 0, fmt.Errorf("the mirror has %d leaves, and the node only %d: try again later, or with another node", old.Size, m.Checkpoint.Size)
-	}
-	if old.Size > 0 {
-		root, err := m.Source.Root(old.Size)
-		if err != nil {
-			return 0, err
-		}
-		if root != old.Root {
-			return 0, ErrOtherHistory
-		}
-	}
-	if err := os.MkdirAll(m.Dir, m.mode()); err != nil {
-		return 0, err
+	if err := m.checkContinues(old); err != nil {
+		return Written{}, err
 	}
 	if err := format.StampDir(m.Dir, m.mode()&^0o111); err != nil {
-		return 0, err
+		return Written{}, err
 	}
-	if err := m.copyTiles(old.Size); err != nil {
-		return 0, err
+	u := &update{Mirror: m, old: old.Size}
+	err = u.run(ctx)
+	if err == nil {
+		err = m.writeProof()
 	}
+	if err == nil {
+		err = u.removeObsolete()
+	}
+	return Written{old.Size, u.repaired}, err
+}
+
+// checkContinues refuses a journal that does not begin with the leaves of an older checkpoint.
+func (m *Mirror) checkContinues(old proof.Checkpoint) error {
+	switch {
+	case old.Size == 0:
+		return nil
+	case old.Size > m.Checkpoint.Size && old.Origin != m.Checkpoint.Origin:
+		return ErrOtherHistory
+	case old.Size > m.Checkpoint.Size:
+		return fmt.Errorf("the mirror has %d leaves, and the node only %d: try again later, or with another node", old.Size, m.Checkpoint.Size)
+	}
+	root, err := m.Source.Root(old.Size)
+	if err == nil && root != old.Root {
+		return ErrOtherHistory
+	}
+	return err
+}
+
+func (m *Mirror) writeProof() error {
 	for _, file := range []struct {
 		name    string
 		content []byte
 	}{{"policy-chain.json", m.Chain}, {"policy", m.Policy}, {"checkpoint", m.Note}} {
 		if err := m.write(file.name, file.content); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	return old.Size, m.removePartialTiles(old.Size)
+	return nil
 }
 
 // open checks that the directory is new or a mirror of the same kind, and returns its checkpoint.
@@ -111,7 +130,8 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	case private && !m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: give --entries, or name another directory", m.Dir)
 	case !private && m.Entries:
-		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries", m.Dir)
+		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries. "+
+			"If it is a private one that has lost tile/entries, create that directory again", m.Dir)
 	}
 	note, err := limited.ReadSmall(m.path("checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,7 +140,11 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	if err != nil {
 		return proof.Checkpoint{}, err
 	}
-	return proof.ReadCheckpoint(note)
+	old, err := proof.ReadCheckpoint(note)
+	if err != nil {
+		return old, fmt.Errorf("%s is damaged: %w; remove this file, and the next run checks all tiles and writes it again", m.path("checkpoint"), err)
+	}
+	return old, nil
 }
 
 // create begins a mirror. Its first directory shows its kind.

@@ -1,11 +1,15 @@
 package mirror
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,6 +25,9 @@ type journal struct {
 	hashes []tlog.Hash
 	text   string // begins each leaf
 	forged string // the path of a tile with a wrong last byte
+
+	fetched []string // paths
+	written Written  // by the last run
 }
 
 func newJournal(text string, size int64) *journal {
@@ -51,6 +58,7 @@ func (j *journal) Tile(t tlog.Tile) (data []byte, err error) {
 		leaf := j.leaf(t.N*full + int64(i))
 		data = append(binary.BigEndian.AppendUint16(data, uint16(len(leaf))), leaf...)
 	}
+	j.fetched = append(j.fetched, client.TilePath(t))
 	if client.TilePath(t) == j.forged {
 		data[len(data)-1]++
 	}
@@ -64,7 +72,8 @@ func (j *journal) mirror(dir string, size uint64, entries bool) error {
 	}
 	cp := proof.Checkpoint{Origin: "o/0", Size: size, Root: root}
 	m := &Mirror{Dir: dir, Entries: entries, Source: j, Checkpoint: cp, Note: []byte(cp.Text() + "\n"), Progress: func(_, _ uint64) {}}
-	_, err = m.Write()
+	j.fetched = nil
+	j.written, err = m.Write(context.Background())
 	return err
 }
 
@@ -74,6 +83,9 @@ func TestMirrorGrows(t *testing.T) {
 	for _, size := range []uint64{1, 1, 255, 256, 300, 1_000, 65_536, 66_000} {
 		if err := j.mirror(dir, size, false); err != nil {
 			t.Fatal(size, err)
+		}
+		if len(j.written.Repaired) > 0 {
+			t.Errorf("size %d: a sound mirror was repaired: %q", size, j.written.Repaired)
 		}
 		for _, tile := range tlog.NewTiles(height, 0, int64(size)) {
 			want, _ := j.Tile(tile)
@@ -133,5 +145,114 @@ func TestMirrorOfNewerRelease(t *testing.T) {
 	err := j.mirror(dir, 30, false)
 	if tiles, _ := filepath.Glob(filepath.Join(dir, "tile/0/000.p/30")); !format.IsNewer(err) || len(tiles) > 0 {
 		t.Errorf("got %v, and the new tiles %v", err, tiles)
+	}
+}
+
+// tilesIn returns the content of all tiles and bundles by their paths.
+func tilesIn(t *testing.T, dir string) map[string]string {
+	files := map[string]string{}
+	err := fs.WalkDir(os.DirFS(dir), "tile", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		files[name] = string(content)
+		return err
+	})
+	must(t, err)
+	return files
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// damages change the content of a file. nil removes it.
+var damages = map[string]func(content []byte) []byte{
+	"missing":       func([]byte) []byte { return nil },
+	"empty":         func([]byte) []byte { return []byte{} },
+	"truncated":     func(c []byte) []byte { return c[:len(c)/2] },
+	"longer":        func(c []byte) []byte { return append(c, c...) },
+	"a flipped bit": func(c []byte) []byte { c[len(c)-1] ^= 4; return c },
+}
+
+func damage(t *testing.T, path string, change func([]byte) []byte) {
+	content, err := os.ReadFile(path)
+	must(t, err)
+	if content = change(content); content == nil {
+		must(t, os.Remove(path))
+	} else {
+		must(t, os.WriteFile(path, content, 0o600))
+	}
+}
+
+// Each damaged file is named and repaired, whether the journal stays, grows within its tile, or fills that tile.
+func TestEachDamagedTileIsRepaired(t *testing.T) {
+	const earlier, old = 520, 530
+	j, template := newJournal("leaf", 800), t.TempDir()
+	must(t, j.mirror(template, earlier, true))
+	must(t, j.mirror(template, old, true))
+	copied := func() string {
+		dir := t.TempDir()
+		must(t, os.CopyFS(dir, os.DirFS(template)))
+		return dir
+	}
+	for size, kinds := range map[uint64][]string{
+		old: slices.Collect(maps.Keys(damages)), 540: {"missing"}, 800: {"truncated"},
+	} {
+		sound := copied()
+		must(t, j.mirror(sound, size, true))
+		want, usual := tilesIn(t, sound), j.fetched
+		for name := range tilesIn(t, template) {
+			for _, kind := range kinds {
+				if kind == "missing" && strings.HasSuffix(name, fmt.Sprint(".p/", earlier%full)) {
+					continue // no checkpoint of the mirror needs it
+				}
+				dir := copied()
+				damage(t, filepath.Join(dir, name), damages[kind])
+				must(t, j.mirror(dir, size, true))
+				if !slices.Equal(j.written.Repaired, []string{name}) || !maps.Equal(tilesIn(t, dir), want) {
+					t.Errorf("size %d, %s %s: the mirror differs from a sound one, or repaired %q", size, name, kind, j.written.Repaired)
+				}
+				if len(j.fetched) > len(usual)+1 {
+					t.Errorf("size %d, %s %s: fetched %q", size, name, kind, j.fetched)
+				}
+			}
+		}
+	}
+}
+
+func TestStoredTilesAreNotFetchedAgain(t *testing.T) {
+	j, dir := newJournal("leaf", 1_300), t.TempDir()
+	j.forged = "tile/entries/003"
+	if err := j.mirror(dir, 1_300, true); !errors.Is(err, ErrForged) {
+		t.Fatal(err)
+	}
+	j.forged = ""
+	border := []string{"tile/0/005.p/20", "tile/1/000.p/5"}
+	for _, more := range [][]string{{"tile/entries/003", "tile/0/004", "tile/entries/004", "tile/entries/005.p/20"}, nil} {
+		must(t, j.mirror(dir, 1_300, true))
+		if want := slices.Concat(border, more); !slices.Equal(j.fetched, want) || len(j.written.Repaired) > 0 {
+			t.Errorf("fetched %q, want %q; repaired %q", j.fetched, want, j.written.Repaired)
+		}
+	}
+}
+
+func TestDamageThatStaysIsAnError(t *testing.T) {
+	j := newJournal("leaf", 300)
+	for name, want := range map[string]string{
+		"tile/0/000": "tile/0/000 is damaged or missing, and stays so", "tile/entries/000": "entries/000 is damaged", "checkpoint": "checkpoint is damaged",
+	} {
+		dir := t.TempDir()
+		j.forged = ""
+		must(t, j.mirror(dir, 300, true))
+		damage(t, filepath.Join(dir, name), damages["truncated"])
+		j.forged = name
+		if err := j.mirror(dir, 300, true); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

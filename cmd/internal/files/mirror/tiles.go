@@ -1,15 +1,13 @@
 package mirror
 
 import (
-	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
-	"slices"
+	"math"
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -19,45 +17,13 @@ const (
 	full   = 1 << height
 )
 
+// bundleBytes is the size of the largest entry bundle. Each leaf follows its length in two bytes.
+const bundleBytes = full * (2 + math.MaxUint16)
+
 // tileAt returns a tile of a tree of that size. Its width is 0 if the tree ends before it.
 func tileAt(level int, n int64, size uint64) tlog.Tile {
 	hashes := int64(size >> (height * level))
 	return tlog.Tile{H: height, L: level, N: n, W: int(max(0, min(full, hashes-n*full)))}
-}
-
-// newTiles returns the tiles that a larger tree has beyond an older one, from the root down.
-func newTiles(old, size uint64) []tlog.Tile {
-	tiles := tlog.NewTiles(height, int64(old), int64(size))
-	slices.SortStableFunc(tiles, func(a, b tlog.Tile) int { return b.L - a.L })
-	return tiles
-}
-
-// copyTiles writes the tiles beyond an older size. The partial tiles of all levels lead to the root together, and each
-// full tile leads to a hash in the level above it.
-func (m *Mirror) copyTiles(old uint64) error {
-	border, err := m.fetchBorder()
-	if err != nil {
-		return err
-	}
-	tiles := newTiles(old, m.Checkpoint.Size)
-	for i, t := range tiles {
-		hashes := border[t.L]
-		if t.W == full {
-			if hashes, err = m.fetchFull(t); err != nil {
-				return err
-			}
-		}
-		if err := m.write(client.TilePath(t), hashes); err != nil {
-			return err
-		}
-		if t.L == 0 && m.Entries {
-			if err := m.copyBundle(t, hashes); err != nil {
-				return err
-			}
-		}
-		m.Progress(uint64(i+1), uint64(len(tiles)))
-	}
-	return nil
 }
 
 func (m *Mirror) fetch(t tlog.Tile) ([]byte, error) {
@@ -76,9 +42,15 @@ var ErrForged = errors.New("the node sent data that do not belong to the checkpo
 
 func forged(t tlog.Tile) error { return fmt.Errorf("%w: %s", ErrForged, client.TilePath(t)) }
 
-// fetchBorder returns the verified partial tile of each level that has one.
-func (m *Mirror) fetchBorder() (map[int][]byte, error) {
-	size, border := m.Checkpoint.Size, map[int][]byte{}
+// A borderTile is the partial tile at the right end of a level.
+type borderTile struct {
+	tlog.Tile
+	hashes []byte
+}
+
+// fetchBorder returns the verified partial tile of each level that has one, from level 0 up.
+func (m *Mirror) fetchBorder() (border []borderTile, err error) {
+	size := m.Checkpoint.Size
 	var subtrees []tlog.Hash // from the smallest to the largest, so from right to left
 	for level := 0; size>>(height*level) > 0; level++ {
 		t := tileAt(level, int64(size>>(height*(level+1))), size)
@@ -89,7 +61,7 @@ func (m *Mirror) fetchBorder() (map[int][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		border[level] = data
+		border = append(border, borderTile{t, data})
 		for width := 1; width < full; width *= 2 {
 			if t.W&width != 0 {
 				rest := len(data) - width*tlog.HashSize
@@ -110,20 +82,11 @@ func (m *Mirror) fetchBorder() (map[int][]byte, error) {
 	return border, nil
 }
 
-// fetchFull returns a full tile, verified by the tile above it, which is in the mirror.
-func (m *Mirror) fetchFull(t tlog.Tile) ([]byte, error) {
-	above, err := limited.ReadSmall(m.path(client.TilePath(tileAt(t.L+1, t.N/full, m.Checkpoint.Size))))
-	if err != nil {
-		return nil, err
-	}
-	data, err := m.fetch(t)
-	if err != nil {
-		return nil, err
-	}
-	if root := rootOf(data); !bytes.HasPrefix(above[min(len(above), int(t.N%full)*tlog.HashSize):], root[:]) {
-		return nil, forged(t)
-	}
-	return data, nil
+func hashAt(hashes []byte, i int) tlog.Hash { return tlog.Hash(hashes[i*tlog.HashSize:]) }
+
+// hasRoot reports whether data are a full tile with that root.
+func hasRoot(data []byte, root tlog.Hash) bool {
+	return len(data) == full*tlog.HashSize && rootOf(data) == root
 }
 
 // rootOf returns the root above hashes, whose number is a power of two.
@@ -134,35 +97,28 @@ func rootOf(hashes []byte) tlog.Hash {
 	return tlog.NodeHash(rootOf(hashes[:len(hashes)/2]), rootOf(hashes[len(hashes)/2:]))
 }
 
-// copyBundle writes the leaves of a tile of level 0 that has these hashes.
-func (m *Mirror) copyBundle(t tlog.Tile, hashes []byte) error {
-	t.L = -1
-	data, err := m.fetch(t)
+// hasLeaves reports whether a bundle has exactly the leaves with these hashes.
+func hasLeaves(bundle, hashes []byte) bool {
+	leaves, err := client.SplitBundle(bundle, len(hashes)/tlog.HashSize)
 	if err != nil {
-		return err
-	}
-	leaves, err := client.SplitBundle(data, t.W)
-	if err != nil {
-		return forged(t)
+		return false
 	}
 	for i, leaf := range leaves {
-		if tlog.RecordHash(leaf) != tlog.Hash(hashes[i*tlog.HashSize:]) {
-			return forged(t)
+		if tlog.RecordHash(leaf) != hashAt(hashes, i) {
+			return false
 		}
 	}
-	return m.write(client.TilePath(t), data)
+	return true
 }
 
-// removePartialTiles removes the partial tiles of an older size that are full by now. Readers then take the full one.
-func (m *Mirror) removePartialTiles(old uint64) error {
-	for level := -1; level < 0 || old>>(height*level) > 0; level++ {
-		t := tileAt(max(level, 0), int64(old>>(height*(max(level, 0)+1))), m.Checkpoint.Size)
-		if t.L = level; t.W < full {
-			break
-		}
-		if err := os.RemoveAll(m.path(client.TilePath(t) + ".p")); err != nil {
-			return err
-		}
+// narrowed returns the content of a partial tile, given the verified content of a wider one at its place.
+func narrowed(t tlog.Tile, wider []byte) []byte {
+	if t.L >= 0 {
+		return wider[:t.W*tlog.HashSize]
 	}
-	return nil
+	end := 0
+	for range t.W {
+		end += 2 + int(binary.BigEndian.Uint16(wider[end:]))
+	}
+	return wider[:end]
 }
