@@ -228,7 +228,9 @@ compares every receipt and balance, as "tallyvault audit" does.
    tallyvault backup verify /srv/tallyvault-backup --full --identity backup-identity.txt
 
 Without --genesis, it trusts the genesis in the backup and prints its short hash. An encrypted
-backup takes --identity, and is decrypted in memory only.`,
+backup takes --identity, and is decrypted in memory only. Its file encrypted-backup.json, from
+which the next run continues, is checked too. Without --identity, only the hashes of the files
+are compared, and the exit status is 1.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "full", Usage: "apply all commands again, and compare the results"},
 			shell.GenesisFlag(" that the backup must belong to"), identityFlag(), shell.JSONFlag(),
@@ -256,6 +258,9 @@ func backupVerify(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if agebackup.Is(dir) && !c.IsSet("identity") {
+		return checkWithoutIdentity(c, dir)
+	}
 	stored, err := openBackup(c, dir, trusted)
 	if err != nil {
 		return err
@@ -267,11 +272,7 @@ func backupVerify(c *cli.Context) error {
 		return err
 	}
 	out := verifiedBackup{r.Genesis.ShortHash(), r.Leaves, r.Checkpoint.Size, r.SignedAt.UnixMilli(), r.Cosigners, nil}
-	text := fmt.Sprintf("The backup is complete and unchanged: %s, cosigned by %s on %s.\nIt belongs to the cluster %+q with the genesis %s.\n",
-		phrase.Count(r.Checkpoint.Size, "record"), strings.Join(r.Cosigners, ", "), words.Time(r.SignedAt.UnixMilli()), r.Genesis.Name, out.Genesis)
-	for _, e := range r.Genesis.Eras() {
-		text += fmt.Sprintf("Its genesis file also has era %d with the short hash %s.\n", e.Number, e.ShortHash())
-	}
+	text := verifiedWords(r)
 	clean := true
 	if c.Bool("full") {
 		progress := shell.NewProgress(c)
@@ -288,4 +289,17 @@ func backupVerify(c *cli.Context) error {
 		return err
 	}
 	return shell.ExitStatus(shell.ExitRefused)
+}
+
+func verifiedWords(r backup.Report) string {
+	text := fmt.Sprintf("The backup is complete and unchanged: %s, cosigned by %s on %s.\nIt belongs to the cluster %+q with the genesis %s.\n",
+		phrase.Count(r.Checkpoint.Size, "record"), strings.Join(r.Cosigners, ", "), words.Time(r.SignedAt.UnixMilli()), r.Genesis.Name, r.Genesis.ShortHash())
+	for _, e := range r.Genesis.Eras() {
+		text += fmt.Sprintf("Its genesis file also has era %d with the short hash %s.\n", e.Number, e.ShortHash())
+	}
+	if r.Leaves > r.Checkpoint.Size {
+		text += fmt.Sprintf("It has %s after its checkpoint, which a recovery from a backup does not use. "+
+			"If a run was interrupted, or the checkpoint is an old copy, the next backup save covers them.\n", phrase.Count(r.Leaves-r.Checkpoint.Size, "record"))
+	}
+	return text
 }

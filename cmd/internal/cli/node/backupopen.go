@@ -17,6 +17,8 @@ func identityFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "identity", Usage: "`FILE` with the age identity that opens an encrypted backup, repeatable"}
 }
 
+const giveIdentity = "Give --identity FILE with the secret key of one of its recipients."
+
 // A storedBackup is a plain or an encrypted backup that is read.
 type storedBackup struct {
 	dir       string
@@ -27,7 +29,7 @@ type storedBackup struct {
 func openBackup(c *cli.Context, dir string, trusted *genesis.Signed) (b storedBackup, err error) {
 	if b.dir = dir; agebackup.Is(dir) {
 		if !c.IsSet("identity") {
-			return b, shell.WithAdvice(fmt.Errorf("the backup in %s is encrypted", dir), "Give --identity FILE with the secret key of one of its recipients.")
+			return b, shell.WithAdvice(fmt.Errorf("the backup in %s is encrypted", dir), giveIdentity)
 		}
 		identities, err := agebackup.Identities(c.StringSlice("identity"))
 		if err != nil {
@@ -48,6 +50,16 @@ func openBackup(c *cli.Context, dir string, trusted *genesis.Signed) (b storedBa
 		return b, fmt.Errorf("the backup in %s %w", dir, err)
 	}
 	return b, nil
+}
+
+// checkWithoutIdentity checks the files of an encrypted backup. It never returns nil, since that proves no content.
+func checkWithoutIdentity(c *cli.Context, dir string) error {
+	progress := shell.NewProgress(c)
+	defer progress.End()
+	if err := agebackup.CheckFiles(dir, progress.Show); err != nil {
+		return err
+	}
+	return shell.WithAdvice(fmt.Errorf("the backup in %s is encrypted: its parts have their recorded hashes, but its content is not verified", dir), giveIdentity)
 }
 
 func (b storedBackup) content() (backup.Content, error) {
@@ -75,8 +87,7 @@ func (b storedBackup) audit(g *genesis.Signed, progress func(done, total uint64)
 // source returns the leaves for a copy of the backup. The caller must call done.
 func (b storedBackup) source() (s backup.Source, done func(), err error) {
 	if b.encrypted != nil {
-		_, err := b.encrypted.Verify(func(_, _ uint64) {})
-		return b.encrypted, func() {}, err
+		return b.encrypted, func() {}, b.encrypted.VerifyLeaves(func(_, _ uint64) {})
 	}
 	content, err := b.content()
 	if err != nil {

@@ -72,3 +72,14 @@ func Identities(paths []string) (list []age.Identity, err error) {
 	}
 	return list, nil
 }
+
+// recipientOf returns the public key of an identity, as the state has it.
+func recipientOf(identity age.Identity) string {
+	switch i := identity.(type) {
+	case *age.X25519Identity:
+		return i.Recipient().String()
+	case *age.HybridIdentity:
+		return i.Recipient().String()
+	}
+	return ""
+}

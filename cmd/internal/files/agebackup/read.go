@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
@@ -31,7 +32,9 @@ type Backup struct {
 	Content    backup.Content
 	dir        string
 	identities []age.Identity
+	recipients []string   // in the proof
 	read       proof.Edge // of the first leaves that were read
+	firsts     []uint64   // of the parts that were read, in order
 }
 
 // Open decrypts the proof of a backup, and verifies its checkpoint.
@@ -46,7 +49,7 @@ func Open(dir string, identities []age.Identity) (*Backup, error) {
 		return nil, fmt.Errorf("the identity does not open the backup in %s: use one of a recipient in %s, which age-keygen -y FILE prints", dir, filepath.Join(dir, stateName))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("the backup in %s was never completed: make it again, and it continues", dir)
+		return nil, neverCompleted(dir)
 	}
 	if newer := format.CheckJSON(filepath.Join(dir, proofName), text, format.First); newer != nil {
 		return nil, newer
@@ -60,15 +63,12 @@ func Open(dir string, identities []age.Identity) (*Backup, error) {
 		b.Content, err = backup.NewContent(g, []byte(file.PolicyChain), []byte(file.Checkpoint))
 		err = cmp.Or(g.CheckSigned(), err)
 	}
-	return b, b.damaged(proofName, err)
+	b.recipients = file.Recipients
+	return b, damaged(dir, proofName, err)
 }
 
-// damaged names the file in an error of reading, and returns nil for none.
-func (b *Backup) damaged(name string, err error) error {
-	if err == nil || errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	return &backup.DamagedError{Dir: b.dir, Err: fmt.Errorf("%s: %w", name, err)}
+func neverCompleted(dir string) error {
+	return fmt.Errorf("the backup in %s was never completed: make it again, and it continues", dir)
 }
 
 func (b *Backup) decrypt(path string, use func(io.Reader) error) error {
@@ -94,7 +94,7 @@ func (b *Backup) Checkpoint() []byte { return b.Content.Checkpoint }
 func (b *Backup) PolicyChain() []byte { return b.Content.PolicyChain }
 
 // Root implements backup.Source. Only the root of all leaves is proven. Others come from the leaves themselves,
-// so call [Backup.Verify] before a copy.
+// so call [Backup.VerifyLeaves] before a copy.
 func (b *Backup) Root(size uint64) (tlog.Hash, error) {
 	if size == b.Size() {
 		return b.Content.Verified.Root, nil
@@ -106,27 +106,14 @@ func (b *Backup) Root(size uint64) (tlog.Hash, error) {
 	return b.read.Root(), err
 }
 
-// Verify reads all leaves, and compares their root with the checkpoint.
-func (b *Backup) Verify(progress func(done, total uint64)) (backup.Report, error) {
-	c := b.Content
-	b.read = proof.Edge{}
-	err := b.Leaves(0, b.Size(), func(i uint64, _ []byte) error {
-		if i%progressLeaves == 0 {
-			progress(i, b.Size())
-		}
-		return nil
-	})
-	if err == nil && b.read.Root() != c.Verified.Root {
-		err = b.damaged(partsName, errors.New("its leaves do not have the root in its checkpoint"))
-	}
-	return backup.Report{Genesis: c.Genesis, Checkpoint: c.Verified, Cosigners: c.Cosigners, SignedAt: c.SignedAt(), Leaves: b.Size()}, err
-}
-
 // Leaves implements backup.Source.
 func (b *Backup) Leaves(from, to uint64, fn func(i uint64, leaf []byte) error) error {
 	var failed error // of fn
 	for next := from / partLeaves * partLeaves; next < to && from < to; {
 		path, first := partPath(b.dir, next), next
+		if at, known := slices.BinarySearch(b.firsts, first); !known {
+			b.firsts = slices.Insert(b.firsts, at, first)
+		}
 		err := b.readPart(path, func(leaf []byte) bool {
 			if next == b.read.Size() {
 				b.read.Append(tlog.RecordHash(leaf))
@@ -140,7 +127,7 @@ func (b *Backup) Leaves(from, to uint64, fn func(i uint64, leaf []byte) error) e
 		if err == nil && next == first {
 			err = errors.New("it has no leaves")
 		}
-		if err := cmp.Or(failed, b.damaged(filepath.Join(partsName, filepath.Base(path)), err)); err != nil {
+		if err := cmp.Or(failed, damaged(b.dir, partName(first), err)); err != nil {
 			return err
 		}
 	}

@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"filippo.io/age"
@@ -28,7 +27,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -43,32 +41,17 @@ const (
 	maxFile        = 64 << 20  // bytes of the state, and of the decrypted proof
 )
 
-// state is what the next run needs.
-type state struct {
-	Genesis    string      `json:"genesis"`
-	Recipients []string    `json:"recipients"`
-	Leaves     uint64      `json:"leaves"`
-	Edge       []tlog.Hash `json:"edge"`
-	Parts      []part      `json:"parts"`
-	Reread     int         `json:"reread"` // the part with which the next run begins to read
-}
-
-type part struct {
-	First uint64 `json:"first"`
-	Bytes int64  `json:"bytes"`
-	Hash  string `json:"sha256"` // of the file
-}
-
 // proofFile is the content of proof.age.
 type proofFile struct {
-	Genesis     string `json:"genesis"`
-	PolicyChain string `json:"policy_chain"`
-	Checkpoint  string `json:"checkpoint"`
+	Genesis     string   `json:"genesis"`
+	PolicyChain string   `json:"policy_chain"`
+	Checkpoint  string   `json:"checkpoint"`
+	Recipients  []string `json:"recipients,omitempty"` // as in the state
 }
 
-func partPath(dir string, first uint64) string {
-	return filepath.Join(dir, partsName, fmt.Sprintf("%015d.age", first))
-}
+func partName(first uint64) string { return filepath.Join(partsName, fmt.Sprintf("%015d.age", first)) }
+
+func partPath(dir string, first uint64) string { return filepath.Join(dir, partName(first)) }
 
 // Is reports whether a directory is that of an encrypted backup.
 func Is(dir string) bool {
@@ -100,11 +83,11 @@ func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient
 	}
 	defer lock.Close() //nolint:errcheck // it has no content
 	have, size := w.edge.Size(), content.Verified.Size
-	if have > size {
-		return backup.Saved{}, fmt.Errorf("the backup has %d leaves already, and the newest checkpoint of the source covers only %d: choose a source that is up to date", have, size)
+	if err := w.checkNotBehind(size); err != nil {
+		return backup.Saved{}, err
 	}
 	for err = w.compare(); err == nil && w.edge.Size() < size; {
-		err = w.addPart(ctx, min(size, (w.edge.Size()/partLeaves+1)*partLeaves), func(done uint64) { progress(done, size) })
+		err = w.addPart(ctx, min(size, partEnd(w.edge.Size())), func(done uint64) { progress(done, size) })
 	}
 	if err == nil && w.edge.Root() != content.Verified.Root {
 		err = errOtherLeaves
@@ -115,20 +98,36 @@ func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient
 	if err != nil {
 		return backup.Saved{}, err
 	}
-	text, err := format.MarshalJSON(format.First, proofFile{string(g.File()), string(content.PolicyChain), string(content.Checkpoint)})
+	text, err := format.MarshalJSON(format.First, proofFile{string(g.File()), string(content.PolicyChain), string(content.Checkpoint), w.state.Recipients})
 	if err == nil {
 		err = w.encrypt(filepath.Join(dir, proofName), func(out io.Writer) error { _, err := out.Write(text); return err })
 	}
 	return backup.Saved{Added: size - have, Checkpoint: content.Verified, Cosigners: content.Cosigners}, err
 }
 
+// checkNotBehind refuses a source with fewer leaves than the backup. The names of the parts count too, since the state
+// may be an old copy.
+func (w *writer) checkNotBehind(size uint64) error {
+	files, err := os.ReadDir(filepath.Join(w.dir, partsName))
+	if err != nil {
+		return err
+	}
+	have := w.edge.Size()
+	for _, f := range files {
+		if first, err := strconv.ParseUint(strings.TrimSuffix(f.Name(), ".age"), 10, 63); err == nil {
+			have = max(have, first+1)
+		}
+	}
+	if have > size {
+		return fmt.Errorf("the backup has %d leaves or more already, and the newest checkpoint of the source covers only %d: "+
+			"choose a source that is up to date", have, size)
+	}
+	return nil
+}
+
 // open locks the directory, and reads or creates its state.
 func (w *writer) open(g *genesis.Signed) (*flock.Flock, error) {
-	wanted := state{Genesis: hex.EncodeToString(g.Hash[:])}
-	for _, r := range w.recipients {
-		wanted.Recipients = append(wanted.Recipients, fmt.Sprint(r))
-	}
-	wanted.Recipients = slices.Compact(slices.Sorted(slices.Values(wanted.Recipients)))
+	wanted := state{Genesis: hex.EncodeToString(g.Hash[:]), Recipients: namesOf(w.recipients)}
 	if err := cmp.Or(os.MkdirAll(w.dir, 0o700), w.checkEmpty()); err != nil {
 		return nil, err
 	}
@@ -163,29 +162,23 @@ func (w *writer) checkEmpty() error {
 	return err
 }
 
-func (w *writer) load(wanted state) error {
+func (w *writer) load(wanted state) (err error) {
 	if !Is(w.dir) {
 		w.state = wanted
 		return w.store()
 	}
-	path := filepath.Join(w.dir, stateName)
-	text, err := limited.ReadFile(path, maxFile)
-	if newer := format.CheckJSON(path, text, format.First); newer != nil {
-		return newer
-	}
-	if err = cmp.Or(err, json.Unmarshal(text, &w.state)); err == nil {
-		w.edge, err = proof.NewEdge(w.state.Leaves, w.state.Edge)
-	} else {
-		err = fmt.Errorf("%s: %w", stateName, err)
+	if w.state, w.edge, err = readState(w.dir); err != nil {
+		return err
 	}
 	for _, p := range w.state.Parts {
-		if info, failed := os.Stat(partPath(w.dir, p.First)); failed != nil || info.Size() != p.Bytes {
-			err = cmp.Or(err, failed, fmt.Errorf("%s has no longer %d bytes", partPath(w.dir, p.First), p.Bytes))
+		if err := p.checkSize(w.dir); err != nil {
+			return err
 		}
 	}
-	switch err = cmp.Or(err, w.reread()); {
-	case err != nil:
-		return &backup.DamagedError{Dir: w.dir, Err: err}
+	if err := w.reread(); err != nil {
+		return err
+	}
+	switch {
 	case w.state.Genesis != wanted.Genesis:
 		return &backup.ForeignError{Dir: w.dir, Problem: "is a backup of another cluster"}
 	case !slices.Equal(w.state.Recipients, wanted.Recipients): // or no identity might open all parts
@@ -199,24 +192,12 @@ func (w *writer) reread() error {
 	parts := w.state.Parts
 	for n, read := 0, int64(0); n < len(parts) && read < rereadBytes; n++ {
 		at := max(w.state.Reread, 0) % len(parts)
-		if now, err := w.partAt(parts[at].First); err != nil || now != parts[at] {
-			return cmp.Or(err, fmt.Errorf("%s has changed", partPath(w.dir, parts[at].First)))
+		if err := parts[at].checkHash(w.dir); err != nil {
+			return err
 		}
 		w.state.Reread, read = at+1, read+parts[at].Bytes
 	}
 	return nil
-}
-
-// partAt describes the file of a part.
-func (w *writer) partAt(first uint64) (part, error) {
-	file, err := os.Open(partPath(w.dir, first))
-	if err != nil {
-		return part{}, err
-	}
-	defer file.Close()
-	sum := sha256.New()
-	size, err := io.Copy(sum, file)
-	return part{first, size, hex.EncodeToString(sum.Sum(nil))}, err
 }
 
 func (w *writer) store() error {
@@ -267,7 +248,7 @@ func (w *writer) addPart(ctx context.Context, size uint64, progress func(done ui
 	if err != nil {
 		return fmt.Errorf("leaves %d to %d: %w", first, size, err)
 	}
-	added, err := w.partAt(first)
+	added, err := partAt(w.dir, first)
 	if err != nil {
 		return err
 	}
