@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,18 +26,20 @@ import (
 // replace stops node i and puts a new node in its place, at the same API address.
 func (c *threeNodes) replace(i int, name string) {
 	c.t.Helper()
-	old := c.Nodes[i]
 	c.Stop(i)
+	c.replaceAt(i, name, c.listenAgain(strings.TrimPrefix(c.Nodes[i].URL, "https://")))
+}
+
+// replaceAt puts a new node in the place of node i, which is stopped. The first node must be the last to go.
+func (c *threeNodes) replaceAt(i int, name string, api net.Listener) {
+	c.t.Helper()
+	old := c.Nodes[i]
 	n := &oneNode{
 		Name: name, nodeKey: keyOf(name), cosignerKey: keyOf(name + " cosigner"), dir: filepath.Join(filepath.Dir(old.dir), name),
 		sealing: sha256.Sum256([]byte("sealing " + name)),
 	}
 	peer := listen(c.t)
-	api, err := net.Listen("tcp", strings.TrimPrefix(old.URL, "https://"))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	n.URL = old.URL
+	n.URL = "https://" + api.Addr().String()
 	var sealing x25519.Key
 	secret := x25519.Key(n.sealing)
 	x25519.KeyGen(&sealing, &secret)
@@ -63,7 +66,8 @@ func (c *threeNodes) replace(i int, name string) {
 	}
 	body := fsm.ReplaceNode{Old: old.Name, Node: raw, SealedLogKey: sealed}
 	body.Cluster = c.Genesis.Cluster
-	n.join = &cluster.Join{Cluster: body.Cluster, Newcomer: body.Newcomers()[0]}
+	n.join = &cluster.Join{Cluster: body.Cluster, Newcomer: body.Newcomers()[0], Peers: slices.Clone(c.joined)}
+	c.joined = append(c.joined, statement)
 	c.Threshold(&body)
 	c.Nodes[i] = n
 	c.run(i, peer, api)

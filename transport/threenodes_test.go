@@ -72,6 +72,7 @@ type threeNodes struct {
 
 	clientClock func() time.Time // nil for the real one
 	memory      *memnet.Network  // nil for real sockets
+	joined      []genesis.Node   // after the genesis
 	longest     bool             // the test waits for no place, because it decides when the package ends
 
 	mu      sync.Mutex

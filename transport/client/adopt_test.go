@@ -11,8 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// historyIn verifies a chain of the test vectors.
-func historyIn(t *testing.T, file, member string) *proof.History {
+// chainIn returns a chain of the test vectors.
+func chainIn(t *testing.T, file, member string) string {
 	t.Helper()
 	var vectors map[string]any
 	text, err := os.ReadFile("../../deploy/examples/vectors/" + file)
@@ -20,7 +20,13 @@ func historyIn(t *testing.T, file, member string) *proof.History {
 		t.Fatal(err)
 	}
 	chain, _ := vectors[member].(string)
-	history, err := api.PolicyChain{Chain: chain}.History(vectorGenesis(t))
+	return chain
+}
+
+// historyIn verifies a chain of the test vectors.
+func historyIn(t *testing.T, file, member string) *proof.History {
+	t.Helper()
+	history, err := api.PolicyChain{Chain: chainIn(t, file, member)}.History(vectorGenesis(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,11 +58,11 @@ func TestErasThatTheClientDoesNotEnter(t *testing.T) {
 		"an era without a known change": {replaced, era, ErrOldSeats},
 	} {
 		k := newCommittee(vectorGenesis(t))
-		if err := k.adopt(c.known); err != nil {
+		if err := k.adopt(c.known.Versions()); err != nil {
 			t.Fatal(err)
 		}
 		before := k.eraID()
-		if err := k.adopt(c.next); !errors.Is(err, c.want) || k.eraID() != before {
+		if err := k.adopt(c.next.Versions()); !errors.Is(err, c.want) || k.eraID() != before {
 			t.Errorf("%s: %v, era %s", name, err, k.eraID())
 		}
 	}

@@ -78,7 +78,7 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 		for _, t := range all {
 			if err := t.failure(); err != nil {
 				for _, s := range sent {
-					s.keepPending(t.err != nil && t.sent || t.err == nil && t.answer.problem.Unknown(), err)
+					s.keepPending(t.err != nil && t.sent || t.err == nil && t.answer.problem.Unknown(), c.unanswered(err))
 				}
 			}
 		}

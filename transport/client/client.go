@@ -27,9 +27,16 @@ const (
 
 // Config names a cluster and sets how the client talks to it.
 type Config struct {
-	URLs    []string        // of the nodes' APIs; the client uses all of them
+	// URLs are those of the nodes' APIs; the client uses all of them and no others. Without any, it follows the
+	// committee from Genesis on: it uses the members that the newest policy chain proves.
+	URLs    []string
 	Genesis *genesis.Signed // of the cluster: the client checks certificates against its node keys
 	CA      *x509.CertPool  // certificate authorities, used without Genesis; nil means the system's
+	// ChainFile is the file in which the client remembers the changes of the committee. Several programs may share it.
+	ChainFile string
+	// Via are further URLs at which a client that follows the committee requests the policy chain, if it cannot reach
+	// the members that it knows. They are trusted for nothing.
+	Via []string
 	// Cluster is the cluster's id in hex, for tokens. With a Genesis it may be empty.
 	Cluster string
 	// Key signs the tokens for reads that need one. Without it only public data can be read.
@@ -60,6 +67,9 @@ type Config struct {
 	// OnAnswer, if set, is called for each answer to a read, and for each part of a stream. With it, a time limit
 	// can count silence.
 	OnAnswer func()
+	// OnNoMember, if set, is called every few seconds while a client that follows the committee reaches no member;
+	// see [NoMemberError].
+	OnNoMember func()
 	// OneRound has the effect of NoRetry.
 	//
 	// Deprecated: Use NoRetry.
@@ -76,7 +86,11 @@ type Client struct {
 
 	listing   sync.Mutex
 	listed    []*endpoint // see endpoints
-	listedEra string      // for which the list was made
+	listedFor version     // of the committee
+
+	searching chan struct{} // has a value during a search for members
+	searches  pacer
+	viaFailed atomic.Pointer[NodeErrors] // in the last search
 
 	mu sync.Mutex
 	// stated holds the differences between the cluster's time and the local clock that single
@@ -99,7 +113,7 @@ func ParseGenesis(name string, file []byte) (*genesis.Signed, error) {
 
 // Dial makes a client. The client connects when it makes the first request.
 func Dial(c Config) (*Client, error) {
-	if len(c.URLs) == 0 {
+	if len(c.URLs) == 0 && c.Genesis == nil {
 		return nil, errors.New("connecting to a cluster: no node URL given")
 	}
 	c.NoRetry = c.NoRetry || c.OneRound
@@ -109,6 +123,9 @@ func Dial(c Config) (*Client, error) {
 	}
 	if c.OnAnswer == nil {
 		c.OnAnswer = func() {}
+	}
+	if c.OnNoMember == nil {
+		c.OnNoMember = func() {}
 	}
 	if c.Timeout < 0 || c.Patience < 0 {
 		return nil, errors.New("connecting to a cluster: timeout and patience must not be negative")
@@ -123,11 +140,24 @@ func Dial(c Config) (*Client, error) {
 	if c.Signer != nil && c.Cluster == "" {
 		return nil, errors.New("connecting to a cluster: tokens need the cluster's id; give its genesis or its id")
 	}
-	client := &Client{config: c}
+	return newClient(c)
+}
+
+// newClient makes a client with a complete Config.
+func newClient(c Config) (*Client, error) {
+	client := &Client{config: c, searching: make(chan struct{}, 1)}
 	if c.Genesis != nil {
 		client.committee = newCommittee(c.Genesis)
 		client.committee.configured, client.committee.now = c.URLs, client.Now
-		client.listedEra = c.Genesis.Era()
+	}
+	if c.Genesis != nil && c.ChainFile != "" {
+		client.committee.memory = &chainFile{path: c.ChainFile, genesis: c.Genesis}
+		client.committee.recall()
+	}
+	for _, raw := range c.Via {
+		if _, err := parseNodeURL(raw); err != nil {
+			return nil, err
+		}
 	}
 	for _, raw := range c.URLs {
 		e, err := newEndpoint(raw, c, client.committee, client.Now)
@@ -135,6 +165,9 @@ func Dial(c Config) (*Client, error) {
 			return nil, err
 		}
 		client.listed = append(client.listed, e)
+	}
+	if len(client.endpoints()) == 0 {
+		return nil, errors.New("connecting to a cluster: its genesis has no URL of a node")
 	}
 	return client, nil
 }

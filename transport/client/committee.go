@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,22 +15,51 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
+// ErrOtherCommittee means that a policy chain contradicts one that the client has verified before. The keys of nodes
+// that have left may have signed it.
+var ErrOtherCommittee = errors.New("it does not continue the changes of the committee that the client knows (runbooks/replace-node.md#a-client-finds-no-node)")
+
 // committee has the members that the client knows: those of the genesis, or of the newest policy chain that
 // it has verified. All endpoints share it, so a node cannot hide a change that another one has proven.
 type committee struct {
 	genesis    *genesis.Signed
 	configured []string // the URLs in the client's Config
 	now        func() time.Time
-	fixed      bool // whether the committee never enters another era
+	fixed      bool       // whether the committee never enters another era
+	memory     *chainFile // nil if nothing is remembered
 
 	mu         sync.Mutex
 	origin     string // of the newest era that the client knows
-	era        uint64
-	changes    int // in that era, as far as the client knows
+	version    version
+	policy     [32]byte // hash of that version's policy, if it has changes
 	members    []member
-	former     []member // of earlier eras
+	former     []member // all that were members before, and perhaps still are
 	recoveries []Recovery
 	left       chan struct{} // closed when the client leaves the era
+}
+
+// A version is a place in a policy chain.
+type version struct {
+	era     uint64
+	changes int // of the committee in that era
+}
+
+func (v version) after(other version) bool {
+	if v.era != other.era {
+		return v.era > other.era
+	}
+	return v.changes > other.changes
+}
+
+// newestOf returns the place of the last policy.
+func newestOf(policies []proof.PolicyVersion) version {
+	era := policies[len(policies)-1].Era
+	return version{era: era, changes: len(inEra(policies, era)) - 1}
+}
+
+// inEra returns the policies of an era: the one with which it began, and one for each change.
+func inEra(policies []proof.PolicyVersion, era uint64) []proof.PolicyVersion {
+	return slices.DeleteFunc(slices.Clone(policies), func(p proof.PolicyVersion) bool { return p.Era != era })
 }
 
 type member struct {
@@ -37,8 +68,16 @@ type member struct {
 	key       [32]byte
 }
 
+func membersOf(policy proof.PolicyVersion) []member {
+	var members []member
+	for _, n := range policy.Nodes {
+		members = append(members, member{n.Node, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
+	}
+	return members
+}
+
 func newCommittee(g *genesis.Signed) *committee {
-	k := &committee{genesis: g, origin: g.Origin(), era: uint64(len(g.Eras())), left: make(chan struct{})}
+	k := &committee{genesis: g, origin: g.Origin(), version: version{era: uint64(len(g.Eras()))}, left: make(chan struct{})}
 	for _, n := range g.Nodes {
 		k.members = append(k.members, member{n.Name, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
 	}
@@ -52,56 +91,121 @@ func newCommittee(g *genesis.Signed) *committee {
 func (k *committee) fixedCopy() *committee {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return &committee{genesis: k.genesis, fixed: true, origin: k.origin, era: k.era, changes: k.changes, members: k.members, recoveries: k.recoveries}
+	return &committee{
+		genesis: k.genesis, fixed: true, origin: k.origin, version: k.version, policy: k.policy,
+		members: k.members, recoveries: k.recoveries,
+	}
 }
 
-// learn verifies a chain and takes over its newest committee, unless the client knows a newer one. The highest
+// learn verifies a chain, takes over its newest committee and remembers it, unless the client knows a newer one. The highest
 // era wins, once the era before has stopped; see checkLeave.
 func (k *committee) learn(ctx context.Context, chain api.PolicyChain) error {
 	history, err := chain.History(k.genesis)
 	if err != nil {
 		return err
 	}
-	if next := history.Newest(); next.Era > uint64(len(k.knownRecoveries())) && !k.fixed {
+	before := k.known()
+	if next := history.Newest(); next.Era > before.era && !k.fixed {
 		if err := k.checkLeave(ctx, next); err != nil {
 			return err
 		}
 	}
-	return k.adopt(history)
+	policies := history.Versions()
+	if err := k.adopt(policies); err != nil {
+		return err
+	}
+	if newest := newestOf(policies); newest.after(before) && k.memory != nil {
+		k.memory.write(chain.Chain, newest)
+	}
+	return nil
 }
 
-// adopt takes over the newest committee of a verified history.
-func (k *committee) adopt(history *proof.History) error {
-	newest, changes := history.Newest(), map[uint64]int{} // by era
-	var recoveries []Recovery
-	for _, version := range history.Versions()[1:] {
-		if version.Era > uint64(len(recoveries)) {
-			recoveries = append(recoveries, Recovery{genesis.EraIn(version.Policy.Origin), version.From - 1})
-		} else {
-			changes[version.Era]++
-		}
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if newest.Era >= k.era && !slices.Equal(recoveries[:len(k.recoveries)], k.recoveries) {
-		return ErrTwoEras
-	}
-	if newest.Era < k.era || newest.Era == k.era && changes[k.era] <= k.changes || newest.Era > k.era && k.fixed {
+// recall takes over the remembered changes of the client's era. If a later era is remembered, it returns the addresses
+// of its members: the client enters that era only after the checks of checkLeave.
+func (k *committee) recall() (later []string) {
+	policies := k.memory.read()
+	era := k.known().era
+	if policies == nil || newestOf(policies).era < era {
 		return nil
 	}
-	if newest.Era > k.era {
-		if changes[k.era] < k.changes {
-			return ErrOldSeats
+	if newest := policies[len(policies)-1]; newest.Era > era {
+		for _, m := range membersOf(newest) {
+			later = append(later, m.url)
 		}
-		k.former = append(k.former, k.members...)
+	}
+	upToEra := slices.DeleteFunc(policies, func(p proof.PolicyVersion) bool { return p.Era > era })
+	if k.adopt(upToEra) != nil {
+		return nil // the genesis file has another era with that number, and people have chosen it
+	}
+	return later
+}
+
+// adopt takes over the last of the policies that a verified chain has proven.
+func (k *committee) adopt(policies []proof.PolicyVersion) error {
+	newest := newestOf(policies)
+	recoveries := recoveriesIn(policies)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if newest.era >= k.version.era && !slices.Equal(recoveries[:len(k.recoveries)], k.recoveries) {
+		return ErrTwoEras
+	}
+	newEra := newest.era > k.version.era
+	if newest.era < k.version.era || newEra && k.fixed {
+		return nil
+	}
+	if err := k.checkContinues(policies, newEra); err != nil || !newest.after(k.version) {
+		return err
+	}
+	if newEra {
 		close(k.left)
 		k.left = make(chan struct{})
 	}
-	k.origin, k.era, k.changes, k.members, k.recoveries = newest.Policy.Origin, newest.Era, changes[newest.Era], nil, recoveries
-	for _, n := range newest.Nodes {
-		k.members = append(k.members, member{n.Node, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
+	k.former = slices.Clone(k.members)
+	for _, p := range policies {
+		k.former = append(k.former, membersOf(p)...)
 	}
+	last := policies[len(policies)-1]
+	k.origin = last.Policy.Origin
+	k.version = newest
+	k.policy = last.Policy.Hash()
+	k.members = membersOf(last)
+	k.recoveries = recoveries
 	return nil
+}
+
+// checkContinues returns an error if a chain contradicts the known changes of the client's era. One that ends
+// before them is only old, unless it goes on in a new era.
+func (k *committee) checkContinues(policies []proof.PolicyVersion, newEra bool) error {
+	changes := k.version.changes
+	theirs := inEra(policies, k.version.era)
+	switch {
+	case changes == 0:
+		return nil
+	case len(theirs) <= changes && newEra:
+		return ErrOldSeats
+	case len(theirs) <= changes || theirs[changes].Policy.Hash() == k.policy:
+		return nil
+	case k.memory != nil:
+		return fmt.Errorf("%w; it remembers them in %s", ErrOtherCommittee, k.memory.path)
+	}
+	return ErrOtherCommittee
+}
+
+func recoveriesIn(policies []proof.PolicyVersion) []Recovery {
+	var recoveries []Recovery
+	for _, p := range policies {
+		if p.Era > uint64(len(recoveries)) {
+			recoveries = append(recoveries, Recovery{genesis.EraIn(p.Policy.Origin), p.From - 1})
+		}
+	}
+	return recoveries
+}
+
+// known returns how far the client has verified the chain.
+func (k *committee) known() version {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.version
 }
 
 // current returns the id of the era and its members.
@@ -117,11 +221,19 @@ func (k *committee) knownRecoveries() []Recovery {
 	return slices.Clone(k.recoveries)
 }
 
-// wasMemberAt reports whether a member of an earlier era had an address.
+// wasMemberAt reports whether an earlier member had an address.
 func (k *committee) wasMemberAt(address string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return slices.ContainsFunc(k.former, func(m member) bool { return m.address == address })
+}
+
+// hasLeft reports whether a node was a member, and is none any more.
+func (k *committee) hasLeft(node string) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	named := func(m member) bool { return m.name == node }
+	return !slices.ContainsFunc(k.members, named) && slices.ContainsFunc(k.former, named)
 }
 
 // eraID returns the id of the newest era that the client knows.

@@ -71,6 +71,19 @@
 // the number of a journal leaf and means the same on every node. A newer release may add kinds of
 // events and members of receipts: skip unknown kinds, and decode receipts with [receipt.Parse].
 //
+// # Following the committee
+//
+// A client with a genesis and no URLs uses the members that the newest policy chain proves, and no others. Every
+// response states how many changes its node can prove. If the client knows fewer, it requests that node's chain and
+// verifies it before it goes on. Nodes of earlier releases state nothing, so it asks them when it cannot reach a member.
+// A new chain must continue the known one ([ErrOtherCommittee]), so the keys of former members cannot sign another history.
+//
+// [Config].ChainFile keeps the chain for the next run. If all known members were replaced meanwhile, requests end
+// with a [*NoMemberError], and one address in [Config].Via is enough.
+//
+// A client that was given URLs uses those only. It learns the chain too, and so stops trusting a node that has left.
+// A client that hears no other node than one that has left cannot know of that.
+//
 // # New eras
 //
 // After a recovery, new nodes continue the cluster in a new era. One address that leads to a new node is enough:
@@ -78,6 +91,7 @@
 // ones. Before that it calls every address that it knows. It stays if a node of its era still has a leader
 // ([ErrEraServes]), or if it finds another era with the same number ([ErrTwoEras]). It never returns to an earlier era.
 //
+// The addresses of a remembered era are used like those in [Config].Via, so each run makes these checks.
 // A genesis file that contains the era needs none of this. The end of the old era may be lost; see [Client.Recoveries].
 //
 // # Time

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -34,9 +35,14 @@ var errPin = errors.New("the server's TLS key is not pinned")
 // endpoint is the URL of one node, with its connections and pins.
 type endpoint struct {
 	base      string // without a trailing slash
+	address   string // in the form of addressIn
 	client    *http.Client
 	committee *committee // nil: certificate authorities vouch for the node
 	now       func() time.Time
+
+	reached       atomic.Bool // whether the last request got a response
+	statesChanges atomic.Bool // whether that response had api.HeaderPolicyChanges
+	chainRequests pacer
 
 	mu   sync.Mutex
 	pins map[api.Pin]pinned // nil before fetchPins
@@ -50,7 +56,7 @@ type pinned struct {
 	ended bool
 }
 
-func newEndpoint(raw string, c Config, k *committee, now func() time.Time) (*endpoint, error) {
+func parseNodeURL(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
 	if err == nil && u.Scheme == "http" {
 		return nil, fmt.Errorf("%q is not the https URL of a node: nodes answer https only, so use https://%s", raw, u.Host)
@@ -58,7 +64,15 @@ func newEndpoint(raw string, c Config, k *committee, now func() time.Time) (*end
 	if err != nil || u.Host == "" || u.Scheme != "https" || u.User != nil || u.RawQuery != "" {
 		return nil, fmt.Errorf("%q is not the https URL of a node", raw)
 	}
-	e := &endpoint{base: strings.TrimSuffix(u.String(), "/"), committee: k, now: now}
+	return u, nil
+}
+
+func newEndpoint(raw string, c Config, k *committee, now func() time.Time) (*endpoint, error) {
+	u, err := parseNodeURL(raw)
+	if err != nil {
+		return nil, err
+	}
+	e := &endpoint{base: strings.TrimSuffix(u.String(), "/"), address: addressIn(raw), committee: k, now: now}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.CA}
 	if k != nil {
 		// The pin replaces the certificate chain. VerifyConnection runs on every handshake,
@@ -96,7 +110,8 @@ func (e *endpoint) verify(state tls.ConnectionState) error {
 	return nil
 }
 
-// ensurePins fetches the pins unless the endpoint has them. Pins and connections of an earlier era do not count.
+// ensurePins fetches the pins unless the endpoint has them. Pins and connections of an earlier era do not count, nor do
+// those of a node that has left.
 func (e *endpoint) ensurePins(ctx context.Context) error {
 	if e.committee == nil {
 		return nil
@@ -104,6 +119,9 @@ func (e *endpoint) ensurePins(ctx context.Context) error {
 	era := e.committee.eraID()
 	e.mu.Lock()
 	have, outdated := e.pins != nil, e.era != era
+	for _, known := range e.pins {
+		outdated = outdated || !known.ended && e.committee.hasLeft(known.node)
+	}
 	e.mu.Unlock()
 	if have && !outdated {
 		return nil
@@ -112,6 +130,14 @@ func (e *endpoint) ensurePins(ctx context.Context) error {
 		e.client.CloseIdleConnections()
 	}
 	return e.fetchPins(ctx)
+}
+
+// checkMember returns an error if a node has left the committee. A connection to it may still be open.
+func (e *endpoint) checkMember(node string) error {
+	if e.committee != nil && e.committee.hasLeft(node) {
+		return fmt.Errorf("%s has left the committee", node)
+	}
+	return nil
 }
 
 // fetchPins requests the signed pins of the node, over a connection whose certificate is
@@ -157,7 +183,13 @@ func (e *endpoint) requestPins(ctx context.Context, untrusted *http.Client, show
 	if failed := e.committee.learn(ctx, chain); failed != nil {
 		return api.Pins{}, fmt.Errorf("%w; its policy chain: %w", err, failed)
 	}
-	return e.verifiedPins(nodes, shown())
+	pins, err = e.verifiedPins(nodes, shown())
+	if stranger, ok := errors.AsType[*api.UnknownNodeError](err); ok {
+		if left := e.checkMember(stranger.Node); left != nil {
+			return api.Pins{}, fmt.Errorf("%w: %w", left, err)
+		}
+	}
+	return pins, err
 }
 
 func fetch(ctx context.Context, client *http.Client, url string, limit int64, into any) error {
@@ -208,7 +240,7 @@ func (e *endpoint) verifiedPins(nodes api.Nodes, shown api.Pin) (api.Pins, error
 			wrong = err
 			continue
 		}
-		owner := e.committee.at(addressIn(e.base))
+		owner := e.committee.at(e.address)
 		switch {
 		case !verified.Holds(shown):
 			wrong = fmt.Errorf("node %s pins other keys", verified.Node)
@@ -224,14 +256,14 @@ func (e *endpoint) verifiedPins(nodes api.Nodes, shown api.Pin) (api.Pins, error
 // keep stores verified pins. At a member's address they replace all earlier ones. Any other address may lead
 // to several nodes, so there they replace only those of the same node.
 func (e *endpoint) keep(pins api.Pins) {
-	owned, era := e.committee.at(addressIn(e.base)) != "", e.committee.eraID()
+	owned, era := e.committee.at(e.address) != "", e.committee.eraID()
 	if _, member := e.committee.key(pins.Node); !member {
-		return // another endpoint has proven a new era meanwhile
+		return // another endpoint has proven a change meanwhile
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for pin, known := range e.pins {
-		if owned || known.node == pins.Node || e.era != era {
+		if owned || known.node == pins.Node || e.committee.hasLeft(known.node) {
 			e.pins[pin] = pinned{node: known.node, ended: true}
 		}
 	}
@@ -259,6 +291,6 @@ func (e *endpoint) isOneOf(nodes []string) bool {
 	if e.committee == nil || slices.Contains(nodes, e.base) {
 		return slices.Contains(nodes, e.base)
 	}
-	owner := e.committee.at(addressIn(e.base))
+	owner := e.committee.at(e.address)
 	return owner != "" && slices.Contains(nodes, owner)
 }

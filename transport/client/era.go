@@ -76,37 +76,3 @@ type LostEventsError struct{ Kept uint64 }
 func (e *LostEventsError) Error() string {
 	return fmt.Sprintf("the events from leaf %d on were lost in a recovery", e.Kept)
 }
-
-// endpoints returns the URLs that the client uses now. The caller must not change the list. In a new era, the addresses of the
-// new nodes replace those of the old ones. A client with one URL keeps it, because its caller means that node.
-func (c *Client) endpoints() []*endpoint {
-	c.listing.Lock()
-	defer c.listing.Unlock()
-	if c.committee == nil || len(c.listed) == 1 || c.listedEra == c.committee.eraID() {
-		return c.listed
-	}
-	era, members := c.committee.current()
-	var list []*endpoint
-	for _, m := range members {
-		if e, err := newEndpoint(m.url, c.config, c.committee, c.Now); err == nil { // the era file has valid addresses
-			list = append(list, e)
-		}
-	}
-	for _, e := range c.listed {
-		if address := addressIn(e.base); c.committee.at(address) == "" && !c.committee.wasMemberAt(address) {
-			list = append(list, e) // such as a load balancer
-		} else {
-			e.client.CloseIdleConnections()
-		}
-	}
-	c.listed, c.listedEra = list, era
-	return list
-}
-
-// stillCurrent returns an earlier result of order, or a new one if a new era has replaced the endpoints since.
-func (c *Client) stillCurrent(nodes []*endpoint) []*endpoint {
-	if now := c.endpoints(); len(now) != len(nodes) || !slices.Contains(nodes, now[0]) {
-		return c.order()
-	}
-	return nodes
-}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -74,6 +75,9 @@ type follower struct {
 // errStopped means that the caller has ended the iteration.
 var errStopped = errors.New("the caller has ended the iteration")
 
+// errCommitteeChanged means that a node has ended the stream because its policy chain has grown.
+var errCommitteeChanged = errors.New("the committee has changed")
+
 func (s *follower) run(ctx context.Context) error {
 	nodes := s.client.order()
 	for round, at := 0, 0; ; at++ {
@@ -86,6 +90,8 @@ func (s *follower) run(ctx context.Context) error {
 			return err
 		case errors.Is(err, errNewToken):
 			at--
+		case errors.Is(err, errCommitteeChanged) && s.client.committee != nil:
+			s.client.learnFrom(ctx, node)
 		}
 		if s.active {
 			round = 0
@@ -93,6 +99,7 @@ func (s *follower) run(ctx context.Context) error {
 		}
 		// Pause only after every node was tried.
 		if round++; round%len(nodes) == 0 || s.active {
+			s.client.FindMembers(ctx)
 			pause(ctx, round/len(nodes), 0)
 		}
 		if ctx.Err() != nil {
@@ -103,7 +110,8 @@ func (s *follower) run(ctx context.Context) error {
 
 // stream yields the events of one node until its stream ends.
 func (s *follower) stream(ctx context.Context, node *endpoint) error {
-	d, err := s.client.openDocument(ctx, node, string(api.GetEvents)+"?"+s.query(), eventSilence)
+	r := request{method: http.MethodGet, path: string(api.GetEvents) + "?" + s.query(), follows: s.client.committee != nil}
+	d, err := s.client.openDocument(ctx, node, r, eventSilence)
 	if err != nil {
 		return err
 	}
@@ -120,6 +128,9 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 		}
 		if !slices.Equal(s.recoveries, s.client.Recoveries()) {
 			return fmt.Errorf("%s: its era has ended", node.base)
+		}
+		if err := node.checkMember(d.by); err != nil {
+			return err
 		}
 		stalls++
 		if b.id != s.last || b.data != "" {
@@ -193,6 +204,8 @@ func (s *follower) deliver(b block) error {
 		switch {
 		case e.Kind == api.EventEnd && e.Reason == api.EndToken:
 			return errNewToken
+		case e.Kind == api.EventEnd && e.Reason == api.EndCommittee:
+			return errCommitteeChanged
 		case e.Kind == api.EventEnd:
 			return fmt.Errorf("the node ended the stream: %s", e.Reason)
 		case e.Checkpoint != nil && e.Checkpoint.Size <= s.final:

@@ -85,6 +85,12 @@ func certificateOf(t *testing.T, name string) tls.Certificate {
 // server has the TLS key of one of the named nodes, which may be an impostor. It refuses every command.
 func founded(t *testing.T, answering ...string) (g *genesis.Signed, urls []string) {
 	t.Helper()
+	return foundedWith(t, func(http.ResponseWriter, *http.Request) {}, answering...)
+}
+
+// foundedWith is founded with a handler that sees each request first.
+func foundedWith(t *testing.T, first http.HandlerFunc, answering ...string) (g *genesis.Signed, urls []string) {
+	t.Helper()
 	certificates := map[string]tls.Certificate{}
 	refuse := answerCommands(func(string) api.BatchLine { return api.BatchLine{Problem: &api.Problem{Code: "Expired"}} })
 	for _, name := range answering {
@@ -93,6 +99,7 @@ func founded(t *testing.T, answering ...string) (g *genesis.Signed, urls []strin
 		}
 		server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Connection", "close") // so that a load balancer can choose another node
+			first(w, r)
 			switch r.URL.Path {
 			case "/v1/nodes":
 				pins := api.NewPins(g.Cluster, name, []api.Pin{api.PinOf(certificates[name].Leaf)}, time.Now()).Sign(nodeKey(name))

@@ -162,7 +162,7 @@ func (c *Client) ReportBackup(ctx context.Context) error {
 	if slices.ContainsFunc(all, attempt.succeeded) {
 		return nil
 	}
-	return noneAnswered(all, NodeErrors(nil).with(ctx, all))
+	return c.noneAnswered(all, NodeErrors(nil).with(ctx, all))
 }
 
 // bundle is the result of fetching an entry bundle.

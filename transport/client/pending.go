@@ -79,7 +79,7 @@ func (c *Client) Inbox(ctx context.Context) (Inbox, error) {
 	}
 	in.Failed = NodeErrors(nil).with(ctx, all)
 	if len(answered) == 0 {
-		return in, noneAnswered(all, in.Failed)
+		return in, c.noneAnswered(all, in.Failed)
 	}
 	for _, m := range found {
 		if p, open := c.pendingOf(m); open {
@@ -93,13 +93,13 @@ func (c *Client) Inbox(ctx context.Context) (Inbox, error) {
 }
 
 // noneAnswered returns the refusal that a node gave, or the reasons why there is none.
-func noneAnswered(all []attempt, failed NodeErrors) error {
+func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
 	for _, t := range all {
 		if t.err == nil && t.answer.problem != nil && t.answer.status < 500 {
 			return refused(t.answer.problem)
 		}
 	}
-	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("no answer was readable"))))
+	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("no answer was readable")))))
 }
 
 // requestAll makes a request to all nodes at the same time. It waits and repeats it if every node that answers
@@ -120,10 +120,19 @@ func (c *Client) requestAll(ctx context.Context, r request) []attempt {
 	}
 }
 
-// requestEach makes a request to all nodes at the same time, once.
+// requestEach makes a request to all nodes, once. If the client learns of a change meanwhile, the new members get
+// it too, and the failures of the former ones are left out.
 func (c *Client) requestEach(ctx context.Context, r request) []attempt {
-	r.timeout = inboxTimeout
 	nodes := c.endpoints()
+	all := c.requestTogether(ctx, nodes, r)
+	c.FindMembers(ctx)
+	all = append(all, c.requestTogether(ctx, c.untried(nodes), r)...)
+	return slices.DeleteFunc(all, func(t attempt) bool { return t.err != nil && !slices.Contains(c.endpoints(), t.node) })
+}
+
+// requestTogether makes a request to some nodes at the same time.
+func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, r request) []attempt {
+	r.timeout = inboxTimeout
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
 	send := func(i int) { running.Go(func() { all[i] = c.requestFrom(ctx, nodes[i], r) }) }

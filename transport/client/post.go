@@ -46,7 +46,7 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 		}
 	}
 	if len(kept) == 0 {
-		err := noneAnswered(all, p.Failed)
+		err := c.noneAnswered(all, p.Failed)
 		if errors.Is(err, ErrUnavailable) && slices.ContainsFunc(all, attempt.unanswered) {
 			err = fmt.Errorf("%w: %w", ErrUnknown, err)
 		}
@@ -91,7 +91,7 @@ func (c *Client) Decline(ctx context.Context, p Pending, reason string) (NodeErr
 	kept, all := c.post(ctx, p.Command, statement)
 	failed := NodeErrors(nil).with(ctx, all)
 	if len(kept) == 0 {
-		return failed, noneAnswered(all, failed)
+		return failed, c.noneAnswered(all, failed)
 	}
 	return failed, nil
 }

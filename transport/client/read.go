@@ -119,7 +119,7 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 		indexing := c.reportIndexing(all)
 		repeats := len(r.except) == 0 || r.awaitsIndex && indexing
 		if c.config.NoRetry || !repeats || !pause(ctx, round, requestedPause(all)) {
-			return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("there is no other node")))
+			return nil, fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("there is no other node"))))
 		}
 		if c.config.Stuck == nil {
 			continue

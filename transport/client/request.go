@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/retryafter"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -38,6 +39,7 @@ type request struct {
 	timeout      time.Duration // 0 means Config.Timeout
 	holds        bool          // the node may keep the request for the whole timeout, because there may be nothing to report
 	awaitsIndex  bool          // repeat it in spite of except, while a node is reading its journal
+	follows      bool          // a stream that ends when the committee changes
 	except       []string      // nodes whose answer does not count, as URLs or names
 }
 
@@ -96,12 +98,24 @@ func requestedPause(all []attempt) (wait time.Duration) {
 // timeout first; one for a checkpoint does not, since the node may be behind. won is nil if no answer was usable.
 //
 // Two URLs can lead to the same node. So an answer is not usable if it comes from a node in except.
+// If none is usable and the committee has changed, its new members get the request too.
 func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) bool) (won *attempt, all []attempt) {
+	nodes := c.order()
+	won, all = c.tryThese(ctx, nodes, r, usable, nil)
+	if won != nil || signerFailure(all) != nil {
+		return won, all
+	}
+	c.FindMembers(ctx)
+	return c.tryThese(ctx, c.untried(nodes), r, usable, all)
+}
+
+// tryThese is tryNodes for a list of endpoints. It appends to the attempts that were made before.
+func (c *Client) tryThese(ctx context.Context, nodes []*endpoint, r request, usable func(attempt) bool, all []attempt) (*attempt, []attempt) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	nodes := slices.DeleteFunc(c.order(), func(e *endpoint) bool { return e.isOneOf(r.except) })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(e *endpoint) bool { return e.isOneOf(r.except) })
 	if len(nodes) == 0 {
-		return nil, nil
+		return nil, all
 	}
 	answers := make(chan attempt, len(nodes))
 	next, pending := 0, 0
@@ -166,6 +180,20 @@ func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) attemp
 	return t
 }
 
+// startAtMember is startPinned for a committee that may have changed. The response of a node that has left does not count.
+func (c *Client) startAtMember(ctx context.Context, e *endpoint, r request) (*http.Response, bool, error) {
+	response, sent, err := c.startPinned(ctx, e, r)
+	e.noteAttempt(ctx, err)
+	if err != nil {
+		return nil, sent, err
+	}
+	c.keepUp(ctx, e, response.Header)
+	if err := e.checkMember(e.nodeOf(response.TLS)); err != nil {
+		return nil, sent, errors.Join(err, response.Body.Close())
+	}
+	return response, sent, nil
+}
+
 // startPinned is start for a node whose pins may be unknown or old.
 func (c *Client) startPinned(ctx context.Context, e *endpoint, r request) (response *http.Response, sent bool, err error) {
 	if err := e.ensurePins(ctx); err != nil {
@@ -193,6 +221,9 @@ func (c *Client) start(ctx context.Context, e *endpoint, r request) (*http.Respo
 	if r.contentType != "" {
 		request.Header.Set("Content-Type", r.contentType)
 	}
+	if r.follows {
+		request.Header.Set(api.HeaderFollow, api.FollowCommittee)
+	}
 	if err := c.authorize(request); err != nil {
 		return nil, false, err
 	}
@@ -201,7 +232,7 @@ func (c *Client) start(ctx context.Context, e *endpoint, r request) (*http.Respo
 }
 
 func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) attempt {
-	response, sent, err := c.startPinned(ctx, e, r)
+	response, sent, err := c.startAtMember(ctx, e, r)
 	if err != nil {
 		return attempt{node: e, sent: sent, err: err}
 	}
@@ -218,9 +249,7 @@ func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) attempt 
 		if a.problem, err = problemIn(response, body); err != nil {
 			return attempt{node: e, sent: true, err: err}
 		}
-		if s, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil {
-			a.retryAfter = time.Duration(s) * time.Second
-		}
+		a.retryAfter = retryafter.Pause(response.Header, longestRequested)
 		if exact := waitOf(a.problem); exact > 0 {
 			a.retryAfter = exact
 		}

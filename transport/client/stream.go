@@ -25,7 +25,7 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 	for round, at := 0, 0; ; at++ {
 		nodes = c.stillCurrent(nodes)
 		node := nodes[at%len(nodes)]
-		d, err := c.openDocument(ctx, node, getRequest(path, query).path, documentSilence)
+		d, err := c.openDocument(ctx, node, getRequest(path, query), documentSilence)
 		if err == nil {
 			c.preferNode(node)
 			return d, nil
@@ -36,9 +36,14 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 		if errors.Is(err, errNewToken) {
 			at--
 		}
+		round++
+		if round%len(nodes) == 0 {
+			c.FindMembers(ctx)
+		}
 		// Pause only after every node was tried.
-		if round++; ctx.Err() != nil || round%len(nodes) == 0 && (c.config.NoRetry || !pause(ctx, round/len(nodes), 0)) {
-			return nil, fmt.Errorf("%w: %w", ErrUnavailable, &NodeError{node.base, err})
+		triedAll := round%len(nodes) == 0 && len(c.untried(nodes)) == 0
+		if ctx.Err() != nil || triedAll && (c.config.NoRetry || !pause(ctx, round/len(nodes), 0)) {
+			return nil, fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(&NodeError{node.base, err}))
 		}
 	}
 }
@@ -51,6 +56,7 @@ func refusedByAll(err error) bool {
 
 // document is a document that is being received.
 type document struct {
+	by      string // name of the node
 	body    io.ReadCloser
 	heard   func()
 	silence *time.Timer
@@ -59,15 +65,16 @@ type document struct {
 }
 
 // openDocument requests a document from one node. The request ends unless its timer is reset within the given time.
-func (c *Client) openDocument(ctx context.Context, node *endpoint, path string, silence time.Duration) (*document, error) {
+func (c *Client) openDocument(ctx context.Context, node *endpoint, r request, silence time.Duration) (*document, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	d := &document{heard: c.config.OnAnswer, ctx: ctx, cancel: cancel}
 	d.silence = time.AfterFunc(silence, func() { cancel(errors.New("the node is silent")) })
-	response, err := c.openStream(ctx, node, path) //nolint:bodyclose // Close does
+	response, err := c.openStream(ctx, node, r) //nolint:bodyclose // Close does
 	if err != nil {
 		d.stop()
 		return nil, err
 	}
+	d.by = node.nodeOf(response.TLS)
 	d.body = response.Body
 	return d, nil
 }
@@ -100,8 +107,8 @@ var errNewToken = errors.New("the node requires a new token")
 
 // openStream requests a streamed document from one node. Every answer other than 200 is an
 // error.
-func (c *Client) openStream(ctx context.Context, node *endpoint, path string) (*http.Response, error) {
-	response, _, err := c.startPinned(ctx, node, request{method: http.MethodGet, path: path})
+func (c *Client) openStream(ctx context.Context, node *endpoint, r request) (*http.Response, error) {
+	response, _, err := c.startAtMember(ctx, node, r)
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, err
 	}

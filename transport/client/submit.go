@@ -56,7 +56,7 @@ func (c *Client) Submit(ctx context.Context, e envelope.Envelope) (Outcome, erro
 		}
 		failed = failed.with(ctx, all)
 		if !pause(ctx, round, requestedPause(all)) {
-			return Outcome{}, outcomeError(open, failed.or(last))
+			return Outcome{}, outcomeError(open, c.unanswered(failed.or(last)))
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (c *Client) tryOnOneNode(ctx context.Context, commands []envelope.Envelope,
 		return t.succeeded() && decode(t.answer.body, &trial) == nil && isTrialOf(trial, commands)
 	})
 	if won == nil {
-		return nil, nil, trialFailure(ctx, all)
+		return nil, nil, c.trialFailure(ctx, all)
 	}
 	return trial.Commands, won, nil
 }
@@ -113,7 +113,7 @@ func isTrialOf(trial api.Trial, commands []envelope.Envelope) bool {
 }
 
 // trialFailure returns the reason why no node has tried the commands.
-func trialFailure(ctx context.Context, all []attempt) error {
+func (c *Client) trialFailure(ctx context.Context, all []attempt) error {
 	lacksRoute := false
 	for i, t := range all {
 		switch p := t.answer.problem; {
@@ -129,7 +129,7 @@ func trialFailure(ctx context.Context, all []attempt) error {
 	if lacksRoute {
 		return ErrNoTrial
 	}
-	return noneAnswered(all, NodeErrors(nil).with(ctx, all))
+	return c.noneAnswered(all, NodeErrors(nil).with(ctx, all))
 }
 
 func isRefused(t api.TriedCommand) bool { return refusalsOf(t) != [2]string{} }

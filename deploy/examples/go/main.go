@@ -44,8 +44,8 @@ func main() {
 
 // settings hold the values of the flags.
 type settings struct {
-	genesis, key, provider, market, outbox string
-	wait                                   bool
+	genesis, key, provider, market, outbox, via string
+	wait                                        bool
 }
 
 func parse(args []string, stderr io.Writer) (settings, error) {
@@ -57,6 +57,7 @@ func parse(args []string, stderr io.Writer) (settings, error) {
 	flags.StringVar(&s.provider, "provider", "", "`name` of the provider")
 	flags.StringVar(&s.market, "market", "energy", "`id` of the market")
 	flags.StringVar(&s.outbox, "outbox", "gateway.outbox", "`file` of the outbox")
+	flags.StringVar(&s.via, "via", "", "`URL` of a current node, if all known nodes were replaced")
 	flags.BoolVar(&s.wait, "wait", false, "end when all measurements are final")
 	if err := flags.Parse(args); err != nil {
 		return s, err
@@ -84,9 +85,13 @@ func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer
 	if err != nil {
 		return err
 	}
-	config := client.Config{Genesis: g, Key: key}
-	for _, node := range g.Nodes {
-		config.URLs = append(config.URLs, node.APIAddress)
+	// Without URLs the client follows the committee, and it remembers the changes beside the outbox.
+	config := client.Config{Genesis: g, Key: key, ChainFile: s.outbox + ".chain"}
+	config.OnNoMember = func() {
+		fmt.Fprintln(stderr, "no node responds; if all known nodes were replaced, give the URL of a current one with -via")
+	}
+	if s.via != "" {
+		config.Via = []string{s.via}
 	}
 	c, err := client.Dial(config)
 	if err != nil {
