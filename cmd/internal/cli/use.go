@@ -50,7 +50,7 @@ bench and import --dry-run do not use the saved genesis.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster (forgets the saved key and URLs of another cluster)"},
 			&cli.StringFlag{Name: "key", Usage: "your private key `FILE`, or a .pub file for ssh-agent"},
-			&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: all nodes in the genesis)"},
+			&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: the committee's current nodes)"},
 			treasury.AccountFlags()[0], treasury.AccountFlags()[1], treasury.AccountFlags()[2], treasury.AccountFlags()[3],
 			&cli.BoolFlag{Name: "clear", Usage: "forget the saved values"},
 			shell.JSONFlag(),

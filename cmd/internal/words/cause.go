@@ -35,6 +35,9 @@ const (
 	nextRate    = "Run the same command again in a minute, or with a longer --timeout."
 )
 
+// NextVia is the next step for a program that reaches none of the members that it knows.
+const NextVia = "If all known nodes were replaced, give the address of one current node once, with --via URL."
+
 // reasons translates errors of the system and of libraries. The first row that matches
 // counts. The text follows the name of a file or the address of a machine.
 var reasons = []struct {
@@ -158,6 +161,9 @@ func plainText(err error) (text, next string, ok bool) {
 	switch e := err.(type) { //nolint:errorlint // visit unwraps
 	case *limited.TooLargeError:
 		return e.Error(), "Check that it is the right file, and not damaged. docs/limits.md has the limits.", true
+	case *client.NoMemberError:
+		text, next := Cause(e.Err)
+		return text, strings.TrimSpace(next + " " + NextVia), true
 	case client.NodeErrors:
 		return nodesText(e)
 	case *client.NodeError:

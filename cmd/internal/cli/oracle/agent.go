@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/agent"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func oracleAgentCommand() *cli.Command {
@@ -92,16 +93,17 @@ func oracleAgent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	node, err := shell.Dial(c, &key)
+	log, level, err := shell.Logger(c)
+	if err != nil {
+		return err
+	}
+	noMember := shell.WhenNoMember(func(next string) { log.Warn("no node of the committee responds", "next", next) })
+	node, err := shell.DialWith(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: noMember}, &key)
 	if err != nil {
 		return err
 	}
 	defer node.Close()
 	p, err := signing.HeadersFor(c)
-	if err != nil {
-		return err
-	}
-	log, level, err := shell.Logger(c)
 	if err != nil {
 		return err
 	}

@@ -2,12 +2,14 @@ package shell
 
 import (
 	"context"
+	"time"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/time/rate"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -17,8 +19,11 @@ func Dial(c *cli.Context, key *keyfile.Signer) (*client.Client, error) {
 	return DialWith(c, client.Config{URLs: c.StringSlice("api")}, key)
 }
 
-// DialWith is [Dial] with settings. Without URLs in them, it uses all nodes.
+// DialWith is [Dial] with settings. Without URLs in them, it follows the committee.
 func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*client.Client, error) {
+	if c.IsSet("api") && c.IsSet("via") {
+		return nil, viaError(c)
+	}
 	if c.IsSet("genesis") {
 		g, err := ReadGenesis(c)
 		if err != nil {
@@ -28,11 +33,10 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 			return nil, err
 		}
 		config.Genesis = g
-		if len(config.URLs) == 0 {
-			config.URLs = APIAddresses(g)
-		}
+		config.ChainFile = settings.ChainFile(g.Hash)
+		config.Via = c.StringSlice("via")
 	}
-	if len(config.URLs) == 0 {
+	if len(config.URLs) == 0 && config.Genesis == nil {
 		return nil, NoNodeError()
 	}
 	if key != nil {
@@ -65,9 +69,24 @@ func NoNodeError() error {
 	return Usage(`no node to talk to: give --genesis FILE or --api URL, or save them once with "tallyvault use"`)
 }
 
-// APIAddresses returns the API URLs of all nodes in a genesis.
-func APIAddresses(g *genesis.Signed) []string {
-	return words.Each(g.Nodes, func(n genesis.Node) string { return n.APIAddress })
+func viaError(c *cli.Context) error {
+	err := Usage("--via has no effect with --api, because then only the addresses in --api are used")
+	if IsSaved(c, "api") {
+		return WithAdvice(err, "They are saved. To follow the committee instead, run tallyvault use --clear, and save the rest again without --api.")
+	}
+	return WithAdvice(err, "Leave out --api to follow the committee.")
+}
+
+// noMemberEvery is the time after which a service says again that it reaches no member.
+const noMemberEvery = 10 * time.Minute
+
+// WhenNoMember returns a function for [client.Config].OnNoMember, for commands that go on without any node. It passes
+// the next step to tell, and does not repeat it soon.
+func WhenNoMember(tell func(next string)) func() {
+	seldom := &rate.Sometimes{Interval: noMemberEvery}
+	return func() {
+		seldom.Do(func() { tell(words.NextVia) })
+	}
 }
 
 // Online is the work of a command that has connected to the cluster.

@@ -76,7 +76,9 @@ const scopesWithin = 2 * time.Second
 // lazyScopes returns a function that reads the scopes of a client's key at its first call. It shares that client's token.
 func lazyScopes(ctx context.Context, of client.Config, key envelope.KeyID) func() ([]string, error) {
 	return sync.OnceValues(func() ([]string, error) {
-		node, err := client.Dial(client.Config{URLs: of.URLs, Genesis: of.Genesis, Signer: of.Signer, Tokens: of.Tokens, NoRetry: true})
+		node, err := client.Dial(client.Config{
+			URLs: of.URLs, Genesis: of.Genesis, ChainFile: of.ChainFile, Signer: of.Signer, Tokens: of.Tokens, NoRetry: true,
+		})
 		if err != nil {
 			return nil, err
 		}

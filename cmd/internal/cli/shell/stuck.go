@@ -28,7 +28,7 @@ const outageAfter = 10 * time.Second
 const silentFor = 2 * time.Second
 
 const noNodeYet = "No node of this cluster responds. Trying until --timeout; Ctrl-C gives up.\n" +
-	"If it is a sandbox, check that it runs and that this terminal has read its file env.\n"
+	"If it is a sandbox, check that it runs and that this terminal has read its file env.\n" + words.NextVia + "\n"
 
 // whenStuck returns a function for the time when no node can answer a read of a command; see
 // [client.Config]. If the committee accepts nothing, it ends the command or accepts an old state.

@@ -73,7 +73,7 @@ func checkApprove(c *cli.Context) error {
 }
 
 func commandApprove(c *cli.Context) error {
-	return withNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, named []client.Pending) error {
+	return withNamed(c, func(_ context.Context, _ *client.Client, in client.Inbox, named []client.Pending) error {
 		var status error
 		for _, group := range batchesOf(named) {
 			err := approve(c, in, group)
@@ -96,8 +96,8 @@ func commandApprove(c *cli.Context) error {
 }
 
 // withNamed calls f with the commands that wait and that the arguments name.
-func withNamed(c *cli.Context, f func(context.Context, Inboxes, client.Inbox, []client.Pending) error) error {
-	ctx, nodes, done, err := ConnectToInboxes(c)
+func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.Inbox, []client.Pending) error) error {
+	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (j *job) signUnlessSigned(group []client.Pending) error {
 }
 
 func commandDecline(c *cli.Context) error {
-	return withNamed(c, func(_ context.Context, nodes Inboxes, _ client.Inbox, named []client.Pending) error {
+	return withNamed(c, func(_ context.Context, nodes *client.Client, _ client.Inbox, named []client.Pending) error {
 		if err := confirmInPage(c, fmt.Sprintf("You DECLINE this for good, and take back your signature if you gave one. The other admins can still approve it.\n  Reason: %+q\n", c.String("reason")), named); err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func commandDecline(c *cli.Context) error {
 			if err != nil {
 				return err
 			}
-			nodes.ReportFailed(c, failed)
+			ReportFailed(c, failed)
 			if err := shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), review.ShortID(p.Command)); err != nil {
 				return err
 			}

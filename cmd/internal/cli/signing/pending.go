@@ -94,7 +94,7 @@ type declinedRow struct {
 }
 
 func commandPending(c *cli.Context) error {
-	ctx, nodes, done, err := ConnectToInboxes(c)
+	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
 		return err
 	}
@@ -103,8 +103,8 @@ func commandPending(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	nodes.ReportFailed(c, in.Failed)
-	describer, err := shell.DescriberFrom(ctx, c, nodes.Client)
+	ReportFailed(c, in.Failed)
+	describer, err := shell.DescriberFrom(ctx, c, nodes)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func commandPending(c *cli.Context) error {
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
 	}
-	admins, err := review.ReadAdminRules(ctx, nodes.Client)
+	admins, err := review.ReadAdminRules(ctx, nodes)
 	if err != nil {
 		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
 	}

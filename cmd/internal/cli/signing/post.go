@@ -1,9 +1,6 @@
 package signing
 
 import (
-	"context"
-	"slices"
-
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -11,7 +8,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -66,50 +62,10 @@ func hasSigned(c *cli.Context, e envelope.Envelope) (bool, error) {
 	return true, nil
 }
 
-// Inboxes is a client of all nodes, since each node has an inbox of its own.
-type Inboxes struct {
-	*client.Client
-	replaced map[string]bool // URLs of nodes that have left the committee
-}
-
-// ConnectToInboxes is like connect, and includes the nodes that joined after the genesis. It keeps those
-// that are said to have left, because a node that lies could name any.
-func ConnectToInboxes(c *cli.Context) (context.Context, Inboxes, func(), error) {
-	ctx, node, done, err := shell.Connect(c)
-	all := Inboxes{node, map[string]bool{}}
-	if err != nil || c.IsSet("api") {
-		return ctx, all, done, err
-	}
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return ctx, all, done, err
-	}
-	committee, err := client.Read(ctx, node, api.GetNodes, nil)
-	if err != nil {
-		done()
-		return ctx, all, done, err
-	}
-	urls := shell.APIAddresses(g)
-	for _, m := range committee.Nodes {
-		all.replaced[m.APIAddress] = m.Standing == "retired"
-		if m.Standing == "active" && !slices.Contains(urls, m.APIAddress) {
-			urls = append(urls, m.APIAddress)
-		}
-	}
-	if len(urls) == len(g.Nodes) {
-		return ctx, all, done, nil
-	}
-	done()
-	ctx, all.Client, done, err = shell.ConnectTo(c, urls)
-	return ctx, all, done, err
-}
-
-// ReportFailed names the nodes that took no part.
-func (n Inboxes) ReportFailed(c *cli.Context, failed client.NodeErrors) {
+// ReportFailed names the nodes that took no part. Each node has an inbox of its own.
+func ReportFailed(c *cli.Context, failed client.NodeErrors) {
 	for _, f := range failed {
-		if !n.replaced[f.URL] {
-			shell.PrintMessage(c, "%s took no part: %s\n", f.URL, words.Reason(f.Err))
-		}
+		shell.PrintMessage(c, "%s took no part: %s\n", f.URL, words.Reason(f.Err))
 	}
 }
 

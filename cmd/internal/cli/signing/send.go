@@ -94,7 +94,7 @@ func (j *job) sendAll() (results Results, err error) {
 		if r.Waits {
 			waiting = append(waiting, e)
 		} else if !r.Failed && i+1 < len(j.list) {
-			if err := awaitTurn(j.c, nodes.Client, e, j.list[i+1]); err != nil {
+			if err := awaitTurn(j.c, nodes, e, j.list[i+1]); err != nil {
 				return results, err
 			}
 		}
@@ -107,14 +107,12 @@ func (j *job) sendAll() (results Results, err error) {
 
 // connect returns the nodes to send to. A submission needs no key, since the command is signed itself. Only a verb's
 // batch has one, for the higher rate.
-func (j *job) connect() (nodes Inboxes, done func(), err error) {
+func (j *job) connect() (nodes *client.Client, done func(), err error) {
 	switch {
-	case j.mode.Post:
-		_, nodes, done, err = ConnectToInboxes(j.c)
-	case j.author && len(j.list) > 1:
-		_, nodes.Client, done, err = shell.Connect(j.c)
+	case j.mode.Post, j.author && len(j.list) > 1:
+		_, nodes, done, err = shell.Connect(j.c)
 	default:
-		nodes.Client, err = shell.Dial(j.c, nil)
+		nodes, err = shell.Dial(j.c, nil)
 		done = func() { nodes.Close() }
 	}
 	return nodes, done, err
@@ -128,12 +126,12 @@ func (j *job) leaveOut(rest batch) Results {
 
 // send posts or submits one command, and prints its end. It has the whole --timeout, in which the client waits for a
 // rate limit to pass.
-func (j *job) send(nodes Inboxes, e envelope.Envelope) (Result, error) {
+func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
 	ctx, cancel := context.WithTimeout(j.c.Context, j.c.Duration("timeout"))
 	defer cancel()
 	if !j.mode.Post {
 		outcome, err := nodes.Submit(ctx, e)
-		return j.conclude(ctx, nodes.Client, e, outcome, err)
+		return j.conclude(ctx, nodes, e, outcome, err)
 	}
 	posted, err := nodes.Post(ctx, e)
 	refused, isRefused := errors.AsType[*client.Refused](err)
@@ -145,10 +143,10 @@ func (j *job) send(nodes Inboxes, e envelope.Envelope) (Result, error) {
 	case err != nil:
 		return Result{}, err
 	case posted.Submitted:
-		return j.conclude(ctx, nodes.Client, posted.Command, posted.Outcome, posted.Err)
+		return j.conclude(ctx, nodes, posted.Command, posted.Outcome, posted.Err)
 	}
 	j.noteSent(e, "is posted")
-	nodes.ReportFailed(j.c, posted.Failed)
+	ReportFailed(j.c, posted.Failed)
 	return Result{Command: e, Waits: true}, printWaiting(j.c, e, posted)
 }
 

@@ -44,6 +44,9 @@ func runner(c *cli.Context, nested shell.Nested) desk.Runner {
 	for _, url := range c.StringSlice("api") {
 		shared = append(shared, "--api="+url)
 	}
+	for _, url := range c.StringSlice("via") {
+		shared = append(shared, "--via="+url)
+	}
 	rows := fmt.Sprint("--rows-per-command=", c.Uint("rows-per-command"))
 	return func(ctx context.Context, a *desk.Action, line desk.Line) int {
 		args := slices.Concat([]string{"tallyvault"}, line.Words, shared)

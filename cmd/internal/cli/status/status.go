@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -61,10 +62,11 @@ type nodeStatus struct {
 	DigestIndex api.Uint64      `json:"digest_index,omitempty"`
 	Error       string          `json:"error,omitempty"`
 
-	node    *client.Client
-	members []api.Node      // the committee according to this node
-	inbox   client.Inbox    // commands that wait for signatures; empty without a key that reads them
-	refused *client.Refused // the node answered, but refused the key
+	node      *client.Client
+	members   []api.Node      // the committee according to this node
+	responded bool            // to the last query
+	inbox     client.Inbox    // commands that wait for signatures; empty without a key that reads them
+	refused   *client.Refused // the node answered, but refused the key
 }
 
 // clusterStatus is the output of status. DigestsEqual is absent if the states could not be
@@ -109,6 +111,8 @@ type statusPoller struct {
 	c     *cli.Context
 	key   *keyfile.Signer
 	nodes []*nodeStatus
+	// committee follows the committee. It is nil if --api names the nodes.
+	committee *client.Client
 }
 
 // nodeTimeout bounds how long a node that is down delays the output.
@@ -119,6 +123,7 @@ func (p *statusPoller) poll(ctx context.Context) clusterStatus {
 	defer cancel()
 	within := min(p.c.Duration("timeout"), nodeTimeout)
 	p.round(ctx, within, p.nodes)
+	p.askProvenMembers(ctx, within)
 	if found := p.newMembers(); len(found) > 0 {
 		p.round(ctx, within, found)
 		p.nodes = append(p.nodes, found...)
@@ -186,6 +191,7 @@ func (n *nodeStatus) query(ctx context.Context) {
 	n.Status, n.ClockMs, n.Error, n.Conditions, n.refused = nil, nil, "", nil, nil
 	var committee api.Nodes
 	proven, err := n.node.GetFrom(ctx, string(api.GetNodes), nil, &committee)
+	n.responded = proven != ""
 	if err != nil {
 		n.Error = words.Reason(err)
 		return
@@ -262,7 +268,7 @@ func newPoller(c *cli.Context) (*statusPoller, error) {
 			return nil, err
 		}
 		if len(urls) == 0 {
-			urls = shell.APIAddresses(g)
+			urls = words.Each(g.Nodes, func(n genesis.Node) string { return n.APIAddress })
 		}
 		for _, n := range g.Nodes {
 			names[n.APIAddress] = n.Name
@@ -279,7 +285,11 @@ func newPoller(c *cli.Context) (*statusPoller, error) {
 	if len(nodes) == 0 {
 		return nil, shell.NoNodeError()
 	}
-	return &statusPoller{c: c, key: key, nodes: nodes}, nil
+	p := &statusPoller{c: c, key: key, nodes: nodes}
+	if !c.IsSet("api") {
+		p.committee, err = shell.DialWith(c, client.Config{OnNoMember: printNoMember(c)}, nil)
+	}
+	return p, err
 }
 
 // answering returns the nodes that have answered.

@@ -70,7 +70,7 @@ func watchEvents(c *cli.Context, receiver notify.Receiver) error {
 	if err != nil {
 		return err
 	}
-	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api")})
+	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: printNoMember(c)})
 	if err != nil {
 		return err
 	}

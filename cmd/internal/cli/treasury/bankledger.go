@@ -29,8 +29,8 @@ import (
 )
 
 // readLedger returns all bank transfers that the cluster knows. It takes a request for each thousand of them.
-func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l matching.Ledger, err error) {
-	if l.Money, err = shell.ClusterMoney(ctx, c, nodes.Client); err != nil {
+func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l matching.Ledger, err error) {
+	if l.Money, err = shell.ClusterMoney(ctx, c, nodes); err != nil {
 		return l, err
 	}
 	// A command that is approved meanwhile must be in one of the lists, so the waiting ones come first.
@@ -38,12 +38,12 @@ func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l m
 	if err != nil {
 		return l, err
 	}
-	if l.Records, err = readRecords(ctx, c, nodes.Client, true); err != nil {
+	if l.Records, err = readRecords(ctx, c, nodes, true); err != nil {
 		return l, err
 	}
 	addWaiting(&l, waiting)
 	l.Now = nodes.Now()
-	return l, addOwners(ctx, nodes.Client, &l)
+	return l, addOwners(ctx, nodes, &l)
 }
 
 // addOwners adds the facts that tell whose money a transfer without a record is: the accounts that a text can name, the
@@ -124,12 +124,12 @@ type waitingCommand struct {
 	body   any
 }
 
-func waitingCommands(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (list []waitingCommand, err error) {
+func waitingCommands(ctx context.Context, c *cli.Context, nodes *client.Client) (list []waitingCommand, err error) {
 	in, err := nodes.Inbox(ctx)
 	if err != nil {
 		return nil, err
 	}
-	nodes.ReportFailed(c, in.Failed)
+	signing.ReportFailed(c, in.Failed)
 	for _, p := range in.Commands {
 		parsed, err := command.Parse(p.Command)
 		if err != nil {

@@ -36,12 +36,12 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	if c.IsSet("statement") && c.IsSet("camt") {
 		return r, shell.Usage("give --statement or --camt, not both: put several files into one zip archive")
 	}
-	ctx, nodes, done, err := signing.ConnectToInboxes(c)
+	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
 		return r, err
 	}
 	defer done()
-	if r.money, err = shell.ClusterMoney(ctx, c, nodes.Client); err != nil {
+	if r.money, err = shell.ClusterMoney(ctx, c, nodes); err != nil {
 		return r, err
 	}
 	path := c.String("statement") + c.String("camt")

@@ -133,7 +133,7 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 // warnOfPosted names the posted commands with references for some of the same transfers. The cluster takes only one
 // of them. It says nothing if the reader may not see them.
 func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
-	ctx, nodes, done, err := signing.ConnectToInboxes(c)
+	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
 		return
 	}

@@ -109,7 +109,7 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 		return d, err
 	}
 	if g != nil {
-		d.Cluster, d.Node = g.Name, g.Nodes[0].APIAddress
+		d.Cluster, d.Node = g.Name, node.Members()[0].URL
 	}
 	if d.Statement, err = fetchMovements(ctx, node, name, periodQuery(period)); err != nil {
 		return d, err

@@ -94,7 +94,7 @@ func timelinePage(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 	}
 	config := explorer.Config{Name: "Cluster " + status.Cluster, Clock: time.Now}
 	if g != nil {
-		config.Name, config.Prefix = g.Name, g.Nodes[0].APIAddress
+		config.Name, config.Prefix = g.Name, node.Members()[0].URL
 	}
 	if urls := c.StringSlice("api"); len(urls) > 0 {
 		config.Prefix = strings.TrimRight(urls[0], "/")

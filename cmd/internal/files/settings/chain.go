@@ -1,0 +1,25 @@
+package settings
+
+import (
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// stateVariable is set by systemd to the directories in which a service may write, separated by colons.
+const stateVariable = "STATE_DIRECTORY"
+
+// ChainFile returns the file in which the program remembers the changes of a cluster's committee, or "" if it has no
+// place for one. It lies in a service's state directory, and otherwise beside the saved values.
+func ChainFile(genesisHash [32]byte) string {
+	name := filepath.Join("committees", hex.EncodeToString(genesisHash[:])+".chain")
+	if state, _, _ := strings.Cut(os.Getenv(stateVariable), ":"); state != "" && os.Getenv(DirVariable) == "" {
+		return filepath.Join(state, name)
+	}
+	saved, err := SavedFile()
+	if err != nil || checkHome(saved) != nil {
+		return ""
+	}
+	return filepath.Join(filepath.Dir(saved), name)
+}
