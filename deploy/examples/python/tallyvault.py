@@ -36,6 +36,8 @@ Rules that it follows:
   gateway corrects its clock and signs the reading again.
 * It trusts a server only if a node has signed its TLS key with its node key.
   The genesis, or a proven change of the committee, lists the node keys.
+* Without given addresses it follows the committee: it uses the members of the
+  newest policy chain that it has verified, and keeps that chain beside the outbox.
 * After the loss of most of the committee's disks, new nodes continue in a new
   era. The gateway follows them if recovery keys of most old nodes have signed,
   and signs readings again that the old nodes never logged.
@@ -68,10 +70,11 @@ import socket
 import sqlite3
 import ssl
 import sys
+import tempfile
 import time
 import types
 import urllib.parse
-from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence, overload
+from typing import Any, Callable, Container, Iterable, Iterator, Mapping, Sequence, overload
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
@@ -1066,14 +1069,17 @@ class History:
         self.node_keys, self._recovery_keys = genesis.node_keys, genesis.recovery_keys
         self.era = FIRST_ERA
         self._ended: dict[str, Era] = {}  # by the origin of the era before
+        self.chain: bytes = chain
+        self._era_offsets: list[int] = []  # of the steps of the chain that begin an era
         received, change = {era.id for era in genesis.eras}, 0
-        for number, (decided, effective, path) in enumerate(_steps(chain), 1):
+        for number, (offset, decided, effective, path) in enumerate(_steps(chain), 1):
             try:
                 if path is None:
                     change = self._follow(change, decided, effective)
                 else:
                     change = 0
                     self._follow_era(decided, path, received)
+                    self._era_offsets.append(offset)
             except (Error, ValueError, KeyError, TypeError) as error:
                 raise EvidenceError(POLICY, f"chain: step {number}: {error}") from error
         for era in genesis.eras:
@@ -1145,6 +1151,22 @@ class History:
         """The number of policies that one era has had."""
         return sum(policy.origin == origin for _, policy in self.terms)
 
+    @property
+    def changes(self) -> int:
+        """The number of changes of the policy in the newest era."""
+        return self.count_terms(self.terms[-1][1].origin) - 1
+
+    @property
+    def urls(self) -> list[str]:
+        """The addresses of the newest members."""
+        return [member.url for member in self.terms[-1][1].witnesses]
+
+    def chain_until(self, era_number: int) -> bytes:
+        """The chain without the eras after this one."""
+        if era_number >= len(self._era_offsets):
+            return self.chain
+        return self.chain[:self._era_offsets[era_number]]
+
     def verify(self, note: bytes) -> tuple[Checkpoint, list[str]]:
         """Verifies a signed note with the policy for its era and size."""
         stated = Checkpoint.read(note)
@@ -1164,33 +1186,134 @@ class History:
 class Committee:
     """The newest committee that a client knows. All its connections share it, so no node can hide a change that another one has proven."""
 
-    def __init__(self, genesis: Genesis, check_leave: Callable[[], None] = lambda: None):
-        """check_leave raises an Error if the client must stay in its era."""
-        self._genesis, self.history, self._check_leave = genesis, History(genesis), check_leave
+    def __init__(self, genesis: Genesis, check_leave: Callable[[], None] = lambda: None, *, chain_file: str | None = None):
+        """check_leave raises an Error if the client must stay in its era. chain_file keeps the verified chain for the next start."""
+        self._genesis = genesis
+        self._check_leave = check_leave
+        self._file = os.path.realpath(chain_file) if chain_file else None
+        self.history: History = History(genesis)
+        self.recall()
 
     def learn(self, chain: bytes) -> None:
         """Verifies a policy chain and follows it if it is newer. The highest era wins; of two with the same number, never the second."""
-        new, known = History(self._genesis, chain), self.history
-        if new.era_number < known.era_number:
+        new = self._verify(chain)
+        later = self.recall()
+        if new.era_number < self.history.era_number:
             return
-        if new.recoveries[:known.era_number] != known.recoveries:
-            raise Error(f"leads into era {new.era}, but this program follows {known.era}: ask the committee which one counts")
-        origin = known.terms[-1][1].origin
-        more_terms = new.count_terms(origin) - known.count_terms(origin)
-        if new.era_number > known.era_number:
-            if more_terms < 0:  # the sheets of nodes that have left may have signed it
-                raise Error(f"leads into era {new.era}, which leaves out a change of the committee: if it is right, give the new genesis file")
-            self._check_leave()
-        if new.era_number > known.era_number or more_terms > 0:
+        self._check_agrees(new, self.history)
+        try:
+            self._adopt_changes(new)
+            if new.era_number > self.history.era_number:
+                self._enter_era(new, later)
+        finally:
+            self._remember()
+
+    def recall(self) -> History | None:
+        """Adopts the changes of this era that the chain file proves. Returns the file's history if it leads into a later era."""
+        stored = self._stored()
+        if stored is None:
+            return None
+        self._adopt_changes(stored)
+        return stored if stored.era_number > self.history.era_number else None
+
+    def _verify(self, chain: bytes) -> History:
+        return self.history if chain == self.history.chain else History(self._genesis, chain)
+
+    def _check_agrees(self, new: History, known: History) -> None:
+        try:
+            _check_continues(new, known)
+        except Error as error:
+            if self._stored() is None:
+                raise
+            raise Error(f"{error} (the known chain is in {self._file})") from None
+
+    def _adopt_changes(self, new: History) -> None:
+        """Follows a chain up to the end of the current era."""
+        if new.era_number > self.history.era_number:
+            new = self._verify(new.chain_until(self.history.era_number))
+        if _length(new) > _length(self.history):
             self.history = new
 
+    def _enter_era(self, new: History, remembered: History | None) -> None:
+        if remembered is not None:
+            self._check_agrees(new, remembered)
+            new = max(new, remembered, key=_length)
+        self._check_leave()
+        self.history = new
 
-def _steps(chain: bytes) -> Iterator[tuple[bytes, bytes, list[bytes] | None]]:
-    """The steps of a chain: two receipt files, or one and the hashes of a new era."""
+    def _stored(self) -> History | None:
+        """The history in the chain file, or None if the file is missing, damaged, or contradicts the known history."""
+        if self._file is None or not os.path.isfile(self._file):
+            return None
+        try:
+            stored = self._verify(_chain_in(_read_file(self._file, _MAX_CHAIN)))
+            _check_continues(stored, self.history)
+        except (Error, OSError):
+            return None
+        return stored
+
+    def _remember(self) -> None:
+        """Writes the chain file, unless it has a chain that is as new. The client also works without the file."""
+        if self._file is None or self.history.chain == _CHAIN_HEADER:
+            return
+        stored = self._stored()
+        if stored is not None and _length(stored) >= _length(self.history):
+            return
+        with contextlib.suppress(OSError):
+            if stored is None and os.path.exists(self._file):
+                if not os.path.isfile(self._file):
+                    return  # a directory or a device
+                os.replace(self._file, self._file + ".unusable")  # it may be another file, named by mistake
+            _write_atomically(self._file, self.history.chain)
+
+
+def _length(history: History) -> tuple[int, int]:
+    """The order of histories: a later era is newer than any change of an earlier one."""
+    return history.era_number, history.changes
+
+
+def _check_continues(new: History, known: History) -> None:
+    """Rejects a history of another recovery, and a longer one that lacks a known change."""
+    if any(theirs != ours for theirs, ours in zip(new.recoveries, known.recoveries)):
+        raise Error(f"leads into era {new.era}, but this program follows {known.era}: ask the committee which one counts")
+    if _length(new) <= _length(known):
+        return
+    origin = known.terms[-1][1].origin
+    if all(term in new.terms for term in known.terms if term[1].origin == origin):
+        return
+    # The keys or the sheets of nodes that have left may have signed it.
+    if new.era_number > known.era_number:
+        raise Error(f"leads into era {new.era}, which leaves out a change of the committee: if it is right, give the new genesis file")
+    raise Error("has a policy chain that contradicts a proven change of the committee: ask the committee which one counts")
+
+
+def _write_atomically(path: str, data: bytes) -> None:
+    """Replaces a file. After a crash it has the old or the new content."""
+    directory, name = os.path.split(path)
+    descriptor, temporary = tempfile.mkstemp(prefix=name + ".", dir=directory)
+    try:
+        with open(descriptor, "wb") as file:
+            os.fchmod(descriptor, 0o644)  # a chain is public
+            file.write(data)
+            file.flush()
+            os.fsync(descriptor)
+        os.replace(temporary, path)
+    finally:
+        pathlib.Path(temporary).unlink(missing_ok=True)
+    descriptor = os.open(directory, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def _steps(chain: bytes) -> Iterator[tuple[int, bytes, bytes, list[bytes] | None]]:
+    """The steps of a chain, each after its offset: two receipt files, or one and the hashes of a new era."""
     if not chain.startswith(_CHAIN_HEADER):
         raise EvidenceError(POLICY, "chain: not a policy chain of this version")
     rest = chain[len(_CHAIN_HEADER):]
     while rest:
+        offset = len(chain) - len(rest)
         line, _, rest = rest.partition(b"\n")
         fields = re.fullmatch(rb"(step|era) (\d{1,7}) (\d{1,7})", line)
         if not fields:
@@ -1201,7 +1324,7 @@ def _steps(chain: bytes) -> Iterator[tuple[bytes, bytes, list[bytes] | None]]:
         if first + second > len(rest):
             raise EvidenceError(POLICY, "chain: cut off")
         file, more, rest = rest[:first], rest[first:first + second], rest[first + second:]
-        yield (file, more, None) if fields[1] == b"step" else (file, b"", _hash_lines(more))
+        yield (offset, file, more, None) if fields[1] == b"step" else (offset, file, b"", _hash_lines(more))
 
 
 _HASH_LINE = 45  # bytes of a line with a hash in base64
@@ -1293,6 +1416,7 @@ class Answer:
     body: bytes
     retry_after: float  # seconds; 0 if the node requested none
     date_ms: int | None  # the node's clock
+    policy_changes: int = 0  # that the node claims to prove in its era
 
     def problem(self) -> Refused:
         try:
@@ -1345,12 +1469,12 @@ class Node:
         if isinstance(committee, Clock):  # Deprecated: the form without a committee
             committee, clock, timeout = None, committee, timeout if clock is None else clock
         committee = committee or Committee(genesis)
-        place = urllib.parse.urlsplit(url)
-        if place.scheme != "https" or not place.hostname or place.query:
-            raise Error(f"{url!r} is not the https URL of a node")
-        self.url, self._host, self._port = url, place.hostname, place.port or 443
+        self.url = url
+        self._host, self._port = _host_and_port(url)
         self._genesis, self._committee, self._clock, self._timeout = genesis, committee, clock, timeout
         self._pins: dict[str, int] = {}  # pin: its expiry
+        self._signer: tuple[str, str] | None = None  # the era and the name of the member that has signed the pins
+        self._hint_pause_ends = -math.inf
         self._connection: http.client.HTTPSConnection | None = None
         self._limit = _TimeLimit(self._timeout)
 
@@ -1358,10 +1482,48 @@ class Node:
                 deadline: float = math.inf) -> Answer:
         """Makes one request, until a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
         self._limit.deadline = deadline
-        try:
+        with self._as_unavailable():
             connection = self._open()
             connection.request(method, path, body, dict(headers or {}))
-            return _answer(connection.getresponse())
+            answer = _answer(connection.getresponse())
+        self.follow_hint(answer.policy_changes, deadline)
+        self.check_member()
+        return answer
+
+    def follow_hint(self, changes: int, deadline: float = math.inf) -> None:
+        """Reads the node's policy chain if the node claims more changes than are proven. A failure is no error."""
+        if changes <= self._committee.history.changes or time.monotonic() < self._hint_pause_ends:
+            return
+        with contextlib.suppress(Unavailable):
+            self.learn_chain(deadline)
+        if changes > self._committee.history.changes:
+            self._hint_pause_ends = time.monotonic() + _CHAIN_PAUSE_S
+
+    def learn_chain(self, deadline: float = math.inf) -> None:
+        """Passes the server's policy chain to the committee. The chain proves itself, so the server needs no pin and gets no token."""
+        limit = _TimeLimit(self._timeout)
+        limit.deadline = min(deadline, time.monotonic() + (self._timeout or math.inf))
+        with self._as_unavailable(), contextlib.closing(self._new_connection(limit)) as connection:
+            self._committee.learn(_fetch_chain(connection))
+
+    def check_member(self) -> None:
+        """Raises Unavailable if the pins are those of a node that has left the committee since."""
+        if self._drop_former_member():
+            raise Unavailable(f"{self.url}: the node has left the committee")
+
+    def _drop_former_member(self) -> bool:
+        """Drops the pins and the connection if their signer may not answer here any more."""
+        if self._signer is None or _may_answer(self._committee.history, self.url, *self._signer):
+            return False
+        self.close()
+        self._pins = {}
+        self._signer = None
+        return True
+
+    @contextlib.contextmanager
+    def _as_unavailable(self) -> Iterator[None]:
+        try:
+            yield
         except (OSError, http.client.HTTPException) as error:
             self.close()
             raise Unavailable(f"{self.url}: {error or type(error).__name__}") from error
@@ -1376,16 +1538,20 @@ class Node:
 
     def _open(self) -> http.client.HTTPSConnection:
         """Returns the kept connection, or a new one if the server has closed it."""
+        self._drop_former_member()
         if self._connection is None or self._connection.sock is None:
             self._connection = self._connect()
         return self._connection
 
-    def _connect(self) -> http.client.HTTPSConnection:
-        """Connects and checks the TLS key of the server before it sends a request."""
+    def _new_connection(self, limit: _TimeLimit) -> http.client.HTTPSConnection:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the pin replaces the certificate chain
-        context.sslsocket_class = _timed_socket(self._limit.left)
-        connection = http.client.HTTPSConnection(self._host, self._port, timeout=self._limit.left(), context=context)
+        context.sslsocket_class = _timed_socket(limit.left)
+        return http.client.HTTPSConnection(self._host, self._port, timeout=limit.left(), context=context)
+
+    def _connect(self) -> http.client.HTTPSConnection:
+        """Connects and checks the TLS key of the server before it sends a request."""
+        connection = self._new_connection(self._limit)
         try:
             connection.connect()
             shown = _pin(connection.sock.getpeercert(binary_form=True))
@@ -1411,11 +1577,12 @@ class Node:
             pins = self._verify_pins(text)
         except UnknownNode:
             # It joined or moved later: the policy chain proves that it is in the committee.
-            self._committee.learn(_fetch(connection, "/v1/policy?format=json")["chain"].encode())
+            self._committee.learn(_fetch_chain(connection))
             pins = self._verify_pins(text)
         if shown not in pins["pins"]:
             raise Error(f"uses a TLS key that node {pins['node']} has not signed")
         self._pins = {pin: pins["expires_at"] for pin in pins["pins"]}
+        self._signer = (self._committee.history.era, pins["node"])
 
     def _verify_pins(self, text: str) -> dict[str, Any]:
         known = self._committee.history
@@ -1428,6 +1595,25 @@ class Node:
     def ask(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None) -> Answer:
         """Deprecated: use request."""
         return self.request(method, path, body, headers)
+
+
+def _host_and_port(url: str) -> tuple[str, int]:
+    with contextlib.suppress(ValueError):
+        place = urllib.parse.urlsplit(url)
+        if place.scheme == "https" and place.hostname and not place.query:
+            return place.hostname, place.port or 443
+    raise Error(f"{url!r} is not the https URL of a node")
+
+
+def _may_answer(history: History, url: str, era: str, node: str) -> bool:
+    """Whether a node of an era is still a member, and the address is not that of another one. An era uses no name twice."""
+    if era != history.era or node not in history.node_keys:
+        return False
+    try:
+        check_address(url, node, history.terms[-1][1])
+    except UnknownNode:
+        return False
+    return True
 
 
 def check_address(url: str, node: str, policy: Policy) -> None:
@@ -1465,6 +1651,13 @@ def _fetch(connection: http.client.HTTPSConnection, path: str) -> dict[str, Any]
         raise Error(f"{path}: {error}") from error
 
 
+def _fetch_chain(connection: http.client.HTTPSConnection) -> bytes:
+    try:
+        return _string(_fetch(connection, "/v1/policy?format=json")["chain"]).encode()
+    except (ValueError, KeyError, TypeError) as error:
+        raise Error("has sent no policy chain") from error
+
+
 def _answer(response: http.client.HTTPResponse) -> Answer:
     body = response.read(_MAX_ANSWER + 1)
     if len(body) > _MAX_ANSWER:
@@ -1472,12 +1665,19 @@ def _answer(response: http.client.HTTPResponse) -> Answer:
     wait, date = response.headers.get("Retry-After", ""), response.headers.get("Date")
     with contextlib.suppress(TypeError, ValueError):
         stated = int(email.utils.parsedate_to_datetime(date).timestamp() * 1000) if date else None
-        return Answer(response.status, body, float(wait) if wait.isdigit() else 0.0, stated)
-    return Answer(response.status, body, 0.0, None)
+        return Answer(response.status, body, float(wait) if wait.isdigit() else 0.0, stated, _hint(response))
+    return Answer(response.status, body, 0.0, None, _hint(response))
+
+
+def _hint(response: http.client.HTTPResponse) -> int:
+    """The number of changes in the node's policy chain, as the node states it. Nodes up to v1.1.1 state none."""
+    text = response.headers.get("Tallyvault-Policy-Changes", "")
+    return int(text) if re.fullmatch(r"[0-9]{1,9}", text) else 0
 
 
 FIRST_PAUSE_S, LONGEST_PAUSE_S = 0.1, 5.0
 LEAVE_TIMEOUT_S = 2.0  # for each old node, before the client enters a new era
+_CHAIN_PAUSE_S = 5.0  # between two requests for the chain of one address, unless a hint has proven true
 
 
 @overload
@@ -1498,19 +1698,97 @@ def _with_query(path: str, query: Mapping[str, Any]) -> str:
 
 
 class Client:
-    """Tries one node after the other until one answers or the time is over."""
+    """Tries one node after the other until one answers or the time is over.
+
+    With urls it uses these addresses and no others. Without, it follows the committee: it uses the members of the newest
+    policy chain that it has verified. If they do not answer, it also requests the chain at the addresses in via, which it
+    trusts for nothing. chain_file keeps the chain for the next start.
+    """
 
     def __init__(self, genesis: Genesis, key: Key | None = None, urls: Sequence[str] | None = None, *,
-                 clock: Clock | None = None, timeout: float = 10.0):
+                 clock: Clock | None = None, timeout: float = 10.0, via: Sequence[str] | None = None, chain_file: str | None = None):
+        if isinstance(via, str):
+            raise Error(f"via is {via!r}: give a list of URLs")
         self.genesis, self._key, self.clock = genesis, key, clock or Clock()
-        self.committee = Committee(genesis, self._check_leave)
-        self._urls, self._timeout = urls, timeout
-        self._list_nodes()
+        self.committee = Committee(genesis, self._check_leave, chain_file=chain_file)
+        self._timeout = timeout
+        self._is_following = not urls
+        self._via = list(via or [])
+        for url in self._via:
+            _host_and_port(url)
+        self._listed = self.committee.history  # the history whose members are in _nodes
+        self._nodes = [self._new_node(url) for url in urls or self._listed.urls]
+        self._unreachable: set[Node] = set()  # the nodes whose last request got no response
+        self._failed: set[Node] = set()  # the nodes that have failed since the last usable answer
+        self._searched: dict[str, float] = {}  # address: the time (monotonic) of the last search there
+        self._via_failure = ""
         self._token, self._token_ends = "", 0
 
-    def _list_nodes(self) -> None:
-        urls = self._urls or [w.url for w in self.committee.history.terms[-1][1].witnesses]
-        self._nodes, self._nodes_era = [Node(url, self.genesis, self.committee, self.clock, self._timeout) for url in urls], self.era
+    def _new_node(self, url: str) -> Node:
+        return Node(url, self.genesis, self.committee, self.clock, self._timeout)
+
+    def _current_nodes(self) -> list[Node]:
+        """The nodes, in the order in which the client tries them. Members keep their places and their connections."""
+        if self._is_following and self._listed is not self.committee.history:
+            self._listed = self.committee.history
+            kept = {}
+            for node in self._nodes:
+                if node.url in self._listed.urls:
+                    kept[node.url] = node
+                else:
+                    node.close()
+            self._nodes = [*kept.values(), *(self._new_node(url) for url in self._listed.urls if url not in kept)]
+        return self._nodes
+
+    def _search_if_failing(self, deadline: float) -> None:
+        """Searches after a round without a usable answer. Silent nodes can take all the time of a call, so via is tried once before that."""
+        if not self._failed or not self._lacks_member():
+            return
+        if self._failed.issuperset(self._current_nodes()):
+            self._search(deadline)
+        else:
+            self._request_chains([url for url in self._other_addresses() if url not in self._searched], deadline)
+
+    def _search(self, deadline: float) -> None:
+        """Looks for a newer committee if a member is unreachable: in the chain file, at the members that answer, and at via."""
+        if self._lacks_member():
+            others = self._other_addresses()
+            answering = [node.url for node in self._current_nodes() if node not in self._unreachable]
+            self._request_chains(answering + others, deadline)
+
+    def _lacks_member(self) -> bool:
+        return self._is_following and not self._unreachable.isdisjoint(self._current_nodes())
+
+    def _other_addresses(self) -> list[str]:
+        """Reads the chain file again. Returns via, and the members of a later era in that file."""
+        later = self.committee.recall()
+        return self._via + (later.urls if later else [])
+
+    def _request_chains(self, urls: Sequence[str], deadline: float) -> None:
+        """Requests the chain at one address after the other, until one is newer. Each gets an equal part of the time, as does the caller."""
+        known = self.committee.history
+        due = [url for url in dict.fromkeys(urls) if time.monotonic() >= self._searched.get(url, -math.inf) + _CHAIN_PAUSE_S]
+        for position, url in enumerate(due):
+            now = time.monotonic()
+            if now >= deadline or self.committee.history is not known:
+                return
+            failure = ""
+            try:
+                self._new_node(url).learn_chain(now + (deadline - now) / (len(due) - position + 1))
+            except Unavailable as error:
+                failure = str(error)
+            self._searched[url] = time.monotonic()
+            if url in self._via:
+                self._via_failure = failure or f"{url} has no newer policy chain"
+
+    def _with_advice(self, error: Unavailable) -> Unavailable:
+        """Adds the next step to an error if no member answers."""
+        if not self._is_following or not self._unreachable.issuperset(self._current_nodes()):
+            return error
+        advice = 'No known node answers. If all were replaced, the address of one current node is enough: give it as via=["URL"], or with --via URL'
+        if self._via_failure:
+            advice += f" (tried: {self._via_failure[:300]!r})"
+        return type(error)(f"{error}. {advice}", error.retry_after)
 
     def _check_leave(self) -> None:
         """Stays in an era while its committee works. More members must state that than may lie, and at least two."""
@@ -1531,11 +1809,35 @@ class Client:
         return False
 
     def _node(self) -> Node:
-        """The node to try next. In a new era no connection to an old node is used again."""
-        if self._nodes_era != self.era:
-            self.close()
-            self._list_nodes()
-        return self._nodes[0]
+        """The node to try next."""
+        return self._current_nodes()[0]
+
+    def _untried_node(self, tried: Container[Node], deadline: float) -> Node | None:
+        """Moves the next node of a round to the front, and returns it. Members that a search finds join the round."""
+        self._search_if_failing(deadline)
+        nodes = self._current_nodes()
+        for position, node in enumerate(nodes):
+            if node not in tried:
+                nodes.insert(0, nodes.pop(position))
+                return node
+        return None
+
+    def _request(self, node: Node, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None, *,
+                 deadline: float) -> Answer:
+        """Makes one request, and notes whether the node is reachable."""
+        try:
+            answer = node.request(method, path, body, headers, deadline=deadline)
+        except Unavailable:
+            self._unreachable.add(node)
+            raise
+        self._unreachable.discard(node)
+        return answer
+
+    def _note_failure(self, node: Node) -> None:
+        """Notes that a node gave no usable answer, and turns to the next one."""
+        self._failed.add(node)
+        if self._node() is node:
+            self._next_node()
 
     def close(self) -> None:
         for node in self._nodes:
@@ -1551,39 +1853,40 @@ class Client:
     def _read(self, path: str, ends: float, deadline: float = math.inf) -> bytes:
         """Begins no further round of the nodes after ends. The deadline also interrupts a round."""
         for round_number in range(1 << 30):
-            last, untrusted = Unavailable("no node was tried"), 0
-            for _ in self._nodes:
+            last = Unavailable("no node was tried")
+            failures: dict[Node, Unavailable] = {}
+            while node := self._untried_node(failures, deadline):
                 if time.monotonic() >= deadline:
-                    raise Unavailable(f"no response within the timeout ({last})")
+                    raise self._with_advice(Unavailable(f"no response within the timeout ({last})"))
                 try:
-                    answer = self._authorised(path, deadline)
+                    answer = self._authorised(node, path, deadline)
                 except Unavailable as error:
-                    last, untrusted = error, untrusted + isinstance(error, Untrusted)
-                    self._next_node()
-                    continue
-                if answer.status == 200:
-                    return answer.body
-                problem = answer.problem()
-                if answer.status != 429 and answer.status < 500:
-                    raise problem
-                last = Unavailable(str(problem), max(last.retry_after, answer.retry_after))
-                self._next_node()
+                    last = error
+                else:
+                    if answer.status != 429 and answer.status < 500:
+                        self._failed.clear()
+                        if answer.status != 200:
+                            raise answer.problem()
+                        return answer.body
+                    last = Unavailable(str(answer.problem()), max(last.retry_after, answer.retry_after))
+                failures[node] = last
+                self._note_failure(node)
             wait = pause_s(round_number, last.retry_after)
-            if time.monotonic() + wait > ends or untrusted == len(self._nodes):
-                raise last
+            if time.monotonic() + wait > ends or all(isinstance(failure, Untrusted) for failure in failures.values()):
+                raise self._with_advice(last)
             time.sleep(wait)
         raise AssertionError("unreachable")
 
-    def _authorised(self, path: str, deadline: float) -> Answer:
+    def _authorised(self, node: Node, path: str, deadline: float) -> Answer:
         # A subclass may have replaced confirms_time, which has no deadline.
         confirms = self.confirms_time if deadline == math.inf else functools.partial(self._confirms_time, deadline=deadline)
-        answer = self._node().request("GET", path, headers=self._headers(), deadline=deadline)
+        answer = self._request(node, "GET", path, headers=self._headers(), deadline=deadline)
         if (answer.status == 401 and answer.date_ms is not None and abs(answer.date_ms - self.clock.now_ms()) > 20_000
                 and confirms(answer.date_ms)):
             # The token has a wrong time. Use the node's clock until the cluster reports the time.
             self.clock.correct(answer.date_ms)
             self._token_ends = 0
-            answer = self._node().request("GET", path, headers=self._headers(), deadline=deadline)
+            answer = self._request(node, "GET", path, headers=self._headers(), deadline=deadline)
         return answer
 
     def confirms_time(self, stated_ms: int) -> bool:
@@ -1592,13 +1895,15 @@ class Client:
         return self._confirms_time(stated_ms, math.inf)
 
     def _confirms_time(self, stated_ms: int, deadline: float) -> bool:
-        if len(self._nodes) == 1 or abs(stated_ms - self.clock.local_ms()) <= 60_000:
+        nodes = self._current_nodes()
+        if len(nodes) == 1 or abs(stated_ms - self.clock.local_ms()) <= 60_000:
             return True
         heard = []
-        for node in self._nodes[1:]:
+        for node in nodes[1:]:
             with contextlib.suppress(Unavailable):
-                heard.append(node.request("GET", "/v1/nodes", deadline=deadline).date_ms)
+                heard.append(self._request(node, "GET", "/v1/nodes", deadline=deadline).date_ms)
         if not heard:
+            self._search(deadline)  # the next attempt may have other members to compare with
             raise Unavailable("only one node finds this machine's clock wrong; if it is right, set the clock")
         return any(date is not None and abs(date - stated_ms) <= 60_000 for date in heard)
 
@@ -1611,7 +1916,8 @@ class Client:
         return {"Authorization": "Bearer " + self._token}
 
     def _next_node(self) -> None:
-        self._nodes.append(self._nodes.pop(0))
+        nodes = self._current_nodes()
+        nodes.append(nodes.pop(0))
 
     def post_batch(self, envelopes: Sequence[str], *, deadline: float = math.inf) -> list[dict[str, Any]]:
         """Sends commands to one node, once. Returns an outcome or a problem for each.
@@ -1620,14 +1926,27 @@ class Client:
         A missing line of the answer becomes a problem with the code Unavailable.
         """
         self.genesis.check_current()
-        body = "".join(e + "\n" for e in envelopes).encode()
+        node = self._node()
         try:
-            answer = self._node().request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"}, deadline=deadline)
-        except Unavailable:
-            self._next_node()
+            lines = self._post_batch(node, envelopes, deadline)
+        except Unavailable as error:
+            self._note_failure(node)
+            self._search_if_failing(deadline)
+            raise self._with_advice(error) from error.__cause__
+        except Refused:
+            self._note_failure(node)
             raise
+        if all(map(_is_unavailable, lines)):  # as at a node that the others have left behind
+            self._note_failure(node)
+            self._search_if_failing(deadline)
+        else:
+            self._failed.clear()
+        return lines
+
+    def _post_batch(self, node: Node, envelopes: Sequence[str], deadline: float) -> list[dict[str, Any]]:
+        body = "".join(e + "\n" for e in envelopes).encode()
+        answer = self._request(node, "POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"}, deadline=deadline)
         if answer.status != 200:
-            self._next_node()
             problem = answer.problem()
             if answer.status == 429 or answer.status >= 500 or problem.code not in _CODES:
                 raise Unavailable(str(problem), answer.retry_after)
@@ -1661,6 +1980,8 @@ class Client:
 
     def history(self, timeout: float = 30.0) -> History:
         """The policies of the committee since the genesis, verified."""
+        if self._is_following and (later := self.committee.recall()):  # an old node may still answer, and not know of that era
+            self._request_chains(later.urls + self._via, time.monotonic() + timeout)
         self.committee.learn(self.get("/v1/policy", timeout, format="json")["chain"].encode())
         return self.committee.history
 
@@ -1679,6 +2000,11 @@ class Client:
         if era != self.era:
             self.history()
         return era == self.era
+
+
+def _is_unavailable(line: Mapping[str, Any]) -> bool:
+    """Whether a line of the answer to a batch leaves the outcome of its command unknown."""
+    return (line.get("problem") or {}).get("code") == "Unavailable"
 
 
 # --------------------------------------------------------------------------
@@ -2035,8 +2361,11 @@ class Gateway:
     """Connects the outbox of one key to the cluster."""
 
     def __init__(self, outbox: str, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *,
-                 clock: Clock | None = None, timeout: float = 10.0, era: str | None = None):
-        """era is deprecated and has no effect: the gateway follows the eras that the cluster proves."""
+                 clock: Clock | None = None, timeout: float = 10.0, era: str | None = None, via: Sequence[str] | None = None):
+        """Client describes urls and via. The file beside the outbox whose name ends in .chain keeps the policy chain.
+
+        era is deprecated and has no effect: the gateway follows the eras that the cluster proves.
+        """
         self._lock = open(outbox + ".lock", "w")
         try:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -2047,7 +2376,7 @@ class Gateway:
         with contextlib.ExitStack() as on_error:
             on_error.enter_context(self._lock)
             self.outbox = on_error.enter_context(contextlib.closing(Outbox(outbox, clock)))
-            self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout)
+            self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout, via=via, chain_file=outbox + ".chain")
             # With a genesis of v0.1.0 the gateway stores and follows, and its outbox stays ready for the new cluster.
             if not genesis.is_e62c18a4 or self.outbox.fact("cluster") not in (None, genesis.cluster):
                 genesis.check_current()
@@ -2115,7 +2444,7 @@ class Gateway:
         return ready + [self.outbox.sign(rows, self._envelope) for rows in groups.values()]
 
     def _enter_era(self, timeout: float) -> None:
-        """Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first."""
+        """Brings the outbox into the client's era. After a restart the client is in the era of its genesis file, and catches up first."""
         era = len(self.outbox.recoveries())
         if len(self._current.recoveries) < era:
             self.client.history(timeout)
@@ -2441,6 +2770,7 @@ def _parser() -> argparse.ArgumentParser:
     tokens.add_argument("--genesis", required=True, metavar="FILE")
     tokens.add_argument("--key", required=True, metavar="FILE")
     get = verb("get", "read the API as the owner of a key, e.g. get /v1/meters", cluster=True)
+    get.add_argument("--chain", metavar="FILE", help="a file that keeps the policy chain, so that the next call knows the committee")
     get.add_argument("path")
     return parser
 
@@ -2449,11 +2779,12 @@ def _cluster_flags(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--genesis", required=True, metavar="FILE", help="the cluster's signed genesis")
     parser.add_argument("--genesis-hash", metavar="HEX", help="its SHA-256, if you got it from another source")
     parser.add_argument("--key", required=True, metavar="FILE", help="the provider's key file")
-    parser.add_argument("--node", action="append", metavar="URL", help="https URL of a node, repeatable (default: the nodes in the genesis)")
+    parser.add_argument("--node", action="append", metavar="URL", help="https URL of a node, repeatable (default: follow the committee)")
+    parser.add_argument("--via", action="append", metavar="URL", help="https URL of a current node, if all known ones were replaced; repeatable")
 
 
 def _gateway(args: argparse.Namespace, clock: Clock) -> Gateway:
-    return Gateway(args.outbox, Genesis.load(args.genesis, args.genesis_hash), Key.load(args.key), args.node, clock=clock)
+    return Gateway(args.outbox, Genesis.load(args.genesis, args.genesis_hash), Key.load(args.key), args.node, clock=clock, via=args.via)
 
 
 def _add(args: argparse.Namespace, clock: Clock) -> int:
@@ -2510,8 +2841,12 @@ def _run(args: argparse.Namespace, clock: Clock) -> int:
                 for work in (gateway.send, gateway.follow):
                     work(args.every)
                     _log_obstacle(gateway)
+                if not gateway.obstacle:
+                    gateway.client.get("/v1/reader", args.every)  # an idle gateway also learns of a change of the committee
             except Refused as refused:
                 _log(f"{refused} {refused.recovery}")
+            except Unavailable as error:
+                _log(f"no answer: {error}")
             time.sleep(args.every)
 
 
@@ -2627,7 +2962,7 @@ def _token(args: argparse.Namespace, clock: Clock) -> int:
 
 
 def _get(args: argparse.Namespace, clock: Clock) -> int:
-    client = Client(Genesis.load(args.genesis, args.genesis_hash), Key.load(args.key), args.node, clock=clock)
+    client = Client(Genesis.load(args.genesis, args.genesis_hash), Key.load(args.key), args.node, clock=clock, via=args.via, chain_file=args.chain)
     sys.stdout.write(client.get_bytes(args.path).decode())
     client.close()
     return 0

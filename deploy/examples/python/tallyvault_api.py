@@ -63,22 +63,43 @@ class CommandPending(Error):
         self.pending = pending  # not "envelope": a handler must not take it for the command of this call
 
 
-def connect(genesis_file: str, key_file: str, urls: Sequence[str] | None = None, *, lane: int | str = DEFAULT_LANE) -> ApiClient:
-    """Returns a client for the owner of a key file. The first request opens a connection."""
+class _CommitteeChanged(Unavailable):
+    """The end of a stream at a node that can prove a change of the committee."""
+
+
+def connect(
+    genesis_file: str,
+    key_file: str,
+    urls: Sequence[str] | None = None,
+    *,
+    lane: int | str = DEFAULT_LANE,
+    via: Sequence[str] | None = None,
+    chain_file: str | None = None,
+) -> ApiClient:
+    """Returns a client for the owner of a key file. The first request opens a connection. Client describes urls, via and chain_file."""
     try:
         genesis = Genesis.load(genesis_file)
     except Refused:
         raise Error(f"{genesis_file} is not a genesis file: give the genesis first, and then the key") from None
-    return ApiClient(genesis, Key.load(key_file), urls, lane=lane)
+    return ApiClient(genesis, Key.load(key_file), urls, lane=lane, via=via, chain_file=chain_file)
 
 
 class ApiClient(tv.Client):
     """A Client that also signs commands and follows events. Use it from one thread."""
 
-    def __init__(self, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *, lane: int | str = DEFAULT_LANE):
+    def __init__(
+        self,
+        genesis: Genesis,
+        key: Key,
+        urls: Sequence[str] | None = None,
+        *,
+        lane: int | str = DEFAULT_LANE,
+        via: Sequence[str] | None = None,
+        chain_file: str | None = None,
+    ):
         if isinstance(urls, str):
             raise Error(f"urls is {urls!r}: give a list of URLs")
-        super().__init__(genesis, key, list(urls or []))
+        super().__init__(genesis, key, list(urls or []), via=via, chain_file=chain_file)
         self.key = key
         self.lane = str(lane)
         self._schemas: dict[str, Document] = {}
@@ -164,7 +185,8 @@ class ApiClient(tv.Client):
                 pause = tv.pause_s(failures, error.retry_after)
                 if pause > _left(deadline):
                     raise
-                self._next_node()
+                if not isinstance(error, _CommitteeChanged):
+                    self._next_node()
                 time.sleep(pause)
                 failures += 1
 
@@ -173,16 +195,23 @@ class ApiClient(tv.Client):
         self.get("/v1/reader", _left(deadline))  # finds a working node, and corrects the clock for the token
         if self.era != era:
             raise Error("the cluster has entered a new era, which uses the numbers of lost leaves again: choose a new position")
-        node = tv.Node(self._node().url, self.genesis, self.committee, self.clock, MAX_SILENCE_S)
+        listed = self._node()
+        node = tv.Node(listed.url, self.genesis, self.committee, self.clock, MAX_SILENCE_S)
         node._limit.deadline = deadline
+        with node._as_unavailable():
+            connection = node._connect()
         try:
-            with contextlib.closing(node._connect()) as connection:
-                connection.request("GET", target, headers=self._headers())
+            with contextlib.closing(connection):
+                connection.request("GET", target, headers={**self._headers(), "Tallyvault-Follow": "committee"})
                 response = connection.getresponse()
                 if response.status != 200:
                     raise _stream_error(tv._answer(response))
                 node._limit.deadline = math.inf
-                yield from _blocks(response)
+                changes = tv._hint(response)
+                for block in _blocks(response):
+                    listed.follow_hint(changes)  # for each block, because a request for the chain can fail
+                    node.check_member()
+                    yield block
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unavailable(f"{node.url}: {error}") from error
         raise Unavailable(f"{node.url}: the stream of events ended")
@@ -274,17 +303,20 @@ class ApiClient(tv.Client):
 
     def _confirmed_result(self, envelope: Envelope, deadline: float) -> Document:
         """Returns an outcome or a problem. A refusal needs two nodes: a Byzantine one could provoke a second payment."""
-        stated_by: dict[str, set[str]] = {}
+        stated_by: dict[tuple[tv.History, str], set[str]] = {}  # a change of the committee voids earlier statements
         for attempt in itertools.count():
+            if attempt >= len(self._nodes):
+                self._search(deadline)
             node = self._node()
+            known = self.committee.history
             obstacle = Unavailable("no second node has confirmed the refusal")
             try:
                 result = self._post(envelope, deadline)
                 if result.get("accepted") and not result.get("refused"):
                     return result
-                nodes = stated_by.setdefault(_refusals_in(result), set())
+                nodes = stated_by.setdefault((known, _refusals_in(result)), set())
                 nodes.add(node.url)
-                if len(nodes) >= min(2, len(self._nodes)):
+                if known is self.committee.history and len(nodes) >= min(2, len(self._nodes)):
                     return result
             except Unavailable as error:
                 obstacle = error
@@ -384,7 +416,11 @@ def _blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, Document 
             field, _, value = line.decode().strip().partition(": ")
             block[field] = value
             continue
-        if "id" in block and block.get("event") != "end":
+        if block.get("event") == "end":
+            end = json.loads(block.get("data", "null"))
+            if isinstance(end, dict) and end.get("reason") == "committee_changed":
+                raise _CommitteeChanged("the committee has changed")
+        elif "id" in block:
             yield block["id"], json.loads(block.get("data", "null"))
         block = {}
 
