@@ -21,7 +21,7 @@ import { inspect, isDeepStrictEqual } from "node:util";
 import * as tv from "./tallyvault.mjs";
 
 /** @typedef {Record<string, any>} Document a JSON object */
-/** @typedef {{urls?: string[], lane?: number | string}} Options */
+/** @typedef {{urls?: string[], lane?: number | string, via?: string[], chainFile?: string}} Options Client describes all but lane */
 /** @typedef {{position: string, event: Document | null}} Block a part of a stream; some have only a position */
 
 /** The command line uses the lanes 14 and 15, and oracle agents count up from 0. */
@@ -61,6 +61,9 @@ export class CommandPending extends tv.TallyvaultError {
   }
 }
 
+/** The end of a stream at a node that can prove a change of the committee. */
+class CommitteeChanged extends tv.Unavailable {}
+
 /**
  * Returns a client for the owner of a key file. The first request opens a connection.
  * @param {string} genesisFile @param {string} keyFile @param {Options} options
@@ -90,7 +93,7 @@ export class ApiClient extends tv.Client {
   /** @param {tv.Genesis} genesis @param {tv.Key} key @param {Options} options */
   constructor(genesis, key, options = {}) {
     checkOptions(options);
-    super(genesis, key, { urls: copy(options.urls) });
+    super(genesis, key, { urls: copy(options.urls), via: options.via, chainFile: options.chainFile });
     this.key = key;
     this.lane = String(options.lane ?? DEFAULT_LANE);
   }
@@ -259,7 +262,7 @@ export class ApiClient extends tv.Client {
         }
         const pause = tv.pauseMs(failures, error.retryAfterMs);
         if (pause > left(deadline)) throw error;
-        this._nextNode();
+        if (!(error instanceof CommitteeChanged)) this._nextNode();
         await sleep(pause);
       }
     }
@@ -276,10 +279,15 @@ export class ApiClient extends tv.Client {
     }
     const [node] = this._nodes;
     const token = tv.token(this.key, this.genesis.cluster, this.clock.nowMs() / 1000);
-    const opened = node.open();
+    const opened = node.asUnavailable(node.open());
     try {
-      const response = opened.then((socket) => requestStream(socket, new URL(target, node.url), token));
-      yield* blocks(await before(deadline, new Error("timed out"), response));
+      const requested = opened.then((socket) => requestStream(socket, new URL(target, node.url), token));
+      const response = await before(deadline, new Error("timed out"), requested);
+      for await (const block of blocks(response)) {
+        await node.followHint(response.headers); // for each block, because a request for the chain can fail
+        node.checkMember(await opened);
+        yield block;
+      }
     } catch (error) {
       throw error instanceof tv.TallyvaultError ? error : new tv.Unavailable(`${node.url}: ${error}`);
     } finally {
@@ -389,7 +397,11 @@ export class ApiClient extends tv.Client {
   async #confirmedResult(envelope, deadline) {
     /** @type {Map<string, Set<string>>} */
     const statedBy = new Map();
+    let known = this.committee.history;
     for (let attempt = 0; ; attempt++) {
+      if (attempt >= this._nodes.length) await this._search(deadline);
+      if (known !== this.committee.history) statedBy.clear(); // a change of the committee voids earlier statements
+      known = this.committee.history;
       const [node] = this._nodes;
       let obstacle = new tv.Unavailable("no second node has confirmed the refusal");
       try {
@@ -397,7 +409,7 @@ export class ApiClient extends tv.Client {
         if (result.accepted && !result.refused?.length) return result;
         const nodes = statedBy.get(refusalsIn(result)) ?? new Set();
         statedBy.set(refusalsIn(result), nodes.add(node.url));
-        if (nodes.size >= Math.min(2, this._nodes.length)) return result;
+        if (known === this.committee.history && nodes.size >= Math.min(2, this._nodes.length)) return result;
       } catch (error) { // a failed request says nothing about the command
         obstacle = error instanceof tv.Unavailable ? error : new tv.Unavailable(String(error));
       }
@@ -472,8 +484,8 @@ const wrongArgument = (name, value, nextStep) => new tv.TallyvaultError(`${name}
 
 /** @param {Options} options */
 function checkOptions(options) {
-  if (!isRecord(options) || Object.keys(options).some((name) => !["urls", "lane"].includes(name))) {
-    throw wrongArgument("the last argument", options, "give an object with no other options than urls and lane");
+  if (!isRecord(options) || Object.keys(options).some((name) => !["urls", "lane", "via", "chainFile"].includes(name))) {
+    throw wrongArgument("the last argument", options, "give an object with no other options than urls and lane, or via and chainFile");
   }
   if (!Array.isArray(options.urls ?? [])) throw wrongArgument("urls", options.urls, "give a list of URLs");
 }
@@ -532,7 +544,7 @@ function refusalsIn({ code, refused = [] }) {
  */
 async function requestStream(socket, url, token) {
   socket.setTimeout(MAX_SILENCE_MS, () => socket.destroy(new Error("the stream is silent")));
-  const headers = { Host: url.host, Authorization: `Bearer ${token}` };
+  const headers = { Host: url.host, Authorization: `Bearer ${token}`, "Tallyvault-Follow": "committee" };
   /** @type {http.IncomingMessage} */
   const response = await new Promise((resolve, reject) => {
     http.get({ createConnection: () => socket, path: url.pathname + url.search, headers }, resolve).on("error", reject);
@@ -555,7 +567,9 @@ async function* blocks(chunks) {
     rest = texts.pop() ?? "";
     for (const text of texts) {
       const block = Object.fromEntries(text.split("\n").map((line) => line.split(/: (.*)/s)));
-      if (block.id && block.event !== "end") yield { position: block.id, event: JSON.parse(block.data ?? "null") };
+      const event = JSON.parse(block.data ?? "null");
+      if (block.event === "end" && event?.reason === "committee_changed") throw new CommitteeChanged("the committee has changed");
+      if (block.id && block.event !== "end") yield { position: block.id, event };
     }
     if (rest.length > MAX_EVENT) return;
   }

@@ -35,6 +35,8 @@
  *   gateway corrects its clock and signs the reading again.
  * - It trusts a server only if a node has signed its TLS key with its node key.
  *   The genesis, or a proven change of the committee, lists the node keys.
+ * - Without given addresses it follows the committee: it uses the members of the
+ *   newest policy chain that it has verified, and keeps that chain beside the outbox.
  * - After the loss of most of the committee's disks, new nodes continue in a new
  *   era. The gateway follows them if recovery keys of most old nodes have signed,
  *   and signs readings again that the old nodes never logged.
@@ -622,6 +624,11 @@ function cosigned(witness, checkpoint, signature) {
 
 /** The signatures that a checkpoint needs: that of the log and those of k nodes ("witnesses" in C2SP). */
 export class Policy {
+  /** @type {string} */ origin;
+  /** @type {Buffer} */ logKey;
+  /** @type {Witness[]} */ witnesses;
+  /** @type {number} */ k;
+
   /** @param {string} origin @param {Buffer} logKey @param {Witness[]} witnesses @param {number} k */
   constructor(origin, logKey, witnesses, k) {
     Object.assign(this, { origin, logKey, witnesses, k });
@@ -1060,6 +1067,8 @@ const CHAIN_HEADER = "tallyvault-policy-chain v1\n";
 export class History {
   #recoveryKeys;
   #ended = new Map(); // origin of the era before: the era
+  /** @type {number[]} of the steps of the chain that begin an era */
+  #eraOffsets = [];
 
   /** @param {Genesis} genesis @param {Buffer} chain */
   constructor(genesis, chain = Buffer.from(CHAIN_HEADER)) {
@@ -1067,9 +1076,11 @@ export class History {
     this.nodeKeys = genesis.nodeKeys;
     this.#recoveryKeys = genesis.recoveryKeys;
     this.era = FIRST_ERA;
+    this.chain = chain;
     const received = new Set(genesis.eras.map((era) => era.id));
     let change = 0n;
-    steps(chain).forEach(({ decided, effective, file, hashes }, i) => {
+    steps(chain).forEach(({ offset, decided, effective, file, hashes }, i) => {
+      if (file) this.#eraOffsets.push(offset);
       try {
         if (file) this.#followEra(file, hashes, received);
         change = file ? 0n : this.#follow(change, decided, effective);
@@ -1149,6 +1160,26 @@ export class History {
     return this.terms.filter((term) => term.policy.origin === origin).length;
   }
 
+  /** The newest policy. @returns {Policy} */
+  get policy() {
+    return this.terms[this.terms.length - 1].policy;
+  }
+
+  /** The number of changes of the policy in the newest era. @returns {number} */
+  get changes() {
+    return this.countTerms(this.policy.origin) - 1;
+  }
+
+  /** The addresses of the newest members. @returns {string[]} */
+  get urls() {
+    return this.policy.witnesses.map((member) => member.url);
+  }
+
+  /** The chain without the eras after this one. @param {number} eraNumber @returns {Buffer} */
+  chainUntil(eraNumber) {
+    return this.chain.subarray(0, this.#eraOffsets[eraNumber]);
+  }
+
   /** Verifies a signed note with the policy for its era and size. @param {Buffer} note */
   verify(note) {
     const { origin, size } = readCheckpoint(note);
@@ -1172,32 +1203,152 @@ export class History {
 export class Committee {
   #genesis;
   #checkLeave;
+  /** @type {string | null} */
+  #file;
 
-  /** @param {Genesis} genesis @param {() => Promise<void>} checkLeave raises an error if the client must stay in its era */
-  constructor(genesis, checkLeave = async () => {}) {
+  /**
+   * @param {Genesis} genesis
+   * @param {() => Promise<void>} checkLeave raises an error if the client must stay in its era
+   * @param {{chainFile?: string}} options chainFile keeps the verified chain for the next start
+   */
+  constructor(genesis, checkLeave = async () => {}, { chainFile } = {}) {
     this.#genesis = genesis;
     this.#checkLeave = checkLeave;
+    this.#file = chainFile ? path.resolve(chainFile) : null;
     this.history = new History(genesis);
+    this.recall();
   }
 
-  /** Verifies a policy chain and follows it if it is newer. The highest era wins; of two with the same number, never the second. */
+  /**
+   * Verifies a policy chain and follows it if it is newer. The highest era wins; of two with the same number, never the second.
+   * @param {Buffer | string} chain @returns {Promise<void>}
+   */
   async learn(chain) {
-    const [now, known] = [new History(this.#genesis, Buffer.from(chain)), this.history];
-    if (now.eraNumber < known.eraNumber) return;
-    if (known.recoveries.some(([era], i) => era !== now.recoveries[i][0])) {
-      throw new TallyvaultError(`leads into era ${now.era}, but this program follows ${known.era}: ask the committee which one counts`);
+    const now = this.#verify(Buffer.from(chain));
+    const later = this.recall();
+    if (now.eraNumber < this.history.eraNumber) return;
+    this.#checkAgrees(now, this.history);
+    try {
+      this.#adoptChanges(now);
+      if (now.eraNumber > this.history.eraNumber) await this.#enterEra(now, later);
+    } finally {
+      this.#remember();
     }
-    const { origin } = known.terms.at(-1).policy;
-    const moreTerms = now.countTerms(origin) - known.countTerms(origin);
-    if (now.eraNumber > known.eraNumber) {
-      if (moreTerms < 0) { // the sheets of nodes that have left may have signed it
-        throw new TallyvaultError(`leads into era ${now.era}, which leaves out a change of the committee: if it is right, give the new genesis file`);
-      }
-      await this.#checkLeave();
-      if (this.history !== known) return this.learn(chain); // another request has brought a chain meanwhile
-    }
-    if (now.eraNumber > known.eraNumber || moreTerms > 0) this.history = now;
   }
+
+  /**
+   * Adopts the changes of this era that the chain file proves.
+   * @returns {History | null} the file's history if it leads into a later era
+   */
+  recall() {
+    const stored = this.#stored();
+    if (!stored) return null;
+    this.#adoptChanges(stored);
+    return stored.eraNumber > this.history.eraNumber ? stored : null;
+  }
+
+  /** @param {Buffer} chain @returns {History} */
+  #verify(chain) {
+    return chain.equals(this.history.chain) ? this.history : new History(this.#genesis, chain);
+  }
+
+  /** @param {History} now @param {History} known @returns {void} */
+  #checkAgrees(now, known) {
+    try {
+      checkContinues(now, known);
+    } catch (error) {
+      if (!(error instanceof TallyvaultError) || !this.#stored()) throw error;
+      throw new TallyvaultError(`${error.message} (the known chain is in ${this.#file})`);
+    }
+  }
+
+  /** Follows a chain up to the end of the current era. @param {History} now @returns {void} */
+  #adoptChanges(now) {
+    const { eraNumber } = this.history;
+    const inEra = now.eraNumber > eraNumber ? this.#verify(now.chainUntil(eraNumber)) : now;
+    if (isLonger(inEra, this.history)) this.history = inEra;
+  }
+
+  /** @param {History} now @param {History | null} remembered @returns {Promise<void>} */
+  async #enterEra(now, remembered) {
+    if (remembered) this.#checkAgrees(now, remembered);
+    const known = this.history;
+    await this.#checkLeave();
+    if (this.history !== known) return this.learn(now.chain); // another request has brought a chain meanwhile
+    this.history = remembered && isLonger(remembered, now) ? remembered : now;
+  }
+
+  /** @returns {History | null} the history in the chain file, unless the file is missing, damaged, or contradicts the known history */
+  #stored() {
+    try {
+      if (!this.#file || !fs.statSync(this.#file).isFile()) return null;
+      const stored = this.#verify(chainIn(readLimited(this.#file, MAX_CHAIN)));
+      checkContinues(stored, this.history);
+      return stored;
+    } catch {
+      return null;
+    }
+  }
+
+  /** Writes the chain file, unless it has a chain that is as new. @returns {void} */
+  #remember() {
+    if (!this.#file || this.history.chain.length === CHAIN_HEADER.length) return;
+    const stored = this.#stored();
+    if (stored && !isLonger(this.history, stored)) return;
+    try {
+      const exists = fs.existsSync(this.#file);
+      const file = exists ? fs.realpathSync(this.#file) : this.#file;
+      if (!stored && exists) {
+        if (!fs.statSync(file).isFile()) return; // a directory or a device
+        fs.renameSync(file, `${file}.unusable`); // it may be another file, named by mistake
+      }
+      writeAtomically(file, this.history.chain);
+    } catch { /* the client also works without the file */ }
+  }
+}
+
+/**
+ * The order of histories: a later era is newer than any change of an earlier one.
+ * @param {History} a @param {History} b @returns {boolean}
+ */
+function isLonger(a, b) {
+  return a.eraNumber === b.eraNumber ? a.changes > b.changes : a.eraNumber > b.eraNumber;
+}
+
+/**
+ * Rejects a history of another recovery, and a longer one that lacks a known change.
+ * @param {History} now @param {History} known @returns {void}
+ */
+function checkContinues(now, known) {
+  if (known.recoveries.slice(0, now.eraNumber).some(([era], i) => era !== now.recoveries[i][0])) {
+    throw new TallyvaultError(`leads into era ${now.era}, but this program follows ${known.era}: ask the committee which one counts`);
+  }
+  if (!isLonger(now, known)) return;
+  const theirs = new Set(now.terms.map(({ from, policy }) => `${from} ${policy.hash}`));
+  if (known.terms.slice(-1 - known.changes).every(({ from, policy }) => theirs.has(`${from} ${policy.hash}`))) return;
+  // The keys or the sheets of nodes that have left may have signed it.
+  if (now.eraNumber > known.eraNumber) {
+    throw new TallyvaultError(`leads into era ${now.era}, which leaves out a change of the committee: if it is right, give the new genesis file`);
+  }
+  throw new TallyvaultError("has a policy chain that contradicts a proven change of the committee: ask the committee which one counts");
+}
+
+/**
+ * Replaces a file. After a crash it has the old or the new content.
+ * @param {string} file @param {Buffer} data @returns {void}
+ */
+function writeAtomically(file, data) {
+  const temporary = `${file}.${crypto.randomBytes(4).toString("hex")}`;
+  const descriptor = fs.openSync(temporary, "wx", 0o644); // a chain is public
+  try {
+    fs.writeFileSync(descriptor, data);
+    fs.fsyncSync(descriptor);
+    fs.renameSync(temporary, file);
+  } finally {
+    fs.closeSync(descriptor);
+    fs.rmSync(temporary, { force: true });
+  }
+  syncDirectory(file);
 }
 
 function steps(chain) {
@@ -1206,6 +1357,7 @@ function steps(chain) {
   }
   const found = [];
   for (let at = CHAIN_HEADER.length; at < chain.length;) {
+    const offset = at;
     const end = chain.indexOf(10, at);
     const line = chain.subarray(at, end < 0 ? chain.length : end).toString("latin1");
     const [, kind, first, second] = /^(step|era) (\d{1,7}) (\d{1,7})$/.exec(line) ?? [];
@@ -1214,7 +1366,7 @@ function steps(chain) {
     at = middle + Number(second) * (kind === "era" ? HASH_LINE : 1);
     if (at > chain.length) throw new EvidenceError(PART.policy, "chain: cut off");
     const [file, rest] = [chain.subarray(end + 1, middle), chain.subarray(middle, at)];
-    found.push(kind === "era" ? { file, hashes: hashLines(rest) } : { decided: file, effective: rest });
+    found.push(kind === "era" ? { offset, file, hashes: hashLines(rest) } : { offset, decided: file, effective: rest });
   }
   return found;
 }
@@ -1297,6 +1449,7 @@ export class Clock {
 
 /** An HTTPS agent that checks the TLS key of a server before it sends a request. */
 class PinnedAgent extends https.Agent {
+  /** @type {() => Promise<tls.TLSSocket>} */
   #open;
 
   constructor(open) {
@@ -1305,11 +1458,22 @@ class PinnedAgent extends https.Agent {
   }
 
   createConnection(_options, callback) {
-    this.#open().then((socket) => callback(null, socket), callback);
+    this.#open().then((socket) => callback(null, socket), (error) => {
+      callback(error);
+      // The agent would leave the requests in its queue there until their timeouts.
+      for (const request of Object.values(this.requests).flat()) request?.destroy().emit("error", error);
+    });
   }
 }
 
 const MAX_ANSWER = 64 << 20;
+const CHAIN_PAUSE_MS = 5_000; // between two requests for the chain of one address, unless a hint has proven true
+
+/**
+ * @typedef {{status: number, body: Buffer, retryAfterMs: number, dateMs: number, headers: http.IncomingHttpHeaders, socket: net.Socket}} Answer
+ * @typedef {{body?: string, headers?: Record<string, string>, deadline?: number}} RequestOptions
+ * @typedef {{era: string, node: string}} Signer a member that has signed pins
+ */
 
 /** The API of one node, over connections with a pinned TLS key. */
 class Node {
@@ -1319,14 +1483,16 @@ class Node {
   #clock;
   #timeoutMs;
   #pins = new Map(); // pin: its expiry
+  /** @type {Signer | undefined} of the pins */
+  #signer;
+  /** @type {WeakMap<net.Socket, Signer | undefined>} of each connection's pin; a load balancer leads to several */
+  #signers = new WeakMap();
+  #hintPauseEnds = -Infinity;
   #agent = new PinnedAgent(() => this.open());
 
   /** @param {string} url @param {Genesis} genesis @param {Committee} committee @param {Clock} clock @param {number} timeoutMs */
   constructor(url, genesis, committee, clock, timeoutMs) {
-    const place = new URL(url);
-    if (place.protocol !== "https:" || place.search) throw new TallyvaultError(`${url} is not the https URL of a node`);
-    const host = place.hostname.replace(/^\[|\]$/g, "");
-    this.#place = { host, port: Number(place.port || 443) };
+    this.#place = hostAndPort(url);
     this.url = url;
     this.#genesis = genesis;
     this.#committee = committee;
@@ -1336,17 +1502,84 @@ class Node {
 
   /**
    * Makes one request, until a deadline of performance.now. Every failure of the connection is an Unavailable.
-   * @returns {Promise<{status: number, body: Buffer, retryAfterMs: number, dateMs: number}>}
+   * @param {string} method @param {string} target @param {RequestOptions} options
+   * @returns {Promise<Answer>}
    */
   async request(method, target, { body, headers, deadline = Infinity } = {}) {
-    const timeoutMs = Math.min(this.#timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
-    try {
-      const options = { ...this.#place, method, path: target, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) };
-      return await exchange(https.request, options, body, deadline);
-    } catch (error) {
+    this.#dropFormerMembers();
+    const signal = AbortSignal.timeout(this.#timeUntil(deadline));
+    const options = { ...this.#place, method, path: target, headers, agent: this.#agent, signal };
+    const answer = await this.asUnavailable(exchange(https.request, options, body, deadline));
+    await this.followHint(answer.headers, deadline);
+    this.checkMember(answer.socket);
+    return answer;
+  }
+
+  /**
+   * Reads the node's policy chain if a response claims more changes than are proven. A failure is no error.
+   * @param {http.IncomingHttpHeaders} headers nodes up to v1.1.1 state no changes
+   * @param {number} deadline @returns {Promise<void>}
+   */
+  async followHint(headers, deadline = Infinity) {
+    const stated = String(headers["tallyvault-policy-changes"]);
+    const isProven = () => !/^[0-9]{1,9}$/.test(stated) || Number(stated) <= this.#committee.history.changes;
+    if (isProven() || performance.now() < this.#hintPauseEnds) return;
+    this.#hintPauseEnds = Infinity; // concurrent requests share this one
+    await this.learnChain(deadline).catch(() => {});
+    this.#hintPauseEnds = isProven() ? -Infinity : performance.now() + CHAIN_PAUSE_MS;
+  }
+
+  /**
+   * Passes the server's policy chain to the committee. The chain proves itself, so the server needs no pin and gets no token.
+   * @param {number} deadline @returns {Promise<void>}
+   */
+  learnChain(deadline) {
+    return this.asUnavailable(this.#fetchChain(Math.min(deadline, performance.now() + this.#timeoutMs)));
+  }
+
+  /** @param {number} deadline @returns {Promise<void>} */
+  async #fetchChain(deadline) {
+    const { socket } = await this.#connect(deadline);
+    const document = await this.#fetch("/v1/policy?format=json", socket, deadline);
+    if (!isString(document?.chain)) throw new TallyvaultError("has sent no policy chain");
+    await this.#committee.learn(document.chain);
+  }
+
+  /** Throws Unavailable if a connection leads to a node that has left the committee since. @param {net.Socket} socket @returns {void} */
+  checkMember(socket) {
+    if (this.#isMember(this.#signers.get(socket))) return;
+    socket.destroy();
+    throw new Unavailable(`${this.url}: the node has left the committee`);
+  }
+
+  /** Closes the kept connections to nodes that have left the committee. @returns {void} */
+  #dropFormerMembers() {
+    const { sockets, freeSockets } = this.#agent;
+    for (const socket of [...Object.values(sockets), ...Object.values(freeSockets)].flat()) {
+      if (socket && !this.#isMember(this.#signers.get(socket))) socket.destroy();
+    }
+  }
+
+  /** @param {Signer | undefined} signer @returns {boolean} */
+  #isMember(signer) {
+    return signer !== undefined && mayAnswer(this.#committee.history, this.url, signer);
+  }
+
+  /**
+   * Turns each failure of a connection into an Unavailable.
+   * @template T
+   * @param {Promise<T>} work @returns {Promise<T>}
+   */
+  asUnavailable(work) {
+    return work.catch((error) => {
       if (error instanceof TallyvaultError) throw new Untrusted(`${this.url} ${error.message}`);
       throw new Unavailable(`${this.url}: ${error.message || error.code}`);
-    }
+    });
+  }
+
+  /** @param {number} deadline @returns {number} the timeout of an operation */
+  #timeUntil(deadline) {
+    return Math.min(this.#timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
   }
 
   close() {
@@ -1356,24 +1589,30 @@ class Node {
   /** Connects and checks that the TLS key is pinned. If not, requests the pins and connects again. */
   async open() {
     const first = await this.#connect();
-    if (this.#isPinned(first.pin)) return first.socket;
+    if (this.#isPinned(first.pin)) return this.#withSigner(first.socket);
     await this.#fetchPins(first); // closes the connection
     const second = await this.#connect();
-    if (this.#isPinned(second.pin)) return second.socket;
+    if (this.#isPinned(second.pin)) return this.#withSigner(second.socket);
     second.socket.destroy();
     throw new TallyvaultError("uses another TLS key for each connection");
   }
 
   #isPinned(pin) {
-    return (this.#pins.get(pin) ?? 0) >= this.#clock.nowMs();
+    return (this.#pins.get(pin) ?? 0) >= this.#clock.nowMs() && this.#isMember(this.#signer);
   }
 
-  #connect() {
+  /** @param {tls.TLSSocket} socket @returns {tls.TLSSocket} */
+  #withSigner(socket) {
+    this.#signers.set(socket, this.#signer);
+    return socket;
+  }
+
+  #connect(deadline = Infinity) {
     return new Promise((resolve, reject) => {
       const servername = net.isIP(this.#place.host) ? "" : this.#place.host;
       // The pin replaces the certificate chain.
       const socket = tls.connect({ ...this.#place, servername, rejectUnauthorized: false, minVersion: "TLSv1.2" });
-      const timer = setTimeout(() => socket.destroy(new Error("no connection in time")), this.#timeoutMs);
+      const timer = setTimeout(() => socket.destroy(new Error("no connection in time")), this.#timeUntil(deadline));
       socket.once("error", reject).once("close", () => clearTimeout(timer)).once("secureConnect", () => {
         clearTimeout(timer);
         resolve({ socket, pin: pinOf(socket) }); // read it now: Node.js 20 returns the certificate only once
@@ -1400,18 +1639,19 @@ class Node {
     } catch (error) {
       if (!(error instanceof UnknownNode)) throw error;
       // It joined or moved later: the policy chain proves that it is in the committee.
-      const { chain } = await this.#fetch("/v1/policy?format=json", (await this.#connect()).socket);
-      await this.#committee.learn(chain);
+      await this.#fetchChain(Infinity);
       pins = check();
     }
     if (!pins.pins.includes(shown)) throw new TallyvaultError(`uses a TLS key that node ${pins.node} has not signed`);
     this.#pins = new Map(pins.pins.map((pin) => [pin, pins.expires_at]));
+    this.#signer = { era: this.#committee.history.era, node: pins.node };
   }
 
-  async #fetch(target, socket) {
+  /** @param {string} target @param {tls.TLSSocket} socket @param {number} deadline @returns {Promise<any>} */
+  async #fetch(target, socket, deadline = Infinity) {
     const { host, port } = this.#place;
     const headers = { Host: `${net.isIPv6(host) ? `[${host}]` : host}:${port}` };
-    const options = { createConnection: () => socket, path: target, headers, signal: AbortSignal.timeout(this.#timeoutMs) };
+    const options = { createConnection: () => socket, path: target, headers, signal: AbortSignal.timeout(this.#timeUntil(deadline)) };
     try {
       const answer = await exchange(http.request, options);
       if (answer.status !== 200) throw problemIn(answer);
@@ -1419,6 +1659,29 @@ class Node {
     } finally {
       socket.destroy();
     }
+  }
+}
+
+/** @param {string} url @returns {{host: string, port: number}} */
+function hostAndPort(url) {
+  try {
+    const place = new URL(url);
+    if (place.protocol === "https:" && !place.search) return { host: place.hostname.replace(/^\[|\]$/g, ""), port: Number(place.port || 443) };
+  } catch { /* no URL: handled below */ }
+  throw new TallyvaultError(`${url} is not the https URL of a node`);
+}
+
+/**
+ * Whether a node of an era is still a member, and the address is not that of another one. An era uses no name twice.
+ * @param {History} history @param {string} url @param {Signer} signer @returns {boolean}
+ */
+function mayAnswer(history, url, { era, node }) {
+  if (era !== history.era || !history.nodeKeys.has(node)) return false;
+  try {
+    checkAddress(url, node, history.policy);
+    return true;
+  } catch {
+    return false;
   }
 }
 
@@ -1441,6 +1704,8 @@ function pinOf(socket) {
 function exchange(request, options, body, deadline = Infinity) {
   return new Promise((resolve, reject) => {
     const outgoing = request(options, (response) => {
+      const { headers, socket } = response;
+      /** @type {Buffer[]} */
       const parts = [];
       let length = 0;
       response.on("data", (part) => {
@@ -1450,7 +1715,7 @@ function exchange(request, options, body, deadline = Infinity) {
       response.on("error", reject);
       response.on("aborted", () => reject(new Error("the answer was cut off")));
       response.on("end", () => resolve({
-        status: response.statusCode, body: Buffer.concat(parts),
+        status: response.statusCode, body: Buffer.concat(parts), headers, socket,
         retryAfterMs: (Number(response.headers["retry-after"]) || 0) * 1000, dateMs: Date.parse(response.headers.date ?? ""),
       }));
     });
@@ -1483,35 +1748,129 @@ const jitter = () => 0.5 + Math.random() / 2;
 /** The random, growing pause before the next round; at least as long as a node requested. */
 export const pauseMs = (round, retryAfter = 0) => Math.max(retryAfter, Math.min(FIRST_PAUSE_MS * 2 ** Math.min(round, 16), LONGEST_PAUSE_MS) * jitter());
 
-/** Tries one node after the other until one answers or the time is over. */
+/**
+ * Tries one node after the other until one answers or the time is over.
+ *
+ * With urls it uses these addresses and no others. Without, it follows the committee: it uses the members of the newest
+ * policy chain that it has verified. If they do not answer, it also requests the chain at the addresses in via, which it
+ * trusts for nothing. chainFile keeps the chain for the next start.
+ */
 export class Client {
   #key;
-  #urls;
+  #isFollowing;
+  #via;
   #timeoutMs;
+  /** @type {Node[]} */
   #nodes;
-  #nodesEra;
+  /** @type {History} the history whose members are in nodes */
+  #listed;
+  /** @type {Set<Node>} the nodes whose last request got no response */
+  #unreachable = new Set();
+  /** @type {Set<Node>} the nodes that have failed since the last usable answer */
+  #failed = new Set();
+  /** @type {Map<string, number>} the time of the last search at each address */
+  #searched = new Map();
+  #viaFailure = "";
   #token = "";
   #tokenEnds = 0;
 
   /**
    * @param {Genesis} genesis
    * @param {Key | null} key signs the tokens for reads that are not public
-   * @param {{urls?: string[], clock?: Clock, timeoutMs?: number}} options
+   * @param {{urls?: string[], clock?: Clock, timeoutMs?: number, via?: string[], chainFile?: string}} options
    */
-  constructor(genesis, key = null, { urls, clock = new Clock(), timeoutMs = 10_000 } = {}) {
+  constructor(genesis, key = null, { urls, clock = new Clock(), timeoutMs = 10_000, via, chainFile } = {}) {
+    if (!Array.isArray(via ?? [])) throw new TallyvaultError(`via is ${via}: give a list of URLs`);
     this.genesis = genesis;
     this.clock = clock;
     this.#key = key;
-    this.committee = new Committee(genesis, () => this.#checkLeave());
-    this.#urls = urls;
+    this.committee = new Committee(genesis, () => this.#checkLeave(), { chainFile });
+    this.#isFollowing = !urls?.length;
+    this.#via = [...(via ?? [])];
+    for (const url of this.#via) hostAndPort(url);
     this.#timeoutMs = timeoutMs;
-    this.#listNodes();
+    this.#listed = this.committee.history;
+    this.#nodes = (urls?.length ? urls : this.#listed.urls).map((url) => this.#newNode(url));
   }
 
-  #listNodes() {
-    const urls = this.#urls?.length ? this.#urls : this.committee.history.terms.at(-1).policy.witnesses.map((w) => w.url);
-    this.#nodes = urls.map((url) => new Node(url, this.genesis, this.committee, this.clock, this.#timeoutMs));
-    this.#nodesEra = this.era;
+  /** @param {string} url @returns {Node} */
+  #newNode(url) {
+    return new Node(url, this.genesis, this.committee, this.clock, this.#timeoutMs);
+  }
+
+  /** @returns {Node[]} the nodes, in the order in which the client tries them. Members keep their places and their connections. */
+  #currentNodes() {
+    if (this.#isFollowing && this.#listed !== this.committee.history) {
+      this.#listed = this.committee.history;
+      const { urls } = this.#listed;
+      const kept = new Map();
+      for (const node of this.#nodes) {
+        if (urls.includes(node.url)) kept.set(node.url, node);
+        else node.close();
+      }
+      this.#nodes = [...kept.values(), ...urls.filter((url) => !kept.has(url)).map((url) => this.#newNode(url))];
+    }
+    return this.#nodes;
+  }
+
+  /**
+   * Searches after a round without a usable answer. Silent nodes can take all the time of a call, so via is tried once before that.
+   * @param {number} deadline @returns {Promise<void>}
+   */
+  async #searchIfFailing(deadline) {
+    if (this.#failed.size === 0 || !this.#lacksMember()) return;
+    if (this.#currentNodes().every((node) => this.#failed.has(node))) await this._search(deadline);
+    else await this.#requestChains(this.#otherAddresses().filter((url) => !this.#searched.has(url)), deadline);
+  }
+
+  /**
+   * Looks for a newer committee if a member is unreachable: in the chain file, at the members that answer, and at via.
+   * @protected @param {number} deadline @returns {Promise<void>}
+   */
+  async _search(deadline) {
+    if (!this.#lacksMember()) return;
+    const others = this.#otherAddresses();
+    const answering = this.#currentNodes().filter((node) => !this.#unreachable.has(node)).map((node) => node.url);
+    await this.#requestChains([...answering, ...others], deadline);
+  }
+
+  /** @returns {boolean} */
+  #lacksMember() {
+    return this.#isFollowing && this.#currentNodes().some((node) => this.#unreachable.has(node));
+  }
+
+  /** Reads the chain file again. @returns {string[]} via, and the members of a later era in that file */
+  #otherAddresses() {
+    return [...this.#via, ...(this.committee.recall()?.urls ?? [])];
+  }
+
+  /**
+   * Requests the chain at one address after the other, until one is newer. Each gets an equal part of the time, as does the caller.
+   * @param {string[]} urls @param {number} deadline @returns {Promise<void>}
+   */
+  async #requestChains(urls, deadline) {
+    const known = this.committee.history;
+    const isDue = (/** @type {string} */ url) => performance.now() >= (this.#searched.get(url) ?? -Infinity) + CHAIN_PAUSE_MS;
+    const due = [...new Set(urls)].filter(isDue);
+    for (const [position, url] of due.entries()) {
+      const now = performance.now();
+      if (now >= deadline || this.committee.history !== known) return;
+      if (!isDue(url)) continue; // a concurrent call has taken it
+      this.#searched.set(url, Infinity);
+      const learned = this.#newNode(url).learnChain(now + (deadline - now) / (due.length - position + 1));
+      const failure = await learned.then(() => `${url} has no newer policy chain`, (error) => error.message);
+      this.#searched.set(url, performance.now());
+      if (this.#via.includes(url)) this.#viaFailure = failure;
+    }
+  }
+
+  /** Adds the next step to an error if no member answers. @param {Unavailable} error @returns {Unavailable} */
+  #withAdvice(error) {
+    if (!this.#isFollowing || this.#currentNodes().some((node) => !this.#unreachable.has(node))) return error;
+    let advice = 'No known node answers. If all were replaced, the address of one current node is enough: give it as {via: ["URL"]}, or with --via URL';
+    if (this.#viaFailure) advice += ` (tried: ${JSON.stringify(this.#viaFailure.slice(0, 300))})`;
+    const Kind = error instanceof Untrusted ? Untrusted : Unavailable;
+    return new Kind(`${error.message}. ${advice}`, error.retryAfterMs);
   }
 
   /** Stays in an era while its committee works. More members must state that than may lie, and at least two. */
@@ -1537,13 +1896,38 @@ export class Client {
     }
   }
 
-  /** The node to try next. In a new era no connection to an old node is used again. */
-  #node() {
-    if (this.#nodesEra !== this.era) {
-      this.close();
-      this.#listNodes();
+  /**
+   * Moves the next node of a round to the front, and returns it. Members that a search finds join the round.
+   * @param {Map<Node, Unavailable>} tried @param {number} deadline @returns {Promise<Node | null>}
+   */
+  async #untriedNode(tried, deadline) {
+    await this.#searchIfFailing(deadline);
+    const nodes = this.#currentNodes();
+    const position = nodes.findIndex((node) => !tried.has(node));
+    if (position < 0) return null;
+    nodes.unshift(...nodes.splice(position, 1));
+    return nodes[0];
+  }
+
+  /**
+   * Makes one request, and notes whether the node is reachable.
+   * @param {Node} node @param {string} method @param {string} target @param {RequestOptions} options @returns {Promise<Answer>}
+   */
+  async #request(node, method, target, options) {
+    try {
+      const answer = await node.request(method, target, options);
+      this.#unreachable.delete(node);
+      return answer;
+    } catch (error) {
+      this.#unreachable.add(node);
+      throw error;
     }
-    return this.#nodes[0];
+  }
+
+  /** Notes that a node gave no usable answer, and turns to the next one. @param {Node} node @returns {void} */
+  #noteFailure(node) {
+    this.#failed.add(node);
+    if (this.#currentNodes()[0] === node) this._nextNode();
   }
 
   close() {
@@ -1578,31 +1962,34 @@ export class Client {
   async _read(full, ends, deadline = Infinity) {
     for (let round = 0; ; round++) {
       let last = new Unavailable("no node was tried");
-      let untrusted = 0;
-      for (let n = 0; n < this.#nodes.length; n++) {
-        if (performance.now() + TIMER_ERROR_MS >= deadline) throw new Unavailable(`no response within the timeout (${last.message})`);
-        const answer = await this.#authorised(full, deadline).catch((error) => error);
-        if (answer.status === 200) return answer.body;
+      /** @type {Map<Node, Unavailable>} */
+      const failures = new Map();
+      for (let node; (node = await this.#untriedNode(failures, deadline));) {
+        if (performance.now() + TIMER_ERROR_MS >= deadline) throw this.#withAdvice(new Unavailable(`no response within the timeout (${last.message})`));
+        const answer = await this.#authorised(node, full, deadline).catch((error) => error);
         if (answer instanceof Unavailable) {
           last = answer;
-          if (answer instanceof Untrusted) untrusted++;
         } else if (answer instanceof Error) {
           throw answer;
+        } else if (answer.status !== 429 && answer.status < 500) {
+          this.#failed.clear();
+          if (answer.status !== 200) throw problemIn(answer);
+          return answer.body;
         } else {
-          const problem = problemIn(answer);
-          if (answer.status !== 429 && answer.status < 500) throw problem;
-          last = new Unavailable(problem.message, Math.max(last.retryAfterMs, answer.retryAfterMs));
+          last = new Unavailable(problemIn(answer).message, Math.max(last.retryAfterMs, answer.retryAfterMs));
         }
-        this._nextNode();
+        failures.set(node, last);
+        this.#noteFailure(node);
       }
       const wait = pauseMs(round, last.retryAfterMs);
-      if (performance.now() + wait > ends || untrusted === this.#nodes.length) throw last;
+      if (performance.now() + wait > ends || [...failures.values()].every((failure) => failure instanceof Untrusted)) throw this.#withAdvice(last);
       await sleep(wait);
     }
   }
 
-  async #authorised(target, deadline) {
-    const ask = () => this.#node().request("GET", target, { headers: this.#headers(), deadline });
+  /** @param {Node} node @param {string} target @param {number} deadline @returns {Promise<Answer>} */
+  async #authorised(node, target, deadline) {
+    const ask = () => this.#request(node, "GET", target, { headers: this.#headers(), deadline });
     const answer = await ask();
     if (answer.status !== 401 || !(Math.abs(answer.dateMs - this.clock.nowMs()) > 20_000)) return answer;
     if (!(await this.confirmsTime(answer.dateMs, deadline))) return answer;
@@ -1617,16 +2004,21 @@ export class Client {
    * tokens for the future. Raises Unavailable if no other node answers. With one URL there is no comparison.
    */
   async confirmsTime(statedMs, deadline = Infinity) {
-    if (this.#nodes.length === 1 || Math.abs(statedMs - this.clock.localMs()) <= 60_000) return true;
+    const nodes = this.#currentNodes();
+    if (nodes.length === 1 || Math.abs(statedMs - this.clock.localMs()) <= 60_000) return true;
     const heard = [];
-    for (const node of this.#nodes.slice(1)) {
-      const answer = await node.request("GET", "/v1/nodes", { deadline }).catch((error) => error);
+    for (const node of nodes.slice(1)) {
+      const answer = await this.#request(node, "GET", "/v1/nodes", { deadline }).catch((error) => error);
       if (!(answer instanceof Error)) heard.push(answer.dateMs);
     }
-    if (!heard.length) throw new Unavailable("only one node finds this machine's clock wrong; if it is right, set the clock");
+    if (!heard.length) {
+      await this._search(deadline); // the next attempt may have other members to compare with
+      throw new Unavailable("only one node finds this machine's clock wrong; if it is right, set the clock");
+    }
     return heard.some((dateMs) => Math.abs(dateMs - statedMs) <= 60_000);
   }
 
+  /** @returns {Record<string, string>} */
   #headers() {
     if (!this.#key) return {};
     const now = this.clock.nowMs() / 1000;
@@ -1639,12 +2031,13 @@ export class Client {
 
   /** @protected @returns {Node[]} the nodes, in the order in which the client tries them */
   get _nodes() {
-    return [this.#node(), ...this.#nodes.slice(1)];
+    return [...this.#currentNodes()];
   }
 
   /** @protected */
   _nextNode() {
-    this.#nodes.push(this.#nodes.shift());
+    const nodes = this.#currentNodes();
+    nodes.push(...nodes.splice(0, 1));
   }
 
   /**
@@ -1656,16 +2049,30 @@ export class Client {
    */
   async postBatch(envelopes, { deadline = Infinity } = {}) {
     this.genesis.checkCurrent();
-    const body = envelopes.map((e) => e + "\n").join("");
-    let answer;
+    const [node] = this.#currentNodes();
+    let lines;
     try {
-      answer = await this.#node().request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" }, deadline });
+      lines = await this.#postBatch(node, envelopes, deadline);
     } catch (error) {
-      this._nextNode();
-      throw error;
+      this.#noteFailure(node);
+      if (!(error instanceof Unavailable)) throw error;
+      await this.#searchIfFailing(deadline);
+      throw this.#withAdvice(error);
     }
+    if (lines.every((line) => line.problem?.code === "Unavailable")) { // as at a node that the others have left behind
+      this.#noteFailure(node);
+      await this.#searchIfFailing(deadline);
+    } else {
+      this.#failed.clear();
+    }
+    return lines;
+  }
+
+  /** @param {Node} node @param {string[]} envelopes @param {number} deadline @returns {Promise<Record<string, any>[]>} */
+  async #postBatch(node, envelopes, deadline) {
+    const body = envelopes.map((e) => e + "\n").join("");
+    const answer = await this.#request(node, "POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" }, deadline });
     if (answer.status !== 200) {
-      this._nextNode();
       const problem = problemIn(answer);
       if (answer.status === 429 || answer.status >= 500 || !CODES.has(problem.code)) throw new Unavailable(problem.message, answer.retryAfterMs);
       throw problem;
@@ -1705,6 +2112,8 @@ export class Client {
 
   /** The policies of the committee since the genesis, verified. */
   async history(timeoutMs = 30_000) {
+    const later = this.#isFollowing && this.committee.recall(); // an old node may still answer, and not know of that era
+    if (later) await this.#requestChains([...later.urls, ...this.#via], performance.now() + timeoutMs);
     await this.committee.learn((await this.get("/v1/policy", { format: "json" }, timeoutMs)).chain);
     return this.committee.history;
   }
@@ -2215,18 +2624,18 @@ export class Gateway {
   #pauses = new Map(); // meter: {until, length}
 
   /**
-   * @param {string} outbox the file
+   * @param {string} outbox the file; the one beside it whose name ends in .chain keeps the policy chain
    * @param {Genesis} genesis
    * @param {Key} key
-   * @param {{urls?: string[], clock?: Clock, timeoutMs?: number, client?: Client, era?: string}} options
-   *   era is deprecated and has no effect: the gateway follows the eras that the cluster proves
+   * @param {{urls?: string[], via?: string[], clock?: Clock, timeoutMs?: number, client?: Client, era?: string}} options
+   *   Client describes urls and via; era is deprecated and has no effect: the gateway follows the eras that the cluster proves
    */
-  constructor(outbox, genesis, key, { urls, clock, timeoutMs, client } = {}) {
+  constructor(outbox, genesis, key, { urls, via, clock, timeoutMs, client } = {}) {
     this.#key = key;
     this.#genesis = genesis;
     this.outbox = new Outbox(outbox, clock);
-    this.client = client ?? new Client(genesis, key, { urls, clock: this.outbox.clock, timeoutMs });
     try {
+      this.client = client ?? new Client(genesis, key, { urls, via, clock: this.outbox.clock, timeoutMs, chainFile: `${outbox}.chain` });
       // With a genesis of v0.1.0 the gateway stores and follows, and its outbox stays ready for the new cluster.
       if (genesis.isE62c18a4 && (this.outbox.fact("cluster") ?? genesis.cluster) === genesis.cluster) return;
       genesis.checkCurrent();
@@ -2238,7 +2647,7 @@ export class Gateway {
   }
 
   close() {
-    this.client.close();
+    this.client?.close();
     this.outbox.close();
   }
 
@@ -2302,7 +2711,7 @@ export class Gateway {
     return [...ready, ...[...groups.values()].map((rows) => this.outbox.sign(rows, (list, nonce) => this.#envelope(list, nonce)))].map(asReading);
   }
 
-  /** Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first. */
+  /** Brings the outbox into the client's era. After a restart the client is in the era of its genesis file, and catches up first. */
   async #enterEra(timeoutMs) {
     const era = this.outbox.recoveries().length;
     if (this.#current.recoveries.length < era) await this.client.history(timeoutMs);
@@ -2614,13 +3023,14 @@ const HELP = `Meter readings for a Tallyvault committee.
   position   compare the provider's money with this outbox: [--json]
   verify     verify receipt files, without a network: --genesis FILE [--chain FILE] | --policy FILE, FILE...
   token      print a token for reading the API, valid for five minutes
-  get        read the API as the owner of a key: PATH
+  get        read the API as the owner of a key: PATH [--chain FILE]; the file keeps the policy chain for the next call
 
   --outbox FILE        the outbox (default: outbox.log)
   --genesis FILE       the cluster's signed genesis
   --genesis-hash HEX   its SHA-256, if you got it from another source
   --key FILE           the provider's key file
-  --node URL           https URL of a node, repeatable (default: the nodes in the genesis)
+  --node URL           https URL of a node, repeatable (default: follow the committee)
+  --via URL            https URL of a current node, if all known ones were replaced; repeatable
   --market NAME        default: energy
 
 TIME is unix milliseconds, or RFC 3339 with an offset. A register counts the meter's smallest unit.
@@ -2663,7 +3073,7 @@ const keyFrom = (flags) => {
 };
 
 async function withGateway(flags, clock, use) {
-  const gateway = new Gateway(flags.outbox, genesisOf(flags), keyFrom(flags), { urls: flags.node, clock });
+  const gateway = new Gateway(flags.outbox, genesisOf(flags), keyFrom(flags), { urls: flags.node, via: flags.via, clock });
   try {
     return await use(gateway);
   } finally {
@@ -2825,9 +3235,11 @@ const VERBS = {
         logObstacle(gateway);
         await gateway.follow(every);
         logObstacle(gateway);
+        if (!gateway.obstacle) await gateway.client.get("/v1/reader", {}, every); // an idle gateway also learns of a change of the committee
       } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        log(`${error.message} ${error.recovery}`);
+        if (error instanceof Unavailable) log(`no answer: ${error.message}`);
+        else if (error instanceof Refused) log(`${error.message} ${error.recovery}`);
+        else throw error;
       }
       await sleep(every);
     }
@@ -2895,7 +3307,7 @@ const VERBS = {
 
   async get(flags, rest, clock) {
     if (rest.length !== 1) throw new Usage("give one path, such as /v1/meters");
-    const client = new Client(genesisOf(flags), keyFrom(flags), { urls: flags.node, clock });
+    const client = new Client(genesisOf(flags), keyFrom(flags), { urls: flags.node, via: flags.via, chainFile: flags.chain, clock });
     try {
       process.stdout.write(await client.getBytes(rest[0]));
     } finally {
@@ -2912,8 +3324,10 @@ const VERBS = {
 export async function main(words, clock = new Clock()) {
   try {
     const options = Object.fromEntries(Object.entries(FLAGS).map(([name, type]) => [name, { type }]));
+    /** @type {{type: "string", multiple: true}} */
+    const list = { type: "string", multiple: true };
     const { values, positionals: [verb, ...rest] } = parseArgs({
-      args: words, allowPositionals: true, options: { ...options, node: { type: "string", multiple: true }, help: { type: "boolean", short: "h" } },
+      args: words, allowPositionals: true, options: { ...options, node: list, via: list, help: { type: "boolean", short: "h" } },
     });
     if (values.help || verb === "help" || verb === undefined) {
       print(HELP);
