@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
 )
@@ -119,16 +120,28 @@ func (c *consensus) watchLeader(r *raft.Raft) {
 	c.leaderChanged.fire() // the node may have followed a leader before
 }
 
-// bootstrap gives a node without history the configuration of a new cluster.
+// bootstrap gives a node without history the configuration of a new cluster. Raft would take a term alone for a history,
+// but a crash can leave the term without the configuration. So Raft does not see the node's term here.
 func (c *consensus) bootstrap(config *raft.Config, logs raft.LogStore, snapshots raft.SnapshotStore, t raft.Transport) error {
-	known, err := raft.HasExistingState(logs, c.log, snapshots)
+	noTerm := raft.NewInmemStore()
+	known, err := raft.HasExistingState(logs, noTerm, snapshots)
 	if err != nil {
 		return fmt.Errorf("check for an existing state of Raft: %w", err)
 	}
 	if known || len(c.servers.Servers) == 0 {
 		return nil
 	}
-	if err := raft.BootstrapCluster(config, logs, c.log, snapshots, t, c.servers); err != nil {
+	term, err := c.log.GetUint64(raftTerm)
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return fmt.Errorf("read Raft's term: %w", err)
+	}
+	if term > bootstrapTerm {
+		return nil // there is a committee, and its leader sends the configuration
+	}
+	if err := c.log.SetUint64(raftTerm, bootstrapTerm); err != nil {
+		return fmt.Errorf("bootstrap Raft: %w", err)
+	}
+	if err := raft.BootstrapCluster(config, logs, noTerm, snapshots, t, c.servers); err != nil {
 		return fmt.Errorf("bootstrap Raft: %w", err)
 	}
 	return nil

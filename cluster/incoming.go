@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // maxRefused limits the refused snapshots that are kept, so that a leader cannot fill the
@@ -69,6 +71,20 @@ func snapshotSpace(dir string) (uint64, error) {
 	return space.Free / incomingShare, nil
 }
 
+// arrivingPattern is the name that the file of an arriving snapshot has for a moment.
+const arrivingPattern = "arriving-*.tmp"
+
+// removeReceived removes the files in which a killed node was receiving a snapshot, or records of the journal as
+// release dbe36273 did. They only take space, so a failure keeps no node from running.
+func (d dataDir) removeReceived() {
+	for _, pattern := range []string{filepath.Base(d.incoming()), arrivingPattern, "backfill.tmp.*"} {
+		names, _ := fs.Glob(os.DirFS(string(d)), pattern) // the patterns are valid
+		for _, name := range names {
+			_ = os.Remove(d.path(name))
+		}
+	}
+}
+
 // arrive creates a file without a name for a snapshot that is too long to be received by Raft itself, which does nothing
 // else meanwhile.
 func (o *incomingSnapshots) arrive(length int64) (*os.File, error) {
@@ -80,7 +96,7 @@ func (o *incomingSnapshots) arrive(length int64) (*os.File, error) {
 	if room = room / (incomingShare + 1) * incomingShare; length < 0 || uint64(length) > room {
 		return nil, tooLong(room)
 	}
-	f, err := os.CreateTemp(filepath.Dir(o.path), "arriving-*.tmp")
+	f, err := os.CreateTemp(filepath.Dir(o.path), arrivingPattern)
 	if err == nil {
 		err = os.Remove(f.Name())
 	}
@@ -177,19 +193,22 @@ func (o *incomingSnapshots) archive(s *incomingSnapshot, why error) (path string
 	}
 	digest := hex.EncodeToString(sum.Sum(nil))
 	path = filepath.Join(o.dir, fmt.Sprintf("%d-%d-%s", s.term, s.index, digest[:16]))
-	if slices.Contains(kept, path+".json") {
-		return path, nil
+	if !slices.Contains(kept, path+".json") {
+		if len(kept) >= maxRefused {
+			return "", nil
+		}
+		if err := os.MkdirAll(o.dir, 0o700); err != nil {
+			return "", fmt.Errorf("keep a refused snapshot: %w", err)
+		}
+		// The record comes first, because only records raise the alarm after a crash, and count for the limit.
+		if err := writeStamped(path+".json", refusalRecord{o.leader(), o.clock().UTC(), s.index, s.term, why.Error(), digest}); err != nil {
+			return "", err
+		}
 	}
-	if len(kept) >= maxRefused {
-		return "", nil
-	}
-	if err := os.MkdirAll(o.dir, 0o700); err != nil {
+	if err := errors.Join(s.file.Sync(), durable.Rename(o.path, path+".snapshot")); err != nil {
 		return "", fmt.Errorf("keep a refused snapshot: %w", err)
 	}
-	if err := os.Rename(o.path, path+".snapshot"); err != nil {
-		return "", fmt.Errorf("keep a refused snapshot: %w", err)
-	}
-	return path, writeStamped(path+".json", refusalRecord{o.leader(), o.clock().UTC(), s.index, s.term, why.Error(), digest})
+	return path, nil
 }
 
 // refusedFiles returns the records of the refused snapshots.

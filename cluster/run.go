@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
@@ -68,6 +67,7 @@ func (n *Node) run(ctx context.Context) error {
 	defer cancel()
 	var wait sync.WaitGroup
 	go n.watchSpace(running) // nothing waits for it, because it hangs with the disk
+	n.dir.removeReceived()
 	server := n.peerServer()
 	wait.Go(func() {
 		if err := n.port.Run(); err != nil {
@@ -154,9 +154,6 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.watchLeader)
 	begin(n.watchClock)
 	begin(n.watchRules)
-	for _, left := range []string{"leaves", "outcomes"} { // by release dbe36273, if it was killed while it fetched them
-		_ = os.Remove(n.dir.path("backfill.tmp." + left))
-	}
 	fill := &backfill{
 		replica: n.replica, missing: missingRecords{journal: n.journal}, peers: n.members.peers, calls: n.calls, answerTimeout: backfillAnswerTimeout,
 		fail: n.fail, log: n.config.Logger,

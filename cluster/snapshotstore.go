@@ -52,22 +52,24 @@ func newSnapshotStore(inner *snapshotFiles, log *guardedLog, r *replica, o *inco
 	}
 }
 
-// inspectLog compares the log with the newest snapshot, and changes nothing. It returns an error if entries are missing
-// between them.
-func (s *snapshotStore) inspectLog() (fit int, err error) {
+// fitLog makes the log consistent with the newest snapshot before Raft is opened.
+func (s *snapshotStore) fitLog() error {
 	index, term, err := s.newestEnd()
 	if err != nil {
-		return 0, err
+		return err
 	}
 	first, err := s.log.FirstIndex()
 	if err != nil {
-		return 0, fmt.Errorf("read Raft's log: %w", err)
+		return fmt.Errorf("read Raft's log: %w", err)
 	}
 	if first > index+1 {
-		return 0, fmt.Errorf("raft's log begins at entry %d and the newest snapshot ends with entry %d: a snapshot is missing, "+
-			"or an older one was put back: %s", first, index, rebuildAdvice)
+		return missingSnapshot(first, index)
 	}
-	return compareLog(s.log, index, term)
+	fit, err := compareLog(s.log, index, term)
+	if err != nil || fit == logFits {
+		return err
+	}
+	return s.dropEntries(fit, index)
 }
 
 // newestEnd returns the last entry of the newest snapshot, or zeros if there is none.
@@ -79,26 +81,32 @@ func (s *snapshotStore) newestEnd() (index, term uint64, err error) {
 	return kept[0].Index, kept[0].Term, nil
 }
 
-// fitLog makes the log consistent with the newest snapshot before Raft is opened.
-func (s *snapshotStore) fitLog() error {
-	fit, err := s.inspectLog()
-	if err != nil || fit == logFits {
-		return err
-	}
+func missingSnapshot(first, snapshotEnd uint64) error {
+	return fmt.Errorf("raft's log begins at entry %d and the newest snapshot ends with entry %d: a snapshot is missing, "+
+		"or an older one was put back: %s", first, snapshotEnd, rebuildAdvice)
+}
+
+// openChain makes the log, its opened chain and the newest snapshot consistent. Only the chain shows where an empty
+// log begins. It is shortened before the log, so openChain completes a compaction that a crash has interrupted.
+func (s *snapshotStore) openChain() error {
 	index, _, err := s.newestEnd()
 	if err != nil {
 		return err
 	}
-	return s.dropEntries(fit, index)
-}
-
-// openChain lets an empty log continue the newest snapshot.
-func (s *snapshotStore) openChain() error {
-	kept, err := s.List()
-	if err != nil || len(kept) == 0 {
-		return err
+	first, err := s.log.FirstIndex()
+	if err != nil {
+		return fmt.Errorf("read Raft's log: %w", err)
 	}
-	return s.log.chain.FollowSnapshot(kept[0].Index)
+	base := s.log.chain.Base()
+	if first == 0 && base > index {
+		return missingSnapshot(base+1, index)
+	}
+	if covered := min(base, index); first != 0 && first <= covered {
+		if err := s.log.recentLog.DeleteRange(first, covered); err != nil {
+			return fmt.Errorf("complete the compaction of Raft's log: %w", err)
+		}
+	}
+	return s.log.chain.FollowSnapshot(index)
 }
 
 // rebuildAdvice is the next step when files belong to different histories.

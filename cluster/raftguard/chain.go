@@ -135,6 +135,13 @@ func (c *Chain) correct(index uint64, d digest) error {
 	return c.load()
 }
 
+// Base returns the index before the first entry that has a digest.
+func (c *Chain) Base() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.base
+}
+
 // last returns the index of the last entry. The caller holds the lock.
 func (c *Chain) last() uint64 { return c.base + uint64(len(c.digests)) - 1 }
 
