@@ -189,6 +189,17 @@ func (r *eraRig) recover() {
 	r.genesis, r.era, r.keys = r.machine.View().Genesis(), r.machine.View().Era(), keys
 }
 
+// A backup writes its chain before its checkpoint, so an interrupted run leaves a chain with later changes.
+func TestEraIsPlannedWithANewerChain(t *testing.T) {
+	r := newEraRig(t)
+	r.tick()
+	view, note := r.machine.View(), r.note()
+	r.replaceLast()
+	if plan, err := view.PlanEra(note, r.chain()); err != nil || len(plan.LogSignatures) != 0 {
+		t.Errorf("the plan has %d signatures of changes: %v", len(plan.LogSignatures), err)
+	}
+}
+
 // The genesis alone suffices to follow the committee through two recoveries, with a change of
 // the committee in each era. Audits and snapshots pass them too.
 func TestHistoryAcrossEras(t *testing.T) {

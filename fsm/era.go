@@ -30,11 +30,15 @@ func (v *View) PastEras() []PastEra { return v.state.past }
 
 // PlanEra returns the parts of the next era's file that follow from this state: all but the
 // nodes, the keys and the reason. checkpoint is the newest final checkpoint that the state
-// includes, and chain the policy chain up to it.
+// includes, and chain the policy chain up to it or further.
 func (v *View) PlanEra(checkpoint []byte, chain []proof.Step) (genesis.Era, error) {
 	signatures, err := proof.LogSignatures(chain)
 	if err != nil {
 		return genesis.Era{}, err
+	}
+	// The chain of a backup can be newer than its checkpoint. checkLastCheckpoint reports a malformed one.
+	if last, err := proof.ReadCheckpoint(checkpoint); err == nil {
+		signatures = signatures[:min(len(signatures), len(EffectiveBefore(v.state.changes, last.Size)))]
 	}
 	e := genesis.Era{
 		Cluster: v.Cluster(), Number: uint64(len(v.state.past)) + 1, Previous: v.Era(), Checkpoint: string(checkpoint), LogSignatures: signatures,

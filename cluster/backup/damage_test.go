@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,7 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
 func must(t *testing.T, err error) {
@@ -139,5 +144,20 @@ func (n *fakeNode) checkAgreement(dir, damage string) {
 	_, after := Verify(dir, nil)
 	if err := errors.Join(recovered, continued, after); err != nil {
 		n.t.Errorf("%s is accepted: %v", damage, err)
+	}
+}
+
+// The first committee's policy still verifies the checkpoint, but a recovery would miss the change.
+func TestOldPolicyChainIsFound(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	for _, standing := range []string{proof.PolicyPending, proof.PolicyEffective} {
+		leaf := strict.Encode(proof.PolicyReceipt{ReceiptHead: proof.ReceiptHead{Kind: proof.KindPolicy}, Standing: standing})
+		must(t, n.Append(n.Size(), [][]byte{leaf}, []tlog.Hash{tlog.RecordHash(leaf)}))
+		n.saveMore(dir, 2)
+		_, err := Verify(dir, nil)
+		found := strings.Contains(fmt.Sprint(err), "lacks the change of the committee in leaf 3")
+		if (err != nil) != found || found != (standing == proof.PolicyEffective) {
+			t.Errorf("after a change that is %s: %v", standing, err)
+		}
 	}
 }

@@ -20,5 +20,6 @@
 // # Verifying
 //
 // [Verify] computes all hashes from the leaves again, compares the root with the checkpoint, and verifies the
-// signatures of the checkpoint from genesis on. It does not apply the commands; package audit does.
+// signatures of the checkpoint from genesis on. The policy chain must have each change of the committee that the
+// leaves show ([ChainEnd]). It does not apply the commands; package audit does.
 package backup

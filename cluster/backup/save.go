@@ -266,11 +266,7 @@ func (d *Dir) copy(ctx context.Context, s Source, from, to uint64, progress func
 
 // verifyNote verifies a checkpoint from genesis on.
 func verifyNote(g *genesis.Signed, chain, note []byte) (proof.Checkpoint, []string, error) {
-	steps, err := proof.ParseChain(chain)
-	if err != nil {
-		return proof.Checkpoint{}, nil, err
-	}
-	history, err := g.VerifyChain(steps)
+	history, err := verifyChain(g, chain)
 	if err != nil {
 		return proof.Checkpoint{}, nil, err
 	}

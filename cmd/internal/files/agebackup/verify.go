@@ -33,14 +33,18 @@ func CheckFiles(dir string, progress func(done, total uint64)) error {
 	return nil
 }
 
-// VerifyLeaves reads all leaves, and compares their root with the checkpoint. A copy or a recovery needs no more.
+// VerifyLeaves reads all leaves, and compares their root with the checkpoint. A copy needs no more.
 func (b *Backup) VerifyLeaves(progress func(done, total uint64)) error {
+	return b.verifyLeaves(progress, func(uint64, []byte) error { return nil })
+}
+
+func (b *Backup) verifyLeaves(progress func(done, total uint64), check func(i uint64, leaf []byte) error) error {
 	b.read = proof.Edge{}
-	err := b.Leaves(0, b.Size(), func(i uint64, _ []byte) error {
+	err := b.Leaves(0, b.Size(), func(i uint64, leaf []byte) error {
 		if i%progressLeaves == 0 {
 			progress(i, b.Size())
 		}
-		return nil
+		return check(i, leaf)
 	})
 	if err == nil && b.read.Root() != b.Content.Verified.Root {
 		err = damaged(b.dir, partsName, errors.New("its leaves do not have the root in its checkpoint"))
@@ -48,9 +52,13 @@ func (b *Backup) VerifyLeaves(progress func(done, total uint64)) error {
 	return err
 }
 
-// Verify checks all files: the leaves, and that the next run can continue them from the state.
+// Verify checks all files: the leaves, the policy chain, and that the next run can continue them from the state.
 func (b *Backup) Verify(progress func(done, total uint64)) (backup.Report, error) {
-	if err := b.VerifyLeaves(progress); err != nil {
+	end, err := b.Content.ChainEnd()
+	if err != nil {
+		return backup.Report{}, err
+	}
+	if err := b.verifyLeaves(progress, end.Check); err != nil {
 		return backup.Report{}, err
 	}
 	// A run writes the state before the proof, which Open has read. So one that runs now causes no false alarm.

@@ -12,6 +12,9 @@ import (
 	"testing"
 
 	"filippo.io/age"
+
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
 // copyOf returns a rig with a copy of the backup.
@@ -189,4 +192,11 @@ func TestOldStateLosesNoLeaves(t *testing.T) {
 	if size, err := r.open(); size != 8 || err != nil {
 		t.Errorf("the backup has %d leaves: %v", size, err)
 	}
+}
+
+func TestOldPolicyChainIsFound(t *testing.T) {
+	r := newRig(t)
+	r.grow(t, strict.Encode(proof.PolicyReceipt{ReceiptHead: proof.ReceiptHead{Kind: proof.KindPolicy}, Standing: proof.PolicyEffective}))
+	r.saveMore(2)
+	refused(t, r.verify(), "lacks the change of the committee in leaf 0")
 }
