@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
@@ -34,8 +35,18 @@ func (end ChainEnd) Check(i uint64, leaf []byte) error {
 	if r.Kind != proof.KindPolicy || r.Standing != proof.PolicyEffective {
 		return nil
 	}
-	return fmt.Errorf("the backup's policy chain is old: it lacks the change of the committee in leaf %d, and a recovery from it would fail: "+
-		"run backup save against running nodes, which writes it again", i)
+	return fmt.Errorf("the policy chain is old: it lacks the change of the committee in leaf %d, so a recovery with it would fail: "+
+		"run backup save against running nodes, which have the newest one", i)
+}
+
+// CheckChain calls [ChainEnd.Check] for the leaves of a journal.
+func (c Content) CheckChain(j *journal.Journal) error {
+	end, err := c.ChainEnd()
+	if err != nil {
+		return err
+	}
+	size := min(c.Verified.Size, j.Size())
+	return j.Leaves(min(uint64(end), size), size, end.Check)
 }
 
 // mayBePolicyReceipt saves the parsing of nearly all leaves.

@@ -63,11 +63,7 @@ func Verify(dir string, progress func(done, total uint64)) (Report, error) {
 	if root != r.Checkpoint.Root {
 		return r, &DamagedError{dir, errors.New("its leaves do not have the root in its checkpoint")}
 	}
-	end, err := content.ChainEnd()
-	if err != nil {
-		return r, err
-	}
-	return r, j.Leaves(min(uint64(end), r.Checkpoint.Size), r.Checkpoint.Size, end.Check)
+	return r, content.CheckChain(j)
 }
 
 // Content is everything in a backup but the leaves.

@@ -212,7 +212,20 @@ func openStoppedNode(dir string, g *genesis.Signed) (s stoppedNode, done func(),
 	if s.Journal, err = journal.OpenReadOnly(filepath.Join(dir, "journal")); err != nil {
 		return s, nil, err
 	}
+	if err := s.checkChain(g); err != nil {
+		return s, nil, errors.Join(fmt.Errorf("copying %s: %w", dir, err), s.Close())
+	}
 	return s, func() { _ = s.Close() }, nil
+}
+
+// checkChain refuses a policy chain that would make the backup useless. A node writes its chain only when it is shut
+// down normally.
+func (n stoppedNode) checkChain(g *genesis.Signed) error {
+	content, err := backup.NewContent(g, n.chain, n.checkpoint)
+	if err != nil {
+		return fmt.Errorf("the checkpoint of the source: %w", err)
+	}
+	return content.CheckChain(n.Journal)
 }
 
 func backupVerifyCommand() *cli.Command {
