@@ -237,6 +237,16 @@ scenario("one address is enough, and it comes before a second silent node", asyn
   await assert.rejects(answering(world.client()), /one current node is enough.*via:.*--via/);
 });
 
+scenario("other services have the old addresses", async (world, { a, b, c, d, e, f }) => {
+  for (const [old, successor, body] of [[a, d, "{}"], [b, e, "[]"], [c, f, '{"nodes": [1]}']]) {
+    world.chain.replace(old, successor);
+    old.routes["/v1/nodes"] = () => [200, body];
+  }
+  world.chain.publish();
+  await assert.rejects(answering(world.client()), /no signed pins.*--via/);
+  assert.equal(await answering(world.client({ via: [f.url] })), "d");
+});
+
 scenario("via is trusted for nothing", async (world, { f }) => {
   for (const member of world.chain.members) member.stop();
   f.chain = vectors("chain.json").chain;

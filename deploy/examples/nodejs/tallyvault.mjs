@@ -624,14 +624,12 @@ function cosigned(witness, checkpoint, signature) {
 
 /** The signatures that a checkpoint needs: that of the log and those of k nodes ("witnesses" in C2SP). */
 export class Policy {
-  /** @type {string} */ origin;
-  /** @type {Buffer} */ logKey;
-  /** @type {Witness[]} */ witnesses;
-  /** @type {number} */ k;
-
   /** @param {string} origin @param {Buffer} logKey @param {Witness[]} witnesses @param {number} k */
   constructor(origin, logKey, witnesses, k) {
-    Object.assign(this, { origin, logKey, witnesses, k });
+    this.origin = origin;
+    this.logKey = logKey;
+    this.witnesses = witnesses;
+    this.k = k;
     this.#check();
   }
 
@@ -1866,7 +1864,8 @@ export class Client {
 
   /** Adds the next step to an error if no member answers. @param {Unavailable} error @returns {Unavailable} */
   #withAdvice(error) {
-    if (!this.#isFollowing || this.#currentNodes().some((node) => !this.#unreachable.has(node))) return error;
+    const isSilent = (/** @type {Node} */ node) => this.#failed.has(node) && this.#unreachable.has(node);
+    if (!this.#isFollowing || !this.#currentNodes().every(isSilent)) return error;
     let advice = 'No known node answers. If all were replaced, the address of one current node is enough: give it as {via: ["URL"]}, or with --via URL';
     if (this.#viaFailure) advice += ` (tried: ${JSON.stringify(this.#viaFailure.slice(0, 300))})`;
     const Kind = error instanceof Untrusted ? Untrusted : Unavailable;

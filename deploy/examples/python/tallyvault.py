@@ -1570,9 +1570,10 @@ class Node:
 
     def _fetch_pins(self, connection: http.client.HTTPSConnection, shown: str) -> None:
         """Requests the signed pins over the same connection. They must contain its TLS key."""
-        text = next((json.dumps(n["pins"]) for n in _fetch(connection, "/v1/nodes")["nodes"] if n.get("pins")), None)
-        if text is None:
-            raise Error("has no signed pins for its TLS key")
+        try:
+            text = next(json.dumps(n["pins"]) for n in _fetch(connection, "/v1/nodes")["nodes"] if n.get("pins"))
+        except (StopIteration, KeyError, TypeError, AttributeError):  # another service may have the address of a former node
+            raise Error("has no signed pins for its TLS key") from None
         try:
             pins = self._verify_pins(text)
         except UnknownNode:
@@ -1783,7 +1784,8 @@ class Client:
 
     def _with_advice(self, error: Unavailable) -> Unavailable:
         """Adds the next step to an error if no member answers."""
-        if not self._is_following or not self._unreachable.issuperset(self._current_nodes()):
+        silent = self._failed & self._unreachable
+        if not self._is_following or not silent.issuperset(self._current_nodes()):
             return error
         advice = 'No known node answers. If all were replaced, the address of one current node is enough: give it as via=["URL"], or with --via URL'
         if self._via_failure:

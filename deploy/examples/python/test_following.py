@@ -139,17 +139,13 @@ class Hints(WithMembers):
     def test_a_listener_resumes_at_the_same_node(self) -> None:
         def stream() -> tuple[int, bytes]:
             position = self.a.count("/v1/events")
-            if position == 1:
-                self.chain.replace(self.c, self.d)
-                self.chain.publish()
-                self.a.hint = 0
             return 200, b'id: %d\ndata: %d\n\nid: 9\nevent: end\ndata: {"reason":"committee_changed"}\n\n' % (position, position)
 
         self.a.routes["/v1/events"] = stream
         client = self.client()
         with contextlib.closing(client.events()) as events:
             self.assertEqual(1, next(events))
-            self.a.hint = 1
+            self.replace(self.c, self.d)
             self.assertEqual(2, next(events))
         target, headers = self.a.requests[-1]
         self.assertEqual(("/v1/events?after=1", "committee"), (target, headers["Tallyvault-Follow"]))
@@ -199,6 +195,14 @@ class Search(WithMembers):
         self.assertRaisesRegex(tv.Unavailable, "one current node is enough.*via=.*--via", self.answering, self.client())
         self.assertEqual("d", self.answering(self.client(via=[self.f.url])))
         self.assertEqual([f"{POLICY}?format=json"], [target for target, _ in self.f.requests])
+
+    def test_other_services_have_the_old_addresses(self) -> None:
+        for old, new, body in zip(self.all[:3], self.all[3:], (b"{}", b"[]", b'{"nodes": [1]}')):
+            self.chain.replace(old, new)
+            old.routes["/v1/nodes"] = lambda body=body: (200, body)
+        self.chain.publish()
+        self.assertRaisesRegex(tv.Untrusted, "no signed pins.*--via", self.answering, self.client())
+        self.assertEqual("d", self.answering(self.client(via=[self.f.url])))
 
     def test_via_comes_before_a_second_silent_node(self) -> None:
         self.replace_all()
