@@ -183,7 +183,7 @@ func (r *rig) mustConsumeNothing(t *testing.T, c *Command, o Outcome) {
 // TestScopesOfRoles checks that no role has a scope without a command.
 func TestScopesOfRoles(t *testing.T) {
 	for _, role := range []string{genesis.RoleAdmin, genesis.RoleAuditor, genesis.RoleOracle, genesis.RolePayer, genesis.RoleProvider} {
-		for _, scope := range roleScopes(role) {
+		for _, scope := range RoleScopes(role) {
 			if !slices.ContainsFunc(commandTable, func(row commandRow) bool { return row.scope == scope }) {
 				t.Errorf("scope %s of role %s permits no command", scope, role)
 			}

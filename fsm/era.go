@@ -98,7 +98,7 @@ func (a *apply) renewAdmins(keys []genesis.AdminKey) {
 			a.s.endKey(old, a.s.clock.height)
 		}
 		for _, raw := range admin.Keys() {
-			a.s.addKey(admin.Principal, mustKey(raw), roleScopes(genesis.RoleAdmin))
+			a.s.addKey(admin.Principal, mustKey(raw), RoleScopes(genesis.RoleAdmin))
 		}
 	}
 }

@@ -44,7 +44,7 @@ func CheckWords(payload any) *UnsupportedWord {
 		return nil
 	}
 	// The tag has the scopes of all roles.
-	allowed := append([]string{ScopeRead}, roleScopes(b.Role)...)
+	allowed := append([]string{ScopeRead}, RoleScopes(b.Role)...)
 	for _, scope := range b.Scopes {
 		if !slices.Contains(allowed, scope) {
 			return &UnsupportedWord{Member: "scopes", Word: scope, Allowed: allowed}

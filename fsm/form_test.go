@@ -59,7 +59,7 @@ func eachClosed(v reflect.Value, yield func(v reflect.Value, allowed []string, o
 func TestScopesAreClosedLists(t *testing.T) {
 	var all []string
 	for _, role := range []string{genesis.RoleProvider, genesis.RolePayer, genesis.RoleOracle, genesis.RoleAdmin, genesis.RoleAuditor} {
-		all = append(all, roleScopes(role)...)
+		all = append(all, RoleScopes(role)...)
 	}
 	all = append(all, ScopeRead)
 	slices.Sort(all)

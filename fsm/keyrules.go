@@ -1,6 +1,97 @@
 package fsm
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/signature"
+)
+
+// A keyChange is the effect of an accepted command on the keys of one principal. The rules
+// and [KeysAfter] share it.
+type keyChange struct {
+	added  *[32]byte // a new public key, or nil
+	scopes []string  // of the new key
+	ended  []KeyID
+	after  uint64 // heights for which the ended keys stay valid
+}
+
+func (b *RotateKey) change(signer *Key) keyChange {
+	return keyChange{added: &b.PublicKey, scopes: signer.Scopes, ended: []KeyID{signer.ID}, after: b.OverlapBlocks}
+}
+
+func (b *RevokeKey) change() keyChange { return keyChange{ended: []KeyID{b.Key}} }
+
+func (b *RegisterPrincipal) change(scopes []string) keyChange {
+	return keyChange{added: &b.PublicKey, scopes: scopes}
+}
+
+func (b *RegisterKey) change(scopes []string) keyChange {
+	change := keyChange{added: &b.PublicKey, scopes: scopes}
+	if b.Replaces != nil {
+		change.ended = []KeyID{*b.Replaces}
+	}
+	return change
+}
+
+func (b *RevokePrincipalKey) change() keyChange { return keyChange{ended: []KeyID{b.Key}} }
+
+func (b *RevokePrincipal) change(live []KeyID) keyChange { return keyChange{ended: live} }
+
+// changeKeys carries out a change. public is the checked form of its new key, whose id it returns.
+func (s *state) changeKeys(principal string, change keyChange, public *signature.PublicKey) (added KeyID) {
+	if change.added != nil {
+		added = s.addKey(principal, public, change.scopes)
+	}
+	for _, id := range change.ended {
+		s.endKey(id, s.clock.height+change.after)
+	}
+	return added
+}
+
+// KeysAfter returns the keys that a principal has if the cluster accepts a payload at a height. before are all its
+// keys, and signer is the key of a command with one signature. A new key comes last, and has no public half.
+// KeysAfter does not check whether the rules accept the payload.
+func KeysAfter(payload any, signer KeyID, owner Principal, before []Key, height uint64) []Key {
+	change := keyChangeOf(payload, signer, owner.Role, before)
+	after := slices.Clone(before)
+	for i, key := range after {
+		if slices.Contains(change.ended, key.ID) {
+			after[i].Until = min(key.Until, height+change.after)
+		}
+	}
+	if change.added == nil {
+		return after
+	}
+	id := envelope.KeyIDOf(change.added[:])
+	if slices.ContainsFunc(before, func(k Key) bool { return k.ID == id }) {
+		return after
+	}
+	return append(after, Key{ID: id, Principal: owner.Name, Role: owner.Role, Scopes: change.scopes, From: height, Until: NoEnd})
+}
+
+// keyChangeOf returns the change of a payload, which is zero if it is about no key.
+func keyChangeOf(payload any, signer KeyID, role string, keys []Key) keyChange {
+	switch b := payload.(type) {
+	case *RotateKey:
+		if i := slices.IndexFunc(keys, func(k Key) bool { return k.ID == signer }); i >= 0 {
+			return b.change(&keys[i])
+		}
+	case *RevokeKey:
+		return b.change()
+	case *RegisterPrincipal:
+		scopes, _ := checkScopes(role, b.Scopes)
+		return b.change(scopes)
+	case *RegisterKey:
+		scopes, _ := checkScopes(role, b.Scopes)
+		return b.change(scopes)
+	case *RevokePrincipalKey:
+		return b.change()
+	case *RevokePrincipal:
+		return b.change(mapped(keys, func(k Key) KeyID { return k.ID }))
+	}
+	return keyChange{}
+}
 
 // apply gives the signer's principal a new key and ends the signing key after an
 // overlap. A key whose end is set cannot make another one, so a stolen key cannot
@@ -20,9 +111,8 @@ func (b *RotateKey) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 		return nil, refusal
 	}
 
-	id := a.s.addKey(key.Principal, public, key.Scopes)
+	id := a.s.changeKeys(key.Principal, b.change(key), public)
 	until := a.s.clock.height + b.OverlapBlocks
-	a.s.endKey(key.ID, until)
 	return []Field{{"key", id.String()}, {"old_key", key.ID.String()}, number("old_key_until", until)}, nil
 }
 
@@ -41,19 +131,30 @@ func (b *RevokeKey) apply(a *apply, _ *Command, signer *Key) ([]Field, *Refusal)
 	if refusal != nil || key.Principal != signer.Principal {
 		return nil, refuse(Unauthorized, Field{"key", KeyID(b.Key).String()}, Field{"reason", "not_own_key"})
 	}
-	if key.ID != signer.ID && signer.ending() {
-		return nil, refuse(Unauthorized, Field{"key", key.ID.String()}, Field{"reason", "ending_key"})
-	}
-	if !signer.covers(key) {
-		return nil, refuse(Unauthorized, Field{"key", key.ID.String()}, Field{"reason", "wider_key"})
+	if refusal := signer.checkRevokes(key); refusal != nil {
+		return nil, refusal
 	}
 	if refusal := a.s.checkEnd(key); refusal != nil {
 		return nil, refusal
 	}
 
-	a.s.endKey(key.ID, a.s.clock.height)
+	a.s.changeKeys(key.Principal, b.change(), nil)
 	return []Field{{"key", key.ID.String()}, number("until", a.s.clock.height)}, nil
 }
+
+// checkRevokes checks that the key may revoke a key of its own principal.
+func (k *Key) checkRevokes(other *Key) *Refusal {
+	if other.ID != k.ID && k.ending() {
+		return refuse(Unauthorized, Field{"key", other.ID.String()}, Field{"reason", "ending_key"})
+	}
+	if !k.covers(other) {
+		return refuse(Unauthorized, Field{"key", other.ID.String()}, Field{"reason", "wider_key"})
+	}
+	return nil
+}
+
+// MayRevoke reports whether the key may revoke a key of its own principal.
+func (k *Key) MayRevoke(other *Key) bool { return k.checkRevokes(other) == nil }
 
 func (s *state) keyNamed(id KeyID) (*Key, *Refusal) {
 	key, known := s.keys.Get(string(id[:]))
@@ -100,7 +201,7 @@ func (b *RegisterPrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 
 	a.s.addPrincipal(b.Principal, b.Role)
 	a.s.setDisplayName(NamedPrincipal, b.Principal, b.DisplayName)
-	id := a.s.addKey(b.Principal, public, scopes)
+	id := a.s.changeKeys(b.Principal, b.change(scopes), public)
 	return []Field{{"principal", b.Principal}, {"role", b.Role}, {"key", id.String()}}, nil
 }
 
@@ -124,10 +225,9 @@ func (b *RegisterKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		}
 	}
 
-	id := a.s.addKey(p.Name, public, scopes)
+	id := a.s.changeKeys(p.Name, b.change(scopes), public)
 	facts := []Field{{"principal", p.Name}, {"key", id.String()}}
 	if b.Replaces != nil {
-		a.s.endKey(KeyID(*b.Replaces), a.s.clock.height)
 		facts = append(facts, Field{"replaces", KeyID(*b.Replaces).String()})
 	}
 	return facts, nil
@@ -156,7 +256,7 @@ func (b *RevokePrincipalKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		return nil, refusal
 	}
 
-	a.s.endKey(key.ID, a.s.clock.height)
+	a.s.changeKeys(key.Principal, b.change(), nil)
 	return []Field{{"principal", key.Principal}, {"key", key.ID.String()}, number("until", a.s.clock.height)}, nil
 }
 
@@ -178,8 +278,6 @@ func (b *RevokePrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	case slices.Contains(admins, p.Name) && len(admins) <= a.s.threshold():
 		return nil, refuse(InvalidTransition, Field{"reason", reasonLastAdmins}, Field{"principal", p.Name}, number("required", uint64(a.s.threshold())))
 	}
-	for _, id := range keys {
-		a.s.endKey(id, a.s.clock.height)
-	}
+	a.s.changeKeys(p.Name, b.change(keys), nil)
 	return []Field{{"principal", p.Name}, {"role", p.Role}, number("keys", uint64(len(keys))), number("until", a.s.clock.height)}, nil
 }

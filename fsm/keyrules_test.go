@@ -1,7 +1,10 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
+	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -170,4 +173,40 @@ func TestKeysRotateAndEnd(t *testing.T) {
 	r.must(r.sign("sunny-2", r.reading("m-1", 2, r.now)))
 	r.must(r.threshold(&RevokePrincipalKey{Key: keyIDFor(fresh)}))
 	r.mustRefuse(KeyRevoked, r.sign("sunny-2", r.reading("m-1", 3, r.now+1)))
+}
+
+// Signers are shown the result of KeysAfter, so it must be that of the machine for each command about keys.
+func TestKeysAfterIsWhatTheRulesDo(t *testing.T) {
+	r := world2(t)
+	keysOf := func(name string) (keys []Key) {
+		r.m.View().AscendKeys(KeyID{}, func(k *Key) bool {
+			if k.Principal == name {
+				keys = append(keys, Key{ID: k.ID, Principal: k.Principal, Role: k.Role, Scopes: k.Scopes, From: k.From, Until: k.Until})
+			}
+			return true
+		})
+		return keys
+	}
+	check := func(name string, c *Command) {
+		t.Helper()
+		before := keysOf(name)
+		height := r.must(c)[0].Height
+		got := KeysAfter(c.Body(), c.KeyIDs[0], Principal{Name: name, Role: genesis.RoleProvider}, before, height)
+		slices.SortFunc(got, func(a, b Key) int { return bytes.Compare(a.ID[:], b.ID[:]) })
+		if want := keysOf(name); !reflect.DeepEqual(got, want) || reflect.DeepEqual(want, before) {
+			t.Errorf("%s: %v, want %v, which differs from %v", c.Name(), got, want, before)
+		}
+	}
+	box, next, spare, first := testKey("box"), testKey("box 2"), testKey("spare"), testKey("gusty")
+	r.people["box"] = box
+	check("sunny", r.threshold(r.keyRegistration("sunny", box, "read", "submit_reading")))
+	check("sunny", r.sign("box", r.rotation("sunny", next, 50)))
+	replacement := r.keyRegistration("sunny", spare)
+	replacement.Replaces = new([16]byte(keyIDFor(box)))
+	check("sunny", r.threshold(replacement))
+	check("sunny", r.sign("sunny", &RevokeKey{Key: keyIDFor(next)}))
+	check("sunny", r.threshold(&RevokePrincipalKey{Key: keyIDFor(spare)}))
+	check("sunny", r.threshold(&RevokePrincipal{Principal: "sunny"}))
+	possession := genesis.Possession{Cluster: r.genesis.Cluster, Principal: "gusty", Role: genesis.RoleProvider, Key: publicOf(first)}
+	check("gusty", r.threshold(&RegisterPrincipal{Principal: "gusty", Role: possession.Role, PublicKey: possession.Key, Proof: possession.Prove(first)}))
 }

@@ -51,7 +51,7 @@ func New(founding *genesis.Signed) (*Machine, error) {
 			if err != nil {
 				return nil, fmt.Errorf("genesis: principal %s: %w", p.Principal, err)
 			}
-			s.addKey(p.Principal, public, roleScopes(p.Role))
+			s.addKey(p.Principal, public, RoleScopes(p.Role))
 		}
 	}
 	for _, w := range g.OracleWeights {

@@ -76,7 +76,7 @@ func (s *state) addPrincipal(name, role string) {
 // checkScopes checks that the role permits the scopes, and returns those to grant. An
 // empty list stands for all scopes of the role.
 func checkScopes(role string, scopes []string) ([]string, *Refusal) {
-	powers := roleScopes(role)
+	powers := RoleScopes(role)
 	if len(scopes) == 0 {
 		return powers, nil
 	}

@@ -229,9 +229,9 @@ func NewPayload(name string) (payload any, t Type, ok bool) {
 	return nil, 0, false
 }
 
-// roleScopes returns the default scopes of a role. Every key also has read and own
+// RoleScopes returns the default scopes of a role. Every key also has read and own
 // keys.
-func roleScopes(role string) []string {
+func RoleScopes(role string) []string {
 	switch role {
 	case genesis.RoleProvider:
 		return []string{"submit_reading", scopeWithdraw, scopeSettle, scopeDispute}
