@@ -24,9 +24,11 @@ const (
 	noticeAfter = time.Second
 	// answerWithin bounds the time for a PIN and a touch.
 	answerWithin = 2 * time.Minute
-	// longMessage is the size in bytes from which a refusal may be due to the length. Tokens hash the message
-	// themselves, and must hold all of it. An agent gives no reason for a refusal.
-	longMessage = 1 << 10
+	// longMessage is the size in bytes above which a refusal may be due to the length. Tokens hash the message
+	// themselves, and must hold all of it; some take one short request only. An agent gives no reason for a refusal.
+	longMessage = 255
+
+	declined = "the touch, the PIN or the confirmation was declined or came too late, or the token is not plugged in"
 )
 
 // An AgentKey is a key in an ssh-agent. It connects for each signature, so the agent may restart in between.
@@ -45,9 +47,10 @@ func (e *RefusedError) Long() bool { return e.Bytes > longMessage }
 
 func (e *RefusedError) Error() string {
 	if e.Long() {
-		return fmt.Sprintf("ssh-agent did not sign a command of %d bytes: the touch or the PIN was declined, or it is too long for the token", e.Bytes)
+		return fmt.Sprintf("ssh-agent did not sign a command of %d bytes: if the token did not ask for a touch or a PIN, "+
+			"it is too long for the token; otherwise that was declined", e.Bytes)
 	}
-	return "ssh-agent did not sign: the touch, the PIN or the confirmation was declined or came too late, or the token is not plugged in"
+	return "ssh-agent did not sign: " + declined
 }
 
 // Public implements crypto.Signer.
@@ -84,7 +87,7 @@ func (k AgentKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte
 func (k AgentKey) explain(keys agent.Agent, size int) error {
 	list, err := keys.List()
 	switch {
-	case err != nil && size <= longMessage:
+	case err != nil && size <= longMessage: // a program that is no agent fails at the first request, which is short
 		return fmt.Errorf("the program at %s does not answer like an ssh-agent: check it with ssh-add -l", k.Socket)
 	case err != nil: // some agents hang up on a long message
 	case len(list) == 0: // a locked agent lists nothing
