@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // object is something that a command replaces. The receipts of its changes have all of these facts.
@@ -119,15 +118,11 @@ func (r *reviewer) changedSince(ctx context.Context) (text string, err error) {
 		}
 		later := slices.DeleteFunc(page.Receipts, func(l api.ListedReceipt) bool { return l.At < issued })
 		for _, l := range later {
-			one, err := client.Read(ctx, r.Node, api.GetReceipt.Of(l.Leaf), nil)
+			b, err := readThresholdReceipt(ctx, r.Node, l)
 			if err != nil {
 				return text, err
 			}
-			content, err := receipt.Parse(one.Body)
-			if err != nil {
-				return text, err
-			}
-			if b, is := content.Body.(*fsm.ThresholdReceipt); is && b.Command == name && r.replaces(b.Facts) {
+			if b.Command == name && r.replaces(b.Facts) {
 				text += fmt.Sprintf("  CAUTION: CHANGED SINCE this command was issued, by %s. This command may undo that.\n", byCommand(b))
 			}
 		}

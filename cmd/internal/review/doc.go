@@ -25,6 +25,8 @@
 //	changes.go, inforce.go     the values before and after
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
+//	keys.go                    a principal's keys before and after, with keyring.go and keysigners.go
+//	worksizes.go               the lengths that a hardware token must sign
 //	money.go                   payouts, debits, recalls and budgets
 //	returns.go                 deposits that bring a transfer back
 //	corrections.go             corrections, with correctionfacts.go

@@ -170,6 +170,9 @@ func Guard(ctx context.Context, q Request) (Report, error) {
 	if err := r.guard(ctx); err != nil {
 		return Report{}, err
 	}
+	if r.row.cautionsSender {
+		r.compare(ctx)
+	}
 	return r.report()
 }
 

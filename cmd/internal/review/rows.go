@@ -25,6 +25,8 @@ type row struct {
 	// cautions finds what else a signer must know. unread is the note for a signer without an answer of a node.
 	cautions func(*reviewer, context.Context) error
 	unread   string
+	// cautionsSender means that the sender of signed commands gets the cautions too, since they can arise after the last signature.
+	cautionsSender bool
 
 	// cause returns a reason for a refusal that ordinary reads prove, or "". It explains more than the trial's code, and
 	// takes its place with older nodes.
@@ -42,6 +44,7 @@ type row struct {
 const (
 	unreadParameters = "The parameters in force could not be read from the cluster. Compare all of them yourself."
 	unreadBooks      = "NOT COMPARED with the books. Check the accounts yourself."
+	unreadKeys       = "NOT COMPARED with the owner's other keys and their rights. Check them yourself with tallyvault key list."
 	unreadDisputes   = "NOT ALL disputes were read, so check them with tallyvault dispute show."
 )
 
@@ -87,14 +90,22 @@ var rows = map[fsm.Type]row{
 	},
 
 	// Principals and their keys.
-	fsm.TypeRotateKey: {}, fsm.TypeRevokeKey: {}, fsm.TypeRevokePrincipalKey: {},
-	fsm.TypeRegisterPrincipal: {names: of(namesOfPrincipal)},
-	fsm.TypeRegisterKey:       {names: of(func(b *fsm.RegisterKey) []mention { return needs(kindPrincipal, b.Principal) })},
-	fsm.TypeSetProvider:       {names: of(func(b *fsm.SetProvider) []mention { return needs(genesis.RoleProvider, b.Provider) })},
-	fsm.TypeSetDisplayName:    {names: of(namesOfDisplayName)},
+	fsm.TypeRotateKey:          {cautions: (*reviewer).keyChanges, unread: unreadKeys},
+	fsm.TypeRevokeKey:          {cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true},
+	fsm.TypeRevokePrincipalKey: {cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true},
+	fsm.TypeRegisterPrincipal:  {names: of(namesOfPrincipal), cautions: (*reviewer).firstKeys},
+	fsm.TypeRegisterKey: {
+		names:    of(func(b *fsm.RegisterKey) []mention { return needs(kindPrincipal, b.Principal) }),
+		cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true,
+	},
+	fsm.TypeSetProvider: {
+		names:    of(func(b *fsm.SetProvider) []mention { return needs(genesis.RoleProvider, b.Provider) }),
+		cautions: (*reviewer).keyChanges,
+	},
+	fsm.TypeSetDisplayName: {names: of(namesOfDisplayName)},
 	fsm.TypeRevokePrincipal: {
 		names:    of(func(b *fsm.RevokePrincipal) []mention { return needs(kindPrincipal, b.Principal) }),
-		cautions: (*reviewer).removals, cause: (*reviewer).tooFewAdmins,
+		cautions: (*reviewer).removals, unread: unreadKeys, cause: (*reviewer).tooFewAdmins,
 	},
 	fsm.TypeSetAdminRules: {
 		replaces: theOnlyObject, inForce: (*reviewer).adminRules,
@@ -151,7 +162,7 @@ type Demand int
 const (
 	NoNode       Demand = iota
 	AsksNode            // a node adds checks
-	ComparesMuch        // without a node, the signer misses facts of the books, the markets or the nodes
+	ComparesMuch        // without a node, the signer misses facts of the books, the markets, the keys or the nodes
 	Guarded             // without a node, money could be lost
 )
 
@@ -166,4 +177,9 @@ func DemandOf(c *fsm.Command) Demand {
 		return AsksNode
 	}
 	return NoNode
+}
+
+// ChecksSigned reports whether [Guard] has anything to check in a command.
+func ChecksSigned(c *fsm.Command) bool {
+	return rows[c.Type].guard != nil || rows[c.Type].cautionsSender
 }

@@ -113,8 +113,10 @@ func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest) (s claimc
 
 // removals has the cautions for the end of a principal's keys.
 func (r *reviewer) removals(ctx context.Context) error {
-	if err := r.allAdminsNeeded(ctx); err != nil {
-		return err
+	if slices.Contains(r.admins.Admins, bodies[fsm.RevokePrincipal](r)[0].Principal) {
+		if err := r.allAdminsNeeded(ctx); err != nil {
+			return err
+		}
 	}
 	for _, b := range bodies[fsm.RevokePrincipal](r) {
 		keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"principal": {b.Principal}})
@@ -125,7 +127,7 @@ func (r *reviewer) removals(ctx context.Context) error {
 			r.add(Note, "NOT COMPARED with the open claims: %s.", words.Reason(err))
 		}
 	}
-	return nil
+	return r.keyChanges(ctx)
 }
 
 // removedOracle names the claims that cannot be decided without an oracle.

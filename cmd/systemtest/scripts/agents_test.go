@@ -132,7 +132,7 @@ func TestAdminsWithoutKeyFiles(t *testing.T) {
 	}
 	f := &fund{TB: t, dir: t.TempDir()}
 	dora, gus := withSSHAgent(t, f, "dora", "dora-next", "vic", "sola"), withGPGAgent(t, f)
-	dora.touches(1, "key new --principal dora --role admin --ssh dora.pub")
+	dora.touches(3, "key new --principal dora --role admin --ssh dora.pub") // two probes and the proof
 	dora.run("key new --principal vic --role oracle --ssh vic.pub --out vic.key")
 	gus.run("key new --principal gus --role admin --ssh gus.pub")
 	f.found("", "--admin-threshold 2 --block 1s")
@@ -163,6 +163,7 @@ func TestAdminsWithoutKeyFiles(t *testing.T) {
 	agentsOfOthers(t, f, dora)
 	failingAgents(f, dora)
 	paperKeys(f, dora)
+	smallTokens(t, f)
 
 	dora.expect(1, "key rotate --ssh dora.pub --key dora.pub --yes", "registers no key twice")
 	dora.touches(1, "key rotate --ssh dora-next.pub --key dora.pub --check")

@@ -112,6 +112,9 @@ func keyProve(c *cli.Context) error {
 	if key.Key.Key != old.PublicKey {
 		return fmt.Errorf("%s is not the private key of %s, which has the id %s", c.String("key"), c.Args().First(), old.KeyID())
 	}
+	if err := probeForRole(c, key, old); err != nil {
+		return err
+	}
 	s, err := publickey.NewNamed(key, cluster, old.Principal, old.Role, old.DisplayName)
 	if err != nil {
 		return err

@@ -37,6 +37,7 @@ For an existing cluster, name its genesis:
 
 --ssh takes an Ed25519 key that ssh-agent has, for example in a hardware token, and writes only
 alice.json. From then on, give the .pub file as --key. A private key file of OpenSSH works too.
+The agent first signs harmless probes: a token that cannot sign the role's commands is refused.
 
    tallyvault key new --principal alice --role admin --ssh id_ed25519.pub
 
@@ -124,6 +125,9 @@ func adoptSSHKey(c *cli.Context, owner publickey.File) error {
 	written := []string{public}
 	key, err := shell.ReadKey(c, source)
 	if err := cmp.Or(err, checkAbsent(public, "--out")); err != nil {
+		return err
+	}
+	if err := probeForRole(c, key, owner); err != nil {
 		return err
 	}
 	s, paper, err := prove(owner, key, c.Bool("paper"))

@@ -1,8 +1,6 @@
 package keys
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"strings"
 
@@ -13,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // PrincipalCommand is the noun of a role, such as provider. Admins register its members.
@@ -71,38 +68,18 @@ func register(c *cli.Context, role string) error {
 	if c.IsSet("display-name") {
 		s.DisplayName = c.String("display-name")
 	}
-	return runWithPaperKey(c, s, signing.Step{Command: "register_principal", Title: role, N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
-		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof}
-	}})
-}
-
-// runWithPaperKey signs the registration of a file's first key, and then that of its key on paper, if it has one. A run
-// that has registered only the first continues with the second.
-func runWithPaperKey(c *cli.Context, s publickey.File, first signing.Step) error {
-	headers, err := signing.HeadersFor(c)
-	if err := cmp.Or(err, s.For(headers.Cluster)); err != nil {
+	r, err := newRegistration(c, s)
+	if err != nil {
 		return err
 	}
-	if !s.HasPaperKey() {
-		return signing.RunSteps(c, []signing.Step{first})
-	}
-	if signing.ModeOf(c).Addressed() {
-		if err := shell.Connected(func(ctx context.Context, _ *cli.Context, node *client.Client) error {
-			// The first key vouches for the second. So it must be a valid key of this very principal.
-			if k, err := shell.KeyNamed(ctx, node, s.KeyID().String()); err == nil && (k.Principal != s.Principal || k.Role != s.Role || !k.Live) {
-				return shell.WithAdvice(fmt.Errorf("key %s has ended, or is not of %s %s: it was registered for %s %s", k.Key, s.Role, s.Principal, k.Role, k.Principal), "Ask for a file with a new key. Nothing was signed.")
-			} else if err == nil {
-				first.N = 0
-				shell.PrintMessage(c, "Key %s is registered already, so only the key on paper is left.\n", s.KeyID())
-			}
-			return nil
-		})(c); err != nil {
+	if s.HasPaperKey() && signing.ModeOf(c).Addressed() {
+		if err := shell.Connected(r.checkFirstKey)(c); err != nil {
 			return err
 		}
 	}
-	return signing.RunSteps(c, []signing.Step{first, {Command: "register_key", Title: "paper-key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
-		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: ScopesOf(c), PublicKey: s.PaperKey.PublicKey, Proof: s.PaperKey.Proof}
-	}}})
+	return r.run(c, signing.Step{Command: "register_principal", Title: role, N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
+		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: r.scopes, PublicKey: s.PublicKey, Proof: s.Proof}
+	}})
 }
 
 // GatewayFlag limits the rights of a new key.

@@ -2,6 +2,7 @@ package keys
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -11,10 +12,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -26,7 +26,7 @@ func keyRevokeCommand() *cli.Command {
 		Usage:     "end a key at once: your own, or as admins that of somebody else",
 		ArgsUsage: "KEY",
 		Description: `KEY is the id of the key or its first digits, a file with its public or private half, or the
-name of its owner if she has only one. Nobody can undo this.
+name of its owner if she has only one. You see all her keys before and after. Nobody can undo this.
 
 A key of your own takes your signature only, and the command is sent at once. Sign with
 another key of yours, or with the lost one itself:
@@ -53,10 +53,7 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	}
 	shell.PrintMessage(c, "Key %s belongs to %s %s.\n", id, key.Role, key.Principal)
 	if !key.Live {
-		return fmt.Errorf("key %s has ended already", id)
-	}
-	if key.Until != nil {
-		shell.PrintMessage(c, "warning: this key was rotated, and its successor stays valid. To find that: tallyvault key list --principal %s\n", phrase.Quote(key.Principal))
+		return endedAlready(ctx, c, node, key.Principal, id)
 	}
 	own, err := signsAlone(ctx, c, node, key.Principal)
 	if err != nil {
@@ -68,6 +65,46 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	return signing.RunThreshold(c, "revoke_principal_key", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.RevokePrincipalKey{ThresholdHeader: h, Key: id}, nil
 	})
+}
+
+// endedAlready returns the error for the revocation of a key that has ended. It names the keys that are left, since
+// the person may have meant one of those.
+func endedAlready(ctx context.Context, c *cli.Context, node *client.Client, principal string, id envelope.KeyID) error {
+	ended := fmt.Errorf("key %s has ended already", id)
+	ring, err := readKeyring(ctx, c, node, principal)
+	if err != nil {
+		return errors.Join(ended, err)
+	}
+	choices := keyChoices(ring, ring.Valid(), func(id string) string {
+		return fmt.Sprintf("tallyvault key revoke %s --post", phrase.Quote(id))
+	})
+	if choices == "" {
+		return ended
+	}
+	return shell.WithAdvice(ended, "Nothing was signed. A file names the same key after a rotation. These keys of %s are still valid:%s", principal, choices)
+}
+
+// readKeyring reads all keys of a principal.
+func readKeyring(ctx context.Context, c *cli.Context, node *client.Client, principal string) (review.Keyring, error) {
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return review.Keyring{}, err
+	}
+	return review.ReadKeyring(ctx, node, g, principal)
+}
+
+// keyChoices describes some keys, each with the command that names it.
+func keyChoices(ring review.Keyring, keys []fsm.Key, command func(id string) string) (lines string) {
+	for _, key := range keys {
+		lines += fmt.Sprintf("\n  from height %d, %s; rights: %s\n    %s", key.From, ring.Validity(key), review.RightsText(key.Scopes), command(key.ID.String()))
+	}
+	return lines
+}
+
+// isFile reports whether the name of a key is that of a file.
+func isFile(text string) bool {
+	file, err := os.Stat(text)
+	return err == nil && file.Mode().IsRegular()
 }
 
 // signsAlone reports whether the only --key belongs to the principal.
@@ -89,7 +126,7 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 	if _, err := envelope.ParseKeyID(text); err == nil {
 		return shell.KeyNamed(ctx, node, text)
 	}
-	if file, err := os.Stat(text); err == nil && file.Mode().IsRegular() {
+	if isFile(text) {
 		k, err := shell.DescribeKey(c, text)
 		if err != nil {
 			return api.Key{}, err
@@ -121,59 +158,4 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 		return found, nil
 	}
 	return found, shell.Usage("%s has %d valid keys, so give the id of one: %s", text, len(live), strings.Join(live, ", "))
-}
-
-func keyRegisterCommand() *cli.Command {
-	return &cli.Command{
-		Name:      "register",
-		Usage:     "create the command that gives somebody another key: for a gateway, or for a lost one",
-		ArgsUsage: "FILE",
-		Description: `FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's
-machine, under the same name and role as before. Compare the key id with the owner before
-you sign. --replaces ends the old key with the same command. A device that only sends
-readings should get a key of its own, with --gateway.
-
-   tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
-   tallyvault key register pv-1-new.json --replaces pv-1 \
-      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(GatewayFlag(), &cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
-		Action: keyRegister,
-	}
-}
-
-func keyRegister(c *cli.Context) error {
-	s, err := publickey.ReadFile(c.Args().First())
-	if err != nil {
-		return err
-	}
-	if c.Bool("gateway") && s.Role != genesis.RoleProvider {
-		return shell.Usage("--gateway: %s is the key of %s, and only providers submit readings", c.Args().First(), article(s.Role))
-	}
-	var replaced *[16]byte
-	if c.IsSet("replaces") {
-		if replaced, err = replacedKey(c, s.Principal); err != nil {
-			return err
-		}
-	}
-	return runWithPaperKey(c, s, signing.Step{Command: "register_key", Title: "key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
-		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}
-	}})
-}
-
-// replacedKey returns the id of the key named by --replaces.
-func replacedKey(c *cli.Context, principal string) (*[16]byte, error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	key, err := findKey(ctx, c, node, c.String("replaces"))
-	if err != nil {
-		return nil, err
-	}
-	if key.Principal != principal {
-		return nil, shell.Usage("--replaces %s: this key belongs to %s, not to %s", c.String("replaces"), key.Principal, principal)
-	}
-	id, err := envelope.ParseKeyID(key.Key)
-	return (*[16]byte)(&id), err
 }

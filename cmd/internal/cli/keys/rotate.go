@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -33,14 +34,17 @@ func keyRotateCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rotate",
 		Usage: "replace your key by a new one; the old one stays valid for a while",
-		Description: `Creates a new key file, registers the key with the signature of the old one, and waits for
-the outcome. No admin is needed. Until the old key ends, both are valid: change your
-gateways and programs to the new one meanwhile. An old key that ends cannot rotate again.
+		Description: `Creates a new key file and its public key file, registers the key with the signature of the
+old one, and waits for the outcome. No admin is needed, and the rights stay the same. Until the
+old key ends, both are valid: change your gateways and programs to the new one meanwhile. An
+old key that ends cannot rotate again. An admin first sees the posted commands that will lose
+her signature.
 
    tallyvault key rotate --key pv-1.key --genesis genesis.json
 
---ssh moves to a key of ssh-agent instead, such as one in a hardware token. From there, the
-first form leads back to a file.
+--ssh moves to a key of ssh-agent instead, such as one in a hardware token. That key first
+signs harmless probes, and is refused if it cannot sign commands of the length that you need.
+From there, the first form leads back to a file.
 
    tallyvault key rotate --ssh token.pub --key ann.key --genesis genesis.json
 
@@ -60,53 +64,111 @@ it, the admins register another one: tallyvault key register.`,
 	}
 }
 
+// A rotation has the state of one run of "key rotate".
+type rotation struct {
+	c *cli.Context
+	g *genesis.Signed
+
+	next         keyfile.Signer
+	path         string       // of the new key
+	writePrivate func() error // does nothing for --ssh
+
+	public     publickey.File // of the new key; its proof is zero until the key has signed
+	publicPath string         // "" unless the file is there
+	written    []string       // the files that this run has created
+}
+
 func keyRotate(c *cli.Context) error {
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err
 	}
-	next, path, write, err := nextKey(c)
-	if err != nil {
+	r := &rotation{c: c, g: g}
+	if r.next, r.path, r.writePrivate, err = nextKey(c); err != nil {
 		return err
 	}
-	var owner api.Key
-	written := false
-	rotation := signing.Single{
-		Name: "rotate_key",
-		Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-			if owner, err = shell.KeyNamed(ctx, node, envelope.KeyID(*h.Signer).String()); err != nil {
-				return nil, err
-			}
-			if owner.Until != nil {
-				return nil, shell.WithAdvice(errors.New("the end of this key is set already: it was rotated before"),
-					"Use the newest key of %s. tallyvault key list --principal %s shows its id.", owner.Principal, phrase.Quote(owner.Principal))
-			}
-			if c.IsSet("ssh") && isRegistered(ctx, node, next.ID()) {
-				return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", path), "Take a key that was never used here.")
-			}
-			possession := genesis.Possession{Cluster: h.Cluster, Principal: owner.Principal, Role: owner.Role, Key: next.Key.Key}
-			var proof [64]byte
-			if !signing.ModeOf(c).Check { // that needs no touch
-				proof, err = keysign.Prove(next, possession)
-			}
-			blocks := uint64(c.Duration("overlap").Milliseconds()) / uint64(g.BlockMs)
-			return fsm.RotateKey{Header: h, PublicKey: possession.Key, Proof: proof, OverlapBlocks: blocks}, err
-		},
-	}
 	err = signing.Sequence{
-		Commands: []signing.Single{rotation},
-		// The file must exist before the cluster accepts the key.
-		Confirmed: func() error { written = !c.IsSet("ssh"); return write() },
-		Accepted:  func(_ int, o api.Outcome) error { return afterRotation(c, g, owner, path, o) },
+		Commands:  []signing.Single{{Name: "rotate_key", Build: r.build}},
+		Confirmed: r.writeFiles, // they must exist before the cluster accepts the key
+		Accepted:  func(_ int, o api.Outcome) error { return r.printNextStep(o) },
 	}.Run(c)
-	if written && keysign.Failed(err) { // the old key has signed nothing
-		return errors.Join(err, os.Remove(path))
-	}
-	if _, exists := os.Lstat(path); err != nil && written && exists == nil {
+	switch {
+	case keysign.Failed(err): // the old key has signed nothing
+		for _, path := range r.written {
+			err = errors.Join(err, os.Remove(path))
+		}
+	case err != nil && len(r.written) > 0:
 		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. Delete it if not.\n",
-			path, phrase.Quote(owner.Principal), envelope.KeyID(next.ID()))
+			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
 	}
 	return err
+}
+
+// build returns the payload. The new key signs only once, also if the command is built again.
+func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+	old, err := shell.KeyNamed(ctx, node, envelope.KeyID(*h.Signer).String())
+	if err != nil {
+		return nil, err
+	}
+	if old.Until != nil {
+		return nil, shell.WithAdvice(errors.New("the end of this key is set already: it was rotated before"),
+			"Use the newest key of %s. tallyvault key list --principal %s shows its id.", old.Principal, phrase.Quote(old.Principal))
+	}
+	if r.c.IsSet("ssh") && isRegistered(ctx, node, r.next.ID()) {
+		return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", r.path), "Take a key that was never used here.")
+	}
+	switch {
+	case !signing.ModeOf(r.c).Check && r.public.Principal == "":
+		err = r.prove(old)
+	case signing.ModeOf(r.c).Check && r.next.InAgent:
+		shell.PrintMessage(r.c, "With --check, the new key signs nothing. The real run first tests whether it can sign its work.\n")
+	}
+	blocks := uint64(r.c.Duration("overlap").Milliseconds()) / uint64(r.g.BlockMs)
+	return fsm.RotateKey{Header: h, PublicKey: r.next.Key.Key, Proof: r.public.Proof, OverlapBlocks: blocks}, err
+}
+
+// prove tests the new key, and lets it sign the proof of possession.
+func (r *rotation) prove(old api.Key) (err error) {
+	if err := probe(r.c, r.next, old.Scopes, "Nothing has changed: your key stays valid."); err != nil {
+		return err
+	}
+	r.public, err = publickey.New(r.next, r.g.Cluster, old.Principal, old.Role)
+	return err
+}
+
+// writeFiles writes the new private key, and its public key file. The rotation works without the second.
+func (r *rotation) writeFiles() error {
+	if err := r.writePrivate(); err != nil {
+		return err
+	}
+	if !r.c.IsSet("ssh") {
+		r.written = append(r.written, r.path)
+	}
+	path, exists := publicPathFor(r.path, r.public)
+	if !exists {
+		if err := shell.CreateFile(path, r.public.Format()); err != nil {
+			shell.PrintMessage(r.c, "warning: the new key has no public key file, so name it by its id %s: %s\n", r.public.KeyID(), words.Reason(err))
+			return nil
+		}
+		r.written = append(r.written, path)
+	}
+	r.publicPath = path
+	return nil
+}
+
+// publicPathFor returns the place of a new key's public key file, and whether that file is there already. If another
+// file has the usual name, the name gets the first digits of the key's id.
+func publicPathFor(keyPath string, public publickey.File) (path string, exists bool) {
+	usual := publicBeside(keyPath)
+	for _, path = range []string{usual, fmt.Sprintf("%s-%.8s.json", strings.TrimSuffix(usual, ".json"), public.KeyID())} {
+		if _, err := os.Lstat(path); err != nil {
+			return path, false
+		}
+		if there, err := publickey.ReadFile(path); err == nil && there.Proof == public.Proof {
+			return path, true
+		}
+	}
+	return path, false
 }
 
 // nextKey returns the key that replaces the old one, its file, and a function that writes that file if it is new.
@@ -187,22 +249,25 @@ func writeNextKey(c *cli.Context, path string, next keyfile.Key) error {
 	return nil
 }
 
-// afterRotation prints the next step.
-func afterRotation(c *cli.Context, g *genesis.Signed, owner api.Key, path string, o api.Outcome) error {
+// printNextStep tells the owner what to do after the cluster has accepted the rotation.
+func (r *rotation) printNextStep(o api.Outcome) error {
 	until, err := strconv.ParseUint(o.Result["old_key_until"], 10, 64)
 	if err != nil {
 		return fmt.Errorf("the outcome does not state when the old key ends: %w", err)
 	}
-	left := int64(until-min(until, uint64(o.Height))) * int64(g.BlockMs)
+	left := int64(until-min(until, uint64(o.Height))) * int64(r.g.BlockMs)
 	if left == 0 {
-		shell.PrintMessage(c, "\n%s %s now signs with %s. The old key has ended.\n", owner.Role, owner.Principal, path)
+		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key has ended.\n", r.public.Role, r.public.Principal, r.path)
 	} else {
-		shell.PrintMessage(c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
-			owner.Role, owner.Principal, path, c.String("key"), words.Time(o.At+left))
+		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
+			r.public.Role, r.public.Principal, r.path, r.c.String("key"), words.Time(o.At+left))
+	}
+	if r.publicPath != "" {
+		shell.PrintMessage(r.c, "%s is the public key file of the new key. Earlier ones still name the old key.\n", r.publicPath)
 	}
 	saved, _ := settings.ReadSaved() // only for the advice
-	if old, _ := filepath.Abs(c.String("key")); old == saved.Key {
-		shell.PrintMessage(c, "For your own commands: tallyvault use --key %s\n", phrase.Quote(path))
+	if old, _ := filepath.Abs(r.c.String("key")); old == saved.Key {
+		shell.PrintMessage(r.c, "For your own commands: tallyvault use --key %s\n", phrase.Quote(r.path))
 	}
 	return nil
 }

@@ -168,16 +168,28 @@ func (e *UsageError) explain(whole error, complete func(string) string) string {
 	return text
 }
 
+// adviceForLongCommand returns the next step after a token has refused a command that may be too long for it.
+func adviceForLongCommand(c *cli.Context) string {
+	const otherKey = "sign with another key. The admins can replace this one: tallyvault key register FILE --replaces KEY --post"
+	switch rows := c.Uint(rowsFlag); {
+	case !HasFlag(c.Command, rowsFlag):
+		return "If it has many rows, its author makes smaller commands with --" + rowsFlag + ". Otherwise shorten its texts, or " + otherKey
+	case rows == 0:
+		return "Make smaller commands: add --" + rowsFlag + " 5, and raise that as far as the token goes."
+	case rows > 1:
+		return fmt.Sprintf("Make smaller commands: give --%s %d.", rowsFlag, rows/2)
+	}
+	return "If one row is too long for the token, " + otherKey
+}
+
 // ExplainError adds to an error of a command the command's name, the saved values that it used,
 // and the next step if it follows from the flags: the help, or a missing --key.
 func ExplainError(c *cli.Context, err error) error {
 	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && HasFlag(c.Command, "key") && !c.IsSet("key") {
 		err = WithAdvice(err, "Give --key FILE: this cluster answers registered keys only.")
 	}
-	if refused, ok := errors.AsType[*sshkey.RefusedError](err); ok && refused.Long() && HasFlag(c.Command, rowsFlag) {
-		err = WithAdvice(err, "Make smaller commands: add --%s 5, and raise that as far as the token goes.", rowsFlag)
-	} else if ok && refused.Long() {
-		err = WithAdvice(err, "If it has many rows, its author makes smaller commands with --%s. Otherwise shorten its texts, or sign with another key.", rowsFlag)
+	if refused, ok := errors.AsType[*sshkey.RefusedError](err); ok && refused.Long() {
+		err = WithAdvice(err, "%s", adviceForLongCommand(c))
 	}
 	if wrong, ok := err.(*UsageError); ok && wrong.Command == "" { //nolint:errorlint // only an unwrapped one lacks its command
 		wrong.Command = c.Command.HelpName

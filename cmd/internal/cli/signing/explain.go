@@ -103,7 +103,7 @@ func (j *job) guard() error {
 		return err
 	}
 	for _, kind := range words.GroupBy(j.list, CommandName) {
-		if parsed, err := command.Parse(kind[0]); err != nil || review.DemandOf(parsed) != review.Guarded {
+		if parsed, err := command.Parse(kind[0]); err != nil || !review.ChecksSigned(parsed) {
 			continue // the cluster refuses a malformed one, with the reason
 		}
 		report, err := j.review(kind, review.Guard)

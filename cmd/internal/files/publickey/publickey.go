@@ -68,7 +68,7 @@ func New(key crypto.Signer, cluster [16]byte, principal, role string) (File, err
 func NewNamed(key crypto.Signer, cluster [16]byte, principal, role, displayName string) (s File, err error) {
 	s = File{Cluster: cluster, Principal: principal, Role: role, DisplayName: displayName}
 	if s.PublicKey, err = keysign.Public(key); err == nil {
-		err = s.check()
+		err = s.CheckOwner()
 	}
 	if err == nil {
 		s.Proof, err = keysign.Prove(key, s.possession())
@@ -100,7 +100,7 @@ func Parse(data []byte) (File, error) {
 	if err := strict.Decode(data, &s); err != nil {
 		return s, fmt.Errorf("public key file: %w", err)
 	}
-	if err := s.check(); err != nil {
+	if err := s.CheckOwner(); err != nil {
 		return s, fmt.Errorf("public key file: %w", err)
 	}
 	if err := s.possession().Check(&s.Proof); err != nil {
@@ -167,7 +167,8 @@ func (s File) possession() genesis.Possession {
 	return genesis.Possession{Cluster: s.Cluster, Principal: s.Principal, Role: s.Role, Key: s.PublicKey}
 }
 
-func (s File) check() error {
+// CheckOwner checks the name, the role and the display name.
+func (s File) CheckOwner() error {
 	if !oracle.ValidID(s.Principal) {
 		return fmt.Errorf("principal %q: want a lower-case letter, then letters, digits, '-', '_' or '.', at most 64", s.Principal)
 	}

@@ -1,0 +1,240 @@
+package keys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func keyRegisterCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "register",
+		Usage:     "create the command that gives somebody another key: for a gateway, or for a lost one",
+		ArgsUsage: "FILE",
+		Description: `FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's
+machine, under the same name and role as before. Compare the key id with the owner before
+you sign. Every signer sees all keys of the owner and their rights, before and after.
+
+--replaces ends the old key with the same command, and the new one gets its rights. If the
+owner's last keys have ended or will end, the new one gets their rights. Any other key gets all
+rights of the role. A device that only sends readings should get its key with --gateway.
+
+   tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
+   tallyvault key register pv-1-new.json --replaces pv-1 \
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(GatewayFlag(),
+			&cli.BoolFlag{Name: "all-rights", Usage: "the key gets all rights of the role, even if the one before it had fewer"},
+			&cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
+		Action: keyRegister,
+	}
+}
+
+func keyRegister(c *cli.Context) error {
+	s, err := publickey.ReadFile(c.Args().First())
+	if err != nil {
+		return err
+	}
+	switch {
+	case c.Bool("gateway") && c.Bool("all-rights"):
+		return shell.Usage("give --gateway or --all-rights, not both")
+	case c.Bool("gateway") && s.Role != genesis.RoleProvider:
+		return shell.Usage("--gateway: %s is the key of %s, and only providers submit readings", c.Args().First(), article(s.Role))
+	}
+	r, err := newRegistration(c, s)
+	if err != nil {
+		return err
+	}
+	if err := r.planFurtherKey(c); err != nil {
+		return err
+	}
+	return r.run(c, signing.Step{Command: "register_key", Title: "key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
+		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: r.scopes, PublicKey: s.PublicKey, Proof: s.Proof, Replaces: r.replaces}
+	}})
+}
+
+// A registration has the terms on which the keys of a public key file are registered.
+type registration struct {
+	file     publickey.File
+	scopes   []string  // nil for all of the role
+	replaces *[16]byte // may be nil
+	// firstDone means that an earlier run has registered the first key, so only that on paper is left.
+	firstDone bool
+}
+
+func newRegistration(c *cli.Context, file publickey.File) (*registration, error) {
+	headers, err := signing.HeadersFor(c)
+	if err != nil {
+		return nil, err
+	}
+	return &registration{file: file, scopes: ScopesOf(c)}, file.For(headers.Cluster)
+}
+
+// planFurtherKey finds the key that ends, and the rights of the new one. A command for a file needs no node unless
+// it replaces a key. The review then says that nothing was compared.
+func (r *registration) planFurtherKey(c *cli.Context) error {
+	mode := signing.ModeOf(c)
+	if c.IsSet("replaces") || mode.Sends() {
+		return shell.Connected(r.readTerms)(c)
+	}
+	if !c.IsSet("genesis") || shell.ReadingKey(c) == "" {
+		return nil
+	}
+	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
+	if err != nil {
+		return nil //nolint:nilerr // the review reports it
+	}
+	defer node.Close()
+	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
+	defer cancel()
+	if err := r.readTerms(ctx, c, node); keysign.Failed(err) || errors.Is(err, errForeignKey) {
+		return err
+	}
+	return nil
+}
+
+// readTerms is [registration.planFurtherKey] with a node.
+func (r *registration) readTerms(ctx context.Context, c *cli.Context, node *client.Client) error {
+	if r.file.HasPaperKey() {
+		if err := r.checkFirstKey(ctx, c, node); err != nil {
+			return err
+		}
+	}
+	ring, err := readKeyring(ctx, c, node, r.file.Principal)
+	switch {
+	case err != nil && !errors.Is(err, review.ErrNoKeys): // the review explains an unknown name
+		return err
+	case c.IsSet("replaces"):
+		return r.replace(ctx, c, node, ring)
+	case err == nil && !ring.HasLastingKey():
+		r.inherit(c, ring.Rights(), "the last keys of "+r.file.Principal)
+	}
+	return nil
+}
+
+var errForeignKey = errors.New("the first key of the file cannot vouch for its key on paper")
+
+// checkFirstKey finds out whether the first key of a file is registered already. It vouches for the key on paper, so it
+// must then be a valid key of this very principal.
+func (r *registration) checkFirstKey(ctx context.Context, c *cli.Context, node *client.Client) error {
+	k, err := shell.KeyNamed(ctx, node, r.file.KeyID().String())
+	switch {
+	case keysign.Failed(err):
+		return err
+	case err != nil:
+		return nil //nolint:nilerr // the key is new, or else the cluster refuses it
+	case k.Principal != r.file.Principal || k.Role != r.file.Role || !k.Live:
+		err := fmt.Errorf("%w: key %s has ended, or is not of %s %s: it was registered for %s %s",
+			errForeignKey, k.Key, r.file.Role, r.file.Principal, k.Role, k.Principal)
+		return shell.WithAdvice(err, "Ask for a file with a new key. Nothing was signed.")
+	}
+	r.firstDone = true
+	shell.PrintMessage(c, "Key %s is registered already, so only the key on paper is left.\n", k.Key)
+	r.inherit(c, slices.DeleteFunc(k.Scopes, func(scope string) bool { return scope == fsm.ScopeRead }), "the first key")
+	return nil
+}
+
+// replace finds the key that --replaces names. It refuses one that need not be the lost key.
+func (r *registration) replace(ctx context.Context, c *cli.Context, node *client.Client, ring review.Keyring) error {
+	named := c.String("replaces")
+	listed, err := findKey(ctx, c, node, named)
+	if err != nil {
+		return err
+	}
+	id, err := envelope.ParseKeyID(listed.Key)
+	if err != nil {
+		return fmt.Errorf("the node's answer: %w", err)
+	}
+	key, known := ring.Key(id)
+	switch {
+	case !known:
+		return shell.Usage("--replaces %s: this key belongs to %s, not to %s", named, listed.Principal, r.file.Principal)
+	case r.firstDone && (!ring.IsValid(key) || id == r.file.KeyID()): // the earlier run has replaced the key
+		return nil
+	case !ring.IsValid(key):
+		return replacedHasEnded(c, ring, key)
+	}
+	if isFile(named) {
+		if successors := ring.Successors(ctx, node, key); len(successors) > 0 {
+			return replacedWasRotated(c, ring, key, successors)
+		}
+	}
+	r.replaces = (*[16]byte)(&id)
+	if !r.firstDone {
+		r.inherit(c, key.Scopes, "the key that it replaces")
+	}
+	return nil
+}
+
+// inherit limits the new key to the scopes of an earlier one, unless a flag states its rights.
+func (r *registration) inherit(c *cli.Context, scopes []string, source string) {
+	if c.Bool("gateway") || c.Bool("all-rights") || len(scopes) == len(fsm.RoleScopes(r.file.Role)) {
+		return
+	}
+	r.scopes = scopes
+	if len(scopes) == 0 { // an empty list would mean all
+		r.scopes = []string{fsm.ScopeRead}
+	}
+	shell.PrintMessage(c, "The new key gets the rights of %s: %s. For more, give --all-rights to \"key register\".\n", source, review.RightsText(scopes))
+}
+
+// replacedWasRotated returns the error for a file that names a key with valid successors. The file does not show which is lost.
+func replacedWasRotated(c *cli.Context, ring review.Keyring, key fsm.Key, successors []fsm.Key) error {
+	err := fmt.Errorf("%s names key %s, which was rotated since, so the lost key may be a later one", c.String("replaces"), key.ID)
+	return shell.WithAdvice(err, "Nothing was signed. Ask %s which key is lost. If it is a later one:%s\n  "+
+		"If only the key from before the rotation is lost, no new one is needed:\n    tallyvault key revoke %s --post",
+		key.Principal, replacements(c, ring, successors), phrase.Quote(key.ID.String()))
+}
+
+// replacedHasEnded returns the error for the replacement of a key that has ended.
+func replacedHasEnded(c *cli.Context, ring review.Keyring, key fsm.Key) error {
+	err := fmt.Errorf("--replaces %s: key %s has ended already", c.String("replaces"), key.ID)
+	if valid := ring.Valid(); len(valid) > 0 {
+		return shell.WithAdvice(err, "Nothing was signed. After a rotation or a replacement, another key may be the lost one. Ask %s which of these it is:%s",
+			key.Principal, replacements(c, ring, valid))
+	}
+	return shell.WithAdvice(err, "Nothing was signed. %s has no valid key, so leave out --replaces: tallyvault key register %s --post",
+		key.Principal, phrase.Quote(c.Args().First()))
+}
+
+// replacements lists the commands that replace each of some keys, with the rights that this run has asked for.
+func replacements(c *cli.Context, ring review.Keyring, keys []fsm.Key) string {
+	rights := ""
+	for _, flag := range []string{"gateway", "all-rights"} {
+		if c.Bool(flag) {
+			rights = " --" + flag
+		}
+	}
+	return keyChoices(ring, keys, func(id string) string {
+		return fmt.Sprintf("tallyvault key register %s --replaces %s --post", phrase.Quote(c.Args().First()), phrase.Quote(id)) + rights
+	})
+}
+
+// run signs the registration of the file's first key, and then that of its key on paper, if it has one.
+func (r *registration) run(c *cli.Context, first signing.Step) error {
+	if !r.file.HasPaperKey() {
+		return signing.RunSteps(c, []signing.Step{first})
+	}
+	paper := fsm.RegisterKey{Principal: r.file.Principal, Scopes: r.scopes, PublicKey: r.file.PaperKey.PublicKey, Proof: r.file.PaperKey.Proof}
+	if r.firstDone {
+		first.N = 0
+		paper.Replaces = r.replaces
+	}
+	return signing.RunSteps(c, []signing.Step{first, {Command: "register_key", Title: "paper-key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
+		paper.ThresholdHeader = h
+		return paper
+	}}})
+}

@@ -1,0 +1,265 @@
+package review
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// A keyView is all keys of a principal before and after a payload.
+type keyView struct {
+	payload       any
+	signer        envelope.KeyID // of a command with one signature
+	before, after Keyring
+}
+
+func newKeyView(before Keyring, payload any, signer envelope.KeyID) keyView {
+	return keyView{payload: payload, signer: signer, before: before, after: before.after(payload, signer)}
+}
+
+// firstKeys shows the key of a new principal. For a batch, the description has the same facts in fewer lines.
+func (r *reviewer) firstKeys(context.Context) error {
+	if len(r.list) == 1 {
+		b := bodies[fsm.RegisterPrincipal](r)[0]
+		before := Keyring{Owner: fsm.Principal{Name: b.Principal, Role: b.Role}}
+		r.remarks += newKeyView(before, b, envelope.KeyID{}).table()
+	}
+	return nil
+}
+
+// keyChanges shows all keys of the principal of each command before and after, and what follows from the change.
+func (r *reviewer) keyChanges(ctx context.Context) error {
+	earlier := slices.Clone(r.Earlier)
+	for i, one := range r.list {
+		before, err := r.keysBefore(ctx, one, earlier)
+		if err != nil {
+			return err
+		}
+		view := newKeyView(before, one.Body(), r.signerOf(one))
+		r.remarks += view.table()
+		r.findings = append(r.findings, view.widening()...)
+		if id, names := endedKey(one.Body()); names {
+			key, _ := before.Key(id)
+			r.findings = append(r.findings, view.relatives(key, before.Successors(ctx, r.Node, key))...)
+			r.findings = append(r.findings, view.lastKey()...)
+		}
+		r.endedCommands(ctx, view)
+		earlier = append(earlier, r.Commands[i])
+	}
+	return nil
+}
+
+// keysBefore reads the keys of the principal that a command is about, and applies the earlier registrations of the run.
+func (r *reviewer) keysBefore(ctx context.Context, c *fsm.Command, earlier []envelope.Envelope) (Keyring, error) {
+	principal, err := r.principalOf(ctx, c)
+	if err != nil {
+		return Keyring{}, err
+	}
+	ring, err := ReadKeyring(ctx, r.Node, r.Words.Genesis, principal)
+	for _, e := range earlier {
+		parsed, malformed := command.Parse(e)
+		if malformed != nil {
+			return Keyring{}, malformed
+		}
+		if namedPrincipal(parsed.Body()) != principal {
+			continue
+		}
+		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is && errors.Is(err, ErrNoKeys) {
+			ring.Owner = fsm.Principal{Name: b.Principal, Role: b.Role}
+			err = nil
+		}
+		ring = ring.after(parsed.Body(), envelope.KeyID{})
+	}
+	return ring, err
+}
+
+// principalOf returns the principal whose keys a command is about.
+func (r *reviewer) principalOf(ctx context.Context, c *fsm.Command) (string, error) {
+	if name := namedPrincipal(c.Body()); name != "" {
+		return name, nil
+	}
+	id, names := endedKey(c.Body())
+	if !names {
+		id = r.signerOf(c)
+	}
+	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"key": {id.String()}})
+	if err != nil {
+		return "", err
+	}
+	if len(keys) == 0 {
+		return "", ErrNoKeys
+	}
+	return keys[0].Principal, nil
+}
+
+// signerOf returns the key of a command with one signature, or zeros if it is not known.
+func (r *reviewer) signerOf(c *fsm.Command) envelope.KeyID {
+	switch h := c.Header(); {
+	case h == nil:
+	case h.Signer != nil:
+		return *h.Signer
+	case len(r.Keys) > 0:
+		return r.Keys[0]
+	}
+	return envelope.KeyID{}
+}
+
+// namedPrincipal returns the principal that a payload about keys names, or "".
+func namedPrincipal(payload any) string {
+	switch b := payload.(type) {
+	case *fsm.RegisterPrincipal:
+		return b.Principal
+	case *fsm.RegisterKey:
+		return b.Principal
+	case *fsm.RevokePrincipal:
+		return b.Principal
+	case *fsm.SetProvider:
+		return b.Provider
+	}
+	return ""
+}
+
+// endedKey returns the key that a payload names in order to end it.
+func endedKey(payload any) (id envelope.KeyID, names bool) {
+	switch b := payload.(type) {
+	case *fsm.RevokeKey:
+		return b.Key, true
+	case *fsm.RevokePrincipalKey:
+		return b.Key, true
+	case *fsm.RegisterKey:
+		if b.Replaces != nil {
+			return *b.Replaces, true
+		}
+	}
+	return id, false
+}
+
+// table lists the keys that are valid before or after, each with its rights below.
+func (v keyView) table() string {
+	rows := [][]string{{"  keys of " + v.after.Owner.Role + " " + v.after.Owner.Name, "before", "after"}}
+	var rights []string
+	for _, key := range v.after.Keys {
+		old, existed := v.before.Key(key.ID)
+		before, after := v.before.Validity(old), v.after.Validity(key)
+		switch {
+		case !existed:
+			before = "none"
+		case !v.before.IsValid(old):
+			continue
+		case old.Until == key.Until:
+			after = "the same"
+		}
+		rows = append(rows, []string{"    " + key.ID.String(), before, after})
+		rights = append(rights, "      rights: "+RightsText(key.Scopes)+"\n")
+	}
+	if len(rights) == 0 {
+		return fmt.Sprintf("  %s has no valid key, before and after.\n", v.after.Owner.Name)
+	}
+	lines := slices.Collect(strings.Lines(words.Columns(rows)))
+	text := lines[0]
+	for i, line := range lines[1:] {
+		text += line + rights[i]
+	}
+	return text
+}
+
+// widening warns of a new key with rights that the replaced key lacks, or else that its owner lacks.
+func (v keyView) widening() []Finding {
+	b, registers := v.payload.(*fsm.RegisterKey)
+	if !registers {
+		return nil
+	}
+	limit, holder := v.before.Rights(), v.before.Owner.Name+" has had until now"
+	if id, replaces := endedKey(b); replaces {
+		old, known := v.before.Key(id)
+		if !known {
+			return nil // the cluster refuses that
+		}
+		limit = old.Scopes
+		holder = "the key that it replaces"
+	}
+	added, _ := v.after.Key(envelope.KeyIDOf(b.PublicKey[:]))
+	more := scopesBeyond(added.Scopes, limit)
+	if len(more) > 0 {
+		return []Finding{{Level: Caution, Text: fmt.Sprintf("the new key has MORE RIGHTS than %s: %s.", holder, strings.Join(more, ", "))}}
+	}
+	if b.Replaces != nil {
+		return nil
+	}
+	return v.widerThanEnded(added)
+}
+
+// widerThanEnded warns of a new key with more rights than one that has ended since the last key was added. The admins
+// may have revoked a gateway's key, and now register the next one.
+func (v keyView) widerThanEnded(added fsm.Key) []Finding {
+	newest := v.before.Keys[len(v.before.Keys)-1]
+	for _, old := range slices.Backward(v.before.Keys) {
+		more := scopesBeyond(added.Scopes, old.Scopes)
+		if !v.before.IsValid(old) && old.Until >= newest.From && len(more) > 0 {
+			text := fmt.Sprintf("if the new key takes the place of the ended key %s, it has MORE RIGHTS: %s.", old.ID, strings.Join(more, ", "))
+			return []Finding{{Level: Warning, Text: text}}
+		}
+	}
+	return nil
+}
+
+// relatives warns of the keys that stay valid although a rotation links them to a key that is to end.
+func (v keyView) relatives(key fsm.Key, successors []fsm.Key) (found []Finding) {
+	text := fmt.Sprintf("key %s was rotated, and its successor stays valid.", key.ID)
+	if !v.before.IsValid(key) {
+		text = fmt.Sprintf("key %s has ended already, and a later key from a rotation stays valid.", key.ID)
+	}
+	others := slices.DeleteFunc(slices.Clone(successors), func(next fsm.Key) bool { return next.ID == v.signer })
+	switch {
+	case len(others) > 0:
+		text += " Revoke each of these keys unless " + key.Principal + " has it, and nobody else:"
+		found = append(found, Finding{Level: Caution, Text: text + v.revocations(others)})
+	case len(successors) > 0:
+		found = append(found, Finding{Level: Note, Text: "This key was rotated, and its successor stays valid: you sign with it."})
+	}
+	predecessors := slices.DeleteFunc(v.after.Valid(), func(old fsm.Key) bool {
+		return hasKey(successors, old.ID) || !hasKey(v.before.successors(old, nil), key.ID)
+	})
+	if len(predecessors) > 0 {
+		text := "an older key stays valid for the overlap of its rotation. Revoke it if it is lost or stolen too:"
+		found = append(found, Finding{Level: Warning, Text: text + v.revocations(predecessors)})
+	}
+	return found
+}
+
+// revocations returns a line with the command that ends each key.
+func (v keyView) revocations(keys []fsm.Key) (lines string) {
+	signer, byOwner := v.after.Key(v.signer)
+	for _, key := range keys {
+		id := phrase.Quote(key.ID.String())
+		switch {
+		case !byOwner:
+			lines += fmt.Sprintf("\n  tallyvault key revoke %s --post", id)
+		case signer.MayRevoke(&key):
+			lines += fmt.Sprintf("\n  tallyvault key revoke %s", id)
+		default:
+			lines += fmt.Sprintf("\n  with an admin's key: tallyvault key revoke %s --key FILE --post", id)
+		}
+	}
+	return lines
+}
+
+// lastKey warns if a command ends the last key whose end is not set.
+func (v keyView) lastKey() []Finding {
+	if !v.before.HasLastingKey() || v.after.HasLastingKey() {
+		return nil
+	}
+	text := v.after.Owner.Name + " then has no key that lasts, and only the admins can register another one."
+	return []Finding{{Level: Warning, Text: text}}
+}

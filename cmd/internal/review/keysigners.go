@@ -1,0 +1,93 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// endedCommands names the posted and the waiting commands that a change of keys ends, or that lose a signature.
+func (r *reviewer) endedCommands(ctx context.Context, v keyView) {
+	ofAdmin := v.before.Owner.Role == genesis.RoleAdmin
+	readsInbox := ofAdmin || r.list[0].ThresholdHeader() != nil // others sign for themselves, and see no inbox
+	if !readsInbox || !slices.ContainsFunc(v.before.Keys, func(k fsm.Key) bool { return v.shortens(k.ID) }) {
+		return
+	}
+	var lines []string
+	for p, parsed := range r.otherPosted(ctx) {
+		if effect := v.effectOnPosted(p, parsed); effect != "" {
+			lines = append(lines, fmt.Sprintf("%s %s %s", parsed.Name(), ShortID(p.Command), effect))
+		}
+	}
+	for _, w := range r.admins.Waiting {
+		if v.lapses(w, r.admins) {
+			lines = append(lines, fmt.Sprintf("%s %.12s waits for the delay, and then LAPSES: too few of its signers are left", w.Command, w.ID))
+		}
+	}
+	if r.inboxErr != nil {
+		r.add(Note, "NOT COMPARED with the posted commands: %s.", words.Reason(r.inboxErr))
+	}
+	if len(lines) > 0 {
+		r.add(Caution, "this affects commands that have not taken effect. Each one that does not pass in time must be signed anew:\n  %s",
+			strings.Join(lines, "\n  "))
+	}
+}
+
+// shortens reports whether the change brings the end of a valid key forward.
+func (v keyView) shortens(id envelope.KeyID) bool {
+	old, known := v.before.Key(id)
+	key, _ := v.after.Key(id)
+	return known && v.before.IsValid(old) && key.Until < old.Until
+}
+
+// endsBefore returns when the change ends a key, as words, or "" unless that is before a posted command expires.
+func (v keyView) endsBefore(id envelope.KeyID, p client.Pending) string {
+	key, _ := v.after.Key(id)
+	switch {
+	case !v.shortens(id):
+		return ""
+	case !v.after.IsValid(key):
+		return "at once"
+	case v.after.genesis != nil && v.after.timeOf(key.Until) > p.Expires.UnixMilli():
+		return ""
+	}
+	return "when the overlap ends"
+}
+
+// effectOnPosted describes what the change does to a posted command, or returns "".
+func (v keyView) effectOnPosted(p client.Pending, parsed *fsm.Command) string {
+	if id, names := endedKey(parsed.Body()); names && v.endsBefore(id, p) != "" {
+		return fmt.Sprintf("names key %s, and is refused once that has ended", id)
+	}
+	for _, s := range p.Command.Signatures {
+		when := v.endsBefore(s.KeyID, p)
+		switch {
+		case when == "":
+		case len(p.Signers) == 1:
+			return "loses its only signature " + when + ", and leaves the inboxes"
+		default:
+			return "loses the signature of " + v.after.Owner.Name + " " + when
+		}
+	}
+	return ""
+}
+
+// lapses reports whether the change leaves a waiting command with too few signers who are admins.
+func (v keyView) lapses(w api.WaitingCommand, rules api.AdminRules) bool {
+	owner := v.after.Owner.Name
+	if !slices.Contains(w.Signers, owner) || slices.ContainsFunc(v.after.Keys, func(k fsm.Key) bool { return k.CountsAsAdmin() }) {
+		return false
+	}
+	left := slices.DeleteFunc(slices.Clone(w.Signers), func(name string) bool {
+		return name == owner || !slices.Contains(rules.Admins, name)
+	})
+	return len(left) < int(rules.Threshold)
+}
