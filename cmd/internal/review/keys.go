@@ -242,14 +242,10 @@ func (v keyView) relatives(key fsm.Key, successors []fsm.Key) (found []Finding) 
 func (v keyView) revocations(keys []fsm.Key) (lines string) {
 	signer, byOwner := v.after.Key(v.signer)
 	for _, key := range keys {
-		id := phrase.Quote(key.ID.String())
-		switch {
-		case !byOwner:
-			lines += fmt.Sprintf("\n  tallyvault key revoke %s --post", id)
-		case signer.MayRevoke(&key):
-			lines += fmt.Sprintf("\n  tallyvault key revoke %s", id)
-		default:
-			lines += fmt.Sprintf("\n  with an admin's key: tallyvault key revoke %s --key FILE --post", id)
+		if byOwner && !signer.MayRevoke(&key) {
+			lines += fmt.Sprintf("\n  with an admin's key: tallyvault key revoke %s --key FILE --post", phrase.Quote(key.ID.String()))
+		} else {
+			lines += fmt.Sprintf("\n  tallyvault key revoke %s --post", phrase.Quote(key.ID.String()))
 		}
 	}
 	return lines

@@ -81,7 +81,7 @@ func TestSuccessorIsRevokedByAKeyThatMay(t *testing.T) {
 	ring := ringAt100(genesis.RoleProvider, old, paper, next)
 	for signer, want := range map[envelope.KeyID]string{
 		old.ID:   "admin's key: tallyvault key revoke " + next.ID.String() + " --key FILE --post]",
-		paper.ID: "  tallyvault key revoke " + next.ID.String() + "]",
+		paper.ID: "  tallyvault key revoke " + next.ID.String() + " --post]",
 		next.ID:  "you sign with it.]",
 	} {
 		found := newKeyView(ring, &fsm.RevokeKey{Key: old.ID}, signer).relatives(old, []fsm.Key{next})
