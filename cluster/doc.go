@@ -38,7 +38,7 @@
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go policychain.go    cosignatures and checkpoints
 //	witnessing.go                            cosignatures of outside witnesses
-//	reads.go scan.go status.go               reads, readiness
+//	reads.go scan.go status.go ready.go      reads, status, readiness
 //	gauges.go namedgauges.go                 metrics of the state,
 //	epochtotals.go                           and of the receipts of an epoch
 //	economy.go service.go                    figures of whole epochs: markets, and providers
@@ -60,7 +60,7 @@
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
 //	ruleswatch.go                            on the committee's rules,
-//	diskwatch.go space.go refusedentry.go    on the disk, and on the entries of leaders
+//	diskwatch.go refusedentry.go             on the disk, and on the entries of leaders
 //	auditor.go leaffollower.go alarms.go     on the ledger, by reading the journal; alarms
 //	statementkeeper.go arrivals.go           sums and movements for statements
 //	lastbackup.go                            the time of the last backup
