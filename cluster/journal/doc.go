@@ -10,6 +10,9 @@
 // covered is never lost silently: it is there, or opening, reading or verifying the journal
 // fails with a [*DamagedError] that names the file and the record.
 //
+// The journal also remembers each read that met damage or was refused by the operating system. Its owner collects them with
+// [Journal.TakeFailedReads], so no caller can hide one.
+//
 // # Files
 //
 // All integers are big-endian. All checksums are CRC-32C unless stated otherwise.

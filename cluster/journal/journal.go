@@ -1,15 +1,17 @@
 package journal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // A Journal is an open journal. See the package documentation for its guarantees and
@@ -20,6 +22,8 @@ type Journal struct {
 	lock     *os.File
 	codec    *codec
 	failure  failure
+
+	failedReads failedReads
 
 	leaves   *sequence
 	outcomes *sequence
@@ -146,7 +150,13 @@ func (j *Journal) Put(key Key, value uint64) error {
 }
 
 // Get returns the numbers that were put for key, sorted and without duplicates.
-func (j *Journal) Get(key Key) ([]uint64, error) { return j.index.get(key) }
+func (j *Journal) Get(key Key) ([]uint64, error) {
+	values, err := j.index.get(key)
+	if err != nil {
+		return nil, j.failedReads.add(FailedRead{Kind: readIndex, Bytes: bytes.Clone(key[:])}, err)
+	}
+	return values, nil
+}
 
 // Leaf returns leaf i. The caller must not modify it.
 func (j *Journal) Leaf(i uint64) ([]byte, error) { return j.leaves.record(i) }

@@ -7,10 +7,11 @@ import (
 	"os"
 	"path/filepath"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // Open opens a journal for writing, and creates one if dir is empty or absent. It
@@ -44,6 +45,7 @@ func open(dir string, lay layout, readOnly bool) (_ *Journal, err error) {
 	j.outcomes = &sequence{kind: kindOutcomes, name: "outcomes", lay: lay, codec: codec, cache: cache}
 	for _, q := range j.sequences() {
 		q.dir = filepath.Join(dir, q.name)
+		q.failed = &j.failedReads
 	}
 	j.index = newIndex(filepath.Join(dir, indexName), lay, &j.failure)
 	defer func() {

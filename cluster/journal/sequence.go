@@ -19,12 +19,13 @@ const (
 // A sequence is a list of records without gaps, divided into segments. There is one for
 // leaves and one for outcomes.
 type sequence struct {
-	kind  byte
-	name  string // name of the directory, also used in errors
-	dir   string
-	lay   layout
-	codec *codec
-	cache *blockCache
+	kind   byte
+	name   string // name of the directory, also used in errors
+	dir    string
+	lay    layout
+	codec  *codec
+	cache  *blockCache
+	failed *failedReads
 
 	// count is the number of records that readers may see.
 	count atomic.Uint64
@@ -122,7 +123,7 @@ func (q *sequence) record(i uint64) ([]byte, error) {
 	}
 	s := q.at(i)
 	if record, plain, err := s.record(int(i % q.lay.segment)); plain {
-		return record, err
+		return record, q.readFailed(i, i+1, err)
 	}
 	id := blockID{q.kind, i / q.lay.block}
 	b, ok := q.cache.get(id)
@@ -130,7 +131,7 @@ func (q *sequence) record(i uint64) ([]byte, error) {
 		// A segment never becomes plain again, so the block is complete.
 		var err error
 		if b, err = s.read(int(i%q.lay.segment/q.lay.block), q.lay.segment, q.lay); err != nil {
-			return nil, err
+			return nil, q.readFailed(i, i+1, err)
 		}
 		q.cache.put(id, b)
 	}
@@ -149,7 +150,7 @@ func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error)
 		limit := min(to-(i-inSegment), q.lay.segment)
 		b, err := q.at(i).read(int(inSegment/q.lay.block), limit, q.lay)
 		if err != nil {
-			return err
+			return q.readFailed(i, min(to, i+q.lay.block), err)
 		}
 		for at := inSegment % q.lay.block; at < q.lay.block && i < to; at++ {
 			if err := fn(i, b.record(int(at))); err != nil {
@@ -159,6 +160,14 @@ func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error)
 		}
 	}
 	return nil
+}
+
+// readFailed records the error of a read of the records [from, to), if there is one, and returns it.
+func (q *sequence) readFailed(from, to uint64, err error) error {
+	if err == nil {
+		return nil
+	}
+	return q.failed.add(FailedRead{Kind: q.name, Numbers: []uint64{from, to}}, err)
 }
 
 // takeDirty returns the files that a sync must flush, and whether the directory needs a

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math/bits"
@@ -29,7 +30,11 @@ func (j *Journal) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	if len(indexes) == 0 {
 		return nil, nil
 	}
-	return j.hashes.read(indexes)
+	hashes, err := j.hashes.read(indexes)
+	if err != nil {
+		return nil, j.failedReads.add(FailedRead{Kind: readHashes, Numbers: convert[uint64](indexes)}, err)
+	}
+	return hashes, nil
 }
 
 // Root returns the root of the tree of the first size leaves.
@@ -38,6 +43,17 @@ func (j *Journal) Root(size uint64) (tlog.Hash, error) {
 		return tlog.Hash{}, err
 	}
 	return tlog.TreeHash(int64(size), j)
+}
+
+// CheckRoot compares the tree of the first size leaves with a root that is known to be right, as that of a checkpoint.
+// Proofs are checked against the stored hashes only, so a wrong hash on the tree's edge passes their checks.
+func (j *Journal) CheckRoot(size uint64, root tlog.Hash) error {
+	stored, err := j.Root(size)
+	if err != nil || stored == root {
+		return err
+	}
+	damage := &DamagedError{File: hashesName, Problem: "the tree has another root than its checkpoint", Index: size}
+	return j.failedReads.add(FailedRead{Kind: readRoot, Numbers: []uint64{size}, Bytes: bytes.Clone(root[:])}, damage)
 }
 
 // inTree returns an error if the journal has fewer than size leaves.
@@ -91,7 +107,8 @@ func (j *Journal) ProveRecord(size, i uint64) (tlog.RecordProof, error) {
 		return nil, fmt.Errorf("prove leaf %d: %w", i, err)
 	}
 	if err := tlog.CheckRecord(p, int64(size), root, int64(i), leaf[0]); err != nil {
-		return nil, &DamagedError{File: hashesName, Problem: "a hash on the leaf's path is wrong", Index: i, Err: err}
+		damage := &DamagedError{File: hashesName, Problem: "a hash on the leaf's path is wrong", Index: i, Err: err}
+		return nil, j.failedReads.add(FailedRead{Kind: readRecordProof, Numbers: []uint64{size, i}}, damage)
 	}
 	return p, nil
 }
@@ -118,7 +135,8 @@ func (j *Journal) ProveTree(size, old uint64) (tlog.TreeProof, error) {
 		return nil, err
 	}
 	if err := tlog.CheckTree(p, int64(size), root, int64(old), oldRoot); err != nil {
-		return nil, &DamagedError{File: hashesName, Problem: "a hash on the old tree's edge is wrong", Index: old, Err: err}
+		damage := &DamagedError{File: hashesName, Problem: "a hash on the old tree's edge is wrong", Index: old, Err: err}
+		return nil, j.failedReads.add(FailedRead{Kind: readTreeProof, Numbers: []uint64{size, old}}, damage)
 	}
 	return p, nil
 }
@@ -159,7 +177,8 @@ func (j *Journal) TileData(level int, index uint64, width int) ([]byte, error) {
 		return nil, err
 	}
 	if proof.RootOf(hashes) != above[0] {
-		return nil, &DamagedError{File: hashesName, Problem: "a tile does not have the hash above it", Index: index << (tileHeight * (level + 1))}
+		damage := &DamagedError{File: hashesName, Problem: "a tile does not have the hash above it", Index: index << (tileHeight * (level + 1))}
+		return nil, j.failedReads.add(FailedRead{Kind: readTile, Numbers: []uint64{uint64(level), index}}, damage)
 	}
 	return data, nil
 }

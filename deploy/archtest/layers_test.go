@@ -51,6 +51,7 @@ var layers = [][]layer{
 		{path: "internal/unit", what: "conversions between units"},
 		{path: "internal/e62c18a4", what: "the frozen types of an older release"},
 	},
+	{{path: "internal/storagefault", what: "the errors of storage that a node survives"}},
 	{{path: "cluster/...", what: "parts of the node", siblings: true}},
 	{{path: "cluster", what: "the node"}},
 	{{path: "transport/...", what: "parts of the API server", siblings: true}},
