@@ -9,9 +9,11 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // entryApplied answers callers, updates metrics and announces cuts. It implements
@@ -173,5 +175,8 @@ func (n *Node) fetchProof(size, old uint64, holds func(tlog.TreeProof) error) er
 // snapshotRefused reports a snapshot that failed verification.
 func (n *Node) snapshotRefused(path string, why error) {
 	n.alarms.raise(AlarmSnapshot)
+	if storagefault.OfFile(why) { // it could not be kept as evidence
+		n.storage.Report(storagewatch.Receive, why)
+	}
 	n.config.Logger.Error("refused a snapshot from the leader because its proof is invalid", "leader", n.leader(), "error", why, "file", path)
 }

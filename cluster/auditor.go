@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 const (
@@ -29,6 +30,8 @@ const (
 	auditRereads = 1 << 14
 	// auditPatience is the number of comparisons that saved books wait for a state that has all their leaves.
 	auditPatience = 24
+	// auditProgressEvery is the number of leaves after which the auditor records its progress.
+	auditProgressEvery = 256
 )
 
 // An auditor keeps books from the receipts in the journal and regularly compares them
@@ -44,23 +47,35 @@ type auditor struct {
 	onCompared func(error) // receives the result of every comparison
 	fail       func(error) // ends the node if its journal cannot be read
 	log        *slog.Logger
+	storage    *storagefault.Set
 
 	books     *audit.Books  // nil before the first leaf
 	saved     uint64        // leaves in the file
 	resumed   uint64        // leaves in the file at the start
 	unchanged proof.Edge    // of those that are read again since
 	compared  atomic.Uint64 // leaves of the last comparison
+
+	// current is the time up to which the auditor has done its work. While it cannot work or reads its first backlog, that
+	// is the time of its last progress. So a node that has started or joined is late only if its auditor is stuck.
+	current  atomic.Pointer[time.Time]
+	caughtUp bool // whether it has compared a state since it last had to wait
+	stopped  atomic.Bool
+	unsaved  bool // the last save has failed
 }
 
 func (a *auditor) run(ctx context.Context) {
+	a.progressed()
 	stated, patience := a.load(), auditPatience
 	for pause(ctx, a.every) {
 		// The view comes first: if the journal is complete afterwards, it holds all
 		// leaves of that view. In the other order, a snapshot installed in between would
 		// look like lost leaves.
+		began := time.Now()
 		view := a.replica.view.Load()
 		short := view.TreeSize() < a.read // while Raft's log is being applied again
 		if patience--; !a.replica.journalComplete() || short && patience > 0 {
+			a.caughtUp = false
+			a.progressed()
 			continue
 		}
 		if root, err := a.replica.journal.Root(a.read); stated != nil && (short || err != nil || root != *stated) {
@@ -78,16 +93,52 @@ func (a *auditor) run(ctx context.Context) {
 		}
 		a.onCompared(err)
 		if err != nil {
-			_ = os.Remove(a.path) // after one error the books stay wrong, and a restart must not believe them
+			a.giveUp()
 			return
 		}
-		if a.read >= a.saved+auditSavedEvery {
+		a.finished(began)
+		if a.unsaved || a.read >= a.saved+auditSavedEvery {
 			a.save()
 		}
 	}
-	if a.read > a.saved {
+	if a.unsaved || a.read > a.saved {
 		a.save()
 	}
+}
+
+// progressed records progress before the first comparison.
+func (a *auditor) progressed() {
+	if !a.caughtUp {
+		a.current.Store(new(time.Now()))
+	}
+}
+
+// finished records the comparison of the state of some time.
+func (a *auditor) finished(stateOf time.Time) {
+	a.current.Store(&stateOf)
+	a.progressed()
+	a.caughtUp = true
+}
+
+// describe adds the auditor's lag to a status.
+func (a *auditor) describe(s *Status) {
+	s.AuditLag = s.TreeSize - min(s.TreeSize, a.compared.Load())
+	s.AuditStopped = a.stopped.Load()
+	if current := a.current.Load(); current != nil {
+		s.AuditLateMs = max(time.Since(*current)-a.every, 0).Milliseconds()
+	}
+}
+
+// giveUp ends the auditor's work. After one error the books stay wrong, and a restart must not believe them.
+func (a *auditor) giveUp() {
+	a.stopped.Store(true)
+	remove := func() error {
+		if err := os.Remove(a.path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	a.storage.Report(storagefault.Operation{Part: storagefault.Books, Repeat: remove}, remove())
 }
 
 const booksReplaced = "the auditor reads all receipts again, without its saved books"
@@ -115,9 +166,9 @@ func (a *auditor) save() {
 	if err == nil {
 		err = durable.Replace(a.path, file.Bytes(), durable.Private)
 	}
-	if a.saved = a.read; err != nil {
-		a.log.Warn("could not save the auditor's books", "error", err)
-	}
+	a.saved = a.read
+	a.unsaved = err != nil
+	a.storage.Report(storagefault.Operation{Part: storagefault.Books}, err)
 }
 
 // compare reads the journal up to a state and compares the books with its ledger.
@@ -162,6 +213,9 @@ func (a *auditor) reread() error {
 
 // addLeaf enters one leaf into the books.
 func (a *auditor) addLeaf(i uint64, leaf []byte) error {
+	if i%auditProgressEvery == 0 {
+		a.progressed()
+	}
 	if len(leaf) == 0 || leaf[0] != fsm.LeafReceipt {
 		return nil
 	}

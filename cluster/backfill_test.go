@@ -37,7 +37,7 @@ func TestReceiptsWaitForBackfill(t *testing.T) {
 		// starts.
 		r := m.replica
 		r.mu.Lock()
-		r.gap = &journalGap{target: r.view.Load()}
+		r.setGap(&journalGap{target: r.view.Load()})
 		r.mu.Unlock()
 		before := m.journal.Size()
 		last := c.must(c.leader(), c.deposits("meanwhile", 5)...)[4].Outcome

@@ -211,7 +211,12 @@ type tickTime struct {
 // log at the start and ticks that arrive while this node catches up, because they are old.
 // It runs on Raft's goroutine.
 func (n *Node) keepTime(a *appliedEntry) {
-	if r := n.raft.Load(); a.index <= n.consensus.replayed.Load() || r == nil || r.CommitIndex() > a.index+readyLag {
+	r := n.raft.Load()
+	if r == nil || a.index <= n.consensus.replayed.Load() {
+		return
+	}
+	at := Status{Entry: a.view.Number(), Now: a.view.Now(), Leader: n.leader(), CommitIndex: r.CommitIndex(), AppliedIndex: a.index}
+	if n.distance(at).exceeds(false, n.config.idleTick) {
 		return
 	}
 	n.committeeTime.Store(&tickTime{median: a.view.Median(), at: time.Now()})

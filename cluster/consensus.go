@@ -10,7 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // A raftLog stores Raft's log, term and vote.
@@ -28,6 +30,7 @@ type consensus struct {
 	snapshots     *snapshotFiles
 	incoming      *incomingSnapshots
 	replica       *replica
+	storage       *storagefault.Set
 	servers       raft.Configuration // of a new cluster; empty if the node joins one
 	newConfig     func(notify chan<- bool) *raft.Config
 	newTransport  func() raft.Transport // creates a transport, which Raft closes
@@ -99,7 +102,8 @@ func (c *consensus) openLocked() (*raftRun, error) {
 	if t, ok := transport.(*raftguard.Transport); ok {
 		machine.announce = t.Announce
 	}
-	run.raft, err = raft.NewRaft(config, machine, logs, c.log, store, transport)
+	reporting := storagewatch.Machine{BatchingFSM: machine, Faults: c.storage}
+	run.raft, err = raft.NewRaft(config, reporting, logs, c.log, storagewatch.Store{SnapshotStore: store, Faults: c.storage}, transport)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start Raft: %w", cmp.Or(store.restoreErr, err)), closeTransport(transport))
 	}

@@ -35,6 +35,7 @@ import (
 //	members.json   the members in the newest state that this node applied
 //	removed.json   the replacement of this node, once it has happened
 //	backup.json    when somebody last reported a backup of the journal
+//	unreadable.json the reads of the journal that fail, if there are any
 //	start.state    the state at the beginning of the era, unless it is the first one
 //	evidence/      cosignatures that contradict this node
 //	refused/       snapshots of a leader that failed verification, with the reason;
@@ -54,6 +55,7 @@ func (d dataDir) witnessed() string       { return d.path("witnessed") }
 func (d dataDir) policyChain() string     { return d.path("policy-chain") }
 func (d dataDir) signatures() string      { return d.path("signatures.json") }
 func (d dataDir) lastBackup() string      { return d.path("backup.json") }
+func (d dataDir) unreadable() string      { return d.path("unreadable.json") }
 func (d dataDir) start() string           { return d.path("start.state") }
 func (d dataDir) beginning() string       { return d.path("recovery.tmp") }
 func (d dataDir) evidence() string        { return d.path("evidence") }

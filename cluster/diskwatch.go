@@ -3,10 +3,13 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
@@ -122,9 +125,11 @@ func (n *Node) watchSpace(ctx context.Context) {
 		n.config.Logger.Warn("TALLYVAULT_TEST_FREE_SPACE replaces the free disk space, so this node does not notice a full disk")
 	}
 	for {
-		if space, err := diskspace.Of(n.config.Dir); err == nil {
+		space, err := diskspace.Of(n.config.Dir)
+		if err == nil {
 			n.space.Store(&space)
 		}
+		n.storage.Report(storagefault.Operation{Part: storagefault.DiskSpace}, err)
 		if !pause(ctx, spaceCheck*n.config.timeScale()) {
 			return
 		}
@@ -138,4 +143,48 @@ func (n *Node) Space() diskspace.Space {
 		return *space
 	}
 	return diskspace.Space{}
+}
+
+const (
+	// storageCheck is the time between two attempts of an operation that has failed, in proportion to Raft's timeout.
+	storageCheck = 2 * time.Second
+	// snapshotPatience is the number of snapshot intervals after which a snapshot is overdue, and minSnapshotPatience
+	// the least time. Raft tries after one or two intervals.
+	snapshotPatience    = 10
+	minSnapshotPatience = time.Minute
+)
+
+// Storage returns the errors of storage that this node has survived. The servers around the node report theirs to it.
+func (n *Node) Storage() *storagefault.Set { return n.storage }
+
+// watchStorage repeats the operations that have failed, until ctx ends.
+func (n *Node) watchStorage(ctx context.Context) {
+	every := storageCheck * n.config.timeScale()
+	var both sync.WaitGroup
+	both.Go(func() { n.storage.Run(ctx, every) })
+	reads := storagewatch.Reads{Journal: n.journal, Faults: n.storage, Path: n.dir.unreadable()}
+	reads.Run(ctx, every)
+	both.Wait()
+}
+
+// watchSnapshots samples the entries that wait for a snapshot, until ctx ends.
+func (n *Node) watchSnapshots(ctx context.Context) {
+	for pause(ctx, storageCheck*n.config.timeScale()) {
+		newest, _ := strconv.ParseUint(n.raft.Load().Stats()["last_snapshot_index"], 10, 64) // the library has it only as text
+		s := n.ownStatus()
+		n.snapshotBacklog.Add(storagewatch.Sample{
+			Applied: s.AppliedIndex, Snapshot: newest, Threshold: n.config.SnapshotThreshold,
+			Leaves: n.journal.Size(), CatchingUp: s.Behind || !s.ReceiptsReady,
+		})
+	}
+}
+
+// describeStorage adds the errors of storage and the state of snapshots to a status.
+func (n *Node) describeStorage(s *Status) {
+	s.Faults = n.storage.List()
+	entries, due := n.snapshotBacklog.Size()
+	s.SnapshotLag = entries
+	if due > max(snapshotPatience*n.config.SnapshotInterval, minSnapshotPatience*n.config.timeScale()) {
+		s.SnapshotOverdueMs = due.Milliseconds()
+	}
 }

@@ -173,6 +173,10 @@
 // leadership on a node that can commit nothing. Run then returns without waiting for
 // anything.
 //
+// The node survives other errors of its storage, and reports each to [Node.Storage], from which its status
+// and its conditions follow. Such a fault ends only when the same operation succeeds. Package storagewatch
+// observes the journal and the snapshots themselves, so their callers report nothing.
+//
 // # Snapshots
 //
 // A snapshot consists of a base and its tail (package snapshot). The first base is genesis.

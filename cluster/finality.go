@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // finality is the part of every node in making cuts final: it signs the cuts that it has
@@ -29,6 +30,7 @@ type finality struct {
 	clock      func() time.Time
 	evidence   *cosign.Archive
 	alarms     *localAlarms
+	storage    *storagefault.Set
 	fail       func(error)
 	log        *slog.Logger
 
@@ -252,13 +254,31 @@ func (f *finality) recordContradiction(e cosign.Evidence) {
 	if !e.Valid() {
 		return
 	}
-	path, err := f.evidence.Keep(e)
-	if err == nil {
-		err = f.completeEvidence(f.published.Newest())
-	}
+	path, err := f.keepEvidence(e)
 	f.alarms.raise(AlarmEvidence)
 	f.log.Error("a peer has cosigned another root than this node computed",
 		"peer", e.Node, "size", e.Signed.Size, "theirs", e.Signed.Root.String(), "ours", e.Computed.Root.String(), "file", path, "error", err)
+}
+
+// keepEvidence writes evidence. If the disk fails, that is repeated; the limit of files is no such failure.
+func (f *finality) keepEvidence(e cosign.Evidence) (path string, err error) {
+	keep := func() (string, error) {
+		path, err := f.evidence.Keep(e)
+		if err != nil {
+			return "", err
+		}
+		return path, f.completeEvidence(f.published.Newest())
+	}
+	repeat := func() error {
+		if _, err := keep(); storagefault.OfFile(err) {
+			return err
+		}
+		return nil
+	}
+	if path, err = keep(); storagefault.OfFile(err) {
+		f.storage.Report(storagefault.Operation{Part: storagefault.Evidence, Name: e.Node, Repeat: repeat}, err)
+	}
+	return path, err
 }
 
 // completeEvidence adds a published checkpoint to evidence that lacks one.

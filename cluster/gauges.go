@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/metrics"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -42,14 +43,26 @@ var nodeGauges = []struct {
 		}
 		return float64(s.TreeSize - min(s.TreeSize, s.FinalSize))
 	}},
-	{describe("tallyvault_audit_lag_leaves", "Leaves since the node's auditor last compared the ledger with the receipts."), func(n *Node, s Status) float64 {
-		return float64(s.TreeSize - min(s.TreeSize, n.auditor.compared.Load()))
+	{describe("tallyvault_audit_lag_leaves", "Leaves since the node's auditor last compared the ledger with the receipts."), func(_ *Node, s Status) float64 {
+		return float64(s.AuditLag)
 	}},
-	{describe("tallyvault_apply_lag_entries", "Committed Raft entries that are not applied here yet."), func(_ *Node, s Status) float64 { return float64(s.Lag) }},
+	{describe("tallyvault_audit_late_seconds", "Time by which the node's auditor is late with its comparison."), func(_ *Node, s Status) float64 {
+		return float64(s.AuditLateMs) / 1_000
+	}},
+	{describe("tallyvault_snapshot_lag_entries", "Applied Raft entries that no snapshot of this node covers."), func(_ *Node, s Status) float64 {
+		return float64(s.SnapshotLag)
+	}},
+	{describe("tallyvault_missing_leaves", "Leaves that the node still has to fetch from its peers."), func(_ *Node, s Status) float64 {
+		return float64(s.MissingLeaves)
+	}},
+	{describe("tallyvault_apply_lag_seconds", "Replicated time by which this node is behind the committee."), func(_ *Node, s Status) float64 {
+		return float64(s.LagMs) / 1_000
+	}},
+	{describe("tallyvault_apply_lag_entries", "Committed entries that are not applied here yet, or have not arrived."), func(_ *Node, s Status) float64 { return float64(s.Lag) }},
 	{describe("tallyvault_raft_term", "Raft's term."), func(_ *Node, s Status) float64 { return float64(s.Term) }},
 	{describe("tallyvault_raft_commit_index", "Raft's commit index."), func(_ *Node, s Status) float64 { return float64(s.CommitIndex) }},
 	{describe("tallyvault_leader", "1 on the node that leads."), func(_ *Node, s Status) float64 { return oneIf(s.Role == RoleLeader) }},
-	{describe("tallyvault_ready", "1 while the node is ready."), func(n *Node, _ Status) float64 { return oneIf(n.Ready() == nil) }},
+	{describe("tallyvault_ready", "1 while the node is ready."), func(_ *Node, s Status) float64 { return oneIf(len(s.NotReady) == 0) }},
 	{describe("tallyvault_receipts_ready", "1 while the journal is complete."), func(_ *Node, s Status) float64 { return oneIf(s.ReceiptsReady) }},
 	{describe("tallyvault_alarms", "Replicated alarms."), func(_ *Node, s Status) float64 { return float64(len(s.Alarms)) }},
 	{describe("tallyvault_local_alarms", "Alarms of this node alone."), func(_ *Node, s Status) float64 { return float64(len(s.LocalAlarms)) }},
@@ -67,6 +80,8 @@ var nodeGauges = []struct {
 		return float64(n.raftStore.Stats().FreeAlloc)
 	}},
 }
+
+var descStorageErrors = describe("tallyvault_storage_errors_total", "Errors of storage that the node has survived, also in repeated attempts.", "part")
 
 // Gauges of the replicated state, equal on all nodes that are up to date.
 var (
@@ -104,6 +119,7 @@ func (c nodeCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, g := range nodeGauges {
 		out <- g.desc
 	}
+	out <- descStorageErrors
 	for _, d := range slices.Concat(agreementGauges, budgetGauges, []*prometheus.Desc{
 		descProviders, descScore, descConfidence, descCredits, descDisputes, descOracles, descDepth, descTreasury, descBacklog, descOverdue, descCount, descVolume, descInflow, descUtilization, descMargin,
 		descAgreements, descOwedCount, descOwed, descSetAside, descDebited, descAdmins, descThreshold, descDelay, descDelayed,
@@ -117,6 +133,9 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	status, out := c.node.ownStatus(), gaugeSink(to)
 	for _, g := range nodeGauges {
 		out.gauge(g.desc, g.value(c.node, status))
+	}
+	for _, part := range storagefault.Parts() {
+		out <- prometheus.MustNewConstMetric(descStorageErrors, prometheus.CounterValue, float64(c.node.storage.Count(part)), string(part))
 	}
 	view := c.node.View()
 	collectMarkets(view, c.node.config.NameProviders, out)

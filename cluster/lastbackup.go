@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // A lastBackup is the content of backup.json.
@@ -30,9 +31,14 @@ func (n *Node) openLastBackup() error {
 // RecordBackup records that somebody has just completed a backup of the journal. Peers learn it with the status.
 func (n *Node) RecordBackup() error {
 	last := lastBackup{n.config.Clock().UnixMilli()}
-	if err := writeStamped(n.dir.lastBackup(), last); err != nil {
-		return fmt.Errorf("record a backup: %w", err)
+	save := func() error {
+		if err := writeStamped(n.dir.lastBackup(), last); err != nil {
+			return fmt.Errorf("record a backup: %w", err)
+		}
+		n.backupAt.Store(last.At)
+		return nil
 	}
-	n.backupAt.Store(last.At)
-	return nil
+	err := save()
+	n.storage.Report(storagefault.Operation{Part: storagefault.Notes, Name: n.dir.lastBackup(), Repeat: save}, err)
+	return err
 }

@@ -124,7 +124,7 @@ func (w *leaderWatch) observeMembers(n *Node, passed time.Duration) {
 // neglected returns the duty that the leader has neglected for longer than the limit, or "".
 func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosignatureCollector, limit time.Duration) string {
 	view := n.View()
-	if view.Number()+readyLag < n.progress() || !n.replica.journalComplete() {
+	if view.Number()+nearEntries < n.progress() || !n.replica.journalComplete() {
 		return "" // this node is behind, so it cannot judge
 	}
 	allowance := time.Duration(view.Genesis().AllowanceMs) * time.Millisecond

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
@@ -26,6 +27,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // A Node is one member of a committee. The package documentation describes its work.
@@ -36,6 +38,7 @@ type Node struct {
 	members *memberList
 
 	disk      *diskWatch
+	storage   *storagefault.Set
 	raftStore *logstore.Store
 	journal   *journal.Journal
 	replica   *replica
@@ -65,19 +68,21 @@ type Node struct {
 	statements      *statementKeeper
 	economy         *economy
 
-	raft          atomic.Pointer[raft.Raft]  // nil before Run
-	leadership    atomic.Pointer[leadership] // nil unless this node leads
-	lastCut       atomic.Pointer[appliedCut]
-	backupAt      atomic.Int64 // time of the last backup, unix ms; 0 if unknown
-	lastTick      atomic.Int64 // time when the last tick was applied, unix ns
-	committeeTime atomic.Pointer[tickTime]
-	space         atomic.Pointer[diskspace.Space]
-	draining      atomic.Bool
-	waitingFor    atomic.Pointer[string] // the condition for taking part, nil once it is met
-	witnessing    *witness.Collector
-	raftHeld      *raftHold     // until the data directory is confirmed
-	raftStopped   chan struct{} // closed once Raft has stopped
-	failed        chan error    // holds the first fatal error
+	raft            atomic.Pointer[raft.Raft]  // nil before Run
+	leadership      atomic.Pointer[leadership] // nil unless this node leads
+	lastCut         atomic.Pointer[appliedCut]
+	backupAt        atomic.Int64 // time of the last backup, unix ms; 0 if unknown
+	lastTick        atomic.Int64 // time when the last tick was applied, unix ns
+	committeeTime   atomic.Pointer[tickTime]
+	space           atomic.Pointer[diskspace.Space]
+	snapshotBacklog storagewatch.Backlog
+	wasReady        atomic.Bool // at the last check
+	draining        atomic.Bool
+	waitingFor      atomic.Pointer[string] // the condition for taking part, nil once it is met
+	witnessing      *witness.Collector
+	raftHeld        *raftHold     // until the data directory is confirmed
+	raftStopped     chan struct{} // closed once Raft has stopped
+	failed          chan error    // holds the first fatal error
 }
 
 // New validates the configuration and opens the data directory. It starts nothing and
@@ -93,7 +98,7 @@ func New(c Config) (*Node, error) {
 	}
 	n := &Node{
 		config: c, dir: dataDir(c.Dir), self: self, disk: newDiskWatch(c.Dir, c.DiskTimeout),
-		pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
+		storage: storagefault.New(c.Logger), pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
 		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
 		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
 	}
@@ -153,7 +158,7 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 	n.marketMetrics.Begin(n.View().Oracle())
 	n.auditor = &auditor{
 		leafFollower: leafFollower{replica: n.replica, share: leafShare}, path: n.dir.audited(), every: auditEvery * n.config.timeScale(),
-		onCompared: n.booksAudited, fail: n.fail, log: n.config.Logger,
+		onCompared: n.booksAudited, fail: n.fail, log: n.config.Logger, storage: n.storage,
 	}
 	n.epochTotals = &epochTotals{leafFollower: leafFollower{replica: n.replica, share: leafShare}, log: n.config.Logger}
 	if err := n.openStatements(); err != nil {
@@ -221,7 +226,7 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 	}
 	n.finality = &finality{
 		origin: g.Origin(), members: n.members, logKey: logKey, signer: signer, published: published, signatures: signatures,
-		replica: n.replica, clock: n.config.Clock, evidence: evidence, alarms: &n.alarms,
+		replica: n.replica, clock: n.config.Clock, evidence: evidence, alarms: &n.alarms, storage: n.storage,
 		fail: n.fail, log: n.config.Logger,
 	}
 	return nil

@@ -69,7 +69,7 @@ func (n *Node) newConsensus() (*consensus, error) {
 		return nil, err
 	}
 	c := &consensus{
-		log: n.raftStore, snapshots: snapshots, replica: n.replica,
+		log: n.raftStore, snapshots: snapshots, replica: n.replica, storage: n.storage,
 		incoming: &incomingSnapshots{
 			path: n.dir.incoming(), dir: n.dir.refused(), leader: n.leader, clock: n.config.Clock,
 			space: func() (uint64, error) { return snapshotSpace(n.config.Dir) }, refused: n.snapshotRefused,

@@ -10,8 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // newGuard returns the guard that protects Raft from hostile members.
@@ -20,8 +22,17 @@ func (n *Node) newGuard() *raftguard.Guard {
 		Cluster: n.config.Genesis.Cluster, Self: n.self.Name, Key: n.config.NodeKey,
 		MaxCommandBytes: termLen + fsm.MaxEntryBytes, ElectionTimeout: n.config.RaftTimeout, IdleLimit: n.config.idleLimit(),
 		Committee: n.electorate, Term: n.raftTerm, Applied: n.lastApplied, Progress: n.progress, Servers: n.servers, NeedsSnapshot: n.lacksStart,
-		SnapshotFile: func(length int64) (*os.File, error) { return n.consensus.incoming.arrive(length) }, OnRefused: n.refused,
+		SnapshotFile: n.snapshotFile, OnRefused: n.refused,
 	})
+}
+
+// snapshotFile creates the file for an arriving snapshot.
+func (n *Node) snapshotFile(length int64) (*os.File, error) {
+	file, err := n.consensus.incoming.arrive(length)
+	if err != nil {
+		n.storage.Report(storagewatch.Receive, err)
+	}
+	return file, err
 }
 
 // maxReason limits the text of a refusal in the log, in bytes. The sender chooses some of its words.
@@ -31,6 +42,9 @@ const maxReason = 200
 func (n *Node) refused(member string, reason error) {
 	if crash, ok := errors.AsType[*raftguard.Crash](reason); ok && n.refusals.due("panic "+member, crash.Error()) > 0 {
 		n.config.Logger.Error("a message to Raft caused a panic; report this fault of the program", "peer", member, "panic", crash.Cause, "stack", string(crash.Stack))
+	}
+	if storagefault.OfFile(reason) { // the guard writes no other file
+		n.storage.Report(storagewatch.Receive, reason)
 	}
 	_, misconduct := errors.AsType[*raftguard.Misconduct](reason)
 	n.refusedMessage(member, reason, misconduct)

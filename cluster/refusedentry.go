@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // maxRefusedEntries limits the refused entries that are kept, so that a leader cannot fill
@@ -75,6 +77,20 @@ func (r *refusedEntries) add(e RefusedEntry, raw []byte) (bool, error) {
 		return false, nil
 	}
 	r.kept = append(r.kept, e)
+	return true, r.write(e, raw)
+}
+
+// addAgain keeps an entry whose files could not be written.
+func (r *refusedEntries) addAgain(e RefusedEntry, raw []byte) error {
+	r.mu.Lock()
+	r.kept = slices.DeleteFunc(r.kept, func(k RefusedEntry) bool { return k.Leaf == e.Leaf })
+	r.mu.Unlock()
+	_, err := r.add(e, raw)
+	return err
+}
+
+// write writes the files of an entry.
+func (r *refusedEntries) write(e RefusedEntry, raw []byte) error {
 	err := os.MkdirAll(r.dir, 0o700)
 	if err == nil {
 		err = durable.Replace(r.path(e)+".entry", raw, durable.Private)
@@ -83,9 +99,9 @@ func (r *refusedEntries) add(e RefusedEntry, raw []byte) (bool, error) {
 		err = writeStamped(r.path(e)+".json", e)
 	}
 	if err != nil {
-		return true, fmt.Errorf("keep a refused entry: %w", err)
+		return fmt.Errorf("keep a refused entry: %w", err)
 	}
-	return true, nil
+	return nil
 }
 
 func (r *refusedEntries) path(e RefusedEntry) string {
@@ -136,7 +152,13 @@ func (n *Node) entryRefused(a *appliedEntry) {
 			n.nodeMetrics.RaftRefused(e.Leader, true)
 		}
 	}
-	if isNew, err := n.refusedEntries.add(e, a.raw); isNew {
+	isNew, err := n.refusedEntries.add(e, a.raw)
+	if err != nil {
+		raw := bytes.Clone(a.raw)
+		repeat := func() error { return n.refusedEntries.addAgain(e, raw) }
+		n.storage.Report(storagefault.Operation{Part: storagefault.Evidence, Name: n.refusedEntries.path(e), Repeat: repeat}, err)
+	}
+	if isNew {
 		n.config.Logger.Error("the leader logged an entry that no honest program writes; it changed nothing, and the cluster goes on",
 			"leader", e.Leader, "term", e.Term, "leaf", e.Leaf, "reason", e.Reason, "file", n.refusedEntries.dir, "error", err)
 	}

@@ -33,6 +33,7 @@ type replica struct {
 	machine *fsm.Machine
 	gap     *journalGap // not nil while the journal is behind the state
 
+	hasGap      atomic.Bool // for the status, which must not wait for the lock
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     atomic.Int64  // time that entries have taken so far, in ns
@@ -234,6 +235,12 @@ func (r *replica) journalComplete() bool {
 	return r.gap == nil
 }
 
+// setGap opens a gap, or closes it with nil. The caller holds the lock.
+func (r *replica) setGap(gap *journalGap) {
+	r.gap = gap
+	r.hasGap.Store(gap != nil)
+}
+
 // maxHeldBytes limits the leaves that wait in memory until the journal's gap is filled.
 // Beyond the limit they are fetched from peers like the others.
 const maxHeldBytes = 32 << 20
@@ -303,6 +310,6 @@ func (r *replica) writeHeld() error {
 			return err
 		}
 	}
-	r.gap = nil
+	r.setGap(nil)
 	return nil
 }

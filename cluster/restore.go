@@ -159,7 +159,8 @@ func (r *replica) install(x *restoredState) error {
 // opens. The caller holds the lock.
 func (r *replica) connectJournal(x *restoredState, view *fsm.View) error {
 	if x.gap != nil {
-		r.gap, x.gap.before = x.gap, r.view.Load().OutcomeCheck()
+		x.gap.before = r.view.Load().OutcomeCheck()
+		r.setGap(x.gap)
 		defer r.gapChanged.fire()
 		if t := r.gap.target; r.journal.Size() < t.TreeSize() || r.journal.OutcomeCount() < t.Commands() {
 			return nil

@@ -68,6 +68,7 @@ func (n *Node) run(ctx context.Context) error {
 	var wait sync.WaitGroup
 	go n.watchSpace(running) // nothing waits for it, because it hangs with the disk
 	n.dir.removeReceived()
+	wait.Go(func() { n.watchStorage(running) })
 	server := n.peerServer()
 	wait.Go(func() {
 		if err := n.port.Run(); err != nil {
@@ -154,6 +155,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.watchLeader)
 	begin(n.watchClock)
 	begin(n.watchRules)
+	begin(n.watchSnapshots)
 	fill := &backfill{
 		replica: n.replica, missing: missingRecords{journal: n.journal}, peers: n.members.peers, calls: n.calls, answerTimeout: backfillAnswerTimeout,
 		fail: n.fail, log: n.config.Logger,

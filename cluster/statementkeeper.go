@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 const (
@@ -34,12 +35,14 @@ type statementKeeper struct {
 	index   *statements.Index
 	every   time.Duration
 	log     *slog.Logger
+	storage *storagefault.Set
 	wanted  chan struct{}             // has a value while a request waits
 	damage  chan error                // has the error of a read that found damage
 	moved   signal                    // fires after every write to the index
 	failure atomic.Pointer[string]    // why the last write failed, or nil
 	asked   atomic.Pointer[time.Time] // when a request last had to wait
 	reached atomic.Uint64             // leaves read, also those of the write in progress
+	faulty  bool                      // the index has not reached the state since an error; only run uses it
 }
 
 // openStatements opens the index, or begins a new one.
@@ -53,7 +56,7 @@ func (n *Node) openStatements() error {
 	}
 	n.statements = &statementKeeper{
 		leafFollower: leafFollower{replica: n.replica, share: leafShare}, index: index, every: statementsEvery * n.config.timeScale(),
-		log: n.config.Logger, wanted: make(chan struct{}, 1), damage: make(chan error, 1),
+		log: n.config.Logger, storage: n.storage, wanted: make(chan struct{}, 1), damage: make(chan error, 1),
 	}
 	return nil
 }
@@ -73,10 +76,12 @@ func (k *statementKeeper) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case err := <-k.damage:
-			k.report(k.replace(err))
+			if err := k.replace(err); err != nil {
+				k.report(err)
+			}
 		case <-k.wanted:
 		case <-look.C:
-			wanted = false
+			wanted = k.faulty
 		}
 		// The view comes first, as in the auditor.
 		view := k.replica.view.Load()
@@ -95,21 +100,27 @@ func (k *statementKeeper) run(ctx context.Context) {
 	}
 }
 
-// report keeps the reason of a failure for those who want a statement, and logs it when it is new.
+// keepIndex is the keeper's only operation. Its fault ends when the index has reached the state again.
+var keepIndex = storagefault.Operation{Part: storagefault.Statements}
+
+// report keeps the reason of a failure for those who want a statement.
 func (k *statementKeeper) report(err error) {
+	k.faulty = err != nil
+	k.storage.Report(keepIndex, err)
 	if err == nil {
 		k.failure.Store(nil)
 		return
 	}
-	reason := err.Error()
-	if last := k.failure.Swap(&reason); last == nil || *last != reason {
-		k.log.Error("cannot continue the index of statements", "error", err)
-	}
+	k.failure.Store(new(err.Error()))
 }
 
 // replace begins a new index after damage.
 func (k *statementKeeper) replace(damage error) error {
-	k.log.Warn(indexReplaced, "reason", damage)
+	if !k.faulty {
+		k.log.Warn(indexReplaced, "reason", damage)
+		k.faulty = true
+		k.storage.Report(keepIndex, damage)
+	}
 	k.read = 0
 	k.reached.Store(0)
 	return k.index.Reset()

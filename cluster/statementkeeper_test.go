@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -104,6 +105,7 @@ func TestStatementsNameTheirFailure(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = index.Close() })
 		k.index, k.log = index, slog.New(slog.NewTextHandler(&log, nil))
+		k.storage = storagefault.New(k.log)
 		n := &Node{replica: h.r, statements: k}
 		go k.run(t.Context())
 		for round := 1; round <= 2; round++ {
@@ -116,14 +118,22 @@ func TestStatementsNameTheirFailure(t *testing.T) {
 					t.Errorf("without a disk: %v", err)
 				}
 			}
+			if faults := k.storage.List(); len(faults) != 1 || faults[0].Over || faults[0].Cause == "" {
+				t.Errorf("without a disk: %+v", faults)
+			}
 			if err := os.Mkdir(dir, 0o700); err != nil {
 				t.Fatal(err)
+			}
+			sleepInBubble(k.every) // nobody asks for a statement
+			synctest.Wait()
+			if faults := k.storage.List(); len(faults) != 0 {
+				t.Errorf("with the disk again: %+v", faults)
 			}
 			if err := n.Statements(t.Context(), h.view().Number(), func(*statements.Reader) error { return nil }); err != nil {
 				t.Errorf("with the disk again: %v", err)
 			}
 			synctest.Wait()
-			if logged := strings.Count(log.String(), "cannot continue the index"); logged != round {
+			if logged := strings.Count(log.String(), "no such file"); logged != round {
 				t.Errorf("the log has %d failures after %d\n%s", logged, round, &log)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // Roles in a Status.
@@ -43,8 +44,13 @@ type Status struct {
 	Now         int64  `json:"now"` // replicated time, unix ms
 	TreeSize    uint64 `json:"tree_size"`
 	FinalSize   uint64 `json:"final_size"`
-	// Lag is how many committed Raft entries the state machine has not applied yet.
-	Lag uint64 `json:"lag"`
+	// Lag is how many committed entries the state machine has not applied yet, also those that have not arrived here.
+	// LagMs is the replicated time that they span. Behind reports that this is too much for a ready node.
+	Lag    uint64 `json:"lag"`
+	LagMs  int64  `json:"lag_ms,omitempty"`
+	Behind bool   `json:"behind,omitempty"`
+	// NotReady has the reasons of [Node.Ready].
+	NotReady []string `json:"not_ready,omitempty"`
 	// LastTickMs is the time since the last tick was applied here, or -1 before the
 	// first.
 	LastTickMs int64 `json:"last_tick_ms"`
@@ -52,8 +58,9 @@ type Status struct {
 	// ReceiptsReady reports whether the journal is complete, so that proofs can be
 	// served.
 	ReceiptsReady bool     `json:"receipts_ready"`
-	Alarms        []string `json:"alarms"`       // replicated, the same on all nodes
-	LocalAlarms   []string `json:"local_alarms"` // of this node alone
+	MissingLeaves uint64   `json:"missing_leaves,omitempty"` // of TreeSize, while it is not
+	Alarms        []string `json:"alarms"`                   // replicated, the same on all nodes
+	LocalAlarms   []string `json:"local_alarms"`             // of this node alone
 	// Suspects are the members that AlarmHostile is about.
 	Suspects []string `json:"suspects,omitempty"`
 
@@ -64,6 +71,18 @@ type Status struct {
 	DiskTotal    uint64 `json:"disk_total"`
 	// BackupAt is when a backup of the journal was last reported to this node, in unix ms; 0 if never.
 	BackupAt int64 `json:"backup_at"`
+
+	// Faults are the errors of storage that the node has survived.
+	Faults []storagefault.Fault `json:"faults,omitempty"`
+	// SnapshotLag is the number of applied entries that no snapshot covers. SnapshotOverdueMs is the time for which
+	// a snapshot has been due, and 0 until that is too long.
+	SnapshotLag       uint64 `json:"snapshot_lag,omitempty"`
+	SnapshotOverdueMs int64  `json:"snapshot_overdue_ms,omitempty"`
+	// AuditLag is the number of leaves that the node's auditor has not compared with the ledger, and AuditLateMs the time
+	// by which it is late.
+	AuditLag     uint64 `json:"audit_lag,omitempty"`
+	AuditLateMs  int64  `json:"audit_late_ms,omitempty"`
+	AuditStopped bool   `json:"audit_stopped,omitempty"`
 
 	Peers []PeerStatus `json:"peers,omitempty"`
 }
@@ -86,12 +105,14 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// ownStatus returns the status that this node sends to its peers.
+// ownStatus returns the status that this node sends to its peers. It takes no lock that is held during a write of the
+// journal or a checkpoint, because a node on a slow disk must be able to report that it is behind.
 func (n *Node) ownStatus() Status {
+	final := n.FinalSize() // before the view, which then contains it
 	v := n.View()
 	s := Status{
 		Node: n.self.Name, Version: n.config.Version, Role: RoleStopped, Entry: v.Number(), Height: v.Height(), Now: v.Now(),
-		Rules: v.Rules(), Release: v.Release(), KnownRules: fsm.NewestRules().Number, TreeSize: v.TreeSize(), FinalSize: n.FinalSize(), ReceiptsReady: n.replica.journalComplete(),
+		Rules: v.Rules(), Release: v.Release(), KnownRules: fsm.NewestRules().Number, TreeSize: v.TreeSize(), FinalSize: final, ReceiptsReady: !n.replica.hasGap.Load(),
 		AppliedIndex: n.replica.index.Load(), Alarms: slices.Clone(v.Alarms()), LocalAlarms: n.alarms.list(), Suspects: n.alarms.suspects(),
 		ClockErrorMs: n.ClockError().Milliseconds(), BackupAt: n.backupAt.Load(), LastTickMs: -1,
 	}
@@ -102,16 +123,27 @@ func (n *Node) ownStatus() Status {
 	if last := n.lastTick.Load(); last != 0 {
 		s.LastTickMs = time.Since(time.Unix(0, last)).Milliseconds()
 	}
+	if !s.ReceiptsReady {
+		s.MissingLeaves = s.TreeSize - min(s.TreeSize, n.journal.Size())
+	}
+	n.describeRaft(&s)
+	n.describeStorage(&s)
+	n.auditor.describe(&s)
+	n.judgeReadiness(&s)
+	return s
+}
+
+// describeRaft adds the node's role and Raft's figures to a status.
+func (n *Node) describeRaft(s *Status) {
 	r := n.raft.Load()
 	if r == nil {
-		return s
+		return
 	}
 	s.Leader, s.Term = n.leader(), r.CurrentTerm()
 	s.LogIndex, s.CommitIndex = r.LastIndex(), r.CommitIndex()
-	s.Lag = s.CommitIndex - min(s.CommitIndex, s.AppliedIndex)
 	select {
 	case <-n.raftStopped: // a heartbeat during the shutdown can set the library's state back to follower
-		return s
+		return
 	default:
 	}
 	switch r.State() {
@@ -123,5 +155,4 @@ func (n *Node) ownStatus() Status {
 		s.Role = RoleCandidate
 	case raft.Shutdown:
 	}
-	return s
 }

@@ -20,6 +20,7 @@ func CheckVersions(dir string) error {
 		{Pattern: "cluster.json", Check: first},
 		{Pattern: "removed.json", Check: first},
 		{Pattern: "backup.json", Check: first},
+		{Pattern: "unreadable.json", Check: first},
 		{Pattern: "refused/*.json", Check: first},
 		{Pattern: "refused/entries/*.json", Check: first},
 

@@ -26,7 +26,7 @@ const (
 
 func (n *Node) openWitnessing() (err error) {
 	n.witnessing, err = witness.OpenCollector(witness.CollectorConfig{
-		Path: n.dir.witnessed(), Client: witness.NewHTTPClient(), Clock: n.config.Clock, Log: n.config.Logger, Final: n.finality.published,
+		Path: n.dir.witnessed(), Client: witness.NewHTTPClient(), Clock: n.config.Clock, Log: n.config.Logger, Storage: n.storage, Final: n.finality.published,
 		Named: func() proof.Outside { return n.View().Witnessing().Outside }, ProveTree: n.journal.ProveTree,
 		Recheck: recheckWitnesses * n.config.timeScale(), Every: n.config.WitnessEvery,
 		Place: func() int {

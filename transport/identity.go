@@ -16,6 +16,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -49,6 +50,7 @@ type identityConfig struct {
 	node              string
 	nodeKey           ed25519.PrivateKey
 	log               *slog.Logger
+	storage           *storagefault.Set
 }
 
 // servedTLS is replaced as a whole, so that a handshake never sees a mixture of old and
@@ -108,9 +110,7 @@ func (i *identity) watch(ctx context.Context, clock func() time.Time) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			if err := i.refresh(clock()); err != nil {
-				i.config.log.Warn("reloading the TLS certificate failed; the old one stays in use", "error", err)
-			}
+			i.config.storage.Report(storagefault.Operation{Part: storagefault.Certificate}, i.refresh(clock()))
 		}
 	}
 }

@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
@@ -50,7 +49,7 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 	node := srv.config.Node.Status()
 	out := api.Status{
 		Facts: s.Facts(), Node: srv.config.Node.Name(), DisplayName: s.NodeDisplayName(srv.config.Node.Name()), Cluster: srv.cluster, Era: s.Era(), Version: srv.config.Version, Rules: rulesOf(s, node),
-		Role: node.Role, Leader: node.Leader, Ready: true, Reasons: []string{},
+		Role: node.Role, Leader: node.Leader, Ready: len(node.NotReady) == 0, Reasons: append([]string{}, node.NotReady...),
 		Height: api.Uint64(s.Height()), Epoch: api.Uint64(s.Epoch()), Now: s.Now(), BlockMs: int64(s.Genesis().BlockMs),
 		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.FinalSize), Lag: api.Uint64(node.Lag),
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
@@ -61,14 +60,13 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 		out.Disk = &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
 	}
 	out.Nodes = len(waiting.ActiveMembers(s.View))
-	if err := srv.config.Node.Ready(); err != nil {
-		out.Ready, out.Reasons = false, reasonsOf(err)
-	}
 	for _, p := range node.Peers {
 		out.Peers = append(out.Peers, api.Peer{
 			Node: p.Name, Seen: p.Seen, AgoMs: p.Ago.Milliseconds(), Reached: p.Reached, Role: p.Status.Role,
 			Index: api.Uint64(p.Status.Entry), FinalSize: api.Uint64(p.Status.FinalSize),
 			Version: p.Status.Version, KnownRules: p.Status.KnownRules, NextRelease: p.Status.NextRelease, ClockErrorMs: p.Status.ClockErrorMs, DiskFree: api.Uint64(p.Status.DiskFree),
+			NotReady: len(p.Status.NotReady) > 0, Behind: p.Status.Behind, Lag: api.Uint64(p.Status.Lag),
+			TreeSize: api.Uint64(p.Status.TreeSize), MissingLeaves: api.Uint64(min(p.Status.MissingLeaves, p.Status.TreeSize)),
 		})
 	}
 	return out, nil
@@ -80,13 +78,6 @@ func rulesOf(s query.State, node cluster.Status) api.Rules {
 		out.Next = &api.NextRules{Rules: next.Number, Release: next.Release, FromHeight: api.Uint64(next.FromHeight)}
 	}
 	return out
-}
-
-func reasonsOf(err error) []string {
-	if notReady, ok := errors.AsType[*cluster.NotReady](err); ok {
-		return notReady.Reasons
-	}
-	return []string{err.Error()}
 }
 
 // digest is registered on its own because the node chooses and returns the entry to which

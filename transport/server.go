@@ -118,7 +118,7 @@ func New(c Config) (*Server, error) {
 	}
 	identity, err := newIdentity(identityConfig{
 		certFile: c.TLSCert, keyFile: c.TLSKey, dir: c.Dir, hosts: hostsOf(self),
-		cluster: c.Genesis.Cluster, node: self.Name, nodeKey: c.NodeKey, log: c.Logger,
+		cluster: c.Genesis.Cluster, node: self.Name, nodeKey: c.NodeKey, log: c.Logger, storage: c.Node.Storage(),
 	}, time.Now())
 	if err != nil {
 		return nil, err
@@ -128,6 +128,7 @@ func New(c Config) (*Server, error) {
 	if srv.inbox, err = inbox.Open(filepath.Join(c.Dir, inbox.DirName), c.Logger); err != nil {
 		return nil, fmt.Errorf("open the inbox of commands that wait for signatures: %w", err)
 	}
+	srv.inbox.ReportTo(c.Node.Storage())
 	return srv, nil
 }
 

@@ -24,6 +24,8 @@ type FinalCheckpoint struct {
 type Publication struct {
 	path string
 
+	writing sync.Mutex // held by Publish; readers do not wait for the disk
+
 	mu     sync.Mutex
 	newest FinalCheckpoint
 	moved  chan struct{} // closed and replaced at each change
@@ -113,9 +115,9 @@ func (p *Publication) Changed() <-chan struct{} {
 // Publish stores a final checkpoint if it is newer than the current one, and reports
 // whether it did. Another root at the same size is an error: some nodes cosigned both.
 func (p *Publication) Publish(n FinalCheckpoint) (bool, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	switch old := p.newest; {
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	switch old := p.Newest(); {
 	case n.Size < old.Size, n.Size == old.Size && n.Root == old.Root && len(n.Cosigners) <= len(old.Cosigners):
 		return false, nil
 	case n.Size == old.Size && n.Root != old.Root:
@@ -124,6 +126,8 @@ func (p *Publication) Publish(n FinalCheckpoint) (bool, error) {
 	if err := durable.Replace(p.path, n.Note, durable.Private); err != nil {
 		return false, err
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.newest = n
 	close(p.moved)
 	p.moved = make(chan struct{})

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 const (
@@ -34,6 +35,7 @@ type CollectorConfig struct {
 	Client    *http.Client
 	Clock     func() time.Time // the node's clock
 	Log       *slog.Logger
+	Storage   *storagefault.Set // receives the result of each write; it may be nil
 	Final     *cosign.Publication
 	Named     func() proof.Outside // the witnesses that the committee has named
 	ProveTree func(size, old uint64) (tlog.TreeProof, error)
@@ -49,8 +51,9 @@ type CollectorConfig struct {
 type Collector struct {
 	config CollectorConfig
 
-	restarted bool          // an earlier run had cosignatures
-	wake      chan struct{} // tells Run of a change
+	restarted    bool          // an earlier run had cosignatures
+	wake         chan struct{} // tells Run of a change
+	restsUnsaved bool          // their last write failed; only Run uses it
 
 	mu        sync.Mutex
 	round     Witnessed     // the checkpoint for which cosignatures are collected
@@ -294,12 +297,17 @@ func (c *Collector) publish() {
 	if bytes.Equal(best.Note(), before.Note()) {
 		return
 	}
-	if err := durable.Replace(c.config.Path, []byte(best.saved()), durable.Private); err != nil {
-		c.config.Log.Warn("could not save a witnessed checkpoint", "error", err)
-	}
+	_ = save(c.config.Storage, c.config.Path, []byte(best.saved())) // the cosignatures are valid without the file
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.witnessed = best
 	close(c.changed)
 	c.changed = make(chan struct{})
+}
+
+// save replaces a file, and reports the result. A fault lasts until the file's next version is written.
+func save(storage *storagefault.Set, path string, data []byte) error {
+	err := durable.Replace(path, data, durable.Private)
+	storage.Report(storagefault.Operation{Part: storagefault.Witnessing, Name: path}, err)
+	return err
 }

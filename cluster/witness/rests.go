@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
-	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -47,11 +46,9 @@ func (c *Collector) saveRests(named proof.Outside) {
 	same := maps.Equal(rests, c.rests)
 	c.rests = rests
 	c.mu.Unlock()
-	if same {
+	if same && !c.restsUnsaved {
 		return
 	}
 	text, _ := json.Marshal(rests) // numbers by texts
-	if err := durable.Replace(c.config.Path+restsSuffix, text, durable.Private); err != nil {
-		c.config.Log.Warn("could not save the pauses of witnesses", "error", err)
-	}
+	c.restsUnsaved = save(c.config.Storage, c.config.Path+restsSuffix, text) != nil
 }

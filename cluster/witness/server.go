@@ -18,8 +18,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
-	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // ServerConfig configures a [Server].
@@ -33,6 +33,8 @@ type ServerConfig struct {
 	// MLDSA adds a cosignature with an ML-DSA-44 key to each answer. That key follows from the seed of Key, which
 	// even a quantum computer does not find from the public key.
 	MLDSA bool
+	// Storage receives the result of each write. It may be nil.
+	Storage *storagefault.Set
 }
 
 // A Server is a witness for other logs.
@@ -170,7 +172,7 @@ func (s *Server) AddCheckpoint(body []byte) (line string, err error) {
 	lines := s.cosign(cp)
 	note := append(r.note, lines...)
 	if cp.Size > r.old {
-		if err := durable.Replace(l.path, note, durable.Private); err != nil {
+		if err := save(s.config.Storage, l.path, note); err != nil {
 			return "", fmt.Errorf("save the checkpoint of %s: %w", cp.Origin, err)
 		}
 	}

@@ -41,6 +41,7 @@ var figures = map[string]figure{
 	"payout_owed":               {"treasury_owed_amount", "What is owed, and what was debited?"},
 	"disk_full":                 {"tallyvault_disk_free_bytes", "Is every node healthy?"},
 	"disk_low":                  {"tallyvault_disk_free_bytes", "Is every node healthy?"},
+	"snapshot_failing":          {"tallyvault_snapshot_timestamp_seconds", "Is every node healthy?"},
 	"clock_off":                 {"tallyvault_clock_error_seconds", "Is every node healthy?"},
 	"hostile_member":            {"tallyvault_raft_refused_total", "Does a member misbehave?"},
 	"versions_differ":           {"tallyvault_build_info", "Is every node healthy?"},

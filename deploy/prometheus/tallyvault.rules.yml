@@ -56,6 +56,15 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/disk.md"
+      - alert: JournalUnreadable
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"journal_unreadable\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }}: Can the nodes read their journals? A read of the journal met damage or was refused, and still fails."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/disk.md#the-journal-cannot-be-read"
       - alert: HostileMember
         expr: "max by (condition) (tallyvault_condition{condition=\"hostile_member\"}) > 0"
         keep_firing_for: 1m
@@ -335,6 +344,33 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/disk.md"
+      - alert: StorageError
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"storage_error\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Can the nodes use their other files? An operation on another file of the node failed, and has not succeeded since."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/disk.md#a-file-cannot-be-used"
+      - alert: SnapshotFailing
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"snapshot_failing\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Do the nodes take snapshots? A snapshot cannot be written, read or received, or has been due for five minutes."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/disk.md#snapshots-fail"
+      - alert: AuditorBehind
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"auditor_behind\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Does each node check its ledger? The node's auditor has stopped, or is five minutes late."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#the-auditor-of-a-node-is-behind"
       - alert: ClockOff
         expr: "max by (condition, node) (tallyvault_condition{condition=\"clock_off\"}) > 0"
         keep_firing_for: 1m

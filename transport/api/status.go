@@ -128,6 +128,12 @@ type Peer struct {
 	NextRelease  string `json:"next_release,omitempty" doc:"the first release with the rules after the active ones, if its program knows them"`
 	ClockErrorMs int64  `json:"clock_error_ms" doc:"its clock minus the committee's time"`
 	DiskFree     Uint64 `json:"disk_free" doc:"bytes free for its data; 0 if unknown"`
+
+	NotReady      bool   `json:"not_ready,omitempty" doc:"it reports that it is not ready; older releases report nothing"`
+	Behind        bool   `json:"behind,omitempty" doc:"its lag is a reason for that"`
+	Lag           Uint64 `json:"lag,omitempty" doc:"committed log entries that it has not applied yet"`
+	TreeSize      Uint64 `json:"tree_size,omitempty" doc:"number of journal leaves in its state"`
+	MissingLeaves Uint64 `json:"missing_leaves,omitempty" doc:"those of them that it still has to fetch from other nodes"`
 }
 
 // Digest is a hash of the replicated state.

@@ -2,6 +2,7 @@ package conditions
 
 import (
 	"runtime"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -61,6 +62,16 @@ func (s *Sight) firstKeyEnd() float64 {
 	return seconds(waiting.TimeOf(s.View, first))
 }
 
+// nodeNames returns the nodes that can have a condition: the active members, and those that join.
+func (s *Sight) nodeNames() []string {
+	names := append(waiting.ActiveMembers(s.View), s.Node)
+	for _, p := range s.Status.Peers {
+		names = append(names, p.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Describe implements prometheus.Collector.
 func (w *Watcher) Describe(out chan<- *prometheus.Desc) {
 	out <- conditionGauge
@@ -89,7 +100,7 @@ func (w *Watcher) Collect(out chan<- prometheus.Metric) {
 	for _, row := range table {
 		nodes := []string{""}
 		if row.OfNode() {
-			nodes = waiting.ActiveMembers(s.View)
+			nodes = s.nodeNames()
 		}
 		for _, node := range nodes {
 			gauge(conditionGauge, count[object{row.Name, node}], row.Name, row.Severity, node)

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"html/template"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
 // committee is the part of a page about the nodes.
@@ -22,6 +24,7 @@ type committee struct {
 type member struct {
 	api.Node
 	State, Class, Detail string
+	reached              bool
 	Peer                 *api.Peer // nil for the answering node, and for readers without a key
 }
 
@@ -64,12 +67,12 @@ func (v *visit) committee() (committee, *api.Status) {
 			continue
 		}
 		m := member{Node: n, Peer: peers[n.Node]}
-		m.describe(status != nil)
+		m.describe(status)
 		out.Members = append(out.Members, m)
 		if n.Standing == "active" {
 			out.Active++
-			answers = append(answers, m.answers())
-			if m.answers() {
+			answers = append(answers, m.reached)
+			if m.reached {
 				out.Reached++
 			}
 		}
@@ -81,15 +84,13 @@ func (v *visit) committee() (committee, *api.Status) {
 	return out, status
 }
 
-func (m member) answers() bool { return m.Class == "ok" }
-
 // describe says in words how a node is.
-func (m *member) describe(known bool) {
+func (m *member) describe(status *api.Status) {
 	leads := map[bool]string{true: "leads"}[m.Leader]
 	switch {
 	case m.This:
 		m.State, m.Class, m.Detail = "answers", "ok", cmp.Or(leads, "this page")
-	case !known:
+	case status == nil:
 		m.State = m.Standing
 		m.Detail = leads
 	case m.Peer != nil && m.Peer.Reached:
@@ -99,7 +100,17 @@ func (m *member) describe(known bool) {
 	default:
 		m.State, m.Class, m.Detail = "silent", "no", "since this node started"
 	}
+	m.reached = m.Class == "ok"
+	switch {
+	case m.This && status != nil && !status.Ready:
+		m.State, m.Class, m.Detail = "not ready", "wait", strings.Join(status.Reasons, "; ")
+	case m.Peer != nil && m.Peer.Reached && m.Peer.NotReady:
+		m.State, m.Class, m.Detail = "not ready", "wait", conditions.CatchingUp(*m.Peer)
+	}
 	if m.Standing == "joining" {
 		m.State, m.Class = "joining", "wait"
+		if m.Peer != nil {
+			_, m.Detail = conditions.Joining(*m.Peer, status.Index)
+		}
 	}
 }

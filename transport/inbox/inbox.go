@@ -3,6 +3,8 @@ package inbox
 import (
 	"cmp"
 	"crypto/rand"
+	"errors"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -14,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -27,8 +30,8 @@ const (
 
 // Inbox keeps commands on the disk of one node. It is safe for concurrent use.
 type Inbox struct {
-	dir string
-	log *slog.Logger
+	dir     string
+	storage *storagefault.Set
 
 	mu    sync.Mutex
 	items map[fsm.Identity]*item
@@ -55,7 +58,7 @@ func Open(dir string, log *slog.Logger) (*Inbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Inbox{dir: dir, log: log, items: map[fsm.Identity]*item{}}
+	b := &Inbox{dir: dir, storage: storagefault.New(log), items: map[fsm.Identity]*item{}}
 	for _, path := range files {
 		i, err := readItem(path)
 		if err != nil {
@@ -66,6 +69,9 @@ func Open(dir string, log *slog.Logger) (*Inbox, error) {
 	}
 	return b, nil
 }
+
+// ReportTo passes errors of the disk to the node's set, which repeats the writes. It must precede the first use.
+func (b *Inbox) ReportTo(storage *storagefault.Set) { b.storage = storage }
 
 // List returns the commands that are still open in a state, the oldest first.
 func (b *Inbox) List(v *fsm.View) []api.PendingCommand {
@@ -114,7 +120,7 @@ func (b *Inbox) Post(v *fsm.View, poster string, e envelope.Envelope, declined [
 		return api.PendingCommand{}, &fsm.Refusal{Code: fsm.InvalidTransition, Fields: []fsm.Field{{Name: "reason", Value: fsm.ReasonDeclined}}}
 	}
 	if !merged.equal(old) {
-		if err := merged.write(b.dir); err != nil {
+		if err := b.write(merged); err != nil {
 			return api.PendingCommand{}, err
 		}
 		b.items[command.Identity()] = merged
@@ -145,9 +151,42 @@ func (b *Inbox) open(v *fsm.View) []*item {
 // remove forgets a command. If its file stays, the next start removes it. The caller holds mu.
 func (b *Inbox) remove(id fsm.Identity) {
 	delete(b.items, id)
-	if err := os.Remove(fileOf(b.dir, id)); err != nil {
-		b.log.Warn("could not delete a command that no longer waits for signatures", "error", err)
+	repeat := func() error {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return b.restore(id)
 	}
+	b.storage.Report(storagefault.Operation{Part: storagefault.Inbox, Name: id.String(), Repeat: repeat}, b.restore(id))
+}
+
+// write saves an item. If that fails, its poster gets the error, so a repetition only tries the write and takes it back.
+// The caller holds mu.
+func (b *Inbox) write(i *item) error {
+	id := i.command.Identity()
+	repeat := func() error {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if _, kept := b.items[id]; !kept {
+			if err := i.write(b.dir); err != nil {
+				return err
+			}
+		}
+		return b.restore(id)
+	}
+	err := i.write(b.dir)
+	b.storage.Report(storagefault.Operation{Part: storagefault.Inbox, Name: id.String(), Repeat: repeat}, err)
+	return err
+}
+
+// restore makes the file of a command agree with the memory. The caller holds mu.
+func (b *Inbox) restore(id fsm.Identity) error {
+	if i, kept := b.items[id]; kept {
+		return i.write(b.dir)
+	}
+	if err := os.Remove(fileOf(b.dir, id)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // makeRoom refuses a new command if its poster has too many. Before that, it removes the commands that are

@@ -1,0 +1,125 @@
+// Package storagewatch reports the errors of a node's journal and of its snapshots to package storagefault. It
+// observes the stores themselves, so their callers have nothing to report. One of those callers is the Raft library,
+// which only logs such errors.
+package storagewatch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
+	"github.com/tallyvault/tallyvault/internal/wait"
+)
+
+// maxPlaces limits the failed reads that are repeated.
+const maxPlaces = 16
+
+// Reads repeats the failed reads of a journal until they succeed. It keeps them in a file, because a restart does not
+// repair damage, and nobody may read the place again for months.
+type Reads struct {
+	Journal *journal.Journal
+	Faults  *storagefault.Set
+	Path    string // of the file
+
+	failed  map[string]journal.FailedRead // by place
+	unsaved bool
+}
+
+// readsFile is the content of the file.
+type readsFile struct {
+	Reads []journal.FailedRead `json:"reads"`
+}
+
+// Run checks at an interval until ctx ends. Its last check saves a read that has ended the node.
+func (r *Reads) Run(ctx context.Context, every time.Duration) {
+	r.load()
+	r.check()
+	for ctx.Err() == nil {
+		_ = wait.Sleep(ctx, every) // the loop ends with ctx
+		r.check()
+	}
+}
+
+// load continues with the reads of an earlier run. A damaged file counts as empty: the next read finds the place again.
+func (r *Reads) load() {
+	r.failed = map[string]journal.FailedRead{}
+	var file readsFile
+	data, err := limited.ReadSmall(r.Path)
+	if err == nil {
+		err = json.Unmarshal(data, &file)
+	}
+	if err != nil {
+		r.unsaved = !errors.Is(err, fs.ErrNotExist)
+		return
+	}
+	for _, read := range file.Reads {
+		r.add(read)
+	}
+}
+
+func (r *Reads) add(read journal.FailedRead) bool {
+	if _, known := r.failed[read.Place()]; known || len(r.failed) == maxPlaces {
+		return false
+	}
+	r.failed[read.Place()] = read
+	return true
+}
+
+func (r *Reads) check() {
+	for _, read := range r.Journal.TakeFailedReads() {
+		if r.add(read) {
+			r.unsaved = true
+			r.report(read, read.Err)
+		}
+	}
+	for place, read := range r.failed {
+		err := r.Journal.Repeat(read)
+		if _, early := errors.AsType[*journal.RangeError](err); early {
+			continue // a crash has cut the place off, and Raft's log writes it again
+		}
+		if errors.Is(err, journal.ErrUnknownRead) {
+			err = nil
+		}
+		r.report(read, err)
+		if err == nil {
+			delete(r.failed, place)
+			r.unsaved = true
+		}
+	}
+	if r.unsaved {
+		err := r.save()
+		r.unsaved = err != nil
+		r.Faults.Report(storagefault.Operation{Part: storagefault.Notes, Name: r.Path}, err)
+	}
+}
+
+func (r *Reads) report(read journal.FailedRead, err error) {
+	r.Faults.Report(storagefault.Operation{Part: storagefault.Journal, Name: read.Place()}, err)
+}
+
+// save writes the file, or removes it if no read fails.
+func (r *Reads) save() error {
+	if len(r.failed) == 0 {
+		if err := os.Remove(r.Path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	reads := slices.SortedFunc(maps.Values(r.failed), func(a, b journal.FailedRead) int { return strings.Compare(a.Place(), b.Place()) })
+	data, err := format.MarshalJSON(format.First, readsFile{reads})
+	if err != nil {
+		return err
+	}
+	return durable.Replace(r.Path, data, durable.Private)
+}

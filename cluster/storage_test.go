@@ -1,0 +1,213 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// awaitFault waits until a node has a fault in a part or has none, and until a peer knows that.
+func (c *committee) awaitFault(i int, part storagefault.Part, want bool) {
+	c.t.Helper()
+	c.eventuallyIn(time.Minute, fmt.Sprintf("the fault of %s is %v", part, want), func() error {
+		for _, p := range c.members[c.other(i)].Status().Peers {
+			has := slices.ContainsFunc(p.Status.Faults, func(f storagefault.Fault) bool { return f.Part == part && !f.Over })
+			if p.Name == c.name(i) && p.Reached && has == want {
+				return nil
+			}
+		}
+		return fmt.Errorf("it has %+v", c.members[i].Status().Faults)
+	})
+}
+
+func calmSnapshots(c *Config) {
+	calmRaft(c)
+	smallSnapshots(c)
+}
+
+// flip changes a byte of a file, or changes it back.
+func flip(t *testing.T, path string, at int) {
+	t.Helper()
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := []byte{0}
+	_, err = f.ReadAt(b, int64(at))
+	if err == nil {
+		_, err = f.WriteAt([]byte{b[0] ^ 1}, int64(at))
+	}
+	if err := errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// obstruct puts a file in the place of a directory. The returned function brings the directory back.
+func obstruct(t *testing.T, dir string) (undo func()) {
+	t.Helper()
+	if err := errors.Join(os.Rename(dir, dir+".away"), os.WriteFile(dir, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if err := errors.Join(os.Remove(dir), os.Rename(dir+".away", dir)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// One failed read makes a node unready. Time does not change that, only the right bytes do.
+func TestUnreadableJournalIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeOfSlowBlocks(t, 3, calmRaft).startAll()
+		i := c.other(c.leader())
+		o := c.must(i, c.deposit("soon unreadable"))[0].Outcome
+		c.awaitAgreement()
+		m := c.members[i]
+		record, err := m.journal.Outcome(o.Ordinal)
+		path := filepath.Join(m.dir.journal(), "outcomes", "0000000000.plain")
+		whole, failed := os.ReadFile(path)
+		if err := errors.Join(err, failed); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := m.Leaf(1 << 40); !errors.Is(err, ErrNoLeaf) {
+			t.Errorf("a leaf beyond the end: %v", err)
+		}
+		sleepInBubble(2 * storageCheck)
+		if faults := m.Status().Faults; faults != nil {
+			t.Errorf("after a bad request: %+v", faults)
+		}
+
+		flip(t, path, bytes.Index(whole, record))
+		if _, _, err := m.Outcome(o.ID); err == nil {
+			t.Fatal("a damaged outcome is read")
+		}
+		sleepInBubble(time.Minute)
+		c.awaitFault(i, storagefault.Journal, true)
+		if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "cannot be read") {
+			t.Errorf("ready: %v", err)
+		}
+		flip(t, path, bytes.Index(whole, record))
+		c.awaitFault(i, storagefault.Journal, false)
+		c.awaitReady(i)
+		if _, err := os.Stat(m.dir.unreadable()); err == nil {
+			t.Error("the list of failed reads stays")
+		}
+	})
+}
+
+// The Raft library only logs that it cannot take, send or store a snapshot.
+func TestFailingSnapshotsAreReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeOfSlowBlocks(t, 3, calmSnapshots).startAll()
+		leader := c.leader()
+		i := c.other(leader)
+		undo := obstruct(t, filepath.Join(c.nodeDir(i), "raft", "snapshots"))
+		for n := range 10 {
+			c.must(leader, c.deposit(fmt.Sprint("unsaved ", n)))
+		}
+		c.awaitFault(i, storagefault.TakenSnapshot, true)
+		sleepInBubble(minSnapshotPatience + 2*storageCheck)
+		if s := c.members[i].Status(); s.SnapshotOverdueMs == 0 || s.SnapshotLag < 10 || c.members[leader].Status().SnapshotOverdueMs != 0 {
+			t.Errorf("%d entries wait for %d ms", s.SnapshotLag, s.SnapshotOverdueMs)
+		}
+		undo()
+		c.awaitFault(i, storagefault.TakenSnapshot, false)
+
+		c.stop(i)
+		c.awaitSnapshot(leader, "missed")
+		c.awaitSnapshot(leader, "missed too")
+		kept := c.snapshots(leader)
+		flip(t, filepath.Join(filepath.Dir(kept[len(kept)-1]), snapshotState), 0)
+		blocked := filepath.Join(dataDir(c.nodeDir(i)).incoming(), "in the way")
+		c.prepare = func(int, *Node) {
+			if err := os.MkdirAll(blocked, 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.start(i)
+		c.awaitFault(leader, storagefault.StoredSnapshot, true)
+		c.awaitSnapshot(leader, "a whole one")
+		c.awaitFault(leader, storagefault.StoredSnapshot, false)
+		c.awaitFault(i, storagefault.ReceivedSnapshot, true)
+		if err := os.RemoveAll(filepath.Dir(blocked)); err != nil {
+			t.Fatal(err)
+		}
+		c.awaitFault(i, storagefault.ReceivedSnapshot, false)
+		c.awaitReady(i)
+	})
+}
+
+// The node writes the time of a backup as soon as it can.
+func TestSmallFilesAreWrittenAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeOfSlowBlocks(t, 3, calmRaft).startAll()
+		m := c.members[0]
+		if err := os.MkdirAll(filepath.Join(m.dir.lastBackup(), "in the way"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if m.RecordBackup() == nil {
+			t.Fatal("the backup is recorded")
+		}
+		c.awaitFault(0, storagefault.Notes, true)
+		if err := os.RemoveAll(m.dir.lastBackup()); err != nil {
+			t.Fatal(err)
+		}
+		c.awaitFault(0, storagefault.Notes, false)
+		if m.Status().BackupAt == 0 {
+			t.Error("the backup is forgotten")
+		}
+	})
+}
+
+// An auditor is late when it is stuck or has stopped, but not while it waits for its journal.
+func TestAuditorReportsItsLag(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	h.commands(h.c.deposits("audited", 3)...)
+	synctest.Test(t, func(t *testing.T) {
+		proceed := make(chan struct{})
+		a := &auditor{
+			leafFollower: leafFollower{replica: h.r, share: 1}, path: filepath.Join(t.TempDir(), "audited"), every: time.Minute,
+			onCompared: func(error) { <-proceed },
+		}
+		after := func(d time.Duration) Status {
+			sleepInBubble(d)
+			synctest.Wait()
+			s := Status{TreeSize: h.view().TreeSize()}
+			a.describe(&s)
+			return s
+		}
+		setGap := func(gap *journalGap) {
+			h.r.mu.Lock()
+			defer h.r.mu.Unlock()
+			h.r.setGap(gap)
+		}
+		setGap(&journalGap{})
+		go a.run(t.Context())
+		if s := after(time.Hour); s.AuditLateMs != 0 || s.AuditLag != s.TreeSize {
+			t.Errorf("without a journal: %d ms, %d leaves", s.AuditLateMs, s.AuditLag)
+		}
+		setGap(nil)
+		if s := after(time.Hour); s.AuditLateMs < (50 * time.Minute).Milliseconds() {
+			t.Errorf("stuck: %d ms", s.AuditLateMs)
+		}
+		close(proceed)
+		if s := after(time.Hour); s.AuditLateMs != 0 || s.AuditLag != 0 || s.AuditStopped {
+			t.Errorf("working: %+v", s)
+		}
+		h.view().Ledger().Post([]treasury.Leg{{From: treasury.External("BLOCK"), To: "payer/city", Amount: fsm.Amount{Lo: 1}}})
+		if s := after(time.Hour); !s.AuditStopped {
+			t.Errorf("after an error: %+v", s)
+		}
+	})
+}
