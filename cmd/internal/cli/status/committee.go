@@ -25,6 +25,7 @@ type committeeStatus struct {
 	Finalises       bool            `json:"finalises"`
 	Conditions      []api.Condition `json:"conditions"` // as the nodes see them
 	Worries         []string        `json:"worries"`    // what the answers of all nodes show besides
+	Joining         []joiningNode   `json:"joining,omitempty"`
 
 	newest *api.Status // the answer of the node with the highest log entry
 	silent []string    // active nodes that are not alive
@@ -52,6 +53,7 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	}
 	newest := newestOf(nodes)
 	out.newest = newest.Status
+	out.Joining = explainJoining(nodes)
 	for _, m := range newest.members {
 		switch {
 		case m.Standing != "active":
@@ -134,15 +136,16 @@ func (s committeeStatus) worries(nodes []*nodeStatus) []string {
 	}
 	for _, n := range nodes {
 		if n.Status == nil {
-			add(departure(nodes, n) == "" && !s.has(n.label(), "node_silent"), "%s does not answer: %s", n.label(), n.Error)
+			explained := n.joining || departure(nodes, n) != "" || s.has(n.label(), "node_silent")
+			add(!explained, "%s does not answer: %s", n.label(), n.Error)
 			continue
 		}
 		add(!n.Status.Ready, "%s is not ready: %s", n.Status.Node, strings.Join(n.Status.Reasons, "; "))
 		behind := s.newest.Index - n.Status.Index
-		add(uint64(behind) > lagTolerance, "%s is %s log entries behind", n.Status.Node, phrase.Number(uint64(behind)))
+		add(n.Status.Ready && uint64(behind) > lagTolerance, "%s is %s log entries behind", n.Status.Node, phrase.Number(uint64(behind)))
 		add(n.clockOff() > clockTolerance && !s.has(n.Status.Node, "clock_off"), "The clock of %s differs from this machine's by %s: one of them is wrong", n.Status.Node, phrase.Duration(n.clockOff().Milliseconds()))
 	}
-	return list
+	return append(list, unreadyPeers(nodes)...)
 }
 
 // has reports whether a node has a condition, which says more than a worry.

@@ -76,14 +76,23 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
 		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
 		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
-		fmt.Fprintf(&b, "reserve  "+gap+"%s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
+		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
+		for _, j := range s.Joining {
+			fmt.Fprintf(&b, "joining  "+gap+"%s: %s\n", j.Node, j.Progress)
+		}
+		b.WriteString("\n")
 	}
 	rows := [][]string{{"node", "role", "ready", "entry", "lag", "leaves", "final", "clock", "disk free", "up", "version"}}
 	if s.DigestsEqual != nil {
 		rows[0] = append(rows[0], "state digest")
 	}
 	for _, n := range s.Nodes {
-		rows = append(rows, s.row(n))
+		if !n.joining || n.Node != "" && !s.joins(n.Node) { // a replaced node may have had the same address
+			rows = append(rows, s.row(n))
+		}
+	}
+	for _, j := range s.Joining {
+		rows = append(rows, []string{j.Node, "joining"})
 	}
 	b.WriteString(nodeTable(rows, width))
 	switch {
@@ -94,6 +103,11 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 		b.WriteString("\nTHE STATES DIFFER.\n")
 	}
 	return b.String()
+}
+
+// joins reports whether a node is among those that join.
+func (s committeeStatus) joins(node string) bool {
+	return slices.ContainsFunc(s.Joining, func(j joiningNode) bool { return j.Node == node })
 }
 
 // nodeTable aligns the rows of the nodes. If they are too wide, the columns from the clock on form a second table.

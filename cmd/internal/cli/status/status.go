@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -30,6 +31,7 @@ func Command() *cli.Command {
 		Description: `Queries every current node. First comes what needs somebody: since when, who can act and the
 next command. Then the screen shows whether the cluster accepts commands (commits) and whether
 their outcomes become final (finalises), and the lag, clock, disk and version of each node.
+A node that joins the committee is shown with its progress, as the members report it.
 
 --watch repeats this until you press Ctrl-C. --digests also compares the state of the
 nodes: after the same log entry all of them must have the same state.
@@ -67,6 +69,9 @@ type nodeStatus struct {
 	responded bool            // to the last query
 	inbox     client.Inbox    // commands that wait for signatures; empty without a key that reads them
 	refused   *client.Refused // the node answered, but refused the key
+
+	unproven string // the name that the server states, if no policy chain proves a member with it
+	joining  bool   // a node joins at this address
 }
 
 // clusterStatus is the output of status. DigestsEqual is absent if the states could not be
@@ -189,9 +194,15 @@ func (p *statusPoller) round(ctx context.Context, within time.Duration, nodes []
 // opens the connection, so that the second request measures the network delay only.
 func (n *nodeStatus) query(ctx context.Context) {
 	n.Status, n.ClockMs, n.Error, n.Conditions, n.refused = nil, nil, "", nil, nil
+	n.unproven = ""
 	var committee api.Nodes
 	proven, err := n.node.GetFrom(ctx, string(api.GetNodes), nil, &committee)
 	n.responded = proven != ""
+	if unknown, ok := errors.AsType[*api.UnknownNodeError](err); ok {
+		n.unproven = unknown.Node
+		n.Error = unprovenError(unknown.Node)
+		return
+	}
 	if err != nil {
 		n.Error = words.Reason(err)
 		return
@@ -228,7 +239,7 @@ func (n *nodeStatus) query(ctx context.Context) {
 }
 
 // newMembers returns the members that joined after the genesis. With --api, only the nodes
-// named there are queried.
+// named there are queried. A node that is still joining has no proven key, so it is not queried.
 func (p *statusPoller) newMembers() []*nodeStatus {
 	if p.c.IsSet("api") {
 		return nil
@@ -240,7 +251,7 @@ func (p *statusPoller) newMembers() []*nodeStatus {
 	var found []*nodeStatus
 	for _, n := range p.nodes {
 		for _, m := range n.members {
-			if known[m.APIAddress] || m.Standing == "retired" {
+			if known[m.APIAddress] || m.Standing != fsm.Active {
 				continue
 			}
 			known[m.APIAddress] = true
