@@ -21,6 +21,7 @@ type layer struct {
 // layers are all layers, the lowest first.
 var layers = [][]layer{
 	{{path: "internal/durable", what: "files that survive a power cut"}},
+	{{path: "internal/dryrun", what: "openings that change no file"}},
 	{{path: "internal/testdisk", what: "the free space that tests give the program"}},
 	{{path: "internal/loopback", what: "the addresses of local servers"}},
 	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
