@@ -51,7 +51,7 @@ func (h *history) check(err error) {
 
 func (h *history) open() {
 	var err error
-	h.j, err = open(h.dir, tiny, false)
+	h.j, err = open(h.dir, tiny, writing)
 	h.check(err)
 }
 

@@ -48,7 +48,7 @@ func finishBackground(t testing.TB, j *Journal) {
 
 // damaged opens and verifies a journal, and returns the error.
 func damaged(dir string) error {
-	j, err := open(dir, tiny, true)
+	j, err := open(dir, tiny, reading)
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func TestEveryMissingFileIsNamed(t *testing.T) {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
-		_, err = open(dir, tiny, false)
+		_, err = open(dir, tiny, writing)
 		d, ok := errors.AsType[*DamagedError](err)
 		if !ok || d.File == "" || !strings.HasPrefix(name, d.File) {
 			t.Errorf("%s removed: %v", name, err)

@@ -49,8 +49,8 @@
 // Blocks follow one another without gaps, so a checksum covers every byte of the file.
 //
 // Hashes: a hash is at byte 32 x tlog.StoredHashIndex(level, n). Hashes have no checksum,
-// because they can be computed from the leaves: Verify does so, and a proof is checked
-// against the root before it is returned.
+// because they can be computed from the leaves: Verify does so, and Open for the last
+// segment. Proofs and tiles are checked before they are returned.
 //
 // Run:
 //
@@ -79,7 +79,7 @@
 // Open restores exactly the state that the mark describes. It cuts off records and hashes
 // beyond the mark, and removes plain segments, runs and temporary files that the mark does
 // not cover. Replay of Raft's log writes them again. So Open never has to guess which of
-// the writes before a crash reached the disk.
+// the writes before a crash reached the disk. [OpenDryRun] does the same in memory.
 //
 // Two rules make this possible:
 //

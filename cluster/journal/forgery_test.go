@@ -119,7 +119,7 @@ func TestOldMarkIsNoticed(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, markName), old, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err = open(dir, tiny, false)
+	_, err = open(dir, tiny, writing)
 	wantDamage(t, err, markName, "an older one put back")
 }
 
@@ -137,7 +137,7 @@ func TestWrongEdgeIsNotOpened(t *testing.T) {
 		if err := os.WriteFile(path, altered, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := open(dir, tiny, false)
+		_, err := open(dir, tiny, writing)
 		wantDamage(t, err, hashesName, "stored hash %d", at)
 	}
 }
@@ -164,7 +164,7 @@ func TestSwappedRecordsAreNamed(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err = open(dir, tiny, false)
+	_, err = open(dir, tiny, writing)
 	if d, ok := errors.AsType[*DamagedError](err); !ok || d.Index != 2 {
 		t.Errorf("swapped records 2 and 5: %v", err)
 	}

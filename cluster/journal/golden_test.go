@@ -33,7 +33,7 @@ func TestGoldenJournal(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	j, err := open(goldenDir, tiny, true)
+	j, err := open(goldenDir, tiny, reading)
 	if err != nil {
 		t.Fatal(err)
 	}

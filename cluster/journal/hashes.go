@@ -16,7 +16,7 @@ const maxGap = 4096
 
 // A hashFile is the flat file of tlog's stored hashes.
 type hashFile struct {
-	file *os.File
+	file storage
 	buf  []byte // scratch memory of the writer
 }
 

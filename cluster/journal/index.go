@@ -262,11 +262,11 @@ func (ix *index) loadGeneration(file string) error {
 	return nil
 }
 
-// removeBeyond removes the files that the mark does not name.
-func (ix *index) removeBeyond(m mark) error {
-	entries, err := os.ReadDir(ix.dir)
+// leftovers returns the files that the mark does not name.
+func (ix *index) leftovers(m mark) (paths []string, err error) {
+	entries, err := readDir(ix.dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, e := range entries {
 		name := e.Name()
@@ -276,10 +276,8 @@ func (ix *index) removeBeyond(m mark) error {
 			isRun && slices.ContainsFunc(m.runs, func(r markRun) bool { return r.number == number })
 		isTemp := filepath.Ext(name) == tempSuffix
 		if (isRun || isGen || isTemp) && !named {
-			if err := os.Remove(filepath.Join(ix.dir, name)); err != nil {
-				return err
-			}
+			paths = append(paths, filepath.Join(ix.dir, name))
 		}
 	}
-	return nil
+	return paths, nil
 }

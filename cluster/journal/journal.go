@@ -17,11 +17,11 @@ import (
 // A Journal is an open journal. See the package documentation for its guarantees and
 // for the methods that may run concurrently.
 type Journal struct {
-	dir      string
-	readOnly bool
-	lock     *os.File
-	codec    *codec
-	failure  failure
+	dir     string
+	access  access
+	lock    *os.File
+	codec   *codec
+	failure failure
 
 	failedReads failedReads
 
@@ -41,6 +41,10 @@ type Journal struct {
 	closed  bool // guarded by syncing
 
 	workers workers
+
+	// The opening found these beyond the mark.
+	tornTail  bool
+	leftovers []string
 }
 
 // Size returns the number of leaves.
@@ -146,6 +150,9 @@ func (j *Journal) Put(key Key, value uint64) error {
 	if err := j.writable(); err != nil {
 		return err
 	}
+	if j.access == dryRunning {
+		return nil
+	}
 	return j.index.put(key, value)
 }
 
@@ -178,7 +185,7 @@ func (j *Journal) Outcomes(from, to uint64, fn func(n uint64, record []byte) err
 
 // writable returns an error if the journal is read-only, closed or failed.
 func (j *Journal) writable() error {
-	if j.readOnly {
+	if j.access == reading {
 		return ErrReadOnly
 	}
 	return j.failure.get()
@@ -211,7 +218,7 @@ func (j *Journal) SyncWithProgress(begin func(step string)) error {
 	if j.closed {
 		return ErrClosed
 	}
-	if err := j.writable(); err != nil {
+	if err := j.writable(); err != nil || j.access == dryRunning {
 		return err
 	}
 	if err := j.sync(begin); err != nil {
@@ -224,7 +231,7 @@ func (j *Journal) SyncWithProgress(begin func(step string)) error {
 // A syncWork lists the data that a sync must make durable before it writes the mark.
 type syncWork struct {
 	mark  mark // without the index
-	files []*os.File
+	files []storage
 	dirs  []string
 	index indexCapture
 }
@@ -235,7 +242,7 @@ func (j *Journal) captureSync() syncWork {
 	defer j.write.Unlock()
 	w := syncWork{
 		mark:  mark{leaves: j.Size(), outcomes: j.OutcomeCount(), root: j.edge.Root()},
-		files: []*os.File{j.hashes.file},
+		files: []storage{j.hashes.file},
 	}
 	for _, q := range j.sequences() {
 		dirty, newFiles := q.takeDirty()
@@ -284,7 +291,7 @@ func (j *Journal) sync(begin func(step string)) error {
 
 // Close syncs the journal, unless a write failed before, and closes all files. It waits
 // for background work that has begun; the next Open starts the rest.
-func (j *Journal) Close() error { return j.close(!j.readOnly) }
+func (j *Journal) Close() error { return j.close(j.access == writing) }
 
 // Discard closes the journal without a sync. The next Open removes everything that was written since the last one.
 func (j *Journal) Discard() error { return j.close(false) }

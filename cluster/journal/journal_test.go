@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/fsm/proof"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // tiny is a layout that reaches every boundary within a few hundred records.
@@ -50,7 +51,7 @@ func rootOf(n uint64) tlog.Hash {
 
 func openTiny(t testing.TB, dir string) *Journal {
 	t.Helper()
-	j, err := open(dir, tiny, false)
+	j, err := open(dir, tiny, writing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +220,7 @@ func TestOneWriter(t *testing.T) {
 	dir := t.TempDir()
 	j := openTiny(t, dir)
 	fill(t, j, 40)
-	if _, err := open(dir, tiny, false); !errors.Is(err, ErrLocked) {
+	if _, err := open(dir, tiny, writing); !errors.Is(err, ErrLocked) {
 		t.Errorf("a second writer got %v", err)
 	}
 	mustClose(t, j)
@@ -240,7 +241,7 @@ func TestOneWriter(t *testing.T) {
 
 func TestReadOnlyBesideAWriter(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := open(dir, tiny, true); !errors.Is(err, os.ErrNotExist) {
+	if _, err := open(dir, tiny, reading); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("reading an empty directory: %v", err)
 	}
 	j := openTiny(t, dir)
@@ -249,7 +250,7 @@ func TestReadOnlyBesideAWriter(t *testing.T) {
 		t.Fatal(err)
 	}
 	fill(t, j, 90)
-	r, err := open(dir, tiny, true)
+	r, err := open(dir, tiny, reading)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
@@ -18,7 +19,7 @@ import (
 // restores the state of the last mark; see Recovery in the package documentation.
 // Damage below the mark is a [*DamagedError]. If another process has the journal open
 // for writing, the error is [ErrLocked].
-func Open(dir string) (*Journal, error) { return open(dir, production, false) }
+func Open(dir string) (*Journal, error) { return open(dir, production, writing) }
 
 // OpenReadOnly opens a journal up to its last mark and changes nothing in it. Another
 // process may write to the journal at the same time; its later marks are not seen.
@@ -27,24 +28,24 @@ func OpenReadOnly(dir string) (*Journal, error) {
 	// remove them. The next try then reads the new mark.
 	const tries = 5
 	for try := 1; ; try++ {
-		j, err := open(dir, production, true)
+		j, err := open(dir, production, reading)
 		if err == nil || try == tries || !errors.Is(err, fs.ErrNotExist) {
 			return j, err
 		}
 	}
 }
 
-func open(dir string, lay layout, readOnly bool) (_ *Journal, err error) {
+func open(dir string, lay layout, how access) (_ *Journal, err error) {
 	codec, err := newCodec()
 	if err != nil {
 		return nil, err
 	}
-	j := &Journal{dir: dir, readOnly: readOnly, codec: codec}
+	j := &Journal{dir: dir, access: how, codec: codec}
 	cache := newBlockCache(lay.cacheBytes)
 	j.leaves = &sequence{kind: kindLeaves, name: "leaves", lay: lay, codec: codec, cache: cache}
 	j.outcomes = &sequence{kind: kindOutcomes, name: "outcomes", lay: lay, codec: codec, cache: cache}
 	for _, q := range j.sequences() {
-		q.dir = filepath.Join(dir, q.name)
+		q.dir, q.access = filepath.Join(dir, q.name), how
 		q.failed = &j.failedReads
 	}
 	j.index = newIndex(filepath.Join(dir, indexName), lay, &j.failure)
@@ -59,12 +60,24 @@ func open(dir string, lay layout, readOnly bool) (_ *Journal, err error) {
 	if err := j.load(); err != nil {
 		return nil, err
 	}
-	if !readOnly {
-		if err := j.removeBeyond(); err != nil {
+	if how == reading {
+		return j, nil
+	}
+	if err := j.verifyNewest(); err != nil {
+		return nil, err
+	}
+	if err := j.findLeftovers(); err != nil {
+		return nil, err
+	}
+	if how == dryRunning {
+		return j, nil
+	}
+	for _, path := range j.leftovers {
+		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
-		j.startWorkers()
 	}
+	j.startWorkers()
 	return j, nil
 }
 
@@ -86,7 +99,7 @@ func (j *Journal) claim() error {
 	if err := CheckVersions(j.dir); err != nil {
 		return err
 	}
-	if j.readOnly {
+	if j.access == reading {
 		_, exists, err := readMark(j.dir)
 		if err == nil && !exists {
 			err = fmt.Errorf("there is no journal in %s: %w", j.dir, fs.ErrNotExist)
@@ -94,9 +107,12 @@ func (j *Journal) claim() error {
 		return err
 	}
 	for _, d := range []string{j.dir, j.leaves.dir, j.outcomes.dir, j.index.dir} {
-		if err := os.MkdirAll(d, 0o700); err != nil {
+		if err := (dryrun.Disk{Dry: j.access == dryRunning}).MkdirAll(d); err != nil {
 			return err
 		}
+	}
+	if j.access == dryRunning {
+		return nil
 	}
 	var err error
 	if j.lock, err = lockDir(j.dir); err != nil {
@@ -108,23 +124,31 @@ func (j *Journal) claim() error {
 	}
 	// The empty mark comes before every other file. From here on a journal without a
 	// mark is damaged.
-	var empty proof.Edge
-	if err := durable.Replace(filepath.Join(j.dir, markName), mark{root: empty.Root()}.format(), durable.Private); err != nil {
+	if err := durable.Replace(filepath.Join(j.dir, markName), emptyMark().format(), durable.Private); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(j.dir))
 }
 
+func emptyMark() mark {
+	var empty proof.Edge
+	return mark{root: empty.Root()}
+}
+
 // load opens the files up to the mark.
 func (j *Journal) load() error {
 	var err error
-	if j.marked, _, err = readMark(j.dir); err != nil {
+	var exists bool
+	if j.marked, exists, err = readMark(j.dir); err != nil {
 		return err
 	}
-	if err := j.leaves.load(j.marked.leaves, j.readOnly); err != nil {
+	if !exists { // in a dry run
+		j.marked = emptyMark()
+	}
+	if err := j.leaves.load(j.marked.leaves); err != nil {
 		return err
 	}
-	if err := j.outcomes.load(j.marked.outcomes, j.readOnly); err != nil {
+	if err := j.outcomes.load(j.marked.outcomes); err != nil {
 		return err
 	}
 	if err := j.loadHashes(); err != nil {
@@ -137,39 +161,35 @@ func (j *Journal) load() error {
 // hashes on the right border of the tree. Their root must be the root in the mark.
 func (j *Journal) loadHashes() error {
 	path := filepath.Join(j.dir, hashesName)
-	mode := os.O_RDWR
-	if j.readOnly {
-		mode = os.O_RDONLY
-	} else if j.marked.leaves == 0 {
-		mode |= os.O_CREATE
+	flag := 0
+	if j.marked.leaves == 0 {
+		flag = os.O_CREATE
 	}
-	f, err := os.OpenFile(path, mode, 0o600)
+	f, err := j.access.openFile(path, flag)
 	if err != nil {
-		if j.readOnly && j.marked.leaves == 0 && errors.Is(err, fs.ErrNotExist) {
-			return nil // a new journal has no hashes yet, and nobody can request any
-		}
 		return (&DamagedError{File: hashesName, Problem: "the file cannot be opened", Err: err}).orAccess()
 	}
 	j.hashes = &hashFile{file: f}
-	if mode&os.O_CREATE != 0 {
+	if j.marked.leaves == 0 && j.access == writing {
 		// The file's name must be durable before a mark counts its first hash.
 		if err := durable.SyncDir(j.dir); err != nil {
 			return err
 		}
 	}
-	info, err := f.Stat()
-	if err != nil {
+	var have int64
+	if info, err := os.Stat(path); err == nil {
+		have = info.Size()
+	} else if j.marked.leaves > 0 {
 		return err
 	}
 	size := tlog.StoredHashCount(int64(j.marked.leaves)) * tlog.HashSize
-	if info.Size() < size {
-		_, leaf := tlog.SplitStoredHashIndex(info.Size() / tlog.HashSize)
+	if have < size {
+		_, leaf := tlog.SplitStoredHashIndex(have / tlog.HashSize)
 		return &DamagedError{File: hashesName, Problem: "the file ends before the mark", Index: uint64(leaf)}
 	}
-	if !j.readOnly {
-		if err := f.Truncate(size); err != nil {
-			return err
-		}
+	j.tornTail = have > size
+	if err := f.Truncate(size); err != nil {
+		return err
 	}
 	return j.loadEdge()
 }
@@ -200,12 +220,36 @@ func edgeIndexes(size uint64) []int64 {
 	return indexes
 }
 
-func (j *Journal) removeBeyond() error {
-	if err := j.leaves.removeBeyond(j.marked.leaves); err != nil {
-		return err
+// verifyNewest compares the leaves of the last segment with their stored hashes, which have no checksum. A replay and the
+// next signatures need these hashes, so their damage would end the node soon, with an error that names no file.
+func (j *Journal) verifyNewest() error {
+	size := j.Size()
+	_, err := j.verifySegment(size-size%j.leaves.lay.segment, size)
+	return err
+}
+
+// findLeftovers lists the files that the mark does not cover.
+func (j *Journal) findLeftovers() error {
+	for _, q := range j.sequences() {
+		paths, err := q.leftovers()
+		if err != nil {
+			return err
+		}
+		j.leftovers = append(j.leftovers, paths...)
 	}
-	if err := j.outcomes.removeBeyond(j.marked.outcomes); err != nil {
-		return err
+	paths, err := j.index.leftovers(j.marked)
+	j.leftovers = append(j.leftovers, paths...)
+	return err
+}
+
+// Recovered reports whether the opening found leaves or files beyond the mark, as a crash leaves them. [Open] removes them.
+func (j *Journal) Recovered() bool { return j.tornTail || len(j.leftovers) > 0 }
+
+// readDir lists a directory of the journal. A dry run has not created a missing one.
+func readDir(dir string) ([]os.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
 	}
-	return j.index.removeBeyond(j.marked)
+	return entries, err
 }

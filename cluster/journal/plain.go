@@ -20,7 +20,7 @@ const (
 // look only at elements below the sequence's published count, and the atomic load of
 // that count orders them after the writer.
 type plain struct {
-	file  *os.File
+	file  storage
 	name  string // relative to the journal, for errors
 	first uint64
 	ends  []uint32 // ends[i] is the file offset behind record i of the segment
@@ -35,12 +35,12 @@ func plainHeader(kind byte, first uint64) []byte {
 	return order.AppendUint64(h, first)
 }
 
-func createPlain(path, name string, kind byte, first, records uint64) (*plain, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+func createPlain(how access, path, name string, kind byte, first, records uint64) (*plain, error) {
+	f, err := how.openFile(path, os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := f.Write(plainHeader(kind, first)); err != nil {
+	if _, err := f.WriteAt(plainHeader(kind, first), 0); err != nil {
 		f.Close()
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func createPlain(path, name string, kind byte, first, records uint64) (*plain, e
 
 // openPlain reads and checks the first want records of an existing file. It ignores the
 // rest of the file.
-func openPlain(f *os.File, name string, kind byte, first, records uint64, want int) (*plain, error) {
+func openPlain(f storage, name string, kind byte, first, records uint64, want int) (*plain, error) {
 	p := &plain{file: f, name: name, first: first, ends: make([]uint32, records)}
 	r := bufio.NewReaderSize(io.NewSectionReader(f, 0, 1<<62), 1<<20)
 	header := make([]byte, plainHeaderSize)

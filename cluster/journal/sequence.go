@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -22,6 +21,7 @@ type sequence struct {
 	kind   byte
 	name   string // name of the directory, also used in errors
 	dir    string
+	access access
 	lay    layout
 	codec  *codec
 	cache  *blockCache
@@ -103,7 +103,7 @@ func (q *sequence) open(i uint64) (*segment, error) {
 	if number < uint64(len(segments)) {
 		return segments[number], nil
 	}
-	file, err := createPlain(filepath.Join(q.dir, numbered(number, plainSuffix)),
+	file, err := createPlain(q.access, filepath.Join(q.dir, numbered(number, plainSuffix)),
 		q.relative(number, plainSuffix), q.kind, number*q.lay.segment, q.lay.segment)
 	if err != nil {
 		return nil, err
@@ -172,7 +172,7 @@ func (q *sequence) readFailed(from, to uint64, err error) error {
 
 // takeDirty returns the files that a sync must flush, and whether the directory needs a
 // sync too. The caller holds the writer's lock.
-func (q *sequence) takeDirty() (files []*os.File, dir bool) {
+func (q *sequence) takeDirty() (files []storage, dir bool) {
 	for _, s := range q.all() {
 		// A dirty segment is above the mark, so nothing seals it meanwhile.
 		if s.dirty {
@@ -209,10 +209,10 @@ func (q *sequence) close() error {
 }
 
 // load opens the segments of the first count records.
-func (q *sequence) load(count uint64, readOnly bool) error {
+func (q *sequence) load(count uint64) error {
 	for number := range (count + q.lay.segment - 1) / q.lay.segment {
 		want := min(q.lay.segment, count-number*q.lay.segment)
-		s, err := q.loadSegment(number, int(want), readOnly)
+		s, err := q.loadSegment(number, int(want))
 		if err != nil {
 			return err
 		}
@@ -224,7 +224,7 @@ func (q *sequence) load(count uint64, readOnly bool) error {
 }
 
 // loadSegment opens a segment of which the mark covers want records.
-func (q *sequence) loadSegment(number uint64, want int, readOnly bool) (*segment, error) {
+func (q *sequence) loadSegment(number uint64, want int) (*segment, error) {
 	s := &segment{number: number}
 	// A writer may seal the segment between the first two tries of a read-only journal.
 	// So this tries the sealed file again if the plain one is gone.
@@ -234,7 +234,7 @@ func (q *sequence) loadSegment(number uint64, want int, readOnly bool) (*segment
 		if suffix == sealedSuffix {
 			s.sealed, err = openSealed(path, name, q.kind, number*q.lay.segment, q.lay, q.codec)
 		} else {
-			s.plain, err = q.loadPlain(path, name, number, want, readOnly)
+			s.plain, err = q.loadPlain(path, name, number, want)
 		}
 		if err == nil {
 			return s, nil
@@ -246,17 +246,13 @@ func (q *sequence) loadSegment(number uint64, want int, readOnly bool) (*segment
 	return nil, &DamagedError{File: q.relative(number, ""), Problem: "the segment has neither a plain nor a sealed file", Index: number * q.lay.segment}
 }
 
-func (q *sequence) loadPlain(path, name string, number uint64, want int, readOnly bool) (*plain, error) {
-	mode := os.O_RDWR
-	if readOnly {
-		mode = os.O_RDONLY
-	}
-	f, err := os.OpenFile(path, mode, 0)
+func (q *sequence) loadPlain(path, name string, number uint64, want int) (*plain, error) {
+	f, err := q.access.openFile(path, 0)
 	if err != nil {
 		return nil, err
 	}
 	p, err := openPlain(f, name, q.kind, number*q.lay.segment, q.lay.segment, want)
-	if err == nil && !readOnly {
+	if err == nil {
 		err = f.Truncate(p.end(want - 1))
 	}
 	if err != nil {
@@ -266,13 +262,14 @@ func (q *sequence) loadPlain(path, name string, number uint64, want int, readOnl
 	return p, nil
 }
 
-// removeBeyond removes the files that a crash left: temporary files, plain segments
+// leftovers returns the files that a crash left: temporary files, plain segments
 // beyond the mark, and plain files of segments that are sealed.
-func (q *sequence) removeBeyond(count uint64) error {
-	entries, err := os.ReadDir(q.dir)
+func (q *sequence) leftovers() (paths []string, err error) {
+	entries, err := readDir(q.dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	count := q.marked.Load()
 	known := (count + q.lay.segment - 1) / q.lay.segment
 	for _, e := range entries {
 		plain, isPlain := parseNumbered(e.Name(), plainSuffix)
@@ -280,12 +277,10 @@ func (q *sequence) removeBeyond(count uint64) error {
 		_, isTemp := parseNumbered(e.Name(), sealedSuffix+tempSuffix)
 		switch {
 		case isSealed && (sealed+1)*q.lay.segment > count:
-			return &DamagedError{File: markName, Problem: "it is older than " + filepath.Join(q.name, e.Name()), Index: count}
+			return nil, &DamagedError{File: markName, Problem: "it is older than " + filepath.Join(q.name, e.Name()), Index: count}
 		case isTemp, isPlain && plain >= known, isPlain && q.segments[plain].sealed != nil:
-			if err := os.Remove(filepath.Join(q.dir, e.Name())); err != nil {
-				return err
-			}
+			paths = append(paths, filepath.Join(q.dir, e.Name()))
 		}
 	}
-	return nil
+	return paths, nil
 }

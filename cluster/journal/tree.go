@@ -158,29 +158,54 @@ func (j *Journal) inTiles(level int, index uint64, width int) error {
 }
 
 // TileData returns a hash tile of c2sp.org/tlog-tiles with 1 to 256 hashes. It has
-// checked a full tile against the hash above it.
+// checked each of them against another stored hash or its leaf.
 func (j *Journal) TileData(level int, index uint64, width int) ([]byte, error) {
 	if err := j.inTiles(level, index, width); err != nil {
 		return nil, err
 	}
 	tile := tlog.Tile{H: tileHeight, L: level, N: int64(index), W: width}
 	data, err := tlog.ReadTileData(tile, j)
-	if err != nil || width < tileWidth {
-		return data, err
-	}
-	hashes := make([]tlog.Hash, tileWidth)
-	for i := range hashes {
-		hashes[i] = tlog.Hash(data[i*tlog.HashSize:])
-	}
-	above, err := j.ReadHashes([]int64{tlog.StoredHashIndex(tileHeight*(level+1), int64(index))})
 	if err != nil {
 		return nil, err
 	}
-	if proof.RootOf(hashes) != above[0] {
-		damage := &DamagedError{File: hashesName, Problem: "a tile does not have the hash above it", Index: index << (tileHeight * (level + 1))}
-		return nil, j.failedReads.add(FailedRead{Kind: readTile, Numbers: []uint64{uint64(level), index}}, damage)
+	hashes := make([]tlog.Hash, width)
+	for i := range hashes {
+		hashes[i] = tlog.Hash(data[i*tlog.HashSize:])
+	}
+	// The tile consists of complete subtrees, the largest first.
+	for first := index * tileWidth; len(hashes) > 0; {
+		count := 1 << (bits.Len(uint(len(hashes))) - 1)
+		want, err := j.rootAbove(tileHeight*level, first, count)
+		if err != nil {
+			return nil, err
+		}
+		if proof.RootOf(hashes[:count]) != want {
+			damage := &DamagedError{File: hashesName, Problem: "a tile does not fit the hashes around it", Index: first << (tileHeight * level)}
+			return nil, j.failedReads.add(FailedRead{Kind: readTile, Numbers: []uint64{uint64(level), index, uint64(width)}}, damage)
+		}
+		hashes = hashes[count:]
+		first += uint64(count)
 	}
 	return data, nil
+}
+
+// rootAbove returns the root of a complete subtree over count hashes of a level, without reading these hashes.
+func (j *Journal) rootAbove(level int, first uint64, count int) (tlog.Hash, error) {
+	var places []int64
+	switch height := bits.Len(uint(count)) - 1; {
+	case height > 0:
+		places = []int64{tlog.StoredHashIndex(level+height, int64(first>>height))}
+	case level > 0:
+		places = []int64{tlog.StoredHashIndex(level-1, int64(2*first)), tlog.StoredHashIndex(level-1, int64(2*first+1))}
+	default:
+		leaf, err := j.Leaf(first)
+		return tlog.RecordHash(leaf), err
+	}
+	hashes, err := j.ReadHashes(places)
+	if err != nil {
+		return tlog.Hash{}, err
+	}
+	return proof.RootOf(hashes), nil
 }
 
 // EntryBundle returns an entry bundle of c2sp.org/tlog-tiles: width leaves from number
