@@ -148,6 +148,13 @@ func (s *Signer) Sign(cp proof.Checkpoint, unixSeconds, applied uint64, tree Tre
 	return proof.Cosign(s.name, s.key, unixSeconds, cp), nil
 }
 
+// Check returns the error that Sign would return for a checkpoint's content. It signs and writes nothing.
+func (s *Signer) Check(cp proof.Checkpoint, tree Tree) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.allow(cp, tree)
+}
+
 // allow applies the signing rules of the package documentation.
 func (s *Signer) allow(cp proof.Checkpoint, tree Tree) error {
 	switch {

@@ -123,7 +123,7 @@ func TestStrangeBoltFilesAreRefused(t *testing.T) {
 			if err := db.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := readContent(path, digest{}, func(uint64, uint64) {}); !isDamage(err) || !strings.Contains(err.Error(), c.want) {
+			if _, err := readContent(Config{Path: path, Progress: func(uint64, uint64) {}}, digest{}); !isDamage(err) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v", err)
 			}
 		})

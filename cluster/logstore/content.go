@@ -20,6 +20,7 @@ type content struct {
 	// starts are the places in the log at which the generation of entries rises.
 	starts  []generationStart
 	decoder *codec.Decoder
+	memory  *raft.InmemStore // the entries, in a dry run
 }
 
 // A generationStart means that the entries from index on have this generation.
@@ -27,10 +28,14 @@ type generationStart struct{ index, generation uint64 }
 
 // readContent checks every page and every row of bolt's file. The content is empty if
 // the file is missing or has no bytes.
-func readContent(path string, store digest, progress func(checked, total uint64)) (*content, error) {
+func readContent(config Config, store digest) (*content, error) {
+	path := config.Path
 	c := &content{
 		store: store, settings: make(map[string]setting),
 		decoder: codec.NewDecoderBytes(nil, &codec.MsgpackHandle{}),
+	}
+	if config.DryRun {
+		c.memory = raft.NewInmemStore()
 	}
 	file, size, err := openBoltFile(path)
 	if err != nil {
@@ -43,7 +48,7 @@ func readContent(path string, store digest, progress func(checked, total uint64)
 	if size == 0 {
 		return c, nil
 	}
-	f := &boltFile{file: file, size: size, progress: progress}
+	f := &boltFile{file: file, size: size, progress: config.Progress}
 	if err := f.rows(c.setting, c.entry); err != nil {
 		if d, ok := errors.AsType[*DamagedError](err); ok {
 			d.Path = path
@@ -92,7 +97,7 @@ func (c *content) entry(r boltRow) (err error) {
 		c.starts = append(c.starts, generationStart{index, s.generation})
 	}
 	c.chain.append(index, s.sum)
-	return nil
+	return c.keepEntry(r.value)
 }
 
 // decode decodes an entry. It returns an error where the decoder panics.

@@ -103,6 +103,8 @@
 //  3. It reads all used pages of bolt's file without bolt, which would panic at a damaged one.
 //  4. It checks seals, chain and mark, and only then opens the file with bolt.
 //
+// A dry run ([Config.DryRun]) takes no lock, and keeps the checked entries in memory in place of bolt.
+//
 // A refused file stays unchanged, byte for byte. The check takes about 4 µs for an entry of
 // 1 KiB.
 //

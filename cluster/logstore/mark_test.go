@@ -125,7 +125,7 @@ func TestUnsyncedMarksSpareTheSyncedOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	property.Check(t, func(rt *rapid.T) {
-		f, m, err := openMark(path + markSuffix)
+		f, m, err := openMark(path+markSuffix, false)
 		if err != nil {
 			rt.Fatal(err)
 		}

@@ -28,6 +28,7 @@ const (
 // that mark survives a power cut during a write. Unsynced marks share the other slot.
 type markFile struct {
 	file     *os.File
+	dryRun   bool   // the file is neither locked nor written
 	number   uint64 // number of the newest mark
 	safe     int    // slot of the newest synced mark
 	safeLog  bool   // whether that mark records any entries
@@ -36,22 +37,26 @@ type markFile struct {
 
 // openMark locks a store and reads its newest valid mark. The operating system releases
 // the lock when the process ends.
-func openMark(path string) (*markFile, mark, error) {
+func openMark(path string, dryRun bool) (*markFile, mark, error) {
 	if err := CheckVersion(path); err != nil {
 		return nil, mark{}, err
 	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	mode, read := os.O_RDWR, lockAndRead
+	if dryRun {
+		mode, read = os.O_RDONLY, readNewest
+	}
+	f, err := os.OpenFile(path, mode, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, mark{}, &DamagedError{Path: path, Problem: "the mark is missing, and with it the record of this node's promises"}
 	}
 	if err != nil {
 		return nil, mark{}, fmt.Errorf("open raft's log: open the mark: %w", err)
 	}
-	m, safe, err := lockAndRead(f)
+	m, safe, err := read(f)
 	if err != nil {
 		return nil, mark{}, errors.Join(err, f.Close())
 	}
-	return &markFile{file: f, number: m.number, safe: safe}, m, nil
+	return &markFile{file: f, dryRun: dryRun, number: m.number, safe: safe}, m, nil
 }
 
 // CheckVersion returns an error if a newer release wrote the mark at a path, whose version is
@@ -79,8 +84,8 @@ func CheckVersion(markPath string) error {
 	})(markPath)
 }
 
-// InUse reports whether a process has the log at a path open. Its test of the lock lasts for
-// a moment in which no process can open the log.
+// InUse reports whether a process has the log at a path open. It holds a shared lock for
+// a moment, which only delays a process that opens the log.
 func InUse(path string) bool {
 	f, err := os.Open(path + markSuffix)
 	if err != nil {
@@ -91,14 +96,38 @@ func InUse(path string) bool {
 	return errors.Is(err, syscall.EWOULDBLOCK)
 }
 
+// lock takes the exclusive lock. It waits for shared locks, which are those of InUse, but not for another writer.
+func lock(f *os.File) error {
+	const pause = 5 * time.Millisecond
+	fd := int(f.Fd())
+	for waited := time.Duration(0); ; waited += pause {
+		err := syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB)
+		if !errors.Is(err, syscall.EWOULDBLOCK) || waited >= lockTimeout {
+			return err
+		}
+		if err := syscall.Flock(fd, syscall.LOCK_SH|syscall.LOCK_NB); err != nil {
+			return err
+		}
+		if err := syscall.Flock(fd, syscall.LOCK_UN); err != nil {
+			return err
+		}
+		<-time.After(pause)
+	}
+}
+
 func lockAndRead(f *os.File) (newest mark, slot int, err error) {
-	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	err = lock(f)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return mark{}, 0, ErrLocked
 	}
 	if err != nil {
 		return mark{}, 0, fmt.Errorf("open raft's log: lock the mark: %w", err)
 	}
+	return readNewest(f)
+}
+
+// readNewest returns the newest valid mark, and its slot.
+func readNewest(f *os.File) (newest mark, slot int, err error) {
 	if err := readFromDisk(f); err != nil {
 		return mark{}, 0, fmt.Errorf("open raft's log: sync the mark: %w", err)
 	}
@@ -127,7 +156,7 @@ func lockAndRead(f *os.File) (newest mark, slot int, err error) {
 func (f *markFile) write(m mark, sync bool) error {
 	m.number = f.number + 1
 	slot, err := m.slot()
-	if err != nil {
+	if err != nil || f.dryRun {
 		return err
 	}
 	at := (f.safe + 1) % slots

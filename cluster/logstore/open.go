@@ -35,6 +35,9 @@ type Config struct {
 	// returns the function to call at the end. With it the caller can detect a write
 	// that hangs. It may be nil.
 	Watch func(operation string) (end func())
+	// DryRun makes Open change no file and take no lock. The store then keeps all entries and
+	// later writes in memory.
+	DryRun bool
 
 	// Deprecated: use OnFailure. Without it, this function is called.
 	Fail func(error)
@@ -72,7 +75,7 @@ func Create(path string) error {
 
 // checkUnused returns an error if a log was written before.
 func checkUnused(path string) error {
-	f, m, err := openMark(path + markSuffix)
+	f, m, err := openMark(path+markSuffix, false)
 	if err != nil {
 		return err
 	}
@@ -98,7 +101,10 @@ func Open(c Config) (*Store, error) {
 	if c.Watch == nil {
 		c.Watch = func(string) func() { return func() {} }
 	}
-	file, m, err := openMark(c.Path + markSuffix)
+	if c.DryRun && isBeingWritten(c.Path) {
+		return nil, ErrLocked
+	}
+	file, m, err := openMark(c.Path+markSuffix, c.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +116,7 @@ func Open(c Config) (*Store, error) {
 }
 
 func openChecked(c Config, file *markFile, m mark) (*Store, error) {
-	found, err := readContent(c.Path, m.store, c.Progress)
+	found, err := readContent(c, m.store)
 	if err != nil {
 		return nil, err
 	}
@@ -125,6 +131,10 @@ func openChecked(c Config, file *markFile, m mark) (*Store, error) {
 		s.sets = max(s.sets, have.set)
 	}
 	s.failure.report = c.OnFailure
+	if c.DryRun {
+		s.bolt = memoryBackend{found.memory}
+		return s, nil
+	}
 	err = guard(func() (err error) { s.bolt, err = openBolt(c.Path); return err })
 	if _, broken := errors.AsType[*panicError](err); broken {
 		return nil, &DamagedError{Path: c.Path, Problem: "bolt cannot open it", Err: err}

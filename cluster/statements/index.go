@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -69,23 +70,71 @@ func Open(path, owner string) (x *Index, replaced, err error) {
 	return x, replaced, err
 }
 
-// CheckVersion returns an error if a newer release wrote the index at a path. It changes nothing,
-// and passes a file that is missing, damaged or in use.
-func CheckVersion(path string) error {
-	var header []byte
-	_ = guarded(func() error {
-		db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Nanosecond})
+// Inspect returns the results of [Open] without the index, and changes nothing. It passes a file that is in use.
+func Inspect(path, owner string) (replaced, err error) {
+	if err := CheckVersion(path); err != nil {
+		return nil, err
+	}
+	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+		return nil, nil
+	}
+	x := &Index{path: path, owner: owner}
+	err = view(path, true, x.claim)
+	if _, unusable := errors.AsType[*DamagedError](err); unusable {
+		return err, nil
+	}
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, nil
+	}
+	return nil, err
+}
+
+// view reads the file in one transaction, if no process writes it. It releases the file's lock also after a panic of
+// bbolt, which would otherwise keep a node from opening the file.
+func view(path string, withFreelist bool, read func(*bbolt.Tx) error) error {
+	var file *os.File
+	defer func() {
+		if file != nil {
+			_ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN) // it fails if bbolt has closed the file
+		}
+	}()
+	options := &bbolt.Options{ReadOnly: true, Timeout: time.Nanosecond, PreLoadFreelist: withFreelist, FreelistType: bbolt.FreelistMapType}
+	options.OpenFile = func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		file, err = os.OpenFile(name, flag, mode)
+		return file, err
+	}
+	return guarded(func() error {
+		db, err := openBolt(path, options)
 		if err != nil {
 			return err
 		}
 		defer func() { _ = db.Close() }()
-		return db.View(func(tx *bbolt.Tx) error {
-			if state := tx.Bucket(bucketState); state != nil {
-				value := state.Get([]byte("format"))
-				header = append(header, value[:min(len(value), format.MaxHeader)]...)
-			}
-			return nil
-		})
+		return db.View(read)
+	})
+}
+
+// openBolt opens the file with bbolt, and tells damage from other errors.
+func openBolt(path string, options *bbolt.Options) (*bbolt.DB, error) {
+	db, err := bbolt.Open(path, 0o600, options)
+	if _, system := errors.AsType[*fs.PathError](err); system || errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, fmt.Errorf("open the index of statements: %w", err)
+	}
+	if err != nil {
+		return nil, &DamagedError{err} // bbolt's error about the content, such as a file that is too short
+	}
+	return db, nil
+}
+
+// CheckVersion returns an error if a newer release wrote the index at a path. It changes nothing,
+// and passes a file that is missing, damaged or in use.
+func CheckVersion(path string) error {
+	var header []byte
+	_ = view(path, false, func(tx *bbolt.Tx) error {
+		if state := tx.Bucket(bucketState); state != nil {
+			value := state.Get([]byte("format"))
+			header = append(header, value[:min(len(value), format.MaxHeader)]...)
+		}
+		return nil
 	})
 	if err := format.CheckHeader(path, append(header, '\n'), formatPrefix, formatVersion); err != nil {
 		return fmt.Errorf("%w; or remove this file alone, and the node makes it again from the journal", err)
@@ -95,12 +144,9 @@ func CheckVersion(path string) error {
 
 // open opens the file, and creates it if there is none.
 func (x *Index) open() error {
-	db, err := bbolt.Open(x.path, 0o600, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType})
-	if _, system := errors.AsType[*fs.PathError](err); system || errors.Is(err, bolterrors.ErrTimeout) {
-		return fmt.Errorf("open the index of statements: %w", err)
-	}
+	db, err := openBolt(x.path, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType})
 	if err != nil {
-		return &DamagedError{err} // bbolt's error about the content, such as a file that is too short
+		return err
 	}
 	x.db = db
 	if err := db.Update(x.claim); err != nil {
@@ -128,6 +174,9 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	}
 	if name, _ := tx.Cursor().First(); name != nil {
 		return damaged("it names no format")
+	}
+	if !tx.Writable() {
+		return nil
 	}
 	if err := create(tx, want); err != nil {
 		return fmt.Errorf("create the index of statements: %w", err)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
@@ -35,6 +35,8 @@ type ServerConfig struct {
 	MLDSA bool
 	// Storage receives the result of each write. It may be nil.
 	Storage *storagefault.Set
+	// DryRun makes OpenServer change no file. Such a server must not serve.
+	DryRun bool
 }
 
 // A Server is a witness for other logs.
@@ -56,7 +58,7 @@ type knownLog struct {
 
 // OpenServer reads the checkpoints that the server has cosigned in earlier runs.
 func OpenServer(config ServerConfig) (*Server, error) {
-	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
+	if err := (dryrun.Disk{Dry: config.DryRun}).MkdirAll(config.Dir); err != nil {
 		return nil, fmt.Errorf("create the directory of witnessed logs: %w", err)
 	}
 	s := &Server{config: config, logs: map[string]*knownLog{}}
