@@ -156,6 +156,9 @@ func (n *Node) proveBase(base snapshot.Base, under cosign.FinalCheckpoint) (chai
 // fetchProof requests a proof from one peer after the other. The proof is verified, so
 // the peers need not be trusted.
 func (n *Node) fetchProof(size, old uint64, holds func(tlog.TreeProof) error) error {
+	if n.calls == nil {
+		return errNoPeers // the first state of an era is restored before the port is open
+	}
 	var failed []error
 	for _, peer := range n.members.peers() {
 		ctx, cancel := context.WithTimeout(context.Background(), proveTimeout)

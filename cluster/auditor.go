@@ -78,10 +78,7 @@ func (a *auditor) run(ctx context.Context) {
 			a.progressed()
 			continue
 		}
-		if root, err := a.replica.journal.Root(a.read); stated != nil && (short || err != nil || root != *stated) {
-			a.log.Warn(booksReplaced, "reason", "they belong to another journal")
-			a.books, a.read, a.saved, a.resumed = nil, 0, 0, 0
-		}
+		a.checkBooks(stated, view)
 		stated = nil
 		err := a.compare(ctx, view)
 		if errors.Is(err, ctx.Err()) && err != nil {
@@ -154,6 +151,18 @@ func (a *auditor) load() *tlog.Hash {
 	}
 	a.books, a.read, a.saved, a.resumed = saved.Books, saved.Leaves, saved.Leaves, saved.Leaves
 	return &saved.Root
+}
+
+// checkBooks drops the loaded books unless their leaves, which have the stated root, are those of a state.
+func (a *auditor) checkBooks(stated *tlog.Hash, view *fsm.View) {
+	if stated == nil {
+		return
+	}
+	root, err := a.replica.journal.Root(a.read)
+	if view.TreeSize() < a.read || err != nil || root != *stated {
+		a.log.Warn(booksReplaced, "reason", "they belong to another journal")
+		a.books, a.read, a.saved, a.resumed = nil, 0, 0, 0
+	}
 }
 
 // save writes the books. Without them the next start only has more to read.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
@@ -74,6 +75,9 @@ type Config struct {
 	Limits ratelimit.Table
 	// WitnessEvery has the least times between two checkpoints for outside witnesses. The default is a second.
 	WitnessEvery witness.Intervals
+	// DryRun makes New check the directory without changing it, without a lock and without a
+	// socket. [Node.DryRun] then takes the place of Run.
+	DryRun bool
 
 	// Only tests set these: dial connects to a peer's address, over TCP by default,
 	// idleTick is the interval between ticks of an idle cluster, and liarFor is how long a
@@ -121,9 +125,6 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Genesis == nil {
 		return c, errors.New("no genesis is given")
 	}
-	if len(c.NodeKey) != ed25519.PrivateKeySize || len(c.CosignerKey) != ed25519.PrivateKeySize {
-		return c, errors.New("the node key and the cosigner key must be Ed25519 private keys")
-	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -151,12 +152,18 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, defaultSnapshotInterval)
 	c.SnapshotThreshold = cmp.Or(c.SnapshotThreshold, defaultSnapshotThreshold)
+	if err := raft.ValidateConfig(raftConfig(c, "any", nil)); err != nil {
+		return c, fmt.Errorf("the settings of Raft: %w", err)
+	}
 	return c, nil
 }
 
 // identity finds this node by its keys and opens its copy of the log key. It requires
 // that all nodes have signed the genesis.
 func (c Config) identity() (genesis.Node, ed25519.PrivateKey, error) {
+	if len(c.NodeKey) != ed25519.PrivateKeySize || len(c.CosignerKey) != ed25519.PrivateKeySize {
+		return genesis.Node{}, nil, errors.New("the node key and the cosigner key must be Ed25519 private keys")
+	}
 	self, sealed, err := c.findNode()
 	if err != nil {
 		return genesis.Node{}, nil, err

@@ -71,20 +71,11 @@ func (c *consensus) openLocked() (*raftRun, error) {
 	}
 	run := &raftRun{notify: make(chan bool, notifyBuffer), stopped: make(chan struct{})}
 	config := c.newConfig(run.notify)
-	logs := &guardedLog{recentLog: &recentLog{LogStore: c.log}, floor: c.floor, term: c.term, guard: c.guard}
-	if c.guard != nil {
-		logs.chain = raftguard.NewChain(logs.recentLog, c.log)
-	}
-	store := newSnapshotStore(c.snapshots, logs, c.replica, c.incoming)
-	if err := store.fitLog(); err != nil {
+	store, err := c.openStores()
+	if err != nil {
 		return nil, err
 	}
-	if c.guard != nil {
-		if err := errors.Join(logs.chain.Open(c.term()), store.openChain()); err != nil {
-			return nil, err
-		}
-		c.guard.UseChain(logs.chain)
-	}
+	logs := store.log
 	transport := c.newTransport()
 	if t, ok := transport.(interface{ Stop() }); ok {
 		run.stop = t.Stop
@@ -110,6 +101,25 @@ func (c *consensus) openLocked() (*raftRun, error) {
 	c.watchLeader(run.raft)
 	c.current.Store(run)
 	return run, nil
+}
+
+// openStores makes the log consistent with the newest snapshot, and returns both.
+func (c *consensus) openStores() (*snapshotStore, error) {
+	logs := &guardedLog{recentLog: &recentLog{LogStore: c.log}, floor: c.floor, term: c.term, guard: c.guard}
+	if c.guard != nil {
+		logs.chain = raftguard.NewChain(logs.recentLog, c.log)
+	}
+	store := newSnapshotStore(c.snapshots, logs, c.replica, c.incoming)
+	if err := store.fitLog(); err != nil {
+		return nil, err
+	}
+	if c.guard != nil {
+		if err := errors.Join(logs.chain.Open(c.term()), store.openChain()); err != nil {
+			return nil, err
+		}
+		c.guard.UseChain(logs.chain)
+	}
+	return store, nil
 }
 
 // watchLeader announces changes of the leader. It uses the observer's filter, which sees

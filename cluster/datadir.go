@@ -8,14 +8,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/cloudflare/circl/sign/ed25519"
-
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/cluster/statements"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
@@ -77,22 +74,18 @@ type owner struct {
 	Node    string `json:"node"`
 }
 
-// claim assigns an empty directory to this node, or checks that it already belongs to it.
-func (d dataDir) claim(g *genesis.Signed, era, node string) error {
-	want := owner{Cluster: g.ClusterID(), Era: era, Node: node}
+// checkOwner returns an error unless the directory belongs to this node, or is fresh: without an owner and without data.
+func (d dataDir) checkOwner(want owner) (fresh bool, err error) {
 	data, err := limited.ReadSmall(d.identity())
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := d.checkUnused(); err != nil {
-			return err
-		}
-		return d.write(want, g.Origin())
+		return true, d.checkUnused()
 	}
 	if err != nil {
-		return fmt.Errorf("read the data directory's owner: %w", err)
+		return false, fmt.Errorf("read the data directory's owner: %w", err)
 	}
 	var have owner
 	if err := json.Unmarshal(data, &have); err != nil {
-		return fmt.Errorf("%s is damaged: %w; %s", d.identity(), err, replaceAdvice)
+		return false, fmt.Errorf("%s is damaged: %w; %s", d.identity(), err, replaceAdvice)
 	}
 	var wrong error
 	switch {
@@ -103,9 +96,9 @@ func (d dataDir) claim(g *genesis.Signed, era, node string) error {
 	case have.Node != want.Node:
 		wrong = fmt.Errorf("%s belongs to node %s; these keys are node %s's", d, have.Node, want.Node)
 	default:
-		return nil
+		return false, nil
 	}
-	return fmt.Errorf("%w (according to %s). Start the node with its own directory; if this is its own, that file is damaged: %s", wrong, d.identity(), replaceAdvice)
+	return false, fmt.Errorf("%w (according to %s). Start the node with its own directory; if this is its own, that file is damaged: %s", wrong, d.identity(), replaceAdvice)
 }
 
 // checkUnused returns an error if the directory has data of a node, but no owner.
@@ -136,47 +129,6 @@ func (d dataDir) write(o owner, origin string) error {
 
 // InUse reports whether a running node uses the data directory.
 func InUse(dir string) bool { return logstore.InUse(dataDir(dir).raftLog()) }
-
-// CheckDataDir reads a data directory without changing it, also while its node runs. It
-// returns the problems that would keep the node from starting, as far as a quick check
-// finds them: a wrong owner, damage in files with their own checksums, and missing files.
-// started reports whether a node has ever used the directory.
-func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
-	d := dataDir(dir)
-	if err := CheckVersions(dir); err != nil {
-		return true, []error{err}
-	}
-	data, err := limited.ReadSmall(d.identity())
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	var have owner
-	switch {
-	case err != nil:
-		return true, []error{err}
-	case json.Unmarshal(data, &have) != nil:
-		found = append(found, fmt.Errorf("%s is damaged; %s", d.identity(), replaceAdvice))
-	case have.Cluster != g.ClusterID() || have.Node != node:
-		found = append(found, fmt.Errorf("%s assigns this directory to node %s of cluster %s, not to node %s of cluster %s", d.identity(), have.Node, have.Cluster, node, g.ClusterID()))
-	}
-	if _, err := cosign.OpenSigner(d.signed(), g.Origin(), node, cosignerKey); err != nil {
-		found = append(found, err)
-	}
-	if _, err := openMemberList(d.members(), genesis.Node{Name: node}, g, nil); err != nil {
-		found = append(found, err)
-	}
-	for _, path := range []string{d.raftLog(), d.raftLog() + ".mark", d.journal()} {
-		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			found = append(found, fmt.Errorf("%w; %s", err, replaceAdvice))
-		} else if err != nil {
-			found = append(found, err)
-		}
-	}
-	if err := d.checkNotRemoved(node); err != nil {
-		found = append(found, err)
-	}
-	return true, found
-}
 
 // CheckVersions returns an error if a newer release wrote a data directory, or any file of this
 // package in it. It changes nothing, and works while the node runs.

@@ -29,7 +29,7 @@
 // # Files, in reading order
 //
 //	config.go node.go run.go datadir.go      settings, construction, start and stop, files
-//	versions.go                              the versions of those files
+//	dryrun.go                                a start that changes nothing, for the doctor
 //	submit.go forward.go pending.go          a command from any node to the leader
 //	admission.go queue.go                    rate limits, and the order of waiting commands
 //	verify.go                                signatures in batches

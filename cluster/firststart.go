@@ -86,13 +86,10 @@ type startAnswer struct {
 // It returns nil once the node may take part, an *EmptiedDirError if it must not, and
 // the context's error if that ends first.
 func (n *Node) awaitFirstStart(ctx context.Context) error {
-	ask := func(ctx context.Context, peer string) (startAnswer, error) {
-		return n.calls.start(ctx, peer, startQuestion{n.self.Name})
-	}
 	var lastLogged string
 	var loggedAt time.Time
 	for {
-		allowed, waiting, err := n.countStartAnswers(callAll(ctx, startTimeout, n.members.peers(), ask))
+		allowed, waiting, err := n.requestFirstStart(ctx)
 		if allowed || err != nil {
 			n.waitingFor.Store(nil)
 			return err
@@ -109,6 +106,14 @@ func (n *Node) awaitFirstStart(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
+}
+
+// requestFirstStart sends the question to all peers once, and counts their answers.
+func (n *Node) requestFirstStart(ctx context.Context) (allowed bool, waiting []string, err error) {
+	ask := func(ctx context.Context, peer string) (startAnswer, error) {
+		return n.calls.start(ctx, peer, startQuestion{n.self.Name})
+	}
+	return n.countStartAnswers(callAll(ctx, startTimeout, n.members.peers(), ask))
 }
 
 // countStartAnswers counts the answers of one round. If they decide nothing, it returns the reasons.
@@ -223,10 +228,21 @@ func (n *Node) neverElected() (bool, error) {
 	return last <= 1 && term <= bootstrapTerm, nil
 }
 
+// isNew reports whether Raft has never stored a term on this node.
+func (n *Node) isNew() (bool, error) {
+	if n.fresh {
+		return true, nil
+	}
+	_, err := n.raftStore.GetUint64(raftTerm)
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return true, nil
+	}
+	return false, err
+}
+
 // awaitStart returns once this node may take part. A node with a log may always do so.
 func (n *Node) awaitStart(ctx context.Context) error {
-	_, err := n.raftStore.GetUint64(raftTerm)
-	if !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if isNew, err := n.isNew(); !isNew {
 		return err
 	}
 	if n.config.Join != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
@@ -29,6 +30,7 @@ import (
 type memberList struct {
 	self    string
 	path    string
+	disk    dryrun.Disk
 	genesis *genesis.Signed
 	moved   map[string]string // new addresses of members by name; see Config.MovedPeers
 	changed signal            // fires when a member or Raft's configuration has changed
@@ -78,7 +80,7 @@ func (l *memberList) replace(next membersFile) error {
 	}
 	data, err := next.encode()
 	if err == nil {
-		err = durable.Replace(l.path, data, durable.Private)
+		err = l.disk.Replace(l.path, data, durable.Private)
 	}
 	if err != nil {
 		return fmt.Errorf("save the member list: %w", err)

@@ -198,5 +198,11 @@ func (n *Node) restoreStart() error {
 	if err != nil || len(kept) > 0 {
 		return err
 	}
-	return n.dir.restoreStart(n.replica)
+	if err := n.dir.restoreStart(n.replica); err != nil {
+		return err
+	}
+	if n.lacksStart() && n.config.Join == nil {
+		return &DamagedSnapshotError{n.dir.start(), errors.New("it is missing, and the node has no later snapshot")}
+	}
+	return nil
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
@@ -36,10 +37,11 @@ type Node struct {
 	dir     dataDir
 	self    genesis.Node
 	members *memberList
+	fresh   bool // no node had used the directory
 
 	disk      *diskWatch
 	storage   *storagefault.Set
-	raftStore *logstore.Store
+	raftStore *logstore.Store // nil in a dry run while another process runs the node
 	journal   *journal.Journal
 	replica   *replica
 	port      *peer.Port
@@ -96,59 +98,126 @@ func New(c Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{
-		config: c, dir: dataDir(c.Dir), self: self, disk: newDiskWatch(c.Dir, c.DiskTimeout),
-		storage: storagefault.New(c.Logger), pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
-		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
-		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
-	}
-	if err := CheckVersions(c.Dir); err != nil {
-		return nil, err
-	}
+	n := newNode(c, self)
 	if err := n.open(logKey); err != nil {
-		return nil, errors.Join(err, n.Close())
-	}
-	if err := format.StampDir(c.Dir, durable.Private); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
 
-// open opens the parts of the node. Checks that can fail without changing anything come
-// first.
+func newNode(c Config, self genesis.Node) *Node {
+	return &Node{
+		config: c, dir: dataDir(c.Dir), self: self, disk: newDiskWatch(c.Dir, c.DiskTimeout),
+		storage: storagefault.New(c.Logger), pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
+		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
+		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
+	}
+}
+
+// open opens the directory and then the peer port.
 func (n *Node) open(logKey ed25519.PrivateKey) error {
+	if err := n.openDirectory(logKey); err != nil {
+		return err
+	}
+	if err := n.openPort(); err != nil {
+		return err
+	}
+	if n.config.DryRun {
+		return nil
+	}
+	if err := n.config.Registry.Register(nodeCollector{n}); err != nil {
+		return err
+	}
+	return format.StampDir(n.config.Dir, durable.Private)
+}
+
+// openDirectory opens all files of the node. Checks that can fail without changing anything
+// come first. The doctor runs it too, so no step may write or lock in a dry run.
+func (n *Node) openDirectory(logKey ed25519.PrivateKey) (err error) {
 	g := n.config.Genesis
-	var err error
+	if err := CheckVersions(n.config.Dir); err != nil {
+		return err
+	}
 	if err := n.dir.checkBegun(g, n.config.Join != nil); err != nil {
 		return err
 	}
-	if err := n.dir.claim(g, g.Era(), n.self.Name); err != nil {
+	self := owner{Cluster: g.ClusterID(), Era: g.Era(), Node: n.self.Name}
+	if n.fresh, err = n.dir.checkOwner(self); err != nil {
 		return err
 	}
 	if err := n.dir.checkNotRemoved(n.self.Name); err != nil {
 		return err
 	}
-	if n.members, err = openMemberList(n.dir.members(), n.self, g, n.config.Join); err != nil {
+	if err := n.openMembers(); err != nil {
 		return err
 	}
+	if n.fresh && n.config.DryRun {
+		return nil // there is nothing more to read
+	}
+	if n.fresh {
+		if err := n.dir.write(self, g.Origin()); err != nil {
+			return err
+		}
+	}
+	if err := n.openStores(); err != nil {
+		return err
+	}
+	if err := n.openFollowers(); err != nil {
+		return err
+	}
+	if err := n.openFinality(logKey); err != nil {
+		return err
+	}
+	if err := n.openWitnessing(); err != nil {
+		return err
+	}
+	if err := n.restoreStart(); err != nil {
+		return err
+	}
+	n.guard = n.newGuard()
+	n.consensus, err = n.newConsensus()
+	return err
+}
+
+// openMembers reads the member list, and creates the parts that follow from it.
+func (n *Node) openMembers() (err error) {
+	if n.members, err = openMemberList(n.dir.members(), n.self, n.config.Genesis, n.config.Join); err != nil {
+		return err
+	}
+	n.members.disk = dryrun.Disk{Dry: n.config.DryRun}
 	n.useMovedPeers()
 	n.raftHeld = newRaftHold(n.members.faulty())
 	n.monitor = newPeerMonitor(n.config.RaftTimeout, func() int { return max(1, n.members.faulty()) }, n.members.isActive)
+	n.nodeMetrics, err = metrics.NewNode(n.config.Registry, peer.RefusalReasons(), n.members.peers())
+	return err
+}
+
+// openStores opens Raft's log and the journal, and creates the state.
+func (n *Node) openStores() (err error) {
 	if err := n.openLastBackup(); err != nil {
 		return err
 	}
-	if n.raftStore, err = n.openLog(); err != nil {
+	openJournal, host := journal.Open, replicaHost(n)
+	if n.config.DryRun {
+		openJournal, host = journal.OpenDryRun, dryHost{n}
+	}
+	n.raftStore, err = n.openLog()
+	running := n.config.DryRun && errors.Is(err, logstore.ErrLocked)
+	if err != nil && !running {
 		return err
 	}
-	if n.journal, err = journal.Open(n.dir.journal()); err != nil {
+	if n.journal, err = openJournal(n.dir.journal()); err != nil {
 		return err
 	}
-	if n.replica, err = newReplica(g, n.journal, n.disk, n.verifier, n); err != nil {
-		return err
+	if n.journal.Recovered() && !running {
+		n.config.Logger.Info("removing the end of the journal that a crash left, to write it again from Raft's log", "first", n.journal.Size())
 	}
-	if n.nodeMetrics, err = metrics.NewNode(n.config.Registry, peer.RefusalReasons(), n.members.peers()); err != nil {
-		return err
-	}
+	n.replica, err = newReplica(n.config.Genesis, n.journal, n.disk, n.verifier, host)
+	return err
+}
+
+// openFollowers creates the parts that follow the state or the journal.
+func (n *Node) openFollowers() (err error) {
 	if n.marketMetrics, err = metrics.NewMarket(n.config.Registry, n.config.NameProviders); err != nil {
 		return err
 	}
@@ -165,27 +234,7 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 		return err
 	}
 	n.economy = &economy{node: n}
-	if err := n.openFinality(logKey); err != nil {
-		return err
-	}
-	if err := n.openWitnessing(); err != nil {
-		return err
-	}
-	if err := n.openPort(); err != nil {
-		return err
-	}
-	if err := n.restoreStart(); err != nil {
-		return err
-	}
-	n.guard = n.newGuard()
-	if n.consensus, err = n.newConsensus(); err != nil {
-		return err
-	}
-	n.calls = newPeerClient(n.port)
-	n.clocks = &committeeClock{
-		self: n.self.Name, rules: fsm.NewestRules().Number, key: n.config.NodeKey, calls: n.calls, clock: n.config.Clock, alive: n.monitor.alive,
-	}
-	return n.config.Registry.Register(nodeCollector{n})
+	return nil
 }
 
 // useMovedPeers applies Config.MovedPeers. A name that this node does not know yet may belong to
@@ -234,6 +283,9 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 
 func (n *Node) openPort() error {
 	listener := n.config.PeerListener
+	if n.config.DryRun {
+		listener = noListener{}
+	}
 	if listener == nil {
 		var err error
 		if listener, err = net.Listen("tcp", cmp.Or(n.config.PeerAddress, n.self.PeerAddress)); err != nil {
@@ -249,6 +301,10 @@ func (n *Node) openPort() error {
 	}
 	n.port = port
 	n.members.attachPort(port)
+	n.calls = newPeerClient(n.port)
+	n.clocks = &committeeClock{
+		self: n.self.Name, rules: fsm.NewestRules().Number, key: n.config.NodeKey, calls: n.calls, clock: n.config.Clock, alive: n.monitor.alive,
+	}
 	return nil
 }
 

@@ -92,8 +92,10 @@ func (n *Node) watchEra(ctx context.Context) {
 	}
 }
 
-func (n *Node) endInEra(e *genesis.SignedEra) {
-	n.endAsRemoved(&RemovedError{Node: n.self.Name, Size: e.Start.Size, Era: e.ID()})
+func (n *Node) endInEra(e *genesis.SignedEra) { n.endAsRemoved(n.removedByEra(e)) }
+
+func (n *Node) removedByEra(e *genesis.SignedEra) *RemovedError {
+	return &RemovedError{Node: n.self.Name, Size: e.Start.Size, Era: e.ID()}
 }
 
 // findNewerEra returns an era after that of this node, if the API address of a peer proves one.

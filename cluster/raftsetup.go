@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 // anything it acknowledged. The first failed write ends the node.
 func (n *Node) openLog() (*logstore.Store, error) {
 	return logstore.Open(logstore.Config{
-		Path: n.dir.raftLog(), Watch: n.disk.begin,
+		Path: n.dir.raftLog(), Watch: n.disk.begin, DryRun: n.config.DryRun,
 		OnFailure: func(err error) {
 			// This is logged at once, because Raft panics when it cannot save its term.
 			n.config.Logger.Error("could not write Raft's log; the node ends", "error", err)
@@ -62,9 +63,24 @@ func genesisServers(g *genesis.Signed) raft.Configuration {
 	return out
 }
 
+// openSnapshots opens Raft's snapshots, and removes those that a crash left unfinished.
+func (n *Node) openSnapshots() (*snapshotFiles, error) {
+	s, err := inspectSnapshotFiles(n.dir.raft())
+	if err != nil {
+		return nil, err
+	}
+	if unfinished := s.unfinished(); len(unfinished) > 0 && n.raftStore != nil {
+		n.config.Logger.Info("removing snapshots that a crash left unfinished", "names", unfinished)
+	}
+	if n.config.DryRun {
+		return s, dryrun.Disk{Dry: true}.MkdirAll(s.dir)
+	}
+	return s, s.cleanUp()
+}
+
 // newConsensus prepares the stores, settings and transport for Raft.
 func (n *Node) newConsensus() (*consensus, error) {
-	snapshots, err := openSnapshotFiles(n.dir.raft())
+	snapshots, err := n.openSnapshots()
 	if err != nil {
 		return nil, err
 	}

@@ -87,6 +87,9 @@ func (n *Node) lastApplied() uint64 { return max(n.replica.index.Load(), n.final
 
 // servers returns Raft's latest configuration. It returns false while Raft is starting.
 func (n *Node) servers() (c raft.Configuration, running bool) {
+	if n.consensus == nil { // in a dry run of a fresh directory
+		return c, false
+	}
 	if run := n.consensus.current.Load(); run != nil {
 		return run.raft.GetConfiguration().Configuration(), true
 	}

@@ -66,7 +66,8 @@ func (d dataDir) checkNotRemoved(node string) error {
 	}
 	removed := new(RemovedError)
 	if err := json.Unmarshal(data, removed); err != nil {
-		return fmt.Errorf("read %s: %w", d.removed(), err)
+		return fmt.Errorf("%s is damaged: %w; the file exists only on a node that has left the committee, which must not run again: "+
+			"keep its directory for as long as you keep records", d.removed(), err)
 	}
 	return removed
 }
@@ -137,19 +138,27 @@ func removalFrom(members []fsm.Member, name string) *RemovedError {
 // k members of the last committee it knew, and of no fewer.
 func (n *Node) watchRemoval(ctx context.Context) {
 	for n.awaitLeaderless(ctx) {
-		votes := map[string]int{}
-		for _, r := range n.requestMembers(ctx) {
-			removed := removalFrom(r.answer.Members, n.self.Name)
-			if r.err != nil || removed == nil || !n.members.isActive(r.peer) {
-				continue
-			}
-			by := fmt.Sprintf("%s at %d", removed.By, removed.Size)
-			if votes[by]++; votes[by] >= n.electorate().Needed {
-				n.endAsRemoved(removed)
-				return
-			}
+		if removed := n.reportedRemoval(ctx); removed != nil {
+			n.endAsRemoved(removed)
+			return
 		}
 	}
+}
+
+// reportedRemoval returns how this node left the committee if enough members agree on it, and nil otherwise.
+func (n *Node) reportedRemoval(ctx context.Context) *RemovedError {
+	votes := map[string]int{}
+	for _, r := range n.requestMembers(ctx) {
+		removed := removalFrom(r.answer.Members, n.self.Name)
+		if r.err != nil || removed == nil || !n.members.isActive(r.peer) {
+			continue
+		}
+		by := fmt.Sprintf("%s at %d", removed.By, removed.Size)
+		if votes[by]++; votes[by] >= n.electorate().Needed {
+			return removed
+		}
+	}
+	return nil
 }
 
 // awaitLeaderless waits until there has been no leader for a while, and then returns

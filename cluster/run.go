@@ -43,6 +43,9 @@ const (
 // When Run returns a [*HungDiskError], goroutines of the node are still waiting for its
 // disk, so the process must end.
 func (n *Node) Run(ctx context.Context) error {
+	if n.config.DryRun {
+		return errDryRun
+	}
 	ended := spawn(func() error { return n.run(ctx) })
 	look := time.NewTicker(n.disk.every)
 	defer look.Stop()

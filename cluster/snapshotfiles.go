@@ -153,13 +153,18 @@ func (s *snapshotFiles) cleanUp() error {
 	if err := durable.SyncDir(raftDir); err != nil {
 		return fmt.Errorf("open Raft's snapshots: %w", err)
 	}
-	unfinished, _ := fs.Glob(os.DirFS(s.dir), "*"+unfinishedTrail) // the pattern is valid
-	for _, name := range unfinished {
+	for _, name := range s.unfinished() {
 		if err := os.RemoveAll(s.path(name)); err != nil {
 			return fmt.Errorf("remove an unfinished snapshot: %w", err)
 		}
 	}
 	return s.removeOld()
+}
+
+// unfinished returns the names of the snapshots that are being written or removed, or were when the node crashed.
+func (s *snapshotFiles) unfinished() []string {
+	names, _ := fs.Glob(os.DirFS(s.dir), "*"+unfinishedTrail) // the pattern is valid
+	return names
 }
 
 // removeOld removes all but the newest snapshots. Each one disappears in one step.

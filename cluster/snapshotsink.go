@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -106,11 +107,11 @@ func (k *snapshotSink) verify() (*restoredState, error) {
 // member has a vote: see withActiveVoters. Otherwise a hostile leader could take it from one node after the other, and
 // nobody would request votes any more. While a node is replaced, the old one may still have its vote.
 func checkServers(view *fsm.View, servers []raft.Server) error {
+	if err := checkServerNames(view, servers); err != nil {
+		return err
+	}
 	voters := map[string]bool{}
 	for _, s := range servers {
-		if _, known := view.MemberNamed(string(s.ID)); !known || string(s.Address) != string(s.ID) {
-			return fmt.Errorf("its configuration of Raft contains %s at %s, which is not a member", s.ID, s.Address)
-		}
 		voters[string(s.ID)] = s.Suffrage == raft.Voter
 	}
 	missing, extra := 0, 0
@@ -124,6 +125,23 @@ func checkServers(view *fsm.View, servers []raft.Server) error {
 	}
 	if missing > 0 || extra > 1 {
 		return fmt.Errorf("its configuration of Raft leaves out %d members, and has %d others", missing, extra)
+	}
+	return nil
+}
+
+// checkServerNames is the part of checkServers that holds for the snapshots of all releases. It finds damage in the
+// description of a node's own snapshot, which has no checksum.
+func checkServerNames(view *fsm.View, servers []raft.Server) error {
+	if len(servers) == 0 {
+		return errors.New("its configuration of Raft is empty")
+	}
+	for i, s := range servers {
+		if _, known := view.MemberNamed(string(s.ID)); !known || string(s.Address) != string(s.ID) {
+			return fmt.Errorf("its configuration of Raft contains %s at %s, which is not a member", s.ID, s.Address)
+		}
+		if slices.ContainsFunc(servers[:i], func(earlier raft.Server) bool { return earlier.ID == s.ID }) {
+			return fmt.Errorf("its configuration of Raft contains %s twice", s.ID)
+		}
 	}
 	return nil
 }

@@ -222,7 +222,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		s.restoreErr = &DamagedSnapshotError{s.path(id), err}
 		return nil, nil, err
 	}
-	return meta, &openSnapshot{source, meta.Index, meta.Term, id}, nil
+	return meta, &openSnapshot{source, meta.Index, meta.Term, id, meta.Configuration.Servers}, nil
 }
 
 // An openSnapshot carries the Raft index and term of its state, which Raft does not pass
@@ -231,6 +231,7 @@ type openSnapshot struct {
 	io.ReadCloser
 	index, term uint64
 	id          string
+	servers     []raft.Server
 }
 
 // rememberVerified keeps the state of a verified snapshot until Raft restores it.
@@ -265,6 +266,9 @@ func (m stateMachine) Restore(source io.ReadCloser) error {
 		err = m.install(x)
 	} else {
 		err = m.replica.Restore(source)
+	}
+	if err == nil && m.snapshots.log.guard != nil {
+		err = checkServerNames(m.view.Load(), opened.servers)
 	}
 	if err != nil {
 		m.snapshots.restoreErr = &DamagedSnapshotError{m.snapshots.path(opened.id), err}

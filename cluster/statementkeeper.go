@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -47,12 +49,22 @@ type statementKeeper struct {
 
 // openStatements opens the index, or begins a new one.
 func (n *Node) openStatements() error {
-	index, replaced, err := statements.Open(n.dir.statements(), n.config.Genesis.ClusterID()+" "+n.View().Era())
-	if err != nil {
-		return err
+	path, owner := n.dir.statements(), n.config.Genesis.ClusterID()+" "+n.View().Era()
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && n.journal.Size() > 0 {
+		n.config.Logger.Info(indexReplaced, "reason", "it has no file")
+	}
+	var index *statements.Index
+	var replaced, err error
+	if n.config.DryRun {
+		replaced, err = statements.Inspect(path, owner)
+	} else {
+		index, replaced, err = statements.Open(path, owner)
 	}
 	if replaced != nil {
 		n.config.Logger.Warn(indexReplaced, "reason", replaced)
+	}
+	if err != nil || n.config.DryRun {
+		return err
 	}
 	n.statements = &statementKeeper{
 		leafFollower: leafFollower{replica: n.replica, share: leafShare}, index: index, every: statementsEvery * n.config.timeScale(),

@@ -148,24 +148,16 @@ func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(d
 		return nil, err
 	}
 	defer r.digests.Wait()
-	next, err := s.restore(r)
+	store, err := s.openSnapshots(r)
 	if err != nil {
 		return nil, err
 	}
-	for next <= s.Last {
-		var batch []*raft.Log
-		for ; next <= s.Last && len(batch) < maxAppendEntries; next++ {
-			l := new(raft.Log)
-			if err := s.log.GetLog(next, l); err != nil {
-				return nil, fmt.Errorf("read entry %d of Raft's log: %w", next, err)
-			}
-			batch = append(batch, l)
-		}
-		r.ApplyBatch(batch)
-		if host.failure != nil {
-			return nil, host.failure
-		}
-		progress(next-1, s.Last)
+	err = store.replay(func(index, last uint64) error {
+		progress(index, last)
+		return host.failure
+	})
+	if err != nil {
+		return nil, err
 	}
 	if !r.journalComplete() {
 		return nil, errCatchingUp
@@ -219,29 +211,21 @@ func (s *Survivor) lastNote(p *policychain.Prover, j *journal.Journal) ([]byte, 
 	return p.FinalNote()
 }
 
-// restore installs the newest snapshot and returns the index of the next entry in the log.
-func (s *Survivor) restore(r *replica) (next uint64, err error) {
+// openSnapshots fits the log to the newest snapshot. Without one, it installs the first state of the era.
+func (s *Survivor) openSnapshots(r *replica) (*snapshotStore, error) {
 	files, err := inspectSnapshotFiles(s.dir.raft())
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	store := newSnapshotStore(files, &guardedLog{recentLog: &recentLog{LogStore: s.log}}, r, nil)
 	if err := store.fitLog(); err != nil {
-		return 0, err
+		return nil, err
 	}
 	kept, err := store.List()
-	if err != nil {
-		return 0, err
+	if err != nil || len(kept) > 0 {
+		return store, err
 	}
-	if len(kept) == 0 {
-		return 1, s.dir.restoreStart(r)
-	}
-	_, source, err := store.Open(kept[0].ID)
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = source.Close() }()
-	return kept[0].Index + 1, stateMachine{replica: r, snapshots: store}.Restore(source)
+	return store, s.dir.restoreStart(r)
 }
 
 // A survivorHost stands in for the node around a replica.

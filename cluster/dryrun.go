@@ -1,0 +1,255 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/hashicorp/raft"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+// A dry run is a start that changes no file. New opens the same parts as always, and each keeps its writes in memory.
+// DryRun then takes the steps of Run that need no peer. Repairs go to the log, as in a real start.
+
+// maxDryRunLeaves limits the leaves that a dry run reads again, so that it takes seconds for a journal of any size.
+const maxDryRunLeaves = 1 << 20
+
+// A DryRunReport describes a directory that has passed [Node.DryRun].
+type DryRunReport struct {
+	// Fresh reports that no node has used the directory.
+	Fresh bool
+	// Entry and Leaves describe the state at the end of Raft's log. They are 0 while another process runs the node.
+	Entry, Leaves uint64
+	// Members are all members that the node knows.
+	Members []fsm.Member
+	// Unchecked names the parts that the dry run has left out, each with the reason.
+	Unchecked []string
+}
+
+// errDryRun refuses to run a node that cannot write.
+var errDryRun = errors.New("a node that was opened for a dry run cannot take part")
+
+// DryRun takes the place of Run for a node with [Config.DryRun]. It restores the newest snapshot, replays Raft's log
+// against the journal, and checks the next signature and the books. It returns the error that would end Run, and uses no
+// network. Close must follow.
+func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
+	if !n.config.DryRun {
+		return DryRunReport{}, errors.New("the node was not opened for a dry run")
+	}
+	report := DryRunReport{Fresh: n.fresh}
+	var err error
+	switch {
+	case n.fresh:
+	case n.raftStore == nil:
+		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs")
+		err = n.readNewestSnapshot()
+	default:
+		err = n.dryStart(ctx, &report)
+	}
+	report.Members = n.members.all()
+	return report, err
+}
+
+// readNewestSnapshot checks the files of the newest snapshot. Restoring it would take as much memory as the running node has.
+func (n *Node) readNewestSnapshot() error {
+	store := newSnapshotStore(n.consensus.snapshots, nil, n.replica, nil)
+	kept, err := store.List()
+	if err != nil || len(kept) == 0 {
+		return err
+	}
+	_, source, err := store.Open(kept[0].ID)
+	if err != nil {
+		return &DamagedSnapshotError{store.path(kept[0].ID), err}
+	}
+	return source.Close()
+}
+
+// dryStart applies everything that Raft would, and then does the first work of the node's goroutines.
+func (n *Node) dryStart(ctx context.Context, report *DryRunReport) error {
+	defer n.replica.digests.Wait()
+	store, err := n.consensus.openStores()
+	if err != nil {
+		return err
+	}
+	err = store.replay(func(uint64, uint64) error {
+		select {
+		case err := <-n.failed:
+			return err
+		default:
+			return ctx.Err()
+		}
+	})
+	if err != nil {
+		return err
+	}
+	view := n.View()
+	report.Entry, report.Leaves = view.Number(), view.TreeSize()
+	if removed := removalFrom(view.Members(), n.self.Name); removed != nil {
+		return removed
+	}
+	if !n.replica.journalComplete() {
+		n.config.Logger.Info("fetching the missing end of the journal from peers", "first", n.journal.Size())
+		return nil
+	}
+	if cut := view.Cut(); cut.Size > 0 {
+		err := n.finality.signer.Check(n.finality.checkpoint(cut), n.journal)
+		if err != nil && !errors.Is(err, cosign.ErrOlder) {
+			return err
+		}
+	}
+	return n.dryAudit(ctx, view, report)
+}
+
+// dryAudit reads the leaves that the auditor reads after a start. It ends the node if one is unreadable.
+func (n *Node) dryAudit(ctx context.Context, view *fsm.View, report *DryRunReport) error {
+	a := n.auditor
+	a.checkBooks(a.load(), view)
+	var err error
+	if view.TreeSize() <= a.read+maxDryRunLeaves {
+		err = a.compare(ctx, view)
+	}
+	for err == nil && a.unchanged.Size() < min(a.resumed, maxDryRunLeaves) {
+		err = errors.Join(a.reread(), ctx.Err())
+	}
+	if _, unread := errors.AsType[*unreadableError](err); unread || ctx.Err() != nil {
+		return err
+	}
+	a.onCompared(err)
+	if view.TreeSize() > maxDryRunLeaves {
+		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long: tallyvault audit reads them all")
+	} else if err := n.journal.Verify(nil); err != nil {
+		n.config.Logger.Error("reads that need a part of the journal will fail", "error", err)
+	}
+	return nil
+}
+
+// A dryHost is a node that answers nobody and asks nobody.
+type dryHost struct{ *Node }
+
+func (dryHost) entryApplied(*appliedEntry) {}
+
+func (dryHost) fetchProof(uint64, uint64, func(tlog.TreeProof) error) error { return errNoPeers }
+
+// A noListener is the socket of a peer port that only dials.
+type noListener struct{}
+
+func (noListener) Accept() (net.Conn, error) { return nil, net.ErrClosed }
+func (noListener) Close() error              { return nil }
+func (noListener) Addr() net.Addr            { return &net.TCPAddr{} }
+
+// AskPeers sends the questions of a starting node to its peers, once. It may follow [Node.DryRun] while the node is
+// down. It returns an error if the answers would end the node: its directory is emptied or an old copy, or it was
+// replaced. If too few peers answer, it returns what the node would wait for.
+func (n *Node) AskPeers(ctx context.Context) (waitsFor string, err error) {
+	if !n.fresh && n.raftStore == nil {
+		return "", nil // it runs, and has asked them itself
+	}
+	if e := n.findNewerEra(ctx); e != nil {
+		return "", n.removedByEra(e)
+	}
+	if removed := n.reportedRemoval(ctx); removed != nil {
+		return "", removed
+	}
+	isNew, err := n.isNew()
+	switch {
+	case err != nil:
+		return "", err
+	case isNew && n.config.Join != nil:
+		return "", nil
+	case isNew:
+		allowed, waiting, err := n.requestFirstStart(ctx)
+		if allowed || err != nil {
+			return "", err
+		}
+		return "permission to start, from " + strings.Join(waiting, ", "), nil
+	}
+	confirmed := 0
+	for _, r := range callAll(ctx, startTimeout, n.members.peers(), n.calls.signed) {
+		if r.err != nil {
+			continue
+		}
+		if err := n.checkSigned(r.peer, r.answer); err != nil {
+			return "", err
+		}
+		confirmed++
+	}
+	if confirmed < n.raftHeld.needed {
+		return "its peers to confirm that its data directory is not an old copy", nil
+	}
+	return "", nil
+}
+
+// replay restores the newest snapshot and applies the whole log, committed or not, as Raft does on a node that is elected.
+// It calls applied after each batch, and stops at its error.
+func (s *snapshotStore) replay(applied func(index, last uint64) error) error {
+	next, err := s.restoreNewest()
+	if err != nil {
+		return err
+	}
+	last, err := s.log.LastIndex()
+	if err != nil {
+		return fmt.Errorf("read Raft's log: %w", err)
+	}
+	for next <= last {
+		var batch []*raft.Log
+		for ; next <= last && len(batch) < maxAppendEntries; next++ {
+			l := new(raft.Log)
+			if err := s.log.GetLog(next, l); err != nil {
+				return fmt.Errorf("read entry %d of Raft's log: %w", next, err)
+			}
+			batch = append(batch, l)
+		}
+		s.replica.ApplyBatch(batch)
+		if err := applied(next-1, last); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreNewest installs the newest snapshot, if there is one, and returns the index of the next entry in the log.
+func (s *snapshotStore) restoreNewest() (next uint64, err error) {
+	kept, err := s.List()
+	if err != nil || len(kept) == 0 {
+		return 1, err
+	}
+	_, source, err := s.Open(kept[0].ID)
+	if err != nil {
+		return 0, s.restoreErr
+	}
+	defer func() { _ = source.Close() }()
+	if err := (stateMachine{replica: s.replica, snapshots: s}).Restore(source); err != nil {
+		return 0, s.restoreErr
+	}
+	return kept[0].Index + 1, nil
+}
+
+// CheckDataDir is a dry run for a caller that has only the cosigner key; see [Node.DryRun]. It returns the problem that
+// would keep the node from starting. started reports whether a node has ever used the directory.
+func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
+	c := Config{Dir: dir, Genesis: g, CosignerKey: cosignerKey, DryRun: true}
+	self, named := g.NodeNamed(node)
+	if !named {
+		self, c.Join = genesis.Node{Name: node}, &Join{}
+	}
+	c, err := c.withDefaults()
+	if err != nil {
+		return true, []error{err}
+	}
+	n := newNode(c, self)
+	if err = n.openDirectory(nil); err == nil {
+		_, err = n.DryRun(context.Background())
+	}
+	if err := errors.Join(err, n.Close()); err != nil {
+		return true, []error{err}
+	}
+	return !n.fresh, nil
+}
