@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -36,22 +36,23 @@ const (
 // selfSigned returns the node's self-signed certificate for the hosts at which clients
 // reach its API. It creates the key at the first start. It creates a new certificate if
 // there is none, if the old one ends soon, or if it lacks a host.
-func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, error) {
-	key, err := loadOrCreateKey(filepath.Join(dir, selfSignedKeyFile))
+func selfSigned(c identityConfig, now time.Time) (*tls.Certificate, error) {
+	key, err := loadOrCreateKey(c.disk, filepath.Join(c.dir, selfSignedKeyFile))
 	if err != nil {
 		return nil, err
 	}
-	certFile := filepath.Join(dir, selfSignedCertificateFile)
+	certFile := filepath.Join(c.dir, selfSignedCertificateFile)
 	chain, err := limited.ReadSmall(certFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("reading the node's self-signed API certificate: %w", err)
 	}
-	leaf, usable := usableCertificate(chain, key, hosts, now)
+	leaf, usable := usableCertificate(chain, key, c.hosts, now)
 	if !usable {
-		if leaf, err = newCertificate(key, hosts, now); err != nil {
+		c.log.Info("making a new self-signed certificate for the API", "file", certFile)
+		if leaf, err = newCertificate(key, c.hosts, now); err != nil {
 			return nil, err
 		}
-		if err := durable.Replace(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}), 0o644); err != nil {
+		if err := c.disk.Replace(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}), 0o644); err != nil {
 			return nil, fmt.Errorf("storing the node's self-signed API certificate: %w", err)
 		}
 	}
@@ -60,7 +61,7 @@ func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, er
 
 // loadOrCreateKey reads the API key, or creates it at the first start. It is a P-256 key
 // because browsers reject Ed25519 certificates.
-func loadOrCreateKey(file string) (*ecdsa.PrivateKey, error) {
+func loadOrCreateKey(disk dryrun.Disk, file string) (*ecdsa.PrivateKey, error) {
 	text, err := limited.ReadSmall(file)
 	if err == nil {
 		block, _ := pem.Decode(text)
@@ -69,7 +70,7 @@ func loadOrCreateKey(file string) (*ecdsa.PrivateKey, error) {
 		}
 		key, err := x509.ParseECPrivateKey(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("reading the API key %s: %w", file, err)
+			return nil, fmt.Errorf("%s is damaged: %w; remove the file, and the node creates a new API key", file, err)
 		}
 		return key, nil
 	}
@@ -84,7 +85,7 @@ func loadOrCreateKey(file string) (*ecdsa.PrivateKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encoding the API key: %w", err)
 	}
-	if err := durable.Replace(file, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600); err != nil {
+	if err := disk.Replace(file, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600); err != nil {
 		return nil, fmt.Errorf("storing the API key: %w", err)
 	}
 	return key, nil

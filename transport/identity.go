@@ -15,6 +15,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -45,6 +46,7 @@ type identity struct {
 type identityConfig struct {
 	certFile, keyFile string // both or none
 	dir               string // directory of a self-signed certificate
+	disk              dryrun.Disk
 	hosts             []string
 	cluster           [16]byte
 	node              string
@@ -161,7 +163,7 @@ func (i *identity) nearEnd(leaf *x509.Certificate, now time.Time) bool {
 
 func (i *identity) load(now time.Time) (*tls.Certificate, error) {
 	if i.config.certFile == "" {
-		return selfSigned(i.config.dir, i.config.hosts, now)
+		return selfSigned(i.config, now)
 	}
 	var pair tls.Certificate
 	chain, err := limited.ReadSmall(i.config.certFile)

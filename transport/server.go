@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 	"github.com/tallyvault/tallyvault/transport/inbox"
@@ -67,6 +68,8 @@ type Config struct {
 	// ReadHeaderTimeout limits the time for a request's header; the whole request may
 	// take four times as long. Default 5 s.
 	ReadHeaderTimeout time.Duration
+	// DryRun makes New check the certificate and the inbox without changing a file. Such a server cannot run.
+	DryRun bool
 
 	// Deprecated: the genesis decides whether records are public. If they are not, [New] refuses this setting.
 	PublicReads bool
@@ -119,17 +122,30 @@ func New(c Config) (*Server, error) {
 	identity, err := newIdentity(identityConfig{
 		certFile: c.TLSCert, keyFile: c.TLSKey, dir: c.Dir, hosts: hostsOf(self),
 		cluster: c.Genesis.Cluster, node: self.Name, nodeKey: c.NodeKey, log: c.Logger, storage: c.Node.Storage(),
+		disk: dryrun.Disk{Dry: c.DryRun},
 	}, time.Now())
 	if err != nil {
 		return nil, err
 	}
 	srv := newServer(c)
 	srv.identity, srv.violations = identity, newViolations(c.Node.Clock())
-	if srv.inbox, err = inbox.Open(filepath.Join(c.Dir, inbox.DirName), c.Logger); err != nil {
+	if err := srv.openInbox(); err != nil {
 		return nil, fmt.Errorf("open the inbox of commands that wait for signatures: %w", err)
 	}
-	srv.inbox.ReportTo(c.Node.Storage())
 	return srv, nil
+}
+
+func (srv *Server) openInbox() (err error) {
+	c := srv.config
+	dir := filepath.Join(c.Dir, inbox.DirName)
+	if c.DryRun {
+		return inbox.Inspect(dir, c.Logger)
+	}
+	if srv.inbox, err = inbox.Open(dir, c.Logger); err != nil {
+		return err
+	}
+	srv.inbox.ReportTo(c.Node.Storage())
+	return nil
 }
 
 // normal fills in defaults and rejects invalid values.
@@ -210,6 +226,9 @@ func hostsOf(self genesis.Node) []string {
 
 // Run serves the API on the listener until ctx ends. It closes the listener.
 func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
+	if srv.config.DryRun {
+		return errors.Join(errors.New("a server that was opened for a dry run cannot serve"), listener.Close())
+	}
 	server := &http.Server{
 		Handler:           srv,
 		TLSConfig:         srv.identity.tlsConfig(),

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -47,11 +48,19 @@ func CheckVersions(dir string) error {
 
 // Open reads the inbox in a directory, and creates the directory if necessary. It leaves out damaged
 // files: the other nodes have the same commands. It refuses files of a newer release.
-func Open(dir string, log *slog.Logger) (*Inbox, error) {
+func Open(dir string, log *slog.Logger) (*Inbox, error) { return open(dir, log, dryrun.Disk{}) }
+
+// Inspect reads an inbox as [Open] does, but changes nothing.
+func Inspect(dir string, log *slog.Logger) error {
+	_, err := open(dir, log, dryrun.Disk{Dry: true})
+	return err
+}
+
+func open(dir string, log *slog.Logger, disk dryrun.Disk) (*Inbox, error) {
 	if err := CheckVersions(dir); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := disk.MkdirAll(dir); err != nil {
 		return nil, err
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*"+suffix))

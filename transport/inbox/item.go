@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -175,6 +176,9 @@ func readItem(path string) (*item, error) {
 	command, refusal := fsm.FromEnvelope(e)
 	if refusal != nil {
 		return nil, refusal
+	}
+	if path != fileOf(filepath.Dir(path), command.Identity()) {
+		return nil, errors.New("its command has another id than its name states")
 	}
 	i := &item{poster: f.Poster, postedAt: f.PostedAt, command: command}
 	for _, d := range f.Declined {
