@@ -19,7 +19,9 @@ func addDeprecated(app *cli.App) {
 	node, provider, serve := app.Command("node"), app.Command("provider"), app.Command("serve")
 	node.Subcommands = append(node.Subcommands, cancelReplacementCommand())
 	provider.Subcommands = append(provider.Subcommands, treasurycmd.ProviderStatementCommand())
-	serve.Flags = append(serve.Flags, &cli.BoolFlag{Name: "public-reads", Hidden: true, Usage: "deprecated: the genesis decides"})
+	for _, opener := range []*cli.Command{serve, node.Command("doctor")} {
+		opener.Flags = append(opener.Flags, &cli.BoolFlag{Name: "public-reads", Hidden: true, Usage: "deprecated: the genesis decides"})
+	}
 	addCheckedFlag(app.Command("deposit"), &cli.StringFlag{Name: "asset", Hidden: true, Usage: "deprecated: a cluster has one asset"}, checkAsset)
 	addCheckedFlag(app.Command("bench"), &cli.StringSliceFlag{Name: "vs-etcd", Hidden: true, Usage: "deprecated: use make bench-etcd"}, refuseVsEtcd)
 }

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
@@ -23,33 +25,41 @@ import (
 func nodeDoctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
-		Usage: "check this node's machine and its connections to the other nodes",
-		Description: `Checks that the node's user can use all files of the node, the keys, the disk and its
-sync times, the ports, the certificates, and this machine's clock against those of the
-other nodes. With --key it also compares versions and asks the other nodes when they last
-reached this one. It changes nothing and works whether or not the node is running.
+		Usage: "check this node's directory, its machine and its connections",
+		Description: `Runs the node's own start without changing anything: settings, keys, genesis, Raft's log,
+snapshots, the journal, and the replay of the log. A failure has the words of serve. It
+also checks the rights to all files, the disk and its sync times, the ports, the
+certificates, the other nodes and their clocks. With --key it compares versions and asks
+the other nodes when they last reached this one. While the node runs, it leaves out the
+replay, and says so.
 
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml --key auditor.key
 
-The node's configuration file names its directory, addresses and certificate; you can give
-them as flags too. With sudo, the doctor checks the files with the rights of the node's
-user. That is the one in the unit tallyvault.service, or else the owner of --dir.
+Give it the node's configuration file, or the flags of serve: it takes them all. With sudo,
+the doctor opens the files with the rights of the node's user. That is the one in the unit
+tallyvault.service, or else the owner of --dir.
 
 The exit status is 1 if a check fails. Warnings do not change it.`,
-		Flags: []cli.Flag{
-			dirFlag(), shell.GenesisFlag(" (only for a node that was never started)"), shell.ReaderKeyFlag(), shell.JSONFlag(), shell.PassphraseFlag(),
-			&cli.StringFlag{Name: "user", Usage: "`NAME` or number of the user that runs the node (default: see above)"},
-			peerFlag(),
-			&cli.StringFlag{Name: "peer-listen", Usage: "`ADDRESS` at which the node listens for other nodes (default: the one in the genesis)"},
-			&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` at which the node serves the API (default: the one in the genesis)"},
-			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free"},
-			&cli.StringFlag{Name: "tls-cert", Usage: "PEM `FILE` with the certificate of the API, if the node has one"},
-			&cli.StringFlag{Name: "tls-key", Usage: "PEM `FILE` with the private key of that certificate"},
-		},
+		Flags:  doctorFlags(),
 		Before: shell.Needs("dir"),
 		Action: nodeDoctor,
 	}
+}
+
+// doctorFlags returns the doctor's own flags, and all other flags of serve.
+func doctorFlags() []cli.Flag {
+	own := &cli.Command{Flags: []cli.Flag{
+		dirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
+		&cli.StringFlag{Name: "user", Usage: "`NAME` or number of the user that runs the node (default: see above)"},
+		&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free"},
+	}}
+	for _, f := range serveFlags() {
+		if !shell.HasFlag(own, f.Names()[0]) {
+			own.Flags = append(own.Flags, f)
+		}
+	}
+	return own.Flags
 }
 
 func nodeDoctor(c *cli.Context) error {
@@ -57,15 +67,18 @@ func nodeDoctor(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	user, err := nodeUser(c)
+	if err != nil {
+		return err
+	}
+	if c.IsSet("config") && !c.IsSet("ops-addr") { // without a file, only the operator knows the address
+		if err := c.Set("ops-addr", shell.OpsDefault); err != nil {
+			return err
+		}
+	}
 	config := doctor.Config{
-		Dir: c.String("dir"), Reads: readByNode(c), Ask: shell.Passphrases(c).Ask, Version: format.Build(),
-		PeerListen: c.String("peer-listen"), APIListen: c.String("api-listen"), OpsListen: opsListen(c), MovedPeers: moved,
-	}
-	if config.User, err = nodeUser(c); err != nil {
-		return err
-	}
-	if config.Genesis, err = shell.OptionalGenesis(c); err != nil {
-		return err
+		Dir: c.String("dir"), User: user, Reads: readByNode(c), Version: format.Build(), MovedPeers: moved,
+		Open: func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
 	}
 	key, err := shell.OptionalKey(c)
 	if err != nil {
@@ -90,13 +103,33 @@ func nodeDoctor(c *cli.Context) error {
 	return err
 }
 
-// opsListen returns the address of the operator's listener. A configuration file without one means the
-// default; without a file, only the operator knows it.
-func opsListen(c *cli.Context) string {
-	if c.IsSet("config") && !c.IsSet("ops-addr") {
-		return shell.OpsDefault
+// openDry takes the steps of serve up to the moment at which the node would take part.
+func openDry(ctx context.Context, c *cli.Context, dry *dryRun) doctor.Opening {
+	s := nodeProcess{dry: dry}
+	var o doctor.Opening
+	o.Failed, o.Err = s.open(c)
+	if o.Err == nil {
+		defer func() { _ = s.node.Close() }() // nothing was written
+		o.Failed = doctor.StepDirectory
+		if err := dry.user.Do(func() { o.Data, o.Err = s.node.DryRun(ctx) }); err != nil {
+			o.Err = err
+		}
 	}
-	return c.String("ops-addr")
+	if o.Err == nil {
+		o.Failed = doctor.StepCommittee
+		o.WaitsFor, o.Err = s.node.AskPeers(ctx)
+	}
+	o.Dir, o.Genesis, o.Sockets = s.dir, s.genesis, s.sockets
+	switch {
+	case o.Err == nil:
+		o.Failed = ""
+	case errors.Is(o.Err, errEraNotBegun):
+		o.Data = cluster.DryRunReport{Fresh: true, Unchecked: []string{o.Err.Error()}}
+		o.Failed, o.Err, o.Partial = "", nil, true
+	default:
+		o.Next = shell.NextStep(withDiskAdvice(o.Err))
+	}
+	return o
 }
 
 // startCommand says how to start the examined node. Its directory does not contain its flags, so without a

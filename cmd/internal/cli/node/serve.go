@@ -1,27 +1,15 @@
 package node
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cluster/metrics"
-	"github.com/tallyvault/tallyvault/cluster/ratelimit"
-	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/internal/format"
-	"github.com/tallyvault/tallyvault/transport"
 )
 
 func ServeCommand() *cli.Command {
@@ -115,53 +103,9 @@ func serveFlags() []cli.Flag {
 
 func serve(c *cli.Context) error {
 	go shell.PaceHeap(c.Context)
-	log, level, err := shell.Logger(c)
-	if err != nil {
-		return err
-	}
-	moved, err := movedPeers(c)
-	if err != nil {
-		return err
-	}
-	if c.IsSet("tls-cert") != c.IsSet("tls-key") {
-		return shell.Usage("--tls-cert and --tls-key belong together: give both or neither")
-	}
-	rates, err := ratelimit.Defaults().With(fsm.CommandNames(), c.StringSlice("rate-limit")...)
-	if err != nil {
-		return shell.Usage("--rate-limit: %v", err)
-	}
-	every, err := witness.ParseIntervals(c.StringSlice("witness-every"))
-	if err != nil {
-		return shell.Usage("--witness-every %v", err)
-	}
-	if c.Bool("witness-ml-dsa") && len(c.StringSlice("witness-for")) == 0 {
-		return shell.Usage("--witness-ml-dsa is for a node that witnesses another cluster: give --witness-for too")
-	}
-	if err := checkFiles(c, log); err != nil {
-		return err
-	}
-	hangups := shell.CatchHangups()
-	defer hangups.Stop()
-	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
-	if err != nil {
-		return err
-	}
-	if err := dir.AdoptJoin(c.String("join")); err != nil {
-		return err
-	}
-	given, err := shell.OptionalGenesis(c)
-	if err != nil {
-		return err
-	}
-	g, err := adoptIfReadsAgree(c, dir, given)
-	if err != nil {
-		return err
-	}
-	s := nodeProcess{dir: dir, genesis: g, log: log, level: level, moved: moved, rates: rates, witnessEvery: every, opsHosts: shell.OpsHosts(c), hangups: hangups}
-	if err := s.listen(c); err != nil {
-		return errors.Join(err, s.close())
-	}
-	if err := s.open(c); err != nil {
+	s := nodeProcess{hangups: shell.CatchHangups()}
+	defer s.hangups.Stop()
+	if _, err := s.open(c); err != nil {
 		return withDiskAdvice(errors.Join(err, s.close()))
 	}
 	if err := s.announce(c); err != nil {
@@ -189,130 +133,6 @@ func movedPeers(c *cli.Context) (map[string]string, error) {
 		moved[name] = address
 	}
 	return moved, nil
-}
-
-// nodeProcess is a running node with its listeners.
-type nodeProcess struct {
-	dir            *nodedir.Dir
-	genesis        *genesis.Signed
-	log            *slog.Logger
-	level          *slog.LevelVar    // of log
-	moved          map[string]string // new addresses of other nodes by name
-	rates          ratelimit.Table
-	witnessEvery   witness.Intervals
-	opsHosts       []string // names of this machine for the ops listener
-	hangups        *shell.Hangups
-	peer, api, ops net.Listener
-	node           *cluster.Node
-	server         *transport.Server
-	registry       *prometheus.Registry
-}
-
-// listen opens the sockets first, because an address in use is the most common reason for a
-// failed start.
-func (s *nodeProcess) listen(c *cli.Context) error {
-	self, named := s.genesis.NodeNamed(s.dir.Statement.Name)
-	if !named {
-		self = s.dir.Statement
-	}
-	s.opsHosts = append(s.opsHosts, self.PeerAddress, strings.TrimPrefix(self.APIAddress, "https://"))
-	for _, l := range []struct {
-		flag, otherwise string
-		into            *net.Listener
-	}{
-		{"peer-listen", nodedir.ListenAddress(self.PeerAddress), &s.peer},
-		{"api-listen", nodedir.ListenAddress(self.APIAddress), &s.api},
-		{"ops-addr", "", &s.ops},
-	} {
-		address := cmp.Or(c.String(l.flag), l.otherwise)
-		if address == "" && l.flag == "ops-addr" {
-			continue
-		}
-		listener, err := net.Listen("tcp", address)
-		if wrong, ok := errors.AsType[*net.AddrError](err); ok {
-			return shell.Usage("--%s: %v", l.flag, wrong)
-		}
-		if err != nil {
-			return fmt.Errorf("--%s: %w", l.flag, err)
-		}
-		*l.into = listener
-	}
-	return nil
-}
-
-func (s *nodeProcess) close() error {
-	var errs []error
-	for _, l := range []net.Listener{s.peer, s.api, s.ops} {
-		if l == nil {
-			continue
-		}
-		if err := l.Close(); !errors.Is(err, net.ErrClosed) {
-			errs = append(errs, err)
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// open creates the node and its API server.
-func (s *nodeProcess) open(c *cli.Context) error {
-	s.registry = prometheus.NewRegistry()
-	if err := metrics.InstallProcess(s.registry); err != nil {
-		return err
-	}
-	join, err := s.join(c)
-	if err != nil {
-		return err
-	}
-	node, err := cluster.New(cluster.Config{
-		Dir: s.dir.Path, Genesis: s.genesis, Join: join,
-		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
-		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Build(), Logger: s.log, Registry: s.registry,
-		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
-		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
-		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"),
-	})
-	if err != nil {
-		return fmt.Errorf("opening the node: %w", err)
-	}
-	s.node = node
-	witnessServer, err := s.openWitness(c)
-	if err != nil {
-		return errors.Join(err, node.Close())
-	}
-	s.server, err = transport.New(transport.Config{
-		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
-		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
-		Limits: limits(c), RateLimits: s.rates, Witness: witnessServer,
-		Version: format.Build(), Logger: s.log, Registry: s.registry,
-	})
-	if err != nil {
-		return errors.Join(fmt.Errorf("opening the API: %w", err), node.Close())
-	}
-	return nil
-}
-
-// join returns how a replacement node joins, and nil for a node that the genesis names.
-func (s *nodeProcess) join(c *cli.Context) (*cluster.Join, error) {
-	if s.dir.Join == nil {
-		return nil, nil
-	}
-	join := &cluster.Join{Cluster: s.dir.Join.Cluster, Newcomer: s.dir.Join.Newcomer}
-	for _, path := range c.StringSlice("peer-node") {
-		n, err := nodedir.ReadNodeFile(path)
-		if err != nil {
-			return nil, fmt.Errorf("--peer-node: %w", err)
-		}
-		join.Peers = append(join.Peers, n)
-	}
-	return join, nil
-}
-
-// limits returns the limits of the API server. Zero values keep their defaults.
-func limits(c *cli.Context) transport.Limits {
-	return transport.Limits{
-		ChecksPerSecond: c.Float64("checks-per-second"), ConnectionsPerAddress: c.Int("connections-per-address"),
-		Streams: c.Int("streams"), StreamsPerAddress: c.Int("streams-per-address"),
-	}
 }
 
 // announce prints the addresses of the node, for people and scripts.

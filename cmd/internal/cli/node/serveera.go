@@ -13,6 +13,9 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
+// errEraNotBegun ends the dry run of a first start in a new era, which applies the whole journal again.
+var errEraNotBegun = errors.New("the first start in a new era, because it applies the whole journal again")
+
 // adopt returns the founding with which a node runs. If --recovery names an era, a new node gets its data.
 func adopt(c *cli.Context, dir *nodedir.Dir, given *genesis.Signed) (*genesis.Signed, error) {
 	if !c.IsSet("recovery") {
@@ -38,6 +41,9 @@ func adopt(c *cli.Context, dir *nodedir.Dir, given *genesis.Signed) (*genesis.Si
 	g, err := adoptEra(dir, given, e)
 	if err != nil {
 		return nil, err
+	}
+	if dir.DryRun {
+		return g, errEraNotBegun
 	}
 	progress := shell.NewProgress(c)
 	defer progress.End()

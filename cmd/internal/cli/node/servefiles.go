@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -13,8 +12,11 @@ import (
 )
 
 // checkFiles returns an error if this user cannot use a file that the node needs. Found later,
-// a missing right would look like damage.
-func checkFiles(c *cli.Context, log *slog.Logger) error {
+// a missing right would look like damage. The doctor makes the same check first, and lists all such files.
+func (s *nodeProcess) checkFiles(c *cli.Context) error {
+	if s.dry != nil {
+		return nil
+	}
 	dir, me := c.String("dir"), access.Current()
 	_, problems, err := access.Check(me, dir, readByNode(c)...)
 	if err != nil {
@@ -28,7 +30,7 @@ func checkFiles(c *cli.Context, log *slog.Logger) error {
 		return shell.WithAdvice(fmt.Errorf("%s%s", problems[0].Seen, more), "%s", problems[0].Do)
 	}
 	if owner, err := access.Owner(dir); err == nil && me.UID == 0 && owner.UID != 0 {
-		log.Warn("the node runs as root in the directory of another user, who will not be able to use the files that it creates", "owner", owner.String(), "dir", dir)
+		s.log.Warn("the node runs as root in the directory of another user, who will not be able to use the files that it creates", "owner", owner.String(), "dir", dir)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Server, error) {
 	}
 	server, err := witness.OpenServer(witness.ServerConfig{
 		Dir: filepath.Join(s.dir.Path, "witness-for"), Name: s.genesis.CosignerName(s.dir.Statement), Key: s.dir.Cosigner.Ed25519(),
-		Clock: s.node.Time, Policies: policies, MLDSA: c.Bool("witness-ml-dsa"), Storage: s.node.Storage(),
+		Clock: s.node.Time, Policies: policies, MLDSA: c.Bool("witness-ml-dsa"), Storage: s.node.Storage(), DryRun: s.dry != nil,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--witness-for: %w", err)

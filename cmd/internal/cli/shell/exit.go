@@ -63,6 +63,15 @@ func WithAdvice(err error, format string, args ...any) error {
 	return &adviceError{err: err, next: fmt.Sprintf(format, args...)}
 }
 
+// NextStep returns the advice that [Report] prints after an error of a node, or "".
+func NextStep(err error) string {
+	if advice, ok := errors.AsType[*adviceError](err); ok {
+		return advice.next
+	}
+	_, next := words.Cause(err)
+	return next
+}
+
 // commandError is an error of a command that had started.
 type commandError struct {
 	err     error

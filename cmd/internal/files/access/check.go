@@ -13,11 +13,11 @@ import (
 // so that it must be able to read them and to write to the directory.
 var (
 	readFiles = []string{
-		"node.json", "keys", "genesis.json", "join.json", "api.key", "api.crt",
+		"node.json", "keys", "genesis.json", "era.json", "join.json", "api.key", "api.crt",
 		"cluster.json", "signed.json", "checkpoint", "members.json", "removed.json",
 	}
 	writtenDirs  = []string{".", "evidence", "refused"}
-	writtenTrees = []string{"raft", "journal"}
+	writtenTrees = []string{"raft", "journal", "statements.db"}
 )
 
 // Rights to a directory: to list it, to change it, and to use the files in it.
@@ -40,7 +40,7 @@ type check struct {
 // number of files and directories that it examined.
 func Check(user User, dir string, read ...string) (files int, problems []*Problem, err error) {
 	c := &check{user: user, dir: dir}
-	err = user.do(func() {
+	err = user.Do(func() {
 		for _, path := range read {
 			if path != "" {
 				c.file(path, os.O_RDONLY, "")

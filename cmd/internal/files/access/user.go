@@ -86,8 +86,8 @@ func ownerOf(info fs.FileInfo) User {
 	return numbered(int(stat.Uid), int(stat.Gid))
 }
 
-// do runs f with the user's rights to files.
-func (u User) do(f func()) error {
+// Do runs f with the user's rights to files.
+func (u User) Do(f func()) error {
 	if u.UID == os.Geteuid() {
 		f()
 		return nil

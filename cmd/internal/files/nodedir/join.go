@@ -1,7 +1,6 @@
 package nodedir
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,7 +35,10 @@ func (d *Dir) AdoptJoin(path string) error {
 		if kept == nil {
 			return nil
 		}
-		return d.takeJoin(own, kept)
+		if err := d.takeJoin(own, kept); err != nil {
+			return fmt.Errorf("%w (copy the signed command that admitted this node to that file)", err)
+		}
+		return nil
 	}
 	given, err := limited.ReadFile(path, envelope.MaxJSON)
 	if err != nil {
@@ -55,7 +57,7 @@ func (d *Dir) AdoptJoin(path string) error {
 		}
 		return nil
 	}
-	if err := smallfile.Replace(own, bytes.NewReader(given), 0o644); err != nil {
+	if err := d.save(own, given); err != nil {
 		return fmt.Errorf("saving the command that admits this node: %w", err)
 	}
 	return nil

@@ -25,6 +25,29 @@ type Dir struct {
 	// Join is the command that admits a node which the genesis does not name.
 	Join   *Join
 	joinID fsm.Identity
+	// DryRun keeps an adopted genesis, era or command in memory.
+	DryRun  bool
+	unsaved map[string][]byte // by path
+}
+
+// ErrNoGenesis is the cause of the error for a first start without a genesis.
+var ErrNoGenesis = errors.New("the first start needs --genesis FILE")
+
+// save stores a file that the directory has adopted.
+func (d *Dir) save(path string, data []byte) error {
+	if d.DryRun {
+		d.unsaved[path] = data
+		return nil
+	}
+	return smallfile.Replace(path, bytes.NewReader(data), 0o644)
+}
+
+// read reads a file that the directory may have adopted.
+func (d *Dir) read(path string, limit int) ([]byte, error) {
+	if data, unsaved := d.unsaved[path]; unsaved {
+		return data, nil
+	}
+	return limited.ReadFile(path, limit)
 }
 
 // Open reads the node file and the keys and checks that they match. ask returns the passphrase
@@ -33,7 +56,7 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 	if err := CheckRelease(path); err != nil {
 		return nil, err
 	}
-	d := &Dir{Path: path}
+	d := &Dir{Path: path, unsaved: map[string][]byte{}}
 	var err error
 	d.Statement, err = ReadNodeFile(filepath.Join(path, statementFile))
 	if errors.Is(err, fs.ErrPermission) {
@@ -87,7 +110,7 @@ func ReadNodeFile(path string) (genesis.Node, error) {
 // Genesis returns the genesis of this directory, or nil before the first start.
 func (d *Dir) Genesis() (*genesis.Signed, error) {
 	path := filepath.Join(d.Path, genesisFile)
-	data, err := limited.ReadFile(path, genesis.MaxFile)
+	data, err := d.read(path, genesis.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -110,7 +133,7 @@ func (d *Dir) Genesis() (*genesis.Signed, error) {
 // inEra returns the founding that is in force for this node: the genesis, or the era in the directory.
 func (d *Dir) inEra(g *genesis.Signed) (*genesis.Signed, error) {
 	path := filepath.Join(d.Path, eraFile)
-	data, err := limited.ReadFile(path, envelope.MaxJSON)
+	data, err := d.read(path, envelope.MaxJSON)
 	if errors.Is(err, fs.ErrNotExist) {
 		return g, nil
 	}
@@ -145,7 +168,7 @@ func (d *Dir) AdoptEra(g *genesis.Signed, e *genesis.SignedEra) error {
 	if err := d.bare(); err != nil {
 		return err
 	}
-	if err := smallfile.Replace(filepath.Join(d.Path, eraFile), bytes.NewReader(append(e.Envelope.JSON(), '\n')), 0o644); err != nil {
+	if err := d.save(filepath.Join(d.Path, eraFile), append(e.Envelope.JSON(), '\n')); err != nil {
 		return fmt.Errorf("saving the era: %w", err)
 	}
 	return nil
@@ -163,7 +186,7 @@ func (d *Dir) Adopt(given *genesis.Signed) (*genesis.Signed, error) {
 		if err := d.bare(); err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%s has no genesis yet: the first start needs --genesis FILE", d.Path)
+		return nil, fmt.Errorf("%s has no genesis yet: %w", d.Path, ErrNoGenesis)
 	case given == nil:
 		return own, nil
 	}
@@ -184,7 +207,7 @@ func (d *Dir) Adopt(given *genesis.Signed) (*genesis.Signed, error) {
 	if err := d.bare(); err != nil {
 		return nil, err
 	}
-	if err := smallfile.Replace(filepath.Join(d.Path, genesisFile), bytes.NewReader(given.File()), 0o644); err != nil {
+	if err := d.save(filepath.Join(d.Path, genesisFile), given.File()); err != nil {
 		return nil, fmt.Errorf("saving the genesis: %w", err)
 	}
 	return given, nil
@@ -214,8 +237,9 @@ func (d *Dir) member(g *genesis.Signed) error {
 			return fmt.Errorf("the command in %s is for cluster %x, but the genesis is of cluster %s", d.Path, d.Join.Cluster, g.ClusterID())
 		}
 	case !ok:
-		return fmt.Errorf("the genesis of cluster %s does not name the key of this node (%s, key id %s): it is for other nodes",
-			g.ClusterID(), d.Statement.Name, d.Statement.KeyID())
+		return fmt.Errorf("the genesis of cluster %s does not name the key of this node (%s, key id %s): it is for other nodes; "+
+			"a node that joins later needs --join FILE, and one of a later era --recovery FILE, unless %s or %s is in its directory",
+			g.ClusterID(), d.Statement.Name, d.Statement.KeyID(), joinFile, eraFile)
 	case g.Nodes[i].CosignerKey != d.Cosigner.Public || g.Nodes[i].SealingKey != d.Sealing.Public:
 		return fmt.Errorf("the genesis of cluster %s names other cosigner or sealing keys for node %s than those in this directory",
 			g.ClusterID(), d.Statement.Name)

@@ -1,7 +1,9 @@
 // Package doctor checks the machine of a node: its directory, keys, disk, ports, clock and
 // certificates, and the connections between this node and the others. It works whether or
-// not the node is running. It changes nothing; a temporary file for measuring the disk is
-// removed again.
+// not the node is running. It changes nothing.
+//
+// The doctor has no checks of its own for settings, keys, genesis and data. It reports the
+// result of serve's opening, which its caller runs as a dry run ([Opening]).
 //
 // The report is a list of findings. Each has a state, an observation and, if there is a
 // problem, the next step:

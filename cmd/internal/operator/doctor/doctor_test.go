@@ -61,18 +61,6 @@ func TestPermissions(t *testing.T) {
 	}
 }
 
-func TestPermissionsOfMissingKey(t *testing.T) {
-	dir := keyDir(t)
-	if err := os.Remove(filepath.Join(dir, "keys", "sealing.key")); err != nil {
-		t.Fatal(err)
-	}
-	var r Report
-	r.permissions(dir)
-	if r.Count(Fail) != 1 || r.Count(OK) != 4 {
-		t.Errorf("%+v", r.Findings)
-	}
-}
-
 func TestClock(t *testing.T) {
 	for _, c := range []struct {
 		ahead time.Duration

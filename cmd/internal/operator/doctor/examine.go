@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"net"
 	"os"
 	"slices"
@@ -17,23 +18,19 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // Config selects the node to examine.
 type Config struct {
-	Dir     string
-	Genesis *genesis.Signed // optional; for a node that was never started
+	Dir string
 	// User runs the node. Reads are files outside Dir that it must be able to read.
 	User  access.User
 	Reads []string
-	Ask   func(prompt string) (string, error)
-	// PeerListen and APIListen are the addresses at which the node listens, if they differ from
-	// those in the genesis.
-	PeerListen, APIListen string
-	// OpsListen is the address of the operator's listener, or "" if it is not known.
-	OpsListen string
+	// Open runs serve's own opening as a dry run, which logs to log.
+	Open func(ctx context.Context, log *slog.Logger) Opening
 	// MovedPeers contains new peer addresses of other nodes by name; see cluster.Config.
 	MovedPeers map[string]string
 	Version    string
@@ -44,81 +41,49 @@ type Config struct {
 // Examine runs all checks. It skips those that need something an earlier check found missing.
 func Examine(ctx context.Context, c Config) *Report {
 	r := &Report{Findings: []Finding{}}
-	if _, err := os.Stat(c.Dir); errors.Is(err, fs.ErrPermission) {
-		r.bad(Fail, "directory", "run the doctor with sudo, or as the user that runs the node", "%v", err)
-		return r
-	} else if err != nil {
-		r.bad(Fail, "directory", "use --dir to name the directory that \"tallyvault node init\" created; if its disk is lost, replace the node (runbooks/replace-node.md)", "%v", err)
+	if !r.exists(c.Dir) || !r.files(c) {
 		return r
 	}
-	if !r.release(nodedir.CheckRelease(c.Dir)) || !r.files(c) {
+	o, logged := open(ctx, c)
+	if nodedir.OtherRelease(o.Err) { // other checks would call the data damaged
+		r.Findings = nil
+		r.bad(Fail, "release", "delete and repair nothing; the release that wrote the directory can still run it", "%v", o.Err)
 		return r
 	}
 	r.permissions(c.Dir)
 	r.disk(c.Dir)
-	dir, err := nodedir.Open(c.Dir, c.Ask)
-	if !r.release(err) { // the version of an encrypted key is known only now
+	if o.Dir != nil {
+		r.Node, r.Running = o.Dir.Statement.Name, cluster.InUse(c.Dir)
+		r.ok(string(StepKeys), "the three keys match node.json of %s, and its signatures are valid", r.Node)
+	}
+	if o.Genesis == nil {
+		r.failure(o)
 		return r
 	}
-	if err != nil {
-		r.bad(Fail, "keys", "fix this first, then run the doctor again: the other checks need the keys", "%v", err)
-		return r
+	r.ok(string(StepGenesis), "cluster %q, %s, signed by all its nodes", o.Genesis.Name, o.Genesis.ClusterID())
+	e := newExamination(r, c, o)
+	e.own(ctx, o.Sockets)
+	if o.Err == nil {
+		r.directory(o)
+		r.Findings = append(r.Findings, logged...)
+	} else {
+		r.failure(o)
 	}
-	r.Node = dir.Statement.Name
-	r.ok("keys", "the three keys match node.json of %s, and its signatures are valid", r.Node)
-	g := r.genesis(c, dir)
-	if g == nil {
-		return r
-	}
-	e := &examination{Report: r, config: c, dir: dir, genesis: g, cluster: g.Cluster, self: dir.Statement}
-	if self, named := g.NodeNamed(r.Node); named {
-		e.self = self
-	}
-	e.own(ctx)
-	e.directory()
-	r.CanStart = !e.Running && r.Worst() != Fail
+	r.CanStart = !r.Running && !o.Partial && r.Worst() != Fail
 	e.others(ctx)
 	e.heard(ctx)
 	return r
 }
 
-// release reports false if an error is about data of another release. No other check may run then:
-// they would call the data damaged, and the test of the disk writes into the directory.
-func (r *Report) release(err error) bool {
-	if nodedir.OtherRelease(err) {
-		r.bad(Fail, "release", "delete and repair nothing; the release that wrote the directory can still run it", "%v", err)
+// exists reports whether there is a directory to examine.
+func (r *Report) exists(dir string) bool {
+	_, err := os.Stat(dir)
+	if errors.Is(err, fs.ErrPermission) {
+		r.bad(Fail, "directory", "run the doctor with sudo, or as the user that runs the node", "%v", err)
+	} else if err != nil {
+		r.bad(Fail, "directory", "use --dir to name the directory that \"tallyvault node init\" created; if its disk is lost, replace the node (runbooks/replace-node.md)", "%v", err)
 	}
-	return !nodedir.OtherRelease(err)
-}
-
-// genesis returns the genesis of the node, or nil if there is no valid one.
-func (r *Report) genesis(c Config, dir *nodedir.Dir) *genesis.Signed {
-	if err := dir.AdoptJoin(""); err != nil { // the genesis does not name a node that joined later
-		r.bad(Fail, "genesis", "copy the signed command that admitted this node to join.json", "%v", err)
-		return nil
-	}
-	g, err := dir.Genesis()
-	if err == nil && g == nil {
-		g = c.Genesis
-	}
-	switch {
-	case err != nil:
-		r.bad(Fail, "genesis", "copy the file from another node; all nodes have the same one", "%v", err)
-		return nil
-	case g == nil:
-		r.bad(Warn, "genesis", "add --genesis FILE to run the other checks", "the node was never started, and no genesis is given")
-		return nil
-	}
-	if err := g.CheckSigned(); err != nil {
-		r.bad(Fail, "genesis", "let every node sign it (runbooks/genesis.md)", "%v", err)
-		return nil
-	}
-	if c.Genesis != nil && c.Genesis.Hash != g.Hash {
-		r.bad(Fail, "genesis", "compare both short hashes with another operator's", "the genesis in the directory differs from the given file: %x, %x", g.Hash[:8], c.Genesis.Hash[:8])
-		return g
-	}
-	r.ok("genesis", "cluster %q, %s, signed by all its nodes", g.Name, g.ClusterID())
-	return g
+	return err == nil
 }
 
 // examination is the shared state of the checks.
@@ -133,44 +98,42 @@ type examination struct {
 	started time.Time // start of the running node, if a key may read it
 }
 
-// directory checks the small files in the node's directory. A running node checks their
-// contents itself.
-func (e *examination) directory() {
-	started, errs := cluster.CheckDataDir(e.dir.Path, e.genesis, e.self.Name, e.dir.Cosigner.Ed25519())
-	if !started {
-		e.ok("directory", "the node was never started")
-		return
+// newExamination begins with the members that the directory knows, or else with those of the genesis.
+func newExamination(r *Report, c Config, o Opening) *examination {
+	e := &examination{Report: r, config: c, dir: o.Dir, genesis: o.Genesis, cluster: o.Genesis.Cluster, self: o.Dir.Statement}
+	if self, named := o.Genesis.NodeNamed(r.Node); named {
+		e.self = self
 	}
-	for _, err := range errs {
-		e.bad(Fail, "directory", "delete nothing; see runbooks/node-down.md", "%v", err)
+	var nodes []genesis.Node
+	for _, m := range o.Data.Members {
+		if m.Standing() != fsm.Retired {
+			nodes = append(nodes, m.Node)
+		}
 	}
-	if len(errs) == 0 {
-		e.ok("directory", "cluster.json, signed.json, members.json, the Raft log and the journal exist, and the small files are valid (tallyvault audit checks every leaf)")
+	if nodes == nil {
+		nodes = o.Genesis.Nodes
 	}
+	for _, n := range nodes {
+		e.members = append(e.members, api.Node{Node: n.Name, PeerAddress: n.PeerAddress, APIAddress: n.APIAddress, NodeKey: keyText(n.NodeKey)})
+	}
+	return e
 }
 
 // own checks the node's own ports.
-func (e *examination) own(ctx context.Context) {
+func (e *examination) own(ctx context.Context, sockets []Socket) {
 	seen, err := visit(ctx, e.self.APIAddress)
-	if err == nil && seen.this().Node == e.self.Name {
+	switch {
+	case err == nil && seen.this().Node == e.self.Name:
 		e.Running = true
 		e.members = seen.nodes.Nodes
 		e.ok("api port", "%s answers as %s", e.self.APIAddress, seen.this().Node)
 		e.certificate(e.self.Name, seen)
 		e.status(ctx, api.Node{Node: e.self.Name, APIAddress: e.self.APIAddress})
-	} else if cluster.InUse(e.dir.Path) {
-		e.Running = true
+	case e.Running:
 		e.bad(Fail, "api port", movedAdvice(e.self.Name)+"; clients can use --api",
 			"the node is running, but does not answer at %s, where the genesis places it", e.self.APIAddress)
-	} else {
-		e.free("api port", cmp.Or(e.config.APIListen, nodedir.ListenAddress(e.self.APIAddress)))
-	}
-	if e.Running {
-		return // heard checks it
-	}
-	e.free("peer port", cmp.Or(e.config.PeerListen, nodedir.ListenAddress(e.self.PeerAddress)))
-	if e.config.OpsListen != "" {
-		e.free("ops port", e.config.OpsListen)
+	default:
+		e.free(sockets)
 	}
 }
 
@@ -200,34 +163,32 @@ func movedAdvice(name string) string {
 	return "if this machine has moved, point its host name to it or forward the port; otherwise the other operators add --peer " + name + "=HOST:PORT to tallyvault serve"
 }
 
-// free checks whether a node that is down could listen at an address.
-func (e *examination) free(check, address string) {
-	l, err := net.Listen("tcp", address)
-	if err == nil {
-		err = l.Close()
-	}
-	if err != nil {
+// free checks whether a node that is down could listen at all its addresses together.
+func (e *examination) free(sockets []Socket) {
+	var listeners []net.Listener
+	for _, s := range sockets {
+		l, err := net.Listen("tcp", s.Address)
+		if err == nil {
+			listeners = append(listeners, l)
+			e.ok(s.Check, "%s is free for the node, which is down", s.Address)
+			continue
+		}
 		do := "stop the program that uses this port, or add the --api-listen, --peer-listen or --ops-addr with which you start the node"
 		if _, next := words.Cause(err); errors.Is(err, fs.ErrPermission) {
 			do = next
 		}
-		e.bad(Fail, check, do, "the node does not answer and cannot listen: %v", err)
-		return
+		e.bad(Fail, s.Check, do, "the node does not answer and cannot listen: %v", err)
 	}
-	e.ok(check, "%s is free for the node, which is down", address)
+	for _, l := range listeners {
+		_ = l.Close() // it has accepted nothing
+	}
 }
 
 // others checks all other members in parallel and reports them in their order.
 func (e *examination) others(ctx context.Context) {
-	members := e.members
-	if members == nil {
-		for _, n := range e.genesis.Nodes {
-			members = append(members, api.Node{Node: n.Name, PeerAddress: n.PeerAddress, APIAddress: n.APIAddress, NodeKey: keyText(n.NodeKey), Standing: "active"})
-		}
-	}
 	var reports []*examination
 	var asking sync.WaitGroup
-	for _, m := range members {
+	for _, m := range e.members {
 		if m.Node == e.self.Name || m.Standing == "retired" {
 			continue
 		}

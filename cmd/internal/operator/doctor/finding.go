@@ -29,7 +29,7 @@ type Report struct {
 	Node     string    `json:"node,omitempty"`
 	Running  bool      `json:"running"` // the node answers at its API address
 	Findings []Finding `json:"findings"`
-	// CanStart says that the node is down, and that nothing of its own failed.
+	// CanStart says that the node is down, that its own opening has passed, and that nothing of its machine failed.
 	CanStart bool `json:"can_start"`
 }
 

@@ -25,8 +25,6 @@ const (
 	syncBytes = 4096
 )
 
-const replaceIt = "restore the file from a copy; without one, keep the directory and replace the node (runbooks/replace-node.md)"
-
 // maxFileProblems limits the files that are listed one by one.
 const maxFileProblems = 5
 
@@ -71,9 +69,7 @@ func (r *Report) permissions(dir string) {
 	} {
 		info, err := os.Stat(p.path)
 		switch {
-		case errors.Is(err, fs.ErrPermission): // see files
-		case err != nil:
-			r.bad(Fail, "permissions", replaceIt, "%v", err)
+		case err != nil: // the opening reports it
 		case info.Mode().Perm()&p.loose != 0:
 			r.bad(p.grave, "permissions", fmt.Sprintf("chmod %s %s; if other people use this machine, assume that they have read the keys", p.expected, phrase.Quote(p.path)),
 				"%s has mode %04o: others can use it", p.path, info.Mode().Perm())
@@ -126,6 +122,8 @@ func (r *Report) sync(dir string) {
 	median, worst, err := syncTimes(dir)
 	seen := fmt.Sprintf("a sync of 4 kB takes %s (median), %s at worst, in %d attempts", median.Round(10*time.Microsecond), worst.Round(10*time.Microsecond), syncTries)
 	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		r.ok("sync", "not measured: this file system cannot do it without a change of the directory")
 	case errors.Is(err, syscall.ENOSPC):
 		r.bad(Fail, "sync", "free some space, then start the node again: no acknowledged command is lost", "%v", err)
 	case err != nil:
@@ -140,11 +138,11 @@ func (r *Report) sync(dir string) {
 }
 
 func syncTimes(dir string) (median, worst time.Duration, err error) {
-	f, err := os.CreateTemp(dir, ".doctor-*.tmp")
+	f, err := createUnnamed(dir)
 	if err != nil {
 		return 0, 0, err
 	}
-	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
+	defer func() { err = errors.Join(err, f.Close()) }()
 	var times []time.Duration
 	for range syncTries {
 		before := time.Now()
