@@ -3,10 +3,13 @@ package node
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 )
@@ -42,6 +45,14 @@ func withDiskAdvice(err error) error {
 		return shell.WithAdvice(err, "The disk is full. Free some space, then start the node again with the same directory: no acknowledged command is lost.")
 	case errors.Is(err, syscall.EROFS), errors.Is(err, syscall.EIO):
 		return shell.WithAdvice(err, "The disk failed. Read the kernel's messages and repair it, then start the node again with the same directory (runbooks/node-down.md).")
+	case isDamage(err) && errors.Is(err, fs.ErrNotExist): // the usual advice would be to correct a path
+		return shell.WithAdvice(err, "If a part of the directory is on another disk, check first that this is mounted.")
 	}
 	return err
+}
+
+func isDamage(err error) bool {
+	_, inJournal := errors.AsType[*journal.DamagedError](err)
+	_, inSnapshot := errors.AsType[*cluster.DamagedSnapshotError](err)
+	return inJournal || inSnapshot
 }

@@ -82,7 +82,7 @@ func (r *Report) failure(o Opening) {
 	do := "fix this first, then run the doctor again: the other checks need it"
 	switch {
 	case o.Next != "":
-		do = o.Next
+		do = o.Next + " Then run the doctor again."
 	case o.Failed == StepDirectory, o.Failed == StepCommittee:
 		do = "delete nothing, unless this message says so; see runbooks/node-down.md"
 	}
