@@ -4,61 +4,35 @@ package faults
 
 import (
 	"bytes"
-	"context"
+	"cmp"
 	endian "encoding/binary"
 	"errors"
+	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
-	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
-
-// refusedWithin bounds the time that a damaged node may check its directory.
-const refusedWithin = 20 * time.Second
 
 // boltPage is the size of bbolt's pages, which is the operating system's.
 var boltPage = os.Getpagesize()
 
-// specimen is the directory of a node that was stopped in order, and an earlier version
-// of its Raft log.
-type specimen struct {
-	dir string
-	old []byte
-}
-
-// newSpecimen runs a committee under load and stops it.
-func newSpecimen(t *testing.T) *specimen {
-	t.Helper()
-	r := newTestbed(t)
-	s := &specimen{dir: r.nodes[0].Dir}
-	l := newLoad(r, 500)
-	l.awaitWrites(time.Now(), resumeWithin, "the start")
-	r.stopAll()
-	var err error
-	if s.old, err = os.ReadFile(filepath.Join(s.dir, "raft", "log.db")); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range r.nodes {
-		n.start()
-	}
-	r.ready()
-	l.awaitWrites(time.Now(), stopWithin, "the restart")
-	l.mustEnd(t)
-	r.stopAll()
-	return s
-}
-
 // damage returns the new content of a file, given the old one; nil removes the file.
 type damage func(s *specimen, data []byte) []byte
 
-// flipped flips one bit of the byte at this fraction of the file.
-func flipped(numerator, denominator int) damage {
+// flipped flips bits of the byte at this fraction of the file.
+func flipped(numerator, denominator int, bits byte) damage {
 	return func(_ *specimen, data []byte) []byte {
-		data[len(data)*numerator/denominator] ^= 0x10
+		if len(data) > 0 {
+			data[min(len(data)*numerator/denominator, len(data)-1)] ^= bits
+		}
 		return data
 	}
 }
@@ -131,69 +105,130 @@ func olderMeta(_ *specimen, data []byte) []byte {
 
 const replaceIt = "runbooks/replace-node.md"
 
-// A node with any damaged file does not start, and names the file and the next step.
+// A fault is one damage of one file or directory. If says is set, serve must refuse the node with these words.
+type fault struct {
+	name, file string
+	damage     damage
+	says       []string
+}
+
+// namedFaults need a certain place in a file, or a certain message.
+func namedFaults() []fault {
+	logDamaged, journalDamaged := []string{"raft log is damaged", "log.db", replaceIt}, []string{"journal is damaged", replaceIt}
+	return []fault{
+		{"last entry flipped", "raft/log.db", flipInNewest, logDamaged},
+		{"zeroed page", "raft/log.db", zeroed, logDamaged},
+		{"stale pages", "raft/log.db", stale, logDamaged},
+		{"older meta page", "raft/log.db", olderMeta, logDamaged},
+		{"older file", "raft/log.db", older, logDamaged},
+		{"cut within the entries", "raft/log.db", cut, logDamaged},
+		{"lost", "raft/log.db.mark", missing, logDamaged},
+		{"lost", "journal/leaves", missing, journalDamaged},
+		{"one hash", "journal/hashes", flipped(1, 2, 0x01), append(journalDamaged, "hashes")},
+		{"lost", newestSnapshot + "/state.bin", missing, []string{"state.bin", replaceIt}},
+		{"another server", newestSnapshot + "/meta.json", digit(`"Address":"`), []string{"not a member", replaceIt}},
+		{"another size", "signed.json", digit(`"size":"`), []string{"signed.json", replaceIt}},
+		{"another root", "signed.json", digit(`"root":"`), []string{"signed.json", replaceIt}},
+		{"emptied key", "keys/cosigner.key", emptied, []string{"keys/cosigner.key", replaceIt}},
+		{"emptied note", "checkpoint", emptied, []string{"remove it alone"}},
+		{"lost", "genesis.json", missing, []string{"restore the genesis"}},
+		{"garbled pages", "statements.db", garbled, nil},
+	}
+}
+
+// garbled overwrites all pages of bbolt but the two with a checksum. bbolt panics when it reads one.
+func garbled(_ *specimen, data []byte) []byte {
+	for i := 2 * boltPage; i < len(data); i++ {
+		data[i] = 0x5a
+	}
+	return data
+}
+
+// everyFault returns the faults of each file and directory of the specimen, so new files need no change here. Outside the
+// full run, it returns a sample.
+func everyFault(t *testing.T, s *specimen) (faults []fault) {
+	t.Helper()
+	kinds := []fault{
+		{name: "missing", damage: missing},
+		{name: "middle flipped", damage: flipped(1, 2, 0x01)},
+		{name: "truncated", damage: truncated},
+		{name: "first byte flipped", damage: flipped(0, 1, 0x10)},
+		{name: "empty", damage: emptied},
+		{name: "first quarter flipped", damage: flipped(1, 4, 0x02)},
+		{name: "third quarter flipped", damage: flipped(3, 4, 0x04)},
+		{name: "last byte flipped", damage: flipped(1, 1, 0x80)},
+	}
+	err := fs.WalkDir(os.DirFS(s.subject.Dir), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == "." {
+			return err
+		}
+		chosen := kinds
+		if entry.IsDir() {
+			chosen = kinds[:1]
+		}
+		for _, f := range chosen {
+			f.file = path
+			faults = append(faults, f)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var sample []fault
+	for i := 0; i < len(faults); i += testrun.Size(sampleEvery, 1) {
+		sample = append(sample, faults[i])
+	}
+	return sample
+}
+
+// sampleEvery has no common divisor with the number of kinds of faults, so the sample has all kinds.
+const sampleEvery = 17
+
+// casesAtOnce is the number of damaged copies that run side by side. They mostly wait for an election and the auditor.
+const casesAtOnce = 8
+
+// For each damaged file of a stopped node, the doctor changes nothing and predicts what serve does. A node that starts
+// serves the same figures as before.
 func TestDamagedDirectory(t *testing.T) {
 	s := newSpecimen(t)
-	t.Run("undamaged", func(t *testing.T) {
-		if code, said := s.serve(t, s.copyDir(t)); code != stillServes {
-			t.Errorf("it ended with %d: %s", code, said)
-		}
-	})
-	for _, c := range []struct {
-		name, file string
-		damage     damage
-		says       []string
-	}{
-		{"log flipped", "raft/log.db", flipInNewest, []string{"raft log is damaged", replaceIt}},
-		{"log zeroed page", "raft/log.db", zeroed, []string{"raft log is damaged", replaceIt}},
-		{"log stale pages", "raft/log.db", stale, []string{"raft log is damaged", replaceIt}},
-		{"log older meta", "raft/log.db", olderMeta, []string{"raft log is damaged", replaceIt}},
-		{"log older file", "raft/log.db", older, []string{"raft log is damaged", replaceIt}},
-		{"log truncated", "raft/log.db", cut, []string{"raft log is damaged", replaceIt}},
-		{"log emptied", "raft/log.db", emptied, []string{"raft log is damaged", replaceIt}},
-		{"log missing", "raft/log.db", missing, []string{"raft log is damaged", replaceIt}},
-		{"vote mark emptied", "raft/log.db.mark", emptied, []string{"raft log is damaged", replaceIt}},
-		{"vote mark missing", "raft/log.db.mark", missing, []string{"raft log is damaged", replaceIt}},
-		{"leaf flipped", "journal/leaves/0000000000.plain", flipped(1, 2), []string{"journal is damaged", replaceIt}},
-		{"leaves truncated", "journal/leaves/0000000000.plain", truncated, []string{"journal is damaged", replaceIt}},
-		{"leaves missing", "journal/leaves/0000000000.plain", missing, []string{"journal is damaged", replaceIt}},
-		{"outcome flipped", "journal/outcomes/0000000000.plain", flipped(1, 2), []string{"journal is damaged", replaceIt}},
-		{"outcomes truncated", "journal/outcomes/0000000000.plain", truncated, []string{"journal is damaged", replaceIt}},
-		{"index flipped", "journal/index/*.gen", flipped(1, 2), []string{"journal is damaged", replaceIt}},
-		{"index missing", "journal/index/*.gen", missing, []string{"journal is damaged", replaceIt}},
-		{"hashes truncated", "journal/hashes", truncated, []string{"journal is damaged", replaceIt}},
-		{"journal mark flipped", "journal/mark", flipped(1, 4), []string{"journal is damaged", replaceIt}},
-		{"journal mark missing", "journal/mark", missing, []string{"journal is damaged", replaceIt}},
-		{"signed flipped size", "signed.json", digit(`"size":"`), []string{replaceIt}},
-		{"signed flipped root", "signed.json", digit(`"root":"`), []string{replaceIt}},
-		{"signed emptied", "signed.json", emptied, []string{replaceIt}},
-		{"signed missing", "signed.json", missing, []string{replaceIt}},
-		{"owner flipped", "cluster.json", flipped(1, 2), []string{replaceIt}},
-		{"owner missing", "cluster.json", missing, []string{replaceIt}},
-		{"checkpoint flipped", "checkpoint", flipped(1, 2), []string{"remove it alone"}},
-		{"node key flipped", "keys/node.key", flipped(1, 2), []string{replaceIt, "keys/node.key"}},
-		{"cosigner key flipped", "keys/cosigner.key", flipped(1, 2), []string{replaceIt, "keys/cosigner.key"}},
-		{"cosigner key missing", "keys/cosigner.key", missing, []string{replaceIt, "keys/cosigner.key"}},
-		{"sealing key truncated", "keys/sealing.key", truncated, []string{replaceIt, "keys/sealing.key"}},
-		{"node file flipped", "node.json", flipped(1, 2), []string{"restore it from another operator's copy"}},
-		{"genesis flipped", "genesis.json", flipped(1, 2), []string{"copy it from another node"}},
-		{"genesis truncated", "genesis.json", truncated, []string{"copy it from another node"}},
-		{"genesis missing", "genesis.json", missing, []string{"restore the genesis"}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			dir := s.copyDir(t)
-			file := s.damageFile(t, dir, c.file, c.damage)
-			code, said := s.serve(t, dir)
-			if code != 1 {
-				t.Errorf("status %d, want 1:\n%s", code, said)
-			}
-			for _, words := range append(c.says, strings.TrimSuffix(filepath.Base(file), ".plain")) {
-				if !strings.Contains(said, words) {
-					t.Errorf("the message lacks %q:\n%s", words, said)
-				}
+	var cases errgroup.Group
+	cases.SetLimit(casesAtOnce)
+	cases.Go(func() error {
+		t.Run("undamaged", func(t *testing.T) {
+			if refusal := s.copyFor(t).compare(); refusal != "" {
+				t.Error(refusal)
 			}
 		})
+		return nil
+	})
+	for _, f := range slices.Concat(namedFaults(), everyFault(t, s)) {
+		cases.Go(func() error {
+			t.Run(f.file+" "+f.name, func(t *testing.T) { s.try(t, f) })
+			return nil
+		})
 	}
+	_ = cases.Wait() // no case returns an error
+}
+
+// nextStep matches the advice in a refusal.
+var nextStep = regexp.MustCompile(`replace.node|[Rr]emove|restore|copy|--join|[Ii]nstall|[Uu]se (a|the) `)
+
+func (s *specimen) try(t *testing.T, f fault) {
+	c := s.copyFor(t)
+	if !c.damage(f) {
+		return
+	}
+	refusal := c.compare()
+	for _, words := range f.says {
+		if !strings.Contains(refusal, words) {
+			t.Errorf("the refusal lacks %q:\n%s", words, refusal)
+		}
+	}
+	if refusal != "" && !nextStep.MatchString(refusal) {
+		t.Errorf("the refusal names no next step:\n%s", refusal)
+	}
+	t.Log(cmp.Or(refusal, "it starts"))
 }
 
 // flipInNewest flips one bit in the middle of the last entry.
@@ -213,73 +248,27 @@ func digit(behind string) damage {
 	}
 }
 
-// copyDir returns a copy of the directory.
-func (s *specimen) copyDir(t *testing.T) string {
-	t.Helper()
-	dir := filepath.Join(t.TempDir(), "node")
-	if err := runProgram("cp", "-a", s.dir, dir); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
+// newestSnapshot stands for the directory of the newest snapshot in the path of a fault.
+const newestSnapshot = "raft/snapshots/NEWEST"
 
-// damageFile damages a file and returns its name.
-func (s *specimen) damageFile(t *testing.T, dir, pattern string, d damage) string {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, pattern))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("there is no %s: %v", pattern, err)
+// damage damages a file of the copy. It reports false if that changes nothing, as in an empty file.
+func (c *trialCopy) damage(f fault) bool {
+	c.t.Helper()
+	path := filepath.Join(c.dir, strings.Replace(f.file, newestSnapshot, c.newest, 1))
+	was, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, syscall.EISDIR) {
+		c.t.Fatal(err)
 	}
-	was, err := os.ReadFile(files[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	is := d(s, bytes.Clone(was))
-	if bytes.Equal(was, is) && is != nil {
-		t.Fatalf("%s is not damaged", files[0])
-	}
-	if is == nil {
-		err = os.Remove(files[0])
-	} else {
-		err = os.WriteFile(files[0], is, 0o600)
+	switch is := f.damage(c.specimen, append([]byte{}, was...)); {
+	case is == nil:
+		err = os.RemoveAll(path)
+	case bytes.Equal(was, is) && f.says == nil:
+		return false
+	default:
+		err = os.WriteFile(path, is, 0o600)
 	}
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	return files[0]
-}
-
-// stillServes is the status of a node that keeps running.
-const stillServes = -1
-
-// serve starts the program on a directory, and waits until it ends or serves. It returns
-// the exit status and the messages.
-func (s *specimen) serve(t *testing.T, dir string) (int, string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), refusedWithin)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, rig.Program(), "serve", "--dir", dir, "--ops-addr", "",
-		"--peer-listen", "127.0.0.1:0", "--api-listen", "127.0.0.1:0")
-	var complaint bytes.Buffer
-	cmd.Stderr = &complaint
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	word := make([]byte, 1)
-	serves, _ := out.Read(word) // it prints its addresses once it has opened everything
-	if serves > 0 {
-		cancel()
-	}
-	err = cmd.Wait()
-	if serves > 0 {
-		return stillServes, complaint.String()
-	}
-	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-		return failed.ExitCode(), complaint.String()
-	}
-	return 0, complaint.String()
+	return true
 }
