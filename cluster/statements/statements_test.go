@@ -234,7 +234,11 @@ func TestDamageIsNeverAWrongBalance(t *testing.T) {
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
+		predicted, failed := Inspect(path, owner)
 		damaged, replaced, err := Open(path, owner)
+		if failed != nil || (predicted == nil) != (replaced == nil) {
+			t.Errorf("Inspect returns %v and %v, but Open %v", predicted, failed, replaced)
+		}
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

@@ -39,7 +39,8 @@ func TestOpenLeavesOutDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, content := range map[string]string{
-		"cut short": string(text[:len(text)/2]), "empty": "", "unsigned": strings.Replace(string(text), `"signatures":[{`, `"signatures":[],"x":[{`, 1), "long": strings.Repeat(" ", maxFile+1),
+		"cut short": string(text[:len(text)/2]), "empty": "", "of another command": string(text),
+		"unsigned": strings.Replace(string(text), `"signatures":[{`, `"signatures":[],"x":[{`, 1), "long": strings.Repeat(" ", maxFile+1),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name+suffix), []byte(content), 0o600); err != nil {
 			t.Fatal(err)

@@ -1,0 +1,139 @@
+package cluster
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/internal/testrun"
+)
+
+// dryRun opens a node as the doctor does, and asks its peers.
+func (c *committee) dryRun(i int) (report DryRunReport, waitsFor string, err error) {
+	c.t.Helper()
+	config := c.config(i)
+	config.DryRun = true
+	n, err := New(config)
+	if err != nil {
+		return report, "", err
+	}
+	defer n.calls.client.CloseIdleConnections()
+	if report, err = n.DryRun(c.t.Context()); err == nil {
+		waitsFor, err = n.AskPeers(c.t.Context())
+	}
+	return report, waitsFor, errors.Join(err, n.Close())
+}
+
+// remove removes the files of a node that match a pattern.
+func (c *committee) remove(i int, pattern string) {
+	c.t.Helper()
+	paths, _ := filepath.Glob(filepath.Join(c.nodeDir(i), pattern))
+	if len(paths) == 0 {
+		c.t.Fatalf("there is no %s", pattern)
+	}
+	for _, path := range paths {
+		if err := os.RemoveAll(path); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+}
+
+func TestDryRunOfEachStage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3)
+		if report, _, err := c.dryRun(0); err != nil || !report.Fresh || len(report.Members) != 3 {
+			t.Fatalf("before the first start: %+v, %v", report, err)
+		}
+		if _, err := os.Stat(c.nodeDir(0)); !errors.Is(err, fs.ErrNotExist) {
+			t.Fatalf("the dry run has created the directory: %v", err)
+		}
+		c.startAll()
+		i := c.other(c.leader())
+		c.must(i, c.deposits("first", 5)...)
+		c.awaitFinal(i, c.members[i].View().TreeSize())
+		if err := c.members[i].raft.Load().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		c.must(i, c.deposit("after the snapshot"))
+		size := c.members[i].View().TreeSize()
+		if report, _, err := c.dryRun(i); err != nil || len(report.Unchecked) != 1 {
+			t.Fatalf("while the node runs: %+v, %v", report, err)
+		}
+		c.kill(i)
+		if report, waitsFor, err := c.dryRun(i); err != nil || report.Leaves < size || waitsFor != "" {
+			t.Fatalf("after a crash at %d leaves: %+v, %q, %v", size, report, waitsFor, err)
+		}
+		for pattern, want := range map[string]string{"journal/leaves/*": "journal is damaged", "raft/snapshots/*/state.bin": "state.bin"} {
+			restore := c.saveDir(i)
+			c.remove(i, pattern)
+			if _, _, err := c.dryRun(i); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("without %s: %v", pattern, err)
+			}
+			restore()
+		}
+		restore := c.saveDir(i)
+		c.wipe(i)
+		if _, _, err := c.dryRun(i); !errors.As(err, new(*EmptiedDirError)) {
+			t.Errorf("with an emptied directory: %v", err)
+		}
+		restore()
+	})
+}
+
+// Only the peers know that a directory is an old copy.
+func TestDryRunOfAnOldCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3).startAll()
+		old := c.other(c.leader())
+		third := 3 - old - c.leader()
+		c.stop(old)
+		restore := c.saveDir(old)
+		c.start(old)
+		c.stop(third) // so the next checkpoint needs the signature of the node
+		c.awaitReady(old)
+		c.must(old, c.deposit("forgotten"))
+		c.awaitFinal(old, c.members[old].View().TreeSize())
+		c.stop(old)
+		restore()
+		if _, _, err := c.dryRun(old); !errors.As(err, new(*OldCopyError)) {
+			t.Errorf("beside a peer: %v", err)
+		}
+		c.stop(3 - old - third)
+		if _, waitsFor, err := c.dryRun(old); err != nil || !strings.Contains(waitsFor, "old copy") {
+			t.Errorf("without peers: %q, %v", waitsFor, err)
+		}
+	})
+}
+
+// No opening reads the blocks of a sealed segment. The auditor does, some seconds after the start, and ends the node.
+func TestDryRunFindsWhatEndsTheAuditor(t *testing.T) {
+	testrun.FullOnly(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3).startAll()
+		i := c.leader()
+		sealed := filepath.Join(c.nodeDir(i), "journal", "leaves", "0000000000.sealed")
+		c.must(i, c.deposits("many", MaxSubmit)...)
+		if err := c.members[i].journal.Sync(); err != nil {
+			t.Fatal(err)
+		}
+		var data []byte
+		c.eventually("a sealed segment", func() (err error) { data, err = os.ReadFile(sealed); return err })
+		c.stop(i)
+		data[len(data)/2] ^= 1
+		if err := os.WriteFile(sealed, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _, predicted := c.dryRun(i)
+		m := c.start(i)
+		c.members[i] = nil
+		err := m.exit(t)
+		if !errors.As(err, new(*journal.DamagedError)) || predicted == nil || !strings.Contains(err.Error(), predicted.Error()) {
+			t.Errorf("the node ends with %v, and the dry run with %v", err, predicted)
+		}
+	})
+}
