@@ -247,6 +247,9 @@ func (n *Node) Receipt(i uint64) (Receipt, error) {
 		return Receipt{}, ErrIncomplete
 	}
 	path, err := n.journal.ProveRecord(checkpoint.Size, i)
+	if err == nil {
+		err = n.journal.CheckRoot(checkpoint.Size, checkpoint.Root)
+	}
 	if err != nil {
 		n.marketMetrics.ReceiptInvalid(leaf, metrics.DamagedProof)
 		return Receipt{}, err

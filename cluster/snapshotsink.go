@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -135,12 +134,9 @@ func checkServerNames(view *fsm.View, servers []raft.Server) error {
 	if len(servers) == 0 {
 		return errors.New("its configuration of Raft is empty")
 	}
-	for i, s := range servers {
+	for _, s := range servers {
 		if _, known := view.MemberNamed(string(s.ID)); !known || string(s.Address) != string(s.ID) {
 			return fmt.Errorf("its configuration of Raft contains %s at %s, which is not a member", s.ID, s.Address)
-		}
-		if slices.ContainsFunc(servers[:i], func(earlier raft.Server) bool { return earlier.ID == s.ID }) {
-			return fmt.Errorf("its configuration of Raft contains %s twice", s.ID)
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -66,10 +67,10 @@ func TestDryRunKeepsAppendsInMemory(t *testing.T) {
 	}
 }
 
-// Whichever stored hash is wrong, a tile is right or an error. Open refuses a wrong hash of the last segment.
+// Whichever stored hash is wrong, a tile or a proof is right or an error. Open refuses a wrong hash of the last segment.
 func TestWrongHashIsNeverServed(t *testing.T) {
 	const size = 256 + 43
-	dir := t.TempDir()
+	dir, root := t.TempDir(), rootOf(size-9)
 	j := openTiny(t, dir)
 	fill(t, j, size)
 	finishBackground(t, j)
@@ -81,6 +82,14 @@ func TestWrongHashIsNeverServed(t *testing.T) {
 		if right[tile], err = read(tile); err != nil {
 			t.Fatal(err)
 		}
+	}
+	prove := func() ([]tlog.Hash, error) {
+		hashes, err := j.ProveRecords(size-9, []uint64{5, 6, 270})
+		return hashes, errors.Join(err, j.CheckRoot(size-9, root))
+	}
+	rightProof, err := prove()
+	if err != nil {
+		t.Fatal(err)
 	}
 	flip := func(index int64) {
 		b := make([]byte, 1)
@@ -96,6 +105,9 @@ func TestWrongHashIsNeverServed(t *testing.T) {
 			if data, err := read(tile); err == nil && !bytes.Equal(data, right[tile]) {
 				t.Errorf("with a wrong hash %d, tile %+v is wrong", index, tile)
 			}
+		}
+		if hashes, err := prove(); err == nil && !slices.Equal(hashes, rightProof) {
+			t.Errorf("with a wrong hash %d, the proof is wrong", index)
 		}
 		flip(index)
 	}

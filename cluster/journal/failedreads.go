@@ -21,14 +21,15 @@ type FailedRead struct {
 
 // The kinds of reads.
 const (
-	readLeaves      = "leaves"
-	readOutcomes    = "outcomes"
-	readHashes      = "hashes"
-	readIndex       = "index"
-	readRoot        = "root"
-	readRecordProof = "record proof"
-	readTreeProof   = "tree proof"
-	readTile        = "tile"
+	readLeaves       = "leaves"
+	readOutcomes     = "outcomes"
+	readHashes       = "hashes"
+	readIndex        = "index"
+	readRoot         = "root"
+	readRecordProof  = "record proof"
+	readRecordsProof = "records proof"
+	readTreeProof    = "tree proof"
+	readTile         = "tile"
 )
 
 // Place identifies the failed reads of which one is enough to remember.
@@ -99,10 +100,12 @@ func (j *Journal) Repeat(r FailedRead) (err error) {
 		err = j.CheckRoot(n[0], tlog.Hash(r.Bytes))
 	case is(readRecordProof, 2, 0):
 		_, err = j.ProveRecord(n[0], n[1])
+	case is(readRecordsProof, max(2, len(n)), 0):
+		_, err = j.ProveRecords(n[0], n[1:])
 	case is(readTreeProof, 2, 0):
 		_, err = j.ProveTree(n[0], n[1])
-	case is(readTile, 2, 0):
-		_, err = j.TileData(int(n[0]), n[1], tileWidth)
+	case is(readTile, 3, 0):
+		_, err = j.TileData(int(n[0]), n[1], int(n[2]))
 	default:
 		err = fmt.Errorf("%w: %.40q", ErrUnknownRead, r.Kind)
 	}

@@ -28,7 +28,7 @@ func readEverything(j *Journal) {
 func TestFailedReadsAreRemembered(t *testing.T) {
 	dir, kinds := makeDamageable(t), map[string]bool{}
 	for _, name := range files(t, dir) {
-		j, err := open(dir, tiny, true)
+		j, err := open(dir, tiny, reading)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -64,9 +64,21 @@ func (j *Journal) inTree(size uint64) error {
 	return nil
 }
 
-// ProveRecords returns the hashes with which ascending leaves give the root of the first size leaves.
+// ProveRecords returns the hashes with which ascending leaves give the root of the first size leaves. It has checked
+// them against the stored hashes of the leaves and the root.
 func (j *Journal) ProveRecords(size uint64, leaves []uint64) (hashes []tlog.Hash, err error) {
-	proof.RootAround(size, leaves, func(int) tlog.Hash { return tlog.Hash{} }, func(from, to uint64) (hash tlog.Hash) {
+	if err := j.inTree(size); err != nil {
+		return nil, err
+	}
+	stored := make([]int64, len(leaves))
+	for i, leaf := range leaves {
+		stored[i] = tlog.StoredHashIndex(0, int64(leaf))
+	}
+	own, err := j.ReadHashes(stored)
+	if err != nil {
+		return nil, err
+	}
+	proven := proof.RootAround(size, leaves, func(i int) tlog.Hash { return own[i] }, func(from, to uint64) (hash tlog.Hash) {
 		var places []int64 // of complete subtrees, the largest first
 		for from < to {
 			level := bits.Len64(to-from) - 1
@@ -82,7 +94,15 @@ func (j *Journal) ProveRecords(size uint64, leaves []uint64) (hashes []tlog.Hash
 		hashes, err = append(hashes, hash), cmp.Or(err, failed)
 		return hash
 	})
-	return hashes, err
+	if err != nil {
+		return nil, err
+	}
+	root, err := j.Root(size)
+	if err != nil || root == proven {
+		return hashes, err
+	}
+	damage := &DamagedError{File: hashesName, Problem: "a hash around the leaves is wrong", Index: leaves[0]}
+	return nil, j.failedReads.add(FailedRead{Kind: readRecordsProof, Numbers: append([]uint64{size}, leaves...)}, damage)
 }
 
 // ProveRecord returns a proof that leaf i is in the tree of the first size leaves. It
