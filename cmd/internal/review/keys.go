@@ -216,17 +216,13 @@ func (v keyView) widerThanEnded(added fsm.Key) []Finding {
 
 // relatives warns of the keys that stay valid although a rotation links them to a key that is to end.
 func (v keyView) relatives(key fsm.Key, successors []fsm.Key) (found []Finding) {
-	text := fmt.Sprintf("key %s was rotated, and its successor stays valid.", key.ID)
-	if !v.before.IsValid(key) {
-		text = fmt.Sprintf("key %s has ended already, and a later key from a rotation stays valid.", key.ID)
-	}
 	others := slices.DeleteFunc(slices.Clone(successors), func(next fsm.Key) bool { return next.ID == v.signer })
 	switch {
 	case len(others) > 0:
-		text += " Revoke each of these keys unless " + key.Principal + " has it, and nobody else:"
+		text := v.succession(key) + " Revoke each of these keys unless " + key.Principal + " has it, and nobody else:"
 		found = append(found, Finding{Level: Caution, Text: text + v.revocations(others)})
 	case len(successors) > 0:
-		found = append(found, Finding{Level: Note, Text: "This key was rotated, and its successor stays valid: you sign with it."})
+		found = append(found, Finding{Level: Note, Text: "note: " + v.succession(key) + " You sign with it."})
 	}
 	predecessors := slices.DeleteFunc(v.after.Valid(), func(old fsm.Key) bool {
 		return hasKey(successors, old.ID) || !hasKey(v.before.successors(old, nil), key.ID)
@@ -236,6 +232,18 @@ func (v keyView) relatives(key fsm.Key, successors []fsm.Key) (found []Finding) 
 		found = append(found, Finding{Level: Warning, Text: text + v.revocations(predecessors)})
 	}
 	return found
+}
+
+// succession says that a key has a valid successor. If the true one may have ended, another key can look like it.
+func (v keyView) succession(key fsm.Key) string {
+	mayHaveEnded := slices.ContainsFunc(v.before.Keys, func(next fsm.Key) bool { return mayFollow(key, next) && !v.before.IsValid(next) })
+	switch {
+	case !v.before.IsValid(key):
+		return fmt.Sprintf("key %s has ended already, and a key that may be its successor stays valid.", key.ID)
+	case mayHaveEnded:
+		return fmt.Sprintf("key %s was rotated, and a key that may be its successor stays valid.", key.ID)
+	}
+	return fmt.Sprintf("key %s was rotated, and its successor stays valid.", key.ID)
 }
 
 // revocations returns a line with the command that ends each key.

@@ -82,12 +82,21 @@ func TestSuccessorIsRevokedByAKeyThatMay(t *testing.T) {
 	for signer, want := range map[envelope.KeyID]string{
 		old.ID:   "admin's key: tallyvault key revoke " + next.ID.String() + " --key FILE --post]",
 		paper.ID: "  tallyvault key revoke " + next.ID.String() + " --post]",
-		next.ID:  "you sign with it.]",
+		next.ID:  "and its successor stays valid. You sign with it.]",
 	} {
 		found := newKeyView(ring, &fsm.RevokeKey{Key: old.ID}, signer).relatives(old, []fsm.Key{next})
 		if got := fmt.Sprint(found); !strings.HasSuffix(got, want) {
 			t.Errorf("signer %s: %s, want %s", signer, got, want)
 		}
+	}
+}
+
+// An owner cannot read that the admins have registered key 3 in place of the true successor.
+func TestUncertainSuccessorIsCalledSo(t *testing.T) {
+	old := numberedKey(1, ofGateway, 0, 150)
+	ring := ringAt100(genesis.RoleProvider, old, numberedKey(2, ofGateway, 50, 60), numberedKey(3, ofGateway, 60, fsm.NoEnd))
+	if got := viewOf(ring, &fsm.RevokeKey{Key: old.ID}).succession(old); !strings.Contains(got, "may be its successor") {
+		t.Error(got)
 	}
 }
 
