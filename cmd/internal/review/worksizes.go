@@ -140,6 +140,9 @@ func adminWork() []Work {
 		needed("an agreement of one line", "set_agreement", fsm.SetAgreement{
 			ThresholdHeader: h, Payer: wideID, Provider: wideID, Version: wideNumber, Lines: []fsm.AgreementLine{line}, Ceiling: &wideAmount,
 		}),
+		needed("the move of a meter", "set_meters", fsm.SetMeters{
+			ThresholdHeader: h, Meters: []fsm.MeterChange{{Meter: wideID, Until: new(wideTime)}, meter},
+		}),
 		divisible("a change of meters", "set_meters", fsm.MaxMetersPerCommand, func(n int) any {
 			return fsm.SetMeters{ThresholdHeader: h, Meters: repeated(meter, n)}
 		}),

@@ -16,7 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-var onLimitsPage = map[string]int{"auditor": 582, "payer": 582, "oracle": 722, "admin": 729, "provider": 755}
+var onLimitsPage = map[string]int{"auditor": 582, "payer": 582, "oracle": 722, "admin": 828, "provider": 755}
 
 // The commands are made by the library that the verbs use, with ids of the greatest length.
 func TestNeededBytesCoverRealCommands(t *testing.T) {
@@ -59,6 +59,10 @@ func TestNeededBytesCoverRealCommands(t *testing.T) {
 			ofAdmins("payout", fsm.Payout{ThresholdHeader: h, Payouts: []fsm.PayoutRow{{Reference: id, PaymentTerms: terms}}}),
 			ofAdmins("set_account", fsm.SetAccount{ThresholdHeader: h, Principal: id, Address: address}),
 			ofAdmins("deposit", fsm.Deposit{ThresholdHeader: h, Account: terms.Account, Asset: "EUR", Amount: terms.Amount, Reference: id}),
+			ofAdmins("set_meters", fsm.SetMeters{ThresholdHeader: h, Meters: []fsm.MeterChange{{Meter: id, Until: &h.IssuedAt}, {
+				Meter: id, Market: &id, Provider: &id, Payer: &id, Decimals: new(uint8(6)), CountsFrom: &h.IssuedAt,
+				Start: new(uint64(1 << 50)), Capacity: new(uint64(1 << 40)), IntervalMs: new(int64(1 << 32)),
+			}}}),
 			ofAdmins("register_meters", fsm.RegisterMeters{ThresholdHeader: h, Market: id, Meters: []fsm.MeterRow{
 				{Meter: id, Provider: id, Payer: id, Capacity: 1 << 50, IntervalMs: 1 << 35, Decimals: 6, CountsFrom: h.IssuedAt},
 			}}),
