@@ -62,7 +62,7 @@ func TestLogReachesItsByteLimit(t *testing.T) {
 	type lag struct{ nodes, bytes int }
 	lags := []lag{{3, written}}
 	if testrun.Full() {
-		lags = append(lags, lag{3, promisedTrailingBytes - 4<<20}, lag{4, written}, lag{4, promisedTrailingBytes - 4<<20})
+		lags = append(lags, lag{3, promisedTrailingBytes - 4<<20}, lag{5, written}, lag{5, promisedTrailingBytes - 4<<20})
 	}
 	for _, lag := range lags {
 		t.Run(fmt.Sprintf("one of %d nodes lags by %d MiB", lag.nodes, lag.bytes>>20), func(t *testing.T) {
