@@ -15,6 +15,7 @@ var (
 	readFiles = []string{
 		"node.json", "keys", "genesis.json", "era.json", "join.json", "api.key", "api.crt",
 		"cluster.json", "signed.json", "checkpoint", "members.json", "removed.json",
+		"signatures.json", "backup.json", "witnessed",
 	}
 	writtenDirs  = []string{".", "evidence", "refused"}
 	writtenTrees = []string{"raft", "journal", "statements.db"}
