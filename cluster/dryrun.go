@@ -124,7 +124,7 @@ func (n *Node) dryAudit(ctx context.Context, view *fsm.View, report *DryRunRepor
 	}
 	a.onCompared(err)
 	if view.TreeSize() > maxDryRunLeaves {
-		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long: tallyvault audit reads them all")
+		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long; an audit reads them all (runbooks/audit.md)")
 	} else if err := n.journal.Verify(nil); err != nil {
 		n.config.Logger.Error("reads that need a part of the journal will fail", "error", err)
 	}

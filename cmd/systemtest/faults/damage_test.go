@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -209,6 +210,26 @@ func TestDamagedDirectory(t *testing.T) {
 		})
 	}
 	_ = cases.Wait() // no case returns an error
+}
+
+// A node under load replaces its snapshots and the files of its journal all the time. The doctor takes none of that for damage.
+func TestDoctorBesideABusyNode(t *testing.T) {
+	testrun.FullOnly(t)
+	r := newTestbed(t)
+	n := r.nodes[0]
+	rig.Stop(t, n.Process)
+	n.line = append(n.line, "--snapshot-threshold", "2", "--snapshot-interval", "50ms")
+	n.start()
+	r.ready()
+	l := newLoad(r, 200)
+	for range 20 {
+		out, _ := rig.Shell{TB: t, Dir: r.dir}.Try("node doctor --dir " + n.Dir)
+		if err := rig.Lacks(out, `Node node-a runs`, `(?m)^ok +directory`, `(?m)^ok +not checked`); err != nil {
+			t.Error(err)
+		}
+	}
+	n.MustRun(t)
+	l.mustEnd(t)
 }
 
 // nextStep matches the advice in a refusal.
