@@ -47,6 +47,14 @@ func (l *lookout) drill(name string, do func(*lookout)) {
 // lookout has the keys ann.key and ben.key, which are those of two admins. It looks at node i.
 func (r *testbed) lookout(i int) *lookout {
 	r.t.Helper()
+	l := r.desk(i)
+	l.alerts = newPrometheus(r.t, r.dir, r.nodes[i].Ops)
+	return l
+}
+
+// desk is a lookout without Prometheus.
+func (r *testbed) desk(i int) *lookout {
+	r.t.Helper()
 	l := &lookout{testbed: r, node: i, dir: filepath.Join(r.dir, fmt.Sprintf("lookout-%d", i))}
 	if err := os.Mkdir(l.dir, 0o700); err != nil {
 		r.t.Fatal(err)
@@ -62,7 +70,6 @@ func (r *testbed) lookout(i int) *lookout {
 		r.writeKey(filepath.Join(l.dir, name+".key"), r.committee.Admins[n])
 	}
 	l.must("tallyvault use --genesis genesis.json --key ann.key")
-	l.alerts = newPrometheus(r.t, r.dir, r.nodes[i].Ops)
 	return l
 }
 

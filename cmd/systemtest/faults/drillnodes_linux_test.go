@@ -225,26 +225,40 @@ func falsify(n *node, old, text string) {
 // replace puts a new node in the place of an old one.
 func (l *lookout) replace(i int) {
 	l.t.Helper()
+	l.replaceBy(i, "node-d")
+	hash := l.committee.Genesis.Hash
+	l.follow("replace-node.md", "Check the result", strings.NewReplacer("HEX", hex.EncodeToString(hash[:])))
+}
+
+// replaceBy follows the runbook for a new node with this name.
+func (l *lookout) replaceBy(i int, name string) {
+	l.t.Helper()
 	free, err := trial.FreeAddresses(3)
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	n := &node{testbed: l.testbed, Seat: trial.Seat{NodeAddresses: trial.NodeAddresses{Peer: free[0], API: free[1], Ops: free[2]}, Name: "node-d", Dir: filepath.Join(filepath.Dir(l.nodes[0].Dir), "replacement")}}
-	n.process = newProcess(l.t, filepath.Join(l.testbed.dir, "node-d.log"))
+	n := &node{testbed: l.testbed, Seat: trial.Seat{NodeAddresses: trial.NodeAddresses{Peer: free[0], API: free[1], Ops: free[2]}, Name: name}}
+	n.Dir = filepath.Join(filepath.Dir(l.nodes[0].Dir), "replacement-"+name)
+	n.process = newProcess(l.t, filepath.Join(l.testbed.dir, name+".log"))
 	n.environment = []string{"TALLYVAULT_WRONG_CLOCK=" + n.clockFile()}
 	url := "https://" + n.API
 	watcher, err := l.committee.Client(l.committee.Admins[0], url)
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	names := l.namesOf(n, "", "d.example.org:7100", n.Peer, "d.example.org:7200", n.API, "/etc/tallyvault/replace.json", filepath.Join(l.dir, "replace-installed.json"))
+	var joined []string
+	for _, other := range l.nodes {
+		if _, founder := l.committee.Genesis.NodeNamed(other.Name); !founder {
+			joined = append(joined, filepath.Join(other.Dir, "node.json"))
+		}
+	}
+	names := l.namesOf(n, "peer-node: ["+strings.Join(joined, ", ")+"]\n", "node-d", name, "d.example.org:7100", n.Peer, "d.example.org:7200", n.API,
+		"/etc/tallyvault/replace.json", filepath.Join(l.dir, name+"-installed.json"))
 	l.follow("replace-node.md", "Create the new node", names)
-	l.must("cp " + n.Dir + "/node.json node-d.json")
-	l.follow("replace-node.md", "Sign the replacement", l.namesOf(l.nodes[l.node], ""))
+	l.must("cp " + n.Dir + "/node.json node-d.json && rm -f replace.json replace-signed.json")
+	l.follow("replace-node.md", "Sign the replacement", l.namesOf(l.nodes[l.node], "", "node-c", l.nodes[i].Name))
 	l.watchers[i].Close()
 	l.nodes[i], l.watchers[i], l.committee.URLs[i] = n, watcher, url
 	l.follow("replace-node.md", "Start the new node", names)
 	l.ready()
-	hash := l.committee.Genesis.Hash
-	l.follow("replace-node.md", "Check the result", strings.NewReplacer("HEX", hex.EncodeToString(hash[:])))
 }
