@@ -4,6 +4,7 @@ package faults
 
 import (
 	"bytes"
+	"cmp"
 	endian "encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -246,13 +247,13 @@ func (l *lookout) replaceBy(i int, name string) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	var joined []string
+	peers := ""
 	for _, other := range l.nodes {
 		if _, founder := l.committee.Genesis.NodeNamed(other.Name); !founder {
-			joined = append(joined, filepath.Join(other.Dir, "node.json"))
+			peers = cmp.Or(peers, "peer-node:\n") + "  - " + filepath.Join(other.Dir, "node.json") + "\n"
 		}
 	}
-	names := l.namesOf(n, "peer-node: ["+strings.Join(joined, ", ")+"]\n", "node-d", name, "d.example.org:7100", n.Peer, "d.example.org:7200", n.API,
+	names := l.namesOf(n, peers, "node-d", name, "d.example.org:7100", n.Peer, "d.example.org:7200", n.API,
 		"/etc/tallyvault/replace.json", filepath.Join(l.dir, name+"-installed.json"))
 	l.follow("replace-node.md", "Create the new node", names)
 	l.must("cp " + n.Dir + "/node.json node-d.json && rm -f replace.json replace-signed.json")
