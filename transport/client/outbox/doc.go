@@ -55,6 +55,11 @@
 // again. [Status] counts the open disputes, also while the undisputed rest is paid. After an upheld
 // dispute it states how many register units of the settlement were refunded or restored.
 //
+// # A new key
+//
+// After a rotation, open the same file with the new key. Commands that the old key has signed are sent until their
+// outcome is known. If that key has ended and the log lacks them, the new key signs their measurements.
+//
 // # New eras
 //
 // A recovery can lose the end of the journal, even a final one. The outbox then takes back every stage that
@@ -64,7 +69,7 @@
 // # Other releases
 //
 // The file has a version. [Open] refuses a newer one and leaves it untouched. A file belongs to one
-// cluster and one key, with one exception: `tallyvault migrate` carries a cluster of release e62c18a4
+// cluster and one provider, with one exception: `tallyvault migrate` carries a cluster of release e62c18a4
 // into a new one, and Open migrates a file of that release to the cluster in its [Config]. That is one
 // transaction, which holds the whole file in memory. A copy with the ending .e62c18a4 stays beside it.
 //

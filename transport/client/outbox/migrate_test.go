@@ -256,7 +256,7 @@ func storedSigner() command.Signer {
 	}
 }
 
-func TestOutboxWithoutVersionGetsOnlyAVersion(t *testing.T) {
+func TestOutboxWithoutVersionGetsOnlyAVersionAndItsProvider(t *testing.T) {
 	config := storedBy(t, "dbe36273", newCommittee(t, 1))
 	config.Signer = storedSigner()
 	rows := func() map[string]string {
@@ -270,6 +270,7 @@ func TestOutboxWithoutVersionGetsOnlyAVersion(t *testing.T) {
 	}
 	want := rows()
 	want["meta/format"] = fmt.Sprintf(`{"version":1,"written_by":%q}`, format.Release())
+	want["meta/provider"] = config.Provider
 	box := must(Open(config))
 	if all := listed(t, box); len(all) != 3 || all["go-1 22"].Stage != Baseline || all["go-1 23"].Settlement != 9 || all["go-1 0"].Stage != Sent {
 		t.Errorf("%+v", all)

@@ -3,7 +3,6 @@ package outbox
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -137,11 +136,12 @@ func Open(c Config) (*Outbox, error) {
 }
 
 func (o *Outbox) prepare() error {
-	owner := fmt.Sprintf("cluster %s, key %s", hex.EncodeToString(o.config.Signer.Cluster[:]), o.config.Signer.KeyID())
+	user := owner{cluster: o.config.Signer.Cluster, key: o.config.Signer.KeyID(), provider: o.config.Provider}
 	if err := o.copyOlder(); err != nil {
 		return fmt.Errorf("copying it before its migration: %w", err)
 	}
 	var from string
+	var newKey bool
 	err := o.db.Update(func(tx *bbolt.Tx) (err error) {
 		t := table{tx}
 		if err := t.checkVersion(); err != nil {
@@ -154,15 +154,19 @@ func (o *Outbox) prepare() error {
 			}
 		}
 		if older {
-			if from, err = t.migrate(owner); err != nil {
+			if from, err = t.migrate(user.String()); err != nil {
 				return err
 			}
 		}
 		if _, ok := t.position(); ok {
 			close(o.positioned)
 		}
-		return errors.Join(t.checkOwner(owner), t.stamp())
+		newKey, err = t.takeOver(user)
+		return errors.Join(err, t.stamp())
 	})
+	if err == nil && newKey {
+		o.config.Logger.Info("the outbox goes on with a new key; its nonces are read from the cluster", "file", o.config.Path)
+	}
 	if err == nil && from != "" {
 		o.config.Logger.Info("migrated an outbox of release v0.1.0; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from, "copy", o.config.Path+copySuffix)
 	}

@@ -80,9 +80,9 @@ func TestOpenRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := config
-	other.Signer = c.signer("city")
+	other.Signer, other.Provider = c.signer("city"), "city"
 	if _, err := Open(other); err == nil || !strings.Contains(err.Error(), "the outbox belongs to") {
-		t.Errorf("opened with another key: %v", err)
+		t.Errorf("opened for another provider: %v", err)
 	}
 	for name, change := range map[string]func(*Config){
 		"no cluster":   func(c *Config) { c.Cluster = nil },

@@ -116,7 +116,10 @@ func (o *Outbox) applyResult(t table, c *sentCommand, result client.Result, f lo
 			o.pauses.extend(c.meter(), now) // perhaps the nodes still are in an old era
 		}
 		err := t.reset(c, Status{Code: refusal.Code, Reason: refusal.Detail}, changed)
-		return true, errors.Join(err, t.raiseLane(c.payload.Lane, f.last))
+		if err != nil || o.byFormerKey(c) {
+			return true, err
+		}
+		return true, t.raiseLane(c.payload.Lane, f.last)
 	}
 	// Refused for now, or by one node alone: send the same bytes again until they expire.
 	o.pauses.extend(c.meter(), now)

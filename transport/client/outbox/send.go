@@ -105,7 +105,10 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 
 // neverAccepted reports whether an API server refuses a command like this if it can never be accepted,
 // or if it was accepted already.
-func neverAccepted(code string) bool {
+func (o *Outbox) neverAccepted(c *sentCommand, code string) bool {
+	if code == string(fsm.KeyRevoked) {
+		return o.byFormerKey(c) // otherwise there is no key with which to sign it again
+	}
 	return code == string(fsm.Expired) || code == string(fsm.NonceReplay) || code == string(fsm.WrongEra)
 }
 
@@ -149,7 +152,7 @@ func (o *Outbox) recordResults(ctx context.Context, eras []client.Recovery, batc
 				return false, errors.Join(errUnreachable, err)
 			}
 		}
-		if !refusal.Logged && !refusal.Unconfirmed && neverAccepted(refusal.Code) {
+		if !refusal.Logged && !refusal.Unconfirmed && o.neverAccepted(batch[i], refusal.Code) {
 			if free[i], err = o.checkLog(ctx, batch[i], refusal.Code); err != nil {
 				return false, err
 			}

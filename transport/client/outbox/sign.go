@@ -68,8 +68,8 @@ type logCheck struct {
 	found *client.Result
 }
 
-// checkLog finds out whether a command was logged although an API server refused it as expired or
-// replayed. It reads the log from a state that a majority has confirmed.
+// checkLog finds out whether a command was logged although an API server refused it as expired, replayed
+// or revoked. It reads the log from a state that a majority has confirmed.
 func (o *Outbox) checkLog(ctx context.Context, c *sentCommand, code string) (logCheck, error) {
 	last, entry, err := o.config.Cluster.LastNonce(ctx, o.config.Signer.KeyID(), c.payload.Lane)
 	if err != nil {
@@ -81,6 +81,9 @@ func (o *Outbox) checkLog(ctx context.Context, c *sentCommand, code string) (log
 		return logCheck{found: &client.Result{Outcome: outcome, Err: err}}, nil
 	case !client.IsCode(err, string(fsm.NotFound)):
 		return logCheck{}, errors.Join(errUnreachable, err)
+	}
+	if o.byFormerKey(c) {
+		return logCheck{void: true}, nil // a key that has ended stays so, and its nonces are of no use for the new one
 	}
 	// The cluster's time, its era and the nonces of a lane never go back.
 	return logCheck{void: code == string(fsm.Expired) || code == string(fsm.WrongEra) || last >= c.payload.Nonce, last: last}, nil

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 
 	"go.etcd.io/bbolt"
 )
@@ -26,6 +25,7 @@ var (
 		bucketMeta, bucketRecords, bucketOpen, bucketCommands, bucketNumbers, bucketSettlements, bucketNotFinal, bucketEvictable, bucketLanes,
 	}
 	metaOwner    = []byte("owner")    // cluster and key
+	metaProvider = []byte("provider") // the owner of that key
 	metaPosition = []byte("position") // the last leaf whose event was applied
 	metaCount    = []byte("count")    // of records
 	metaEras     = []byte("eras")     // the recoveries that position and leaves belong to, as JSON
@@ -167,16 +167,4 @@ func (t table) evict() (bool, error) {
 			return true, errors.Join(t.bucket(bucketRecords).Delete(key), t.bucket(bucketMeta).Put(metaCount, encodeNumber(t.count()-1)))
 		}
 	}
-}
-
-// checkOwner assigns a new file to the cluster and key, and rejects the file of another owner.
-func (t table) checkOwner(owner string) error {
-	meta := t.bucket(bucketMeta)
-	switch had := meta.Get(metaOwner); {
-	case had == nil:
-		return meta.Put(metaOwner, []byte(owner))
-	case string(had) != owner:
-		return fmt.Errorf("the outbox belongs to %s, not to %s", had, owner)
-	}
-	return nil
 }
