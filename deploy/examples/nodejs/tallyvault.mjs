@@ -2692,7 +2692,7 @@ export class Gateway {
     const keys = new Map([[this.#key.id, this.#key.public]]);
     const ready = [];
     for (const [envelope, rows] of this.outbox.commands()) {
-      if (!isSigned(envelope, keys)) rows.forEach((row) => this.outbox.requeue(row.seq));
+      if (!isSigned(envelope, keys)) await this.#giveUp(rows);
       else if (!rows.some((row) => paused.has(row.meter))) ready.push([envelope, rows]);
     }
     const unsigned = this.outbox.due(paused, MAX_BATCH);
@@ -2708,6 +2708,16 @@ export class Gateway {
       groups.set(group, [...(groups.get(group) ?? []), row]);
     }
     return [...ready, ...[...groups.values()].map((rows) => this.outbox.sign(rows, (list, nonce) => this.#envelope(list, nonce)))].map(asReading);
+  }
+
+  /**
+   * Ends a command that is damaged, or of an earlier key. Its readings are signed again unless it was accepted.
+   * @param {Reading[]} rows
+   */
+  async #giveUp(rows) {
+    const outcome = await this.client.outcome(rows[0].command);
+    if (outcome?.accepted) this.#recordAccepted(rows, outcome);
+    else rows.forEach((row) => this.outbox.requeue(row.seq));
   }
 
   /** Brings the outbox into the client's era. After a restart the client is in the era of its genesis file, and catches up first. */
@@ -2988,7 +2998,7 @@ const settlementDetail = ({ status, disputes, refunded }) =>
 /** The sum of decimal strings. */
 const sum = (amounts) => String(amounts.reduce((total, amount) => total + BigInt(amount), 0n));
 
-/** Whether a stored envelope is undamaged. */
+/** Whether a stored envelope is undamaged, and signed with one of the keys. */
 function isSigned(envelope, keys) {
   try {
     parseReading(envelope, keys);

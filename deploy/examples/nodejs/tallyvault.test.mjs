@@ -550,6 +550,18 @@ describe("gateway", () => {
     assert.ok(performance.now() - began < 2000);
   });
 
+  it("another key does not sign again what the earlier one has delivered", async () => {
+    const first = open();
+    first.outbox.add(m("roof-1", 1, 1000));
+    const [[envelope, [sent]]] = await first.next();
+    await cluster.postBatch([envelope]); // its response is lost
+    gateways.forEach((g) => g.close());
+    const gateway = new tv.Gateway(outboxFile, genesis, keys.get("windy"), { clock: clock(), client: cluster });
+    gateways = [gateway];
+    assert.deepEqual(await gateway.next(), []);
+    assert.deepEqual(gateway.outbox.readings().map((r) => [r.fate, r.identity]), [["accepted", sent.identity]]);
+  });
+
   it("another key counts anew", async () => {
     open().outbox.raiseNonces(new Map([["m/roof-1", 7]]));
     gateways.forEach((g) => g.close());

@@ -2430,8 +2430,7 @@ class Gateway:
         ready = []
         for envelope, rows in self.outbox.commands():
             if not self._is_signed(envelope):
-                for row in rows:
-                    self.outbox.requeue(row.seq)
+                self._give_up(rows)
             elif paused.isdisjoint(row.meter for row in rows):
                 ready.append((envelope, rows))
         unsigned = self.outbox.due(paused, MAX_BATCH)
@@ -2454,8 +2453,17 @@ class Gateway:
             raise Unavailable(f"the outbox is in era {era}, and the nodes that answer are of an earlier one: give the new genesis file")
         self.outbox.enter_era(self._current.recoveries)
 
+    def _give_up(self, rows: Sequence[Reading]) -> None:
+        """Ends a command that is damaged, or of an earlier key. Its readings are signed again unless it was accepted."""
+        outcome = self.client.outcome(rows[0].command or "")
+        if outcome is not None and outcome["accepted"]:
+            self._record_accepted(rows, outcome)
+            return
+        for row in rows:
+            self.outbox.requeue(row.seq)
+
     def _is_signed(self, envelope: str) -> bool:
-        """Whether a stored envelope is undamaged."""
+        """Whether a stored envelope is undamaged, and signed with the present key."""
         with contextlib.suppress(Refused):
             parse_reading(envelope, {self._key.id: self._key.public})
             return True

@@ -702,6 +702,18 @@ class Sent(OnDisk):
         self.assertEqual(1, gateway.send(0.5))
         self.assertLess(time.monotonic() - began, 2)
 
+    def test_a_new_key_does_not_sign_again_what_the_earlier_one_has_delivered(self):
+        first = self.gateway()
+        first.outbox.add("energy", "roof-1", 1, 1000)
+        (envelope, (sent,)), = first._next(5)
+        cluster = first.client
+        cluster.post_batch([envelope])  # its response is lost
+        first.close()
+        with tv.Gateway(self.path, GENESIS, KEYS["windy"], clock=self.clock) as gateway:
+            gateway.client = cluster
+            self.assertEqual([], gateway._next(5))
+            self.assertEqual([(tv.ACCEPTED, sent.identity)], [(r.fate, r.identity) for r in gateway.outbox.readings()])
+
     def test_a_damaged_envelope_is_not_sent(self):
         gateway = self.gateway()
         gateway.outbox.add("energy", "roof-1", 1, 1000)
