@@ -86,10 +86,19 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 			break
 		}
 		wait = max(wait, c.readBatch(ctx, *won, sent))
+		if !slices.ContainsFunc(sent, (*submission).served) {
+			c.leaveNode(won.node) // it may have lost its seat or its leader
+		}
 		c.confirmRefusals(ctx, *won, sent)
 		pending = pending[len(sent):]
 	}
 	return wait
+}
+
+// served reports whether the node that has answered could deal with the command.
+func (s *submission) served() bool {
+	problem, ok := errors.AsType[*api.Problem](s.Err)
+	return !s.pending || !ok || problem.Code != codeUnavailable
 }
 
 // keepPending sets the error of a command without an outcome. ErrUnknown stays once it is set,

@@ -1,13 +1,16 @@
 package client_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -62,5 +65,18 @@ func TestOnlyAFollowingClientAsksForAnAddress(t *testing.T) {
 	silent.Store(false)
 	if _, err := c.Status(t.Context()); err != nil {
 		t.Errorf("after the nodes came back: %v", err)
+	}
+}
+
+// A node that was replaced while it was cut off has no leader, and does not know why.
+func TestABatchLeavesANodeThatIsUnavailable(t *testing.T) {
+	c := clientOfAll(t, client.Config{},
+		answerCommands(func(string) api.BatchLine { return api.BatchLine{Problem: &api.Problem{Code: "Unavailable"}} }),
+		answerCommands(func(id string) api.BatchLine { return api.BatchLine{Outcome: &api.Outcome{ID: id, Accepted: true}} }),
+	)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if results := c.SubmitBatch(ctx, []envelope.Envelope{oneReading(t)}); results[0].Err != nil {
+		t.Error(results[0].Err)
 	}
 }
