@@ -99,6 +99,14 @@ func (r *rotation) startService(name string, line ...string) *process {
 	return p
 }
 
+func (r *rotation) stopService(name string) {
+	r.t.Helper()
+	if service := r.services[name]; service.Running() {
+		service.signal(syscall.SIGTERM)
+		_ = service.awaitExit(stopWithin) // a gateway with open readings ends with another status than 0
+	}
+}
+
 // rotate exchanges a key as its owner would. A service gets the new one within the overlap, and the old one is
 // revoked then. A person's old key ends at once.
 func (r *rotation) rotate(name string) {
@@ -115,8 +123,7 @@ func (r *rotation) rotate(name string) {
 	r.must(fmt.Sprintf(exchange, ""))
 	if service != nil {
 		service.MustRun(r.t)
-		service.signal(syscall.SIGTERM)
-		_ = service.awaitExit(stopWithin) // a gateway with open readings ends with another status than 0
+		r.stopService(name)
 		service.start()
 	} else {
 		r.gateways[gateway].restart()

@@ -113,7 +113,7 @@ func (r *rotation) inBackground(run func(context.Context)) (stop func()) {
 
 func (r *rotation) libraryGateway(s *roof, line []string) {
 	r.t.Helper()
-	p := &program{name: s.name, testbed: r.testbed, line: line, outbox: r.path(s.name + "/outbox")}
+	p := &program{name: s.name, testbed: r.testbed, line: line, outbox: r.path(s.name + "/outbox"), key: r.path(s.name + ".key")}
 	if err := os.Mkdir(r.path(s.name), 0o700); err != nil {
 		r.t.Fatal(err)
 	}
@@ -135,6 +135,10 @@ func (r *rotation) libraryGateway(s *roof, line []string) {
 		line = slices.Concat([]string{"bash", "-c", `exec "$@" < <(exec tail -n +1 -f --pid=$$ "$0")`, file.Name()}, line)
 	}
 	s.allPaid = func() error {
+		r.stopService(s.name)
+		if _, err := p.run(0, "", "follow", "--until-done", "--for", "60"); err != nil {
+			return err
+		}
 		rows, err := p.show()
 		if i := slices.IndexFunc(rows, func(row shown) bool { return !row.Done || row.Fate != "released" && row.Detail != "baseline" }); i >= 0 {
 			return fmt.Errorf("%+v", rows[i])
