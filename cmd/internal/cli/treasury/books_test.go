@@ -52,7 +52,7 @@ func committeeWithPast(t *testing.T, config *client.Config) *client.Client {
 		if err != nil || unread != nil {
 			continue
 		}
-		config.Genesis, config.URLs, config.Key = g, shell.APIAddresses(g), key.Ed25519()
+		config.Genesis, config.Key = g, key.Ed25519()
 		node, err := client.Dial(*config)
 		if err != nil {
 			t.Fatal(err)
