@@ -19,7 +19,7 @@
 //	go test -tags system ./cmd/systemtest/crashes
 //
 // That takes each kind of unlink, rename and sync once. The full run takes every one of the watched node, and each kind of
-// the other calls. It also fills a segment of the journal and a run of its index.
+// the other calls. It also fills a segment of the journal and a run of its index, and shows each copy to the doctor first.
 //
 // The test needs Linux 5.19, and no other program or privilege. A copy has all writes, synced or not;
 // cmd/systemtest/faults cuts the power of disks.

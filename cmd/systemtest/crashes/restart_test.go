@@ -3,18 +3,23 @@
 package crashes
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -66,6 +71,9 @@ func (s *site) restart(c crash) {
 	}()
 	must(s.t, c.files.writeTo(s.root))
 	members := c.members()
+	if testrun.Full() && slices.Contains(members, c.node) {
+		s.checkDoctor(c)
+	}
 	for _, name := range members {
 		s.start(name, c.facts)
 	}
@@ -86,6 +94,26 @@ func (s *site) restart(c crash) {
 		s.checkNoRemains(name, c.files)
 	}
 	s.awaitEqualStates(members)
+}
+
+// unrelatedFailure matches the findings that no crash causes: the directory is in memory, and the other nodes do not run yet.
+var unrelatedFailure = regexp.MustCompile(`(?m)^fail +(disk|peer port|api of) `)
+
+// checkDoctor checks that the doctor takes the remains of a crash for no damage, and leaves them alone.
+func (s *site) checkDoctor(c crash) {
+	s.t.Helper()
+	before, err := readFiles(s.root)
+	must(s.t, err)
+	out, err := rig.Shell{TB: s.t}.Command(s.t.Context(), "node doctor", s.settings(c.node, c.facts)...).CombinedOutput()
+	rest := unrelatedFailure.ReplaceAll(out, nil)
+	if rig.Lacks(string(out), `(?m)^ok +directory`) != nil || bytes.Contains(rest, []byte("\nfail ")) {
+		s.t.Errorf("the doctor ends with %v:\n%s", err, out)
+	}
+	after, err := readFiles(s.root)
+	must(s.t, err)
+	if !maps.Equal(after, before) {
+		s.t.Errorf("the doctor has changed the files to:\n%s", after.of(c.node))
+	}
 }
 
 // checkKept waits until a node has a command as final, in the place that its client was told. The journal is a chain,

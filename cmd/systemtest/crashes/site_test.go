@@ -87,8 +87,8 @@ func memoryDir(t *testing.T) string {
 
 func (s *site) path(names ...string) string { return filepath.Join(s.root, filepath.Join(names...)) }
 
-// start starts a node with the same line at its first start and at each later one, as a service manager does.
-func (s *site) start(name string, f facts) {
+// settings returns the flags of a node. They are the same at its first start and at each later one, as in a service.
+func (s *site) settings(name string, f facts) []string {
 	at := s.addresses[name]
 	args := []string{"--dir", s.path(name), "--genesis", s.committee.File, "--peer-listen", at.Peer, "--api-listen", at.API, "--ops-addr", at.Ops}
 	for _, other := range nodeNames {
@@ -97,6 +97,11 @@ func (s *site) start(name string, f facts) {
 	if name == nodeD {
 		args = append(args, "--join", f.join)
 	}
+	return args
+}
+
+func (s *site) start(name string, f facts) {
+	args := s.settings(name, f)
 	shell := rig.Shell{TB: s.t, Env: []string{"GOMAXPROCS=1"}} // many nodes share few processors
 	if s.recorder == nil {
 		s.nodes[name] = shell.Start("serve "+restartFlags, args...)
