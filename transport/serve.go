@@ -30,7 +30,7 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	answer := &statusRecorder{
 		ResponseWriter: w,
 		owe:            func(checks int) { srv.budgets.owe(address, checks, time.Now()) },
-		policyChanges:  srv.config.Node.PolicyChanges,
+		policyChanges:  srv.policyChanges,
 	}
 	if conn := connOf(r); conn != nil {
 		conn.count(1)
@@ -47,6 +47,14 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	srv.mux.ServeHTTP(answer, r)
+}
+
+// policyChanges returns the value of [api.HeaderPolicyChanges]. A server that only describes or checks requests has no node.
+func (srv *Server) policyChanges() int {
+	if srv.config.Node == nil {
+		return 0
+	}
+	return srv.config.Node.PolicyChanges()
 }
 
 // chargeRequest charges a request to its address before any work is done for it. An address
