@@ -59,6 +59,7 @@
 //
 // After a rotation, open the same file with the new key. Commands that the old key has signed are sent until their
 // outcome is known. If that key has ended and the log lacks them, the new key signs their measurements.
+// A file of a release before v1.2.0 does not name its provider, so open it once with its old key first.
 //
 // # New eras
 //

@@ -31,14 +31,25 @@ func (t table) takeOver(next owner) (newKey bool, err error) {
 		if !bytes.HasPrefix(had, []byte(next.clusterPart())) {
 			return false, fmt.Errorf("the outbox belongs to %s, not to %s", had, next)
 		}
-		if provider := meta.Get(metaProvider); provider != nil && string(provider) != next.provider {
-			return false, fmt.Errorf("the outbox belongs to the provider %s, not to %s", provider, next.provider)
+		if err := checkProvider(string(meta.Get(metaProvider)), had, next); err != nil {
+			return false, err
 		}
 		if err := t.forgetLanes(); err != nil {
 			return false, err
 		}
 	}
 	return newKey, errors.Join(meta.Put(metaOwner, []byte(next.String())), meta.Put(metaProvider, []byte(next.provider)))
+}
+
+// checkProvider returns an error unless a file of another key is known to be of the same provider.
+func checkProvider(provider string, had []byte, next owner) error {
+	switch provider {
+	case next.provider:
+		return nil
+	case "":
+		return fmt.Errorf("the outbox belongs to %s, not to %s; if that is a new key of its provider, open it once with the earlier key first", had, next)
+	}
+	return fmt.Errorf("the outbox belongs to the provider %s, not to %s", provider, next.provider)
 }
 
 func (t table) forgetLanes() error {
