@@ -67,9 +67,9 @@ type Config struct {
 	// OnAnswer, if set, is called for each answer to a read, and for each part of a stream. With it, a time limit
 	// can count silence.
 	OnAnswer func()
-	// OnNoMember, if set, is called every few seconds while a client that follows the committee reaches no member;
-	// see [NoMemberError].
-	OnNoMember func()
+	// OnNoMember, if set, is called every few seconds while a client that follows the committee reaches no member.
+	// It gets the reasons, as a [*NoMemberError].
+	OnNoMember func(reason error)
 	// OneRound has the effect of NoRetry.
 	//
 	// Deprecated: Use NoRetry.
@@ -125,7 +125,7 @@ func Dial(c Config) (*Client, error) {
 		c.OnAnswer = func() {}
 	}
 	if c.OnNoMember == nil {
-		c.OnNoMember = func() {}
+		c.OnNoMember = func(error) {}
 	}
 	if c.Timeout < 0 || c.Patience < 0 {
 		return nil, errors.New("connecting to a cluster: timeout and patience must not be negative")

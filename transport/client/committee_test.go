@@ -2,7 +2,10 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -154,4 +157,27 @@ func TestAChainMustContinueTheKnownOne(t *testing.T) {
 	if err := c.committee.adopt(append(known[:2:2], known[0])); err != nil || namesOf(c) == members {
 		t.Errorf("a longer chain: %v; the client knows %s", err, namesOf(c))
 	}
+}
+
+// The newest checkpoint can verify with an older chain too, but a backup with that chain is of no use.
+func TestOnlyTheNewestChainsCountForABackup(t *testing.T) {
+	newest := chainIn(t, "chain.json", "chain")
+	c := mustDial(t, Config{URLs: []string{"https://liar.example", "https://honest.example"}})
+	for i, chain := range []string{"tallyvault-policy-chain v1\n", newest} {
+		e := c.listed[i]
+		e.committee = nil // no pins
+		e.client.Transport = answerWith(api.PolicyChain{Chain: chain})
+	}
+	if chains := c.newestChains(t.Context()); len(chains) != 1 || chains[0].text != newest {
+		t.Errorf("%+v", chains)
+	}
+}
+
+// answerWith is a network in which every request gets this document.
+type answerWith api.PolicyChain
+
+func (a answerWith) RoundTrip(*http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	err := json.NewEncoder(w).Encode(api.PolicyChain(a))
+	return w.Result(), err
 }

@@ -40,8 +40,9 @@ type endpoint struct {
 	committee *committee // nil: certificate authorities vouch for the node
 	now       func() time.Time
 
-	reached       atomic.Bool // whether the last request got a response
-	statesChanges atomic.Bool // whether that response had api.HeaderPolicyChanges
+	reached       atomic.Bool               // whether the last request got a response
+	statesChanges atomic.Bool               // whether that response had api.HeaderPolicyChanges
+	failure       atomic.Pointer[NodeError] // of the last request that got none
 	chainRequests pacer
 
 	mu   sync.Mutex

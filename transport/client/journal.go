@@ -57,19 +57,14 @@ func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *J
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	notes := c.requestAll(limited, getRequest(finalCheckpoint, nil))
-	for _, t := range c.requestAll(limited, getRequest(string(api.GetPolicy), nil)) { // afterwards, so that each chain has its note's committee
-		var shown api.PolicyChain
-		i := slices.IndexFunc(notes, func(n attempt) bool { return n.node == t.node })
-		if i < 0 || t.err != nil || json.Unmarshal(t.answer.body, &shown) != nil {
+	for _, shown := range c.newestChains(limited) { // afterwards, so that each chain has its note's committee
+		i := slices.IndexFunc(notes, func(n attempt) bool { return n.node == shown.node })
+		if i < 0 {
 			continue
 		}
-		history, err := shown.History(c.config.Genesis)
-		if err != nil {
-			continue
-		}
-		if cp, _, err := history.VerifyCheckpoint(notes[i].answer.body); err == nil && (j == nil || cp.Size > j.size) {
-			j, chain = &Journal{fetch: c.fetcher(ctx, timeout), size: cp.Size, checkpoint: notes[i].answer.body}, shown.Chain
-			c.preferNode(t.node)
+		if cp, _, err := shown.history.VerifyCheckpoint(notes[i].answer.body); err == nil && (j == nil || cp.Size > j.size) {
+			j, chain = &Journal{fetch: c.fetcher(ctx, timeout), size: cp.Size, checkpoint: notes[i].answer.body}, shown.text
+			c.preferNode(shown.node)
 		}
 	}
 	if j != nil {
@@ -81,6 +76,31 @@ func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *J
 		shown, err = Read(limited, c, api.GetPolicy, nil)
 	}
 	return j, shown.Chain, err
+}
+
+// shownChain is the verified policy chain of one node.
+type shownChain struct {
+	node    *endpoint
+	text    string
+	history *proof.History
+}
+
+// newestChains reads the policy chains of all nodes, and returns those that prove all changes which the client then knows.
+// A shorter one may verify the newest checkpoint too, but no recovery could begin with it.
+func (c *Client) newestChains(ctx context.Context) []shownChain {
+	var chains []shownChain
+	for _, t := range c.requestAll(ctx, getRequest(string(api.GetPolicy), nil)) {
+		var shown api.PolicyChain
+		if t.err != nil || json.Unmarshal(t.answer.body, &shown) != nil {
+			continue
+		}
+		if history, err := shown.History(c.config.Genesis); err == nil && c.committee.learn(ctx, shown) == nil {
+			chains = append(chains, shownChain{node: t.node, text: shown.Chain, history: history})
+		}
+	}
+	return slices.DeleteFunc(chains, func(shown shownChain) bool {
+		return c.committee.known().after(newestOf(shown.history.Versions()))
+	})
 }
 
 // WitnessedJournal is like Journal, up to the newest checkpoint that the required outside witnesses have cosigned.

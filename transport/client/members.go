@@ -39,11 +39,21 @@ func (c *Client) Members() []Member {
 	return list
 }
 
+// HasLeft reports whether the client has verified that a node was a member, and is none any more. It makes no request.
+func (c *Client) HasLeft(node string) bool { return c.committee != nil && c.committee.hasLeft(node) }
+
 // A NoMemberError means that a client follows the committee, and reaches none of the members that it knows.
 // They may be down, or all of them may have been replaced.
-type NoMemberError struct{ Err error }
+type NoMemberError struct {
+	Err error
+	// Via is set if an address in Config.Via has failed too. Err then has that reason.
+	Via bool
+}
 
 func (e *NoMemberError) Error() string {
+	if e.Via {
+		return e.Err.Error()
+	}
 	return e.Err.Error() + "; if all these nodes were replaced, give the address of one current node as via"
 }
 
@@ -54,11 +64,20 @@ func (c *Client) unanswered(reason error) error {
 	if !c.reachesNoMember() {
 		return reason
 	}
-	failed, listed := reason.(NodeErrors) //nolint:errorlint // only a bare list can be extended
-	if via := c.viaFailed.Load(); listed && via != nil {
-		reason = slices.Concat(failed, *via)
+	var failed NodeErrors
+	for _, e := range c.endpoints() {
+		if failure := e.failure.Load(); failure != nil {
+			failed = append(failed, failure)
+		}
 	}
-	return &NoMemberError{reason}
+	if listed, ok := reason.(NodeErrors); ok { //nolint:errorlint // only a bare list can be extended
+		failed = listed
+	}
+	var via NodeErrors
+	if last := c.viaFailed.Load(); last != nil {
+		via = *last
+	}
+	return &NoMemberError{Err: slices.Concat(failed, via).or(reason), Via: len(via) > 0}
 }
 
 func (c *Client) reachesNoMember() bool {
@@ -183,7 +202,7 @@ func (c *Client) FindMembers(ctx context.Context) {
 	if c.committee.known() != before {
 		c.searches.reset()
 	} else if ctx.Err() == nil && c.reachesNoMember() {
-		c.config.OnNoMember()
+		c.config.OnNoMember(c.unanswered(ErrUnavailable))
 	}
 }
 
@@ -191,15 +210,15 @@ func (c *Client) FindMembers(ctx context.Context) {
 // failures for the addresses in Config.Via.
 func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
 	before := c.committee.known()
-	ctx, cancel := context.WithTimeout(ctx, chainTimeout)
+	limited, cancel := context.WithTimeout(ctx, chainTimeout)
 	defer cancel()
 	failures := make([]error, len(addresses))
 	var calls sync.WaitGroup
 	for i, address := range addresses {
 		calls.Go(func() {
-			chain, err := FetchChain(ctx, address)
+			chain, err := FetchChain(limited, address)
 			if err == nil {
-				err = c.committee.learn(ctx, chain)
+				err = c.committee.learn(limited, chain)
 			}
 			failures[i] = err
 			if c.committee.known() != before {
@@ -208,6 +227,9 @@ func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
 		})
 	}
 	calls.Wait()
+	if ctx.Err() != nil {
+		return // calls that the caller has ended show nothing
+	}
 	var failed NodeErrors
 	for i, address := range c.config.Via {
 		if failures[i] != nil && c.committee.known() == before {
@@ -220,8 +242,12 @@ func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
 // noteAttempt records whether an endpoint has responded. A request that the client gave up shows nothing.
 func (e *endpoint) noteAttempt(ctx context.Context, err error) {
 	givenUp := errors.Is(ctx.Err(), context.Canceled) || keysign.Failed(err)
-	if err == nil || !givenUp {
-		e.reached.Store(err == nil)
+	switch {
+	case err == nil:
+		e.reached.Store(true)
+	case !givenUp:
+		e.reached.Store(false)
+		e.failure.Store(&NodeError{e.base, err})
 	}
 }
 

@@ -47,7 +47,7 @@ func TestOnlyAFollowingClientAsksForAnAddress(t *testing.T) {
 	silent.Store(true)
 	via := aliases(urls)[0]
 	told := 0
-	c, err := client.Dial(client.Config{Genesis: g, Via: []string{via}, NoRetry: true, OnNoMember: func() { told++ }})
+	c, err := client.Dial(client.Config{Genesis: g, Via: []string{via}, NoRetry: true, OnNoMember: func(error) { told++ }})
 	if err != nil {
 		t.Fatal(err)
 	}

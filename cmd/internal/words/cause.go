@@ -27,12 +27,14 @@ import (
 
 // Next steps that several causes share.
 const (
-	nextNode    = "Check that the node is running, and its address. On its machine, tallyvault node doctor --dir DIR finds the fault."
-	nextAddress = "Use the address of the node's API: tallyvault genesis verify FILE lists them."
-	nextNetwork = "Check the network of this machine, and firewalls on the way."
-	nextAgain   = "Run the same command again."
-	nextPath    = "Check the path."
-	nextRate    = "Run the same command again in a minute, or with a longer --timeout."
+	nextNode     = "Check that the node is running, and its address. On its machine, tallyvault node doctor --dir DIR finds the fault."
+	nextAddress  = "Use the address of the node's API: tallyvault genesis verify FILE lists them."
+	nextNetwork  = "Check the network of this machine, and firewalls on the way."
+	nextAgain    = "Run the same command again."
+	nextPath     = "Check the path."
+	nextOldSeats = "Get the file of the new era from an operator, add it with tallyvault genesis follow --genesis FILE --era FILE, " +
+		"and restart running programs (runbooks/recover-committee.md#the-backup-is-older-than-a-change-of-the-committee)."
+	nextRate = "Run the same command again in a minute, or with a longer --timeout."
 )
 
 // NextVia is the next step for a program that reaches none of the members that it knows.
@@ -45,6 +47,7 @@ var reasons = []struct {
 	text, next string
 }{
 	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Give --genesis the file of the cluster at that address, or use --api with another address."},
+	{is(client.ErrOldSeats), "it is of a new era that leaves out a change of the committee which this program has seen", nextOldSeats},
 	{limitsRate, "it limits the rate of requests from this key or address (RateLimited)", nextRate},
 	{is(http.ErrSchemeMismatch), "it speaks http and not https, so it is not the API of a node", nextAddress},
 	{asksForCertificate, "it is the port at which nodes talk to each other, not the API", nextAddress},
@@ -162,8 +165,8 @@ func plainText(err error) (text, next string, ok bool) {
 	case *limited.TooLargeError:
 		return e.Error(), "Check that it is the right file, and not damaged. docs/limits.md has the limits.", true
 	case *client.NoMemberError:
-		text, next := Cause(e.Err)
-		return text, strings.TrimSpace(next + " " + NextVia), true
+		text, next := noMemberText(e)
+		return text, next, true
 	case client.NodeErrors:
 		return nodesText(e)
 	case *client.NodeError:
@@ -200,6 +203,20 @@ func plainText(err error) (text, next string, ok bool) {
 		reason = subject + ": " + reason
 	}
 	return reason, next, ok
+}
+
+// noMemberText returns why a program reaches none of the members that it knows, and the next step.
+func noMemberText(e *client.NoMemberError) (text, next string) {
+	text, next = Cause(e.Err)
+	switch {
+	case errors.Is(e, client.ErrOldSeats):
+		return text, nextOldSeats
+	case errors.Is(e, client.ErrOtherCommittee), errors.Is(e, client.ErrTwoEras):
+		return text, "Only people can decide this. Follow the runbook that the message names."
+	case e.Via:
+		return text, "Check that --via is the API address of a current node of this cluster."
+	}
+	return text, strings.TrimSpace(next + " " + NextVia)
 }
 
 func reasonFor(err error) (text, next string, ok bool) {

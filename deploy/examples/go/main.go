@@ -87,9 +87,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer
 	}
 	// Without URLs the client follows the committee, and it remembers the changes beside the outbox.
 	config := client.Config{Genesis: g, Key: key, ChainFile: s.outbox + ".chain"}
-	config.OnNoMember = func() {
-		fmt.Fprintln(stderr, "no node responds; if all known nodes were replaced, give the URL of a current one with -via")
-	}
+	config.OnNoMember = func(reason error) { _, _ = fmt.Fprintln(stderr, "no node responds:", reason) }
 	if s.via != "" {
 		config.Via = []string{s.via}
 	}

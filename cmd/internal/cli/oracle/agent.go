@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/agent"
@@ -97,7 +98,10 @@ func oracleAgent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	noMember := shell.WhenNoMember(func(next string) { log.Warn("no node of the committee responds", "next", next) })
+	noMember := shell.WhenNoMember(func(reason error) {
+		_, next := words.Cause(reason)
+		log.Warn("no node of the committee responds", "error", reason, "next", next)
+	})
 	node, err := shell.DialWith(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: noMember}, &key)
 	if err != nil {
 		return err

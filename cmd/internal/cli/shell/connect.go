@@ -9,7 +9,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -81,12 +80,10 @@ func viaError(c *cli.Context) error {
 const noMemberEvery = 10 * time.Minute
 
 // WhenNoMember returns a function for [client.Config].OnNoMember, for commands that go on without any node. It passes
-// the next step to tell, and does not repeat it soon.
-func WhenNoMember(tell func(next string)) func() {
+// the reason to tell, and does not repeat it soon.
+func WhenNoMember(tell func(reason error)) func(error) {
 	seldom := &rate.Sometimes{Interval: noMemberEvery}
-	return func() {
-		seldom.Do(func() { tell(words.NextVia) })
-	}
+	return func(reason error) { seldom.Do(func() { tell(reason) }) }
 }
 
 // Online is the work of a command that has connected to the cluster.

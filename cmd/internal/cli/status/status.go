@@ -17,7 +17,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -127,11 +126,10 @@ func (p *statusPoller) poll(ctx context.Context) clusterStatus {
 	ctx, cancel := context.WithTimeout(ctx, p.c.Duration("timeout"))
 	defer cancel()
 	within := min(p.c.Duration("timeout"), nodeTimeout)
-	p.round(ctx, within, p.nodes)
-	p.askProvenMembers(ctx, within)
-	if found := p.newMembers(); len(found) > 0 {
-		p.round(ctx, within, found)
-		p.nodes = append(p.nodes, found...)
+	if p.committee != nil {
+		p.askMembers(ctx, within)
+	} else {
+		p.round(ctx, within, p.nodes)
 	}
 	countOnce(p.nodes)
 	if p.key != nil {
@@ -236,33 +234,6 @@ func (n *nodeStatus) query(ctx context.Context) {
 		offset := s.Clock - before.Add(took/2).UnixMilli()
 		n.ClockMs, n.ClockOffMs = &offset, (took/2).Milliseconds()+1
 	}
-}
-
-// newMembers returns the members that joined after the genesis. With --api, only the nodes
-// named there are queried. A node that is still joining has no proven key, so it is not queried.
-func (p *statusPoller) newMembers() []*nodeStatus {
-	if p.c.IsSet("api") {
-		return nil
-	}
-	known := map[string]bool{}
-	for _, n := range p.nodes {
-		known[n.URL] = true
-	}
-	var found []*nodeStatus
-	for _, n := range p.nodes {
-		for _, m := range n.members {
-			if known[m.APIAddress] || m.Standing != fsm.Active {
-				continue
-			}
-			known[m.APIAddress] = true
-			node, err := shell.DialWith(p.c, client.Config{URLs: []string{m.APIAddress}, NoRetry: true}, p.key)
-			if err != nil {
-				continue // cannot happen: the address was checked when the node joined
-			}
-			found = append(found, &nodeStatus{URL: m.APIAddress, Node: m.Node, node: node})
-		}
-	}
-	return found
 }
 
 // newPoller returns a poller with a client for every node.
