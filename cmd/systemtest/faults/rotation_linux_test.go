@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
@@ -41,15 +42,15 @@ func TestEveryKeyIsRotatedUnderLoad(t *testing.T) {
 	}
 	r.useNewAdminKey()
 	r.replaceNode(2, "node-d")
-	r.rotate("olga")
+	r.rotateOracle("olga", "oracle-1")
 	r.rotate("sunny")
 	r.replaceNode(1, "node-e")
-	r.rotate("omar")
+	r.rotateOracle("omar", "oracle-2")
 	r.rotate("city")
 	r.replaceNode(0, "node-f")
 
 	// These have run through all three changes. After their restart they know the members only from their memory.
-	r.rotate("otto")
+	r.rotateOracle("otto", "oracle-3")
 	r.rotate("audrey")
 	for _, g := range r.gateways {
 		r.rotate(g.name)
@@ -129,6 +130,27 @@ func (r *rotation) rotate(name string) {
 		r.gateways[gateway].restart()
 	}
 	r.must(fmt.Sprintf("tallyvault key revoke %[1]s-old.key --key %[1]s.key --yes", name))
+}
+
+// rotateOracle also waits for a vote with the new key, because the quorum would not miss one agent.
+func (r *rotation) rotateOracle(name, principal string) {
+	r.t.Helper()
+	r.rotate(name)
+	votes := func() api.Uint64 {
+		record, err := r.watchers[0].OracleRecord(r.t.Context(), principal)
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		return record.Markets[0].InTime + record.Markets[0].Late
+	}
+	r.awaitProgress() // so that no vote of the old key is still to be counted
+	before := votes()
+	rig.AwaitWithin(r.t, decideWithin, principal+" votes with its new key", func() error {
+		if votes() == before {
+			return errors.New("it has not voted")
+		}
+		return nil
+	})
 }
 
 // useNewAdminKey gives the test's own clients the key that the first admin has now.
@@ -246,18 +268,12 @@ func (r *rotation) checkNothingIsLost() {
 	r.t.Logf("%d readings of %d gateways", measurements, len(r.gateways))
 }
 
-// checkKeys shows that no first key works any more, that each oracle's agent has voted with its new key, and that no
-// gateway has gained rights.
+// checkKeys shows that no first key works any more, and that no gateway has gained rights.
 func (r *rotation) checkKeys() {
 	r.t.Helper()
 	for _, name := range r.rotated {
 		if out, err := r.shell("tallyvault key list --key " + name + "-old.key"); err == nil || !strings.Contains(out, "KeyRevoked") {
 			r.t.Errorf("the first key of %s: %v\n%s", name, err, out)
-		}
-	}
-	for _, name := range []string{"olga", "omar", "otto"} {
-		if log := r.services[name].Output(); strings.Contains(log, "votes were refused") {
-			r.t.Errorf("the agent of %s:\n%s", name, log)
 		}
 	}
 	for _, g := range r.gateways {
