@@ -2373,7 +2373,7 @@ class Gateway:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:
             self._lock.close()
-            raise Error(f"another program already sends from {outbox}") from error
+            raise Error(f"another program already sends from {outbox}; stop it first") from error
         self._key, self._genesis = key, genesis
         with contextlib.ExitStack() as on_error:
             on_error.enter_context(self._lock)
