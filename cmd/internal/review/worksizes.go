@@ -20,6 +20,8 @@ type Work struct {
 	Name string
 	// Needed means that the owner of a key cannot do without this command, and cannot make it smaller.
 	Needed bool
+	// Loss says what the owner loses without a command that is rare, and cannot be made smaller. It is "" for others.
+	Loss string
 	// Rows is the number of rows that a long command has, or 0 for a command that cannot be divided.
 	Rows int
 
@@ -44,6 +46,15 @@ func WorkOf(scopes []string) []Work {
 	return slices.DeleteFunc(slices.Concat(singleWork(), adminWork()), func(w Work) bool {
 		return !slices.ContainsFunc(specs, func(s fsm.CommandSpec) bool { return s.Name == w.command && key.Has(s.Scope) })
 	})
+}
+
+// WorkAfterRotation is [WorkOf] for a key that takes the place of a working one. It needs the way back too.
+func WorkAfterRotation(scopes []string) []Work {
+	work := WorkOf(scopes)
+	for i, w := range work {
+		work[i].Needed = w.Needed || w.command == "rotate_key"
+	}
+	return work
 }
 
 // NeededBytes returns the size of the longest command that is needed.
@@ -78,13 +89,19 @@ func optional(name, command string, payload any) Work {
 	return Work{Name: name, command: command, payload: func(int) any { return payload }}
 }
 
+func rare(name, command, loss string, payload any) Work {
+	w := optional(name, command, payload)
+	w.Loss = loss
+	return w
+}
+
 func divisible(name, command string, rows int, payload func(rows int) any) Work {
 	return Work{Name: name, Needed: true, Rows: rows, command: command, payload: payload}
 }
 
 func repeated[Row any](row Row, n int) []Row { return slices.Repeat([]Row{row}, n) }
 
-// singleWork returns the commands with one signature. Those that are left out are shorter than a rotation.
+// singleWork returns the commands with one signature. Those that are left out are shorter than a needed one of their role.
 func singleWork() []Work {
 	h := fsm.Header{Era: wideEra, Lane: "15", Nonce: wideNumber, IssuedAt: wideTime, ExpiresAt: wideTime, Signer: new([16]byte)}
 	ofMeter := h
@@ -95,7 +112,9 @@ func singleWork() []Work {
 	explained := proposal
 	explained.Summary = strings.Repeat("x", treasury.MaxSummary)
 	return []Work{
-		needed("the rotation to another key", "rotate_key", fsm.RotateKey{Header: h, OverlapBlocks: wideNumber}),
+		needed("the revocation of a key", "revoke_key", fsm.RevokeKey{Header: h}),
+		rare("the rotation to another key", "rotate_key", "Only the admins can then give you another key.",
+			fsm.RotateKey{Header: h, OverlapBlocks: wideNumber}),
 		divisible("a claim or an import", "submit_readings", fsm.MaxReadings, func(n int) any {
 			return fsm.SubmitReadings{Header: h, Market: wideID, Quality: quality, Readings: repeated(row, n)}
 		}),
@@ -129,6 +148,7 @@ func adminWork() []Work {
 		CountsFrom: new(wideTime), Start: new(wideNumber), Capacity: new(wideNumber), IntervalMs: new(wideTime),
 	}
 	line := fsm.AgreementLine{Market: wideID, From: wideTime, Until: wideTime, UnitPrice: new(wideNumber)}
+	const noNodeReplaced = "Unless enough other admins can sign it, no node can be replaced, and no node's key rotated."
 	node := genesis.Node{Name: wideID, PeerAddress: wideID, APIAddress: wideID}
 	return []Work{
 		needed("the registration of a member", "register_principal", fsm.RegisterPrincipal{
@@ -150,7 +170,7 @@ func adminWork() []Work {
 			result := fsm.PayoutResult{Reference: shortText, Result: "unknown", PaymentTerms: terms}
 			return fsm.RecordPayout{ThresholdHeader: h, Results: repeated(result, n)}
 		}),
-		optional("the replacement of a node", "replace_node", fsm.ReplaceNode{
+		rare("the replacement of a node", "replace_node", noNodeReplaced, fsm.ReplaceNode{
 			ThresholdHeader: h, Old: wideID, Node: genesis.SignedNode{Payload: strict.Encode(node)},
 			SealedLogKey: genesis.SealedKey{Node: wideID, Enc: make([]byte, 32), Ciphertext: make([]byte, 48)},
 		}),

@@ -16,7 +16,10 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-var onLimitsPage = map[string]int{"auditor": 582, "payer": 582, "oracle": 722, "admin": 828, "provider": 755}
+var (
+	onLimitsPage    = map[string]int{"auditor": 582, "payer": 582, "oracle": 722, "admin": 828, "provider": 755}
+	newOnLimitsPage = map[string]int{"auditor": 364, "payer": 547, "oracle": 722, "admin": 828, "provider": 755}
+)
 
 // The commands are made by the library that the verbs use, with ids of the greatest length.
 func TestNeededBytesCoverRealCommands(t *testing.T) {
@@ -68,9 +71,13 @@ func TestNeededBytesCoverRealCommands(t *testing.T) {
 			}}),
 		},
 	} {
-		needed := NeededBytes(WorkOf(fsm.RoleScopes(role)))
+		needed := NeededBytes(WorkAfterRotation(fsm.RoleScopes(role)))
 		if want := onLimitsPage[role]; needed != want {
 			t.Errorf("%s: the probe has %d bytes, and docs/limits.md says %d", role, needed, want)
+		}
+		// The rotation comes first, and a new key does not need it.
+		if first := NeededBytes(WorkOf(fsm.RoleScopes(role))); first != newOnLimitsPage[role] || first < slices.Max(sizes[1:]) {
+			t.Errorf("%s: the probe of a new key has %d bytes, docs/limits.md says %d, and the commands have %v", role, first, newOnLimitsPage[role], sizes[1:])
 		}
 		// More would refuse tokens that can do the work.
 		if longest := slices.Max(sizes); needed < longest || needed > longest+200 {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -58,6 +59,7 @@ func smallTokens(t *testing.T, f *fund) {
 	owner, token := withSmallToken(t, f)
 	f.run("key new --principal tess --role payer --out tess.key")
 	f.run("payer register tess.json" + desk)
+	f.run("deposit --account payer/tess --amount 1.00 --reference tess-1" + desk)
 	token.limit.Store(500)
 	owner.expect(1, "key rotate --key tess.key --ssh card.pub --yes", "signs at most 500 bytes", "the rotation to another key", "your key stays valid")
 	owner.expect(1, "key new --principal tess --role payer --ssh card.pub --out card.json", "signs at most 500 bytes")
@@ -65,10 +67,15 @@ func smallTokens(t *testing.T, f *fund) {
 		t.Error("a refused token has a public key file")
 	}
 
+	token.limit.Store(461)
+	owner.expect(0, "key new --principal uma --role auditor --ssh card.pub", "CAUTION: the rotation to another key")
 	token.limit.Store(1000)
+	owner.expect(0, "key new --principal vic --role admin --ssh card.pub", "CAUTION: the replacement of a node", "no node's key rotated")
 	owner.expect(0, "key rotate --key tess.key --ssh card.pub --yes", `a dispute with more than \d+ rows`, "card.json is the public key file")
 	token.limit.Store(461)
 	owner.expect(1, "key prove card.json --key card.pub", "signs at most 461 bytes")
+	token.limit.Store(400)
+	owner.expect(1, "treasury withdraw --amount 0.01 --key card.pub --yes --payee "+strings.Repeat("x", 120), "key rotate --key token.pub")
 	owner.expect(1, "key rotate --key card.pub --yes", "too long for the token", "key register FILE --replaces KEY")
 	token.limit.Store(1000)
 	owner.expect(0, "key rotate --key card.pub --yes", "now signs with card-2.key")

@@ -19,23 +19,22 @@ func probeForRole(c *cli.Context, key keyfile.Signer, owner publickey.File) erro
 	if err := owner.CheckOwner(); err != nil { // before the first touch
 		return shell.Usage("%v", err)
 	}
-	return probe(c, key, fsm.RoleScopes(owner.Role), "Nothing was written.")
+	return probe(c, key, review.WorkOf(fsm.RoleScopes(owner.Role)), "Nothing was written.")
 }
 
-// probe returns an error if a key of ssh-agent cannot sign the commands that its scopes need, and warns of other
+// probe returns an error if a key of ssh-agent cannot sign the needed commands of its work, and warns of other
 // commands that are too long for it. The program signs with a private key file itself, so that has no limit.
 // unchanged describes the state after an error.
-func probe(c *cli.Context, key keyfile.Signer, scopes []string, unchanged string) error {
+func probe(c *cli.Context, key keyfile.Signer, work []review.Work, unchanged string) error {
 	if !key.InAgent {
 		return nil
 	}
-	work := review.WorkOf(scopes)
 	needed := review.NeededBytes(work)
 	shell.PrintMessage(c, "Testing whether the key in ssh-agent signs %d bytes, and more. These probes grant nothing; allow each of them.\n", needed)
 	limit, err := sshkey.Measure(key.Signer, needed, fsm.MaxCommandBytes)
 	switch {
 	case err != nil && limit.Signs >= needed && c.Context.Err() == nil:
-		shell.PrintMessage(c, "warning: the token signs each necessary command, but its limit is not known: %v\n", err)
+		shell.PrintMessage(c, "warning: the token signs the commands of your daily work, but its limit is not known: %v\n", err)
 	case err != nil:
 		return shell.WithAdvice(err, "%s", unchanged)
 	case limit.Signs < needed:
@@ -43,10 +42,20 @@ func probe(c *cli.Context, key keyfile.Signer, scopes []string, unchanged string
 		return shell.WithAdvice(err, "With the longest names, these commands do not fit:%s\n  %s Use a key file, or a token and an agent that take longer messages.",
 			tooLong(work, limit.Signs), unchanged)
 	case limit.Refuses > 0:
-		shell.PrintMessage(c, "warning: the token signs %s bytes, but not %s. That is enough for each necessary command. With the longest names, these do not fit:%s\n",
+		shell.PrintMessage(c, "warning: the token signs %s bytes, but not %s. That is enough for your daily work. With the longest names, these do not fit:%s\n",
 			phrase.Number(uint64(limit.Signs)), phrase.Number(uint64(limit.Refuses)), tooLong(work, limit.Signs))
+		printLosses(c, work, limit.Signs)
 	}
 	return nil
+}
+
+// printLosses prints a caution for each rare command that does not fit into so many bytes.
+func printLosses(c *cli.Context, work []review.Work, bytes int) {
+	for _, w := range work {
+		if w.Loss != "" && w.Bytes() > bytes {
+			shell.PrintMessage(c, "CAUTION: %s may be too long for this token. %s\n", w.Name, w.Loss)
+		}
+	}
 }
 
 // tooLong lists the work that does not fit into so many bytes, each on a line.

@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -129,7 +130,7 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 
 // prove tests the new key, and lets it sign the proof of possession.
 func (r *rotation) prove(old api.Key) (err error) {
-	if err := probe(r.c, r.next, old.Scopes, "Nothing has changed: your key stays valid."); err != nil {
+	if err := probe(r.c, r.next, review.WorkAfterRotation(old.Scopes), "Nothing has changed: your key stays valid."); err != nil {
 		return err
 	}
 	r.public, err = publickey.New(r.next, r.g.Cluster, old.Principal, old.Role)

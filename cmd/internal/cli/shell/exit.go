@@ -179,7 +179,11 @@ func (e *UsageError) explain(whole error, complete func(string) string) string {
 
 // adviceForLongCommand returns the next step after a token has refused a command that may be too long for it.
 func adviceForLongCommand(c *cli.Context) string {
-	const otherKey = "sign with another key. The admins can replace this one: tallyvault key register FILE --replaces KEY --post"
+	const replacement = "the admins can replace the key: tallyvault key register FILE --replaces KEY --post"
+	const otherKey = "go back to a key file: tallyvault key rotate --key token.pub\n  If that is too long as well, " + replacement
+	if c.Command.HelpName == "tallyvault key rotate" {
+		return "If the token cannot sign a rotation, " + replacement
+	}
 	switch rows := c.Uint(rowsFlag); {
 	case !HasFlag(c.Command, rowsFlag):
 		return "If it has many rows, its author makes smaller commands with --" + rowsFlag + ". Otherwise shorten its texts, or " + otherKey
