@@ -97,19 +97,14 @@ func (k Keyring) HasLastingKey() bool {
 	return slices.ContainsFunc(k.Keys, func(key fsm.Key) bool { return key.Until == fsm.NoEnd })
 }
 
-// Rights returns the scopes that the principal has through its valid keys. Without a valid key, it returns
-// those of the keys that ended last.
-func (k Keyring) Rights() (scopes []string) {
-	var lastEnd uint64
+// CommonRights returns the scopes that each key of the principal has had, also the ended ones.
+// same reports whether no key has had more.
+func (k Keyring) CommonRights() (scopes []string, same bool) {
+	scopes = fsm.RoleScopes(k.Owner.Role)
 	for _, key := range k.Keys {
-		lastEnd = max(lastEnd, key.Until)
+		scopes = slices.DeleteFunc(scopes, func(scope string) bool { return !key.Has(scope) })
 	}
-	for _, key := range k.Keys {
-		if k.IsValid(key) || key.Until == lastEnd {
-			scopes = append(scopes, scopesBeyond(key.Scopes, scopes)...)
-		}
-	}
-	return scopes
+	return scopes, !slices.ContainsFunc(k.Keys, func(key fsm.Key) bool { return len(scopesBeyond(key.Scopes, scopes)) > 0 })
 }
 
 // scopesBeyond returns the scopes that a limit lacks.

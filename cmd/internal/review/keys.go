@@ -20,7 +20,7 @@ import (
 // A keyView is all keys of a principal before and after a payload.
 type keyView struct {
 	payload       any
-	signer        envelope.KeyID // of a command with one signature
+	signer        envelope.KeyID // the principal's own key that signs, or zeros
 	before, after Keyring
 }
 
@@ -46,14 +46,16 @@ func (r *reviewer) keyChanges(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		view := newKeyView(before, one.Body(), r.signerOf(one))
+		view := newKeyView(before, one.Body(), r.ownSigner(one, before))
 		r.remarks += view.table()
 		r.findings = append(r.findings, view.widening()...)
 		if id, names := endedKey(one.Body()); names {
 			key, _ := before.Key(id)
 			r.findings = append(r.findings, view.relatives(key, before.Successors(ctx, r.Node, key))...)
 			r.findings = append(r.findings, view.lastKey()...)
+			r.findings = append(r.findings, view.selfRevocation(key)...)
 		}
+		r.openWithdrawals(ctx, view)
 		r.endedCommands(ctx, view)
 		earlier = append(earlier, r.Commands[i])
 	}
@@ -115,6 +117,16 @@ func (r *reviewer) signerOf(c *fsm.Command) envelope.KeyID {
 	return envelope.KeyID{}
 }
 
+// ownSigner returns the key of a keyring that signs a command, alone or as one of the admins. It returns zeros if there is none.
+func (r *reviewer) ownSigner(c *fsm.Command, ring Keyring) envelope.KeyID {
+	for _, id := range append([]envelope.KeyID{r.signerOf(c)}, r.Keys...) {
+		if hasKey(ring.Keys, id) {
+			return id
+		}
+	}
+	return envelope.KeyID{}
+}
+
 // namedPrincipal returns the principal that a payload about keys names, or "".
 func namedPrincipal(payload any) string {
 	switch b := payload.(type) {
@@ -160,6 +172,9 @@ func (v keyView) table() string {
 		case old.Until == key.Until:
 			after = "the same"
 		}
+		if key.ID == v.signer {
+			after += " (this key signs)"
+		}
 		rows = append(rows, []string{"    " + key.ID.String(), before, after})
 		rights = append(rights, "      rights: "+RightsText(key.Scopes)+"\n")
 	}
@@ -174,13 +189,14 @@ func (v keyView) table() string {
 	return text
 }
 
-// widening warns of a new key with rights that the replaced key lacks, or else that its owner lacks.
+// widening warns of a new key with rights that the replaced key lacks, or else that any earlier key of its owner lacks.
 func (v keyView) widening() []Finding {
 	b, registers := v.payload.(*fsm.RegisterKey)
 	if !registers {
 		return nil
 	}
-	limit, holder := v.before.Rights(), v.before.Owner.Name+" has had until now"
+	limit, _ := v.before.CommonRights()
+	holder := "an earlier key of " + v.before.Owner.Name
 	if id, replaces := endedKey(b); replaces {
 		old, known := v.before.Key(id)
 		if !known {
@@ -191,27 +207,21 @@ func (v keyView) widening() []Finding {
 	}
 	added, _ := v.after.Key(envelope.KeyIDOf(b.PublicKey[:]))
 	more := scopesBeyond(added.Scopes, limit)
-	if len(more) > 0 {
-		return []Finding{{Level: Caution, Text: fmt.Sprintf("the new key has MORE RIGHTS than %s: %s.", holder, strings.Join(more, ", "))}}
-	}
-	if b.Replaces != nil {
+	if len(more) == 0 {
 		return nil
 	}
-	return v.widerThanEnded(added)
+	return []Finding{{Level: Caution, Text: fmt.Sprintf("the new key has MORE RIGHTS than %s: %s.", holder, strings.Join(more, ", "))}}
 }
 
-// widerThanEnded warns of a new key with more rights than one that has ended since the last key was added. The admins
-// may have revoked a gateway's key, and now register the next one.
-func (v keyView) widerThanEnded(added fsm.Key) []Finding {
-	newest := v.before.Keys[len(v.before.Keys)-1]
-	for _, old := range slices.Backward(v.before.Keys) {
-		more := scopesBeyond(added.Scopes, old.Scopes)
-		if !v.before.IsValid(old) && old.Until >= newest.From && len(more) > 0 {
-			text := fmt.Sprintf("if the new key takes the place of the ended key %s, it has MORE RIGHTS: %s.", old.ID, strings.Join(more, ", "))
-			return []Finding{{Level: Warning, Text: text}}
-		}
+// selfRevocation warns if a key ends itself while others stay valid. Its owner may have meant one of those.
+func (v keyView) selfRevocation(key fsm.Key) []Finding {
+	others := v.after.valid(slices.DeleteFunc(slices.Clone(v.after.Keys), func(k fsm.Key) bool { return !hasKey(v.before.Keys, k.ID) }))
+	if key.ID != v.signer || len(others) == 0 {
+		return nil
 	}
-	return nil
+	text := fmt.Sprintf("this ends THE KEY THAT SIGNS, which can then revoke no other. If one of these is lost or stolen, revoke it first: %s.",
+		strings.Join(words.Each(others, func(k fsm.Key) string { return k.ID.String() }), ", "))
+	return []Finding{{Level: Caution, Text: text}}
 }
 
 // relatives warns of the keys that stay valid although a rotation links them to a key that is to end.
@@ -225,7 +235,8 @@ func (v keyView) relatives(key fsm.Key, successors []fsm.Key) (found []Finding) 
 		found = append(found, Finding{Level: Note, Text: "note: " + v.succession(key) + " You sign with it."})
 	}
 	predecessors := slices.DeleteFunc(v.after.Valid(), func(old fsm.Key) bool {
-		return hasKey(successors, old.ID) || !hasKey(v.before.successors(old, nil), key.ID)
+		isPredecessor := !hasKey(successors, old.ID) && hasKey(v.before.successors(old, nil), key.ID)
+		return !isPredecessor || old.ID == v.signer
 	})
 	if len(predecessors) > 0 {
 		text := "an older key stays valid for the overlap of its rotation. Revoke it if it is lost or stolen too:"

@@ -51,6 +51,7 @@ func TestSuccessors(t *testing.T) {
 }
 
 func TestWidening(t *testing.T) {
+	const wider = "CAUTION: the new key has MORE RIGHTS than an earlier key of mill: withdraw"
 	full, gateway := numberedKey(1, ofProvider, 0, fsm.NoEnd), numberedKey(2, ofGateway, 5, fsm.NoEnd)
 	endedFull, endedGateway := numberedKey(1, ofProvider, 0, 8), numberedKey(2, ofGateway, 5, 50)
 	for name, tt := range map[string]struct {
@@ -58,15 +59,18 @@ func TestWidening(t *testing.T) {
 		payload fsm.RegisterKey
 		want    string
 	}{
-		"for a gateway's key":  {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}}, "than the key that it replaces: withdraw, settle, dispute"},
-		"with the same rights": {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}, Scopes: ofGateway}, ""},
-		"for a full key":       {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{1}}, ""},
-		"beside a full key":    {[]fsm.Key{full, gateway}, fsm.RegisterKey{}, ""},
-		"beside a gateway's":   {[]fsm.Key{endedFull, gateway}, fsm.RegisterKey{}, "than mill has had until now: withdraw"},
-		"as a readmission":     {[]fsm.Key{endedFull, endedGateway}, fsm.RegisterKey{}, "than mill has had until now: withdraw"},
-		"after a revoked one":  {[]fsm.Key{full, endedGateway}, fsm.RegisterKey{}, "takes the place of the ended key 02"},
-		"for a key that reads": {[]fsm.Key{numberedKey(1, nil, 0, fsm.NoEnd)}, fsm.RegisterKey{Replaces: &[16]byte{1}, Scopes: ofGateway}, "replaces: submit_reading"},
-		"as a key that reads":  {[]fsm.Key{gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}, Scopes: []string{"read"}}, ""},
+		"for a gateway's key":    {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}}, "than the key that it replaces: withdraw, settle, dispute"},
+		"with the same rights":   {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}, Scopes: ofGateway}, ""},
+		"for a full key":         {[]fsm.Key{full, gateway}, fsm.RegisterKey{Replaces: &[16]byte{1}}, ""},
+		"beside a full key":      {[]fsm.Key{full}, fsm.RegisterKey{}, ""},
+		"beside both kinds":      {[]fsm.Key{full, gateway}, fsm.RegisterKey{}, wider},
+		"as another gateway's":   {[]fsm.Key{full, gateway}, fsm.RegisterKey{Scopes: ofGateway}, ""},
+		"after a later rotation": {[]fsm.Key{endedGateway, numberedKey(3, ofProvider, 70, fsm.NoEnd)}, fsm.RegisterKey{}, wider},
+		"beside a gateway's":     {[]fsm.Key{endedFull, gateway}, fsm.RegisterKey{}, wider},
+		"as a readmission":       {[]fsm.Key{endedFull, endedGateway}, fsm.RegisterKey{}, wider},
+		"after a revoked one":    {[]fsm.Key{full, endedGateway}, fsm.RegisterKey{}, wider},
+		"for a key that reads":   {[]fsm.Key{numberedKey(1, nil, 0, fsm.NoEnd)}, fsm.RegisterKey{Replaces: &[16]byte{1}, Scopes: ofGateway}, "replaces: submit_reading"},
+		"as a key that reads":    {[]fsm.Key{gateway}, fsm.RegisterKey{Replaces: &[16]byte{2}, Scopes: []string{"read"}}, ""},
 	} {
 		found := viewOf(ringAt100(genesis.RoleProvider, tt.keys...), &tt.payload).widening()
 		if got := fmt.Sprint(found); !strings.Contains(got, tt.want) || (len(found) == 0) != (tt.want == "") {
@@ -100,10 +104,31 @@ func TestUncertainSuccessorIsCalledSo(t *testing.T) {
 	}
 }
 
+func TestKeyThatRevokesItself(t *testing.T) {
+	own, other := numberedKey(1, ofProvider, 0, fsm.NoEnd), numberedKey(2, ofProvider, 0, fsm.NoEnd)
+	both := ringAt100(genesis.RoleProvider, own, other)
+	if got := fmt.Sprint(viewOf(both, &fsm.RevokeKey{Key: own.ID}).selfRevocation(own)); !strings.Contains(got, "revoke it first: "+other.ID.String()) {
+		t.Errorf("beside another key: %s", got)
+	}
+	if got := viewOf(both, &fsm.RevokeKey{Key: other.ID}).selfRevocation(other); got != nil {
+		t.Errorf("for the other key: %s", got)
+	}
+	if got := viewOf(ringAt100(genesis.RoleProvider, own), &fsm.RevokeKey{Key: own.ID}).selfRevocation(own); got != nil {
+		t.Errorf("for the only key: %s", got)
+	}
+}
+
+func TestKeyThatSignsIsNoPredecessorToRevoke(t *testing.T) {
+	old, next := numberedKey(1, ofProvider, 0, 150), numberedKey(2, ofProvider, 50, 140)
+	if got := viewOf(ringAt100(genesis.RoleProvider, old, next), &fsm.RevokeKey{Key: next.ID}).relatives(next, nil); got != nil {
+		t.Error(got)
+	}
+}
+
 func TestTableOfKeys(t *testing.T) {
 	ring := ringAt100(genesis.RoleProvider, numberedKey(1, ofGateway, 0, fsm.NoEnd), numberedKey(2, nil, 0, 9), numberedKey(3, nil, 0, 120))
 	want := `  keys of provider mill                 before            after
-    01000000000000000000000000000000    valid             until height 107
+    01000000000000000000000000000000    valid             until height 107 (this key signs)
       rights: read, submit_reading
     03000000000000000000000000000000    until height 120  the same
       rights: read

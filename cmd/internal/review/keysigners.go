@@ -3,13 +3,16 @@ package review
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -39,6 +42,39 @@ func (r *reviewer) endedCommands(ctx context.Context, v keyView) {
 		r.add(Caution, "this affects commands that have not taken effect. Each one that does not pass in time must be signed anew:\n  %s",
 			strings.Join(lines, "\n  "))
 	}
+}
+
+// openWithdrawals names the withdrawals that outlast a key which may have requested them.
+func (r *reviewer) openWithdrawals(ctx context.Context, v keyView) {
+	if !v.endsKeyThatWithdraws() {
+		return
+	}
+	open, err := r.recallable(ctx)
+	if err != nil {
+		r.add(Note, "NOT COMPARED with the open withdrawals: %s.", words.Reason(err))
+		return
+	}
+	owner := v.before.Owner
+	var entries []string
+	for _, id := range slices.Sorted(maps.Keys(open)) {
+		if w := open[id]; w.Account == owner.Role+"/"+owner.Name {
+			entry := fmt.Sprintf("%s, requested %s", payouts.Describe(w, r.money()), words.Time(w.Requested.At))
+			entry += fmt.Sprintf("\n    the admins: tallyvault treasury recall %s --post", phrase.Quote(id))
+			entry += fmt.Sprintf("\n    or its owner: tallyvault treasury cancel-withdrawal %s", phrase.Quote(id))
+			entries = append(entries, entry)
+		}
+	}
+	if len(entries) > 0 {
+		r.add(Caution, "these withdrawals STAY OPEN when the key ends. Take back each one that %s has not requested:\n  %s",
+			owner.Name, strings.Join(words.FirstOf(entries, words.ShownProblems), "\n  "))
+	}
+}
+
+// endsKeyThatWithdraws reports whether the change ends a key at once that may request withdrawals.
+func (v keyView) endsKeyThatWithdraws() bool {
+	return slices.ContainsFunc(v.after.Keys, func(key fsm.Key) bool {
+		return v.shortens(key.ID) && !v.after.IsValid(key) && key.Has("withdraw")
+	})
 }
 
 // shortens reports whether the change brings the end of a valid key forward.

@@ -29,8 +29,9 @@ func keyRegisterCommand() *cli.Command {
 machine, under the same name and role as before. Compare the key id with the owner before
 you sign. Every signer sees all keys of the owner and their rights, before and after.
 
---replaces ends the old key with the same command, and the new one gets its rights. If the
-owner's last keys have ended or will end, the new one gets their rights. Any other key gets all
+--replaces ends the old key with the same command, and the new one gets its rights. A key that
+follows the owner's last keys gets their rights, if all her keys have had the same. Otherwise an
+owner who has ever had a gateway's key needs --gateway or --all-rights, and any other gets all
 rights of the role. A device that only sends readings should get its key with --gateway.
 
    tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
@@ -61,9 +62,13 @@ func keyRegister(c *cli.Context) error {
 	if err := r.planFurtherKey(c); err != nil {
 		return err
 	}
-	return r.run(c, signing.Step{Command: "register_key", Title: "key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
+	err = r.run(c, signing.Step{Command: "register_key", Title: "key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
 		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: r.scopes, PublicKey: s.PublicKey, Proof: s.Proof, Replaces: r.replaces}
 	}})
+	if err == nil && r.replaces != nil && onlyWrites(c) {
+		printStillValid(c, *r.replaces)
+	}
+	return err
 }
 
 // A registration has the terms on which the keys of a public key file are registered.
@@ -100,7 +105,7 @@ func (r *registration) planFurtherKey(c *cli.Context) error {
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
 	defer cancel()
-	if err := r.readTerms(ctx, c, node); keysign.Failed(err) || errors.Is(err, errForeignKey) {
+	if err := r.readTerms(ctx, c, node); keysign.Failed(err) || isRefusal(err) {
 		return err
 	}
 	return nil
@@ -114,18 +119,54 @@ func (r *registration) readTerms(ctx context.Context, c *cli.Context, node *clie
 		}
 	}
 	ring, err := readKeyring(ctx, c, node, r.file.Principal)
+	known := err == nil
 	switch {
-	case err != nil && !errors.Is(err, review.ErrNoKeys): // the review explains an unknown name
+	case !known && !errors.Is(err, review.ErrNoKeys): // the review explains an unknown name
 		return err
+	case known && ring.Owner.Role != r.file.Role:
+		err := fmt.Errorf("%w: %s is %s, and %s is the key of %s",
+			errWrongRole, ring.Owner.Name, article(ring.Owner.Role), c.Args().First(), article(r.file.Role))
+		return shell.WithAdvice(err, "Nothing was signed. Ask for a new key, made with --role %s.", ring.Owner.Role)
 	case c.IsSet("replaces"):
 		return r.replace(ctx, c, node, ring)
-	case err == nil && !ring.HasLastingKey():
-		r.inherit(c, ring.Rights(), "the last keys of "+r.file.Principal)
+	case known:
+		return r.continueRights(c, ring)
 	}
 	return nil
 }
 
-var errForeignKey = errors.New("the first key of the file cannot vouch for its key on paper")
+// The refusals of a registration.
+var (
+	errForeignKey = errors.New("the first key of the file cannot vouch for its key on paper")
+	errWrongRole  = errors.New("the file has the wrong role")
+	errOpenRights = errors.New("the rights of the new key are not clear")
+)
+
+// isRefusal reports whether an error is about the registration itself, and not about the connection.
+func isRefusal(err error) bool {
+	return errors.Is(err, errForeignKey) || errors.Is(err, errWrongRole) || errors.Is(err, errOpenRights)
+}
+
+// statesRights reports whether a flag states the rights of the new key.
+func statesRights(c *cli.Context) bool { return c.Bool("gateway") || c.Bool("all-rights") }
+
+// continueRights finds the rights of a key that replaces none. It returns an error if the owner's earlier keys leave them open.
+func (r *registration) continueRights(c *cli.Context, ring review.Keyring) error {
+	_, registered := ring.Key(r.file.KeyID())
+	common, same := ring.CommonRights()
+	switch {
+	case registered, statesRights(c), len(common) == len(fsm.RoleScopes(r.file.Role)):
+		return nil
+	case same && !ring.HasLastingKey():
+		r.inherit(c, common, "the last keys of "+r.file.Principal)
+		return nil
+	}
+	err := fmt.Errorf("%w: %s has had a key with only these: %s", errOpenRights, r.file.Principal, review.RightsText(common))
+	if r.file.Role != genesis.RoleProvider {
+		return shell.WithAdvice(err, "Nothing was signed. Add --all-rights, or name the key that ends with --replaces.")
+	}
+	return shell.WithAdvice(err, "Nothing was signed. Add --gateway for a key that only sends readings, or --all-rights for one that can also withdraw money.")
+}
 
 // checkFirstKey finds out whether the first key of a file is registered already. It vouches for the key on paper, so it
 // must then be a valid key of this very principal.
@@ -159,13 +200,16 @@ func (r *registration) replace(ctx context.Context, c *cli.Context, node *client
 		return fmt.Errorf("the node's answer: %w", err)
 	}
 	key, known := ring.Key(id)
+	added, registered := ring.Key(r.file.KeyID())
 	switch {
 	case !known:
 		return shell.Usage("--replaces %s: this key belongs to %s, not to %s", named, listed.Principal, r.file.Principal)
 	case r.firstDone && (!ring.IsValid(key) || id == r.file.KeyID()): // the earlier run has replaced the key
 		return nil
+	case registered && !r.firstDone:
+		return registeredAlready(ring, added, key)
 	case !ring.IsValid(key):
-		return replacedHasEnded(c, ring, key)
+		return replacedHasEnded(c, ring, key, ring.Successors(ctx, node, key))
 	}
 	if isFile(named) {
 		if successors := ring.Successors(ctx, node, key); len(successors) > 0 {
@@ -181,7 +225,7 @@ func (r *registration) replace(ctx context.Context, c *cli.Context, node *client
 
 // inherit limits the new key to the scopes of an earlier one, unless a flag states its rights.
 func (r *registration) inherit(c *cli.Context, scopes []string, source string) {
-	if c.Bool("gateway") || c.Bool("all-rights") || len(scopes) == len(fsm.RoleScopes(r.file.Role)) {
+	if statesRights(c) || len(scopes) == len(fsm.RoleScopes(r.file.Role)) {
 		return
 	}
 	r.scopes = scopes
@@ -191,34 +235,48 @@ func (r *registration) inherit(c *cli.Context, scopes []string, source string) {
 	shell.PrintMessage(c, "The new key gets the rights of %s: %s. For more, give --all-rights to \"key register\".\n", source, review.RightsText(scopes))
 }
 
+// registeredAlready returns the error for a replacement by a key that the principal has already.
+func registeredAlready(ring review.Keyring, added, replaced fsm.Key) error {
+	switch {
+	case !ring.IsValid(added):
+		return shell.WithAdvice(fmt.Errorf("key %s was registered before, and has ended", added.ID), "Nothing was signed. Ask for a file with a new key.")
+	case ring.IsValid(replaced) && replaced.ID != added.ID:
+		err := fmt.Errorf("key %s is registered already, but key %s is still valid", added.ID, replaced.ID)
+		return shell.WithAdvice(err, "Nothing was signed. To end it: tallyvault key revoke %s --post", phrase.Quote(replaced.ID.String()))
+	}
+	err := fmt.Errorf("this is done already: key %s is registered and valid", added.ID)
+	return shell.WithAdvice(err, "Nothing was signed. To see all keys: tallyvault key list --principal %s", phrase.Quote(added.Principal))
+}
+
 // replacedWasRotated returns the error for a file that names a key with valid successors. The file does not show which is lost.
 func replacedWasRotated(c *cli.Context, ring review.Keyring, key fsm.Key, successors []fsm.Key) error {
 	err := fmt.Errorf("%s names key %s, which was rotated since, so the lost key may be a later one", c.String("replaces"), key.ID)
-	return shell.WithAdvice(err, "Nothing was signed. Ask %s which key is lost. If it is a later one:%s\n  "+
+	return shell.WithAdvice(err, "Nothing was signed. Ask %s which key is lost:%s\n  "+
 		"If only the key from before the rotation is lost, no new one is needed:\n    tallyvault key revoke %s --post",
-		key.Principal, replacements(c, ring, successors), phrase.Quote(key.ID.String()))
+		key.Principal, replacements(c, ring, key, successors), phrase.Quote(key.ID.String()))
 }
 
 // replacedHasEnded returns the error for the replacement of a key that has ended.
-func replacedHasEnded(c *cli.Context, ring review.Keyring, key fsm.Key) error {
+func replacedHasEnded(c *cli.Context, ring review.Keyring, key fsm.Key, successors []fsm.Key) error {
 	err := fmt.Errorf("--replaces %s: key %s has ended already", c.String("replaces"), key.ID)
-	if valid := ring.Valid(); len(valid) > 0 {
-		return shell.WithAdvice(err, "Nothing was signed. After a rotation or a replacement, another key may be the lost one. Ask %s which of these it is:%s",
-			key.Principal, replacements(c, ring, valid))
+	if len(ring.Valid()) > 0 {
+		return shell.WithAdvice(err, "Nothing was signed. After a rotation or a replacement, another key may be the lost one. "+
+			"Ask %s, and name it by its id. If none of these is lost, leave out --replaces:%s",
+			key.Principal, replacements(c, ring, key, successors))
 	}
 	return shell.WithAdvice(err, "Nothing was signed. %s has no valid key, so leave out --replaces: tallyvault key register %s --post",
 		key.Principal, phrase.Quote(c.Args().First()))
 }
 
-// replacements lists the commands that replace each of some keys, with the rights that this run has asked for.
-func replacements(c *cli.Context, ring review.Keyring, keys []fsm.Key) string {
+// replacements is [keyChoices] with commands that replace a key, and have the rights that this run has asked for.
+func replacements(c *cli.Context, ring review.Keyring, named fsm.Key, successors []fsm.Key) string {
 	rights := ""
 	for _, flag := range []string{"gateway", "all-rights"} {
 		if c.Bool(flag) {
 			rights = " --" + flag
 		}
 	}
-	return keyChoices(ring, keys, func(id string) string {
+	return keyChoices(c, ring, named, successors, func(id string) string {
 		return fmt.Sprintf("tallyvault key register %s --replaces %s --post", phrase.Quote(c.Args().First()), phrase.Quote(id)) + rights
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -29,7 +30,7 @@ func keyRevokeCommand() *cli.Command {
 name of its owner if she has only one. You see all her keys before and after. Nobody can undo this.
 
 A key of your own takes your signature only, and the command is sent at once. Sign with
-another key of yours, or with the lost one itself:
+another key of yours, or with the lost one itself. A saved key signs only with --post.
 
    tallyvault key revoke pv-1.json --key pv-1.key --genesis genesis.json
 
@@ -62,9 +63,39 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if own {
 		return signing.RunSingle(c, "revoke_key", func(h fsm.Header) (any, error) { return fsm.RevokeKey{Header: h, Key: id}, nil })
 	}
-	return signing.RunThreshold(c, "revoke_principal_key", func(h fsm.ThresholdHeader) (any, error) {
+	err = signing.RunThreshold(c, "revoke_principal_key", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.RevokePrincipalKey{ThresholdHeader: h, Key: id}, nil
 	})
+	if err == nil && onlyWrites(c) {
+		printStillValid(c, id)
+		printRevocation(c, id)
+	}
+	return err
+}
+
+// printRevocation prints the command that sends a revocation, with the key that this run has used.
+func printRevocation(c *cli.Context, id envelope.KeyID) {
+	path := shell.ReadingKey(c)
+	if path == "" {
+		path = "FILE"
+	}
+	shell.PrintMessage(c, "  To revoke it, as its owner or as an admin: tallyvault key revoke %s --key %s --genesis %s --post\n",
+		phrase.Quote(id.String()), phrase.Quote(path), phrase.Quote(c.String("genesis")))
+}
+
+// onlyWrites reports whether a run writes its command and sends nothing, although no flag asks for a preview.
+func onlyWrites(c *cli.Context) bool {
+	mode := signing.ModeOf(c)
+	return mode.ToFile() && !mode.Previews()
+}
+
+// printStillValid says that a command which was only written has not ended a key.
+func printStillValid(c *cli.Context, id envelope.KeyID) {
+	undone := "signed or sent"
+	if c.IsSet("key") {
+		undone = "sent"
+	}
+	shell.PrintMessage(c, "CAUTION: key %s is STILL VALID. The command was only written: nothing was %s.\n", id, undone)
 }
 
 // endedAlready returns the error for the revocation of a key that has ended. It names the keys that are left, since
@@ -75,13 +106,15 @@ func endedAlready(ctx context.Context, c *cli.Context, node *client.Client, prin
 	if err != nil {
 		return errors.Join(ended, err)
 	}
-	choices := keyChoices(ring, ring.Valid(), func(id string) string {
+	key, _ := ring.Key(id)
+	choices := keyChoices(c, ring, key, ring.Successors(ctx, node, key), func(id string) string {
 		return fmt.Sprintf("tallyvault key revoke %s --post", phrase.Quote(id))
 	})
 	if choices == "" {
 		return ended
 	}
-	return shell.WithAdvice(ended, "Nothing was signed. A file names the same key after a rotation. These keys of %s are still valid:%s", principal, choices)
+	return shell.WithAdvice(ended, "Nothing was signed. A file names the same key after a rotation. "+
+		"These keys of %s are still valid; revoke only one that is lost or stolen:%s", principal, choices)
 }
 
 // readKeyring reads all keys of a principal.
@@ -93,12 +126,32 @@ func readKeyring(ctx context.Context, c *cli.Context, node *client.Client, princ
 	return review.ReadKeyring(ctx, node, g, principal)
 }
 
-// keyChoices describes some keys, each with the command that names it.
-func keyChoices(ring review.Keyring, keys []fsm.Key, command func(id string) string) (lines string) {
-	for _, key := range keys {
-		lines += fmt.Sprintf("\n  from height %d, %s; rights: %s\n    %s", key.From, ring.Validity(key), review.RightsText(key.Scopes), command(key.ID.String()))
+// keyChoices describes the valid keys to somebody who has named an earlier one. Only its successors get a command,
+// and never the key that signs: that one, or a key on paper, may be the last that the owner has.
+func keyChoices(c *cli.Context, ring review.Keyring, named fsm.Key, successors []fsm.Key, command func(id string) string) (lines string) {
+	for _, key := range ring.Valid() {
+		if key.ID == named.ID {
+			continue
+		}
+		lines += fmt.Sprintf("\n  %s from height %d, %s; rights: %s\n    ", key.ID, key.From, ring.Validity(key), review.RightsText(key.Scopes))
+		switch {
+		case signsWith(c, key.ID):
+			lines += "YOU SIGN WITH THIS KEY."
+		case slices.ContainsFunc(successors, func(next fsm.Key) bool { return next.ID == key.ID }):
+			lines += "It may be a successor: " + command(key.ID.String())
+		default:
+			lines += "It does not stem from a rotation of the key that you named."
+		}
 	}
 	return lines
+}
+
+// signsWith reports whether a key is a --key of the run, or else the saved one.
+func signsWith(c *cli.Context, id envelope.KeyID) bool {
+	return slices.ContainsFunc(append([]string{shell.ReadingKey(c)}, c.StringSlice("key")...), func(path string) bool {
+		key, err := shell.ReadKey(c, path)
+		return err == nil && envelope.KeyID(key.ID()) == id
+	})
 }
 
 // isFile reports whether the name of a key is that of a file.
