@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"context"
+	"errors"
+
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -16,7 +19,31 @@ type ForgottenError = EmptiedDirError
 // Deprecated: use [ScannedLeaf].
 type Scanned = ScannedLeaf
 
-// Deprecated: use [CheckDataDir].
+// CheckDataDir is a dry run for a caller that has only the cosigner key; see [Node.DryRun]. It returns the problem that
+// would keep the node from starting. started reports whether a node has ever used the directory.
+//
+// Deprecated: use [Node.DryRun].
+func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
+	c := Config{Dir: dir, Genesis: g, CosignerKey: cosignerKey, DryRun: true}
+	self, named := g.NodeNamed(node)
+	if !named {
+		self, c.Join = genesis.Node{Name: node}, &Join{}
+	}
+	c, err := c.withDefaults()
+	if err != nil {
+		return true, []error{err}
+	}
+	n := newNode(c, self)
+	if err = n.openDirectory(nil); err == nil {
+		_, err = n.DryRun(context.Background())
+	}
+	if err := errors.Join(err, n.Close()); err != nil {
+		return true, []error{err}
+	}
+	return !n.fresh, nil
+}
+
+// Deprecated: use [Node.DryRun].
 func Examine(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
 	return CheckDataDir(dir, g, node, cosignerKey)
 }

@@ -7,13 +7,11 @@ import (
 	"net"
 	"strings"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 // A dry run is a start that changes no file. New opens the same parts as always, and each keeps its writes in memory.
@@ -230,26 +228,4 @@ func (s *snapshotStore) restoreNewest() (next uint64, err error) {
 		return 0, s.restoreErr
 	}
 	return kept[0].Index + 1, nil
-}
-
-// CheckDataDir is a dry run for a caller that has only the cosigner key; see [Node.DryRun]. It returns the problem that
-// would keep the node from starting. started reports whether a node has ever used the directory.
-func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
-	c := Config{Dir: dir, Genesis: g, CosignerKey: cosignerKey, DryRun: true}
-	self, named := g.NodeNamed(node)
-	if !named {
-		self, c.Join = genesis.Node{Name: node}, &Join{}
-	}
-	c, err := c.withDefaults()
-	if err != nil {
-		return true, []error{err}
-	}
-	n := newNode(c, self)
-	if err = n.openDirectory(nil); err == nil {
-		_, err = n.DryRun(context.Background())
-	}
-	if err := errors.Join(err, n.Close()); err != nil {
-		return true, []error{err}
-	}
-	return !n.fresh, nil
 }

@@ -131,15 +131,6 @@ func (s *snapshotFiles) checkOlder() error {
 	return nil
 }
 
-// openSnapshotFiles opens the snapshots in Raft's directory for reading and writing.
-func openSnapshotFiles(raftDir string) (*snapshotFiles, error) {
-	s, err := inspectSnapshotFiles(raftDir)
-	if err != nil {
-		return nil, err
-	}
-	return s, s.cleanUp()
-}
-
 // cleanUp prepares the directory for new snapshots. It removes the remains of those that a crash left unfinished or
 // half removed.
 func (s *snapshotFiles) cleanUp() error {

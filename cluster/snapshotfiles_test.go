@@ -35,6 +35,15 @@ func writeSnapshots(t *testing.T, raftDir string, indexes ...uint64) (dirs []str
 	return dirs
 }
 
+// openSnapshotFiles opens the snapshots in Raft's directory for reading and writing.
+func openSnapshotFiles(raftDir string) (*snapshotFiles, error) {
+	s, err := inspectSnapshotFiles(raftDir)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.cleanUp()
+}
+
 func mustSucceed(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
