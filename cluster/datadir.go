@@ -34,7 +34,7 @@ import (
 //	witnessed-pauses when slow witnesses may be asked again
 //	policy-chain   the changes of the committee up to that note, for backups; written when the node ends normally
 //	signatures.json the newest cosignature of each member, for members whose directory is an old copy
-//	members.json   the members in the newest state that this node applied
+//	members.json   the members in the newest state that this node applied; when it is missing, the node makes it again
 //	removed.json   the replacement of this node, once it has happened
 //	backup.json    when somebody last reported a backup of the journal
 //	unreadable.json the reads of the journal that fail, if there are any

@@ -213,7 +213,8 @@
 // # Members
 //
 // The members are part of the state, and also in a file (members.go), because a node needs
-// its peers before it has replayed its log. Connections, clock readings and cosignatures
+// its peers before it has replayed its log. If the file is missing, the node makes it again
+// from its snapshot and log (membersfile.go). Connections, clock readings and cosignatures
 // follow this list, and each checkpoint is verified by the committee of its size. The leader
 // brings Raft's configuration into line with the state, one change at a time (reconcile.go).
 // A joining node first becomes a non-voter. When the change takes effect, it gets a vote and

@@ -11,11 +11,14 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 // A dry run is a start that changes no file. New opens the same parts as always, and each keeps its writes in memory.
 // DryRun then takes the steps of Run that need no peer. Repairs go to the log, as in a real start.
+// Damage with which the node starts goes there as an error.
 
 // maxDryRunLeaves limits the leaves that a dry run reads again, so that it takes seconds for a journal of any size.
 const maxDryRunLeaves = 1 << 20
@@ -26,8 +29,6 @@ type DryRunReport struct {
 	Fresh bool
 	// Entry and Leaves describe the state at the end of Raft's log. They are 0 while another process runs the node.
 	Entry, Leaves uint64
-	// Members are all members that the node knows.
-	Members []fsm.Member
 	// Unchecked names the parts that the dry run has left out, each with the reason.
 	Unchecked []string
 }
@@ -47,14 +48,29 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 	switch {
 	case n.fresh:
 	case n.raftStore == nil:
-		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs")
+		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs",
+			"older records of the journal, because the node runs; an audit reads them all (runbooks/audit.md)")
 		err = n.readNewestSnapshot()
 	default:
 		err = n.dryStart(ctx, &report)
 	}
-	report.Members = n.members.all()
+	if err == nil && !n.fresh {
+		n.repeatFailedReads()
+	}
 	return report, err
 }
+
+// repeatFailedReads logs the reads of the journal that have failed on the node and still fail. Such a node is not ready.
+func (n *Node) repeatFailedReads() {
+	reads := storagewatch.Reads{Journal: n.journal, Path: n.dir.unreadable()}
+	for _, err := range reads.StillFailing() {
+		n.config.Logger.Error("a part of the journal cannot be read, so the node is not ready", "error", err)
+	}
+}
+
+// KnownMembers returns the active and joining members, as far as this node knows them. A joining node without a
+// member list returns the nodes from which it requests one.
+func (n *Node) KnownMembers() []genesis.Node { return n.members.current() }
 
 // readNewestSnapshot checks the files of the newest snapshot. Restoring it would take as much memory as the running node has.
 func (n *Node) readNewestSnapshot() error {
@@ -143,10 +159,15 @@ func (noListener) Accept() (net.Conn, error) { return nil, net.ErrClosed }
 func (noListener) Close() error              { return nil }
 func (noListener) Addr() net.Addr            { return &net.TCPAddr{} }
 
-// AskPeers sends the questions of a starting node to its peers, once. It may follow [Node.DryRun] while the node is
-// down. It returns an error if the answers would end the node: its directory is emptied or an old copy, or it was
+// AskPeers sends the questions of a starting node to its peers, once. It may follow [Node.DryRun].
+// It returns an error if the answers would end the node: its directory is emptied or an old copy, or it was
 // replaced. If too few peers answer, it returns what the node would wait for.
 func (n *Node) AskPeers(ctx context.Context) (waitsFor string, err error) {
+	if n.members.lacksSelf() {
+		if waitsFor, err := n.requestAdmission(ctx); waitsFor != "" || err != nil {
+			return waitsFor, err
+		}
+	}
 	if !n.fresh && n.raftStore == nil {
 		return "", nil // it runs, and has asked them itself
 	}

@@ -46,7 +46,7 @@ func (c *committee) remove(i int, pattern string) {
 func TestDryRunOfEachStage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCommitteeInMemory(t, 3)
-		if report, _, err := c.dryRun(0); err != nil || !report.Fresh || len(report.Members) != 3 {
+		if report, _, err := c.dryRun(0); err != nil || !report.Fresh {
 			t.Fatalf("before the first start: %+v, %v", report, err)
 		}
 		if _, err := os.Stat(c.nodeDir(0)); !errors.Is(err, fs.ErrNotExist) {
@@ -61,7 +61,7 @@ func TestDryRunOfEachStage(t *testing.T) {
 		}
 		c.must(i, c.deposit("after the snapshot"))
 		size := c.members[i].View().TreeSize()
-		if report, _, err := c.dryRun(i); err != nil || len(report.Unchecked) != 1 {
+		if report, _, err := c.dryRun(i); err != nil || len(report.Unchecked) != 2 {
 			t.Fatalf("while the node runs: %+v, %v", report, err)
 		}
 		c.kill(i)

@@ -240,13 +240,16 @@ func (n *Node) isNew() (bool, error) {
 	return false, err
 }
 
-// awaitStart returns once this node may take part. A node with a log may always do so.
+// awaitStart returns once this node may take part. A node with a log and a member list may always do so.
 func (n *Node) awaitStart(ctx context.Context) error {
-	if isNew, err := n.isNew(); !isNew {
+	isNew, err := n.isNew()
+	switch {
+	case err != nil:
 		return err
-	}
-	if n.config.Join != nil {
+	case n.config.Join != nil && (isNew || n.members.lacksSelf()):
 		return n.fetchMembers(ctx)
+	case !isNew:
+		return nil
 	}
 	return n.awaitFirstStart(ctx)
 }

@@ -24,29 +24,12 @@ const (
 func (n *Node) fetchMembers(ctx context.Context) error {
 	lastLogged := ""
 	for {
-		var lists []membersFile
-		var refused []string
-		replies := n.requestMembers(ctx)
-		for _, r := range replies {
-			m, known := memberNamed(r.answer.Members, n.self.Name)
-			switch {
-			case r.err != nil:
-				refused = append(refused, r.peer+" (does not accept the connection)")
-			case !known || m.NodeKey != n.self.NodeKey:
-				refused = append(refused, r.peer+" (has not applied the command yet)")
-			case m.Standing() == fsm.Retired:
-				refused = append(refused, r.peer+" (reports that its joining was cancelled)")
-			default:
-				lists = append(lists, r.answer)
-				refused = append(refused, r.peer+" (admits it, but not enough others have the same member list)")
-			}
-		}
-		if agreed, ok := agreedList(lists, matchingAnswers(n.members.faulty(), len(replies))); ok {
+		waitsFor, err := n.requestAdmission(ctx)
+		if waitsFor == "" {
 			n.waitingFor.Store(nil)
-			return n.members.adoptFromPeer(agreed)
+			return err
 		}
-		slices.Sort(refused)
-		text := "for the committee's decision to admit it: " + strings.Join(refused, ", ")
+		text := "for " + waitsFor
 		n.waitingFor.Store(&text)
 		if text != lastLogged {
 			n.config.Logger.Info("this node is joining and waits "+text, "node", n.self.Name)
@@ -56,6 +39,46 @@ func (n *Node) fetchMembers(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
+}
+
+// peerNodeAdvice is the next step for a joining node that reaches too few members. A member that does not know the node
+// yet refuses its connection too, so the node cannot tell the causes apart.
+const peerNodeAdvice = "if the decision is made and members have joined since the genesis, this node does not know them: " +
+	"name the node.json of each with peer-node, and start it again (runbooks/replace-node.md)"
+
+// requestAdmission requests the member list once, and adopts it if enough peers agree. Otherwise it returns what the
+// node waits for.
+func (n *Node) requestAdmission(ctx context.Context) (waitsFor string, err error) {
+	var lists []membersFile
+	var refused []string
+	answered := 0
+	replies := n.requestMembers(ctx)
+	for _, r := range replies {
+		if r.err != nil {
+			refused = append(refused, r.peer+" (does not accept the connection)")
+			continue
+		}
+		answered++
+		switch m, known := memberNamed(r.answer.Members, n.self.Name); {
+		case !known || m.NodeKey != n.self.NodeKey:
+			refused = append(refused, r.peer+" (has not applied the command yet)")
+		case m.Standing() == fsm.Retired:
+			refused = append(refused, r.peer+" (reports that its joining was cancelled)")
+		default:
+			lists = append(lists, r.answer)
+			refused = append(refused, r.peer+" (admits it, but not enough others have the same member list)")
+		}
+	}
+	needed := matchingAnswers(n.members.faulty(), len(replies))
+	if agreed, ok := agreedList(lists, needed); ok {
+		return "", n.members.adoptFromPeer(agreed)
+	}
+	slices.Sort(refused)
+	waitsFor = "the committee's decision to admit it: " + strings.Join(refused, ", ")
+	if answered < needed {
+		waitsFor += "; " + peerNodeAdvice
+	}
+	return waitsFor, nil
 }
 
 // agreedList returns the newest list that so many peers have sent.

@@ -33,6 +33,7 @@ type memberList struct {
 	disk    dryrun.Disk
 	genesis *genesis.Signed
 	moved   map[string]string // new addresses of members by name; see Config.MovedPeers
+	lost    error             // why a missing file could not be made again at the start, or nil
 	changed signal            // fires when a member or Raft's configuration has changed
 
 	mu       sync.Mutex
@@ -181,6 +182,26 @@ func (l *memberList) peers() []string {
 		}
 	}
 	return names
+}
+
+// current returns the active and joining members. A joining node without a list has its contacts instead.
+func (l *memberList) current() []genesis.Node {
+	var nodes []genesis.Node
+	for _, m := range l.all() {
+		if m.Standing() != fsm.Retired {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	if l.lacksSelf() {
+		nodes = append(nodes, l.contacts...)
+	}
+	return nodes
+}
+
+// lacksSelf reports whether this node joins and still needs the list of its peers.
+func (l *memberList) lacksSelf() bool {
+	_, known := memberNamed(l.all(), l.self)
+	return !known
 }
 
 // mayCall reports whether a node may make all calls, not only read the member list.

@@ -185,6 +185,9 @@ func (n *Node) openMembers() (err error) {
 		return err
 	}
 	n.members.disk = dryrun.Disk{Dry: n.config.DryRun}
+	if err := n.restoreMembers(); err != nil {
+		return err
+	}
 	n.useMovedPeers()
 	n.raftHeld = newRaftHold(n.members.faulty())
 	n.monitor = newPeerMonitor(n.config.RaftTimeout, func() int { return max(1, n.members.faulty()) }, n.members.isActive)
@@ -254,7 +257,7 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 	if err != nil {
 		return err
 	}
-	published, err := cosign.OpenPublication(n.dir.checkpoint(), n.members.policyAt)
+	published, err := n.openPublication()
 	if err != nil {
 		return err
 	}

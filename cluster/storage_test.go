@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -97,7 +98,14 @@ func TestUnreadableJournalIsReported(t *testing.T) {
 		if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "cannot be read") {
 			t.Errorf("ready: %v", err)
 		}
+		reads := storagewatch.Reads{Journal: m.journal, Path: m.dir.unreadable()}
+		if failures := reads.StillFailing(); len(failures) != 1 {
+			t.Errorf("a dry run finds %v", failures)
+		}
 		flip(t, path, bytes.Index(whole, record))
+		if failures := reads.StillFailing(); failures != nil {
+			t.Errorf("after the repair, a dry run finds %v", failures)
+		}
 		c.awaitFault(i, storagefault.Journal, false)
 		c.awaitReady(i)
 		if _, err := os.Stat(m.dir.unreadable()); err == nil {

@@ -29,7 +29,7 @@ const joinedLag = 256
 func Joining(p api.Peer, index api.Uint64) (stage, progress string) {
 	switch {
 	case !p.Seen:
-		return StageNotStarted, "it has not started yet, or the members cannot reach its peer address"
+		return StageNotStarted, "it has not started yet, cannot be reached, or lacks peer-node for the members that joined after the genesis"
 	case !p.Reached:
 		return StageSilent, fmt.Sprintf("it has not answered for %s, and had reached log entry %s", phrase.Rounded(p.AgoMs), number(p.Index))
 	case p.Role == cluster.RoleStopped:

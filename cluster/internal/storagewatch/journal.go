@@ -84,12 +84,9 @@ func (r *Reads) check() {
 		}
 	}
 	for place, read := range r.failed {
-		err := r.Journal.Repeat(read)
-		if _, early := errors.AsType[*journal.RangeError](err); early {
-			continue // a crash has cut the place off, and Raft's log writes it again
-		}
-		if errors.Is(err, journal.ErrUnknownRead) {
-			err = nil
+		done, err := r.repeat(read)
+		if !done {
+			continue
 		}
 		r.report(read, err)
 		if err == nil {
@@ -102,6 +99,29 @@ func (r *Reads) check() {
 		r.unsaved = err != nil
 		r.Faults.Report(storagefault.Operation{Part: storagefault.Notes, Name: r.Path}, err)
 	}
+}
+
+// repeat does a read again. It is not done if a crash has cut the place off, and Raft's log has yet to write it again.
+func (r *Reads) repeat(read journal.FailedRead) (done bool, err error) {
+	err = r.Journal.Repeat(read)
+	if _, early := errors.AsType[*journal.RangeError](err); early {
+		return false, nil
+	}
+	if errors.Is(err, journal.ErrUnknownRead) {
+		return true, nil
+	}
+	return true, err
+}
+
+// StillFailing takes the place of Run in a dry run. It repeats the reads in the file once, and returns their errors.
+func (r *Reads) StillFailing() (failures []error) {
+	r.load()
+	for _, place := range slices.Sorted(maps.Keys(r.failed)) {
+		if _, err := r.repeat(r.failed[place]); err != nil {
+			failures = append(failures, err)
+		}
+	}
+	return failures
 }
 
 func (r *Reads) report(read journal.FailedRead, err error) {

@@ -31,7 +31,7 @@ snapshots, the journal, and the replay of the log. A failure has the words of se
 also checks the rights to all files, the disk and its sync times, the ports, the
 certificates, the other nodes and their clocks. With --key it compares versions and asks
 the other nodes when they last reached this one. While the node runs, it leaves out the
-replay, and says so.
+replay and the older journal, and reports the node's readiness and conditions.
 
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml --key auditor.key
@@ -52,7 +52,7 @@ func doctorFlags() []cli.Flag {
 	own := &cli.Command{Flags: []cli.Flag{
 		dirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
 		&cli.StringFlag{Name: "user", Usage: "`NAME` or number of the user that runs the node (default: see above)"},
-		&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free"},
+		&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free or that the node is ready"},
 	}}
 	for _, f := range serveFlags() {
 		if !shell.HasFlag(own, f.Names()[0]) {
@@ -77,7 +77,7 @@ func nodeDoctor(c *cli.Context) error {
 		}
 	}
 	config := doctor.Config{
-		Dir: c.String("dir"), User: user, Reads: readByNode(c), Version: format.Build(), MovedPeers: moved,
+		Dir: c.String("dir"), User: user, Reads: readByNode(c), Version: format.Build(), MovedPeers: moved, OpsAddress: c.String("ops-addr"),
 		Open: func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
 	}
 	key, err := shell.OptionalKey(c)
@@ -119,12 +119,16 @@ func openDry(ctx context.Context, c *cli.Context, dry *dryRun) doctor.Opening {
 		o.Failed = doctor.StepCommittee
 		o.WaitsFor, o.Err = s.node.AskPeers(ctx)
 	}
+	if s.node != nil {
+		o.Members = s.node.KnownMembers()
+	}
 	o.Dir, o.Genesis, o.Sockets = s.dir, s.genesis, s.sockets
 	switch {
 	case o.Err == nil:
 		o.Failed = ""
 	case errors.Is(o.Err, errEraNotBegun):
 		o.Data = cluster.DryRunReport{Fresh: true, Unchecked: []string{o.Err.Error()}}
+		o.Members = s.genesis.Nodes
 		o.Failed, o.Err, o.Partial = "", nil, true
 	default:
 		o.Next = shell.NextStep(withDiskAdvice(o.Err))
@@ -171,6 +175,8 @@ func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
 	standing := "is down"
 	if r.Running {
 		standing = "runs"
+	} else if r.RunsElsewhere {
+		standing = "does not run in this directory"
 	}
 	if r.Node != "" {
 		fmt.Fprintf(&b, "Node %s %s.\n\n", r.Node, standing)
@@ -188,7 +194,13 @@ func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
 		}
 	}
 	fmt.Fprintf(&b, "\n%d ok, %s, %d failed\n", r.Count(doctor.OK), phrase.Count(uint64(r.Count(doctor.Warn)), "warning"), r.Count(doctor.Fail))
-	if r.CanStart {
+	switch {
+	case !r.CanStart:
+	case r.Damaged:
+		b.WriteString("The node would start, but its directory is damaged, so it cannot work properly.\n")
+	case r.WaitsFor != "":
+		fmt.Fprintf(&b, "The node would start, but take no part until enough other nodes answer. Start it %s\n", start)
+	default:
 		fmt.Fprintf(&b, "Nothing keeps the node from starting. Start it %s\n", start)
 	}
 	return b.String()

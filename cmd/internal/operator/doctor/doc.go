@@ -3,7 +3,8 @@
 // not the node is running. It changes nothing.
 //
 // The doctor has no checks of its own for settings, keys, genesis and data. It reports the
-// result of serve's opening, which its caller runs as a dry run ([Opening]).
+// result of serve's opening, which its caller runs as a dry run ([Opening]). Of a running
+// node it also reports the readiness and the conditions.
 //
 // The report is a list of findings. Each has a state, an observation and, if there is a
 // problem, the next step:

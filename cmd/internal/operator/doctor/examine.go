@@ -11,14 +11,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -34,6 +32,8 @@ type Config struct {
 	// MovedPeers contains new peer addresses of other nodes by name; see cluster.Config.
 	MovedPeers map[string]string
 	Version    string
+	// OpsAddress is where the node listens for health checks, or "" if that is unknown.
+	OpsAddress string
 	// Status requests the status of a node. It is nil without a key that may read it.
 	Status func(ctx context.Context, g *genesis.Signed, url string) (api.Status, error)
 }
@@ -63,13 +63,12 @@ func Examine(ctx context.Context, c Config) *Report {
 	r.ok(string(StepGenesis), "cluster %q, %s, signed by all its nodes", o.Genesis.Name, o.Genesis.ClusterID())
 	e := newExamination(r, c, o)
 	e.own(ctx, o.Sockets)
+	r.CanStart = !r.Running && o.Err == nil && !o.Partial && r.Worst() != Fail
 	if o.Err == nil {
-		r.directory(o)
-		r.Findings = append(r.Findings, logged...)
+		r.directory(o, logged)
 	} else {
 		r.failure(o)
 	}
-	r.CanStart = !r.Running && !o.Partial && r.Worst() != Fail
 	e.others(ctx)
 	e.heard(ctx)
 	return r
@@ -89,52 +88,29 @@ func (r *Report) exists(dir string) bool {
 // examination is the shared state of the checks.
 type examination struct {
 	*Report
-	config  Config
-	dir     *nodedir.Dir
-	genesis *genesis.Signed
-	cluster [16]byte
-	self    genesis.Node
-	members []api.Node
-	started time.Time // start of the running node, if a key may read it
+	config    Config
+	dir       *nodedir.Dir
+	genesis   *genesis.Signed
+	cluster   [16]byte
+	self      genesis.Node
+	members   []api.Node  // nil if they are unknown
+	ownStatus *api.Status // of the running node, if a key may read it
 }
 
-// newExamination begins with the members that the directory knows, or else with those of the genesis.
+// newExamination takes the members from the opening, or else from the node's file. The genesis may name only retired ones.
 func newExamination(r *Report, c Config, o Opening) *examination {
 	e := &examination{Report: r, config: c, dir: o.Dir, genesis: o.Genesis, cluster: o.Genesis.Cluster, self: o.Dir.Statement}
 	if self, named := o.Genesis.NodeNamed(r.Node); named {
 		e.self = self
 	}
-	var nodes []genesis.Node
-	for _, m := range o.Data.Members {
-		if m.Standing() != fsm.Retired {
-			nodes = append(nodes, m.Node)
-		}
-	}
+	nodes := o.Members
 	if nodes == nil {
-		nodes = o.Genesis.Nodes
+		nodes, _ = cluster.SavedMembers(c.Dir) // without them, the report says that the peers were not checked
 	}
 	for _, n := range nodes {
 		e.members = append(e.members, api.Node{Node: n.Name, PeerAddress: n.PeerAddress, APIAddress: n.APIAddress, NodeKey: keyText(n.NodeKey)})
 	}
 	return e
-}
-
-// own checks the node's own ports.
-func (e *examination) own(ctx context.Context, sockets []Socket) {
-	seen, err := visit(ctx, e.self.APIAddress)
-	switch {
-	case err == nil && seen.this().Node == e.self.Name:
-		e.Running = true
-		e.members = seen.nodes.Nodes
-		e.ok("api port", "%s answers as %s", e.self.APIAddress, seen.this().Node)
-		e.certificate(e.self.Name, seen)
-		e.status(ctx, api.Node{Node: e.self.Name, APIAddress: e.self.APIAddress})
-	case e.Running:
-		e.bad(Fail, "api port", movedAdvice(e.self.Name)+"; clients can use --api",
-			"the node is running, but does not answer at %s, where the genesis places it", e.self.APIAddress)
-	default:
-		e.free(sockets)
-	}
 }
 
 // heard checks that a running node listens for the others at the address that they use. This
@@ -186,10 +162,14 @@ func (e *examination) free(sockets []Socket) {
 
 // others checks all other members in parallel and reports them in their order.
 func (e *examination) others(ctx context.Context) {
+	if e.members == nil {
+		e.bad(Warn, notChecked, "run the doctor again once the directory opens", "the other nodes, because the directory does not show which are members")
+		return
+	}
 	var reports []*examination
 	var asking sync.WaitGroup
 	for _, m := range e.members {
-		if m.Node == e.self.Name || m.Standing == "retired" {
+		if m.Node == e.self.Name {
 			continue
 		}
 		part := *e

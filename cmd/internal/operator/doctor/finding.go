@@ -27,10 +27,16 @@ type Finding struct {
 // Report contains all findings, in the order of the checks.
 type Report struct {
 	Node     string    `json:"node,omitempty"`
-	Running  bool      `json:"running"` // the node answers at its API address
+	Running  bool      `json:"running"` // a process runs the node in this directory
 	Findings []Finding `json:"findings"`
+	// RunsElsewhere says that the node answers at its API address, but from another directory.
+	RunsElsewhere bool `json:"runs_elsewhere,omitempty"`
 	// CanStart says that the node is down, that its own opening has passed, and that nothing of its machine failed.
 	CanStart bool `json:"can_start"`
+	// WaitsFor is what the node waits for after its start, because too few peers answer.
+	WaitsFor string `json:"waits_for,omitempty"`
+	// Damaged says that the directory has damage with which the node starts, but cannot work properly.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 // Worst returns the worst state in the report.

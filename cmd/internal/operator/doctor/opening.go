@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 
@@ -35,6 +36,8 @@ type Opening struct {
 	Genesis *genesis.Signed
 	Sockets []Socket
 	Data    cluster.DryRunReport
+	// Members are the active and joining members. They are nil if the node could not be opened.
+	Members []genesis.Node
 	// Partial reports that the start has a further step, which can fail and has no dry run. Data.Unchecked names it.
 	Partial bool
 	// WaitsFor is what the node would wait for because too few peers answer, or "".
@@ -44,10 +47,15 @@ type Opening struct {
 	Failed Step
 	Err    error
 	Next   string
+	// unsure reports that Err may come from the changes that the running node makes to its files.
+	unsure bool
 }
 
 // A Socket is an address at which the node listens, with the name of its check.
 type Socket struct{ Check, Address string }
+
+// notChecked is the name of a finding about a part that the doctor has left out.
+const notChecked = "not checked"
 
 // openTries bounds the openings of a directory that changes meanwhile.
 const openTries = 4
@@ -65,8 +73,7 @@ func open(ctx context.Context, c Config) (Opening, []Finding) {
 			return o, log.findings
 		}
 		if try == openTries {
-			o.Failed, o.Err = "", nil
-			o.Data.Unchecked = []string{"the node's data, because it changes too fast while the node runs"}
+			o.unsure = true
 			return o, nil
 		}
 		last = o.Err.Error()
@@ -79,6 +86,11 @@ func (r *Report) failure(o Opening) {
 		r.bad(Warn, string(o.Failed), "add --genesis FILE to run the other checks", "the node was never started, and no genesis is given")
 		return
 	}
+	if o.unsure {
+		r.bad(Warn, string(o.Failed), "run the doctor again; if this stays, stop the node and run it then",
+			"unknown: the files change while the node runs, and %d openings failed in different ways, the last with: %v", openTries, o.Err)
+		return
+	}
 	do := "fix this first, then run the doctor again: the other checks need it"
 	switch {
 	case o.Next != "":
@@ -89,26 +101,37 @@ func (r *Report) failure(o Opening) {
 	r.bad(Fail, string(o.Failed), do, "%v", o.Err)
 }
 
-// directory reports an opening that has passed the node's data.
-func (r *Report) directory(o Opening) {
+// directory reports an opening that has ended without an error, with the findings from its log.
+func (r *Report) directory(o Opening, logged []Finding) {
 	const check = string(StepDirectory)
+	r.Damaged = slices.ContainsFunc(logged, func(f Finding) bool { return f.State == Fail })
 	switch {
+	case r.Damaged:
 	case o.Data.Fresh:
 		r.ok(check, "the node was never started")
+	case r.Running:
+		r.ok(check, "no damage in the parts that can be checked while the node runs")
 	case o.Data.Leaves > 0:
 		r.ok(check, "the node's own opening passes, and its replay reaches entry %d with %d leaves", o.Data.Entry, o.Data.Leaves)
 	default:
 		r.ok(check, "the node's own opening passes")
 	}
+	r.Findings = append(r.Findings, logged...)
 	for _, part := range o.Data.Unchecked {
-		r.ok("not checked", "%s", part)
+		r.ok(notChecked, "%s", part)
 	}
-	if o.WaitsFor != "" {
+	r.WaitsFor = o.WaitsFor
+	switch {
+	case o.WaitsFor == "":
+	case r.Running:
+		r.bad(Warn, string(StepCommittee), "see runbooks/replace-node.md", "the node waits for %s", o.WaitsFor)
+	default:
 		r.bad(Warn, string(StepCommittee), "start the node anyway: it waits for them, and ends if they object", "too few nodes answer, so the node would wait for %s", o.WaitsFor)
 	}
 }
 
-// A startLog turns the log of an opening into findings. A node logs each repair that it makes by itself.
+// A startLog turns the log of an opening into findings. A node logs each repair that it makes by itself, and as an
+// error the damage with which it starts.
 type startLog struct {
 	mu       sync.Mutex
 	findings []Finding
@@ -134,7 +157,8 @@ func (l *startLog) Handle(_ context.Context, record slog.Record) error {
 	}
 	switch {
 	case record.Level >= slog.LevelError:
-		f.State, f.Do = Warn, "the node starts, but needs its operator: see runbooks/alarms.md"
+		f.Check, f.State = string(StepDirectory), Fail
+		f.Do = "delete nothing; see runbooks/disk.md for a journal that cannot be read, and otherwise runbooks/alarms.md"
 	case record.Level >= slog.LevelWarn:
 		f.State, f.Do = Warn, "the node handles this by itself; if a file is damaged, check the disk and the kernel log"
 	}

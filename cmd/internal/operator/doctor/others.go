@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/peer"
@@ -44,33 +45,56 @@ type visitor struct {
 // visit reads the public information of a node. The caller checks the certificate, against
 // the pins: the certificate keys that the node has signed.
 func visit(ctx context.Context, url string) (visitor, error) {
-	ctx, cancel := context.WithTimeout(ctx, visitWithin)
-	defer cancel()
 	var v visitor
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}} // the pins are checked instead of a chain
-	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+string(api.GetNodes), nil)
+	r, err := getJSON(ctx, url, string(api.GetNodes), &v.nodes)
 	if err != nil {
 		return v, err
 	}
-	response, err := (&http.Client{Transport: transport}).Do(request)
-	if err != nil {
-		return v, err
-	}
-	defer func() { _ = response.Body.Close() }()
 	v.asked = time.Now()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxNodesBody))
-	if err != nil {
-		return v, err
-	}
-	if response.StatusCode != http.StatusOK || json.Unmarshal(body, &v.nodes) != nil || response.TLS == nil {
-		return v, fmt.Errorf("%s answers %s, which is not the answer of a node", url, response.Status)
-	}
-	v.certificate = response.TLS.PeerCertificates[0]
-	if v.date, err = http.ParseTime(response.Header.Get("Date")); err != nil {
+	v.certificate = r.tls.PeerCertificates[0]
+	if v.date, err = http.ParseTime(r.header.Get("Date")); err != nil {
 		return v, fmt.Errorf("%s sends no valid date: %w", url, err)
 	}
 	return v, nil
+}
+
+// getJSON reads a public route of a node's API.
+func getJSON(ctx context.Context, url, path string, into any) (response, error) {
+	r, err := get(ctx, url+path, http.ProxyFromEnvironment)
+	if err != nil {
+		return r, err
+	}
+	if r.code != http.StatusOK || json.Unmarshal(r.body, into) != nil || r.tls == nil {
+		return r, fmt.Errorf("%s answers %d %s, which is not the answer of a node", url, r.code, http.StatusText(r.code))
+	}
+	return r, nil
+}
+
+// A response is an HTTP response with its whole body.
+type response struct {
+	code   int
+	header http.Header
+	tls    *tls.ConnectionState
+	body   []byte
+}
+
+// get sends one request. proxy may be nil.
+func get(ctx context.Context, address string, proxy func(*http.Request) (*url.URL, error)) (response, error) {
+	ctx, cancel := context.WithTimeout(ctx, visitWithin)
+	defer cancel()
+	transport := &http.Transport{Proxy: proxy, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}} // the pins are checked instead of a chain
+	defer transport.CloseIdleConnections()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return response{}, err
+	}
+	r, err := (&http.Client{Transport: transport}).Do(request)
+	if err != nil {
+		return response{}, err
+	}
+	defer func() { _ = r.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxNodesBody))
+	return response{r.StatusCode, r.Header, r.TLS, body}, err
 }
 
 // this returns the row of the node that has answered.
@@ -113,7 +137,7 @@ func (e *examination) certificate(name string, v visitor) {
 	}
 }
 
-// keyOf returns a node key from the genesis, or for later members from the running node.
+// keyOf returns a node key from the genesis, or for later members from the node's directory.
 func (e *examination) keyOf(name string) ([32]byte, bool) {
 	if key, ok := api.KeysOf(e.genesis)(name); ok {
 		return key, true
@@ -186,7 +210,7 @@ func (e *examination) status(ctx context.Context, m api.Node) {
 		e.bad(Warn, "alarms of "+m.Node, "see runbooks/alarms.md", "%v", s.Alarms)
 	}
 	if m.Node == e.self.Name {
-		e.started = time.UnixMilli(s.StartedAt)
+		e.ownStatus = &s
 	}
 	if !e.Running {
 		return // the others cannot reach a node that is down
@@ -197,7 +221,7 @@ func (e *examination) status(ctx context.Context, m api.Node) {
 		}
 		if ago := time.Duration(p.AgoMs) * time.Millisecond; !p.Seen || ago > heardWarn {
 			e.bad(Fail, seenBy+m.Node, "check from there whether "+e.self.PeerAddress+" is reachable, then --peer-listen and this machine's firewall", "it has not reached this node for %s", ago.Round(time.Second))
-		} else if ago > time.Since(e.started) {
+		} else if e.ownStatus != nil && ago > time.Since(time.UnixMilli(e.ownStatus.StartedAt)) {
 			e.bad(Warn, seenBy+m.Node, "run the doctor again in a few seconds", "it has not reached this node since the start of the node")
 		} else {
 			e.ok(seenBy+m.Node, "it reached this node %s ago", ago)
