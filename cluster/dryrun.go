@@ -63,7 +63,7 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 // repeatFailedReads logs the reads of the journal that have failed on the node and still fail. Such a node is not ready.
 func (n *Node) repeatFailedReads() {
 	reads := storagewatch.Reads{Journal: n.journal, Path: n.dir.unreadable()}
-	for _, err := range reads.StillFailing() {
+	for _, err := range reads.StillFailing(n.raftStore == nil) {
 		n.config.Logger.Error("a part of the journal cannot be read, so the node is not ready", "error", err)
 	}
 }

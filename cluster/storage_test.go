@@ -99,12 +99,15 @@ func TestUnreadableJournalIsReported(t *testing.T) {
 			t.Errorf("ready: %v", err)
 		}
 		reads := storagewatch.Reads{Journal: m.journal, Path: m.dir.unreadable()}
-		if failures := reads.StillFailing(); len(failures) != 1 {
+		if failures := reads.StillFailing(false); len(failures) != 1 {
 			t.Errorf("a dry run finds %v", failures)
 		}
 		flip(t, path, bytes.Index(whole, record))
-		if failures := reads.StillFailing(); failures != nil {
+		if failures := reads.StillFailing(false); failures != nil {
 			t.Errorf("after the repair, a dry run finds %v", failures)
+		}
+		if failures := reads.StillFailing(true); len(failures) != 1 {
+			t.Errorf("before the running node has repeated the read, a dry run finds %v", failures)
 		}
 		c.awaitFault(i, storagefault.Journal, false)
 		c.awaitReady(i)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -114,11 +115,14 @@ func (r *Reads) repeat(read journal.FailedRead) (done bool, err error) {
 }
 
 // StillFailing takes the place of Run in a dry run. It repeats the reads in the file once, and returns their errors.
-func (r *Reads) StillFailing() (failures []error) {
+// A node that runs repeats them itself, and may have more of the journal than a dry run sees. So each read in its file counts.
+func (r *Reads) StillFailing(nodeRuns bool) (failures []error) {
 	r.load()
 	for _, place := range slices.Sorted(maps.Keys(r.failed)) {
 		if _, err := r.repeat(r.failed[place]); err != nil {
 			failures = append(failures, err)
+		} else if nodeRuns {
+			failures = append(failures, fmt.Errorf("a read of %s fails on the node, according to %s", place, r.Path))
 		}
 	}
 	return failures
