@@ -36,17 +36,36 @@ func (end ChainEnd) Check(i uint64, leaf []byte) error {
 		return nil
 	}
 	return fmt.Errorf("the policy chain is old: it lacks the change of the committee in leaf %d, so a recovery with it would fail: "+
-		"run backup save against running nodes, which have the newest one", i)
+		"run backup save against running nodes that are up to date", i)
 }
 
 // CheckChain calls [ChainEnd.Check] for the leaves of a journal.
-func (c Content) CheckChain(j *journal.Journal) error {
+func (c Content) CheckChain(j *journal.Journal) error { return c.checkChainFrom(j, 0) }
+
+func (c Content) checkChainFrom(j *journal.Journal, first uint64) error {
 	end, err := c.ChainEnd()
 	if err != nil {
 		return err
 	}
 	size := min(c.Verified.Size, j.Size())
-	return j.Leaves(min(uint64(end), size), size, end.Check)
+	return j.Leaves(min(max(first, uint64(end)), size), size, end.Check)
+}
+
+// checkedLeaves returns the number of leaves that need no check for a chain. An earlier run has checked those under the
+// backup's checkpoint, which is enough unless its chain was longer.
+func (d *Dir) checkedLeaves(next Content) uint64 {
+	stored, err := Load(d.path)
+	if err != nil {
+		return 0 // the run writes these files again
+	}
+	storedEnd, err := stored.ChainEnd()
+	if err != nil {
+		return 0
+	}
+	if end, err := next.ChainEnd(); err != nil || end < storedEnd {
+		return 0
+	}
+	return stored.Verified.Size
 }
 
 // mayBePolicyReceipt saves the parsing of nearly all leaves.

@@ -153,11 +153,18 @@ func TestOldPolicyChainIsFound(t *testing.T) {
 	for _, standing := range []string{proof.PolicyPending, proof.PolicyEffective} {
 		leaf := strict.Encode(proof.PolicyReceipt{ReceiptHead: proof.ReceiptHead{Kind: proof.KindPolicy}, Standing: standing})
 		must(t, n.Append(n.Size(), [][]byte{leaf}, []tlog.Hash{tlog.RecordHash(leaf)}))
-		n.saveMore(dir, 2)
-		_, err := Verify(dir, nil)
-		found := strings.Contains(fmt.Sprint(err), "lacks the change of the committee in leaf 3")
-		if (err != nil) != found || found != (standing == proof.PolicyEffective) {
-			t.Errorf("after a change that is %s: %v", standing, err)
+		n.grow(2)
+		_, saved := n.save(dir)
+		if _, err := Verify(dir, nil); err != nil {
+			t.Errorf("the run has damaged the backup: %v", err)
+		}
+		must(t, writeProof(dir, n.PolicyChain(), n.Checkpoint())) // as earlier releases did
+		_, verified := Verify(dir, nil)
+		for _, err := range []error{saved, verified} {
+			found := strings.Contains(fmt.Sprint(err), "lacks the change of the committee in leaf 3")
+			if (err != nil) != found || found != (standing == proof.PolicyEffective) {
+				t.Errorf("after a change that is %s: %v", standing, err)
+			}
 		}
 	}
 }

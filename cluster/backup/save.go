@@ -178,10 +178,11 @@ type Saved struct {
 // Save copies the leaves of a source that the backup lacks, up to the newest final checkpoint. It calls progress with
 // the number of leaves in the backup and in the checkpoint. After an error, call Close and Open before the next Save.
 func (d *Dir) Save(ctx context.Context, s Source, progress func(done, total uint64)) (Saved, error) {
-	cp, cosigners, err := verifyNote(d.genesis, s.PolicyChain(), s.Checkpoint())
+	content, err := NewContent(d.genesis, s.PolicyChain(), s.Checkpoint())
 	if err != nil {
 		return Saved{}, fmt.Errorf("the checkpoint of the source: %w", err)
 	}
+	cp := content.Verified
 	have := d.journal.Size()
 	if have > cp.Size {
 		return Saved{}, fmt.Errorf("the backup has %d leaves already, and the newest checkpoint of the source covers only %d: "+
@@ -203,10 +204,13 @@ func (d *Dir) Save(ctx context.Context, s Source, progress func(done, total uint
 		}
 		at = next
 	}
-	if err := writeProof(d.path, s.PolicyChain(), s.Checkpoint()); err != nil {
+	if err := content.checkChainFrom(d.journal, d.checkedLeaves(content)); err != nil {
+		return Saved{}, explain(d.path, err)
+	}
+	if err := writeProof(d.path, content.PolicyChain, content.Checkpoint); err != nil {
 		return Saved{}, err
 	}
-	return Saved{cp.Size - have, cp, cosigners}, nil
+	return Saved{cp.Size - have, cp, content.Cosigners}, nil
 }
 
 // writeProof writes the files that prove the leaves. The chain comes first, since it proves older checkpoints too.

@@ -66,6 +66,7 @@ type writer struct {
 	dir        string
 	recipients []age.Recipient
 	source     backup.Source
+	chainEnd   backup.ChainEnd // of the source's chain
 	state      state
 	edge       proof.Edge
 }
@@ -76,7 +77,16 @@ func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient
 	if err != nil {
 		return backup.Saved{}, fmt.Errorf("the checkpoint of the source: %w", err)
 	}
-	w := &writer{dir: dir, recipients: to, source: source}
+	end, err := content.ChainEnd()
+	if err != nil {
+		return backup.Saved{}, fmt.Errorf("the policy chain of the source: %w", err)
+	}
+	w := &writer{dir: dir, recipients: to, source: source, chainEnd: end}
+	return w.save(ctx, content, progress)
+}
+
+func (w *writer) save(ctx context.Context, content backup.Content, progress func(done, total uint64)) (backup.Saved, error) {
+	g := content.Genesis
 	lock, err := w.open(g)
 	if err != nil {
 		return backup.Saved{}, err
@@ -86,7 +96,10 @@ func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient
 	if err := w.checkNotBehind(size); err != nil {
 		return backup.Saved{}, err
 	}
-	for err = w.compare(); err == nil && w.edge.Size() < size; {
+	if err := w.compare(); err != nil {
+		return backup.Saved{}, err
+	}
+	for err = w.checkChain(); err == nil && w.edge.Size() < size; {
 		err = w.addPart(ctx, min(size, partEnd(w.edge.Size())), func(done uint64) { progress(done, size) })
 	}
 	if err == nil && w.edge.Root() != content.Verified.Root {
@@ -100,9 +113,22 @@ func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient
 	}
 	text, err := format.MarshalJSON(format.First, proofFile{string(g.File()), string(content.PolicyChain), string(content.Checkpoint), w.state.Recipients})
 	if err == nil {
-		err = w.encrypt(filepath.Join(dir, proofName), func(out io.Writer) error { _, err := out.Write(text); return err })
+		err = w.encrypt(filepath.Join(w.dir, proofName), func(out io.Writer) error { _, err := out.Write(text); return err })
 	}
 	return backup.Saved{Added: size - have, Checkpoint: content.Verified, Cosigners: content.Cosigners}, err
+}
+
+// checkChain checks the source's chain against the leaves that the backup has already; addPart does so for the new ones.
+// A run cannot decrypt its parts. So it fetches these leaves again, unless they were checked for a chain that is no longer.
+func (w *writer) checkChain() error {
+	checked := w.state.ChainEnd != nil && *w.state.ChainEnd <= w.chainEnd
+	if first := uint64(w.chainEnd); !checked && first < w.edge.Size() {
+		if err := w.source.Leaves(first, w.edge.Size(), w.chainEnd.Check); err != nil {
+			return err
+		}
+	}
+	w.state.ChainEnd = &w.chainEnd
+	return nil
 }
 
 // checkNotBehind refuses a source with fewer leaves than the backup. The names of the parts count too, since the state
@@ -232,6 +258,9 @@ func (w *writer) addPart(ctx context.Context, size uint64, progress func(done ui
 		err = w.source.Leaves(first, size, func(i uint64, leaf []byte) error {
 			if len(leaf) > math.MaxUint16 {
 				return fmt.Errorf("leaf %d has %d bytes, more than a journal allows", i, len(leaf))
+			}
+			if err := w.chainEnd.Check(i, leaf); err != nil {
+				return err
 			}
 			w.edge.Append(tlog.RecordHash(leaf))
 			if i%progressLeaves == 0 {

@@ -30,6 +30,8 @@ type state struct {
 	Edge       []tlog.Hash `json:"edge"`
 	Parts      []part      `json:"parts"`
 	Reread     int         `json:"reread"` // the part with which the next run begins to read
+	// ChainEnd is that of the chain for which all leaves were checked. Releases before v1.2.0 wrote none.
+	ChainEnd *backup.ChainEnd `json:"chain_end,omitempty"`
 }
 
 type part struct {

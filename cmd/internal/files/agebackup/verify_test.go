@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
@@ -197,6 +198,21 @@ func TestOldStateLosesNoLeaves(t *testing.T) {
 func TestOldPolicyChainIsFound(t *testing.T) {
 	r := newRig(t)
 	r.grow(t, strict.Encode(proof.PolicyReceipt{ReceiptHead: proof.ReceiptHead{Kind: proof.KindPolicy}, Standing: proof.PolicyEffective}))
-	r.saveMore(2)
-	refused(t, r.verify(), "lacks the change of the committee in leaf 0")
+	r.add(2)
+	const lacks = "lacks the change of the committee in leaf 0"
+	_, err := r.save()
+	refused(t, err, lacks)
+
+	// A run with a longer chain stores the leaves. The next one gets the old chain, and has no new leaf.
+	content, err := backup.NewContent(r.Genesis, r.PolicyChain(), r.Checkpoint())
+	must(t, err)
+	w := &writer{dir: r.dir, recipients: []age.Recipient{r.identity.Recipient()}, source: r.source, chainEnd: 1}
+	_, err = w.save(t.Context(), content, silent)
+	must(t, err)
+	_, err = r.save()
+	refused(t, err, lacks)
+	r.editState(func(s *state) { s.ChainEnd = nil }) // as in earlier releases
+	_, err = r.save()
+	refused(t, err, lacks)
+	refused(t, r.verify(), lacks)
 }
