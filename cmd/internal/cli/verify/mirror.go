@@ -78,6 +78,7 @@ func writeMirror(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("verifying the checkpoint: %w", err)
 	}
+	m.PolicyFor = func(note, chain []byte) ([]byte, error) { return mirroredPolicy(g, note, chain) }
 	written, err := m.Write(c.Context)
 	progress.End()
 	printRepaired(c, written.Repaired)
@@ -93,6 +94,17 @@ func printRepaired(c *cli.Context, files []string) {
 	}
 	shell.PrintMessage(c, "warning: repaired %s that the mirror had damaged or missing. Check its disk, and who can write there.\n  %s\n",
 		phrase.Count(uint64(len(files)), "file"), strings.Join(words.FirstOf(files, words.ShownProblems), "\n  "))
+}
+
+// mirroredPolicy verifies the note and the chain that a mirror has stored, and returns their policy.
+func mirroredPolicy(g *genesis.Signed, note, stored []byte) ([]byte, error) {
+	var chain api.PolicyChain
+	if err := json.Unmarshal(stored, &chain); err != nil {
+		return nil, err
+	}
+	m := &mirror.Mirror{Note: note}
+	_, err := verifyMirrored(m, g, chain)
+	return m.Policy, err
 }
 
 // verifyMirrored verifies the note of a mirror, and adds its checkpoint, its policy, and the verified part of the chain.

@@ -30,6 +30,13 @@ import (
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
+// The files that prove the tiles.
+const (
+	chainName      = "policy-chain.json"
+	policyName     = "policy"
+	checkpointName = "checkpoint"
+)
+
 // A Source serves the tiles of a journal. Nothing that it returns is believed.
 type Source interface {
 	// Tile returns a tile of hashes, or an entry bundle if its level is -1.
@@ -47,6 +54,8 @@ type Mirror struct {
 	Checkpoint          proof.Checkpoint
 	Note, Policy, Chain []byte
 	Progress            func(done, total uint64) // in leaves
+	// PolicyFor verifies a note with a chain, and returns the policy of its committee.
+	PolicyFor func(note, chain []byte) ([]byte, error)
 }
 
 // ErrOtherHistory reports a checkpoint that does not continue the one in the directory.
@@ -67,18 +76,57 @@ func (m *Mirror) Write(ctx context.Context) (Written, error) {
 	if err := m.checkContinues(old); err != nil {
 		return Written{}, err
 	}
+	if err := m.create(); err != nil {
+		return Written{}, err
+	}
 	if err := format.StampDir(m.Dir, m.mode()&^0o111); err != nil {
 		return Written{}, err
 	}
 	u := &update{Mirror: m, old: old.Size}
 	err = u.run(ctx)
-	if err == nil {
-		err = m.writeProof()
+	if err != nil {
+		return Written{old.Size, u.repaired}, err
 	}
-	if err == nil {
-		err = u.removeObsolete()
+	damaged := m.damagedProof(old)
+	if err := m.writeProof(); err != nil {
+		return Written{old.Size, u.repaired}, err
 	}
-	return Written{old.Size, u.repaired}, err
+	return Written{old.Size, append(u.repaired, damaged...)}, u.removeObsolete()
+}
+
+// damagedProof returns the files beside the tiles that are damaged or missing. Those of an earlier run fit each other.
+func (m *Mirror) damagedProof(old proof.Checkpoint) (names []string) {
+	if old.Origin != m.Checkpoint.Origin {
+		return nil // there was no complete run, or it was in another era
+	}
+	// A file that cannot be read counts as empty.
+	note, _ := limited.ReadSmall(m.path(checkpointName))
+	chain, _ := limited.ReadFile(m.path(chainName), limited.MaxChain)
+	policy, _ := limited.ReadSmall(m.path(policyName))
+	want, err := m.PolicyFor(note, chain)
+	if err != nil {
+		if want, err = m.PolicyFor(note, m.Chain); err == nil {
+			names = append(names, chainName)
+		} else {
+			names = append(names, checkpointName)
+		}
+	}
+	// An interrupted run may have written the new policy already.
+	if !bytes.Equal(policy, m.Policy) && !isPolicyOf(want, policy) {
+		names = append(names, policyName)
+	}
+	return names
+}
+
+// isPolicyOf reports whether a policy is that of a committee, perhaps with outside witnesses. No chain proves those,
+// and they may have changed since the last run.
+func isPolicyOf(committee, policy []byte) bool {
+	file, err := proof.ParsePolicy(policy)
+	own, found := file.Committee()
+	if err == nil && found && len(file.Witnesses) > len(own.Witnesses) {
+		policy = own.Format()
+	}
+	return bytes.Equal(policy, committee)
 }
 
 // checkContinues refuses a journal that does not begin with the leaves of an older checkpoint.
@@ -102,7 +150,7 @@ func (m *Mirror) writeProof() error {
 	for _, file := range []struct {
 		name    string
 		content []byte
-	}{{"policy-chain.json", m.Chain}, {"policy", m.Policy}, {"checkpoint", m.Note}} {
+	}{{chainName, m.Chain}, {policyName, m.Policy}, {checkpointName, m.Note}} {
 		if err := m.write(file.name, file.content); err != nil {
 			return err
 		}
@@ -120,20 +168,19 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 		return proof.Checkpoint{}, err
 	}
 	if len(files) == 0 {
-		return proof.Checkpoint{}, m.create()
+		return proof.Checkpoint{}, nil
 	}
-	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool { return f.Name() == "tile" }) {
-		return proof.Checkpoint{}, fmt.Errorf("%s has other files and is no mirror: name a new or empty directory", m.Dir)
-	}
-	_, err = os.Stat(m.path("tile/entries"))
-	switch private := err == nil; {
+	private, err := m.isPrivate(files)
+	switch {
+	case err != nil:
+		return proof.Checkpoint{}, err
 	case private && !m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: give --entries, or name another directory", m.Dir)
 	case !private && m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries. "+
 			"If it is a private one that has lost tile/entries, create that directory again", m.Dir)
 	}
-	note, err := limited.ReadSmall(m.path("checkpoint"))
+	note, err := limited.ReadSmall(m.path(checkpointName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return proof.Checkpoint{}, nil // the first run was interrupted
 	}
@@ -142,13 +189,36 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	}
 	old, err := proof.ReadCheckpoint(note)
 	if err != nil {
-		return old, fmt.Errorf("%s is damaged: %w; remove this file, and the next run checks all tiles and writes it again", m.path("checkpoint"), err)
+		return old, fmt.Errorf("%s is damaged: %w; remove this file, and the next run checks all tiles and writes it again", m.path(checkpointName), err)
 	}
 	return old, nil
 }
 
-// create begins a mirror. Its first directory shows its kind.
+// isPrivate returns the kind of the mirror in a directory with these files.
+func (m *Mirror) isPrivate(files []fs.DirEntry) (bool, error) {
+	has := func(name string) bool {
+		return slices.ContainsFunc(files, func(f fs.DirEntry) bool { return f.Name() == name })
+	}
+	if has("tile") {
+		_, err := os.Stat(m.path("tile/entries"))
+		return err == nil, nil
+	}
+	if !has(chainName) || !has(checkpointName) {
+		return false, fmt.Errorf("%s has other files and is no mirror: name a new or empty directory", m.Dir)
+	}
+	// The kind is lost with the tiles. Entries may go only into a directory that nobody else can read.
+	info, err := os.Stat(m.Dir)
+	if err != nil {
+		return false, err
+	}
+	return m.Entries && info.Mode().Perm()&0o077 == 0, nil
+}
+
+// create makes the directory of the tiles, if there is none. It shows the kind of the mirror.
 func (m *Mirror) create() error {
+	if _, err := os.Stat(m.path("tile")); err == nil {
+		return nil
+	}
 	if !m.Entries {
 		return os.MkdirAll(m.path("tile"), m.mode())
 	}

@@ -72,6 +72,9 @@ func (j *journal) mirror(dir string, size uint64, entries bool) error {
 	}
 	cp := proof.Checkpoint{Origin: "o/0", Size: size, Root: root}
 	m := &Mirror{Dir: dir, Entries: entries, Source: j, Checkpoint: cp, Note: []byte(cp.Text() + "\n"), Progress: func(_, _ uint64) {}}
+	m.Chain = []byte("chain")
+	m.PolicyFor = policyFor
+	m.Policy, _ = policyFor(m.Note, m.Chain)
 	j.fetched = nil
 	j.written, err = m.Write(context.Background())
 	return err
@@ -253,6 +256,45 @@ func TestDamageThatStaysIsAnError(t *testing.T) {
 		j.forged = name
 		if err := j.mirror(dir, 300, true); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// policyFor accepts a note without signatures. Each note has a policy of its own.
+func policyFor(note, chain []byte) ([]byte, error) {
+	if string(chain) != "chain" || !strings.HasSuffix(string(note), "\n\n") {
+		return nil, errors.New("not verified")
+	}
+	return append([]byte("policy for "), note...), nil
+}
+
+func TestDamagedProofIsNamed(t *testing.T) {
+	j := newJournal("leaf", 30)
+	for _, name := range []string{chainName, policyName, checkpointName} {
+		dir := t.TempDir()
+		must(t, j.mirror(dir, 20, false))
+		damage(t, filepath.Join(dir, name), func(b []byte) []byte { return append(b, "x\n"...) })
+		must(t, j.mirror(dir, 20, false))
+		if !slices.Equal(j.written.Repaired, []string{name}) {
+			t.Errorf("%s: repaired %q", name, j.written.Repaired)
+		}
+	}
+}
+
+func TestAllTilesAreLost(t *testing.T) {
+	j := newJournal("leaf", 300)
+	for _, entries := range []bool{false, true} {
+		dir := t.TempDir()
+		must(t, os.Chmod(dir, 0o755))
+		must(t, j.mirror(dir, 300, entries))
+		want := tilesIn(t, dir)
+		must(t, os.RemoveAll(filepath.Join(dir, "tile")))
+		if !entries && j.mirror(dir, 300, true) == nil {
+			t.Error("a public mirror got entries")
+		}
+		must(t, j.mirror(dir, 300, entries))
+		if !maps.Equal(tilesIn(t, dir), want) || len(j.written.Repaired) != len(want) {
+			t.Errorf("entries %v: repaired %q", entries, j.written.Repaired)
 		}
 	}
 }
