@@ -60,8 +60,10 @@ func (n *Node) openStatements() error {
 	} else {
 		index, replaced, err = statements.Open(path, owner)
 	}
-	if replaced != nil {
+	if _, damaged := errors.AsType[*statements.DamagedError](replaced); damaged {
 		n.config.Logger.Warn(indexReplaced, "reason", replaced)
+	} else if replaced != nil {
+		n.config.Logger.Info(indexReplaced, "reason", replaced)
 	}
 	if err != nil || n.config.DryRun {
 		return err
@@ -186,12 +188,9 @@ func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statemen
 	limit := time.After(statementsWait)
 	for {
 		moved := k.moved.next()
-		at, err := k.index.Position()
-		if err == nil && at.Entry >= entry {
-			err = k.index.Read(read)
-			if err == nil {
-				return nil
-			}
+		at, done, err := k.readAt(entry, read)
+		if done {
+			return nil
 		}
 		if _, damaged := errors.AsType[*statements.DamagedError](err); damaged {
 			offer(k.damage, err)
@@ -214,6 +213,23 @@ func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statemen
 			return k.behind(at, size)
 		}
 	}
+}
+
+// readAt calls read if the index covers an entry. An empty index covers none: it lacks even the beginning of the first
+// epoch, which a reader would take for damage. One transaction does both, because a reset may empty the index at any time.
+func (k *statementKeeper) readAt(entry uint64, read func(*statements.Reader) error) (at statements.Position, done bool, err error) {
+	covered := false
+	err = k.index.Read(func(r *statements.Reader) (err error) {
+		if at, err = r.Position(); err != nil {
+			return err
+		}
+		covered = at.Entry >= max(entry, 1)
+		if !covered {
+			return nil
+		}
+		return read(r)
+	})
+	return at, covered && err == nil, err
 }
 
 // leisurely is the key in the context of a read for which nobody waits.

@@ -212,3 +212,32 @@ func TestIndexIsAFunctionOfTheJournal(t *testing.T) {
 		})
 	}
 }
+
+// A joining node computes its figures before it has any entry.
+func TestEmptyIndexIsNotDamaged(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	synctest.Test(t, func(t *testing.T) {
+		n := &Node{replica: h.r, statements: newStatementKeeper(t, h.r)}
+		err := n.Statements(t.Context(), 0, func(r *statements.Reader) error {
+			_, err := r.Began(0, 0)
+			return err
+		})
+		if _, late := errors.AsType[*Unavailable](err); !late || len(n.statements.damage) > 0 {
+			t.Errorf("%d reports of damage: %v", len(n.statements.damage), err)
+		}
+	})
+}
+
+func TestIndexOfAnotherFormatIsNotDamaged(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "statements.db")
+	for i, owner := range []string{"first era", "second era"} {
+		index, replaced, err := statements.Open(path, owner)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, damaged := errors.AsType[*statements.DamagedError](replaced)
+		if err := index.Close(); err != nil || damaged || (replaced != nil) != (i > 0) {
+			t.Errorf("%s: replaced because %v; %v", owner, replaced, err)
+		}
+	}
+}

@@ -45,6 +45,15 @@ func (e *DamagedError) Unwrap() error { return e.err }
 
 func damaged(text string, args ...any) error { return &DamagedError{fmt.Errorf(text, args...)} }
 
+// errOtherFormat is the reason to replace an intact file.
+var errOtherFormat = errors.New("another release or era wrote it")
+
+// unusable reports whether an error of the opening ends with a new file.
+func unusable(err error) bool {
+	_, damaged := errors.AsType[*DamagedError](err)
+	return damaged || errors.Is(err, errOtherFormat)
+}
+
 var errClosed = errors.New("the index of statements is closed")
 
 // An Index is the open file. Many goroutines may read it while one writes.
@@ -64,7 +73,7 @@ func Open(path, owner string) (x *Index, replaced, err error) {
 	}
 	x = &Index{path: path, owner: owner}
 	err = guarded(x.open)
-	if _, unusable := errors.AsType[*DamagedError](err); unusable {
+	if unusable(err) {
 		replaced, err = err, x.Reset()
 	}
 	return x, replaced, err
@@ -80,7 +89,7 @@ func Inspect(path, owner string) (replaced, err error) {
 	}
 	x := &Index{path: path, owner: owner}
 	err = view(path, true, x.claim)
-	if _, unusable := errors.AsType[*DamagedError](err); unusable {
+	if unusable(err) {
 		return err, nil
 	}
 	if errors.Is(err, bolterrors.ErrTimeout) {
@@ -166,8 +175,12 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	}
 	want := fmt.Sprintf("%s%d layout %d of %s", formatPrefix, formatVersion, formatLayout, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {
-		if got := string(state.Get([]byte("format"))); got != want {
-			return damaged("its format is %.200q, want %q", got, want)
+		got := string(state.Get([]byte("format")))
+		if !strings.HasPrefix(got, formatPrefix) {
+			return damaged("its format is %.200q", got)
+		}
+		if got != want {
+			return fmt.Errorf("%w: its format is %.200q, want %q", errOtherFormat, got, want)
 		}
 		_, err := newReader(tx).Position()
 		return err
