@@ -141,11 +141,8 @@ func (srv *Server) openInbox() (err error) {
 	if c.DryRun {
 		return inbox.Inspect(dir, c.Logger)
 	}
-	if srv.inbox, err = inbox.Open(dir, c.Logger); err != nil {
-		return err
-	}
-	srv.inbox.ReportTo(c.Node.Storage())
-	return nil
+	srv.inbox, err = inbox.OpenReporting(dir, c.Logger, c.Node.Storage())
+	return err
 }
 
 // normal fills in defaults and rejects invalid values.

@@ -48,15 +48,23 @@ func CheckVersions(dir string) error {
 
 // Open reads the inbox in a directory, and creates the directory if necessary. It leaves out damaged
 // files: the other nodes have the same commands. It refuses files of a newer release.
-func Open(dir string, log *slog.Logger) (*Inbox, error) { return open(dir, log, dryrun.Disk{}) }
+func Open(dir string, log *slog.Logger) (*Inbox, error) {
+	return OpenReporting(dir, log, storagefault.New(log))
+}
+
+// OpenReporting is [Open] for a node. It reports damaged files and errors of the disk to the node's set, which repeats
+// the reads and the writes.
+func OpenReporting(dir string, log *slog.Logger, storage *storagefault.Set) (*Inbox, error) {
+	return open(dir, log, storage, dryrun.Disk{})
+}
 
 // Inspect reads an inbox as [Open] does, but changes nothing.
 func Inspect(dir string, log *slog.Logger) error {
-	_, err := open(dir, log, dryrun.Disk{Dry: true})
+	_, err := open(dir, log, nil, dryrun.Disk{Dry: true})
 	return err
 }
 
-func open(dir string, log *slog.Logger, disk dryrun.Disk) (*Inbox, error) {
+func open(dir string, log *slog.Logger, storage *storagefault.Set, disk dryrun.Disk) (*Inbox, error) {
 	if err := CheckVersions(dir); err != nil {
 		return nil, err
 	}
@@ -67,20 +75,33 @@ func open(dir string, log *slog.Logger, disk dryrun.Disk) (*Inbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Inbox{dir: dir, storage: storagefault.New(log), items: map[fsm.Identity]*item{}}
+	b := &Inbox{dir: dir, storage: storage, items: map[fsm.Identity]*item{}}
 	for _, path := range files {
-		i, err := readItem(path)
-		if err != nil {
+		if err := b.load(path); err != nil {
 			log.Warn("left out a damaged file with a command that waits for signatures", "file", path, "error", err)
-			continue
+			repeat := func() error { return b.load(path) }
+			storage.Report(storagefault.Operation{Part: storagefault.Inbox, Name: path, Repeat: repeat}, err)
 		}
-		b.items[i.command.Identity()] = i
 	}
 	return b, nil
 }
 
-// ReportTo passes errors of the disk to the node's set, which repeats the writes. It must precede the first use.
-func (b *Inbox) ReportTo(storage *storagefault.Set) { b.storage = storage }
+// load reads the file of a command, unless somebody has removed it.
+func (b *Inbox) load(path string) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	i, err := readItem(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if _, known := b.items[i.command.Identity()]; !known {
+		b.items[i.command.Identity()] = i
+	}
+	return nil
+}
 
 // List returns the commands that are still open in a state, the oldest first.
 func (b *Inbox) List(v *fsm.View) []api.PendingCommand {

@@ -53,6 +53,9 @@ func TestOpenLeavesOutDamage(t *testing.T) {
 	if read := b.items[parsed.Identity()]; read.poster != "ann" || read.postedAt != 5 || read.size() != whole.size() || len(read.declined) != 1 {
 		t.Errorf("read %+v", read)
 	}
+	if faults := b.storage.List(); len(faults) != 1 || faults[0].Over {
+		t.Errorf("faults: %+v", faults)
+	}
 }
 
 func TestItemOfNewerRelease(t *testing.T) {
