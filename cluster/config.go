@@ -25,6 +25,8 @@ type Config struct {
 	// Dir is the node's data directory. New creates it if it is absent or empty, and
 	// refuses the directory of another cluster, era or node.
 	Dir string
+	// StartFiles are further files that the next start reads, such as the keys. The running node reports their loss.
+	StartFiles []string
 	// Genesis must carry the signatures of all its nodes.
 	Genesis *genesis.Signed
 	// NodeKey and CosignerKey are the keys that genesis or Join names for this node.

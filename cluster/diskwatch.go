@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -152,19 +153,32 @@ const (
 	// the least time. Raft tries after one or two intervals.
 	snapshotPatience    = 10
 	minSnapshotPatience = time.Minute
+	// shortageShown is the time for which the status shows a snapshot without room. Raft offers it again sooner.
+	shortageShown = time.Minute
 )
 
 // Storage returns the errors of storage that this node has survived. The servers around the node report theirs to it.
 func (n *Node) Storage() *storagefault.Set { return n.storage }
 
-// watchStorage repeats the operations that have failed, until ctx ends.
+// watchStorage looks for lost files and repeats the operations that have failed, until ctx ends.
 func (n *Node) watchStorage(ctx context.Context) {
 	every := storageCheck * n.config.timeScale()
-	var both sync.WaitGroup
-	both.Go(func() { n.storage.Run(ctx, every) })
+	var all sync.WaitGroup
+	all.Go(func() { n.storage.Run(ctx, every) })
+	files := storagewatch.Files{List: n.neededFiles, Faults: n.storage}
+	all.Go(func() { files.Run(ctx, every) })
 	reads := storagewatch.Reads{Journal: n.journal, Faults: n.storage, Path: n.dir.unreadable()}
 	reads.Run(ctx, every)
-	both.Wait()
+	all.Wait()
+}
+
+// neededFiles returns the files to which the node writes, and those that its next start needs.
+func (n *Node) neededFiles() []storagefault.File {
+	files := []storagefault.File{{Path: n.dir.identity()}, {Path: n.dir.signed()}}
+	for _, path := range append([]string{n.dir.members(), n.dir.start()}, n.config.StartFiles...) {
+		files = append(files, storagefault.File{Path: path, Optional: true})
+	}
+	return slices.Concat(files, n.raftStore.Files(), n.consensus.snapshots.needed(), n.journal.Files())
 }
 
 // watchSnapshots samples the entries that wait for a snapshot, until ctx ends.
@@ -186,5 +200,14 @@ func (n *Node) describeStorage(s *Status) {
 	s.SnapshotLag = entries
 	if due > max(snapshotPatience*n.config.SnapshotInterval, minSnapshotPatience*n.config.timeScale()) {
 		s.SnapshotOverdueMs = due.Milliseconds()
+	}
+	if n.consensus == nil { // in a dry run of a fresh directory
+		return
+	}
+	// Free space cannot help with a snapshot that is longer than the whole disk.
+	short := n.consensus.incoming.shortage.Load()
+	if short != nil && time.Since(short.at) < shortageShown && short.length <= n.Space().Total {
+		s.SnapshotOffered = short.length
+		s.SnapshotRoom = short.room
 	}
 }

@@ -175,7 +175,9 @@
 //
 // The node survives other errors of its storage, and reports each to [Node.Storage], from which its status
 // and its conditions follow. Such a fault ends only when the same operation succeeds. Package storagewatch
-// observes the journal and the snapshots themselves, so their callers report nothing.
+// observes the journal and the snapshots themselves, so their callers report nothing. It also compares the
+// files that the node needs with their paths. A node that has lost one goes on, because the committee may need its
+// vote to replace it.
 //
 // # Snapshots
 //

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
@@ -39,10 +40,19 @@ type incomingSnapshots struct {
 	space  func() (uint64, error) // largest length of a snapshot at the moment
 	// refused receives the reason and the file of each snapshot that failed verification.
 	refused func(path string, why error)
+
+	shortage atomic.Pointer[shortage] // the newest one, or nil
+}
+
+// A shortage is the refusal of a snapshot for its length. It is no fault of the storage, because the leader chooses the length.
+type shortage struct {
+	length, room uint64 // bytes
+	at           time.Time
 }
 
 // An incomingSnapshot is a snapshot being received. There is at most one at a time.
 type incomingSnapshot struct {
+	from           *incomingSnapshots
 	file           *os.File
 	index, term    uint64
 	space, written uint64 // bytes
@@ -88,13 +98,16 @@ func (d dataDir) removeReceived() {
 // arrive creates a file without a name for a snapshot that is too long to be received by Raft itself, which does nothing
 // else meanwhile.
 func (o *incomingSnapshots) arrive(length int64) (*os.File, error) {
+	if length < 0 {
+		return nil, fmt.Errorf("the leader states a length of %d bytes for its snapshot", length)
+	}
 	room, err := o.space()
 	if err != nil {
 		return nil, err
 	}
 	// The same share of the rest must still be enough for the copy.
-	if room = room / (incomingShare + 1) * incomingShare; length < 0 || uint64(length) > room {
-		return nil, tooLong(room)
+	if room = room / (incomingShare + 1) * incomingShare; uint64(length) > room {
+		return nil, o.tooLong(uint64(length), room)
 	}
 	f, err := os.CreateTemp(filepath.Dir(o.path), arrivingPattern)
 	if err == nil {
@@ -106,7 +119,9 @@ func (o *incomingSnapshots) arrive(length int64) (*os.File, error) {
 	return f, nil
 }
 
-func tooLong(room uint64) error {
+// tooLong records a shortage, and returns its error.
+func (o *incomingSnapshots) tooLong(length, room uint64) error {
+	o.shortage.Store(&shortage{length: length, room: room, at: time.Now()})
 	return fmt.Errorf("the leader's snapshot is longer than %d bytes, which the free disk space allows: free some space, "+
 		"or, if the snapshots of other nodes are shorter, check the leader", room)
 }
@@ -120,13 +135,13 @@ func (o *incomingSnapshots) create(index, term uint64) (*incomingSnapshot, error
 	if err != nil {
 		return nil, fmt.Errorf("receive a snapshot: %w", err)
 	}
-	return &incomingSnapshot{file: f, index: index, term: term, space: room}, nil
+	return &incomingSnapshot{from: o, file: f, index: index, term: term, space: room}, nil
 }
 
 // Write implements io.Writer.
 func (s *incomingSnapshot) Write(b []byte) (int, error) {
 	if s.space-s.written < uint64(len(b)) {
-		return 0, tooLong(s.space)
+		return 0, s.from.tooLong(s.written+uint64(len(b)), s.space)
 	}
 	n, err := s.file.Write(b)
 	s.written += uint64(n)

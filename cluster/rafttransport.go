@@ -26,13 +26,9 @@ func (n *Node) newGuard() *raftguard.Guard {
 	})
 }
 
-// snapshotFile creates the file for an arriving snapshot.
+// snapshotFile creates the file for an arriving snapshot. The guard passes its error to refused.
 func (n *Node) snapshotFile(length int64) (*os.File, error) {
-	file, err := n.consensus.incoming.arrive(length)
-	if err != nil {
-		n.storage.Report(storagewatch.Receive, err)
-	}
-	return file, err
+	return n.consensus.incoming.arrive(length)
 }
 
 // maxReason limits the text of a refusal in the log, in bytes. The sender chooses some of its words.

@@ -90,7 +90,7 @@ type NotReady struct{ Reasons []string }
 func (e *NotReady) Error() string { return "not ready: " + strings.Join(e.Reasons, "; ") }
 
 // Ready returns nil if clients can use this node, and a *NotReady otherwise. A ready node
-// knows a leader, is not far behind, can read the whole journal, receives
+// knows a leader, is not far behind, can read the whole journal, has lost no open file, receives
 // ticks and has no alarm. The evidence of a contradicting cosignature raises a local
 // alarm, but does not count here: a dishonest peer must not put honest nodes out of
 // service. The same is true of a hostile member. Ready does not wait for a slow disk.
@@ -122,14 +122,17 @@ func (n *Node) judgeReadiness(s *Status) {
 	add(s.Behind, "the node is %s", s.lagText())
 	add(s.TreeSize < s.FinalSize, "the node has applied %s of the %s leaves that are final", phrase.Number(s.TreeSize), phrase.Number(s.FinalSize))
 	add(!s.ReceiptsReady, "the journal is not complete yet: %s of %s leaves", phrase.Number(s.TreeSize-s.MissingLeaves), phrase.Number(s.TreeSize))
-	add(slices.ContainsFunc(s.Faults, unreadableJournal), "a part of the journal cannot be read")
+	add(s.hasFault(storagefault.Journal), "a part of the journal cannot be read")
+	add(s.hasFault(storagefault.OpenFile), "the node writes to a file that was deleted, moved or replaced")
 	add(s.LastTickMs < 0 || s.LastTickMs > readyTicks*n.config.idleTick.Milliseconds(), "no recent clock tick")
 	add(len(s.Alarms) > 0, "replicated alarm: %s", strings.Join(s.Alarms, ", "))
 	add(slices.Contains(s.LocalAlarms, AlarmForward), "local alarm: %s", AlarmForward)
 	n.wasReady.Store(len(s.NotReady) == 0)
 }
 
-func unreadableJournal(f storagefault.Fault) bool { return f.Part == storagefault.Journal && !f.Over }
+func (s Status) hasFault(part storagefault.Part) bool {
+	return slices.ContainsFunc(s.Faults, func(f storagefault.Fault) bool { return f.Part == part && !f.Over })
+}
 
 // lagText says how far a node is behind. The state before the first entry has only the time of the genesis.
 func (s Status) lagText() string {

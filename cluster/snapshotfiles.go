@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // snapshotFiles are Raft's snapshots on disk. Raft's own store writes them, but it neither reads nor removes them:
@@ -39,6 +40,10 @@ type snapshotFiles struct {
 	writer   *raft.FileSnapshotStore // nil before cleanUp
 	removing sync.Mutex
 	newestAt atomic.Int64 // when the newest one was written, in unix ms; 0 if there is none
+
+	mu          sync.Mutex
+	newest      snapshotName
+	newestFiles []storagefault.File
 }
 
 // File names of Raft's store.
@@ -199,11 +204,27 @@ func (s *snapshotFiles) names() ([]snapshotName, error) {
 	return names, nil
 }
 
-// recordNewest records the time of the newest snapshot.
+// recordNewest records the time and the files of a snapshot, unless a newer one was finished first.
 func (s *snapshotFiles) recordNewest(id string) {
-	if name, ok := parseSnapshotName(id); ok {
+	files := []storagefault.File{{Path: s.state(id)}, {Path: filepath.Join(s.path(id), snapshotMeta)}}
+	images, _ := fs.Glob(os.DirFS(s.path(id)), imagePrefix+"*") // the pattern is valid
+	for _, image := range images {
+		files = append(files, storagefault.File{Path: filepath.Join(s.path(id), image)})
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if name, ok := parseSnapshotName(id); ok && name.compare(s.newest) > 0 {
+		s.newest = name
+		s.newestFiles = files
 		s.newestAt.Store(name.at)
 	}
+}
+
+// needed returns the files of the newest snapshot.
+func (s *snapshotFiles) needed() []storagefault.File {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.newestFiles
 }
 
 // List implements raft.SnapshotStore. It returns only the newest snapshot.

@@ -74,6 +74,10 @@ type Status struct {
 
 	// Faults are the errors of storage that the node has survived.
 	Faults []storagefault.Fault `json:"faults,omitempty"`
+	// SnapshotOffered is the length in bytes of a snapshot that the node has just refused, as the leader states it.
+	// SnapshotRoom is the length that the free disk space allowed.
+	SnapshotOffered uint64 `json:"snapshot_offered,omitempty"`
+	SnapshotRoom    uint64 `json:"snapshot_room,omitempty"`
 	// SnapshotLag is the number of applied entries that no snapshot covers. SnapshotOverdueMs is the time for which
 	// a snapshot has been due, and 0 until that is too long.
 	SnapshotLag       uint64 `json:"snapshot_lag,omitempty"`

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -90,8 +91,8 @@ func TestUnreadableJournalIsReported(t *testing.T) {
 		}
 
 		flip(t, path, bytes.Index(whole, record))
-		if _, _, err := m.Outcome(o.ID); err == nil {
-			t.Fatal("a damaged outcome is read")
+		if _, _, err := m.Outcome(o.ID); !errors.Is(err, journal.ErrUnreadable) {
+			t.Fatalf("a damaged outcome is read: %v", err)
 		}
 		sleepInBubble(time.Minute)
 		c.awaitFault(i, storagefault.Journal, true)
@@ -219,6 +220,82 @@ func TestAuditorReportsItsLag(t *testing.T) {
 		h.view().Ledger().Post([]treasury.Leg{{From: treasury.External("BLOCK"), To: "payer/city", Amount: fsm.Amount{Lo: 1}}})
 		if s := after(time.Hour); !s.AuditStopped {
 			t.Errorf("after an error: %+v", s)
+		}
+	})
+}
+
+// The node's own snapshots and renames raise nothing, and the loss of each needed file is noticed.
+func TestLostFilesAreReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key := filepath.Join(t.TempDir(), "node.key")
+		if err := os.WriteFile(key, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c := newCommitteeOfSlowBlocks(t, 3, func(config *Config) {
+			calmSnapshots(config)
+			config.StartFiles = []string{key, key + ".absent"}
+		}).startAll()
+		i := c.other(c.leader())
+		m := c.members[i]
+		for _, name := range []string{"first", "second", "third"} {
+			c.awaitSnapshot(i, name)
+		}
+		if n := m.storage.Count(storagefault.OpenFile) + m.storage.Count(storagefault.NeededFile); n > 0 {
+			t.Fatalf("%d false alarms", n)
+		}
+		for path, part := range map[string]storagefault.Part{
+			m.dir.raftLog():                                              storagefault.OpenFile,
+			m.dir.raftLog() + ".mark":                                    storagefault.OpenFile,
+			filepath.Join(m.dir.journal(), "hashes"):                     storagefault.OpenFile,
+			filepath.Join(m.dir.journal(), "leaves", "0000000000.plain"): storagefault.OpenFile,
+			m.dir.identity():                                             storagefault.NeededFile,
+			key:                                                          storagefault.NeededFile,
+		} {
+			if err := os.Rename(path, path+".away"); err != nil {
+				t.Fatal(err)
+			}
+			if part == storagefault.OpenFile { // another file at the path does not help
+				if err := os.WriteFile(path, nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.awaitFault(i, part, true)
+			if err := m.Ready(); (err != nil) != (part == storagefault.OpenFile) {
+				t.Errorf("without %s: %v", path, err)
+			}
+			if err := os.Rename(path+".away", path); err != nil {
+				t.Fatal(err)
+			}
+			c.awaitFault(i, part, false)
+		}
+		if err := os.Remove(m.consensus.snapshots.needed()[0].Path); err != nil {
+			t.Fatal(err)
+		}
+		c.awaitFault(i, storagefault.NeededFile, true)
+		c.awaitSnapshot(i, "a new one")
+		c.awaitFault(i, storagefault.NeededFile, false)
+	})
+}
+
+// No length that a leader states is a fault of the storage. The status shows only one that more free space would allow.
+func TestLongSnapshotIsNoStorageFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeOfSlowBlocks(t, 3, calmRaft).startAll()
+		m := c.members[c.other(c.leader())]
+		disk := int64(m.Space().Total)
+		for _, offer := range []struct{ length, shown int64 }{{-1, 0}, {disk + 1, 0}, {disk / 2, disk / 2}} {
+			_, err := m.snapshotFile(offer.length)
+			if err == nil {
+				t.Fatalf("%d bytes are accepted", offer.length)
+			}
+			m.refused(c.name(c.leader()), err)
+			if s := m.Status(); s.Faults != nil || s.SnapshotOffered != uint64(offer.shown) {
+				t.Errorf("after %d bytes: %d are shown, faults %+v", offer.length, s.SnapshotOffered, s.Faults)
+			}
+		}
+		sleepInBubble(shortageShown)
+		if s := m.Status(); s.SnapshotOffered != 0 {
+			t.Errorf("%d bytes are still shown", s.SnapshotOffered)
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -60,7 +61,11 @@ func problemOf(err error) (*api.Problem, http.Header) {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "the request timed out"}), retryAfter(time.Second)
 	}
-	p := query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "internal error"})
+	reason := "internal error"
+	if errors.Is(err, journal.ErrUnreadable) {
+		reason = "this node cannot read its journal"
+	}
+	p := query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: reason})
 	p.Status = http.StatusInternalServerError
 	return p, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -188,5 +189,12 @@ func TestWordingOfRefusals(t *testing.T) {
 		if text := cause + " " + recovery; !strings.Contains(text, tt.want) {
 			t.Errorf("%s %v: %q, want %q", tt.code, tt.fields, text, tt.want)
 		}
+	}
+}
+
+func TestUnreadableJournalIsNamed(t *testing.T) {
+	p, _ := problemOf(errors.Join(errors.New("/var/lib/secret"), journal.ErrUnreadable))
+	if p.Status != http.StatusInternalServerError || p.Fields["reason"] != "this node cannot read its journal" {
+		t.Errorf("got %+v", p)
 	}
 }

@@ -64,8 +64,16 @@ func (f *failedReads) add(r FailedRead, err error) error {
 	if !known && len(f.reads) < maxFailedReads {
 		f.reads = append(f.reads, r)
 	}
-	return err
+	return unreadable{err}
 }
+
+// ErrUnreadable matches the error of each [FailedRead].
+var ErrUnreadable = errors.New("the journal cannot be read")
+
+// unreadable marks an error without changing its text.
+type unreadable struct{ error }
+
+func (e unreadable) Unwrap() []error { return []error{e.error, ErrUnreadable} }
 
 // TakeFailedReads returns the reads that have failed since the last call, one for each place. It includes those
 // whose caller has ignored the error.

@@ -6,7 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -114,5 +117,29 @@ func TestBadRequestsAreNoFailedReads(t *testing.T) {
 	readEverything(j)
 	if reads := j.TakeFailedReads(); reads != nil {
 		t.Errorf("%+v", reads)
+	}
+}
+
+// Sealing and merging take a file off the list before they remove it.
+func TestFilesAreThoseOfTheNextOpening(t *testing.T) {
+	dir := t.TempDir()
+	j := openTiny(t, dir)
+	fill(t, j, 300)
+	mustClose(t, j)
+	j = openTiny(t, dir)
+	defer mustClose(t, j)
+	listed := map[string]bool{}
+	for _, f := range j.Files() {
+		listed[filepath.Ext(f.Path)] = true
+		err := f.Check()
+		stillListed := slices.ContainsFunc(j.Files(), func(now storagefault.File) bool { return now.Path == f.Path })
+		if err != nil && stillListed {
+			t.Error(err)
+		}
+	}
+	for _, suffix := range []string{plainSuffix, runSuffix} {
+		if !listed[suffix] {
+			t.Errorf("no %s file is listed", suffix)
+		}
 	}
 }

@@ -2,7 +2,6 @@ package journal
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -81,12 +80,12 @@ func (ix *index) remove(runs []*run, generation string) error {
 		if err := r.file.Close(); err != nil {
 			return fmt.Errorf("close %s: %w", r.name, err)
 		}
-		if err := os.Remove(r.file.Name()); err != nil {
+		if err := removeReplaced(r.file.Name()); err != nil {
 			return err
 		}
 	}
 	if generation != "" {
-		if err := os.Remove(filepath.Join(ix.dir, generation)); err != nil {
+		if err := removeReplaced(filepath.Join(ix.dir, generation)); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -39,6 +40,8 @@ type Journal struct {
 	syncing sync.Mutex
 	marked  mark // the newest mark on disk; guarded by syncing
 	closed  bool // guarded by syncing
+
+	markedFiles atomic.Pointer[[]string] // the files of the index that the newest mark names
 
 	workers workers
 
@@ -283,7 +286,7 @@ func (j *Journal) sync(begin func(step string)) error {
 	if replaced == m.generation {
 		replaced = ""
 	}
-	j.marked = m
+	j.setMark(m)
 	j.leaves.marked.Store(m.leaves)
 	j.outcomes.marked.Store(m.outcomes)
 	return j.index.remove(removable, replaced)

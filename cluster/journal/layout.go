@@ -2,13 +2,17 @@ package journal
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // MaxRecord is the largest size of a leaf and of an outcome record, in bytes. The
@@ -83,4 +87,65 @@ func commitFile(f *os.File, path string) error {
 		return err
 	}
 	return durable.Rename(f.Name(), path)
+}
+
+// removeReplaced removes a file whose content is in another one by now. So it is no loss if somebody has deleted it.
+func removeReplaced(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// setMark records the newest mark on disk.
+func (j *Journal) setMark(m mark) {
+	var paths []string
+	for _, r := range m.runs {
+		paths = append(paths, filepath.Join(j.index.dir, numbered(r.number, runSuffix)))
+	}
+	if m.generation != "" {
+		paths = append(paths, filepath.Join(j.index.dir, m.generation))
+	}
+	j.marked = m
+	j.markedFiles.Store(&paths)
+}
+
+// Files returns the files that the next [Open] needs. The journal removes a file only after it has left this list.
+func (j *Journal) Files() []storagefault.File {
+	files := []storagefault.File{{Path: filepath.Join(j.dir, markName)}, writtenFile(j.hashes.file)}
+	for _, path := range *j.markedFiles.Load() {
+		files = append(files, storagefault.File{Path: path})
+	}
+	j.index.mu.RLock()
+	for _, r := range j.index.runs { // the next mark names them
+		files = append(files, storagefault.File{Path: r.file.Name()})
+	}
+	j.index.mu.RUnlock()
+	for _, q := range j.sequences() {
+		for _, s := range q.all() {
+			files = s.appendFile(files)
+		}
+	}
+	return files
+}
+
+// appendFile adds the file of a segment to a list, unless the segment is closed.
+func (s *segment) appendFile(files []storagefault.File) []storagefault.File {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	switch {
+	case s.plain != nil:
+		return append(files, writtenFile(s.plain.file))
+	case s.sealed != nil:
+		return append(files, storagefault.File{Path: s.sealed.path, Archived: true})
+	}
+	return files
+}
+
+func writtenFile(s storage) storagefault.File {
+	written := storagefault.File{Path: s.Name()}
+	if f, ok := s.(*os.File); ok {
+		written.Open, _ = f.Stat() // after an error, the path alone is checked
+	}
+	return written
 }

@@ -137,14 +137,14 @@ func emptyMark() mark {
 
 // load opens the files up to the mark.
 func (j *Journal) load() error {
-	var err error
-	var exists bool
-	if j.marked, exists, err = readMark(j.dir); err != nil {
+	m, exists, err := readMark(j.dir)
+	if err != nil {
 		return err
 	}
 	if !exists { // in a dry run
-		j.marked = emptyMark()
+		m = emptyMark()
 	}
+	j.setMark(m)
 	if err := j.leaves.load(j.marked.leaves); err != nil {
 		return err
 	}

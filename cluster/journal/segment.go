@@ -103,7 +103,7 @@ func (q *sequence) seal(s *segment) error {
 	if err := old.Close(); err != nil {
 		return fmt.Errorf("seal segment: %w", err)
 	}
-	if err := os.Remove(filepath.Join(q.dir, numbered(s.number, plainSuffix))); err != nil {
+	if err := removeReplaced(filepath.Join(q.dir, numbered(s.number, plainSuffix))); err != nil {
 		return fmt.Errorf("seal segment: %w", err)
 	}
 	return nil

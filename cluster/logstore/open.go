@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // lockTimeout is the time that bolt waits for its own lock. This process holds the lock
@@ -145,8 +146,26 @@ func openChecked(c Config, file *markFile, m mark) (*Store, error) {
 	if err := s.ready(); err != nil {
 		return nil, errors.Join(err, s.bolt.Close())
 	}
+	if err := s.recordFiles(); err != nil {
+		return nil, errors.Join(err, s.bolt.Close())
+	}
 	return s, nil
 }
+
+// recordFiles records which files are open. The store never replaces them.
+func (s *Store) recordFiles() error {
+	for _, path := range []string{s.path, s.path + markSuffix} {
+		info, err := os.Stat(path)
+		if err != nil {
+			return fmt.Errorf("open raft's log: %w", err)
+		}
+		s.files = append(s.files, storagefault.File{Path: path, Open: info})
+	}
+	return nil
+}
+
+// Files returns the files to which the store writes.
+func (s *Store) Files() []storagefault.File { return s.files }
 
 func openBolt(path string) (backend, error) {
 	store, err := raftboltdb.New(raftboltdb.Options{

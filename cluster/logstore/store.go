@@ -6,8 +6,11 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // A backend is the part of raft-boltdb's store that a Store needs. Tests replace it by
@@ -25,6 +28,7 @@ type Store struct {
 	path    string
 	id      digest
 	bolt    backend
+	files   []storagefault.File // bolt's file and the mark, as they were opened
 	failure failure
 	watch   func(operation string) (end func())
 

@@ -56,6 +56,15 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/disk.md"
+      - alert: FileLost
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"file_lost\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }}: Would the nodes start again? A file that a running node needs was deleted, moved or replaced."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/disk.md#a-file-is-lost"
       - alert: JournalUnreadable
         expr: "max by (condition, node) (tallyvault_condition{condition=\"journal_unreadable\"}) > 0"
         keep_firing_for: 1m

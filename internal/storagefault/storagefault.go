@@ -26,6 +26,8 @@ type Part string
 
 // The parts.
 const (
+	OpenFile         Part = "open_file"
+	NeededFile       Part = "needed_file"
 	Journal          Part = "journal"
 	TakenSnapshot    Part = "taken_snapshot"
 	StoredSnapshot   Part = "stored_snapshot"
@@ -43,7 +45,8 @@ const (
 // Parts returns all parts.
 func Parts() []Part {
 	return []Part{
-		Journal, TakenSnapshot, StoredSnapshot, ReceivedSnapshot, Statements, Books, Inbox, Certificate, Evidence, Witnessing, Notes, DiskSpace,
+		OpenFile, NeededFile, Journal, TakenSnapshot, StoredSnapshot, ReceivedSnapshot,
+		Statements, Books, Inbox, Certificate, Evidence, Witnessing, Notes, DiskSpace,
 	}
 }
 

@@ -17,13 +17,15 @@ const AuditDelay = 5 * time.Minute
 
 // failures has the words for the fault of each part. They follow "cannot" or "could not".
 var failures = map[storagefault.Part]string{
+	storagefault.OpenFile:         "find a file to which it writes acknowledged commands",
+	storagefault.NeededFile:       "find a file that its next start needs",
 	storagefault.Journal:          "read a part of its journal",
 	storagefault.TakenSnapshot:    "write a snapshot, or remove an old one",
 	storagefault.StoredSnapshot:   "read its newest snapshot",
 	storagefault.ReceivedSnapshot: "store the leader's snapshot",
 	storagefault.Statements:       "use its index of statements",
 	storagefault.Books:            "save the books of its auditor",
-	storagefault.Inbox:            "save the commands that wait for signatures",
+	storagefault.Inbox:            "read or save the commands that wait for signatures",
 	storagefault.Certificate:      "load or renew its TLS certificate",
 	storagefault.Evidence:         "save evidence against another node",
 	storagefault.Witnessing:       "save a file about witnessed checkpoints",
@@ -33,6 +35,10 @@ var failures = map[storagefault.Part]string{
 
 // plainCause matches the words of an operating system. A peer may send anything.
 var plainCause = regexp.MustCompile(`^[A-Za-z0-9 /'-]{1,60}$`)
+
+func ofLostFiles(p storagefault.Part) bool {
+	return p == storagefault.OpenFile || p == storagefault.NeededFile
+}
 
 func ofJournal(p storagefault.Part) bool { return p == storagefault.Journal }
 
@@ -92,18 +98,27 @@ func (s *Sight) troubledNodes(advice string, find func(node string, status clust
 
 const seeLog = "Its log has the details."
 
+func (s *Sight) lostFiles() []Finding {
+	const advice = "Do not stop or restart it while the file is missing. Its log names the file."
+	return s.troubledNodes(advice, func(node string, status cluster.Status) trouble { return faultsOf(node, status, ofLostFiles) })
+}
+
 func (s *Sight) unreadableJournals() []Finding {
 	return s.troubledNodes(seeLog, func(node string, status cluster.Status) trouble { return faultsOf(node, status, ofJournal) })
 }
 
 func (s *Sight) storageErrors() []Finding {
-	other := func(p storagefault.Part) bool { return !ofJournal(p) && !ofSnapshots(p) }
+	other := func(p storagefault.Part) bool { return !ofLostFiles(p) && !ofJournal(p) && !ofSnapshots(p) }
 	return s.troubledNodes(seeLog, func(node string, status cluster.Status) trouble { return faultsOf(node, status, other) })
 }
 
 func (s *Sight) failingSnapshots() []Finding {
 	return s.troubledNodes(seeLog, func(node string, status cluster.Status) trouble {
 		t := faultsOf(node, status, ofSnapshots)
+		if status.SnapshotOffered > 0 {
+			t.add(0, "The leader offers %s a snapshot of %s bytes or more, but its free disk space allows only %s.",
+				node, phrase.Number(status.SnapshotOffered), phrase.Number(status.SnapshotRoom))
+		}
 		if overdue := status.SnapshotOverdueMs; overdue > 0 {
 			t.add(overdue, "A snapshot of %s has been due for %s, and its Raft log has grown by %s entries.",
 				node, phrase.Rounded(overdue), phrase.Number(status.SnapshotLag))

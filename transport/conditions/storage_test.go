@@ -33,6 +33,9 @@ func TestStorageOfAPeer(t *testing.T) {
 		status              cluster.Status
 		condition, sentence string
 	}{
+		{withFault(storagefault.Fault{Part: storagefault.OpenFile}), "file_lost", "acknowledged commands. Do not stop or restart it"},
+		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "its next start needs"},
+		{cluster.Status{SnapshotOffered: 9_000, SnapshotRoom: 2_000}, "snapshot_failing", "a snapshot of 9,000 bytes or more, but its free disk space allows only 2,000"},
 		{withFault(storagefault.Fault{Part: storagefault.Journal}), "journal_unreadable", "node-b cannot read a part of its journal. Its log"},
 		{withFault(storagefault.Fault{Part: storagefault.Inbox, Cause: "input/output error"}), "storage_error", "signatures: input/output error."},
 		{withFault(storagefault.Fault{Part: storagefault.Statements, Over: true}), "storage_error", "could not use its index of statements. That works again."},

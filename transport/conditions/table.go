@@ -31,6 +31,7 @@ var table = slices.Concat([]Row{
 	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", waiting.PayerAndAdmins, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).emptyPayers, walk},
 	{"treasury_stalled", api.Critical, "Is the treasury stuck?", "more than 100 payments are overdue for three epochs", admins, "tallyvault treasury list --status timelocked", "treasury.md#it-is-stuck", (*Sight).stalledTreasury, quick},
 	{"disk_full", api.Critical, "Can the nodes write?", "less than 5 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).fullDisk, quick},
+	{"file_lost", api.Critical, "Would the nodes start again?", "a file that a running node needs was deleted, moved or replaced", operator, doctorCommand, "disk.md#a-file-is-lost", (*Sight).lostFiles, quick},
 	{"journal_unreadable", api.Critical, "Can the nodes read their journals?", "a read of the journal met damage or was refused, and still fails", operator, doctorCommand, "disk.md#the-journal-cannot-be-read", (*Sight).unreadableJournals, quick},
 	{cluster.AlarmHostile, api.Critical, "Which member misbehaves?", "a node got a message for Raft that no honest program sends", operators, statusCommand, "alarms.md#a-hostile-member", (*Sight).hostileMembers, quick},
 	{"witness_contradicts", api.Critical, "Is there only one history?", "an outside witness has cosigned a checkpoint that this node's journal does not have", admins, witnessCommand, "witnesses.md#a-witness-has-another-history", (*Sight).contradictingWitnesses, quick},

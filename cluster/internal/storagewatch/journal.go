@@ -1,6 +1,6 @@
-// Package storagewatch reports the errors of a node's journal and of its snapshots to package storagefault. It
-// observes the stores themselves, so their callers have nothing to report. One of those callers is the Raft library,
-// which only logs such errors.
+// Package storagewatch reports the lost files of a node, and the errors of its journal and of its snapshots, to package
+// storagefault. It observes the stores themselves, so their callers have nothing to report. One of those callers is
+// the Raft library, which only logs such errors.
 package storagewatch
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
-// maxPlaces limits the failed reads that are repeated.
+// maxPlaces limits the failed reads that are repeated, and likewise the lost archived files.
 const maxPlaces = 16
 
 // Reads repeats the failed reads of a journal until they succeed. It keeps them in a file, because a restart does not

@@ -70,10 +70,10 @@ type sink struct {
 	faults *storagefault.Set
 }
 
-// Write implements raft.SnapshotSink.
+// Write implements raft.SnapshotSink. A snapshot that is too long is no fault of the storage.
 func (k *sink) Write(b []byte) (int, error) {
 	n, err := k.SnapshotSink.Write(b)
-	if err != nil {
+	if storagefault.OfFile(err) {
 		k.faults.Report(Receive, err)
 	}
 	return n, err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -86,4 +87,34 @@ func TestBacklog(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFileThatTheNodeRemovesIsNotLost(t *testing.T) {
+	lists := [][]storagefault.File{{{Path: filepath.Join(t.TempDir(), "sealed meanwhile")}}, nil}
+	w := Files{Faults: storagefault.New(slog.New(slog.DiscardHandler))}
+	w.List = func() []storagefault.File {
+		next := lists[0]
+		lists = lists[1:]
+		return next
+	}
+	w.check()
+	if faults := w.Faults.List(); faults != nil {
+		t.Errorf("faults: %+v", faults)
+	}
+}
+
+func TestArchivedFilesAreCheckedInTurn(t *testing.T) {
+	there := filepath.Join(t.TempDir(), "there")
+	if err := os.WriteFile(there, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	files := slices.Repeat([]storagefault.File{{Path: there, Archived: true}}, archivedPerCheck)
+	files[1].Path += ".lost"
+	w := Files{Faults: storagefault.New(slog.New(slog.DiscardHandler)), List: func() []storagefault.File { return files }}
+	for turn, want := range []int{0, 1, 1} {
+		w.check()
+		if len(w.lost) != want || len(w.Faults.List()) != want {
+			t.Errorf("turn %d: lost %v, faults %+v", turn, w.lost, w.Faults.List())
+		}
+	}
 }

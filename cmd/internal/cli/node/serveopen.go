@@ -191,7 +191,7 @@ func (s *nodeProcess) openNode(c *cli.Context) error {
 		return err
 	}
 	node, err := cluster.New(cluster.Config{
-		Dir: s.dir.Path, Genesis: s.genesis, Join: join,
+		Dir: s.dir.Path, StartFiles: s.dir.Files(), Genesis: s.genesis, Join: join,
 		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
 		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Build(), Logger: s.log, Registry: s.registry,
 		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),

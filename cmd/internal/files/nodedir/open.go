@@ -249,3 +249,14 @@ func (d *Dir) member(g *genesis.Signed) error {
 	}
 	return nil
 }
+
+// Files returns the paths of the files that this package reads at a start. Not every node has all of them.
+func (d *Dir) Files() (paths []string) {
+	for _, name := range []string{nodeKey, cosignerKey, sealingKey} {
+		paths = append(paths, filepath.Join(d.Path, keysDir, name))
+	}
+	for _, name := range []string{statementFile, genesisFile, eraFile, joinFile} {
+		paths = append(paths, filepath.Join(d.Path, name))
+	}
+	return paths
+}
