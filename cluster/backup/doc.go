@@ -21,5 +21,5 @@
 //
 // [Verify] computes all hashes from the leaves again, compares the root with the checkpoint, and verifies the
 // signatures of the checkpoint from genesis on. The policy chain must have each change of the committee that the
-// leaves show ([ChainEnd]); a save refuses such a chain too. Verify does not apply the commands; package audit does.
+// leaves show ([ChainEnd]), which a save checks too. Verify does not apply the commands; package audit does.
 package backup
