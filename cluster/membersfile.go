@@ -117,9 +117,9 @@ func (n *Node) restoreMembers() error {
 	if _, err := os.Stat(n.dir.members()); n.fresh || !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	view, err := n.lastAppliedState()
-	if err != nil || view == nil {
-		n.members.lost = err
+	var view *fsm.View
+	view, n.members.lost = n.lastAppliedState()
+	if view == nil {
 		return nil
 	}
 	if _, known := memberNamed(view.Members(), n.self.Name); !known {
@@ -162,8 +162,10 @@ func (n *Node) lastAppliedState() (view *fsm.View, err error) {
 	if err != nil {
 		return nil, err
 	}
-	err = store.replay(func(uint64, uint64) error { return host.failure })
-	return host.view, err
+	if err := store.replay(func(uint64, uint64) error { return host.failure }); err != nil {
+		return nil, err
+	}
+	return host.view, nil
 }
 
 // A committedStateHost keeps the newest state of a replay that is surely committed: that of a snapshot, or of an entry

@@ -213,6 +213,7 @@ func TestDamagedDirectory(t *testing.T) {
 }
 
 // A node under load replaces its snapshots and the files of its journal all the time. The doctor takes none of that for damage.
+// If the files change during each of its attempts, it says that their state is unknown.
 func TestDoctorBesideABusyNode(t *testing.T) {
 	testrun.FullOnly(t)
 	r := newTestbed(t)
@@ -224,7 +225,7 @@ func TestDoctorBesideABusyNode(t *testing.T) {
 	l := newLoad(r, 200)
 	for range 20 {
 		out, _ := rig.Shell{TB: t, Dir: r.dir}.Try("node doctor --dir " + n.Dir)
-		if err := rig.Lacks(out, `Node node-a runs`, `(?m)^ok +directory`, `(?m)^ok +not checked`); err != nil {
+		if err := rig.Lacks(out, `Node node-a runs`, `(?ms)^ok +directory.*^ok +not checked|^warn +directory +unknown`); err != nil {
 			t.Error(err)
 		}
 	}
