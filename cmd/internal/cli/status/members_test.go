@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -58,5 +59,16 @@ func TestAReplacedNodeIsIgnored(t *testing.T) {
 		if !slices.Contains(informed.Members(), m) {
 			t.Errorf("%v is asked", m)
 		}
+	}
+}
+
+func TestANodeThatHasLostAFileIsNoReserve(t *testing.T) {
+	s := committeeStatus{Committee: 3, Alive: 3, CosignersNeeded: 2}
+	if got := s.reserve(); !strings.Contains(got, "1 more node may fail") {
+		t.Errorf("healthy: %s", got)
+	}
+	s.Conditions = []api.Condition{{Condition: fileLost, Object: "node-b"}, {Condition: fileLost, Object: "node-b"}}
+	if got := s.reserve(); got != "uncertain, because node-b may not start again." {
+		t.Errorf("with a lost file: %s", got)
 	}
 }

@@ -76,7 +76,7 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
 		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
 		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
-		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
+		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", s.reserve())
 		for _, j := range s.Joining {
 			fmt.Fprintf(&b, "joining  "+gap+"%s: %s\n", j.Node, j.Progress)
 		}
@@ -182,4 +182,21 @@ func finalityText(s committeeStatus, now time.Time) string {
 		text += "; nothing waits, because the newer leaves only record the time"
 	}
 	return text
+}
+
+// fileLost is the condition of a node that runs, but would not start again.
+const fileLost = "file_lost"
+
+// reserve says how many nodes may fail. One that has lost a file is no reserve.
+func (s committeeStatus) reserve() string {
+	var lost []string
+	for _, c := range s.Conditions {
+		if c.Condition == fileLost && !slices.Contains(lost, c.Object) {
+			lost = append(lost, c.Object)
+		}
+	}
+	if len(lost) > 0 {
+		return "uncertain, because " + strings.Join(lost, " and ") + " may not start again."
+	}
+	return conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded)
 }
