@@ -171,10 +171,7 @@ func (l *lookout) falsifyJournal(i int) {
 	leaf := l.depositMuch()
 	old := l.nodes[i]
 	names := l.namesOf(old, "")
-	l.control("systemctl stop tallyvault", names)
-	falsify(old, "987654321", "987654322")
-	l.control("systemctl start tallyvault", names)
-	l.ready()
+	l.restartFalsified(old)
 	l.raised("books_disagree", old.Name)
 	l.follow("audit.md", "A node's settlements do not match", names)
 	if out, _ := l.shell("tallyvault audit --journal " + old.Dir); !strings.Contains(out, "NOT CLEAN: leaf "+leaf) {
@@ -196,31 +193,49 @@ func (l *lookout) depositMuch() (leaf string) {
 	return deposited.Receipts[0]
 }
 
-// falsify replaces a text of equal length in the receipts of a node's journal, and corrects their checksums.
-func falsify(n *node, old, text string) {
-	n.testbed.t.Helper()
+// restartFalsified restarts a node, and changes the amount in the receipt of depositMuch. The opening would refuse such a
+// leaf among the newest ones, and finds none in an older segment. So the leaf changes after the opening, and before the
+// node's auditor reads the journal again.
+func (l *lookout) restartFalsified(n *node) {
+	l.t.Helper()
+	l.control("systemctl restart tallyvault", l.namesOf(n, ""))
+	l.must("curl --fail --silent --retry 20 --retry-delay 1 --retry-connrefused http://" + n.Ops + "/livez")
 	files, err := filepath.Glob(filepath.Join(n.Dir, "journal/leaves/*.plain"))
-	changed := 0
 	for _, file := range files {
-		leaves, failed := os.ReadFile(file)
-		const header, recordHeader = 24, 8 // see cluster/journal/doc.go
-		number := endian.BigEndian.Uint64(leaves[header-8:])
-		for at := header; at < len(leaves); number++ {
-			end := at + recordHeader + int(endian.BigEndian.Uint32(leaves[at:]))
-			if record := leaves[at+recordHeader : end]; record[0] == fsm.LeafReceipt && bytes.Contains(record, []byte(old)) {
-				copy(record, bytes.ReplaceAll(record, []byte(old), []byte(text)))
-				covered := slices.Concat(endian.BigEndian.AppendUint64(nil, number), leaves[at:at+4], record)
-				endian.BigEndian.PutUint32(leaves[at+4:], crc32.Checksum(covered, crc32.MakeTable(crc32.Castagnoli)))
-				changed++
-			}
-			at = end
+		changed, failed := falsify(file, "987654321", "987654322")
+		n.falsified = n.falsified || changed
+		err = errors.Join(err, failed)
+	}
+	if err != nil || !n.falsified {
+		l.t.Fatalf("the deposit is not in the journal of %s: %v", n.Name, err)
+	}
+	l.ready()
+}
+
+// falsify replaces a text of equal length in the receipts of a segment, and corrects their checksums. The node may append meanwhile.
+func falsify(path, old, text string) (changed bool, err error) {
+	leaves, err := os.ReadFile(path)
+	if err != nil {
+		return false, err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return false, err
+	}
+	const header, recordHeader = 24, 8 // see cluster/journal/doc.go
+	number := endian.BigEndian.Uint64(leaves[header-8:])
+	for at := header; at+recordHeader < len(leaves); number++ {
+		end := min(at+recordHeader+int(endian.BigEndian.Uint32(leaves[at:])), len(leaves))
+		if record := leaves[at+recordHeader : end]; record[0] == fsm.LeafReceipt && bytes.Contains(record, []byte(old)) {
+			copy(record, bytes.ReplaceAll(record, []byte(old), []byte(text)))
+			covered := slices.Concat(endian.BigEndian.AppendUint64(nil, number), leaves[at:at+4], record)
+			endian.BigEndian.PutUint32(leaves[at+4:], crc32.Checksum(covered, crc32.MakeTable(crc32.Castagnoli)))
+			_, failed := file.WriteAt(leaves[at:end], int64(at))
+			changed, err = true, errors.Join(err, failed)
 		}
-		err = errors.Join(err, failed, os.WriteFile(file, leaves, 0o600))
+		at = end
 	}
-	n.falsified = changed > 0
-	if err != nil || changed == 0 {
-		n.testbed.t.Fatalf("no %s in the journal of %s: %v", old, n.Name, err)
-	}
+	return changed, errors.Join(err, file.Close())
 }
 
 // replace puts a new node in the place of an old one.

@@ -194,10 +194,7 @@ func (l *lookout) cheat(i int) {
 
 	l.turns("settlement_audit", readiness.Green)
 	l.turns("replay", readiness.Green, withReplay, only)
-	l.control("systemctl stop tallyvault", l.namesOf(old, ""))
-	falsify(old, "987654321", "987654322")
-	l.control("systemctl start tallyvault", l.namesOf(old, ""))
-	l.ready()
+	l.restartFalsified(old)
 	unbalanced := l.turns("settlement_audit", readiness.Red)
 	l.turns("replay", readiness.Red, withReplay, only)
 	if out, err := l.shell("tallyvault receipt get " + leaf + " --out false.tlog-proof " + only); err == nil {
