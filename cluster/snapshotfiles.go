@@ -183,8 +183,8 @@ func (s *snapshotFiles) removeOld() error {
 	return nil
 }
 
-// names returns the names of the finished snapshots, the newest first. A directory with another name is an error,
-// because it may be the newest snapshot.
+// names returns the names of the finished snapshots, the newest first. A directory with another name is an error
+// unless it is empty, because it may be the newest snapshot.
 func (s *snapshotFiles) names() ([]snapshotName, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -197,6 +197,9 @@ func (s *snapshotFiles) names() ([]snapshotName, error) {
 		case ok:
 			names = append(names, name)
 		case entry.IsDir() && !strings.HasSuffix(entry.Name(), unfinishedTrail):
+			if files, err := os.ReadDir(s.path(entry.Name())); err == nil && len(files) == 0 {
+				continue
+			}
 			return nil, &DamagedSnapshotError{s.path(entry.Name()), errors.New("its name is not that of a snapshot")}
 		}
 	}

@@ -117,3 +117,14 @@ func TestOlderSnapshotNeverReplacesTheNewest(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyDirectoryIsNoSnapshot(t *testing.T) {
+	raftDir := t.TempDir()
+	writeSnapshots(t, raftDir, 9, 10)
+	mustSucceed(t, os.Mkdir(filepath.Join(raftDir, snapshotDir, "spare"), 0o700))
+	s, err := openSnapshotFiles(raftDir)
+	mustSucceed(t, err)
+	if kept, err := s.List(); err != nil || len(kept) != 1 || kept[0].Index != 10 {
+		t.Errorf("offered: %v, %v", kept, err)
+	}
+}
