@@ -164,3 +164,31 @@ func TestNamed(t *testing.T) {
 		t.Errorf("%+v", u)
 	}
 }
+
+func TestWrongTypeOfFile(t *testing.T) {
+	link := func(target string) func(string) error {
+		return func(path string) error { return os.Symlink(target, path) }
+	}
+	for _, c := range []struct {
+		name   string
+		create func(path string) error
+		want   error
+	}{
+		{"refused", func(path string) error { return os.WriteFile(path, nil, 0o700) }, errNoDirectory},
+		{"statements.db", func(path string) error { return os.Mkdir(path, 0o700) }, errNoFile},
+		{"statements.db", link("../absent/index.db"), errBrokenLink},
+		{"statements.db", link("../index.db"), nil},
+	} {
+		dir := filepath.Join(t.TempDir(), "node")
+		if err := errors.Join(os.Mkdir(dir, 0o700), c.create(filepath.Join(dir, c.name))); err != nil {
+			t.Fatal(err)
+		}
+		_, problems, err := Check(Current(), dir)
+		for _, p := range problems {
+			err = errors.Join(err, p)
+		}
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,7 +19,9 @@ var (
 		"signatures.json", "backup.json", "witnessed",
 	}
 	writtenDirs  = []string{".", "evidence", "refused"}
-	writtenTrees = []string{"raft", "journal", "statements.db"}
+	writtenTrees = []string{"raft", "journal"}
+	// The node creates these if they are missing, and writes them in place.
+	writtenFiles = []string{"statements.db"}
 )
 
 // Rights to a directory: to list it, to change it, and to use the files in it.
@@ -69,6 +72,41 @@ func (c *check) node() {
 	for _, name := range writtenTrees {
 		c.tree(filepath.Join(c.dir, name), canRead|canWrite|canEnter, os.O_RDWR)
 	}
+	for _, name := range writtenFiles {
+		c.writtenFile(filepath.Join(c.dir, name))
+	}
+}
+
+// writtenFile checks that the node can write a file or create it. It may be a symbolic link to another disk.
+func (c *check) writtenFile(path string) {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		c.linkTarget(path)
+	case err != nil:
+		c.report(path, err, c.dir)
+	case info.Mode().IsRegular():
+		c.file(path, os.O_RDWR, c.dir)
+	default:
+		c.report(path, errNoFile, c.dir)
+	}
+}
+
+// linkTarget checks that the node can create the missing file to which a symbolic link leads.
+func (c *check) linkTarget(path string) {
+	target, err := os.Readlink(path)
+	if err != nil {
+		return // it is no link
+	}
+	parent, _ := filepath.Split(target)
+	if !filepath.IsAbs(target) {
+		parent = filepath.Dir(path) + "/" + parent // Join would resolve ".." without following links
+	}
+	if _, err := os.Stat(parent); err != nil {
+		c.report(path, fmt.Errorf("%w: %s", errBrokenLink, target), c.dir)
+		return
+	}
+	c.directory(parent, canWrite|canEnter)
 }
 
 // tree checks a file, or a directory with everything in it. The top may be a symbolic link to
@@ -94,6 +132,9 @@ func (c *check) tree(path string, rights uint32, flag int) {
 // directory reports whether the user has these rights to a directory.
 func (c *check) directory(path string, rights uint32) bool {
 	err := hasRights(path, rights)
+	if info, missing := os.Stat(path); missing == nil && !info.IsDir() {
+		err = errNoDirectory
+	}
 	c.files++
 	c.report(path, err, c.dir)
 	return err == nil

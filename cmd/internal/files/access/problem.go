@@ -10,6 +10,13 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
+// Causes of a problem that no permission mends.
+var (
+	errNoDirectory = errors.New("it is not a directory")
+	errNoFile      = errors.New("it is not a regular file")
+	errBrokenLink  = errors.New("it is a link into a missing directory")
+)
+
 // A Problem is a file or directory that the user of a node cannot use.
 type Problem struct {
 	Path  string
@@ -36,6 +43,12 @@ func newProblem(user User, path string, err error, dir string) *Problem {
 		p.Seen += fmt.Sprintf(" (it belongs to %s and has mode %04o)", ownerOf(info), info.Mode().Perm())
 	}
 	switch {
+	case errors.Is(err, errNoDirectory):
+		p.Do = "The node needs a directory at this path. If the file is there by mistake, move it away"
+	case errors.Is(err, errNoFile):
+		p.Do = "Move it away, and the node makes the file again"
+	case errors.Is(err, errBrokenLink):
+		p.Do = "Mount the disk to which it leads. If that is gone, remove the link, and the node makes the file again"
 	case errors.Is(err, syscall.EROFS):
 		p.Do = "Its file system is read-only: look for disk errors in the kernel's messages, then mount it for writing"
 	case !errors.Is(err, fs.ErrPermission):
