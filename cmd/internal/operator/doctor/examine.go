@@ -129,8 +129,17 @@ func (e *examination) heard(ctx context.Context) {
 	case reached:
 		e.ok("peer port", "the others reach the node, although this machine cannot reach it at %s", address)
 	default:
-		e.bad(Fail, "peer port", "start the node with a --peer-listen that fits, or "+movedAdvice(e.self.Name), "the node runs, but does not answer the others at %s, where they expect it: %s", address, why(err, address))
+		e.bad(Fail, "peer port", silentAdvice(err, "start the node with a --peer-listen that fits, or "+movedAdvice(e.self.Name)),
+			"the node runs, but does not answer the others at %s, where they expect it: %s", address, why(err, address))
 	}
+}
+
+// silentAdvice is the next step for a running node that has not answered. After a timeout, its process may hang.
+func silentAdvice(err error, otherwise string) string {
+	if failed, ok := errors.AsType[net.Error](err); !ok || !failed.Timeout() {
+		return otherwise
+	}
+	return "the process may hang or be paused: read its log, and its state in ps (T is paused, D waits for a disk). If it works: " + otherwise
 }
 
 // movedAdvice is the next step for a node that listens at another address than the others

@@ -34,7 +34,7 @@ func (e *examination) own(ctx context.Context, sockets []Socket) {
 	case answers:
 		e.ok("api port", "%s answers as %s", address, e.self.Name)
 	default:
-		e.bad(Fail, "api port", movedAdvice(e.self.Name)+"; clients can use --api",
+		e.bad(Fail, "api port", silentAdvice(err, movedAdvice(e.self.Name)+"; clients can use --api"),
 			"the node is running, but does not answer at %s, where clients expect it", address)
 	}
 	if isMember {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cluster/logstore"
@@ -93,5 +94,14 @@ func TestChangingErrorsAreUnknown(t *testing.T) {
 	r.failure(o)
 	if seen := r.Findings[0].Seen; r.Worst() != Warn || !strings.HasPrefix(seen, "unknown") || !strings.Contains(seen, "file 4 is gone") {
 		t.Errorf("%+v", r.Findings)
+	}
+}
+
+func TestTimeoutSuggestsAHungProcess(t *testing.T) {
+	for cause, hangs := range map[error]bool{context.DeadlineExceeded: true, os.ErrDeadlineExceeded: true, syscall.ECONNREFUSED: false} {
+		advice := silentAdvice(fmt.Errorf("connect: %w", cause), "check the address")
+		if strings.Contains(advice, "may hang") != hangs || !strings.HasSuffix(advice, "check the address") {
+			t.Errorf("%v: %s", cause, advice)
+		}
 	}
 }
