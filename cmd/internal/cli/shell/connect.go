@@ -2,13 +2,14 @@ package shell
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/time/rate"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -80,10 +81,19 @@ func viaError(c *cli.Context) error {
 const noMemberEvery = 10 * time.Minute
 
 // WhenNoMember returns a function for [client.Config].OnNoMember, for commands that go on without any node. It passes
-// the reason to tell, and does not repeat it soon.
+// the reason to tell, and does not repeat one with the same next step soon.
 func WhenNoMember(tell func(reason error)) func(error) {
-	seldom := &rate.Sometimes{Interval: noMemberEvery}
-	return func(reason error) { seldom.Do(func() { tell(reason) }) }
+	var mu sync.Mutex
+	told := map[string]time.Time{}
+	return func(reason error) {
+		_, next := words.Cause(reason)
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(told[next]) >= noMemberEvery {
+			told[next] = time.Now()
+			tell(reason)
+		}
+	}
 }
 
 // Online is the work of a command that has connected to the cluster.

@@ -21,6 +21,16 @@ func printNoMember(c *cli.Context) func(error) {
 	})
 }
 
+// whyNoMember returns the reason to tell. The client that looks for members does not see the answers of the others.
+func (p *statusPoller) whyNoMember(reason error) error {
+	for _, n := range p.nodes {
+		if n.oldSeats {
+			return &client.NoMemberError{Err: &client.NodeError{URL: n.URL, Err: client.ErrOldSeats}}
+		}
+	}
+	return reason
+}
+
 // askMembers queries the members of the committee, as far as any answer has proven them. If none responds, it looks for
 // a newer policy chain, as other commands do. Nodes that have left stay in the list, but nothing that they say counts.
 func (p *statusPoller) askMembers(ctx context.Context, within time.Duration) {

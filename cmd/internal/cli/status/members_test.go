@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -70,5 +72,22 @@ func TestANodeThatHasLostAFileIsNoReserve(t *testing.T) {
 	s.Conditions = []api.Condition{{Condition: fileLost, Object: "node-b"}, {Condition: fileLost, Object: "node-b"}}
 	if got := s.reserve(); got != "uncertain, because node-b may not start again." {
 		t.Errorf("with a lost file: %s", got)
+	}
+}
+
+// An outage comes before each recovery. Its notice must not hide the later one, which has another remedy.
+func TestARefusedEraIsToldAfterTheOutage(t *testing.T) {
+	var steps []string
+	tell := shell.WhenNoMember(func(reason error) {
+		_, next := words.Cause(reason)
+		steps = append(steps, next)
+	})
+	row := &nodeStatus{URL: "https://north.example"}
+	p := &statusPoller{nodes: []*nodeStatus{row}}
+	for _, row.oldSeats = range []bool{false, false, true, true, false} {
+		tell(p.whyNoMember(&client.NoMemberError{Err: client.ErrUnavailable}))
+	}
+	if len(steps) != 2 || !strings.Contains(steps[0], "--via") || !strings.Contains(steps[1], "--era FILE") {
+		t.Errorf("%q", steps)
 	}
 }

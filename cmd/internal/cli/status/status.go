@@ -70,6 +70,7 @@ type nodeStatus struct {
 	refused   *client.Refused // the node answered, but refused the key
 
 	unproven string // the name that the server states, if no policy chain proves a member with it
+	oldSeats bool   // the server is of a new era that leaves out a known change of the committee
 	joining  bool   // a node joins at this address
 }
 
@@ -196,7 +197,8 @@ func (n *nodeStatus) query(ctx context.Context) {
 	var committee api.Nodes
 	proven, err := n.node.GetFrom(ctx, string(api.GetNodes), nil, &committee)
 	n.responded = proven != ""
-	if unknown, ok := errors.AsType[*api.UnknownNodeError](err); ok {
+	n.oldSeats = errors.Is(err, client.ErrOldSeats)
+	if unknown, ok := errors.AsType[*api.UnknownNodeError](err); ok && !n.oldSeats {
 		n.unproven = unknown.Node
 		n.Error = unprovenError(unknown.Node)
 		return
@@ -269,7 +271,9 @@ func newPoller(c *cli.Context) (*statusPoller, error) {
 	}
 	p := &statusPoller{c: c, key: key, nodes: nodes}
 	if !c.IsSet("api") {
-		p.committee, err = shell.DialWith(c, client.Config{OnNoMember: printNoMember(c)}, nil)
+		tell := printNoMember(c)
+		onNoMember := func(reason error) { tell(p.whyNoMember(reason)) }
+		p.committee, err = shell.DialWith(c, client.Config{OnNoMember: onNoMember}, nil)
 	}
 	return p, err
 }
