@@ -84,7 +84,10 @@ func Inspect(path, owner string) (replaced, err error) {
 	if err := CheckVersion(path); err != nil {
 		return nil, err
 	}
-	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+	switch info, err := os.Stat(path); {
+	case err == nil && info.IsDir(): // bbolt would call it damaged
+		return nil, fmt.Errorf("open the index of statements: %w", &fs.PathError{Op: "open", Path: path, Err: syscall.EISDIR})
+	case errors.Is(err, fs.ErrNotExist), err == nil && info.Size() == 0:
 		return nil, nil
 	}
 	x := &Index{path: path, owner: owner}

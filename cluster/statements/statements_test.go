@@ -370,3 +370,11 @@ func TestMeter(t *testing.T) {
 		t.Errorf("days %q, want %q", days, want)
 	}
 }
+
+func TestADirectoryIsNoDamagedIndex(t *testing.T) {
+	dir := t.TempDir()
+	replaced, predicted := Inspect(dir, owner)
+	if _, _, err := Open(dir, owner); replaced != nil || err == nil || fmt.Sprint(predicted) != err.Error() {
+		t.Errorf("Inspect returns %v and %v, but Open %v", replaced, predicted, err)
+	}
+}
