@@ -206,6 +206,9 @@ func (c *Client) FindMembers(ctx context.Context) {
 	}
 }
 
+// errNothingNew is the reason for a valid chain that is of no help. A chain without changes is valid for every genesis.
+var errNothingNew = errors.New("it proves no newer committee, so it may belong to another cluster or be out of date")
+
 // learnFromAny requests the chain at all addresses, until one has proven a change. It keeps the reasons of the
 // failures for the addresses in Config.Via.
 func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
@@ -220,10 +223,12 @@ func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
 			if err == nil {
 				err = c.committee.learn(limited, chain)
 			}
-			failures[i] = err
 			if c.committee.known() != before {
 				cancel()
+			} else if err == nil {
+				err = errNothingNew
 			}
+			failures[i] = err
 		})
 	}
 	calls.Wait()

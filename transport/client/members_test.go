@@ -2,9 +2,11 @@ package client_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -65,6 +67,23 @@ func TestOnlyAFollowingClientAsksForAnAddress(t *testing.T) {
 	silent.Store(false)
 	if _, err := c.Status(t.Context()); err != nil {
 		t.Errorf("after the nodes came back: %v", err)
+	}
+}
+
+func TestAViaOfAnotherClusterIsNamed(t *testing.T) {
+	g, _ := foundedWith(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, "node-a", "node-b", "node-c")
+	stranger := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(api.PolicyChain{Chain: "tallyvault-policy-chain v1\n"})
+	}))
+	defer stranger.Close()
+	c, err := client.Dial(client.Config{Genesis: g, Via: []string{stranger.URL}, NoRetry: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	_, err = c.Status(t.Context())
+	if text := fmt.Sprint(err); !strings.Contains(text, stranger.URL) || !strings.Contains(text, "another cluster") {
+		t.Error(text)
 	}
 }
 
