@@ -69,7 +69,7 @@ func committeeWithPast(t *testing.T, config *client.Config) *client.Client {
 
 // without returns a client of the first node, behind a proxy that does not know a route.
 func without(t *testing.T, config client.Config, route string) *client.Client {
-	target, err := url.Parse(config.URLs[0])
+	target, err := url.Parse(config.Genesis.Nodes[0].APIAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
