@@ -25,6 +25,9 @@ func (s *story) commandLog(t *testing.T) {
 	lines := make(logLines, 100)
 	log := slog.New(slog.NewTextHandler(lines, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	u := s.another(t, transport.Config{Logger: log}, nil).url
+	for len(lines) > 0 {
+		<-lines // about the opening
+	}
 	for _, c := range []struct {
 		command any
 		first   string
