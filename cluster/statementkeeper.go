@@ -182,7 +182,7 @@ func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end
 
 // Statements calls read with the index of statements, which then covers at least the log entry of that
 // number. The index runs at full speed meanwhile. If it is far behind, or a short time is not enough, Statements
-// returns an [Unavailable] with the progress, or with the reason why there is none.
+// returns an [Unavailable] with the progress, or with the reason why there is none. For entry 0 it never waits.
 func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statements.Reader) error) error {
 	k := n.statements
 	limit := time.After(statementsWait)
@@ -202,7 +202,7 @@ func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statemen
 		}
 		offer(k.wanted, struct{}{})
 		size := n.View().TreeSize()
-		if size > at.Leaves+statementsBatch {
+		if entry == 0 || size > at.Leaves+statementsBatch {
 			return k.behind(at, size)
 		}
 		select {

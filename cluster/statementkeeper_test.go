@@ -218,10 +218,14 @@ func TestEmptyIndexIsNotDamaged(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
 	synctest.Test(t, func(t *testing.T) {
 		n := &Node{replica: h.r, statements: newStatementKeeper(t, h.r)}
+		began := time.Now()
 		err := n.Statements(t.Context(), 0, func(r *statements.Reader) error {
 			_, err := r.Began(0, 0)
 			return err
 		})
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("it has waited for %s, and the checks of conditions would pause 50 times as long", waited)
+		}
 		if _, late := errors.AsType[*Unavailable](err); !late || len(n.statements.damage) > 0 {
 			t.Errorf("%d reports of damage: %v", len(n.statements.damage), err)
 		}
