@@ -100,7 +100,7 @@ func (r *feedRun) repeat(ctx context.Context) error {
 		_, fatal := errors.AsType[fatalError](err)
 		switch {
 		case ctx.Err() != nil:
-			return nil
+			return nil //nolint:nilerr // the caller has ended ctx
 		case fatal, refusals == maxRefusals:
 			return err
 		case r.at.Next != before:
@@ -109,7 +109,7 @@ func (r *feedRun) repeat(ctx context.Context) error {
 		pause := min(pauseAfter(err, firstPause, failures), longestNodePause)
 		r.Failed(err, pause)
 		if wait.Sleep(ctx, pause) != nil {
-			return nil
+			return nil //nolint:nilerr // the caller has ended ctx
 		}
 	}
 }
