@@ -30,8 +30,8 @@ machine, under the same name and role as before. Compare the key id with the own
 you sign. Every signer sees all keys of the owner and their rights, before and after.
 
 --replaces ends the old key with the same command, and the new one gets its rights. A key that
-follows the owner's last keys gets their rights, if all her keys have had the same. Otherwise an
-owner who has ever had a gateway's key needs --gateway or --all-rights, and any other gets all
+follows the owner's last keys gets their rights, if all her keys have had the same. Otherwise it
+needs --gateway or --all-rights once a gateway's key of hers has ended. Any other key gets all
 rights of the role. A device that only sends readings should get its key with --gateway.
 
    tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
@@ -160,12 +160,19 @@ func (r *registration) continueRights(c *cli.Context, ring review.Keyring) error
 	case same && !ring.HasLastingKey():
 		r.inherit(c, common, "the last keys of "+r.file.Principal)
 		return nil
+	case !slices.ContainsFunc(ring.Keys, isLimitedAndEnds):
+		return nil // it follows no limited key, so it is a further one; each signer gets a caution
 	}
 	err := fmt.Errorf("%w: %s has had a key with only these: %s", errOpenRights, r.file.Principal, review.RightsText(common))
 	if r.file.Role != genesis.RoleProvider {
 		return shell.WithAdvice(err, "Nothing was signed. Add --all-rights, or name the key that ends with --replaces.")
 	}
 	return shell.WithAdvice(err, "Nothing was signed. Add --gateway for a key that only sends readings, or --all-rights for one that can also withdraw money.")
+}
+
+// isLimitedAndEnds reports whether a key lacks rights of its role, and has ended or will end.
+func isLimitedAndEnds(k fsm.Key) bool {
+	return k.Until != fsm.NoEnd && len(k.Scopes) < len(fsm.RoleScopes(k.Role))
 }
 
 // checkFirstKey finds out whether the first key of a file is registered already. It vouches for the key on paper, so it
