@@ -24,6 +24,10 @@ var layers = [][]layer{
 	{{path: "internal/dryrun", what: "openings that change no file"}},
 	{{path: "internal/testdisk", what: "the free space that tests give the program"}},
 	{{path: "internal/loopback", what: "the addresses of local servers"}},
+	{
+		{path: "internal/transfer", what: "the time limits of transfers"},
+		{path: "internal/slowlink", what: "links with delay, for the benchmark and tests"},
+	},
 	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
 	{{path: "internal/testrun/...", what: "tools of tests"}},
 	{
