@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/slowlink"
 )
 
 // A simNet is a network in memory. Everything above it is our own code under test: the
@@ -35,6 +37,8 @@ const simDelay = 2 * time.Millisecond
 type simLink struct {
 	down  bool
 	delay time.Duration
+	slow  *slowlink.Link // carries new connections, and replaces the delay; see simlinks_test.go
+	up    bool           // this direction is the slow link's Up
 }
 
 func newSimNet(nodes int) *simNet {
@@ -66,6 +70,9 @@ func (n *simNet) delay(from, to int) (time.Duration, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.links[from][to]
+	if l.slow != nil || from == to {
+		l.delay = 0
+	}
 	return l.delay, !l.down && !n.off[from] && !n.off[to]
 }
 
@@ -144,7 +151,7 @@ func (n *simNet) dial(ctx context.Context, from, to int) (net.Conn, error) {
 			if late := forth + back; late > 0 && !pause(ctx, late) {
 				return nil, ctx.Err()
 			}
-			return n.connect(from, to)
+			return n.connectThroughLink(ctx, from, to)
 		}
 		select {
 		case <-ctx.Done():
@@ -161,11 +168,7 @@ func (n *simNet) connect(from, to int) (net.Conn, error) {
 	if l == nil {
 		return nil, syscall.ECONNREFUSED
 	}
-	a, b := &simPipe{net: n, from: from, to: to}, &simPipe{net: n, from: to, to: from}
-	here, there := &simConn{local: from, remote: to, in: b, out: a}, &simConn{local: to, remote: from, in: a, out: b}
-	n.mu.Lock()
-	n.conns[here], n.conns[there] = struct{}{}, struct{}{}
-	n.mu.Unlock()
+	here, there := n.pair(from, to)
 	select {
 	case l.conns <- there:
 		return here, nil
@@ -173,6 +176,16 @@ func (n *simNet) connect(from, to int) (net.Conn, error) {
 		here.reset()
 		return nil, syscall.ECONNREFUSED
 	}
+}
+
+// pair returns the two ends of a new connection.
+func (n *simNet) pair(from, to int) (here, there *simConn) {
+	a, b := &simPipe{net: n, from: from, to: to}, &simPipe{net: n, from: to, to: from}
+	here, there = &simConn{local: from, remote: to, in: b, out: a}, &simConn{local: to, remote: from, in: a, out: b}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.conns[here], n.conns[there] = struct{}{}, struct{}{}
+	return here, there
 }
 
 type simListener struct {
