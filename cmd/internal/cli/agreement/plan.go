@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -64,7 +65,7 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
+		ctx, cancel := transfer.WithTimeout(c.Context, signing.Patience(c))
 		defer cancel()
 		node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !signing.ModeOf(c).Addressed()})
 		if err != nil {
@@ -77,7 +78,7 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 			}
 			shell.PrintMessage(c, "warning: the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.\n", words.Reason(err))
 		}
-		ctx, cancel = context.WithTimeout(c.Context, c.Duration("timeout"))
+		ctx, cancel = shell.TimeLimit(c.Context, c)
 		defer cancel()
 		if err := errors.Join(fill(ctx, p), p.refusal()); err != nil {
 			return shell.WithAdvice(err, "Nothing was signed.")

@@ -59,7 +59,7 @@ func connected(work func(*run) error) cli.ActionFunc {
 }
 
 func (r *run) step() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.c.Context, r.c.Duration("timeout"))
+	return shell.TimeLimit(r.c.Context, r.c)
 }
 
 func read[T any](r *run, route api.Route[T], query url.Values) (T, error) {

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -159,7 +160,7 @@ type importPlan struct {
 
 // planImport reads the meters' state from the cluster and decides which readings to send.
 func planImport(ctx context.Context, c *cli.Context, node *client.Client, file intervals.File, named []NamedSeries) (importPlan, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(ctx, c)
 	defer cancel()
 	d := importPlan{imported: newImported(file, named)}
 	market, known, err := intake.Market(ctx, node, c.String("market"))
@@ -237,7 +238,7 @@ func (d importPlan) send(ctx context.Context, c *cli.Context, node *client.Clien
 		Refusals: result.Refusals, Unsent: result.Unsent,
 	}
 	if c.Bool("wait-final") && result.Accepted > 0 && ended == nil {
-		waiting, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
+		waiting, cancel := shell.TimeLimit(ctx, c)
 		defer cancel()
 		outcome, err := node.AwaitFinal(waiting, result.Last)
 		d.sent.Final, ended = outcome.Final, err
@@ -267,7 +268,7 @@ func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *clie
 		return nil
 	}
 	patience := min(verdictPatience, c.Duration("room"))
-	ctx, cancel := context.WithTimeout(ctx, patience+c.Duration("timeout"))
+	ctx, cancel := transfer.WithTimeout(ctx, patience+c.Duration("timeout"))
 	defer cancel()
 	v, err := intake.AwaitVerdict(ctx, node, d.market.Market, spans, patience)
 	if err != nil {

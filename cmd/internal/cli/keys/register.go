@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -103,7 +104,7 @@ func (r *registration) planFurtherKey(c *cli.Context) error {
 		return nil //nolint:nilerr // the review reports it
 	}
 	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
+	ctx, cancel := transfer.WithTimeout(c.Context, signing.Patience(c))
 	defer cancel()
 	if err := r.readTerms(ctx, c, node); keysign.Failed(err) || isRefusal(err) {
 		return err

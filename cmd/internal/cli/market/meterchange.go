@@ -2,7 +2,6 @@ package market
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"time"
 
@@ -29,7 +28,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 	s.market = func(id string) (m api.Market, err error) {
 		m, asked := markets[id]
 		if !asked {
-			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+			ctx, cancel := shell.TimeLimit(c.Context, c)
 			defer cancel()
 			m, _, err = intake.Market(ctx, node, id)
 		}
@@ -45,7 +44,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 
 // readMetersNamed reads the meters that exist among some ids.
 func readMetersNamed(c *cli.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	return intake.Meters(ctx, node, ids)
 }

@@ -135,7 +135,7 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 
 // postedChanges returns the changes of meters that wait for approval.
 func postedChanges(c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	rows := map[string]fsm.MeterChange{}
 	for _, b := range posted[fsm.SetMeters](ctx, c, node) {

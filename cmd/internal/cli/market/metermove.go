@@ -1,7 +1,6 @@
 package market
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -129,7 +128,7 @@ func awaitClosed(c *cli.Context, node *client.Client, l meterList, moves []move)
 
 // checkSuccessors finds out before the retirement whether the parties exist. It warns of what would stop or change payments.
 func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	keys, err := client.ReadAll(ctx, node, api.GetKeys, nil)
 	if err != nil {

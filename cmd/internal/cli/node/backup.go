@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -167,7 +166,7 @@ func openBackupSource(c *cli.Context, g *genesis.Signed) (source backup.Source, 
 		return nil, nil, nil, err
 	}
 	report = func() error {
-		ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+		ctx, cancel := shell.TimeLimit(c.Context, c)
 		defer cancel()
 		return node.ReportBackup(ctx)
 	}

@@ -69,7 +69,7 @@ func followChain(c *cli.Context, g *genesis.Signed) (*genesis.Signed, error) {
 		return nil, err
 	}
 	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	chain, err := client.Read(ctx, node, api.GetPolicy, nil)
 	if err != nil {

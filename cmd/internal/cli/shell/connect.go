@@ -119,7 +119,7 @@ func Anonymously(work Online) cli.ActionFunc {
 			return err
 		}
 		defer node.Close()
-		ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+		ctx, cancel := TimeLimit(c.Context, c)
 		defer cancel()
 		return work(ctx, c, node)
 	}
@@ -132,13 +132,13 @@ func Connect(c *cli.Context) (ctx context.Context, api *client.Client, done func
 }
 
 func ConnectTo(c *cli.Context, urls []string) (ctx context.Context, api *client.Client, done func(), err error) {
-	limit := newTimeLimit(c)
+	limit := &connectedLimit{c: c}
 	config := client.Config{URLs: urls, Stuck: whenStuck(c, urls), OnIndexing: limit.indexing, OnAnswer: limit.answered}
 	if api, err = DialReader(c, config); err != nil {
 		return nil, nil, nil, err
 	}
-	limit.start()
-	return limit, api, func() { limit.end(context.Canceled); api.Close() }, nil
+	running := limit.start()
+	return running, api, func() { running.End(); api.Close() }, nil
 }
 
 // DialReader returns a client with the key in --key, or the saved one.

@@ -90,7 +90,7 @@ func ClusterFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: the committee's current nodes)"},
 		&cli.StringSliceFlag{Name: "via", Usage: "`URL` of a current node, at which to learn the committee if all known nodes were replaced"},
 		GenesisFlag(", to verify the nodes' certificates (default: the certificate authorities of this system)"),
-		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time; a command that only reads, after so long without an answer"},
+		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time, which does not pass while data moves"},
 		PassphraseFlag(),
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -153,7 +154,7 @@ func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
 		return d
 	}
 	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, TimeToCompare)
+	ctx, cancel := transfer.WithTimeout(c.Context, TimeToCompare)
 	defer cancel()
 	d.Money, _ = ClusterMoney(ctx, c, node)
 	return d

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -83,7 +84,7 @@ func lazyScopes(ctx context.Context, of client.Config, key envelope.KeyID) func(
 			return nil, err
 		}
 		defer node.Close()
-		ctx, cancel := context.WithTimeout(ctx, scopesWithin)
+		ctx, cancel := transfer.WithTimeout(ctx, scopesWithin)
 		defer cancel()
 		registered, err := KeyNamed(ctx, node, key.String())
 		return registered.Scopes, err

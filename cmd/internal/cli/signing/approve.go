@@ -173,7 +173,7 @@ func commandDecline(c *cli.Context) error {
 			return err
 		}
 		for _, p := range named {
-			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+			ctx, cancel := shell.TimeLimit(c.Context, c)
 			failed, err := nodes.Decline(ctx, p, c.String("reason"))
 			if cancel(); client.IsCode(err, string(fsm.NonceReplay)) {
 				return shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", CommandName(p.Command), review.ShortID(p.Command)), "This shows what it did: tallyvault explain %s", phrase.Quote(review.ShortID(p.Command)))

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -149,7 +150,7 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 			return review.Report{}, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(j.c.Context, Patience(j.c))
+	ctx, cancel := transfer.WithTimeout(j.c.Context, Patience(j.c))
 	defer cancel()
 	return check(ctx, q)
 }

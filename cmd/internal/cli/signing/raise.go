@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -107,7 +108,7 @@ func obstacleToRaise(s api.Status, needed uint32) string {
 func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status) bool) (s api.Status, err error) {
 	_ = node.Poll(ctx, func() bool { // the caller tests the status itself
 		s, err = node.Status(ctx)
-		deadline, _ := ctx.Deadline()
+		deadline, _ := transfer.Deadline(ctx)
 		return err != nil || test(s) || time.Until(deadline) < 2*time.Second
 	})
 	return s, err
@@ -151,7 +152,7 @@ func awaitTurn(c *cli.Context, node *client.Client, accepted, next envelope.Enve
 	if first == 0 || raisedBy(next) != first+1 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return s.Rules.Active >= first })
 	if err == nil && s.Rules.Active < first {

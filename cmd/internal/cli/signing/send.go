@@ -127,7 +127,7 @@ func (j *job) leaveOut(rest batch) Results {
 // send posts or submits one command, and prints its end. It has the whole --timeout, in which the client waits for a
 // rate limit to pass.
 func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
-	ctx, cancel := context.WithTimeout(j.c.Context, j.c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(j.c.Context, j.c)
 	defer cancel()
 	if !j.mode.Post {
 		outcome, err := nodes.Submit(ctx, e)

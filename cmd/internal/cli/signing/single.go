@@ -227,7 +227,7 @@ func (r *sequenceRun) signAndSend(node *client.Client, e envelope.Envelope) erro
 	if err := r.save(e); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(r.c.Context, r.c.Duration("timeout")) // the time to read and to touch does not count
+	ctx, cancel := shell.TimeLimit(r.c.Context, r.c) // the time to read and to touch does not count
 	defer cancel()
 	_, outcome, err := node.SubmitNumberedWith(ctx, e, shownOnly{r.key}, nil)
 	if errors.Is(err, errNonceUsed) {

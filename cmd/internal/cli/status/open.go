@@ -207,7 +207,7 @@ func openBrowser(ctx context.Context, address string) {
 
 // printLink prints a link that signs a browser in at a node.
 func printLink(c *cli.Context, node *client.Client) error {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	link, at, err := node.SessionLink(ctx)
 	if err != nil {

@@ -100,7 +100,7 @@ func readSnapshot(c *cli.Context) (*readiness.Snapshot, error) {
 	if err := addCommittee(c.Context, s, poller.nodes); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	var running sync.WaitGroup
 	running.Go(func() { s.Read(ctx) })

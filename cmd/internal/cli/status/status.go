@@ -124,7 +124,7 @@ type statusPoller struct {
 const nodeTimeout = 5 * time.Second
 
 func (p *statusPoller) poll(ctx context.Context) clusterStatus {
-	ctx, cancel := context.WithTimeout(ctx, p.c.Duration("timeout"))
+	ctx, cancel := shell.TimeLimit(ctx, p.c)
 	defer cancel()
 	within := min(p.c.Duration("timeout"), nodeTimeout)
 	if p.committee != nil {
