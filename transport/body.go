@@ -8,11 +8,13 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/coding"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
@@ -50,31 +52,75 @@ func (i *incoming) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readBody reads at most limit bytes. They count as used memory until release is called.
-func (srv *Server) readBody(w http.ResponseWriter, r *http.Request, limit int64) (text []byte, release func(), err error) {
-	in := &incoming{
-		Reader: http.MaxBytesReader(w, r.Body, limit), memory: srv.bodies.holding(addressOf(r.RemoteAddr), time.Now()),
-		prepaid: int(min(max(r.ContentLength, 0), maxPreallocated)),
+// readAll reads a body whose length is announced, or else -1.
+func (i *incoming) readAll(announced int64) ([]byte, error) {
+	i.prepaid = int(min(max(announced, 0), maxPreallocated))
+	if !i.memory.take(i.prepaid) {
+		return nil, errNoRoom
 	}
-	release = in.memory.release
 	var body bytes.Buffer
-	if err = errNoRoom; in.memory.take(in.prepaid) {
-		body.Grow(in.prepaid + bytes.MinRead)
-		_, err = body.ReadFrom(in)
+	body.Grow(i.prepaid + bytes.MinRead)
+	_, err := body.ReadFrom(i)
+	return body.Bytes(), err
+}
+
+// readBody reads at most limit bytes, counted after unpacking. They count as used memory until release is called.
+func (srv *Server) readBody(w http.ResponseWriter, r *http.Request, limit int64) (text []byte, release func(), err error) {
+	name := strings.Join(r.Header.Values("Content-Encoding"), ",")
+	if err := coding.Check(name); err != nil {
+		return nil, nil, bodyProblem(err, limit)
 	}
-	var tooLong *http.MaxBytesError
+	memory := srv.bodies.holding(addressOf(r.RemoteAddr), time.Now())
+	in := &incoming{Reader: http.MaxBytesReader(w, r.Body, limit), memory: memory}
+	text, err = in.readAll(r.ContentLength)
+	if err == nil && coding.IsPacked(name) {
+		text, err = srv.unpack(name, text, limit, memory)
+	}
+	if err != nil {
+		memory.release()
+		return nil, nil, bodyProblem(err, limit)
+	}
+	return text, memory.release, nil
+}
+
+var errBadPacking = errors.New("the request body does not match its Content-Encoding")
+
+// unpack unpacks a body that has arrived whole, so that no decoder waits for a slow client. The address owes for the work
+// even if the body is refused: a few bytes can cause much of it.
+func (srv *Server) unpack(name string, packed []byte, limit int64, memory *holding) (text []byte, err error) {
+	err = srv.packer.Unpack(name, packed, limit, func(unpacked io.Reader) error {
+		in := &incoming{Reader: unpacked, memory: memory}
+		text, err = in.readAll(-1)
+		return err
+	})
+	srv.budgets.owe(memory.address, (len(packed)+len(text))/bytesPerCheck, time.Now())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errBadPacking, err)
+	}
+	return text, nil
+}
+
+// bodyProblem returns the refusal of a body that could not be read.
+func bodyProblem(err error, limit int64) error {
+	malformed := func(status int, detail string) error {
+		p := query.Problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: detail})
+		p.Status = status
+		return p
+	}
 	switch {
-	case err == nil:
-		return body.Bytes(), release, nil
-	case errors.As(err, &tooLong):
-		err = tooLarge(fmt.Sprintf("the request body is longer than %d bytes", limit))
+	case errors.As(err, new(*http.MaxBytesError)):
+		return tooLarge(fmt.Sprintf("the request body is longer than %d bytes", limit))
+	case errors.As(err, new(*coding.TooLongError)):
+		return tooLarge(fmt.Sprintf("the request body is longer than %d bytes when it is unpacked", limit))
 	case errors.Is(err, errNoRoom):
-		err = huma.ErrorWithHeaders(query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: err.Error()}), retryAfter(time.Second))
-	default:
-		err = query.Problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: "the request body ended early"})
+		p := query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: errNoRoom.Error()})
+		return huma.ErrorWithHeaders(p, retryAfter(time.Second))
+	case errors.Is(err, coding.ErrUnknown):
+		return malformed(http.StatusUnsupportedMediaType, err.Error()+"; send the body unpacked, or in one of: "+coding.Accepted)
+	case errors.Is(err, errBadPacking):
+		return malformed(http.StatusBadRequest, err.Error())
 	}
-	release()
-	return nil, nil, err
+	return malformed(http.StatusBadRequest, "the request body ended early")
 }
 
 // chargeBody draws from the address's budget for the bytes of a body, before they are

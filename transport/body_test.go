@@ -5,9 +5,14 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/coding"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // hanging is a body that does not end before it is released.
@@ -73,5 +78,70 @@ func TestBodyMemoryIsLimited(t *testing.T) {
 	held.Wait()
 	if got := post(one, bytes.NewReader([]byte("{}"))); got == http.StatusServiceUnavailable || srv.bodies.open+srv.bodies.reserved != 0 || len(srv.bodies.byAddress) != 0 {
 		t.Errorf("when all are over: %d, and %d bytes are held", got, srv.bodies.open)
+	}
+}
+
+func postPacked(srv *Server, name string, body []byte) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(http.MethodPost, "/v1/commands:batch", bytes.NewReader(body))
+	r.Header.Set("Content-Encoding", name)
+	w := httptest.NewRecorder()
+	srv.ServeHTTP(w, r)
+	return w
+}
+
+// The size, the memory and the budget of a packed body are those of its unpacked bytes.
+func TestPackedBodiesCountUnpacked(t *testing.T) {
+	for _, name := range []string{coding.Zstd, coding.Gzip} {
+		synctest.Test(t, func(t *testing.T) { // no budget refills
+			srv := closedServer(t, Limits{})
+			expect := func(body []byte, status int, text string) {
+				t.Helper()
+				if w := postPacked(srv, name, body); w.Code != status || !strings.Contains(w.Body.String(), text) {
+					t.Errorf("%s: %d %.300s, want %d with %q", name, w.Code, w.Body, status, text)
+				}
+			}
+			expect(coding.Pack(name, []byte("{}\n{}\n{}\n")), http.StatusOK, `"line":3`)
+			expect([]byte("{}\n{}\n{}\n{}\n"), http.StatusBadRequest, "does not match its Content-Encoding")
+			expect(coding.Pack(name, make([]byte, maxBatchBytes+1)), http.StatusRequestEntityTooLarge, "when it is unpacked")
+			left, _ := srv.budgets.take(addressOf("192.0.2.1:1"), 0, time.Now())
+			if paid := left.Limit - left.Remaining; paid < maxBatchBytes/bytesPerCheck {
+				t.Errorf("%s: a refused body cost %d checks", name, paid)
+			}
+			srv.bodies.ofEach = 1 << 20
+			expect(coding.Pack(name, make([]byte, 2<<20)), http.StatusServiceUnavailable, "in memory")
+			if len(srv.bodies.byAddress) != 0 {
+				t.Errorf("%s: memory is still held: %v", name, srv.bodies.byAddress)
+			}
+		})
+	}
+}
+
+func TestAnUnknownCodingIsRefusedWithTheKnownOnes(t *testing.T) {
+	w := postPacked(closedServer(t, Limits{}), "br", []byte("{}"))
+	if w.Code != http.StatusUnsupportedMediaType || w.Header().Get("Content-Type") != api.ProblemContentType {
+		t.Errorf("%d %s", w.Code, w.Body)
+	}
+	if got := w.Header().Get("Accept-Encoding"); got != "zstd, gzip" {
+		t.Errorf("the node announces %q", got)
+	}
+}
+
+// Another site must not learn from the length of a page what a signed-in browser sees.
+func TestAnswersArePackedUnlessAnotherSiteCanSteerThem(t *testing.T) {
+	srv := closedServer(t, Limits{})
+	for _, c := range []struct{ query, cookie, site, want string }{
+		{"", "", "", coding.Zstd},
+		{"?q=guess", "", "cross-site", coding.Zstd},
+		{"", "session=1", "same-origin", coding.Zstd},
+		{"", "session=1", "cross-site", ""},
+		{"?q=guess", "session=1", "same-origin", ""},
+	} {
+		r := httptest.NewRequest(http.MethodGet, "/openapi.json"+c.query, http.NoBody)
+		r.Header = http.Header{"Accept-Encoding": {"gzip", "zstd"}, "Cookie": {c.cookie}, "Sec-Fetch-Site": {c.site}}
+		w := httptest.NewRecorder()
+		srv.ServeHTTP(w, r)
+		if got := w.Header().Get("Content-Encoding"); got != c.want || w.Code != http.StatusOK {
+			t.Errorf("%+v: status %d in %q", c, w.Code, got)
+		}
 	}
 }

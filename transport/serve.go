@@ -27,8 +27,9 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = srv.withLog(r)
 	srv.metrics.underWay.Inc()
 	address := addressOf(r.RemoteAddr)
+	packed := srv.packer.Answer(w, acceptedCodings(r))
 	answer := &statusRecorder{
-		ResponseWriter: w,
+		ResponseWriter: packed,
 		owe:            func(checks int) { srv.budgets.owe(address, checks, time.Now()) },
 		policyChanges:  srv.policyChanges,
 	}
@@ -38,8 +39,9 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	answer.Header().Set("X-Content-Type-Options", "nosniff")
 	defer func() {
+		defer srv.metrics.underWay.Dec()
 		srv.handlePanic(recover(), answer, r)
-		srv.metrics.underWay.Dec()
+		packed.Finish()
 		srv.recordRequest(answer, r, time.Since(begun))
 	}()
 	if err := srv.chargeRequest(address, r.Header.Get("Authorization")); err != nil {
@@ -47,6 +49,19 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	srv.mux.ServeHTTP(answer, r)
+}
+
+// acceptedCodings returns the codings in which the answer may be packed, as the header Accept-Encoding lists them.
+//
+// The length of a packed page shows whether text from the request also occurs in its records (the attack BREACH). Another
+// site can make a signed-in browser send such text: with a link, or in a query that the page repeats when it reloads itself.
+// Those pages stay unpacked. No site can make a client send its token.
+func acceptedCodings(r *http.Request) string {
+	signedIn := r.Header.Get("Cookie") != ""
+	if signedIn && (fromOtherSite(r) || r.URL.RawQuery != "") {
+		return ""
+	}
+	return strings.Join(r.Header.Values("Accept-Encoding"), ",")
 }
 
 // policyChanges returns the value of [api.HeaderPolicyChanges]. A server that only describes or checks requests has no node.

@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 	"github.com/tallyvault/tallyvault/transport/inbox"
+	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/reference"
 )
@@ -94,6 +95,7 @@ type Server struct {
 	streams     *quota                         // open streams of events
 	exports     *quota                         // exports being written
 	bodies      *quota                         // bytes of request bodies in memory
+	packer      *packing.Packer
 	conditions  *conditions.Watcher
 	inbox       *inbox.Inbox // commands that wait for signatures
 	violations  *violations
@@ -186,6 +188,7 @@ func newServer(c Config) *Server {
 		streams:     newQuota("streams of events", c.Limits.Streams, c.Limits.StreamsPerAddress, 1, proofs),
 		exports:     newQuota("exports", maxExports, maxExportsPerAddress, 1, proofs),
 		bodies:      newQuota("bytes of request bodies", maxBodyMemory, maxBodyMemoryPerAddress, smallBodyMemory, proofs),
+		packer:      packing.New(runtime.GOMAXPROCS(0)),
 		times:       defaultEventTimes,
 		turns:       make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		rowCost:     defaultRowCost,

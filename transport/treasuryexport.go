@@ -93,6 +93,9 @@ func (srv *Server) exporterTo(ctx context.Context, w http.ResponseWriter, addres
 			if err == nil {
 				_, err = w.Write(part)
 			}
+			if err == nil {
+				err = control.Flush()
+			}
 			return err
 		},
 		Paid: paid + query.RowsPerPayment,

@@ -52,6 +52,8 @@ var layers = [][]layer{
 		{path: "internal/retryafter", what: "the pause that an HTTP response asks for"},
 		{path: "internal/format", what: "the versions of local files"},
 		{path: "internal/claim", what: "the sums and samples of claims"},
+		{path: "transport/internal/packing", what: "packed answers and requests"},
+		{path: "transport/internal/pacing", what: "the time limits of requests and answers"},
 		{path: "transport/internal/feed", what: "the compact form of open readings"},
 		{path: "internal/values", what: "the values that a command replaces"},
 		{path: "internal/unit", what: "conversions between units"},

@@ -46,10 +46,19 @@ func Check(name string) error {
 // packed. A read beyond limit unpacked bytes fails with a [*TooLongError], and errors of r pass unchanged.
 // NewReader reads nothing itself, and Close does not close r.
 func NewReader(name string, r io.Reader, limit int64) (io.ReadCloser, error) {
+	return new(Decoder).NewReader(name, r, limit)
+}
+
+// A Decoder keeps the window of zstd from one body to the next, since a short body can demand a large one.
+// The zero value is ready. It has one open reader at a time.
+type Decoder struct{ zstd *zstd.Decoder }
+
+// NewReader is like the function [NewReader].
+func (d *Decoder) NewReader(name string, r io.Reader, limit int64) (io.ReadCloser, error) {
 	if err := Check(name); err != nil {
 		return nil, err
 	}
-	u := &unpacker{name: canonical(name), limit: limit}
+	u := &unpacker{kept: d, name: canonical(name), limit: limit}
 	u.packed = source{Reader: r, unpacked: &u.count}
 	return u, nil
 }
@@ -79,24 +88,24 @@ type unpacker struct {
 	name    string
 	limit   int64
 	packed  source
-	decoder io.ReadCloser // nil before the first read
+	kept    *Decoder
+	decoder io.Reader // nil before the first read
 	count   int64
 	err     error
 }
 
-func (u *unpacker) open() (io.ReadCloser, error) {
+func (u *unpacker) open() (io.Reader, error) {
 	switch u.name {
 	case Gzip:
 		return gzip.NewReader(&u.packed)
 	case Zstd:
-		decoder, err := zstd.NewReader(&u.packed,
-			zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(largestWindow))
-		if err != nil {
-			return nil, err
+		if u.kept.zstd == nil {
+			u.kept.zstd = must(zstd.NewReader(nil,
+				zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(largestWindow)))
 		}
-		return decoder.IOReadCloser(), nil
+		return u.kept.zstd, u.kept.zstd.Reset(&u.packed)
 	}
-	return io.NopCloser(&u.packed), nil
+	return &u.packed, nil
 }
 
 // Read implements io.Reader.
@@ -128,10 +137,5 @@ func (u *unpacker) unpack(p []byte) (int, error) {
 	return u.decoder.Read(p)
 }
 
-// Close releases the decoder. It must not be called during a read; close the source to interrupt one.
-func (u *unpacker) Close() error {
-	if u.decoder != nil {
-		_ = u.decoder.Close() // it only repeats the error of a read
-	}
-	return nil
-}
+// Close implements io.Closer. The decoders have no goroutine, so nothing is left to end. Close the source to interrupt a read.
+func (u *unpacker) Close() error { return nil }
