@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/inbox"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -47,7 +48,14 @@ func (srv *Server) reachable(ctx context.Context) query.State {
 	return srv.now()
 }
 
-func (srv *Server) pending(ctx context.Context, in *struct{ Credentials }) (*reads.Answer[api.PendingCommands], error) {
+type pendingInput struct {
+	Credentials
+	Command    []string `query:"command" maxItems:"100" doc:"only commands with one of these names, such as deposit"`
+	ID         []string `query:"id" maxItems:"100" doc:"only commands whose id begins with one of these"`
+	MaxPayload int      `query:"max_payload" minimum:"0" doc:"leave out the payloads with more bytes than this; 0 leaves out none"`
+}
+
+func (srv *Server) pending(ctx context.Context, in *pendingInput) (*reads.Answer[api.PendingCommands], error) {
 	r, err := srv.fullReader("pending", &in.Credentials)
 	if err != nil {
 		return nil, err
@@ -55,7 +63,8 @@ func (srv *Server) pending(ctx context.Context, in *struct{ Credentials }) (*rea
 	srv.metrics.calls.WithLabelValues("pending", anyMarket).Inc()
 	s := srv.reachable(ctx)
 	return &reads.Answer[api.PendingCommands]{Index: query.Decimal(s.Number()), Body: api.PendingCommands{
-		Facts: s.Facts(), Node: srv.config.Node.Name(), Reader: r.Principal, MaySign: r.Role == genesis.RoleAdmin, Commands: srv.inbox.List(s.View),
+		Facts: s.Facts(), Node: srv.config.Node.Name(), Reader: r.Principal, MaySign: r.Role == genesis.RoleAdmin,
+		Commands: srv.inbox.Select(s.View, inbox.Filter{Names: in.Command, IDs: in.ID, MaxPayload: in.MaxPayload}),
 	}}, nil
 }
 
@@ -79,9 +88,9 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if err := json.Unmarshal(body, &in); err != nil {
 		return query.Malformed("body", err)
 	}
-	e, err := in.Envelope.Decode()
+	e, err := srv.postedCommand(in)
 	if err != nil {
-		return query.Malformed("envelope", err)
+		return err
 	}
 	if len(in.Declined) > envelope.MaxSignatures {
 		return tooLarge("more than 64 decisions")
@@ -99,5 +108,39 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if in.Short {
+		kept.Payload = ""
+	}
 	return writeJSON(w, kept)
+}
+
+// postedCommand returns the command of a posting, with the posting's signatures.
+func (srv *Server) postedCommand(in api.Posting) (envelope.Envelope, error) {
+	text := in.Envelope
+	if in.ID != "" {
+		kept, err := srv.keptCommand(in.ID)
+		if err != nil {
+			return kept, err
+		}
+		text = api.EnvelopeOf(kept)
+		text.Signatures = in.Signatures
+	}
+	e, err := text.Decode()
+	if err != nil {
+		return e, query.Malformed("envelope", err)
+	}
+	return e, nil
+}
+
+// keptCommand returns the command of the inbox that has an id, without signatures.
+func (srv *Server) keptCommand(digits string) (envelope.Envelope, error) {
+	var id envelope.Identity
+	if err := envelope.ParseHex(id[:], digits); err != nil {
+		return envelope.Envelope{}, query.Malformed("id", err)
+	}
+	e, found := srv.inbox.Unsigned(id)
+	if !found {
+		return e, query.Missing(api.KindCommand, digits)
+	}
+	return e, nil
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -306,5 +307,45 @@ func (s *story) approvals(t *testing.T) {
 	}
 	if response, text := s.do(t, http.MethodPost, s.Nodes[0].URL+"/v1/pending", s.token(t, "alice"), []byte("{")); response.StatusCode != http.StatusBadRequest {
 		t.Errorf("not JSON: %s %s", response.Status, text)
+	}
+}
+
+// longRegistration returns a command whose payload a list leaves out.
+func longRegistration() *fsm.RegisterMeters {
+	b := &fsm.RegisterMeters{Market: "energy"}
+	for i := range 40 {
+		b.Meters = append(b.Meters, fsm.MeterRow{Meter: fmt.Sprintf("roof-%03d", i), Provider: "pv-a", Capacity: 1000, Payer: "city", IntervalMs: 900_000})
+	}
+	return b
+}
+
+// A long command is listed without its payload, and is tried and signed by its id. One node lacks it.
+func TestSystemLongCommandGoesByItsID(t *testing.T) {
+	c := &threeNodes{}
+	c.found(t, nil)
+	long := c.signedBy(longRegistration(), time.Hour, "alice")
+	c.post("alice", long, 1, 0, 1)
+	c.post("alice", c.signedBy(bankDeposit("bank 1"), time.Hour, "alice"), 1)
+	bob := c.Client("bob")
+
+	list, err := bob.ListInbox(c.Context(), fsm.TypeRegisterMeters)
+	if err != nil || len(list.Commands) != 1 || list.Commands[0].Whole || list.Commands[0].Size != len(long.Payload) {
+		t.Fatalf("listed %+v, %v", list.Commands, err)
+	}
+	page, err := client.Read(c.Context(), c.Client("bob", 0), api.GetPending, url.Values{"id": {long.Identity().String()[:12]}})
+	if err != nil || len(page.Commands) != 1 || page.Commands[0].Payload == "" {
+		t.Fatalf("by its id: %+v, %v", page.Commands, err)
+	}
+	for node := range 3 {
+		if _, err := c.Client("bob", node).Try(c.Context(), []envelope.Envelope{long}); err != nil {
+			t.Errorf("the trial on node %d: %v", node, err)
+		}
+	}
+	approved, err := c.Signer("bob").AddSignature(long)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p, err := bob.Post(c.Context(), approved); err != nil || p.Kept != 3 || !p.Submitted {
+		t.Errorf("posted %+v, %v", p, err)
 	}
 }

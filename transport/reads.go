@@ -29,7 +29,8 @@ func (srv *Server) commandReads(g reads.Group) {
 		"The outcome of a command by its identity")
 	reads.Register(g, "pending", api.GetPending, srv.pending, rights.Restricted,
 		"The commands that wait for signatures on this node",
-		"Each node has only what was given to it: read all nodes, and merge the signatures. A command disappears when it has taken effect or has expired.")
+		"Each node has only what was given to it: read all nodes, and merge the signatures. A command disappears when it has taken effect or has expired.",
+		"On a slow link, list them with max_payload, and read each long payload by its id from one node.")
 }
 
 func (srv *Server) readingReads(g reads.Group) {

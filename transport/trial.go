@@ -45,7 +45,7 @@ func (srv *Server) postTrial(w http.ResponseWriter, r *http.Request) error {
 	if _, err := srv.chargeBody(r, body); err != nil {
 		return err
 	}
-	commands, err := trialCommands(body)
+	commands, err := srv.trialCommands(body)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (srv *Server) postTrial(w http.ResponseWriter, r *http.Request) error {
 }
 
 // trialCommands parses the body of a trial.
-func trialCommands(body []byte) ([]*fsm.Command, error) {
+func (srv *Server) trialCommands(body []byte) ([]*fsm.Command, error) {
 	var in api.TrialRequest
 	if err := json.Unmarshal(body, &in); err != nil {
 		return nil, query.Malformed("body", err)
@@ -74,9 +74,20 @@ func trialCommands(body []byte) ([]*fsm.Command, error) {
 		return nil, tooLarge(fmt.Sprintf("more than %d commands", api.MaxTrialCommands))
 	}
 	commands := make([]*fsm.Command, len(in.Commands))
+	size := 0
 	for i, one := range in.Commands {
+		e := envelope.Envelope{PayloadType: one.PayloadType, Payload: one.Payload}
+		if one.ID != "" {
+			var err error
+			if e, err = srv.keptCommand(one.ID); err != nil {
+				return nil, err
+			}
+		}
+		if size += len(e.Payload); size > api.MaxTrialBytes { // ids must not cause more work than a body can
+			return nil, tooLarge(fmt.Sprintf("commands of more than %d bytes", api.MaxTrialBytes))
+		}
 		var refusal *fsm.Refusal
-		commands[i], refusal = fsm.Unsigned(envelope.Envelope{PayloadType: one.PayloadType, Payload: one.Payload})
+		commands[i], refusal = fsm.Unsigned(e)
 		if refusal != nil {
 			return nil, query.Malformed(fmt.Sprintf("commands[%d]", i), refusal)
 		}

@@ -2,6 +2,9 @@ package api
 
 import "github.com/tallyvault/tallyvault/fsm/envelope"
 
+// MaxPendingFilter bounds the ids, and the names of commands, in one request for [PendingCommands].
+const MaxPendingFilter = 100
+
 // PendingCommands lists the commands that wait for signatures on the answering node.
 type PendingCommands struct {
 	Facts
@@ -15,10 +18,16 @@ type PendingCommands struct {
 type PendingCommand struct {
 	ID          string     `json:"id" doc:"identity of the command: SHA-256 of its PAE. Compute it yourself, since a node can lie"`
 	PayloadType string     `json:"payload_type" doc:"application/vnd.tallyvault.<command>.v1+json"`
-	Payload     string     `json:"payload" doc:"base64 of the payload"`
+	Payload     string     `json:"payload" doc:"base64 of the payload; empty if the request has left it out"`
 	Signed      []Approval `json:"signed" doc:"the signatures that count now; none if all who signed have declined the command since"`
 	Declined    []Decline  `json:"declined" doc:"admins who will not sign it"`
 	Required    uint32     `json:"required" doc:"how many admins must sign"`
+
+	// The node's word about the payload. Older nodes state none of it, and always send the payload.
+	Name      string `json:"command,omitempty" example:"deposit"`
+	Size      uint32 `json:"size,omitempty" doc:"bytes of the payload"`
+	IssuedAt  int64  `json:"issued_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
+	ExpiresAt int64  `json:"expires_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
 }
 
 // Missing returns how many more admins must sign.
@@ -49,6 +58,10 @@ type Decline struct {
 
 // Posting gives a command to the inbox of a node.
 type Posting struct {
-	Envelope Envelope   `json:"envelope" doc:"the command with at least one signature"`
+	Envelope Envelope   `json:"envelope,omitzero" required:"false" doc:"the command with at least one signature; absent if id names it"`
 	Declined []Envelope `json:"declined,omitempty" maxItems:"64" doc:"signed decisions not to sign it"`
+
+	ID         string      `json:"id,omitempty" doc:"identity of a command that the node has, in place of envelope. The answer is NotFound if it lacks the command"`
+	Signatures []Signature `json:"signatures,omitempty" maxItems:"64" doc:"at least one signature on the command that id names"`
+	Short      bool        `json:"short,omitempty" doc:"leave the payload out of the answer"`
 }

@@ -16,8 +16,9 @@ type TrialRequest struct {
 
 // UnsignedCommand is an envelope without its signatures.
 type UnsignedCommand struct {
-	PayloadType string `json:"payloadType" example:"application/vnd.tallyvault.deposit.v1+json"`
-	Payload     []byte `json:"payload" doc:"base64 of the payload"`
+	PayloadType string `json:"payloadType,omitempty" example:"application/vnd.tallyvault.deposit.v1+json"`
+	Payload     []byte `json:"payload,omitempty" doc:"base64 of the payload"`
+	ID          string `json:"id,omitempty" doc:"identity of a command that waits for signatures on the node, in place of payloadType and payload. The answer is NotFound if it lacks the command"`
 }
 
 // Trial is the answer of one node to a [TrialRequest].

@@ -5,14 +5,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// inboxTimeout bounds how long a node that is down delays the others.
-const inboxTimeout = 5 * time.Second
+const (
+	// silentNodePatience bounds how long a node that is down delays the others.
+	silentNodePatience = 5 * time.Second
+	// slowNodeGrace bounds how long a node that answers slowly delays the others. Once most nodes have answered, the rest
+	// gets as much time again as they took, and this.
+	slowNodeGrace = 30 * time.Second
+)
+
+var errSlowNode = errors.New("it answers much more slowly than the other nodes")
 
 // noneAnswered returns the refusal that a node gave, or the reasons why there is none.
 func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
@@ -25,10 +36,10 @@ func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
 }
 
 // requestAll makes a request to all nodes at the same time. It waits and repeats it if every node that answers
-// limits the rate.
-func (c *Client) requestAll(ctx context.Context, r request) []attempt {
+// limits the rate. A request can have several forms: a node that does not know one gets the next.
+func (c *Client) requestAll(ctx context.Context, forms ...request) []attempt {
 	for round := 0; ; round++ {
-		all, limited, others, wait := c.requestEach(ctx, r), false, false, time.Duration(0)
+		all, limited, others, wait := c.requestEach(ctx, forms), false, false, time.Duration(0)
 		for _, t := range all {
 			if p := t.answer.problem; t.err == nil && p != nil && p.Code == codeRateLimited {
 				limited, wait = true, max(wait, t.answer.retryAfter)
@@ -44,20 +55,47 @@ func (c *Client) requestAll(ctx context.Context, r request) []attempt {
 
 // requestEach makes a request to all nodes, once. If the client learns of a change meanwhile, the new members get
 // it too, and the failures of the former ones are left out.
-func (c *Client) requestEach(ctx context.Context, r request) []attempt {
+func (c *Client) requestEach(ctx context.Context, forms []request) []attempt {
 	nodes := c.endpoints()
-	all := c.requestTogether(ctx, nodes, r)
+	all := c.requestTogether(ctx, nodes, forms, silentNodePatience)
+	if ctx.Err() == nil && noneWasInTime(all) { // the client's own link may be the slow one
+		for i, again := range c.requestTogether(ctx, nodes, forms, c.config.Timeout) {
+			again.sent = again.sent || all[i].sent
+			all[i] = again
+		}
+	}
 	c.FindMembers(ctx)
-	all = append(all, c.requestTogether(ctx, c.untried(nodes), r)...)
+	all = append(all, c.requestTogether(ctx, c.untried(nodes), forms, silentNodePatience)...)
 	return slices.DeleteFunc(all, func(t attempt) bool { return t.err != nil && !slices.Contains(c.endpoints(), t.node) })
 }
 
+// noneWasInTime reports whether no node has answered, and one might have with more time.
+func noneWasInTime(all []attempt) bool {
+	answered := slices.ContainsFunc(all, func(t attempt) bool { return t.err == nil })
+	return !answered && slices.ContainsFunc(all, func(t attempt) bool { return errors.Is(t.err, context.DeadlineExceeded) })
+}
+
 // requestTogether makes a request to some nodes at the same time.
-func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, r request) []attempt {
-	r.timeout = inboxTimeout
+func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms []request, patience time.Duration) []attempt {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	grace := time.AfterFunc(math.MaxInt64, func() { cancel(errSlowNode) })
+	defer grace.Stop()
+	began := time.Now()
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
-	send := func(i int) { running.Go(func() { all[i] = c.requestFrom(ctx, nodes[i], r) }) }
+	var succeeded atomic.Int64
+	send := func(i int) {
+		running.Go(func() {
+			all[i] = c.requestInForms(ctx, nodes[i], forms, patience)
+			if all[i].err != nil && errors.Is(context.Cause(ctx), errSlowNode) {
+				all[i].err = errSlowNode
+			}
+			if all[i].succeeded() && int(succeeded.Add(1)) == len(nodes)/2+1 {
+				grace.Reset(time.Since(began) + slowNodeGrace)
+			}
+		})
+	}
 	ahead := c.ahead.Load()
 	for i := range nodes {
 		send(i)
@@ -72,4 +110,22 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, r reque
 	}
 	running.Wait()
 	return all
+}
+
+// requestInForms sends a node one form of a request after the other, until it knows one.
+func (c *Client) requestInForms(ctx context.Context, e *endpoint, forms []request, patience time.Duration) (t attempt) {
+	for _, r := range forms {
+		r.timeout = patience
+		if t = c.requestFrom(ctx, e, r); !t.lacksForm() {
+			break
+		}
+	}
+	return t
+}
+
+// lacksForm reports whether a node has refused a request as an older release refuses a new parameter, or lacks the
+// command that the request names.
+func (t attempt) lacksForm() bool {
+	p := t.answer.problem
+	return t.err == nil && p != nil && (p.Code == codeNotFound || p.Code == string(fsm.MalformedPayload))
 }

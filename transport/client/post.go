@@ -103,34 +103,54 @@ type kept struct {
 }
 
 func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...envelope.Envelope) ([]kept, []attempt) {
-	posting := api.Posting{Envelope: api.EnvelopeOf(e)}
+	whole := api.Posting{Envelope: api.EnvelopeOf(e), Short: true}
 	for _, d := range declined {
-		posting.Declined = append(posting.Declined, api.EnvelopeOf(d))
+		whole.Declined = append(whole.Declined, api.EnvelopeOf(d))
 	}
-	body, err := json.Marshal(posting)
-	if err != nil {
-		panic("client: encoding strings cannot fail: " + err.Error())
+	var forms []request
+	postedBefore := len(e.Signatures)+len(declined) > 1
+	if postedBefore && len(e.Payload) > shortPayload {
+		forms = append(forms, postingRequest(api.Posting{ID: e.Identity().String(), Signatures: whole.Envelope.Signatures, Declined: whole.Declined, Short: true}))
 	}
-	all := c.requestAll(ctx, request{method: http.MethodPost, path: "/v1/pending", body: body, contentType: "application/json"})
+	all := c.requestAll(ctx, append(forms, postingRequest(whole))...)
 	var list []kept
 	for i := range all {
 		if !all[i].succeeded() {
 			continue
 		}
-		var answer api.PendingCommand
-		err := json.Unmarshal(all[i].answer.body, &answer)
-		var has envelope.Envelope
-		if err == nil {
-			has, err = answer.Command()
-		}
-		if err == nil && has.Identity() != e.Identity() {
-			err = errors.New("it answers about another command")
-		}
-		if all[i].err = err; err == nil {
-			list = append(list, kept{has, answer.Missing()})
+		var one kept
+		if one, all[i].err = keptIn(all[i].answer.body, whole.Envelope.Payload, e.Identity()); all[i].err == nil {
+			list = append(list, one)
 		}
 	}
 	return list, all
+}
+
+func postingRequest(posting api.Posting) request {
+	body, err := json.Marshal(posting)
+	if err != nil {
+		panic("client: encoding strings cannot fail: " + err.Error())
+	}
+	return request{method: http.MethodPost, path: string(api.GetPending), body: body, contentType: "application/json"}
+}
+
+// keptIn reads the answer to the posting of a payload.
+func keptIn(body []byte, payload string, id envelope.Identity) (kept, error) {
+	var answer api.PendingCommand
+	if err := json.Unmarshal(body, &answer); err != nil {
+		return kept{}, err
+	}
+	if answer.Payload == "" && answer.ID == id.String() {
+		answer.Payload = payload
+	}
+	has, err := answer.Command()
+	if err != nil {
+		return kept{}, err
+	}
+	if has.Identity() != id {
+		return kept{}, errors.New("it answers about another command")
+	}
+	return kept{has, answer.Missing()}, nil
 }
 
 // decided reports whether a node states that the command was decided before.

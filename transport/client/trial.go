@@ -32,7 +32,7 @@ type Tried struct {
 // Signatures are not sent, and nothing changes. If anything is refused, a second node tries the commands too.
 // A list that is too long for one trial is tried in parts. A later part lacks the earlier ones, so its refusals are never confirmed.
 //
-// Try sends its request to each node at most once, whatever Config.NoRetry says. Its error is [ErrNoTrial],
+// Try sends the payloads to each node at most once, also without Config.NoRetry. Its error is [ErrNoTrial],
 // [ErrNotAdmin], [ErrUnavailable] or a *Refused.
 func (c *Client) Try(ctx context.Context, commands []envelope.Envelope) ([]Tried, error) {
 	if c.config.Signer == nil {
@@ -82,23 +82,42 @@ func (c *Client) secondTrial(ctx context.Context, commands []envelope.Envelope, 
 
 // tryOnOneNode returns the results of the first node that tries the commands.
 func (c *Client) tryOnOneNode(ctx context.Context, commands []envelope.Envelope, except ...string) ([]api.TriedCommand, *attempt, error) {
-	var in api.TrialRequest
-	for _, e := range commands {
-		in.Commands = append(in.Commands, api.UnsignedCommand{PayloadType: e.PayloadType, Payload: e.Payload})
-	}
-	body, err := json.Marshal(in)
-	if err != nil {
-		return nil, nil, err
-	}
 	var trial api.Trial
-	r := request{method: http.MethodPost, path: api.TrialPath, body: body, contentType: "application/json", except: except}
-	won, all := c.tryNodes(ctx, r, func(t attempt) bool {
+	isTrial := func(t attempt) bool {
 		return t.succeeded() && decode(t.answer.body, &trial) == nil && isTrialOf(trial, commands)
-	})
+	}
+	if slices.ContainsFunc(commands, isLongAndSigned) {
+		won, _ := c.tryNodes(ctx, trialRequest(commands, true, except), func(t attempt) bool { return t.lacksForm() || isTrial(t) })
+		if won != nil && won.succeeded() {
+			return trial.Commands, won, nil
+		}
+	}
+	won, all := c.tryNodes(ctx, trialRequest(commands, false, except), isTrial)
 	if won == nil {
 		return nil, nil, c.trialFailure(ctx, all)
 	}
 	return trial.Commands, won, nil
+}
+
+// isLongAndSigned reports whether a command is probably in the inboxes, and worth naming by its id.
+func isLongAndSigned(e envelope.Envelope) bool {
+	return len(e.Signatures) > 0 && len(e.Payload) > shortPayload
+}
+
+func trialRequest(commands []envelope.Envelope, byID bool, except []string) request {
+	var in api.TrialRequest
+	for _, e := range commands {
+		one := api.UnsignedCommand{PayloadType: e.PayloadType, Payload: e.Payload}
+		if byID && isLongAndSigned(e) {
+			one = api.UnsignedCommand{ID: e.Identity().String()}
+		}
+		in.Commands = append(in.Commands, one)
+	}
+	body, err := json.Marshal(in)
+	if err != nil {
+		panic("client: encoding strings cannot fail: " + err.Error())
+	}
+	return request{method: http.MethodPost, path: api.TrialPath, body: body, contentType: "application/json", except: except}
 }
 
 // isTrialOf reports whether an answer is complete and about these commands.

@@ -12,6 +12,11 @@
 // nodes and for the programs of admins. So the order of additions does not matter, and any admin can carry
 // them from one inbox to the other.
 //
+// # Payloads
+//
+// A payload can have 60 KiB, and every node has the same one. So a [Filter] can leave it out of a list, and a further
+// signature or a trial names its command by the id. Clients take a list without payloads only as the node's word.
+//
 // # Limits
 //
 // Each command counts for the admin who posted it at this node: 100 of them, with 4 MiB in total. Commands

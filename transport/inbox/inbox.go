@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -103,15 +104,46 @@ func (b *Inbox) load(path string) error {
 	return nil
 }
 
+// A Filter selects commands of an inbox. Its zero value selects all, with their payloads.
+type Filter struct {
+	Names      []string // of commands, such as deposit
+	IDs        []string // whole ids, or their first digits
+	MaxPayload int      // if not 0, the size above which a payload is left out
+}
+
+func (f Filter) selects(c *fsm.Command) bool {
+	if len(f.Names) > 0 && !slices.Contains(f.Names, c.Name()) {
+		return false
+	}
+	id := c.Identity().String()
+	return len(f.IDs) == 0 || slices.ContainsFunc(f.IDs, func(digits string) bool { return strings.HasPrefix(id, digits) })
+}
+
 // List returns the commands that are still open in a state, the oldest first.
-func (b *Inbox) List(v *fsm.View) []api.PendingCommand {
+func (b *Inbox) List(v *fsm.View) []api.PendingCommand { return b.Select(v, Filter{}) }
+
+// Select is [Inbox.List] with a filter.
+func (b *Inbox) Select(v *fsm.View, f Filter) []api.PendingCommand {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	list := []api.PendingCommand{}
 	for _, i := range b.open(v) {
-		list = append(list, i.standing(v))
+		if f.selects(i.command) {
+			list = append(list, i.standing(v, f.MaxPayload == 0 || len(i.command.Payload) <= f.MaxPayload))
+		}
 	}
 	return list
+}
+
+// Unsigned returns a command of the inbox without its signatures. The caller must not change the payload.
+func (b *Inbox) Unsigned(id fsm.Identity) (e envelope.Envelope, found bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	i, found := b.items[id]
+	if !found {
+		return e, false
+	}
+	return envelope.Envelope{PayloadType: i.command.Type.PayloadType(), Payload: i.command.Payload}, true
 }
 
 // Post adds a command, or signatures and decisions to a command that is there already. It leaves out
@@ -144,7 +176,7 @@ func (b *Inbox) Post(v *fsm.View, poster string, e envelope.Envelope, declined [
 		return api.PendingCommand{}, refusal
 	}
 	fsm.VerifyCommands(rand.Reader, v.Keys(), []*fsm.Command{merged.command})
-	now := merged.standing(v)
+	now := merged.standing(v, true)
 	hasDeclined := slices.ContainsFunc(now.Declined, func(d api.Decline) bool { return d.Principal == poster })
 	if hasDeclined && slices.ContainsFunc(approvals, func(a fsm.Approval) bool { return a.Principal == poster }) && len(declined) == 0 {
 		return api.PendingCommand{}, &fsm.Refusal{Code: fsm.InvalidTransition, Fields: []fsm.Field{{Name: "reason", Value: fsm.ReasonDeclined}}}

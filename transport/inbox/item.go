@@ -95,11 +95,15 @@ func publicKey(key *fsm.Key) string {
 }
 
 // standing returns the command with the signatures that count now.
-func (i *item) standing(v *fsm.View) api.PendingCommand {
-	e := api.EnvelopeOf(i.command.Envelope())
+func (i *item) standing(v *fsm.View, withPayload bool) api.PendingCommand {
+	header := i.command.ThresholdHeader()
 	s := api.PendingCommand{
-		ID: i.command.Identity().String(), PayloadType: e.PayloadType, Payload: e.Payload,
+		ID: i.command.Identity().String(), PayloadType: i.command.Type.PayloadType(),
+		Name: i.command.Name(), Size: uint32(len(i.command.Payload)), IssuedAt: header.IssuedAt, ExpiresAt: header.ExpiresAt,
 		Signed: []api.Approval{}, Declined: []api.Decline{}, Required: v.AdminRules().Threshold,
+	}
+	if withPayload {
+		s.Payload = api.EnvelopeOf(i.command.Envelope()).Payload
 	}
 	merged := api.Merge(i.additions(v))
 	for _, d := range merged.Declined {
