@@ -195,7 +195,7 @@ func (r *reviewer) describeCover(accounts []api.Account, open map[string]api.Wit
 
 // postedCorrections names other posted commands with the same number. At most one of them takes effect.
 func (r *reviewer) postedCorrections(ctx context.Context) {
-	for posted, other := range r.otherPosted(ctx) {
+	for posted, other := range r.otherPosted(ctx, fsm.TypeCorrect) {
 		rival, is := other.Body().(*fsm.Correct)
 		if is && slices.ContainsFunc(bodies[fsm.Correct](r), func(b *fsm.Correct) bool { return isRival(b, rival) }) {
 			id := ShortID(posted.Command)

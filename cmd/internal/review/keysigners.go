@@ -35,9 +35,7 @@ func (r *reviewer) endedCommands(ctx context.Context, v keyView) {
 			lines = append(lines, fmt.Sprintf("%s %.12s waits for the delay, and then LAPSES: too few of its signers are left", w.Command, w.ID))
 		}
 	}
-	if r.inboxErr != nil {
-		r.add(Note, "NOT COMPARED with the posted commands: %s.", words.Reason(r.inboxErr))
-	}
+	r.noteUnreadInbox()
 	if len(lines) > 0 {
 		r.add(Caution, "this affects commands that have not taken effect. Each one that does not pass in time must be signed anew:\n  %s",
 			strings.Join(lines, "\n  "))

@@ -57,6 +57,19 @@ func registeredBy(c *fsm.Command) (list []thing) {
 	return list
 }
 
+// registeredWith returns the kind of command for which [registeredBy] can return the thing.
+func (t thing) registeredWith() fsm.Type {
+	switch t.kind {
+	case kindMarket:
+		return fsm.TypeSetMarket
+	case kindMeter:
+		return fsm.TypeRegisterMeters
+	case kindReference:
+		return fsm.TypeDeposit
+	}
+	return fsm.TypeRegisterPrincipal
+}
+
 func needs(kind, id string) []mention { return []mention{inRow(0, kind, id)} }
 
 func inRow(row int, kind, id string) mention { return mention{thing: thing{kind, id}, row: row} }

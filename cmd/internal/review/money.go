@@ -165,13 +165,11 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 		check(other, "it replaces the waiting command %s, which then never takes effect",
 			"If that one is right, wait for it. Otherwise stop it first: tallyvault command veto %s --reason TEXT")
 	}
-	for _, other := range r.otherPosted(ctx) {
+	for _, other := range r.otherPosted(ctx, fsm.TypeDebit, fsm.TypePayout) {
 		check(other, "the reference counts once, and the posted command %s has it",
 			"Only one of the two is needed. If that one is right: tallyvault command approve %s. Otherwise its signers take it back: tallyvault command decline %[1]s --reason TEXT")
 	}
-	if r.inboxErr != nil {
-		r.add(Note, "NOT COMPARED with the posted commands: %s.", words.Reason(r.inboxErr))
-	}
+	r.noteUnreadInbox()
 	return nil
 }
 

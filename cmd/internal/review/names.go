@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -87,14 +88,24 @@ func (r *reviewer) readRegister(ctx context.Context, mentions []mention) *regist
 	}
 	if err := k.read(ctx, open); err != nil {
 		k.unread = errNoAnswer
-	} else if slices.ContainsFunc(open, func(m mention) bool { return !k.known[m.thing] }) {
-		for p, parsed := range r.otherPosted(ctx) {
+	} else if kinds := k.registrations(open); len(kinds) > 0 {
+		for p, parsed := range r.otherPosted(ctx, kinds...) {
 			for _, t := range registeredBy(parsed) {
 				k.posted[t] = ShortID(p.Command)
 			}
 		}
 	}
 	return k
+}
+
+// registrations returns the kinds of commands that can register the unknown ones among some things.
+func (k *register) registrations(mentions []mention) (kinds []fsm.Type) {
+	for _, m := range mentions {
+		if kind := m.registeredWith(); !k.known[m.thing] && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
 }
 
 func (k *register) addPrincipal(role, principal string) {

@@ -2,9 +2,12 @@ package review
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -37,34 +40,66 @@ func Waiting(rules api.AdminRules) iter.Seq2[int, *fsm.Command] {
 	}
 }
 
-// Posted returns the threshold commands that wait for more signatures. Only admins see them, so a failure gives none.
-func Posted(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, *fsm.Command] {
-	in, _ := node.Inbox(ctx)
-	return postedIn(in)
+// Posted returns the threshold commands of some kinds that wait for more signatures. Only admins and auditors see them,
+// so a refusal gives none. After an error they are unknown, and the sequence is empty.
+func Posted(ctx context.Context, node *client.Client, kinds ...fsm.Type) (iter.Seq2[client.Pending, *fsm.Command], error) {
+	in, err := node.InboxOf(ctx, kinds...)
+	if isRefusal(err) {
+		err = nil
+	}
+	return postedIn(in), err
+}
+
+// PostedUnknown returns the note for a signer whose run could not read the posted commands.
+func PostedUnknown(err error) string {
+	return fmt.Sprintf("NOT COMPARED with the posted commands: %s.", words.Reason(err))
+}
+
+func isRefusal(err error) bool {
+	_, is := errors.AsType[*client.Refused](err)
+	return is
 }
 
 func postedIn(in client.Inbox) iter.Seq2[client.Pending, *fsm.Command] {
 	return func(yield func(client.Pending, *fsm.Command) bool) {
 		for _, p := range in.Commands {
-			if parsed, err := command.Parse(p.Command); err == nil && len(p.Signers) > 0 && parsed.ThresholdHeader() != nil && !yield(p, parsed) {
+			if parsed, err := command.Parse(p.Command); err == nil && !yield(p, parsed) {
 				return
 			}
 		}
 	}
 }
 
-// otherPosted returns the posted commands that are not under review. It reads the inboxes once.
-func (r *reviewer) otherPosted(ctx context.Context) iter.Seq2[client.Pending, *fsm.Command] {
-	if r.posted == nil {
-		in, err := r.Node.Inbox(ctx)
-		r.posted, r.inboxErr = postedIn(in), err
+// otherPosted returns the posted commands of some kinds that are not under review. Without a kind, it returns all. It
+// lists the inboxes once, and notes if no node answers.
+func (r *reviewer) otherPosted(ctx context.Context, kinds ...fsm.Type) iter.Seq2[client.Pending, *fsm.Command] {
+	wanted := func(one client.Listed) bool {
+		ofKind := len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind fsm.Type) bool { return kind.String() == one.Name })
+		return ofKind && !slices.ContainsFunc(r.list, func(own *fsm.Command) bool { return own.Identity() == one.ID })
 	}
-	return func(yield func(client.Pending, *fsm.Command) bool) {
-		for p, parsed := range r.posted {
-			if !r.has(parsed) && !yield(p, parsed) {
-				return
-			}
-		}
+	if r.inbox == nil {
+		r.inbox = &client.InboxList{}
+		*r.inbox, r.inboxErr = r.Node.ListInbox(ctx)
+	}
+	if r.inboxErr == nil {
+		*r.inbox, r.inboxErr = r.Node.FetchListed(ctx, *r.inbox, wanted)
+	}
+	if !isRefusal(r.inboxErr) {
+		r.noteUnreadInbox()
+	}
+	others := *r.inbox
+	others.Commands = slices.DeleteFunc(slices.Clone(others.Commands), func(one client.Listed) bool { return !wanted(one) })
+	return postedIn(others.Inbox())
+}
+
+// noteUnreadInbox says once that the posted commands are unknown, if they are.
+func (r *reviewer) noteUnreadInbox() {
+	if r.inboxErr == nil {
+		return
+	}
+	note := PostedUnknown(r.inboxErr)
+	if !slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Text == note }) {
+		r.add(Note, "%s", note)
 	}
 }
 

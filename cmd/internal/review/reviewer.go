@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -79,7 +78,7 @@ type reviewer struct {
 	tried   []client.Tried // one for each of the first commands, or none
 	untried error          // why tried is empty although a trial was due
 
-	posted   iter.Seq2[client.Pending, *fsm.Command] // nil until the inboxes are read
+	inbox    *client.InboxList // nil until the inboxes are listed
 	inboxErr error
 	misnamed map[int]bool // the commands whose refusal a finding about a name explains
 	findings []Finding

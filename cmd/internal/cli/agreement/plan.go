@@ -72,11 +72,13 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 			return err
 		}
 		defer node.Close()
-		if err := p.read(ctx, node, signing.ModeOf(c).Post || signing.ModeOf(c).Check); err != nil {
+		if err := p.read(ctx, node); err != nil {
 			if signing.ModeOf(c).Addressed() {
 				return fmt.Errorf("requesting the present state: %w", err)
 			}
 			shell.PrintMessage(c, "warning: the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.\n", words.Reason(err))
+		} else if mode := signing.ModeOf(c); mode.Post || mode.Check {
+			p.addPosted(signing.Posted(ctx, c, node, fsm.TypeRegisterPrincipal, fsm.TypeSetAccount, fsm.TypeSetAgreement, fsm.TypeSetMeters))
 		}
 		ctx, cancel = shell.TimeLimit(c.Context, c)
 		defer cancel()

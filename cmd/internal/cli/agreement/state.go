@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"net/url"
 	"slices"
 
@@ -47,8 +48,8 @@ func stateOf(g *genesis.Signed) state {
 	return s
 }
 
-// read adds the present state. With posted, it also notes the commands that wait for signatures.
-func (s *state) read(ctx context.Context, node *client.Client, posted bool) error {
+// read adds the present state.
+func (s *state) read(ctx context.Context, node *client.Client) error {
 	keys, err := shell.FetchKeys(ctx, node, url.Values{"consistency": {"linearizable"}})
 	if err != nil {
 		return err
@@ -81,14 +82,13 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 			return err
 		}
 	}
-	if s.node = node; posted {
-		s.readPosted(ctx)
-	}
+	s.node = node
 	return nil
 }
 
-func (s *state) readPosted(ctx context.Context) {
-	for _, parsed := range review.Posted(ctx, s.node) {
+// addPosted notes the commands that wait for signatures.
+func (s *state) addPosted(posted iter.Seq2[client.Pending, *fsm.Command]) {
+	for _, parsed := range posted {
 		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
 		s.posted[encode(parsed.Body())] = true
 		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {

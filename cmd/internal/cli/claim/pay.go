@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	clitreasury "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -173,7 +172,7 @@ func (p *paying) withoutPosted(due []fsm.PayoutRow) []fsm.PayoutRow {
 	ctx, cancel := p.step()
 	defer cancel()
 	rest := slices.Clone(due)
-	for _, posted := range review.Posted(ctx, p.node) {
+	for _, posted := range signing.Posted(ctx, p.c, p.node, fsm.TypePayout) {
 		b, pays := posted.Body().(*fsm.Payout)
 		if !pays {
 			continue

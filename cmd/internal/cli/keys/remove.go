@@ -119,7 +119,14 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 // members, so the later one would undo the other. The leaver's own commands cannot hold up her removal.
 func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 	rules, err := review.ReadAdminRules(ctx, node)
-	for p, parsed := range review.Posted(ctx, node) {
+	if err != nil {
+		return err
+	}
+	posted, err := review.Posted(ctx, node, fsm.TypeRevokePrincipal, fsm.TypeSetHouse)
+	if err != nil {
+		return fmt.Errorf("reading the posted commands: %w", err)
+	}
+	for p, parsed := range posted {
 		var effect string
 		switch b := parsed.Body().(type) {
 		case *fsm.RevokePrincipal:
@@ -136,7 +143,7 @@ func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(id))
 		}
 	}
-	return err
+	return nil
 }
 
 func (r *removal) planWeights(ctx context.Context, c *cli.Context, node *client.Client) error {

@@ -82,7 +82,7 @@ func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (row
 		return nil, nil
 	}
 	rows = map[string]postedMeter{}
-	for p, parsed := range review.Posted(ctx, node) {
+	for p, parsed := range signing.Posted(ctx, c, node, fsm.TypeRegisterMeters) {
 		b, is := parsed.Body().(*fsm.RegisterMeters)
 		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
 			continue
@@ -120,26 +120,16 @@ func leaveOut[Meter any](c *cli.Context, list []Meter, why string, needless func
 	return rest
 }
 
-// posted returns the bodies of one kind that wait for approval. With --submit they do not count.
-func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) (list []*Body) {
+// postedChanges returns the changes of meters that wait for approval. With --submit they do not count.
+func postedChanges(c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
 	if signing.ModeOf(c).Submit {
 		return nil
 	}
-	for _, parsed := range review.Posted(ctx, node) {
-		if b, is := parsed.Body().(*Body); is {
-			list = append(list, b)
-		}
-	}
-	return list
-}
-
-// postedChanges returns the changes of meters that wait for approval.
-func postedChanges(c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
 	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	rows := map[string]fsm.MeterChange{}
-	for _, b := range posted[fsm.SetMeters](ctx, c, node) {
-		for _, row := range b.Meters {
+	for _, parsed := range signing.Posted(ctx, c, node, fsm.TypeSetMeters) {
+		for _, row := range parsed.Body().(*fsm.SetMeters).Meters {
 			rows[row.Meter] = row
 		}
 	}

@@ -18,6 +18,23 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
+// mayBeNamed selects the commands whose payloads [namedIn] needs. That function decides, from the verified commands.
+func mayBeNamed(c *cli.Context, list client.InboxList) func(client.Listed) bool {
+	if c.Bool("all") {
+		return func(one client.Listed) bool { return one.WaitsFor(list.Reader) }
+	}
+	named := map[envelope.Identity]bool{}
+	for _, group := range listedBatches(list) {
+		batch := idOfListed(group)
+		for _, one := range group {
+			named[one.ID] = slices.ContainsFunc(c.Args().Slice(), func(id string) bool {
+				return strings.EqualFold(id, batch) || strings.HasPrefix(one.ID.String(), strings.ToLower(id))
+			})
+		}
+	}
+	return func(one client.Listed) bool { return named[one.ID] }
+}
+
 // namedIn returns the commands that the arguments name by the first digits of their ids, or by the id of their
 // batch. With --all, it returns those that wait for the reader.
 func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
@@ -102,12 +119,17 @@ func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.In
 		return err
 	}
 	defer done()
-	in, err := nodes.Inbox(ctx)
+	list, err := nodes.ListInbox(ctx)
 	if err != nil {
 		return err
 	}
+	if list, err = nodes.FetchListed(ctx, list, mayBeNamed(c, list)); err != nil {
+		return err
+	}
+	in := list.Inbox()
 	named, err := namedIn(c, in)
 	if err != nil {
+		ReportFailed(c, in.Failed) // one of them may have the command
 		return err
 	}
 	return f(ctx, nodes, in, named)

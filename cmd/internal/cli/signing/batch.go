@@ -19,32 +19,41 @@ import (
 type batch []envelope.Envelope
 
 // hash covers all commands, so that nobody can add one to a batch that an admin has read.
-func (b batch) hash() []byte {
-	ids := make([][]byte, len(b))
-	for i, e := range b {
-		id := e.Identity()
-		ids[i] = id[:]
+func (b batch) hash() []byte { return hashOfIDs(words.Each(b, envelope.Envelope.Identity)) }
+
+func hashOfIDs(ids []envelope.Identity) []byte {
+	slices.SortFunc(ids, func(a, b envelope.Identity) int { return bytes.Compare(a[:], b[:]) })
+	sum := sha256.New()
+	sum.Write([]byte("tallyvault batch\n"))
+	for _, id := range ids {
+		sum.Write(id[:])
 	}
-	slices.SortFunc(ids, bytes.Compare)
-	sum := sha256.Sum256(slices.Concat(append([][]byte{[]byte("tallyvault batch\n")}, ids...)...))
-	return sum[:]
+	return sum.Sum(nil)
 }
 
 // id names the batch as [ShortID] names a command.
-func (b batch) id() string { return fmt.Sprintf("%x", b.hash()[:6]) }
+func (b batch) id() string { return batchID(words.Each(b, envelope.Envelope.Identity)) }
+
+func batchID(ids []envelope.Identity) string { return fmt.Sprintf("%x", hashOfIDs(ids)[:6]) }
+
+// batchKey is the same for the waiting commands of one batch.
+func batchKey(name string, p client.Pending) string {
+	return fmt.Sprint(name, p.Issued.UnixMilli(), p.Expires.UnixMilli(), slices.Sorted(slices.Values(p.Signers)))
+}
+
+// listedBatches groups the commands of a list, which need not be whole.
+func listedBatches(list client.InboxList) [][]client.Listed {
+	return words.GroupBy(list.Commands, func(one client.Listed) string { return batchKey(one.Name, one.Pending) })
+}
+
+func idOfListed(group []client.Listed) string {
+	return batchID(words.Each(group, func(one client.Listed) envelope.Identity { return one.ID }))
+}
 
 // batchesOf groups waiting commands, in the order of the first of each group. Activations of rules and corrections
 // are in the order in which the cluster accepts them.
 func batchesOf(list []client.Pending) [][]client.Pending {
-	groups := words.GroupBy(list, func(p client.Pending) string {
-		parsed, err := command.Parse(p.Command)
-		if err != nil || parsed.ThresholdHeader() == nil {
-			return p.Command.Identity().String()
-		}
-		h := *parsed.ThresholdHeader()
-		h.Salt = [16]byte{}
-		return fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
-	})
+	groups := words.GroupBy(list, func(p client.Pending) string { return batchKey(CommandName(p.Command), p) })
 	for _, group := range groups {
 		if turnOf(group[0].Command) > 0 {
 			slices.SortStableFunc(group, func(a, b client.Pending) int { return cmp.Compare(turnOf(a.Command), turnOf(b.Command)) })

@@ -1,10 +1,15 @@
 package signing
 
 import (
+	"context"
+	"iter"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
@@ -60,6 +65,15 @@ func hasSigned(c *cli.Context, e envelope.Envelope) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// Posted is [review.Posted] for a verb that can go on without the commands. It says so if they are unknown.
+func Posted(ctx context.Context, c *cli.Context, node *client.Client, kinds ...fsm.Type) iter.Seq2[client.Pending, *fsm.Command] {
+	posted, err := review.Posted(ctx, node, kinds...)
+	if err != nil {
+		shell.PrintMessage(c, "%s\n", review.PostedUnknown(err))
+	}
+	return posted
 }
 
 // ReportFailed names the nodes that took no part. Each node has an inbox of its own.

@@ -125,7 +125,7 @@ type waitingCommand struct {
 }
 
 func waitingCommands(ctx context.Context, c *cli.Context, nodes *client.Client) (list []waitingCommand, err error) {
-	in, err := nodes.Inbox(ctx)
+	in, err := nodes.InboxOf(ctx, fsm.TypeDeposit, fsm.TypeRecordPayout)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
@@ -138,14 +139,13 @@ func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
 		return
 	}
 	defer done()
-	waiting, _ := waitingCommands(ctx, c, nodes)
 	isReady := func(row fsm.PayoutRow) bool {
 		return slices.ContainsFunc(ready, func(t payouts.Transfer) bool { return t.Withdrawal.ID == hex.EncodeToString(row.Withdrawal[:]) })
 	}
-	for _, w := range waiting {
-		if b, is := w.body.(*fsm.Payout); is && slices.ContainsFunc(b.Payouts, isReady) {
+	for p, parsed := range signing.Posted(ctx, c, nodes, fsm.TypePayout) {
+		if b := parsed.Body().(*fsm.Payout); slices.ContainsFunc(b.Payouts, isReady) {
 			shell.PrintMessage(c, "POSTED BEFORE: %s has some of these transfers, and waits for signatures. Only one command can record them: tallyvault command approve %s\n",
-				payouts.FileOf(b.Payouts[0].Reference), phrase.Quote(w.id))
+				payouts.FileOf(b.Payouts[0].Reference), phrase.Quote(review.ShortID(p.Command)))
 		}
 	}
 }
