@@ -26,10 +26,11 @@ func To(address string) Dialer {
 
 // A connection is one pair of ends that a link carries.
 type connection struct {
-	link   *Link
-	ctx    context.Context
-	end    context.CancelFunc
-	frozen atomic.Bool
+	link    *Link
+	outward direction // of the bytes from the end that has opened it
+	ctx     context.Context
+	end     context.CancelFunc
+	frozen  atomic.Bool
 }
 
 // A piece is bytes on their way. One without bytes is the end of the stream.
@@ -41,6 +42,11 @@ type piece struct {
 // Relay carries each connection of a listener to the far end. It closes the listener and all connections when ctx ends, and
 // returns then.
 func (l *Link) Relay(ctx context.Context, listener net.Listener, dial Dialer) {
+	acceptAll(ctx, listener, func(near net.Conn) { l.carry(ctx, up, near, dial) })
+}
+
+// acceptAll calls carry for each connection of a listener, until ctx ends and all calls have returned.
+func acceptAll(ctx context.Context, listener net.Listener, carry func(net.Conn)) {
 	defer context.AfterFunc(ctx, func() { _ = listener.Close() })()
 	var carried sync.WaitGroup
 	defer carried.Wait()
@@ -49,17 +55,21 @@ func (l *Link) Relay(ctx context.Context, listener net.Listener, dial Dialer) {
 		if err != nil {
 			return
 		}
-		shrinkBuffer(near)
-		carried.Go(func() {
-			c := l.newConnection(ctx)
-			far, err := c.open(ctx, dial)
-			if err != nil {
-				_ = near.Close()
-				return
-			}
-			c.carry(near, far)
-		})
+		carried.Go(func() { carry(near) })
 	}
+}
+
+// carry leads one connection to the far end, and returns when it is closed.
+func (l *Link) carry(ctx context.Context, outward direction, near net.Conn, dial Dialer) {
+	shrinkBuffer(near)
+	c := l.newConnection(ctx)
+	c.outward = outward
+	far, err := c.open(ctx, dial)
+	if err != nil {
+		_ = near.Close()
+		return
+	}
+	c.carry(near, far)
 }
 
 // Dial returns the near end of a new connection, in memory. It stays open after ctx has ended.
@@ -111,8 +121,8 @@ func (c *connection) carry(near, far net.Conn) {
 		_ = far.Close()
 	})
 	var directions sync.WaitGroup
-	directions.Go(func() { c.copy(up, near, far) })
-	directions.Go(func() { c.copy(down, far, near) })
+	directions.Go(func() { c.copy(c.outward, near, far) })
+	directions.Go(func() { c.copy(c.outward.opposite(), far, near) })
 	directions.Wait()
 	c.end()
 }

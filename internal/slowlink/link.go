@@ -30,6 +30,8 @@ const (
 	down
 )
 
+func (d direction) opposite() direction { return up + down - d }
+
 const (
 	packetBytes = 1400
 	// largestPiece is the most that a connection sends at once.
