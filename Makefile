@@ -299,11 +299,18 @@ dashboards: ## write the Grafana dashboards and the observability map anew
 	go test ./deploy/prometheus -run GeneratedFiles -update
 
 .PHONY: bench-etcd
-bench-etcd: build ## compare with the etcd cluster at URL, in the empty directory DIR
+bench-etcd: build ## compare with etcd, or with its running cluster at URL, in the empty directory DIR
 	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
 
+RTT       ?= 250ms
+BANDWIDTH ?= 10Mbit
+PROGRAM   ?= bin/tallyvault
+.PHONY: bench-distance
+bench-distance: build ## measure in turns with etcd, with RTT (250ms) and BANDWIDTH (10Mbit) between the nodes, in the empty directory DIR
+	go -C cmd/internal/lab/bench/etcd run . -program '$(abspath $(PROGRAM))' -dir '$(abspath $(DIR))' -rtt '$(RTT)' -bandwidth '$(BANDWIDTH)' $(FLAGS)
+
 .PHONY: bench-compare
-bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with v1.0.0 and etcd, in the new directory DIR; takes half an hour
+bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with v1.0.0 and etcd, in the new directory DIR; takes 40 minutes
 	cmd/internal/lab/bench/compare.sh bin/tallyvault-dbe36273 bin/tallyvault '$(DIR)'
 
 .PHONY: clean

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/slowlink"
 )
 
 // BenchCommand measures a cluster.
@@ -44,6 +45,13 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
    tallyvault bench --dir /var/tmp/bench --nodes 5 --failovers 10
 
+--rtt puts a link with this round trip between each two nodes, and --bandwidth limits it. The
+bench then measures the traffic of an idle committee, and at the leader and at a follower a
+write, a final receipt and the writes of many clients. This takes about two minutes. With
+--failovers it measures those instead. "make bench-distance" in the sources adds etcd.
+
+   tallyvault bench --dir /var/tmp/bench --rtt 250ms --bandwidth 10Mbit
+
 --target measures a running cluster instead. The bench registers a provider, a payer and
 meters there, so it needs the keys of enough admins:
 
@@ -62,9 +70,9 @@ The exit status is 1 if readings were lost or refused.`,
 			&cli.IntFlag{Name: "nodes", Value: 3, Usage: "number of nodes: 3, 5 or 7"},
 			&cli.IntFlag{Name: "batch", Value: 128, Usage: "readings per request"},
 			&cli.IntFlag{Name: "per-signature", Value: 1, Usage: "readings under one signature, up to 512"},
-			&cli.IntFlag{Name: "clients", Usage: "parallel requests (default: 16, or 256 with --batch 1)"},
+			&cli.IntFlag{Name: "clients", Usage: "parallel requests (default: 16, or 256 with --batch 1, or 64 with --rtt)"},
 			&cli.IntFlag{Name: "meters", Value: 10_000, Usage: "number of meters"},
-			&cli.DurationFlag{Name: "for", Value: 15 * time.Second, Usage: "duration of each phase"},
+			&cli.DurationFlag{Name: "for", Value: 15 * time.Second, Usage: "duration of each phase; with --rtt, of each block of writes (then 4s by default)"},
 			&cli.DurationFlag{Name: "settle-every", Usage: "settle a meter's readings of this time together, as in mode batch (default: each by itself)"},
 			&cli.BoolFlag{Name: "agreements", Usage: "activate the newest rules, and put all meters under an agreement with a ceiling"},
 			&cli.StringFlag{Name: "profiles", Usage: "`DIR` for CPU and memory profiles of the nodes and of this process"},
@@ -73,6 +81,8 @@ The exit status is 1 if readings were lost or refused.`,
 			&cli.BoolFlag{Name: "hold", Usage: "with --leaves: release no settlements before the repetition"},
 			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
 			&cli.BoolFlag{Name: "life", Usage: "measure routine jobs, and the cost of a reading at the real pace; --leaves is what readings add in a month (default: 60000)"},
+			&cli.DurationFlag{Name: "rtt", Usage: "round trip between each two nodes, such as 250ms"},
+			&cli.StringFlag{Name: "bandwidth", Usage: "with --rtt: `RATE` of each link in each direction, such as 10Mbit or 512kbit (default: no limit)"},
 			&cli.StringFlag{Name: "program", Usage: "`FILE` of the release that runs the nodes, and with --life the agents and jobs (default: this one)"},
 			shell.JSONFlag(),
 			&cli.StringSliceFlag{Name: "target", Usage: "`URL` of the API of a running cluster's node, repeatable"},
@@ -91,9 +101,12 @@ func checkBench(c *cli.Context) error {
 		if _, err := exec.LookPath(c.String("program")); err != nil && c.IsSet("program") {
 			return shell.Usage("--program must name a release of tallyvault: %v", err)
 		}
+		if _, err := linkOf(c); err != nil {
+			return err
+		}
 		return shell.RequireFlags(c, "dir")
 	}
-	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements", "life", "program"} {
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements", "life", "program", "rtt", "bandwidth"} {
 		if c.IsSet(flag) {
 			return shell.Usage("--%s cannot be combined with --target", flag)
 		}
@@ -101,13 +114,37 @@ func checkBench(c *cli.Context) error {
 	return shell.RequireFlags(c, "genesis", "key")
 }
 
+// linkOf returns the link between the nodes, which is zero without --rtt.
+func linkOf(c *cli.Context) (slowlink.Shape, error) {
+	if !c.IsSet("rtt") && !c.IsSet("bandwidth") {
+		return slowlink.Shape{}, nil
+	}
+	for _, flag := range []string{"batch", "per-signature", "meters", "pending", "leaves", "hold", "settle-every", "life", "profiles"} {
+		if c.IsSet(flag) {
+			return slowlink.Shape{}, shell.Usage("--%s cannot be combined with --rtt or --bandwidth", flag)
+		}
+	}
+	link, err := bench.ParseLink(c.Duration("rtt"), c.String("bandwidth"))
+	if err != nil {
+		return link, shell.Usage("%v", err)
+	}
+	return link, nil
+}
+
 func runBench(c *cli.Context) error {
+	link, err := linkOf(c)
+	if err != nil {
+		return err
+	}
 	go shell.PaceHeap(c.Context) // as in the agents, which run in this process
 	config := bench.Config{
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
-		Life: c.Bool("life"), Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
+		Life: c.Bool("life"), Link: link, Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
+	}
+	if c.IsSet("rtt") && !c.IsSet("for") {
+		config.For = bench.DefaultBlock
 	}
 	if targets := c.StringSlice("target"); len(targets) > 0 {
 		if err := targetOf(c, targets, &config); err != nil {

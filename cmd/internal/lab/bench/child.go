@@ -20,6 +20,7 @@ const checksPerSecond = 10_000_000
 // server is the process of one node, or of an agent.
 type server struct {
 	name, dir, ops string
+	flags          []string // further flags of serve
 
 	process *child.Process
 	killed  *atomic.Bool // this process was ended on purpose
@@ -37,8 +38,11 @@ func (s *cluster) start(ctx context.Context, c Config, fail context.CancelCauseF
 }
 
 func (s *cluster) startNode(ctx context.Context, c Config, n *server, fail context.CancelCauseFunc) error {
-	return n.start(ctx, fail, program(c, "serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
-		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2*MaxClients)))
+	args := []string{
+		"serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
+		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2 * MaxClients),
+	}
+	return n.start(ctx, fail, program(c, append(args, n.flags...)...))
 }
 
 // program returns a call of the program under measurement.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -71,6 +72,12 @@ type Config struct {
 	// the shorter journal, and For the time at the real pace.
 	Life bool
 
+	// Link, if set, is the shape of the link between each two nodes. Unless Failovers is set, the measurements of
+	// [Distance] replace the phases, and For is the time of each block of writes.
+	Link slowlink.Shape
+	// FarEtcd, if set, takes turns with those measurements.
+	FarEtcd *FarEtcd
+
 	Version  string
 	Progress Progress
 }
@@ -104,7 +111,11 @@ func DefaultClients(batch int) int {
 	return 16
 }
 
-func (c *Config) validate() error {
+// Validate sets the defaults, and returns an error for values that Run refuses.
+func (c *Config) Validate() error {
+	if err := c.validateLink(); err != nil {
+		return err
+	}
 	if c.Clients == 0 {
 		c.Clients = DefaultClients(c.Batch)
 	}

@@ -36,6 +36,8 @@ func TestConfig(t *testing.T) {
 		{"hold without leaves", func(c *Config) { c.Hold = true }, 0, "holding settlements requires"},
 		{"settling too often", func(c *Config) { c.SettleEvery = time.Millisecond }, 0, "settling every 1ms"},
 		{"leaves of batches", func(c *Config) { c.SettleEvery, c.Leaves = time.Second, 1 }, 0, "settled by itself"},
+		{"links", func(c *Config) { c.Link.RoundTrip = time.Second }, 64, ""},
+		{"links with life", func(c *Config) { c.Link.RoundTrip, c.Life = time.Second, true }, 0, "links between the nodes"},
 		{"no directory", func(c *Config) { c.Dir = "" }, 0, "no directory"},
 		{"target with leaves", func(c *Config) { c.Target, c.Leaves = []string{"https://a"}, 1 }, 0, "not for a running cluster"},
 		{"target without genesis", func(c *Config) { c.Target = []string{"https://a"} }, 0, "requires its genesis"},
@@ -48,7 +50,7 @@ func TestConfig(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			config := good()
 			c.change(&config)
-			err := config.validate()
+			err := config.Validate()
 			switch {
 			case c.want == "" && (err != nil || config.Clients != c.clients):
 				t.Errorf("%d clients, %v; want %d", config.Clients, err, c.clients)

@@ -41,6 +41,16 @@
 // Spans count the readings in every ten seconds of a phase's clock, which shows whether
 // it became slower.
 //
+// # Distance
+//
+// Link puts a link of package slowlink between each two nodes, and replaces the phases. The clients stay beside their
+// node. First the committee is left alone, and the links count its bytes. Then come three turns, each at the leader and
+// at a follower, and each followed by the same in etcd if it takes part:
+//
+//   - Single readings, with pauses of different lengths. One time ends with the answer, and another when the same node
+//     has returned the final receipt. The figures are medians, divided by the link's round trip.
+//   - A block in which each client sends one reading after the other. The figure is the median of the turns.
+//
 // # Life
 //
 // Life replaces the phases. It first makes two clusters whose meters have sent a reading a day, for one month and for

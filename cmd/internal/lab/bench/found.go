@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -21,7 +22,8 @@ const (
 // cluster is the cluster under measurement.
 type cluster struct {
 	*trial.Committee
-	nodes []*server // none if it belongs to somebody else
+	nodes []*server      // none if it belongs to somebody else
+	links *slowlink.Mesh // between the nodes; nil if they reach each other directly
 }
 
 // newCluster founds the cluster for the phases, on free ports.

@@ -33,7 +33,7 @@ const (
 // The project's own client encodes and decodes every command, which would take processor
 // time from the nodes under measurement.
 type sender struct {
-	links connectionPool
+	links *connectionPool
 	urls  []string
 	at    atomic.Int64 // index of the URL to try first
 }
@@ -74,7 +74,7 @@ func newSender(ctx context.Context, s *cluster, watchers []*client.Client) (*sen
 			return errors.New("the server's TLS key is not pinned")
 		},
 	}
-	return &sender{urls: s.URLs, links: connectionPool{config: config}}, nil
+	return &sender{urls: s.URLs, links: &connectionPool{config: config}}, nil
 }
 
 // answer is the result of one request.

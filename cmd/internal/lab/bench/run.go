@@ -23,7 +23,7 @@ const (
 // Run measures a cluster. The summary is complete only if the error is nil; Clean reports
 // whether its figures are valid.
 func Run(ctx context.Context, c Config) (s Summary, err error) {
-	if err := c.validate(); err != nil {
+	if err := c.Validate(); err != nil {
 		return s, err
 	}
 	s = Summary{
@@ -44,6 +44,13 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	own, err := newCluster(c)
 	if err != nil {
 		return s, fmt.Errorf("founding a cluster in %s: %w", c.Dir, err)
+	}
+	if c.hasLinks() {
+		disconnect, err := own.connect(ctx, c.Link)
+		if err != nil {
+			return s, err
+		}
+		defer disconnect()
 	}
 	err = own.running(ctx, c, func(ctx context.Context, fail context.CancelCauseFunc) error { return measure(ctx, c, own, fail, &s) })
 	for i, n := range s.NodeUsage {
@@ -103,6 +110,9 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 	}
 	if c.Life {
 		return base.pace(ctx, fail)
+	}
+	if c.hasLinks() {
+		return base.distance(ctx)
 	}
 	if err := base.ingest(ctx); err != nil {
 		return fmt.Errorf("phase ingest: %w", err)

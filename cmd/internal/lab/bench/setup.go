@@ -31,7 +31,7 @@ func (s *cluster) setUp(ctx context.Context, node *client.Client, c Config) (p t
 	defer cancel()
 	if !s.ownsNodes() {
 		err = s.checkTarget(ctx, node, c.Market)
-	} else if c.Agreements || c.Life {
+	} else if c.Agreements || c.Life || c.hasLinks() {
 		err = s.ActivateRules(ctx, node)
 	}
 	if err != nil {

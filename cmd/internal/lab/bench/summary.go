@@ -46,6 +46,8 @@ type Summary struct {
 	Again *Again `json:"again,omitempty"`
 	Life  *Life  `json:"life,omitempty"`
 
+	Distance *Distance `json:"distance,omitempty"`
+
 	// Of both phases: refusals by code, repeated requests by reason, and lost readings,
 	// which have no outcome or are missing in the state although they were accepted.
 	Refused map[string]int `json:"refused"`
@@ -118,6 +120,10 @@ func (s Summary) WriteText(out io.Writer) {
 	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) } //nolint:errcheck // words for people
 	if s.Life != nil {
 		s.Life.writeText(say, s.Meters)
+		return
+	}
+	if s.Distance != nil {
+		s.Distance.writeText(out, s.Clients)
 		return
 	}
 	if lost := s.FailoverMs; len(lost) > 0 {

@@ -16,19 +16,28 @@ const clientsPerConnection = 8
 // findWithin bounds the search for the cluster's leader.
 const findWithin = 5 * time.Second
 
-// cluster is the leader of an etcd cluster, with connections to it.
+// A role selects the member of a cluster that gets the puts.
+type role int
+
+const (
+	leader role = iota
+	follower
+)
+
+// cluster is one member of an etcd cluster, with connections to it.
 type cluster struct {
-	version string
-	members int
+	version  string
+	members  int
+	leaderID uint64 // at the time of the dial
 
 	prefix      string // of this run's keys
 	connections []*clientv3.Client
 	sent        []int // requests so far, by client
 }
 
-// dial finds the leader of the cluster that these URLs belong to, and connects so many
+// dial finds a member of the cluster that these URLs belong to, and connects so many
 // clients with it.
-func dial(ctx context.Context, urls []string, prefix string, clients int) (*cluster, error) {
+func dial(ctx context.Context, urls []string, at role, prefix string, clients int) (*cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, findWithin)
 	defer cancel()
 	config := clientv3.Config{Endpoints: urls, DialTimeout: findWithin, Logger: zap.NewNop()}
@@ -49,19 +58,31 @@ func dial(ctx context.Context, urls []string, prefix string, clients int) (*clus
 		return nil, fmt.Errorf("listing the members of etcd at %s: %w", urls[0], err)
 	}
 	for _, m := range list.Members {
-		if m.ID == status.Leader {
+		if (m.ID == status.Leader) == (at == leader) {
 			config.Endpoints = m.ClientURLs
 		}
 	}
-	c := &cluster{version: status.Version, members: len(list.Members), prefix: prefix, sent: make([]int, clients)}
+	c := &cluster{version: status.Version, members: len(list.Members), leaderID: status.Leader, prefix: prefix, sent: make([]int, clients)}
 	for range (clients + clientsPerConnection - 1) / clientsPerConnection {
 		connection, err := clientv3.New(config)
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("connecting with etcd's leader at %v: %w", config.Endpoints, err), c.close())
+			return nil, errors.Join(fmt.Errorf("connecting with etcd at %v: %w", config.Endpoints, err), c.close())
 		}
 		c.connections = append(c.connections, connection)
 	}
 	return c, nil
+}
+
+// leaderChanged reports whether another member leads than at the dial.
+func (c *cluster) leaderChanged(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, findWithin)
+	defer cancel()
+	member := c.connections[0]
+	status, err := member.Status(ctx, member.Endpoints()[0])
+	if err != nil {
+		return false, fmt.Errorf("reading the status of etcd: %w", err)
+	}
+	return status.Leader != c.leaderID, nil
 }
 
 func (c *cluster) close() error {

@@ -102,7 +102,7 @@ func TestPutsGoToTheLeader(t *testing.T) {
 	for _, n := range []int{1, 4} {
 		members := keyValues(t)
 		const clients, requests = clientsPerConnection + 1, 3
-		c, err := dial(t.Context(), []string{members[0].urls[1]}, "run", clients)
+		c, err := dial(t.Context(), []string{members[0].urls[1]}, leader, "run", clients)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -148,14 +148,14 @@ func TestNoEtcd(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if _, err := dial(ctx, []string{url}, "run", 1); err == nil || !strings.Contains(err.Error(), url+": no answer") {
+	if _, err := dial(ctx, []string{url}, leader, "run", 1); err == nil || !strings.Contains(err.Error(), url+": no answer") {
 		t.Errorf("no etcd: %v", err)
 	}
 }
 
 func TestEtcdRefuses(t *testing.T) {
 	members := keyValues(t)
-	c, err := dial(t.Context(), []string{members[0].urls[1]}, "run", 1)
+	c, err := dial(t.Context(), []string{members[0].urls[1]}, leader, "run", 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,14 @@ func TestEtcdRefuses(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
-	for _, args := range [][]string{{}, {"-dir", "d"}, {"http://127.0.0.1:2379"}, {"-no-such-flag"}} {
+	for _, args := range [][]string{
+		{},
+		{"http://127.0.0.1:2379"},
+		{"-no-such-flag"},
+		{"-dir", "d", "-rtt", "250ms", "http://127.0.0.1:2379"},
+		{"-dir", "d", "-rtt", "250ms", "-bandwidth", "10MB"},
+		{"-dir", "d", "-bandwidth", "10Mbit"},
+	} {
 		if got := run(t.Context(), args, io.Discard, io.Discard); got != 2 {
 			t.Errorf("%q: exit status %d, want 2", args, got)
 		}

@@ -7,18 +7,24 @@
 //
 //	go run . -program ../../../../../bin/tallyvault -dir DIR http://127.0.0.1:2379
 //
+// Without URLs it starts the members of etcd itself. With -rtt it puts links between them and between the nodes, and
+// runs the measurements of "tallyvault bench --rtt" on both.
+//
 // This is a module of its own: etcd's client brings gRPC with it, which no node needs.
 // docs/performance.md has the figures.
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -32,34 +38,24 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
+// options are the command line.
+type options struct {
+	config bench.Config
+	etcd   string   // the program, for a cluster of its own
+	urls   []string // of a running cluster
+	asJSON bool
+}
+
 // run returns the exit status: 0 if all readings were accepted, 1 if the run failed,
 // 2 if the command line is wrong.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	config := bench.Config{Nodes: 3, Meters: 10_000, Progress: progress{stderr}}
-	flags := flag.NewFlagSet("etcd", flag.ContinueOnError)
-	flags.SetOutput(stderr)
-	flags.StringVar(&config.Program, "program", "tallyvault", "the tallyvault `binary` that runs the nodes")
-	flags.StringVar(&config.Dir, "dir", "", "empty or absent `directory` for the cluster, on the disk that etcd uses too")
-	flags.IntVar(&config.Batch, "batch", 128, "readings in a request, and puts in a transaction; etcd takes 128 by default")
-	flags.IntVar(&config.Clients, "clients", 0, "concurrent requests (default 16, with -batch 1 256)")
-	flags.DurationVar(&config.For, "for", 15*time.Second, "how long each phase sends readings")
-	asJSON := flags.Bool("json", false, "print one JSON object")
-	flags.Usage = func() {
-		fmt.Fprintln(stderr, "usage: go run . [flags] -dir DIR ETCD-CLIENT-URL...")
-		flags.PrintDefaults()
-	}
-	if err := flags.Parse(args); err != nil {
+	o, err := parse(args, stderr)
+	if err != nil {
+		fmt.Fprintln(stderr, "etcd:", err)
 		return 2
 	}
-	if config.Dir == "" || flags.NArg() == 0 {
-		flags.Usage()
-		return 2
-	}
-	if config.Clients == 0 {
-		config.Clients = bench.DefaultClients(config.Batch)
-	}
-	summary, err := compare(ctx, config, flags.Args())
-	if err == nil && *asJSON {
+	summary, err := o.measure(ctx)
+	if err == nil && o.asJSON {
 		encoder := json.NewEncoder(stdout)
 		encoder.SetIndent("", "  ")
 		err = encoder.Encode(summary)
@@ -76,11 +72,64 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-func compare(ctx context.Context, config bench.Config, urls []string) (bench.Summary, error) {
-	if config.Clients < 1 || config.Clients > bench.MaxClients {
-		return bench.Summary{}, fmt.Errorf("%d clients: want 1 to %d", config.Clients, bench.MaxClients)
+func parse(args []string, stderr io.Writer) (o options, err error) {
+	o.config = bench.Config{Meters: 10_000, Progress: progress{stderr}}
+	config := &o.config
+	flags := flag.NewFlagSet("etcd", flag.ContinueOnError)
+	flags.SetOutput(stderr)
+	flags.StringVar(&config.Program, "program", "tallyvault", "the tallyvault `binary` that runs the nodes")
+	flags.StringVar(&o.etcd, "etcd", "etcd", "the etcd `binary` that runs the members, if no URL is given")
+	flags.StringVar(&config.Dir, "dir", "", "empty or absent `directory` for the clusters; with URLs, on the disk that etcd uses too")
+	flags.IntVar(&config.Nodes, "nodes", 3, "nodes, and members of etcd: 3, 5 or 7")
+	flags.IntVar(&config.Batch, "batch", 128, "readings in a request, and puts in a transaction; etcd takes 128 by default")
+	flags.IntVar(&config.Clients, "clients", 0, "concurrent requests (default 16, with -batch 1 256, with -rtt 64)")
+	flags.DurationVar(&config.For, "for", 0, "how long each phase sends readings (default 15s), or with -rtt each block (default 4s)")
+	rtt := flags.Duration("rtt", 0, "round trip between each two nodes and each two members, such as 250ms")
+	bandwidth := flags.String("bandwidth", "", "with -rtt: `rate` of each link in each direction, such as 10Mbit")
+	flags.BoolVar(&o.asJSON, "json", false, "print one JSON object")
+	if err := flags.Parse(args); err != nil {
+		return o, err
 	}
-	other, err := dial(ctx, urls, fmt.Sprintf("bench/%d", time.Now().UnixNano()), config.Clients)
+	o.urls = flags.Args()
+	if config.Dir == "" {
+		return o, errors.New("usage: go run . [flags] -dir DIR [ETCD-CLIENT-URL...]")
+	}
+	if *rtt == 0 && *bandwidth == "" {
+		config.Clients = cmp.Or(config.Clients, bench.DefaultClients(config.Batch))
+		config.For = cmp.Or(config.For, 15*time.Second)
+		return o, nil
+	}
+	if len(o.urls) > 0 {
+		return o, errors.New("links need members of this program's own: leave out the URLs")
+	}
+	config.Clients = cmp.Or(config.Clients, bench.DefaultFarClients)
+	config.For = cmp.Or(config.For, bench.DefaultBlock)
+	config.Link, err = bench.ParseLink(*rtt, *bandwidth)
+	return o, err
+}
+
+// measure starts etcd unless it runs already, and compares.
+func (o options) measure(ctx context.Context) (bench.Summary, error) {
+	if err := o.config.Validate(); err != nil {
+		return bench.Summary{}, err
+	}
+	if len(o.urls) > 0 {
+		return compare(ctx, o.config, o.urls)
+	}
+	own, err := startMembers(ctx, o.etcd, o.config)
+	if err != nil {
+		return bench.Summary{}, err
+	}
+	defer own.stop()
+	o.config.Dir = filepath.Join(o.config.Dir, "tallyvault")
+	if own.links == nil {
+		return compare(ctx, o.config, own.urls)
+	}
+	return compareFar(ctx, o.config, own)
+}
+
+func compare(ctx context.Context, config bench.Config, urls []string) (bench.Summary, error) {
+	other, err := dial(ctx, urls, leader, fmt.Sprintf("bench/%d", time.Now().UnixNano()), config.Clients)
 	if err != nil {
 		return bench.Summary{}, err
 	}
@@ -90,6 +139,27 @@ func compare(ctx context.Context, config bench.Config, urls []string) (bench.Sum
 	if summary.Etcd != nil {
 		summary.Etcd.Version, summary.Etcd.Members = other.version, other.members
 	}
+	return summary, err
+}
+
+// compareFar compares two clusters whose members are far from each other.
+func compareFar(ctx context.Context, config bench.Config, own *members) (bench.Summary, error) {
+	atLeader, err := dial(ctx, own.urls, leader, "leader", config.Clients)
+	if err != nil {
+		return bench.Summary{}, err
+	}
+	defer atLeader.close() //nolint:errcheck // every put has been answered
+	atFollower, err := dial(ctx, own.urls, follower, "follower", config.Clients)
+	if err != nil {
+		return bench.Summary{}, err
+	}
+	defer atFollower.close() //nolint:errcheck // every put has been answered
+	config.FarEtcd = &bench.FarEtcd{Version: atLeader.version, Leader: atLeader, Follower: atFollower, Links: own.links}
+	summary, err := bench.Run(ctx, config)
+	if err != nil {
+		return summary, err
+	}
+	summary.Distance.Etcd.LeaderChanged, err = atLeader.leaderChanged(ctx)
 	return summary, err
 }
 
