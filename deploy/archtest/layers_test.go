@@ -27,6 +27,7 @@ var layers = [][]layer{
 	{
 		{path: "internal/transfer", what: "the time limits of transfers"},
 		{path: "internal/coding", what: "packed bodies of HTTP"},
+		{path: "internal/proxy", what: "connections through a proxy"},
 		{path: "internal/slowlink", what: "links with delay, for the benchmark and tests"},
 	},
 	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
