@@ -106,6 +106,11 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	return l, l.End
 }
 
+// Waiting returns a context whose transfers earn the jobs around it no time. It is for a stream that never ends by itself.
+func Waiting(ctx context.Context) context.Context {
+	return context.WithValue(ctx, limitKey{}, (*Limit)(nil))
+}
+
 // Value implements context.Context.
 func (l *Limit) Value(key any) any {
 	if key == (limitKey{}) {
