@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -43,18 +44,18 @@ func (c *Client) SubmitBatch(ctx context.Context, envelopes []envelope.Envelope)
 		all[i] = &submission{Result: Result{Err: ErrUnavailable}, line: e.JSON(), id: e.Identity(), pending: true}
 	}
 	for round, pending := 0, slices.Clone(all); len(pending) > 0; round++ {
-		wait := c.sendBatch(ctx, pending)
+		wait, stuck := c.sendBatch(ctx, pending)
 		if pending = slices.DeleteFunc(pending, func(s *submission) bool { return !s.pending }); len(pending) == 0 {
 			break
 		}
 		if wait > 0 {
 			round = 0 // the cluster works, and has stated the pause
 			// An attempt that ctx cuts off would leave outcomes unknown.
-			if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < wait+c.config.Patience {
+			if deadline, ok := transfer.Deadline(ctx); ok && time.Until(deadline) < wait+c.config.Patience {
 				break
 			}
 		}
-		if !pause(ctx, round, wait) {
+		if stuck || !pause(ctx, round, wait) {
 			break
 		}
 	}
@@ -69,8 +70,8 @@ func (c *Client) SubmitBatch(ctx context.Context, envelopes []envelope.Envelope)
 // that no node accepts: later commands must not arrive before earlier ones.
 //
 // wait is the longest pause that the nodes requested. After it, all commands that were over a limit
-// can be sent again together.
-func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait time.Duration) {
+// can be sent again together. stuck reports that another round is of no use.
+func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait time.Duration, stuck bool) {
 	for len(pending) > 0 {
 		r, sent := batchRequest(pending)
 		won, all := c.tryNodes(ctx, r, attempt.succeeded)
@@ -83,7 +84,7 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 			}
 		}
 		if won == nil {
-			break
+			return wait, hopeless(all)
 		}
 		wait = max(wait, c.readBatch(ctx, *won, sent))
 		if !slices.ContainsFunc(sent, (*submission).served) {
@@ -92,7 +93,7 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 		c.confirmRefusals(ctx, *won, sent)
 		pending = pending[len(sent):]
 	}
-	return wait
+	return wait, false
 }
 
 // served reports whether the node that has answered could deal with the command.

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,7 +33,8 @@ type Config struct {
 	URLs    []string
 	Genesis *genesis.Signed // of the cluster: the client checks certificates against its node keys
 	CA      *x509.CertPool  // certificate authorities, used without Genesis; nil means the system's
-	// ChainFile is the file in which the client remembers the changes of the committee. Several programs may share it.
+	// ChainFile is the file in which the client remembers the changes of the committee. It saves the nodes' pins beside
+	// it, in the same name with .pins appended. Several programs may share both.
 	ChainFile string
 	// Via are further URLs at which a client that follows the committee requests the policy chain, if it cannot reach
 	// the members that it knows. They are trusted for nothing.
@@ -46,10 +48,12 @@ type Config struct {
 	Signer crypto.Signer
 	// Tokens keeps the token. Nil means a cache of this client's own.
 	Tokens *TokenCache
-	// Timeout bounds one request to one node. Default 20 s.
+	// Connections keeps connections and pins. Nil means this client's own.
+	Connections *Connections
+	// Timeout ends a request to one node when nothing has moved for so long. Default 20 s.
 	Timeout time.Duration
-	// Patience is the time after which the client sends a request to the next node, too,
-	// while it still waits for the first. Default 1 s.
+	// Patience is the time after which the client sends a request to the next node, too, if the first has
+	// not begun to answer. Two round trips are added to it. Default 1 s.
 	Patience time.Duration
 	// Clock reads the local time, which nodes then correct; see [Client.Now]. Default
 	// time.Now.
@@ -78,7 +82,9 @@ type Config struct {
 
 // Client sends commands to a cluster and reads from it. It is safe for concurrent use.
 type Client struct {
-	config    Config
+	config         Config
+	ownConnections bool // whether no other client shares config.Connections
+
 	committee *committee   // nil without a genesis
 	last      atomic.Int64 // index of the endpoint that answered last
 	feedAfter atomic.Int64 // unix ns before which [Client.Feed] reads the list of readings
@@ -145,9 +151,15 @@ func Dial(c Config) (*Client, error) {
 
 // newClient makes a client with a complete Config.
 func newClient(c Config) (*Client, error) {
-	client := &Client{config: c, searching: make(chan struct{}, 1)}
+	client := &Client{ownConnections: c.Connections == nil, searching: make(chan struct{}, 1)}
+	if client.ownConnections {
+		c.Connections = &Connections{}
+	}
+	client.config = c
 	if c.Genesis != nil {
 		client.committee = newCommittee(c.Genesis)
+		client.committee.connections = c.Connections
+		client.committee.pins = c.Connections.pinsOf(c.Genesis.Cluster, c.ChainFile)
 		client.committee.configured, client.committee.now = c.URLs, client.Now
 	}
 	if c.Genesis != nil && c.ChainFile != "" {
@@ -169,12 +181,6 @@ func newClient(c Config) (*Client, error) {
 	if len(client.endpoints()) == 0 {
 		return nil, errors.New("connecting to a cluster: its genesis has no URL of a node")
 	}
+	client.last.Store(int64(max(slices.IndexFunc(client.endpoints(), c.Connections.isPreferred), 0)))
 	return client, nil
-}
-
-// Close closes idle connections.
-func (c *Client) Close() {
-	for _, e := range c.endpoints() {
-		e.client.CloseIdleConnections()
-	}
 }

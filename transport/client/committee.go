@@ -27,6 +27,9 @@ type committee struct {
 	now        func() time.Time
 	fixed      bool       // whether the committee never enters another era
 	memory     *chainFile // nil if nothing is remembered
+	pins       *pinStore
+
+	connections *Connections
 
 	mu         sync.Mutex
 	origin     string // of the newest era that the client knows
@@ -93,7 +96,7 @@ func (k *committee) fixedCopy() *committee {
 	defer k.mu.Unlock()
 	return &committee{
 		genesis: k.genesis, fixed: true, origin: k.origin, version: k.version, policy: k.policy,
-		members: k.members, recoveries: k.recoveries,
+		members: k.members, recoveries: k.recoveries, pins: &pinStore{}, connections: k.connections,
 	}
 }
 

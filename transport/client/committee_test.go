@@ -162,22 +162,19 @@ func TestAChainMustContinueTheKnownOne(t *testing.T) {
 // The newest checkpoint can verify with an older chain too, but a backup with that chain is of no use.
 func TestOnlyTheNewestChainsCountForABackup(t *testing.T) {
 	newest := chainIn(t, "chain.json", "chain")
-	c := mustDial(t, Config{URLs: []string{"https://liar.example", "https://honest.example"}})
-	for i, chain := range []string{"tallyvault-policy-chain v1\n", newest} {
-		e := c.listed[i]
+	var urls []string
+	for _, chain := range []string{"tallyvault-policy-chain v1\n", newest} {
+		node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_ = json.NewEncoder(w).Encode(api.PolicyChain{Chain: chain})
+		}))
+		defer node.Close()
+		urls = append(urls, node.URL)
+	}
+	c := mustDial(t, Config{URLs: urls})
+	for _, e := range c.listed {
 		e.committee = nil // no pins
-		e.client.Transport = answerWith(api.PolicyChain{Chain: chain})
 	}
 	if chains := c.newestChains(t.Context()); len(chains) != 1 || chains[0].text != newest {
 		t.Errorf("%+v", chains)
 	}
-}
-
-// answerWith is a network in which every request gets this document.
-type answerWith api.PolicyChain
-
-func (a answerWith) RoundTrip(*http.Request) (*http.Response, error) {
-	w := httptest.NewRecorder()
-	err := json.NewEncoder(w).Encode(api.PolicyChain(a))
-	return w.Result(), err
 }

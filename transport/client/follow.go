@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -110,21 +111,23 @@ func (s *follower) run(ctx context.Context) error {
 
 // stream yields the events of one node until its stream ends.
 func (s *follower) stream(ctx context.Context, node *endpoint) error {
-	r := request{method: http.MethodGet, path: string(api.GetEvents) + "?" + s.query(), follows: s.client.committee != nil}
-	d, err := s.client.openDocument(ctx, node, r, eventSilence)
+	r := request{
+		method: http.MethodGet, path: string(api.GetEvents) + "?" + s.query(),
+		timeout: eventSilence, endless: true, follows: s.client.committee != nil,
+	}
+	d, err := s.client.openDocument(transfer.Waiting(ctx), node, r)
 	if err != nil {
 		return err
 	}
-	defer d.body.Close()
-	defer d.stop()
+	defer d.Close()
 	if err := s.enterEra(); err != nil {
 		return err
 	}
 	blocks := newEventReader(d.body)
 	for stalls := 0; ; {
-		b, err := blocks.next(func() { d.silence.Reset(eventSilence) })
+		b, err := blocks.next(d.exchange.Heard)
 		if err != nil {
-			return fmt.Errorf("%s: %w", node.base, errors.Join(err, context.Cause(d.ctx)))
+			return fmt.Errorf("%s: %w", node.base, err)
 		}
 		if !slices.Equal(s.recoveries, s.client.Recoveries()) {
 			return fmt.Errorf("%s: its era has ended", node.base)

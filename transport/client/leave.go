@@ -2,10 +2,8 @@ package client
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -13,11 +11,13 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// leaveTimeout limits the requests to all known addresses before the client enters a new era.
-const leaveTimeout = 2 * time.Second
+// leaveTimeout limits the requests to all known addresses before the client enters a new era. They take five round trips
+// in a row, and an old node that is too far for that would seem to be gone.
+const leaveTimeout = 5 * time.Second
 
 // ErrTwoEras means that two eras have the same number. People must decide which one counts.
 var ErrTwoEras = errors.New("two eras have the same number, so the client follows neither by itself (runbooks/recover-committee.md#two-eras-were-signed)")
@@ -28,19 +28,9 @@ var ErrOldSeats = errors.New("the new era leaves out a change of the committee t
 // ErrEraServes means that a new era was signed while the committee before it still works.
 var ErrEraServes = errors.New("the committee before the new era still works, so the client stays with it (runbooks/recover-committee.md#old-nodes-come-back)")
 
-// FetchChain reads the policy chain from a server that it does not authenticate. The caller must verify the chain.
-func FetchChain(ctx context.Context, address string) (api.PolicyChain, error) {
-	transport := transportWith(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}) // the chain proves itself
-	defer transport.CloseIdleConnections()
-	var chain api.PolicyChain
-	untrusted := &http.Client{Transport: transport, CheckRedirect: noRedirect}
-	err := fetch(ctx, untrusted, strings.TrimSuffix(address, "/")+policyAsJSON, maxChainBody, &chain)
-	return chain, err
-}
-
 // checkLeave returns an error unless the client may leave its era for a higher one. It calls all addresses that it knows.
 func (k *committee) checkLeave(ctx context.Context, next proof.PolicyVersion) error {
-	limited, cancel := context.WithTimeout(ctx, leaveTimeout)
+	limited, cancel := transfer.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	_, members := k.current()
 	urls := slices.Clone(k.configured)
@@ -72,7 +62,7 @@ func Convincing(members int) int { return max(2, int(genesis.DefaultFaulty(membe
 // objectionAt reports whether an address leads to a rival of the next era. If it leads to a working member of an earlier
 // one, it returns its name. Old nodes are expected to be silent, and anybody can send an invalid chain.
 func (k *committee) objectionAt(ctx context.Context, url string, next proof.PolicyVersion) (serving string, rival bool) {
-	chain, err := FetchChain(ctx, url)
+	chain, err := k.connections.fetchChain(ctx, url)
 	if err != nil {
 		return "", false
 	}
@@ -94,13 +84,12 @@ func (k *committee) servingAt(ctx context.Context, url string, history *proof.Hi
 	if history.Newest().Era != fixed.version.era || fixed.adopt(history.Versions()) != nil {
 		return ""
 	}
-	e, err := newEndpoint(url, Config{}, fixed, k.now)
+	e, err := newEndpoint(url, Config{Connections: k.connections}, fixed, k.now)
 	if err != nil {
 		return ""
 	}
-	defer e.client.CloseIdleConnections()
 	var nodes api.Nodes
-	if e.ensurePins(ctx) != nil || fetch(ctx, e.client, e.base+string(api.GetNodes), maxNodesBody, &nodes) != nil ||
+	if e.fetchChecked(ctx, string(api.GetNodes), maxNodesBody, &nodes) != nil ||
 		!slices.ContainsFunc(nodes.Nodes, func(n api.Node) bool { return n.Leader }) {
 		return ""
 	}

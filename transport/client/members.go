@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -126,7 +127,7 @@ func (c *Client) relist() {
 		}
 		switch place := slices.Index(list, e); {
 		case place < 0:
-			e.client.CloseIdleConnections()
+			e.pool.CloseIdle()
 		case i == preferred%len(c.listed):
 			c.last.Store(int64(place))
 		}
@@ -163,10 +164,9 @@ func (c *Client) learnFrom(ctx context.Context, e *endpoint) {
 		return
 	}
 	before := c.committee.known()
-	ctx, cancel := context.WithTimeout(ctx, chainTimeout)
+	limited, cancel := transfer.WithTimeout(ctx, chainTimeout)
 	defer cancel()
-	var chain api.PolicyChain
-	if fetch(ctx, e.client, e.base+policyAsJSON, maxChainBody, &chain) != nil || c.committee.learn(ctx, chain) != nil {
+	if chain, err := fetchChain(limited, e.pool); err != nil || c.committee.learn(ctx, chain) != nil {
 		return
 	}
 	if c.committee.known() != before {
@@ -213,15 +213,17 @@ var errNothingNew = errors.New("it proves no newer committee, so it may belong t
 // failures for the addresses in Config.Via.
 func (c *Client) learnFromAny(ctx context.Context, addresses []string) {
 	before := c.committee.known()
-	limited, cancel := context.WithTimeout(ctx, chainTimeout)
+	search, cancel := context.WithCancel(ctx)
 	defer cancel()
+	limited, stop := transfer.WithTimeout(search, chainTimeout)
+	defer stop()
 	failures := make([]error, len(addresses))
 	var calls sync.WaitGroup
 	for i, address := range addresses {
 		calls.Go(func() {
-			chain, err := FetchChain(limited, address)
+			chain, err := c.config.Connections.fetchChain(limited, address)
 			if err == nil {
-				err = c.committee.learn(limited, chain)
+				err = c.committee.learn(search, chain) // it has a time limit of its own
 			}
 			if c.committee.known() != before {
 				cancel()

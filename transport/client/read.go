@@ -82,7 +82,8 @@ func getRequest(path string, query url.Values) request {
 		r.path += "?" + query.Encode()
 	}
 	if query.Has("wait") {
-		r.timeout = delayOf(query.Get("wait")) + timeToAnswer
+		r.timeout = timeToAnswer
+		r.delay = delayOf(query.Get("wait"))
 		r.holds = query.Get("wait") != waitFinal
 	}
 	return r
@@ -118,7 +119,7 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 		failed = failed.with(ctx, all)
 		indexing := c.reportIndexing(all)
 		repeats := len(r.except) == 0 || r.awaitsIndex && indexing
-		if c.config.NoRetry || !repeats || !pause(ctx, round, requestedPause(all)) {
+		if c.config.NoRetry || !repeats || !pauseAfter(ctx, round, all) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("there is no other node"))))
 		}
 		if c.config.Stuck == nil {

@@ -1,24 +1,22 @@
 package client
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptrace"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/internal/retryafter"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/nodeconn"
 )
 
 const (
@@ -36,8 +34,10 @@ type request struct {
 	method, path string // path with query
 	body         []byte
 	contentType  string
-	timeout      time.Duration // 0 means Config.Timeout
-	holds        bool          // the node may keep the request for the whole timeout, because there may be nothing to report
+	timeout      time.Duration // in which nothing moves; 0 means Config.Timeout
+	delay        time.Duration // for which the node may keep the request, beyond the timeout
+	holds        bool          // the node may use the whole delay, because there may be nothing to report
+	endless      bool          // a stream of events
 	awaitsIndex  bool          // repeat it in spite of except, while a node is reading its journal
 	follows      bool          // a stream that ends when the committee changes
 	except       []string      // nodes whose answer does not count, as URLs or names
@@ -91,170 +91,113 @@ func requestedPause(all []attempt) (wait time.Duration) {
 	return wait
 }
 
-// tryNodes makes a request to one node after the other until usable accepts an answer. It
-// begins with the node that answered last. If a node is silent for Config.Patience, for
-// example because it is paused or cut off, tryNodes sends the request to the next node as
-// well; the first usable answer cancels all others. A long poll for news gets its whole
-// timeout first; one for a checkpoint does not, since the node may be behind. won is nil if no answer was usable.
-//
-// Two URLs can lead to the same node. So an answer is not usable if it comes from a node in except.
-// If none is usable and the committee has changed, its new members get the request too.
-func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) bool) (won *attempt, all []attempt) {
-	nodes := c.order()
-	won, all = c.tryThese(ctx, nodes, r, usable, nil)
-	if won != nil || signerFailure(all) != nil {
-		return won, all
-	}
-	c.FindMembers(ctx)
-	return c.tryThese(ctx, c.untried(nodes), r, usable, all)
+// hopeless reports whether all attempts have failed for a reason that only people can end, such as a proxy's refusal.
+func hopeless(all []attempt) bool {
+	return len(all) > 0 && !slices.ContainsFunc(all, func(t attempt) bool { return !isLasting(t.err) })
 }
 
-// tryThese is tryNodes for a list of endpoints. It appends to the attempts that were made before.
-func (c *Client) tryThese(ctx context.Context, nodes []*endpoint, r request, usable func(attempt) bool, all []attempt) (*attempt, []attempt) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(e *endpoint) bool { return e.isOneOf(r.except) })
-	if len(nodes) == 0 {
-		return nil, all
-	}
-	answers := make(chan attempt, len(nodes))
-	next, pending := 0, 0
-	begin := func() {
-		node := nodes[next]
-		next++
-		pending++
-		go func() {
-			t := c.requestFrom(ctx, node, r)
-			if t.err == nil && slices.Contains(r.except, t.answer.by) {
-				t.err = fmt.Errorf("it leads to %s, which has answered before", t.answer.by)
-			}
-			answers <- t
-		}()
-	}
-	begin()
-	patience := c.config.Patience
-	if r.holds {
-		patience = max(patience, r.timeout)
-	}
-	impatience := time.NewTicker(patience)
-	defer impatience.Stop()
-	for pending > 0 {
-		select {
-		case t := <-answers:
-			pending--
-			t.open = pending > 0 || slices.ContainsFunc(all, func(before attempt) bool { return before.err != nil && before.sent })
-			all = append(all, t)
-			if t.err == nil && usable(t) {
-				c.preferNode(t.node)
-				return &all[len(all)-1], all
-			}
-			if next < len(nodes) {
-				begin()
-				impatience.Reset(patience)
-			}
-		case <-impatience.C:
-			if next < len(nodes) {
-				begin()
-			}
-		}
-	}
-	return nil, all
+func isLasting(err error) bool {
+	refusal, byProxy := errors.AsType[*proxy.Error](err)
+	return byProxy && refusal.Lasting() || errors.Is(err, ErrTLSOpened)
+}
+
+// A call is a request to one node.
+type call struct {
+	client   *Client
+	node     *endpoint
+	request  request
+	exchange *nodeconn.Exchange
+	// awaitTurn, if set, delays the request once it could leave. onAnswer, if set, is called when a success begins to arrive.
+	awaitTurn func(context.Context)
+	onAnswer  func()
+}
+
+// newCall begins the time of a request. The caller must finish the call, or end its exchange.
+func (c *Client) newCall(ctx context.Context, e *endpoint, r request) *call {
+	limits := nodeconn.Limits{Patience: cmp.Or(r.timeout, c.config.Timeout), LateAfter: c.config.Patience}
+	return &call{client: c, node: e, request: r, exchange: e.pool.Begin(ctx, limits)}
 }
 
 // requestFrom makes a request to one node.
 func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) attempt {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.timeout, c.config.Timeout))
-	defer cancel()
-	t := c.roundTrip(ctx, e, r)
+	return c.newCall(ctx, e, r).finish()
+}
+
+// finish makes the request and reads the whole answer.
+func (k *call) finish() attempt {
+	defer k.exchange.End()
+	t := k.roundTrip()
 	if t.err != nil || t.answer.problem == nil {
 		return t
 	}
-	adjusted, doubt := c.adjustClock(t.answer.by, t.answer.problem)
+	adjusted, doubt := k.client.adjustClock(t.answer.by, t.answer.problem)
 	switch {
 	case t.answer.status != http.StatusUnauthorized:
 	case adjusted:
-		return c.roundTrip(ctx, e, r) // with a token for the corrected time
+		return k.roundTrip() // with a token for the corrected time
 	case doubt != nil:
-		return attempt{node: e, sent: true, err: doubt}
+		return attempt{node: k.node, sent: true, err: doubt}
 	}
 	return t
 }
 
-// startAtMember is startPinned for a committee that may have changed. The response of a node that has left does not count.
-func (c *Client) startAtMember(ctx context.Context, e *endpoint, r request) (*http.Response, bool, error) {
-	response, sent, err := c.startPinned(ctx, e, r)
-	e.noteAttempt(ctx, err)
+// start sends the request with a token, and returns the response with the name of its node. The response of a node that has
+// left does not count. The caller reads and closes its body.
+func (k *call) start(answerBytes int64) (response *http.Response, by string, err error) {
+	x, r := k.exchange, k.request
+	header, err := k.header()
 	if err != nil {
-		return nil, sent, err
+		return nil, "", err
 	}
-	c.keepUp(ctx, e, response.Header)
-	if err := e.checkMember(e.nodeOf(response.TLS)); err != nil {
-		return nil, sent, errors.Join(err, response.Body.Close())
+	response, err = x.Do(nodeconn.Request{
+		Method: r.method, Path: r.path, Header: header, Body: r.body, AnswerBytes: answerBytes,
+		Delay: r.delay, Quiet: r.holds, Endless: r.endless, Admit: k.node.admission(x, &by), Turn: k.awaitTurn,
+	})
+	k.node.noteAttempt(x.Context(), err)
+	if err != nil {
+		return nil, "", err
 	}
-	return response, sent, nil
+	k.client.keepUp(x.Context(), k.node, response.Header)
+	if err := k.node.checkMember(by); err != nil {
+		return nil, "", errors.Join(err, response.Body.Close())
+	}
+	return response, by, nil
 }
 
-// startPinned is start for a node whose pins may be unknown or old.
-func (c *Client) startPinned(ctx context.Context, e *endpoint, r request) (response *http.Response, sent bool, err error) {
-	if err := e.ensurePins(ctx); err != nil {
-		return nil, false, err
+func (k *call) header() (http.Header, error) {
+	header := http.Header{}
+	if k.request.contentType != "" {
+		header.Set("Content-Type", k.request.contentType)
 	}
-	if response, sent, err = c.start(ctx, e, r); !errors.Is(err, errPin) {
-		return response, sent, err
+	if k.request.follows {
+		header.Set(api.HeaderFollow, api.FollowCommittee)
 	}
-	// The node has a new certificate: its node key must have signed the new pin.
-	if err := e.fetchPins(ctx); err != nil {
-		return nil, false, err
-	}
-	return c.start(ctx, e, r)
+	return header, k.client.authorize(header)
 }
 
-// start sends a request with a token, and reports whether the node may have received it. The caller reads and closes
-// the body of the response.
-func (c *Client) start(ctx context.Context, e *endpoint, r request) (*http.Response, bool, error) {
-	var sent atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
-	request, err := http.NewRequestWithContext(ctx, r.method, e.base+r.path, bytes.NewReader(r.body))
+func (k *call) roundTrip() attempt {
+	response, by, err := k.start(maxBody) //nolint:bodyclose // readAll does
 	if err != nil {
-		return nil, false, err
+		return attempt{node: k.node, sent: k.exchange.Sent(), err: err}
 	}
-	if r.contentType != "" {
-		request.Header.Set("Content-Type", r.contentType)
+	if response.StatusCode == http.StatusOK && k.onAnswer != nil {
+		k.onAnswer()
 	}
-	if r.follows {
-		request.Header.Set(api.HeaderFollow, api.FollowCommittee)
-	}
-	if err := c.authorize(request); err != nil {
-		return nil, false, err
-	}
-	response, err := e.client.Do(request)
-	return response, sent.Load(), err
-}
-
-func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) attempt {
-	response, sent, err := c.startAtMember(ctx, e, r)
+	body, err := readAll(response)
 	if err != nil {
-		return attempt{node: e, sent: sent, err: err}
+		return attempt{node: k.node, sent: true, err: fmt.Errorf("reading the answer: %w", err)}
 	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody+1))
-	if err == nil && len(body) > maxBody {
-		err = fmt.Errorf("it is longer than %d bytes", maxBody)
-	}
-	if err != nil {
-		return attempt{node: e, sent: true, err: fmt.Errorf("reading the answer: %w", err)}
-	}
-	a := answer{by: e.nodeOf(response.TLS), status: response.StatusCode, body: body}
+	a := answer{by: by, status: response.StatusCode, body: body}
 	if response.StatusCode >= 400 {
 		if a.problem, err = problemIn(response, body); err != nil {
-			return attempt{node: e, sent: true, err: err}
+			return attempt{node: k.node, sent: true, err: err}
 		}
 		a.retryAfter = retryafter.Pause(response.Header, longestRequested)
 		if exact := waitOf(a.problem); exact > 0 {
 			a.retryAfter = exact
 		}
 	}
-	return attempt{node: e, answer: a, sent: true}
+	return attempt{node: k.node, answer: a, sent: true}
 }
 
 // waitOf returns the time to wait in a problem document, which is more exact than the header.
@@ -294,8 +237,10 @@ func (c *Client) BeginAnywhere() { c.last.Store(rand.Int64N(int64(len(c.endpoint
 
 // preferNode makes later requests begin with a node that has answered.
 func (c *Client) preferNode(e *endpoint) {
-	if i := slices.Index(c.endpoints(), e); i >= 0 {
+	all := c.endpoints()
+	if i := slices.Index(all, e); i >= 0 && len(all) > 1 {
 		c.last.Store(int64(i))
+		c.config.Connections.prefer(e.base)
 	}
 }
 
@@ -304,6 +249,11 @@ func (c *Client) leaveNode(e *endpoint) {
 	if i := slices.Index(c.endpoints(), e); i >= 0 {
 		c.last.Store(int64(i + 1))
 	}
+}
+
+// pauseAfter is pause after a round of attempts. It returns false at once if another round is of no use.
+func pauseAfter(ctx context.Context, round int, all []attempt) bool {
+	return !hopeless(all) && pause(ctx, round, requestedPause(all))
 }
 
 // pause waits before the next round over all nodes: longer in each round, and at least for

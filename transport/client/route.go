@@ -27,18 +27,48 @@ func Read[T any](ctx context.Context, c *Client, route api.Route[T], query url.V
 func ReadFromTwo[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values) ([]T, error) {
 	r := getRequest(string(route), query)
 	r.awaitsIndex = true
-	answers := make([]T, min(len(c.endpoints()), 2))
-	for i := range answers {
-		a, err := c.read(ctx, r)
-		if err != nil {
-			return nil, err
-		}
+	attempts, err := c.readTwice(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	answers := make([]T, len(attempts))
+	for i, a := range attempts {
 		if err := decode(a.answer.body, &answers[i]); err != nil {
 			return nil, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
 		}
-		r.except = []string{a.node.base, a.answer.by}
 	}
 	return answers, nil
+}
+
+// readTwice returns the answers of two nodes. It asks both side by side, and a further one if that gives no second answer.
+func (c *Client) readTwice(ctx context.Context, r request) ([]*attempt, error) {
+	nodes := c.order()
+	early := make(chan *attempt, 1)
+	if len(nodes) > 1 {
+		beside, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go func() {
+			won, _ := c.raceAt(beside, nodes[1:], r, attempt.succeeded, nil)
+			early <- won
+		}()
+	} else {
+		early <- nil
+	}
+	first, err := c.read(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if len(c.endpoints()) == 1 {
+		return []*attempt{first}, nil
+	}
+	second := <-early
+	if second == nil || second.node == first.node || second.answer.by == first.answer.by {
+		r.except = []string{first.node.base, first.answer.by}
+		if second, err = c.read(ctx, r); err != nil {
+			return nil, err
+		}
+	}
+	return []*attempt{first, second}, nil
 }
 
 // ReadAll returns the items on all pages of a list. The result is never nil without an error.

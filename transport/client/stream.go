@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/url"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/transport/internal/nodeconn"
 )
 
 // documentSilence is the longest pause that a node may make while it sends a document. A
@@ -22,10 +24,13 @@ const documentSilence = time.Minute
 // caller must close the document.
 func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
 	nodes := c.order()
+	r := getRequest(path, query)
+	r.timeout = documentSilence
+	lasting := true // whether only people can end the failures so far
 	for round, at := 0, 0; ; at++ {
 		nodes = c.stillCurrent(nodes)
 		node := nodes[at%len(nodes)]
-		d, err := c.openDocument(ctx, node, getRequest(path, query), documentSilence)
+		d, err := c.openDocument(ctx, node, r)
 		if err == nil {
 			c.preferNode(node)
 			return d, nil
@@ -36,13 +41,15 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 		if errors.Is(err, errNewToken) {
 			at--
 		}
+		lasting = lasting && isLasting(err)
 		round++
 		if round%len(nodes) == 0 {
 			c.FindMembers(ctx)
 		}
 		// Pause only after every node was tried.
 		triedAll := round%len(nodes) == 0 && len(c.untried(nodes)) == 0
-		if ctx.Err() != nil || triedAll && (c.config.NoRetry || !pause(ctx, round/len(nodes), 0)) {
+		givesUp := c.config.NoRetry || lasting
+		if ctx.Err() != nil || triedAll && (givesUp || !pause(ctx, round/len(nodes), 0)) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(&NodeError{node.base, err}))
 		}
 	}
@@ -56,50 +63,34 @@ func refusedByAll(err error) bool {
 
 // document is a document that is being received.
 type document struct {
-	by      string // name of the node
-	body    io.ReadCloser
-	heard   func()
-	silence *time.Timer
-	ctx     context.Context // of this request only
-	cancel  context.CancelCauseFunc
+	by       string // name of the node
+	body     io.ReadCloser
+	heard    func()
+	exchange *nodeconn.Exchange
 }
 
-// openDocument requests a document from one node. The request ends unless its timer is reset within the given time.
-func (c *Client) openDocument(ctx context.Context, node *endpoint, r request, silence time.Duration) (*document, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	d := &document{heard: c.config.OnAnswer, ctx: ctx, cancel: cancel}
-	d.silence = time.AfterFunc(silence, func() { cancel(errors.New("the node is silent")) })
-	response, err := c.openStream(ctx, node, r) //nolint:bodyclose // Close does
+// openDocument requests a document from one node. The caller must close it.
+func (c *Client) openDocument(ctx context.Context, node *endpoint, r request) (*document, error) {
+	k := c.newCall(ctx, node, r)
+	response, by, err := k.openStream() //nolint:bodyclose // Close does
 	if err != nil {
-		d.stop()
+		k.exchange.End()
 		return nil, err
 	}
-	d.by = node.nodeOf(response.TLS)
-	d.body = response.Body
-	return d, nil
+	return &document{by: by, body: response.Body, heard: c.config.OnAnswer, exchange: k.exchange}, nil
 }
 
 // Read implements io.Reader.
 func (d *document) Read(p []byte) (int, error) {
 	n, err := d.body.Read(p)
-	d.silence.Reset(documentSilence)
 	d.heard()
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = errors.Join(err, context.Cause(d.ctx))
-	}
 	return n, err
 }
 
 // Close implements io.Closer.
 func (d *document) Close() error {
-	d.stop()
+	d.exchange.End()
 	return d.body.Close()
-}
-
-// stop ends the request and its timer.
-func (d *document) stop() {
-	d.silence.Stop()
-	d.cancel(nil)
 }
 
 // errNewToken means that the same node needs another request with a new token.
@@ -107,26 +98,26 @@ var errNewToken = errors.New("the node requires a new token")
 
 // openStream requests a streamed document from one node. Every answer other than 200 is an
 // error.
-func (c *Client) openStream(ctx context.Context, node *endpoint, r request) (*http.Response, error) {
-	response, _, err := c.startAtMember(ctx, node, r)
+func (k *call) openStream() (response *http.Response, by string, err error) {
+	response, by, err = k.start(math.MaxInt64)
 	if err != nil || response.StatusCode == http.StatusOK {
-		return response, err
+		return response, by, err
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxNodesBody))
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	p, err := problemIn(response, body)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	adjusted, doubt := c.adjustClock(node.nodeOf(response.TLS), p)
+	adjusted, doubt := k.client.adjustClock(by, p)
 	if adjusted {
-		return nil, errNewToken
+		return nil, "", errNewToken
 	}
 	if doubt != nil {
-		return nil, doubt
+		return nil, "", doubt
 	}
-	return nil, refused(p)
+	return nil, "", refused(p)
 }

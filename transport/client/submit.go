@@ -55,7 +55,7 @@ func (c *Client) Submit(ctx context.Context, e envelope.Envelope) (Outcome, erro
 			}
 		}
 		failed = failed.with(ctx, all)
-		if !pause(ctx, round, requestedPause(all)) {
+		if !pauseAfter(ctx, round, all) {
 			return Outcome{}, outcomeError(open, c.unanswered(failed.or(last)))
 		}
 	}

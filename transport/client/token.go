@@ -1,7 +1,10 @@
 package client
 
 import (
+	"context"
 	"crypto"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -70,11 +73,23 @@ func (c *Client) token(rest time.Duration) (string, error) {
 	return c.config.Tokens.get(c.config.Signer, c.config.Cluster, c.Now, rest)
 }
 
-// authorize adds a token to a request.
-func (c *Client) authorize(request *http.Request) error {
+// authorize adds a token to the header of a request.
+func (c *Client) authorize(header http.Header) error {
 	token, err := c.token(renewBefore)
 	if token != "" {
-		request.Header.Set("Authorization", "Bearer "+token)
+		header.Set("Authorization", "Bearer "+token)
 	}
 	return err
+}
+
+// SessionLink requests a link that opens the pages of a node in a browser, and returns the URL of the node.
+func (c *Client) SessionLink(ctx context.Context) (link api.SessionLink, node string, err error) {
+	a, err := c.read(ctx, request{method: http.MethodPost, path: "/v1/sessions"})
+	if err != nil {
+		return link, "", err
+	}
+	if err := json.Unmarshal(a.answer.body, &link); err != nil {
+		return link, "", fmt.Errorf("reading the link of %s: %w", a.node.base, err)
+	}
+	return link, a.node.base, nil
 }

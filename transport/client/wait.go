@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -39,7 +40,7 @@ func (c *Client) Poll(ctx context.Context, done func() bool) error {
 // that shows a node's own state, such as the asset. It needs a key, and gives up silently if there is no leader.
 func (c *Client) CatchUp(ctx context.Context) {
 	// With a leader only a minority is behind, and each of these nodes holds the read for Config.Patience.
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(len(c.endpoints())/2+1)*c.config.Patience)
+	ctx, cancel := transfer.WithTimeout(ctx, time.Duration(len(c.endpoints())/2+1)*c.config.Patience)
 	defer cancel()
 	_, _ = Read(ctx, c, api.GetMarkets, url.Values{"limit": {"1"}})
 }

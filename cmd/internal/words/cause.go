@@ -21,6 +21,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/proxy"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -34,7 +36,9 @@ const (
 	nextPath     = "Check the path."
 	nextOldSeats = "Get the file of the new era from an operator, add it with tallyvault genesis follow --genesis FILE --era FILE, " +
 		"and restart running programs (runbooks/recover-committee.md#the-backup-is-older-than-a-change-of-the-committee)."
-	nextRate = "Run the same command again in a minute, or with a longer --timeout."
+	nextLink     = "Run the same command again on a faster link, or when less else uses this one."
+	nextOpensTLS = "Ask who runs that proxy, in this network or in front of the node, to pass TLS through for this address."
+	nextRate     = "Run the same command again in a minute, or with a longer --timeout."
 )
 
 // NextVia is the next step for a program that reaches none of the members that it knows.
@@ -48,6 +52,7 @@ var reasons = []struct {
 }{
 	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Give --genesis the file of the cluster at that address, or use --api with another address."},
 	{is(client.ErrOldSeats), "it is of a new era that leaves out a change of the committee which this program has seen", nextOldSeats},
+	{is(client.ErrTLSOpened), "its certificate is not the one that the node has signed, so a proxy or a scanner on the way opens TLS", nextOpensTLS},
 	{limitsRate, "it limits the rate of requests from this key or address (RateLimited)", nextRate},
 	{is(http.ErrSchemeMismatch), "it speaks http and not https, so it is not the API of a node", nextAddress},
 	{asksForCertificate, "it is the port at which nodes talk to each other, not the API", nextAddress},
@@ -70,6 +75,7 @@ var reasons = []struct {
 	{mayNotListen, "this user may not listen at this port", "Use a port from 1024 on. For a lower one, write CapabilityBoundingSet=CAP_NET_BIND_SERVICE and AmbientCapabilities=CAP_NET_BIND_SERVICE in the systemd unit."},
 	{is(fs.ErrPermission), "this user has no permission for it", "Run the command as the owner (ls -l shows who that is), or change the permissions."},
 	{is(syscall.ECONNRESET, syscall.EPIPE, io.ErrUnexpectedEOF, io.EOF), "the connection ended before the answer was complete", nextAgain},
+	{tooSlow, fmt.Sprintf("the transfer stayed below the least rate of %d kbit/s", transfer.ClientRate*8/1000), nextLink},
 	{is(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "it did not answer in time", nextNode + " A longer --timeout helps if it is only slow."},
 	{timedOut, "it did not answer in time", nextNode + " A longer --timeout helps if it is only slow."},
 }
@@ -107,6 +113,11 @@ func mayNotListen(err error) bool {
 func noSuchHost(err error) bool {
 	dns, ok := errors.AsType[*net.DNSError](err)
 	return ok && dns.IsNotFound
+}
+
+func tooSlow(err error) bool {
+	stall, ok := errors.AsType[*transfer.StallError](err)
+	return ok && !stall.Silent
 }
 
 func timedOut(err error) bool {
@@ -164,6 +175,7 @@ func plainText(err error) (text, next string, ok bool) {
 	switch e := err.(type) { //nolint:errorlint // visit unwraps
 	case *limited.TooLargeError:
 		return e.Error(), "Check that it is the right file, and not damaged. docs/limits.md has the limits.", true
+	case *proxy.Error:
 	case *client.NoMemberError:
 		text, next := noMemberText(e)
 		return text, next, true
@@ -213,6 +225,8 @@ func noMemberText(e *client.NoMemberError) (text, next string) {
 		return text, nextOldSeats
 	case errors.Is(e, client.ErrOtherCommittee), errors.Is(e, client.ErrTwoEras):
 		return text, "Only people can decide this. Follow the runbook that the message names."
+	case isOnTheWay(e):
+		return text, next
 	case e.Via:
 		return text, "Check that --via is the API address of a current node of this cluster."
 	}
@@ -220,6 +234,10 @@ func noMemberText(e *client.NoMemberError) (text, next string) {
 }
 
 func reasonFor(err error) (text, next string, ok bool) {
+	if through, is := errors.AsType[*proxy.Error](err); is {
+		text, next = proxyText(through)
+		return text, next, true
+	}
 	for _, r := range reasons {
 		if r.match(err) {
 			return r.text, r.next, true

@@ -24,6 +24,7 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 	if c.IsSet("api") && c.IsSet("via") {
 		return nil, viaError(c)
 	}
+	config.Connections = stateOf(c).connections
 	if c.IsSet("genesis") {
 		g, err := ReadGenesis(c)
 		if err != nil {

@@ -26,20 +26,24 @@ type invocation struct {
 	id      string        // the whole id of the first argument
 	noted   map[any]bool
 	sent    string // the advice for a failure, once a command of this run counts
+	// connections serve all clients of the command, and of the commands that it runs.
+	connections *client.Connections
 	// scopes reads those of the first key with which the command has connected. It is nil before.
 	scopes func() ([]string, error)
 }
 
 type invocationKey struct{}
 
-// Begin gives a command its state. A [Nested] one gets the files and tokens of the outer one.
+// Begin gives a command its state. A [Nested] one gets the files, tokens and connections of the outer one.
 func Begin(c *cli.Context) {
 	own := &invocation{genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Signer{}, tokens: map[[16]byte]*client.TokenCache{}, noted: map[any]bool{}}
 	own.typed = typedFlags(c)
+	own.connections = &client.Connections{}
 	if outer, nested := c.Context.Value(invocationKey{}).(*invocation); nested {
 		maps.Copy(own.genesis, outer.genesis)
 		maps.Copy(own.keys, outer.keys)
 		maps.Copy(own.tokens, outer.tokens)
+		own.connections = outer.connections
 	}
 	c.Context = context.WithValue(c.Context, invocationKey{}, own)
 }

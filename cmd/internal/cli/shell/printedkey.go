@@ -78,7 +78,8 @@ const scopesWithin = 2 * time.Second
 func lazyScopes(ctx context.Context, of client.Config, key envelope.KeyID) func() ([]string, error) {
 	return sync.OnceValues(func() ([]string, error) {
 		node, err := client.Dial(client.Config{
-			URLs: of.URLs, Genesis: of.Genesis, ChainFile: of.ChainFile, Signer: of.Signer, Tokens: of.Tokens, NoRetry: true,
+			URLs: of.URLs, Genesis: of.Genesis, ChainFile: of.ChainFile, Signer: of.Signer, Tokens: of.Tokens,
+			Connections: of.Connections, NoRetry: true,
 		})
 		if err != nil {
 			return nil, err
