@@ -31,6 +31,7 @@ type fund struct {
 	env   []string // further variables
 	typed int
 	nodes []*rig.Process
+	links *links // nil if everybody reaches the nodes directly
 }
 
 // thisMonth stays the same if a month ends while the tests run.
@@ -54,7 +55,7 @@ func (f *fund) foundAs(people, flags string) {
 	nodes := []string{"fund", "agency", "verifier"}
 	var addresses []trial.NodeAddresses
 	for i, more := range []string{"--with-admin ann --with-payer grant " + people, "--with-admin ben", "--with-admin cleo --with-oracle vera"} {
-		addresses = append(addresses, f.shell().InitNode(nodes[i], nodes[i], more+" --recovery-sheet "+nodes[i]+".sheet"))
+		addresses = append(addresses, f.initNode(nodes[i], more+" --recovery-sheet "+nodes[i]+".sheet"))
 		f.typed++
 	}
 	cards, _ := filepath.Glob(filepath.Join(f.dir, "*.json"))
@@ -63,7 +64,7 @@ func (f *fund) foundAs(people, flags string) {
 		f.run("genesis sign genesis.json --dir %s --yes", name)
 	}
 	for _, name := range nodes {
-		f.nodes = append(f.nodes, f.shell().Serve(name, ""))
+		f.nodes = append(f.nodes, f.serve(name))
 		f.typed++
 	}
 	f.await("rules 1", "rules show --key ann.key")
@@ -71,6 +72,20 @@ func (f *fund) foundAs(people, flags string) {
 	for _, a := range addresses {
 		f.await("follows rules 2", "rules show --key ann.key --api https://"+a.API)
 	}
+}
+
+func (f *fund) initNode(name, flags string) trial.NodeAddresses {
+	if f.links != nil {
+		return f.links.initNode(name, flags)
+	}
+	return f.shell().InitNode(name, name, flags)
+}
+
+func (f *fund) serve(name string) *rig.Process {
+	if f.links != nil {
+		return f.links.serve(name, "")
+	}
+	return f.shell().Serve(name, "")
 }
 
 func (f *fund) must(err error) {
@@ -198,10 +213,15 @@ func house(id, company, from string) string {
 
 // bankPays answers a list of transfers with a statement, and records it.
 func (f *fund) bankPays(list string) {
+	f.writeBankStatement(list)
+	f.run("treasury record-payout --statement bank.csv" + desk)
+}
+
+// writeBankStatement writes bank.csv, in which all transfers of a list are paid.
+func (f *fund) writeBankStatement(list string) {
 	lines := []string{"Date|Reference|Amount"}
 	for _, row := range f.read(list)[1:] {
 		lines = append(lines, time.Now().UTC().Format(time.DateOnly)+"|"+row[0]+"|-"+row[1])
 	}
 	f.must(os.WriteFile(f.path("bank.csv"), []byte(strings.ReplaceAll(strings.Join(lines, "\n"), "|", ",")+"\n"), 0o600))
-	f.run("treasury record-payout --statement bank.csv" + desk)
 }

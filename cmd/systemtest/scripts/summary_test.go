@@ -63,19 +63,32 @@ func metricsOfSummaries(ts *testscript.TestScript) map[string]float64 {
 	return want
 }
 
-// scrape returns the metrics of a node by name and labels.
+// scrape is readMetrics for a script.
 func scrape(ts *testscript.TestScript, address string) map[string]float64 {
-	response, err := (&http.Client{Timeout: rig.Patience}).Get("http://" + address + "/metrics")
+	metrics, err := readMetrics(address)
 	ts.Check(err)
+	return metrics
+}
+
+// readMetrics returns the metrics of a node by name and labels.
+func readMetrics(address string) (map[string]float64, error) {
+	response, err := (&http.Client{Timeout: rig.Patience}).Get("http://" + address + "/metrics")
+	if err != nil {
+		return nil, err
+	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	ts.Check(err)
+	if err != nil {
+		return nil, err
+	}
 	metrics := map[string]float64{}
 	for line := range strings.Lines(string(text)) {
 		if i := strings.LastIndexByte(line, ' '); i > 0 && line[0] != '#' {
 			metrics[line[:i]], err = strconv.ParseFloat(strings.TrimSpace(line[i:]), 64)
-			ts.Check(err)
+			if err != nil {
+				return nil, err
+			}
 		}
 	}
-	return metrics
+	return metrics, nil
 }

@@ -1,0 +1,197 @@
+//go:build system
+
+package scripts
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/cookiejar"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/internal/slowlink"
+)
+
+// claimRows is the size of the claim in a far fund's month.
+const claimRows = 1000
+
+// mobileLink is the link of a company in the field.
+var mobileLink = slowlink.Shape{RoundTrip: 600 * time.Millisecond, BitsPerSecond: 1e6}
+
+// A farFund is a fund whose people reach it through a slow link.
+type farFund struct {
+	*fund
+	// measure runs a verb. Everything else uses the client's link without delay.
+	measure func(verb string, run func() error)
+}
+
+// A cost is what one verb has needed.
+type cost struct {
+	took   time.Duration
+	link   slowlink.Counts
+	byNode []nodeTraffic
+}
+
+// newFarFund founds a fund, and creates the node "spare" for a replacement.
+func newFarFund(t testing.TB, betweenNodes slowlink.Shape) *farFund {
+	f := &fund{TB: t, dir: t.TempDir()}
+	f.env = []string{settings.DirVariable + "=" + f.path("settings")}
+	f.useLinks(betweenNodes)
+	f.links.initNode("spare", "")
+	f.found("", "--dispute-window 1s")
+	f.run("key new --principal sola --role provider --out sola.key")
+	f.writeSheets()
+	return &farFund{fund: f}
+}
+
+// writeSheets writes one company's agreement, meters and claim. The amounts differ, so that they compress like real ones.
+func (f *fund) writeSheets() {
+	from, random := monthAgo(1)+"-01", rand.New(rand.NewPCG(1, 1))
+	meters, results := []string{meterTitles}, []string{"Meter|kWh"}
+	for i := range claimRows {
+		id := fmt.Sprintf("sola-%06d", i)
+		meters = append(meters, energyMeter(id, "sola", from))
+		results = append(results, fmt.Sprintf("%s|%d.%d", id, 10+random.IntN(60), random.IntN(10)))
+	}
+	f.write("agreements.csv", agreementTitles, "grant|sola|mwh|"+from+"||125.00|none|sola.json|Sola Ltd, account 1")
+	f.write("meters.csv", meters...)
+	f.write("in.csv", results...)
+}
+
+// costOf runs a verb through a link.
+func (f *farFund) costOf(shape slowlink.Shape, run func() error) (cost, error) {
+	before := f.links.traffic()
+	f.links.client.TakeCounts()
+	f.links.client.Set(shape)
+	began := time.Now()
+	err := run()
+	c := cost{took: time.Since(began)}
+	f.links.client.Set(slowlink.Shape{})
+	for name, now := range f.links.traffic() {
+		c.byNode = append(c.byNode, now.since(before[name]))
+	}
+	c.link = f.links.client.TakeCounts()
+	return c, err
+}
+
+// verb measures a command that must succeed with these patterns, and returns its output.
+func (f *farFund) verb(name, line string, patterns ...string) (out string) {
+	f.measure(name, func() error {
+		var status int
+		out, status = f.shell().Try(line)
+		return rig.Mismatch(out, status, 0, patterns...)
+	})
+	return out
+}
+
+var approveLine = regexp.MustCompile(`approve ([0-9a-f]+)`)
+
+// postAndApprove lets one admin post a command, and another approve it with further flags.
+func (f *farFund) postAndApprove(name, line, flags string) {
+	posted := f.verb(name+" post", line+" --key ann.key --yes", approveLine.String())
+	f.verb(name+" approve", "command approve "+approveLine.FindStringSubmatch(posted)[1]+" --key ben.key --yes "+flags)
+}
+
+// month runs the verbs of one month, from the agreement to the backup.
+func (f *farFund) month() {
+	month := monthAgo(1)
+	claim := "grant/sola/" + month
+	f.verb("agreement set", "agreement set agreements.csv --meters meters.csv"+desk)
+	f.postAndApprove("deposit", "deposit --account payer/grant --amount 100000.00 --reference tranche-1 --post", "")
+	f.verb("claim submit", "claim submit in.csv --key sola.key --yes --month "+month)
+	f.verb("claim sheet", "claim sheet --out check.csv --key vera.key "+claim)
+	f.fill("check.csv", "checked.csv", "sola-000007 Eligible=0 Reason=not_found")
+	f.verb("claim sign", "claim sign checked.csv --key vera.key --yes")
+	f.await("The admins can pay", "claim show --key ann.key "+claim)
+	f.verb("claim show", "claim show --key sola.key "+claim)
+	f.verb("claim pay", "claim pay --out transfers.csv "+claim+desk)
+	f.writeBankStatement("transfers.csv")
+	f.verb("record-payout", "treasury record-payout --statement bank.csv --wait-final"+desk)
+	f.verb("claim proof", "claim proof --out proof --key ann.key "+claim)
+	f.expect(0, "receipt verify proof.html", ": verified", "Struck out: not found")
+	f.verb("statement", "statement --format csv --out statement.csv --key sola.key")
+	f.verb("reading", "mwh submit-reading --meter sola-000001 --register 100 --key sola.key")
+	f.verb("backup save", "backup save backup --key ann.key")
+	f.measure("status", f.showStatus)
+	f.measure("first page", f.openFirstPage)
+}
+
+// showStatus accepts any exit status, because conditions change it.
+func (f *farFund) showStatus() error {
+	out, _ := f.shell().Try("status --key ann.key")
+	return rig.Lacks(out, `(?m)^fund +(leader|follower)`, `(?m)^agency +(leader|follower)`)
+}
+
+// openFirstPage starts the web UI, and loads its first page as a browser does.
+func (f *farFund) openFirstPage() error {
+	desk := f.shell().Start("open --no-browser --act --key ben.key --listen 127.0.0.1:0")
+	defer desk.Kill()
+	link, err := desk.Printed(`http://127\S+\s`)
+	if err != nil {
+		return err
+	}
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return err
+	}
+	response, err := (&http.Client{Jar: jar, Timeout: rig.Patience}).Get(link[:len(link)-1])
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err
+	}
+	return rig.Mismatch(string(page), response.StatusCode, http.StatusOK, "minigrids", "sola")
+}
+
+// requests returns the requests at all nodes, by route.
+func (c cost) requests() (byRoute map[string]int, sum int) {
+	byRoute = map[string]int{}
+	for _, n := range c.byNode {
+		for route, count := range n.requests {
+			byRoute[route] += count
+			sum += count
+		}
+	}
+	return byRoute, sum
+}
+
+// BenchmarkFarClient measures each verb of a month through a mobile link. Run it with -benchtime 1x; -v adds the routes.
+// Verbs that the pattern of -bench leaves out, or that fail, run without delay.
+func BenchmarkFarClient(b *testing.B) {
+	f := newFarFund(b, slowlink.Shape{})
+	f.measure = func(verb string, run func() error) {
+		done := false
+		b.Run(verb, func(b *testing.B) {
+			if b.N > 1 {
+				b.Fatal("a verb can run only once: add -benchtime 1x")
+			}
+			c, err := f.costOf(mobileLink, run)
+			routes, requests := c.requests()
+			if err != nil {
+				b.Fatalf("failed after %v and %d bytes: %v", c.took, c.link.Up+c.link.Down, err)
+			}
+			done = true
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(c.took.Seconds(), "s")
+			b.ReportMetric(float64(c.link.Connections), "connections")
+			b.ReportMetric(float64(requests), "requests")
+			b.ReportMetric(float64(c.link.Up)/1e3, "kB-up")
+			b.ReportMetric(float64(c.link.Down)/1e3, "kB-down")
+			if testing.Verbose() {
+				b.Log(routes)
+			}
+		})
+		if !done {
+			f.must(run())
+		}
+	}
+	f.month()
+}
