@@ -249,7 +249,7 @@ func (c *Client) fetchPart(ctx context.Context, list *InboxList, ids []envelope.
 	}
 	r := getRequest(string(api.GetPending), url.Values{"id": {strings.Join(digits, ",")}})
 	isMissing := func(id envelope.Identity) bool { return !hasPayload(list.rows[id]) }
-	won, all := c.tryThese(ctx, nodes, r, func(t attempt) bool {
+	won, all := c.raceAt(ctx, nodes, r, func(t attempt) bool {
 		list.addPayloads(t, ids)
 		return !slices.ContainsFunc(ids, isMissing)
 	}, nil)
