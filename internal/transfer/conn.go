@@ -30,7 +30,7 @@ func NewConn(conn net.Conn, rate int) *Conn {
 // Read implements net.Conn.
 func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	c.moved(n)
+	c.Moved(n)
 	return n, err
 }
 
@@ -44,13 +44,14 @@ func (c *Conn) Write(p []byte) (written int, err error) {
 		var n int
 		n, err = c.Conn.Write(p[written : written+step])
 		written += n
-		c.moved(n)
+		c.Moved(n)
 	}
 	return written, err
 }
 
-// moved extends the deadlines that have not passed. A connection that cannot set them fails at its next use.
-func (c *Conn) moved(n int) {
+// Moved extends the deadlines that have not passed. Reads and writes call it; so may a protocol in which the peer confirms
+// bytes. A connection that cannot set its deadlines fails at its next use.
+func (c *Conn) Moved(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n == 0 || c.read == nil && c.write == nil {
