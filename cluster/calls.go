@@ -20,13 +20,25 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // A peerClient calls other nodes.
 type peerClient struct{ client *http.Client }
 
 func newPeerClient(port *peer.Port) *peerClient {
-	return &peerClient{&http.Client{Transport: port.Transport()}}
+	return &peerClient{&http.Client{Transport: port.Client(trafficOf)}}
+}
+
+// trafficOf sorts calls, so that the short ones which keep the committee together wait behind no others.
+func trafficOf(r *http.Request) peer.Traffic {
+	switch r.URL.Path {
+	case pathLeaves, pathOutcomes:
+		return peer.Bulk
+	case pathSubmit, pathReadIndex:
+		return peer.Load
+	}
+	return peer.Control
 }
 
 // A callError is an answer with an error status.
@@ -44,6 +56,7 @@ func (c *peerClient) do(ctx context.Context, member, method, path string, query 
 	if err != nil {
 		return nil, fmt.Errorf("call %s of %s: %w", path, member, err)
 	}
+	request.Header.Set("User-Agent", "") // it would only add bytes
 	response, err := c.client.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("call %s of %s: %w", path, member, err)
@@ -185,14 +198,14 @@ type peerReply[A any] struct {
 	err    error
 }
 
-// callAll calls all peers at once, and waits for them until the timeout.
+// callAll calls all peers at once, and waits for each until it has been silent for the timeout.
 func callAll[A any](ctx context.Context, timeout time.Duration, peers []string, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	replies := make([]peerReply[A], len(peers))
 	var calls sync.WaitGroup
 	for i, peer := range peers {
 		calls.Go(func() {
+			ctx, cancel := transfer.WithTimeout(ctx, timeout)
+			defer cancel()
 			answer, err := call(ctx, peer)
 			replies[i] = peerReply[A]{peer, answer, err}
 		})

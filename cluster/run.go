@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -250,11 +251,14 @@ func stopRaft(r *raft.Raft) error {
 	return within(stopRaftFor, "Raft", func() error { return r.Shutdown().Error() })
 }
 
-// peerServer returns the HTTP server for calls from other nodes.
+// peerServer returns the HTTP server for calls from other nodes. The port extends its limits while bytes move.
 func (n *Node) peerServer() *http.Server {
-	return &http.Server{
+	server := &http.Server{
 		Handler: n.peerHandler(), ConnContext: peer.WithCaller,
-		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second,
+		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second,
 		WriteTimeout: 2 * time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 8 << 10,
+		ErrorLog: slog.NewLogLogger(n.config.Logger.Handler(), slog.LevelDebug),
 	}
+	n.port.Share(server)
+	return server
 }

@@ -10,16 +10,33 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 )
 
-// The ALPN names of the two protocols.
+// The ALPN names of the protocols. Releases up to 1.1.1 know only the first two, which have no frames.
 const (
-	protocolRaft  = "tallyvault-raft/1"
-	protocolCalls = "tallyvault-peer/1"
+	protocolRaft        = "tallyvault-raft/1"
+	protocolCalls       = "tallyvault-peer/1"
+	protocolFramedRaft  = "tallyvault-raft/2"
+	protocolFramedCalls = "tallyvault-peer/2"
+	protocolShared      = "tallyvault-shared/1"
 )
+
+func isRaft(protocol string) bool { return protocol == protocolRaft || protocol == protocolFramedRaft }
+
+func hasFrames(protocol string) bool { return protocol != protocolRaft && protocol != protocolCalls }
+
+// protocols returns those that this port accepts, the preferred ones first.
+func (p *Port) protocols() []string {
+	always := []string{protocolFramedRaft, protocolRaft, protocolFramedCalls, protocolCalls}
+	if p.shares.Load() {
+		return append([]string{protocolShared}, always...)
+	}
+	return always
+}
 
 // certificate returns a certificate that carries a node key. It never expires, because
 // no peer checks its validity (see the package documentation).
@@ -67,7 +84,7 @@ func (p *Port) serverTLS() *tls.Config {
 		Certificates:           []tls.Certificate{p.certificate},
 		ClientAuth:             tls.RequireAnyClientCert,
 		SessionTicketsDisabled: true,
-		NextProtos:             []string{protocolRaft, protocolCalls},
+		NextProtos:             p.protocols(),
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if state.ServerName != serverName(p.cluster) {
 				return &refusal{reasonCluster}
@@ -86,13 +103,13 @@ func (p *Port) serverTLS() *tls.Config {
 
 // clientTLS returns the configuration for dialling a member. It accepts only that
 // member's key.
-func (p *Port) clientTLS(member Member, protocol string) *tls.Config {
+func (p *Port) clientTLS(member Member, protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{p.certificate},
 		ServerName:             serverName(p.cluster),
 		SessionTicketsDisabled: true,
-		NextProtos:             []string{protocol},
+		NextProtos:             protocols,
 		// VerifyConnection pins the key instead of a chain and names, and the handshake
 		// itself proves that the peer holds the key.
 		InsecureSkipVerify: true,
@@ -104,8 +121,8 @@ func (p *Port) clientTLS(member Member, protocol string) *tls.Config {
 			if key != member.Key {
 				return fmt.Errorf("the node at %s does not hold the node key of %s", member.Address, member.Name)
 			}
-			if state.NegotiatedProtocol != protocol {
-				return fmt.Errorf("%s does not speak %s", member.Name, protocol)
+			if !slices.Contains(protocols, state.NegotiatedProtocol) {
+				return fmt.Errorf("%s does not speak %s", member.Name, protocols[0])
 			}
 			return nil
 		},

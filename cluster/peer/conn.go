@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
+	"time"
 )
 
 // A Conn is a connection that a member opened to this node.
@@ -12,7 +14,22 @@ type Conn struct {
 	Peer string // name of the member
 	port *Port
 	once sync.Once
+
+	raw      net.Conn
+	protocol string
+	lastRead atomic.Int64 // in Unix nanoseconds
 }
+
+// Read implements net.Conn.
+func (c *Conn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.lastRead.Store(time.Now().UnixNano())
+	}
+	return n, err
+}
+
+func (c *Conn) silentFor() time.Duration { return time.Since(time.Unix(0, c.lastRead.Load())) }
 
 // Close ends the connection. It no longer counts towards the port's limits.
 func (c *Conn) Close() error {
@@ -26,7 +43,7 @@ type callerKey struct{}
 // an http.Server that serves [Port.Calls].
 func WithCaller(ctx context.Context, conn net.Conn) context.Context {
 	if c, ok := conn.(*Conn); ok {
-		return context.WithValue(ctx, callerKey{}, c.Peer)
+		return context.WithValue(ctx, callerKey{}, c)
 	}
 	return ctx
 }
@@ -34,8 +51,15 @@ func WithCaller(ctx context.Context, conn net.Conn) context.Context {
 // Caller returns the name of the member that sent the request of this context. It
 // returns "" for any other context.
 func Caller(ctx context.Context) string {
-	name, _ := ctx.Value(callerKey{}).(string)
-	return name
+	if c := connOf(ctx); c != nil {
+		return c.Peer
+	}
+	return ""
+}
+
+func connOf(ctx context.Context) *Conn {
+	c, _ := ctx.Value(callerKey{}).(*Conn)
+	return c
 }
 
 // A queue is the net.Listener of one protocol. It passes on the connections that the

@@ -10,11 +10,19 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
-// keepAlive makes TCP probe an idle connection every five seconds, and end it after
-// three unanswered probes.
-var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 3}
+// keepAlive makes TCP probe a connection that is idle for half a minute, so that routers remember it. A connection in use
+// is found dead much earlier: see the package documentation.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 3}
+
+const (
+	responseHeaderBytes = 16 << 10
+	// dialsAtOnce limits the handshakes of a pool. Beyond [MaxHandshakes] of all members, the other port ends some.
+	dialsAtOnce = 4
+)
 
 // An UnreachableError means that no connection to a member could be opened, so nothing
 // was sent to it.
@@ -33,20 +41,40 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return dialer.DialContext(ctx, "tcp", address)
 }
 
-// dial opens an authenticated connection to a member. It returns an [*UnreachableError]
+// dial opens an authenticated connection to a member, with one of the protocols. It returns an [*UnreachableError]
 // on failure.
-func (p *Port) dial(ctx context.Context, member, protocol string) (net.Conn, error) {
-	conn, err := p.connect(ctx, member, protocol)
+func (p *Port) dial(ctx context.Context, member string, protocols ...string) (net.Conn, error) {
+	socket, err := p.connect(ctx, member, protocols...)
 	if err != nil {
 		return nil, &UnreachableError{member, err}
 	}
-	if protocol == protocolRaft {
+	conn := p.carry(socket, socket.protocol)
+	if isRaft(socket.protocol) {
 		return &answerReader{Conn: conn, member: member, values: values{answers: true}, refused: p.excess}, nil
 	}
 	return conn, nil
 }
 
-func (p *Port) connect(ctx context.Context, member, protocol string) (net.Conn, error) {
+// carry returns the connection that a protocol uses above TLS. Its deadlines move with its bytes. TLS lies below that
+// count, so its padding is no progress.
+func (p *Port) carry(secured net.Conn, protocol string) net.Conn {
+	paced := transfer.NewConn(secured, transfer.PeerRate)
+	if hasFrames(protocol) {
+		return newFramed(paced, p.packer)
+	}
+	return paced
+}
+
+// HasFrames reports whether a stream that Raft has dialled leads to a member of a release after 1.1.1.
+func HasFrames(stream net.Conn) bool {
+	r, ok := stream.(*answerReader)
+	if ok {
+		_, ok = r.Conn.(*framed)
+	}
+	return ok
+}
+
+func (p *Port) connect(ctx context.Context, member string, protocols ...string) (*outgoing, error) {
 	m, err := p.memberByName(member)
 	if err != nil {
 		return nil, err
@@ -60,12 +88,13 @@ func (p *Port) connect(ctx context.Context, member, protocol string) (net.Conn, 
 	if err != nil {
 		return nil, err
 	}
-	conn := tls.Client(raw, p.clientTLS(m, protocol))
+	transfer.LimitUnsent(raw)
+	conn := tls.Client(raw, p.clientTLS(m, protocols...))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
 		return nil, err
 	}
-	c := &outgoing{conn, p}
+	c := newOutgoing(conn, p, member)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -74,20 +103,6 @@ func (p *Port) connect(ctx context.Context, member, protocol string) (net.Conn, 
 	}
 	p.dialled[c] = struct{}{}
 	return c, nil
-}
-
-// An outgoing connection is one that this node opened to a member.
-type outgoing struct {
-	*tls.Conn
-	port *Port
-}
-
-// Close ends the connection.
-func (c *outgoing) Close() error {
-	c.port.mu.Lock()
-	delete(c.port.dialled, c)
-	c.port.mu.Unlock()
-	return c.Conn.Close()
 }
 
 // A raftStream connects one Raft transport to the port.
@@ -119,7 +134,7 @@ func (s *raftStream) Close() error {
 func (s *raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	return s.port.dial(ctx, string(address), protocolRaft)
+	return s.port.dial(ctx, string(address), protocolFramedRaft, protocolRaft)
 }
 
 // Raft returns a stream layer for a Raft transport. Closing the layer leaves the port
@@ -136,19 +151,30 @@ func (p *Port) Calls() net.Listener { return p.calls }
 
 // Transport returns an HTTP transport for calls to members. The host of a URL is the
 // member's name. The scheme is http, since the dialled connection is encrypted already.
-func (p *Port) Transport() *http.Transport {
+// Each call takes a connection of its own; a [Client] shares them.
+func (p *Port) Transport() *http.Transport { return p.pool(MaxPerMember / 2) }
+
+// pool returns a transport with at most so many connections to a member.
+func (p *Port) pool(connections int) *http.Transport {
+	dialling := make(chan struct{}, dialsAtOnce)
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			host, _, err := net.SplitHostPort(address)
 			if err != nil {
 				return nil, fmt.Errorf("dial a member: %w", err)
 			}
-			return p.dial(ctx, host, protocolCalls)
+			select {
+			case dialling <- struct{}{}:
+				defer func() { <-dialling }()
+			case <-ctx.Done():
+				return nil, &UnreachableError{host, ctx.Err()}
+			}
+			return p.dial(ctx, host, protocolFramedCalls, protocolCalls)
 		},
-		MaxIdleConnsPerHost:    16,
-		MaxConnsPerHost:        MaxPerMember / 2,
+		MaxIdleConnsPerHost:    connections,
+		MaxConnsPerHost:        connections,
 		IdleConnTimeout:        time.Minute,
-		MaxResponseHeaderBytes: 16 << 10,
+		MaxResponseHeaderBytes: responseHeaderBytes,
 		DisableCompression:     true,
 	}
 }

@@ -23,9 +23,19 @@
 //
 // # Protocols
 //
-// ALPN selects the protocol: "tallyvault-raft/1" is a stream for Raft's transport,
-// "tallyvault-peer/1" is HTTP/1.1 between nodes. Every other protocol is refused, and so
-// are Raft's streams until [Port.Raft] is called.
+// ALPN selects the protocol. Every other one is refused, and so are Raft's streams until [Port.Raft] is called.
+//
+//	tallyvault-raft/2     a stream for Raft's transport, in frames
+//	tallyvault-shared/1   calls with HTTP/2, in frames
+//	tallyvault-peer/2     calls with HTTP/1.1, in frames
+//	tallyvault-raft/1     without frames, for releases up to 1.1.1
+//	tallyvault-peer/1     the same for calls
+//
+// A frame has up to 64 KiB, plain or packed with zstd, or is a receipt for bytes that have arrived. A port packs only
+// long writes, and only so many bytes in a second.
+//
+// A [Client] sends short calls to a member over one shared connection. Load that would delay the control calls takes a
+// second one. A long request or answer has a connection of its own, from a pool.
 //
 // Raft uses a member's name as its address. [Port.Raft] looks up key and network address at
 // each dial, so a node can move without a change of Raft's configuration.
@@ -41,6 +51,31 @@
 // answer may not announce more values or bytes than an honest one, and a member may send only a few messages before
 // they are answered.
 //
-// An admitted stream has no read deadline, because Raft keeps idle connections for the
-// moment of an election. TCP's keep-alive ends dead ones.
+// These limits count unpacked bytes.
+//
+// # Slow and dead connections
+//
+// All deadlines follow the rule of package transfer: they move with the bytes that are read, written or confirmed by a
+// receipt. An admitted stream has a read deadline only within a message, because Raft keeps idle connections for the
+// moment of an election.
+//
+// TCP's keep-alive does not see a connection that a relay has lost. So a shared connection is probed when it is silent
+// while a call waits. When that fails, or a message to Raft times out, the port closes all silent connections that it
+// has dialled to that member. On the listening side a silent connection gives way when its member reaches a limit.
+//
+// # Files
+//
+//	port.go          the listening side and its limits
+//	conn.go          admitted connections
+//	members.go       who may connect
+//	certificate.go   TLS and the names of the protocols
+//	dial.go          the dialling side
+//	outgoing.go      dialled connections, and the end of dead ones
+//	frames.go        frames and receipts
+//	pack.go          packing, with its budget and limits
+//	client.go        the connection for a call
+//	shared.go        connections with HTTP/2
+//	messages.go      limits of Raft's messages
+//	values.go        the sizes that they announce
+//	probe.go         a trial connection, for the doctor
 package peer

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"sync/atomic"
+	"time"
 )
 
 // Limits of Raft's messages. The library has none: it believes the lengths that a member announces, so that a message of
@@ -17,6 +18,8 @@ const (
 	maxUnansweredBytes = 48 << 20
 	// maxAnswerBytes is much more than the answers to all messages that one connection can have under way.
 	maxAnswerBytes = 64 << 10
+	// messagePatience is how long a message that has begun may stand still. Its sender gives up earlier.
+	messagePatience = 30 * time.Second
 )
 
 // A messageReader is a connection on which a member sends messages to Raft. It limits the bytes that this node reads
@@ -28,6 +31,7 @@ type messageReader struct {
 	unanswered atomic.Int64
 	total      *atomic.Int64 // unanswered bytes of the member, on all its connections
 	ended      bool          // after a snapshot, the library does not use the connection again
+	timed      bool          // a message has begun, so reads have a deadline
 	refused    func(member string, reason error, misconduct bool)
 }
 
@@ -35,6 +39,9 @@ type messageReader struct {
 func (r *messageReader) Read(b []byte) (int, error) {
 	if r.ended {
 		return 0, io.EOF
+	}
+	if begun := r.values.inMessage(); begun != r.timed {
+		r.setTimed(begun)
 	}
 	n, err := r.Conn.Read(b)
 	if r.values.inSnapshot() {
@@ -50,6 +57,16 @@ func (r *messageReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// setTimed sets the deadline of a message, or removes it: an idle connection may stay. A connection that cannot do
+// so fails the next read.
+func (r *messageReader) setTimed(timed bool) {
+	var deadline time.Time
+	if r.timed = timed; timed {
+		deadline = time.Now().Add(messagePatience)
+	}
+	_ = r.SetReadDeadline(deadline)
+}
+
 // refuse reports an error before the library ends the connection.
 func (r *messageReader) refuse(reason error, misconduct bool) error {
 	r.refused(r.member, reason, misconduct)
@@ -59,6 +76,9 @@ func (r *messageReader) refuse(reason error, misconduct bool) error {
 // Write implements net.Conn. The library reads and writes in one goroutine.
 func (r *messageReader) Write(b []byte) (int, error) {
 	r.release()
+	if r.timed { // the time that Raft has taken does not count for the next message
+		r.setTimed(false)
+	}
 	r.ended = r.values.inSnapshot()
 	r.values.count = r.values.open
 	return r.Conn.Write(b)

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,17 +16,21 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"golang.org/x/time/rate"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // Limits of the port; see the package documentation.
 const (
-	HandshakeTimeout = 5 * time.Second
+	HandshakeTimeout = 10 * time.Second
 	MaxHandshakes    = 32
 	MaxConnections   = 512
 	MaxPerMember     = 128
 
 	// openedPerSecond limits the new connections of a member. Each takes a buffer of 256 kB for Raft.
 	openedPerSecond = 50
+	// forgottenAfter is the silence after which a connection gives way to a new one of a member at its limit.
+	forgottenAfter = time.Minute
 )
 
 // The reasons for which the port refuses a connection. Metrics use them as labels.
@@ -78,10 +83,14 @@ type Port struct {
 	refused     func(string)
 	excess      func(member string, reason error, misconduct bool)
 	log         *slog.Logger
+	packer      *packer
+	lifetime    context.Context // ends with Close
+	end         context.CancelFunc
 
 	raft      *queue
 	calls     *queue
 	raftReady atomic.Bool // whether a transport accepts Raft's streams
+	shares    atomic.Bool // whether the server of calls speaks HTTP/2
 
 	mu          sync.Mutex               // guards the fields up to closed
 	open        map[*Conn]struct{}       // admitted connections
@@ -89,6 +98,7 @@ type Port struct {
 	dialled     map[*outgoing]struct{}   // connections that this node opened
 	unanswered  map[string]*atomic.Int64 // bytes of each member's messages to Raft; see messageReader
 	opened      map[string]*rate.Limiter // connections that each member may open now
+	unshared    map[string]time.Time     // until when a member counts as one that shares no connections
 	closed      bool
 
 	slots   chan struct{}  // holds one element for each running handshake
@@ -102,8 +112,12 @@ func New(c Config) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
+	packer, err := newPacker()
+	if err != nil {
+		return nil, err
+	}
 	p := &Port{
-		cluster: c.Cluster, certificate: cert,
+		cluster: c.Cluster, certificate: cert, packer: packer, unshared: map[string]time.Time{},
 		listener: c.Listener, dialAddress: c.Dial, refused: c.OnRefused, log: c.Logger,
 		raft: newQueue(c.Self), calls: newQueue(c.Self),
 		open: map[*Conn]struct{}{}, dialled: map[*outgoing]struct{}{}, unanswered: map[string]*atomic.Int64{},
@@ -126,6 +140,7 @@ func New(c Config) (*Port, error) {
 	if me.Key != [32]byte(c.Key[ed25519.SeedSize:]) {
 		return nil, fmt.Errorf("open the peer port: the node key is not the key of member %s", c.Self)
 	}
+	p.lifetime, p.end = context.WithCancel(context.Background())
 	return p, nil
 }
 
@@ -152,6 +167,10 @@ func (p *Port) Run() error {
 			p.reject(conn, reasonBusy, nil)
 			continue
 		}
+		if tcp, ok := conn.(*net.TCPConn); ok {
+			_ = tcp.SetKeepAliveConfig(keepAlive) // otherwise the listener's settings stay
+		}
+		transfer.LimitUnsent(conn)
 		secured := tls.Server(conn, config)
 		p.mu.Lock()
 		p.handshaking = append(p.handshaking, secured)
@@ -247,7 +266,7 @@ func (p *Port) admit(conn *tls.Conn) {
 		return
 	}
 	target := p.calls
-	if conn.ConnectionState().NegotiatedProtocol == protocolRaft {
+	if isRaft(c.protocol) {
 		target = p.raft
 	}
 	if !target.deliver(c) {
@@ -277,37 +296,70 @@ func (p *Port) register(conn *tls.Conn) (_ *Conn, reason string) {
 	switch {
 	case !ok:
 		return nil, reasonUnknown
-	case state.NegotiatedProtocol == protocolCalls:
-	case state.NegotiatedProtocol != protocolRaft:
+	case state.NegotiatedProtocol == "":
 		return nil, reasonProtocol
+	case !isRaft(state.NegotiatedProtocol):
 	case !p.raftReady.Load():
 		return nil, reasonStarting
 	case member.Former:
 		return nil, reasonUnknown
 	}
-	same := 0
-	for other := range p.open {
-		if other.Peer == member.Name {
-			same++
-		}
-	}
 	if p.opened[member.Name] == nil {
 		p.opened[member.Name] = rate.NewLimiter(openedPerSecond, 2*MaxPerMember)
 	}
-	if p.closed || len(p.open) >= MaxConnections || same >= MaxPerMember || !p.opened[member.Name].Allow() {
+	if p.closed || !p.opened[member.Name].Allow() || !p.makeRoom(member.Name, state.NegotiatedProtocol) {
 		return nil, reasonBusy
 	}
-	c := &Conn{Conn: conn, Peer: member.Name, port: p}
-	if state.NegotiatedProtocol == protocolRaft {
-		total := p.unanswered[member.Name]
-		if total == nil {
-			total = new(atomic.Int64)
-			p.unanswered[member.Name] = total
+	return p.add(conn, member.Name, state.NegotiatedProtocol), ""
+}
+
+// makeRoom reports whether a member may have one more connection. Behind a relay, dead connections stay open and would
+// keep their member out for ever. So they give way. The caller holds the lock.
+func (p *Port) makeRoom(member, protocol string) bool {
+	var all, shared []*Conn
+	for c := range p.open {
+		if c.Peer == member {
+			all = append(all, c)
 		}
-		c.Conn = &messageReader{Conn: conn, member: member.Name, total: total, refused: p.excess}
+		if c.Peer == member && c.protocol == protocolShared {
+			shared = append(shared, c)
+		}
+	}
+	var ended *Conn
+	switch {
+	case protocol == protocolShared && len(shared) >= maxSharedPerMember:
+		ended = quietest(shared)
+	case len(all) < MaxPerMember && len(p.open) < MaxConnections:
+		return true
+	case len(all) > 0 && quietest(all).silentFor() > forgottenAfter:
+		ended = quietest(all)
+	default:
+		return false
+	}
+	delete(p.open, ended)
+	_ = ended.raw.Close()
+	return true
+}
+
+func quietest(conns []*Conn) *Conn {
+	return slices.MinFunc(conns, func(a, b *Conn) int { return cmp.Compare(a.lastRead.Load(), b.lastRead.Load()) })
+}
+
+// add counts a connection as open. The caller holds the lock.
+func (p *Port) add(conn *tls.Conn, member, protocol string) *Conn {
+	c := &Conn{Conn: p.carry(conn, protocol), Peer: member, port: p, raw: conn.NetConn(), protocol: protocol}
+	c.lastRead.Store(time.Now().UnixNano())
+	if isRaft(protocol) {
+		if p.unanswered[member] == nil {
+			p.unanswered[member] = new(atomic.Int64)
+		}
+		c.Conn = &messageReader{Conn: c.Conn, member: member, total: p.unanswered[member], refused: p.excess}
+	}
+	if protocol == protocolShared {
+		delete(p.unshared, member) // it runs a newer release now
 	}
 	p.open[c] = struct{}{}
-	return c, ""
+	return c
 }
 
 func (p *Port) remove(c *Conn) {
@@ -340,11 +392,12 @@ func (p *Port) connections() []*Conn {
 // Close stops listening and ends every connection. It ends the dialled ones first,
 // because Raft sends its heartbeats on them. It may be called twice.
 func (p *Port) Close() {
+	p.end()
 	p.mu.Lock()
 	p.closed = true
 	for c := range p.dialled {
 		// Not through TLS: its closing message to a peer that does not read may take seconds.
-		_ = c.NetConn().Close()
+		_ = c.raw.Close()
 	}
 	clear(p.dialled)
 	for _, c := range p.handshaking {

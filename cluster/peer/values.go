@@ -48,6 +48,11 @@ func (v *values) inSnapshot() bool {
 	return v.snapshot && v.open == 0 && v.skip == 0 && v.head.length == 0
 }
 
+// inMessage reports whether a message has begun and not ended.
+func (v *values) inMessage() bool {
+	return v.snapshot || v.open > 0 || v.skip > 0 || v.head.length > 0
+}
+
 // read returns an error as soon as the next bytes announce too much.
 func (v *values) read(b []byte) error {
 	for len(b) > 0 && !v.inSnapshot() {
