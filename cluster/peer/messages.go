@@ -16,7 +16,10 @@ const (
 	// maxUnansweredBytes is more than two of the longest messages take on a connection, and as many on the one before it.
 	// It applies to all connections of a member together.
 	maxUnansweredBytes = 48 << 20
-	// maxAnswerBytes is much more than the answers to all messages that one connection can have under way.
+	// readAhead is how much one read returns, as one record of TLS does. A leader sends many small messages at a time, and
+	// the values of all that are read count against maxValues.
+	readAhead = 16 << 10
+	// maxAnswerBytes is more than the answers to all messages that one connection can have under way.
 	maxAnswerBytes = 64 << 10
 	// messagePatience is how long a message that has begun may stand still. Its sender gives up earlier.
 	messagePatience = 30 * time.Second
@@ -43,7 +46,7 @@ func (r *messageReader) Read(b []byte) (int, error) {
 	if begun := r.values.inMessage(); begun != r.timed {
 		r.setTimed(begun)
 	}
-	n, err := r.Conn.Read(b)
+	n, err := r.Conn.Read(b[:min(len(b), readAhead)])
 	if r.values.inSnapshot() {
 		return n, err
 	}

@@ -76,6 +76,7 @@
 //	send.go       messages to them, and their answers
 //	pipeline.go   many messages at a time
 //	announce.go   commits, without waiting for the next message
+//	roundtrip.go  the distances of followers
 //	chain.go      digests of the entries in Raft's log
 //	author.go     the leader that has logged an entry
 //	stored.go     which members have stored an entry

@@ -87,7 +87,8 @@ type Config struct {
 // within a process; each run gets a [Transport] from it.
 type Guard struct {
 	Config
-	chain atomic.Pointer[Chain] // nil until the log is open
+	chain      atomic.Pointer[Chain] // nil until the log is open
+	roundTrips roundTrips
 
 	mu         sync.Mutex // taken after the chain's lock, never before
 	stored     stored

@@ -2,12 +2,21 @@ package raftguard
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/cluster/internal/flight"
 )
 
-// pipelineBuffer is how many answers may wait for Raft to read them.
-const pipelineBuffer = 64
+const (
+	// workingMessages is how many messages with entries a follower gets at a time, besides those that its distance adds.
+	// It writes each one to its disk by itself, so later entries should share a message.
+	workingMessages = 2
+	// pipelineBuffer is how many messages may be under way, and how many answers may wait for Raft to read them. It has
+	// room for the entries, their announcements and Raft's empty messages.
+	pipelineBuffer = 3 * flight.MaxTravelling
+)
 
 // A pipeline takes answers off the library's pipeline at once, whether or not Raft reads
 // them.
@@ -24,7 +33,8 @@ type pipeline struct {
 	announcer
 	transport *Transport
 	follower  raft.ServerID
-	address   raft.ServerAddress
+	window    *flight.Window         // of the messages with entries
+	turn      chan struct{}          // holds a token while Raft or the announcer sends
 	checked   chan raft.AppendFuture // wait until enough members have stored their entries
 	answers   chan raft.AppendFuture
 	closed    chan struct{}
@@ -37,8 +47,13 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
+	roundTrip := func() time.Duration {
+		trip, _ := t.guard.RoundTrip(string(id))
+		return trip
+	}
 	p := &pipeline{
-		AppendPipeline: inner, announcer: announcer{due: make(chan struct{}, 1)}, transport: t, follower: id, address: target,
+		AppendPipeline: inner, announcer: newAnnouncer(), transport: t, follower: id,
+		window: flight.NewWindow(workingMessages, roundTrip), turn: make(chan struct{}, 1),
 		checked: make(chan raft.AppendFuture, pipelineBuffer), answers: make(chan raft.AppendFuture, pipelineBuffer), closed: make(chan struct{}),
 	}
 	t.mu.Lock()
@@ -50,12 +65,44 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	return p, nil
 }
 
-// AppendEntries implements raft.AppendPipeline.
+// AppendEntries implements raft.AppendPipeline. It returns when the next entries may be sent, so that Raft puts all
+// that come meanwhile into one message.
 func (p *pipeline) AppendEntries(m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	future, err := p.send(m, answer)
+	if err == nil && !p.window.Wait(p.closed) {
+		return nil, raft.ErrPipelineShutdown
+	}
+	return future, err
+}
+
+func (p *pipeline) send(m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if !p.takeTurn() {
+		return nil, raft.ErrPipelineShutdown
+	}
+	defer p.endTurn()
 	p.transport.prepare(string(p.follower), m)
 	p.sends(m)
+	if len(m.Entries) > 0 {
+		bytes := 0
+		for _, l := range m.Entries {
+			bytes += len(l.Data)
+		}
+		p.window.Sent(bytes)
+	}
 	return p.AppendPipeline.AppendEntries(m, answer)
 }
+
+// takeTurn waits until nobody else sends, and returns false if the pipeline is closed first.
+func (p *pipeline) takeTurn() bool {
+	select {
+	case p.turn <- struct{}{}:
+		return true
+	case <-p.closed:
+		return false
+	}
+}
+
+func (p *pipeline) endTurn() { <-p.turn }
 
 // take corrects answers until Close, which Raft calls when it no longer needs the pipeline.
 func (p *pipeline) take() {
@@ -65,6 +112,15 @@ func (p *pipeline) take() {
 		case <-p.closed:
 			return
 		case answer := <-from:
+			if answer.Error() == nil {
+				p.transport.guard.roundTrips.record(string(p.follower), answer.Start())
+			}
+			if p.answersOwn(answer.Request()) {
+				continue
+			}
+			if len(answer.Request().Entries) > 0 {
+				p.window.Answered()
+			}
 			p.correct(answer)
 			select {
 			case <-p.closed:
@@ -125,9 +181,6 @@ func (p *pipeline) correct(answer raft.AppendFuture) {
 	if m := answer.Request(); a.Success && len(m.Entries) > 0 {
 		g := p.transport.guard
 		a.Success = g.acceptConfirmation(g.Committee(), string(p.follower), m.Term, m.Entries[len(m.Entries)-1].Index, a.Addr) == nil
-	}
-	if a.Success {
-		p.confirmed(answer.Request())
 	}
 }
 

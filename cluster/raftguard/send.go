@@ -83,6 +83,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	heartbeat := isHeartbeat(m)
 	t.prepare(string(id), m)
 	answer.ID = nil // Raft uses an answer again
+	sent := time.Now()
 	if err := t.NetworkTransport.AppendEntries(id, address, m, answer); err != nil {
 		t.guard.loseFollower(string(id))
 		if isPostponed(answer) {
@@ -90,6 +91,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 		}
 		return err
 	}
+	t.guard.roundTrips.record(string(id), sent)
 	if heartbeat && answer.Success {
 		t.guard.addFollower(m.Term, string(id), answer.Addr)
 	}

@@ -48,6 +48,7 @@ func (g *Guard) Transport(c raft.NetworkTransportConfig) *Transport {
 	}
 	sending := c
 	sending.Stream = newInbox(c.Stream)
+	sending.MaxRPCsInFlight = pipelineBuffer // each pipeline has a window of its own
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&sending)
 	go t.accept()
 	return t
