@@ -23,6 +23,9 @@ func (n *Node) entryApplied(a *appliedEntry) {
 	if a.entry != nil && len(a.entry.ClockStatements) > 0 && !r.Refused {
 		n.lastTick.Store(time.Now().UnixNano())
 		n.keepTime(a)
+		if a.entry.Cosigned != nil {
+			n.finality.recordHeader(a.view, a.entry.Cosigned)
+		}
 	}
 	if r.Refused {
 		n.entryRefused(a)

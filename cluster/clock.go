@@ -15,8 +15,11 @@ import (
 )
 
 const (
-	// statementTimeout limits how long the leader waits for the clocks of a majority.
-	statementTimeout = 2 * time.Second
+	// statementTimeout limits how long the leader waits for the clocks of a majority. A far node may need a
+	// new connection first.
+	statementTimeout = 5 * time.Second
+	// neededStatementDelay is how long the leader then waits for the other live nodes, if it needs their statements.
+	neededStatementDelay = 2 * time.Second
 	// extraStatementDelay is how long the leader waits for the other nodes once it has
 	// the statements of a majority and these agree. While they disagree it waits for all
 	// nodes that are alive. The lower median of two clocks is the smaller one, so if two
@@ -144,13 +147,16 @@ func (c *clockCollection) agree() bool {
 func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 	majority := (c.asked+1)/2 + 1
 	var failed []error
-	var more <-chan time.Time
+	var more, needed <-chan time.Time
 	for missing := c.asked; missing > 0; missing-- {
 		if len(c.statements) >= max(majority, c.expected) {
 			break
 		}
 		if more == nil && !c.all && len(c.statements) >= majority && c.agree() {
 			more = time.After(extraStatementDelay)
+		}
+		if needed == nil && len(c.statements) >= majority {
+			needed = time.After(neededStatementDelay)
 		}
 		select {
 		case r := <-c.replies:
@@ -160,6 +166,8 @@ func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 			}
 			c.statements = append(c.statements, r.statement)
 		case <-more:
+			missing = 1
+		case <-needed:
 			missing = 1
 		}
 	}

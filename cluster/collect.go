@@ -3,9 +3,9 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -17,58 +17,85 @@ import (
 
 // Times for collecting cosignatures.
 const (
-	// collectFor is how long the leader tries to collect k cosignatures for one cut
-	// before it checks for a newer cut.
+	// collectFor is how long the leader collects the cosignatures of one cut. It begins again only if the cut is still
+	// the newest, and not final.
 	collectFor = 10 * time.Second
-	// collectMore is how long it waits for further cosignatures once it has k.
+	// collectMore is how long further cosignatures of a final cut wait for the rest, so that they share a note.
 	collectMore = 300 * time.Millisecond
-	// collectJoining is how long it waits for them while a change of the committee is pending, and its new nodes are alive.
-	collectJoining = time.Second
-	// pollFor is how long a peer may wait for its own signature before it answers.
-	pollFor = 2 * time.Second
 	// callPause is the pause after a failed call to a peer.
 	callPause = 200 * time.Millisecond
 	// pushTimeout limits pushing a note to a peer.
 	pushTimeout = 5 * time.Second
-	// pushAgain is the interval after which a peer gets the same note again. It may have lost the note since it
-	// acknowledged it: its program may have been replaced by an honest one.
+	// pushAgain is the interval after which a peer gets the same note again, if its status lacks it. It may have lost the
+	// note since it acknowledged it: its program may have been replaced by an honest one.
 	pushAgain = 10 * time.Second
+)
+
+const (
+	// maxCosignatureCalls and maxPushes limit the calls to one member at a time. Several cuts are under way to a far one.
+	maxCosignatureCalls = 8
+	maxPushes           = 4
+	// headerCuts is by how many cuts the cosignatures in a header may be older than the newest applied cut. The state
+	// keeps 32, and maxOpenCuts more may be applied before the header. With a cut that it has dropped, all nodes would
+	// refuse the entry.
+	headerCuts = 24
 )
 
 // A cosignatureCollector is the leader's part in making cuts final: it collects the
 // cosignatures of all nodes, assembles the checkpoint note and pushes it to all peers.
+//
+// Each cut has a collection of its own. So a far member delays no later cut, and near members do not end the wait
+// for its cosignature.
 type cosignatureCollector struct {
-	finality *finality
-	calls    *peerClient
-	self     string
-	alive    func(peer string) bool
-	onFinal  func(cut fsm.Cut) // receives each cut when it becomes final
-	again    time.Duration     // pushAgain, for this committee's network
-	// collected holds the cosignatures of the last final cut, for the header of the next
-	// one.
-	collected atomic.Pointer[fsm.Cosigned]
+	finality       *finality
+	calls          *peerClient
+	self           string
+	monitor        *peerMonitor
+	onFinal        func(cut fsm.Cut) // receives each cut when it becomes final
+	onChangeSigned func()            // is called when a tick can bring the pending change into effect
+	again          time.Duration     // pushAgain, for this committee's network
+
+	mu        sync.Mutex
+	collected map[uint64]*fsm.Cosigned // the cosignatures of the last final cuts, by number
+	calling   map[string]chan struct{} // by member, with a token for each open request
 }
 
-// run collects cosignatures for one cut after the other until ctx ends.
+// run collects cosignatures for each new cut until ctx ends.
 func (c *cosignatureCollector) run(ctx context.Context) {
 	f := c.finality
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	wait.Go(func() { f.members.runPerPeer(ctx, c.push) })
+	var begun fsm.Cut
 	for {
 		applied := f.cutApplied.next()
-		view := f.replica.view.Load()
-		cut := view.Cut()
-		if cut.Size > f.newest().Size && len(view.Alarms()) == 0 {
-			if !c.collect(ctx, cut) && !pause(ctx, callPause) {
-				return
-			}
-			continue
+		if cut := f.replica.view.Load().Cut(); cut != begun && c.awaitsFinality(cut) {
+			begun = cut
+			wait.Go(func() { c.makeFinal(ctx, cut) })
 		}
 		if !await(ctx, applied) {
 			return
 		}
 	}
+}
+
+// makeFinal collects until a cut is final, or a newer one takes its place.
+func (c *cosignatureCollector) makeFinal(ctx context.Context, cut fsm.Cut) {
+	for !c.collect(ctx, cut) {
+		if !pause(ctx, callPause) || !c.awaitsFinality(cut) {
+			return
+		}
+	}
+}
+
+// awaitsFinality reports whether a cut is the newest, and can still become final.
+func (c *cosignatureCollector) awaitsFinality(cut fsm.Cut) bool {
+	f := c.finality
+	return c.isNewest(cut) && cut.Size > f.newest().Size && len(f.replica.view.Load().Alarms()) == 0
+}
+
+func (c *cosignatureCollector) isNewest(cut fsm.Cut) bool {
+	return c.finality.replica.view.Load().Cut().Number == cut.Number
 }
 
 // A cosignedRoot is a valid cosignature on some root at the cut's size.
@@ -85,7 +112,6 @@ type cutCosignatures struct {
 	agreeing      []cosignedRoot // from members whose cosignature counts
 	joining       []cosignedRoot // from joining members
 	contradicting []cosignedRoot // on another root
-	passed        []string       // members that will not sign this cut
 	published     int            // number of cosignatures on the published note
 }
 
@@ -100,81 +126,108 @@ func (t *cutCosignatures) add(v cosignedRoot) {
 	}
 }
 
-// collect sends requests to all nodes at once. It publishes the note as soon as k
-// cosignatures agree, and once more if others follow soon. It waits a little longer for a
-// joining node, whose cosignature is required for its change to take effect. It reports
-// whether the cut became final.
+// collect sends requests to all nodes at once, and publishes the note as soon as k cosignatures agree. It then waits for
+// the other nodes that are alive: a change of the committee needs their cosignatures, and the log and the note show that
+// they have signed. It reports whether the cut became final.
 func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 	ctx, cancel := context.WithTimeout(ctx, collectFor)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 	f := c.finality
-	joining := f.members.joining()
-	nodes := append(f.members.cosigners(cut.Size), joining...)
 	t := &cutCosignatures{cut: cut, policy: f.members.policyAt(cut.Size)}
-	patience := collectMore
-	absent := func(m fsm.Member) bool { return !c.alive(m.Name) }
-	if f.members.changePending() && !slices.ContainsFunc(joining, absent) {
-		patience = collectJoining
-	}
-	votes, passed := make(chan cosignedRoot, len(nodes)), make(chan fsm.Member, len(nodes))
-	for _, m := range nodes {
-		asking.Go(func() {
-			if v := c.requestCosignature(ctx, m, cut); v != nil {
-				votes <- *v
-			} else {
-				passed <- m
-			}
-		})
+	missing := append(f.members.cosigners(cut.Size), f.members.joining()...)
+	replies := make(chan peerReply[*cosignedRoot], len(missing))
+	for _, m := range missing {
+		asking.Go(func() { replies <- peerReply[*cosignedRoot]{peer: m.Name, answer: c.requestCosignature(ctx, m, cut)} })
 	}
 	var more <-chan time.Time
-	for len(t.agreeing)+len(t.joining)+len(t.contradicting)+len(t.passed) < len(nodes) {
-		applied := f.cutApplied.next()
-		if t.published == 0 && c.overtaken(t, nodes) {
-			return false
-		}
-		var v cosignedRoot
+	for len(missing) > 0 {
 		select {
-		case v = <-votes:
-		case m := <-passed:
-			t.passed = append(t.passed, m.Name)
-			continue
-		case <-applied:
-			continue
+		case r := <-replies:
+			missing = slices.DeleteFunc(missing, func(m fsm.Member) bool { return m.Name == r.peer })
+			if r.answer != nil {
+				c.count(t, *r.answer)
+			}
 		case <-more:
-			return c.publish(t)
-		}
-		t.add(v)
-		if v.root != cut.Root {
-			c.handleContradiction(t)
+			more = nil
+			c.publish(t)
+			if !slices.ContainsFunc(missing, c.isAlive) {
+				return true
+			}
 			continue
 		}
-		if len(t.agreeing) == t.policy.K && t.published == 0 {
-			c.publish(t)
-			more = time.After(patience)
+		if t.published > 0 && more == nil {
+			more = time.After(collectMore)
 		}
 	}
 	return c.publish(t)
 }
 
-// overtaken reports whether the collector should go on to a newer cut. A node signs only its newest cut, so it
-// can pass over this one. If the living nodes that remain are too few, waiting would only delay the next checkpoint.
-func (c *cosignatureCollector) overtaken(t *cutCosignatures, nodes []fsm.Member) bool {
-	if len(t.passed) == 0 || c.finality.replica.view.Load().Cut().Size == t.cut.Size {
-		return false
-	}
-	left := 0
-	for _, m := range nodes {
-		if m.CountsAt(t.cut.Size) && !slices.Contains(t.passed, m.Name) && (m.Name == c.self || c.alive(m.Name)) {
-			left++
-		}
-	}
-	return left < t.policy.K
+func (c *cosignatureCollector) isAlive(m fsm.Member) bool {
+	return m.Name == c.self || c.monitor.alive(m.Name)
 }
 
-// requestCosignature requests one node's cosignature. It gives up when ctx ends, when the
-// node has left the committee, or when it has signed a later cut without signing this one.
+// count adds a cosignature, and publishes the note if it makes the cut final.
+func (c *cosignatureCollector) count(t *cutCosignatures, v cosignedRoot) {
+	t.add(v)
+	if v.root != t.cut.Root {
+		c.handleContradiction(t)
+		return
+	}
+	if len(t.agreeing) < t.policy.K {
+		return
+	}
+	signed := t.cosigned()
+	c.keep(signed)
+	if t.published == 0 {
+		c.publish(t)
+	}
+	if c.finality.replica.view.Load().CompletesChange(signed) {
+		c.onChangeSigned()
+	}
+}
+
+// keep stores the cosignatures of a final cut, and drops those that no header can carry.
+func (c *cosignatureCollector) keep(signed *fsm.Cosigned) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.collected == nil {
+		c.collected = map[uint64]*fsm.Cosigned{}
+	}
+	c.collected[signed.Cut] = signed
+	maps.DeleteFunc(c.collected, func(cut uint64, _ *fsm.Cosigned) bool { return cut+headerCuts < signed.Cut })
+}
+
+// signaturesOf returns the cosignatures of a cut, or nil unless this collector has made it final.
+func (c *cosignatureCollector) signaturesOf(cut uint64) *fsm.Cosigned {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.collected[cut]
+}
+
+// forHeader returns the cosignatures for the next tick, or nil: those that complete the pending change, or else the most
+// of any cut that the state does not know to be final. The newest cut would seldom have those of a far member.
+func (c *cosignatureCollector) forHeader(view *fsm.View) (best *fsm.Cosigned) {
+	newest := view.Cut().Number
+	for age := range min(headerCuts+1, newest) {
+		signed := c.signaturesOf(newest - age)
+		if _, known := view.CutNumbered(newest - age); signed == nil || !known {
+			continue
+		}
+		if view.CompletesChange(signed) {
+			return signed
+		}
+		fuller := best == nil || len(signed.Signatures) > len(best.Signatures)
+		if fuller && signed.Cut > view.Final().Number {
+			best = signed
+		}
+	}
+	return best
+}
+
+// requestCosignature requests one node's cosignature. It gives up when ctx ends, when the node has left the
+// committee, when it has signed a later cut without signing this one, or when a request fails and there is a later cut.
 func (c *cosignatureCollector) requestCosignature(ctx context.Context, m fsm.Member, cut fsm.Cut) *cosignedRoot {
 	f := c.finality
 	if m.Name == c.self {
@@ -184,8 +237,13 @@ func (c *cosignatureCollector) requestCosignature(ctx context.Context, m fsm.Mem
 		}
 		return &cosignedRoot{m, o.checkpoint.Root, o.cosignature}
 	}
+	calling := c.callsTo(m.Name)
+	if !c.awaitRoom(ctx, calling, cut) {
+		return nil
+	}
+	defer func() { <-calling }()
 	for {
-		answer, err := c.calls.cosignature(ctx, m.Name, cut.Size, pollFor)
+		answer, err := c.calls.cosignature(ctx, m.Name, cut.Size, maxPoll)
 		if err == nil && answer.Size > cut.Size {
 			return nil
 		}
@@ -195,8 +253,37 @@ func (c *cosignatureCollector) requestCosignature(ctx context.Context, m fsm.Mem
 			}
 			f.log.Warn("a peer sent an invalid cosignature", "peer", m.Name, "size", answer.Size)
 		}
-		if !f.members.mayCall(m.Name) || !pause(ctx, callPause) {
+		if !f.members.mayCall(m.Name) || !pause(ctx, callPause) || !c.isNewest(cut) {
 			return nil
+		}
+	}
+}
+
+func (c *cosignatureCollector) callsTo(member string) chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.calling == nil {
+		c.calling = map[string]chan struct{}{}
+	}
+	if c.calling[member] == nil {
+		c.calling[member] = make(chan struct{}, maxCosignatureCalls)
+	}
+	return c.calling[member]
+}
+
+// awaitRoom adds a token for a request. If there is no room, only the newest cut waits.
+func (c *cosignatureCollector) awaitRoom(ctx context.Context, calling chan<- struct{}, cut fsm.Cut) bool {
+	for {
+		applied := c.finality.cutApplied.next()
+		if len(calling) == cap(calling) && !c.isNewest(cut) {
+			return false
+		}
+		select {
+		case calling <- struct{}{}:
+			return true
+		case <-applied:
+		case <-ctx.Done():
+			return false
 		}
 	}
 }
@@ -219,7 +306,6 @@ func (c *cosignatureCollector) publish(t *cutCosignatures) bool {
 	if len(t.agreeing) < t.policy.K {
 		return false
 	}
-	c.collected.Store(t.cosigned())
 	if len(t.agreeing) == t.published {
 		return true
 	}
@@ -276,32 +362,5 @@ func (c *cosignatureCollector) handleContradiction(t *cutCosignatures) {
 	}
 	if len(names) >= t.policy.K {
 		f.fail(divergedError(f.checkpoint(t.cut), theirs, names))
-	}
-}
-
-// push sends the newest checkpoint to one peer until ctx ends.
-func (c *cosignatureCollector) push(ctx context.Context, peer string) {
-	var sent cosign.FinalCheckpoint
-	for {
-		changed := c.finality.newestChanged.next()
-		n := c.finality.newest()
-		if n.Note != nil && (n.Size > sent.Size || len(n.Cosigners) > len(sent.Cosigners)) {
-			pushing, cancel := context.WithTimeout(ctx, pushTimeout)
-			err := c.calls.pushCheckpoint(pushing, peer, n.Note)
-			cancel()
-			if err == nil {
-				sent = n
-			} else if !pause(ctx, callPause) {
-				return
-			}
-			continue
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		case <-time.After(c.again):
-			sent = cosign.FinalCheckpoint{}
-		}
 	}
 }

@@ -55,7 +55,7 @@ func TestDryRunOfEachStage(t *testing.T) {
 		c.startAll()
 		i := c.other(c.leader())
 		c.must(i, c.deposits("first", 5)...)
-		c.awaitFinal(i, c.members[i].View().TreeSize())
+		c.awaitAllFinal(i)
 		if err := c.members[i].raft.Load().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func TestDryRunOfAnOldCopy(t *testing.T) {
 		c.stop(third) // so the next checkpoint needs the signature of the node
 		c.awaitReady(old)
 		c.must(old, c.deposit("forgotten"))
-		c.awaitFinal(old, c.members[old].View().TreeSize())
+		c.awaitAllFinal(old)
 		c.stop(old)
 		restore()
 		if _, _, err := c.dryRun(old); !errors.As(err, new(*OldCopyError)) {

@@ -158,7 +158,7 @@ func (f *finality) publish(n cosign.FinalCheckpoint) error {
 	view := f.replica.view.Load()
 	if n.Size > view.TreeSize() || !f.replica.journalComplete() {
 		f.mu.Lock()
-		better := f.early == nil || n.Size > f.early.Size || n.Size == f.early.Size && len(n.Cosigners) > len(f.early.Cosigners)
+		better := f.early == nil || improves(n, *f.early)
 		if better {
 			f.early = &n
 		}
@@ -287,4 +287,64 @@ func (f *finality) completeEvidence(n cosign.FinalCheckpoint) error {
 		return nil
 	}
 	return f.evidence.Complete(n, f.replica.journal)
+}
+
+// recordHeader keeps the cosignatures in an applied header. Those of a far member may be on no published note.
+func (f *finality) recordHeader(view *fsm.View, signed *fsm.Cosigned) {
+	cut, known := view.CutNumbered(signed.Cut)
+	if !known {
+		return
+	}
+	members := view.Members()
+	for _, s := range signed.Signatures {
+		m := members[s.Node]
+		f.signatures.record(m.Name, f.checkpoint(cut), proof.NewCosignature(f.members.genesis.CosignerName(m.Node), m.CosignerKey, s.Time, s.Sig))
+	}
+}
+
+// push sends each new checkpoint to one peer until ctx ends. A note does not wait for the answer to the one before it.
+func (c *cosignatureCollector) push(ctx context.Context, peer string) {
+	var pushing sync.WaitGroup
+	defer pushing.Wait()
+	var sent cosign.FinalCheckpoint
+	open := 0
+	results := make(chan peerReply[cosign.FinalCheckpoint], maxPushes)
+	for {
+		changed := c.finality.newestChanged.next()
+		if n := c.finality.newest(); open < maxPushes && improves(n, sent) {
+			sent = n
+			open++
+			pushing.Go(func() { results <- peerReply[cosign.FinalCheckpoint]{peer, n, c.pushNote(ctx, peer, n.Note)} })
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case r := <-results:
+			open--
+			if r.err != nil && !improves(sent, r.answer) {
+				sent = cosign.FinalCheckpoint{}
+			}
+		case <-time.After(c.again):
+			if c.monitor.list([]string{peer})[0].Status.FinalSize < sent.Size {
+				sent = cosign.FinalCheckpoint{}
+			}
+		}
+	}
+}
+
+// pushNote sends a note once. After a failure it returns when the next attempt is due.
+func (c *cosignatureCollector) pushNote(ctx context.Context, peer string, note []byte) error {
+	pushing, cancel := context.WithTimeout(ctx, pushTimeout)
+	defer cancel()
+	err := c.calls.pushCheckpoint(pushing, peer, note)
+	if err != nil {
+		pause(ctx, callPause)
+	}
+	return err
+}
+
+// improves reports whether a checkpoint is newer than another, or the same with more cosignatures.
+func improves(n, old cosign.FinalCheckpoint) bool {
+	return n.Size > old.Size || n.Size == old.Size && len(n.Cosigners) > len(old.Cosigners)
 }

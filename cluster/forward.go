@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // forward sends commands to the leader, in calls of limited size.
@@ -41,7 +42,7 @@ func splitCalls(commands []*fsm.Command) [][]*fsm.Command {
 // forwardPart makes one call to the leader. The call goes on when the client disconnects.
 // Only the answer shows that the leader refused a command and does not withhold it.
 func (n *Node) forwardPart(ctx context.Context, leader string, commands []*fsm.Command) []Answer {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
+	ctx, cancel := transfer.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
 	defer cancel()
 	go n.cancelWithoutLeader(ctx, leader, cancel)
 	to, view := n.termOf(leader), n.View()

@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/cluster/internal/flight"
 )
 
 // runRaft leads whenever this node is elected, and reopens Raft when an installed
@@ -84,13 +86,14 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 func (n *Node) newLeadership(ctx context.Context, run *raftRun) *leadership {
 	l := &leadership{
 		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.config.Clock, clocks: n.clocks,
-		collector: &cosignatureCollector{
-			finality: n.finality, calls: n.calls, self: n.self.Name, alive: n.monitor.alive, onFinal: n.recordCutFinal,
-			again: pushAgain * n.config.timeScale(),
-		},
-		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick,
-		queue: newQueue(), ticks: make(chan *tick), tickNow: make(chan struct{}, 1), slots: make(chan struct{}, maxProposedEntries),
+		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick, roundTrip: n.guard.QuorumRoundTrip,
+		queue: newQueue(), ticks: make(chan *tick), tickNow: make(chan struct{}, 1),
+		window:      flight.NewWindow(workingEntries, n.guard.QuorumRoundTrip),
 		raftStopped: run.stopped, ended: make(chan struct{}),
+	}
+	l.collector = &cosignatureCollector{
+		finality: n.finality, calls: n.calls, self: n.self.Name, monitor: n.monitor, again: pushAgain * n.config.timeScale(),
+		onFinal: n.recordCutFinal, onChangeSigned: func() { offer(l.tickNow, struct{}{}) },
 	}
 	l.ctx, l.stop = context.WithCancelCause(ctx)
 	return l

@@ -11,13 +11,14 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/flight"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// maxProposedEntries is how many entries the leader proposes before the first of them is
-// applied. It is small, so that under load many commands share an entry instead of many
+// workingEntries is how many entries the leader proposes before the first of them is applied, besides those that
+// the distance of its followers adds. It is small, so that under load many commands share an entry instead of many
 // entries sharing a disk write.
-const maxProposedEntries = 4
+const workingEntries = 4
 
 // A leadership is the leadership of one node in one term. It numbers entries, packs
 // commands into them, and proposes ticks. It begins behind Raft's barrier, when this node
@@ -39,12 +40,14 @@ type leadership struct {
 	log       *slog.Logger
 	// idleTick is the interval between ticks of an idle cluster.
 	idleTick time.Duration
+	// roundTrip returns the time that a commit spends in the network.
+	roundTrip func() time.Duration
 
 	queue       *queue
 	ticks       chan *tick
-	tickNow     chan struct{} // holds the request of [Node.Tick]
-	slots       chan struct{} // one for each proposed entry that is not applied yet
-	cutLimiter  cutLimiter
+	tickNow     chan struct{}   // holds the request for a tick at once
+	window      *flight.Window  // of the proposed entries that are not applied yet
+	cuts        cutSchedule     // only propose uses it
 	raftStopped <-chan struct{} // closed once this run of Raft has stopped
 
 	ctx       context.Context // ends with this leadership
@@ -89,48 +92,51 @@ func (l *leadership) run() error {
 
 // propose is the only function that numbers entries and gives them to Raft.
 func (l *leadership) propose(ctx context.Context) {
-	for {
-		// Take a slot first: while none is free, commands collect in the queue.
-		select {
-		case <-ctx.Done():
-			return
-		case l.slots <- struct{}{}:
-		}
-		if !l.proposeNext(ctx) {
-			return
-		}
+	// While the window is full, commands collect in the queue.
+	for ctx.Err() == nil && l.window.Wait(ctx.Done()) {
+		l.proposeNext(ctx)
 	}
 }
 
-// proposeNext waits for commands or a tick and uses one slot for the entry.
-func (l *leadership) proposeNext(ctx context.Context) bool {
+// proposeNext waits for commands, a tick or a cut, and proposes at most one entry.
+func (l *leadership) proposeNext(ctx context.Context) {
+	applied := l.replica.viewChanged.next()
+	var cutDue <-chan time.Time
+	if wait, needed := l.untilCut(l.replica.view.Load(), 0); needed {
+		cutDue = time.After(wait)
+	}
 	wake := l.queue.wake
 	var relief <-chan struct{}
 	if l.monitor.shouldWait(l.proposed.Load(), time.Now()) {
-		// Followers have to catch up first; only ticks continue.
+		// Followers have to catch up first; only ticks and cuts continue.
 		relief, wake = l.monitor.changed.next(), nil
 	}
 	select {
 	case <-ctx.Done():
-		<-l.slots
-		return false
+	case <-applied:
 	case <-relief:
-		<-l.slots
 	case t := <-l.ticks:
 		l.proposeEntry(&fsm.Entry{ClockStatements: t.statements}, nil, t)
 	case <-wake:
-		taken := l.queue.take()
-		if len(taken) == 0 {
-			<-l.slots
-			return true
+		l.proposeCommands(l.queue.take())
+	case <-cutDue:
+		var taken []queuedCommand
+		if wake != nil {
+			taken = l.queue.take()
 		}
-		commands := make([]*fsm.Command, len(taken))
-		for i, item := range taken {
-			commands[i] = item.command
-		}
-		l.proposeEntry(&fsm.Entry{Commands: commands}, taken, nil)
+		l.proposeCommands(taken)
 	}
-	return true
+}
+
+// proposeCommands proposes an entry with commands. Without any, the entry is of use only as a cut.
+func (l *leadership) proposeCommands(taken []queuedCommand) {
+	e := &fsm.Entry{}
+	for _, item := range taken {
+		e.Commands = append(e.Commands, item.command)
+	}
+	if len(taken) > 0 || l.isCut(l.replica.view.Load(), e) {
+		l.proposeEntry(e, taken, nil)
+	}
 }
 
 // proposeEntry completes an entry and gives it to Raft. Raft logs entries in the order of
@@ -141,41 +147,18 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 	// A leader's clock moves time only within the bounds of the majority's clocks, but a
 	// value out of range would make all nodes refuse the entry.
 	e.At = min(max(l.clock().UnixMilli(), 0), maxClock)
-	l.markCut(e)
+	view := l.replica.view.Load()
+	e.Cut = l.isCut(view, e)
+	if t != nil && len(view.Alarms()) == 0 {
+		e.Cosigned = l.collector.forHeader(view)
+	}
+	l.cuts.record(e)
 	data := e.Append(logPrefix(l.term))
 	l.replica.ownEntries.put(l.term, data[termLen:], e)
 	l.proposed.Store(e.Number)
+	l.window.Sent(len(data))
 	future := l.raft.Apply(data, 0)
 	l.proposals.Go(func() { l.awaitOutcome(future, items, t) })
-}
-
-// markCut marks the entry as a cut if one is needed and the last is old enough. To a tick with
-// statements it adds the cosignatures of the newest final cut.
-func (l *leadership) markCut(e *fsm.Entry) {
-	view := l.replica.view.Load()
-	if len(view.Alarms()) > 0 {
-		return
-	}
-	bytes := 0
-	for _, c := range e.Commands {
-		bytes += len(c.Payload)
-	}
-	// An early cut is of use only if the last one is final. And digests are due after a number of cuts.
-	c := l.collector.collected.Load()
-	early := bytes >= largeEntry && c != nil && c.Cut == view.Cut().Number && l.replica.digesting.Load() == 0
-	e.Cut = view.NeedsCut() && l.cutLimiter.allow(early)
-	// It does not matter whether an earlier entry carried some of the cosignatures that complete a change.
-	if c != nil && len(e.ClockStatements) > 0 && fitsHeader(view, c) && (c.Cut > view.Final().Number || view.CompletesChange(c)) {
-		e.Cosigned = c
-	}
-}
-
-// fitsHeader reports whether a header may carry the cosignatures. Their cut must still be
-// in the state when the entry is applied; otherwise all nodes would refuse the entry.
-func fitsHeader(view *fsm.View, c *fsm.Cosigned) bool {
-	const margin = 8
-	_, known := view.CutNumbered(c.Cut)
-	return known && c.Cut+margin >= view.Cut().Number
 }
 
 // awaitOutcome waits for a proposed entry. If it is applied, its callers have been
@@ -185,7 +168,7 @@ func (l *leadership) awaitOutcome(future raft.ApplyFuture, items []queuedCommand
 	if t != nil {
 		t.applied <- err
 	}
-	<-l.slots
+	l.window.Answered()
 	if err == nil {
 		return
 	}

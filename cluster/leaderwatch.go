@@ -52,7 +52,7 @@ type leaderWatch struct {
 // watchLeader checks the leader until ctx ends.
 func (n *Node) watchLeader(ctx context.Context) {
 	collector := &cosignatureCollector{
-		finality: n.finality, calls: n.calls, self: n.self.Name, alive: n.monitor.alive, onFinal: func(fsm.Cut) {},
+		finality: n.finality, calls: n.calls, self: n.self.Name, monitor: n.monitor, onFinal: func(fsm.Cut) {}, onChangeSigned: func() {},
 	}
 	w := leaderWatch{leniency: 1, checked: time.Now()}
 	var blamed time.Time
@@ -154,7 +154,7 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 
 // completesChange reports whether the collected cosignatures can bring the pending change of the committee into effect.
 func (c *cosignatureCollector) completesChange(view *fsm.View) bool {
-	signed := c.collected.Load()
+	signed := c.signaturesOf(view.Cut().Number)
 	return signed != nil && view.CompletesChange(signed)
 }
 

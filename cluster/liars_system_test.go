@@ -285,9 +285,11 @@ func TestSystemWithholdingLeader(t *testing.T) {
 		leader := c.leader()
 		l := &liar{c.members[leader], c, leader}
 		s := l.activeLeadership()
-		for range cap(s.slots) { // no slot is left for a proposal
-			s.slots <- struct{}{}
+		for range workingEntries + 1 { // no room is left for a proposal
+			s.window.Sent(fsm.MaxEntryBytes)
 		}
+		l.Tick() // takes the last room
+		sleepInBubble(time.Second)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -319,9 +321,6 @@ func TestSystemWithholdingLeader(t *testing.T) {
 			return nil
 		})
 		<-ended
-		for range cap(s.slots) {
-			<-s.slots
-		}
 		c.must(followers[0], reparse(t, withheld))
 		c.awaitReady(leader)
 		c.awaitAgreement()

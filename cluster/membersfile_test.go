@@ -52,7 +52,7 @@ func TestMissingMemberListIsMadeAgain(t *testing.T) {
 		} {
 			i := trial.node
 			c.must(i, c.deposit(strings.Join(trial.lost, " ")+c.name(i)))
-			c.awaitFinal(i, c.members[i].View().TreeSize())
+			c.awaitAllFinal(i)
 			if trial.snapshot {
 				mustSucceed(t, c.members[i].raft.Load().Snapshot().Error())
 			}
@@ -80,7 +80,7 @@ func TestMissingMemberListIsMadeAgain(t *testing.T) {
 
 		// If the state is damaged too, the sound checkpoint is not blamed.
 		c.must(joined, c.deposit("last"))
-		c.awaitFinal(joined, c.members[joined].View().TreeSize())
+		c.awaitAllFinal(joined)
 		c.stop(joined)
 		c.remove(joined, "members.json")
 		c.remove(joined, "raft/snapshots/*/state.bin")

@@ -87,8 +87,7 @@ func TestNewNodesContinue(t *testing.T) {
 		if got := c.balance(4); got != 31_000 {
 			t.Fatalf("the payer has %d", got)
 		}
-		c.must(4, c.deposit("after"))
-		c.awaitFinal(5, c.members[4].View().TreeSize())
+		c.awaitFinal(5, c.must(4, c.deposit("after"))[0].Outcome.Leaf+1)
 		c.stop(5)
 		c.start(5)
 		c.awaitReady(5)

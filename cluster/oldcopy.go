@@ -39,7 +39,7 @@ func (e *OldCopyError) Error() string {
 		"otherwise %s", e.Node, e.Signed, e.Peer, e.Known, replaceAdvice)
 }
 
-// newestSignatures holds the newest cosignature of each member that was on a published checkpoint.
+// newestSignatures holds the newest cosignature of each member that was on a published checkpoint or in the log.
 type newestSignatures struct {
 	path string
 
@@ -67,15 +67,22 @@ func openNewestSignatures(path string) (*newestSignatures, error) {
 	return s, nil
 }
 
-// add records the cosignatures on a published checkpoint.
-func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosignature) error {
+// record keeps a valid cosignature of a member. It is saved with those of a later checkpoint.
+func (s *newestSignatures) record(member string, cp proof.Checkpoint, c proof.Cosignature) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, one := range signed {
-		if cp.Size > s.of[one.Witness.Name].Size {
-			s.of[one.Witness.Name] = cosignatureAnswer{cp.Size, cp.Root[:], one.Cosignature.Line()}
-		}
+	if cp.Size > s.of[member].Size {
+		s.of[member] = cosignatureAnswer{cp.Size, cp.Root[:], c.Line()}
 	}
+}
+
+// add records the cosignatures on a published checkpoint.
+func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosignature) error {
+	for _, one := range signed {
+		s.record(one.Witness.Name, cp, one.Cosignature)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if time.Since(s.savedAt) < saveSignaturesEvery {
 		return nil
 	}

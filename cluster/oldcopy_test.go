@@ -41,7 +41,7 @@ func TestOldCopyIsRefused(t *testing.T) {
 		c.must(old, c.deposit("forgotten"))
 		sleepInBubble(2 * saveSignaturesEvery)
 		c.must(old, c.deposit("forgotten too"))
-		c.awaitFinal(leader, c.members[leader].View().TreeSize())
+		c.awaitAllFinal(leader)
 		for i := range c.members {
 			c.stop(i)
 		}

@@ -651,3 +651,14 @@ func (c *committee) awaitFinal(i int, size uint64) {
 		c.t.Fatal(err)
 	}
 }
+
+// awaitAllFinal waits until node i has published a checkpoint over all that it has applied, except for the last cut itself.
+func (c *committee) awaitAllFinal(i int) {
+	c.t.Helper()
+	view := c.members[i].View()
+	if view.NeedsCut() {
+		c.awaitFinal(i, view.Cut().Size+1)
+		return
+	}
+	c.awaitFinal(i, view.Cut().Size)
+}

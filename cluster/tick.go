@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"context"
-	"sync"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -15,23 +15,23 @@ const (
 	leastTick = 50 * time.Millisecond
 )
 
-// A tick is an entry that moves the replicated time. It waits here to be numbered. One without statements only
-// marks a cut.
+// A tick is an entry that moves the replicated time. It waits here to be numbered.
 type tick struct {
 	statements []fsm.ClockStatement
 	applied    chan error
 }
 
 // runTicks proposes ticks until ctx ends: at once when the leadership begins, then when
-// an item is due, when a cut is needed, and when the cluster is idle. Only one tick is
-// proposed at a time, because clock statements are valid for one tick number. The first
+// an item is due, when it can bring new members or rules into effect, and after idleTick. Only one
+// tick is proposed at a time, because clock statements are valid for one tick number. The first
 // tick opens the leadership for commands.
 func (l *leadership) runTicks(ctx context.Context) {
 	var last time.Time
+	var commands uint64 // applied before the last tick
 	for {
 		moved := l.replica.viewChanged.next()
 		view := l.replica.view.Load()
-		if wait := l.untilTick(view, last); wait > 0 {
+		if wait := l.untilTick(view, last, commands); wait > 0 {
 			select {
 			case <-ctx.Done():
 			case <-moved:
@@ -44,8 +44,8 @@ func (l *leadership) runTicks(ctx context.Context) {
 			}
 			continue
 		}
-		began, bare := time.Now(), l.onlyCutIsDue(view, last)
-		if err := l.proposeTick(ctx, view, bare); err != nil {
+		began := time.Now()
+		if err := l.proposeTick(ctx, view); err != nil {
 			if ctx.Err() != nil {
 				return
 			}
@@ -55,10 +55,8 @@ func (l *leadership) runTicks(ctx context.Context) {
 			}
 			continue
 		}
-		if bare {
-			continue
-		}
 		last = time.Now()
+		commands = view.Commands()
 		l.timeRead.Store(&began)
 		if l.timeIsStale() {
 			last = time.Time{} // the tick waited for missing nodes, and its statements are old
@@ -83,30 +81,20 @@ func (n *Node) Tick() {
 	}
 }
 
-// untilTick returns how long the next tick can wait.
-func (l *leadership) untilTick(view *fsm.View, last time.Time) time.Duration {
+// untilTick returns how long the next tick can wait. The last one was made at that time, after so many commands.
+func (l *leadership) untilTick(view *fsm.View, last time.Time, commands uint64) time.Duration {
 	if last.IsZero() || view.DueNow() {
 		return 0
 	}
 	since := time.Since(last)
 	wait := l.idleTick - since
-	if view.NeedsCut() && len(view.Alarms()) == 0 {
-		wait = min(wait, l.cutLimiter.delay())
+	if view.RaiseDue() && view.Commands() > commands {
+		wait = min(wait, cutEvery-since)
 	}
 	if due, ok := view.NextDue(); ok {
 		wait = min(wait, l.untilHeight(view, due, since))
 	}
 	return max(wait, leastTick-since)
-}
-
-// onlyCutIsDue reports whether the next tick needs no clock statements. They stay in the journal, and with the
-// cosignatures beside them they are larger than a reading.
-func (l *leadership) onlyCutIsDue(view *fsm.View, last time.Time) bool {
-	_, changes := view.Pending()
-	_, raises := view.Raise()
-	due, waits := view.NextDue()
-	since := time.Since(last)
-	return since < l.idleTick*3/4 && !changes && !raises && view.NeedsCut() && !view.DueNow() && (!waits || l.untilHeight(view, due, since) > 0)
 }
 
 // untilHeight estimates the time until a tick can reach a height. It ignores the
@@ -128,13 +116,12 @@ func (l *leadership) entryTime(view *fsm.View, since time.Duration) int64 {
 }
 
 // proposeTick collects the clock statements for one tick and waits until it is applied.
-func (l *leadership) proposeTick(ctx context.Context, view *fsm.View, bare bool) (err error) {
-	t := &tick{applied: make(chan error, 1)}
-	if !bare {
-		if t.statements, err = l.clocks.collect(ctx, view); err != nil {
-			return err
-		}
+func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
+	statements, err := l.clocks.collect(ctx, view)
+	if err != nil {
+		return err
 	}
+	t := &tick{statements: statements, applied: make(chan error, 1)}
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -148,13 +135,6 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View, bare bool)
 	}
 }
 
-// cutLimiter limits the cuts, over ticks and command entries together. It uses
-// the monotonic clock, so that cuts go on when the wall clock is set back.
-type cutLimiter struct {
-	mu   sync.Mutex
-	last time.Time
-}
-
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it
 // syncs to disk. That is little beside an entry of largeEntry bytes, and under such a load cosignatures
 // take longer, so it can be a cut after cutUnderLoad.
@@ -164,20 +144,71 @@ const (
 	largeEntry   = 32 << 10
 )
 
-// delay returns how long the next cut has to wait.
-func (l *cutLimiter) delay() time.Duration {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return max(cutEvery-time.Since(l.last), 0)
+// maxOpenCuts limits the cuts that are proposed and not applied.
+const maxOpenCuts = 4
+
+// A cutSchedule follows the proposed entries, so that a cut can travel right behind the commands that it covers. It uses
+// the monotonic clock, so that cuts go on when the wall clock is set back.
+type cutSchedule struct {
+	ticked    bool      // the first tick of the leadership is proposed
+	last      time.Time // of the newest cut
+	open      []uint64  // numbers of the entries with cuts that may not be applied yet
+	uncovered bool      // no cut covers the newest commands
 }
 
-// allow reports whether a cut may be made now, and counts it. An early one waits only for cutUnderLoad.
-func (l *cutLimiter) allow(early bool) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if since := time.Since(l.last); since < cutUnderLoad || since < cutEvery && !early {
-		return false
+// record adds an entry that is being proposed. A cut covers only the entries before it.
+func (s *cutSchedule) record(e *fsm.Entry) {
+	s.ticked = s.ticked || len(e.ClockStatements) > 0
+	if e.Cut {
+		s.last = time.Now()
+		s.open = append(s.open, e.Number)
+		s.uncovered = false
 	}
-	l.last = time.Now()
-	return true
+	s.uncovered = s.uncovered || len(e.Commands) > 0
+}
+
+// needed reports whether something waits for a cut. The state does not show the cuts that are still open.
+func (s *cutSchedule) needed(view *fsm.View) bool {
+	s.open = slices.DeleteFunc(s.open, func(number uint64) bool { return number <= view.Number() })
+	switch {
+	case !s.ticked || len(view.Alarms()) > 0 || len(s.open) >= maxOpenCuts:
+		return false
+	case len(s.open) > 0:
+		return s.uncovered
+	}
+	return s.uncovered || view.NeedsCut()
+}
+
+// isCut reports whether the next entry is to be a cut.
+func (l *leadership) isCut(view *fsm.View, e *fsm.Entry) bool {
+	bytes := 0
+	for _, c := range e.Commands {
+		bytes += len(c.Payload)
+	}
+	wait, needed := l.untilCut(view, bytes)
+	return needed && wait <= 0
+}
+
+// untilCut reports whether a cut is needed, and how long it must wait if its entry has so many bytes of commands.
+func (l *leadership) untilCut(view *fsm.View, bytes int) (wait time.Duration, needed bool) {
+	if !l.cuts.needed(view) {
+		return 0, false
+	}
+	return l.cutInterval(view, bytes) - time.Since(l.cuts.last), true
+}
+
+// cutInterval returns the least time since the last cut.
+func (l *leadership) cutInterval(view *fsm.View, bytes int) time.Duration {
+	if l.replica.digesting.Load() > 0 {
+		return cutEvery // digests are due after a number of cuts
+	}
+	// An early cut is of use only if the last one is final.
+	if bytes >= largeEntry && len(l.cuts.open) == 0 && l.collector.signaturesOf(view.Cut().Number) != nil {
+		return cutUnderLoad
+	}
+	// Finality takes a far committee two round trips. Commands wait at most one more for their cut.
+	if trip := l.roundTrip(); trip >= cutUnderLoad && l.cuts.uncovered {
+		return min(trip, cutEvery)
+	}
+	return cutEvery
 }

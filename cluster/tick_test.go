@@ -8,23 +8,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-func TestCutLimiter(t *testing.T) {
-	var p cutLimiter
-	if p.delay() != 0 || !p.allow(false) {
-		t.Error("the first cut has to wait")
-	}
-	if left := p.delay(); p.allow(false) || left <= 0 || left > cutEvery {
-		t.Errorf("the second cut waits %s", left)
-	}
-	if p.last = time.Now().Add(-cutUnderLoad); !p.allow(true) {
-		t.Error("an early cut waits as long as another")
-	}
-	p.last = p.last.Add(-cutEvery)
-	if p.delay() != 0 || !p.allow(false) {
-		t.Error("a cut has to wait although its time has come")
-	}
-}
-
 // A command in a quiet committee is final at once, with one cut in an entry without clock statements.
 func TestQuietCommitteeNeedsOneBareCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -49,8 +32,9 @@ func TestQuietCommitteeNeedsOneBareCut(t *testing.T) {
 	})
 }
 
-// Under load a cut comes sooner, unless it would pile up behind cosignatures or a digest.
-func TestEarlyCutWaitsForFinalityAndDigests(t *testing.T) {
+// A cut comes sooner under load and at a distance, unless it would pile up behind cosignatures, a digest or other cuts.
+func TestIntervalOfCuts(t *testing.T) {
+	const never = time.Hour
 	h := newHistory(t, newCommittee(t))
 	h.commands(h.c.deposits("bank", 3)...)
 	large, last := h.c.deposits("many", 256), &fsm.Cosigned{Cut: h.view().Cut().Number}
@@ -58,24 +42,40 @@ func TestEarlyCutWaitsForFinalityAndDigests(t *testing.T) {
 		commands  []*fsm.Command
 		cosigned  *fsm.Cosigned
 		digesting bool
-		want      bool
+		roundTrip time.Duration
+		open      int // cuts that are not applied
+		want      time.Duration
 	}{
-		"under load":            {large, last, false, true},
-		"with a small entry":    {large[:1], last, false, false},
-		"before any is final":   {large, nil, false, false},
-		"another cut was final": {large, &fsm.Cosigned{Cut: last.Cut + 1}, false, false},
-		"during a digest":       {large, last, true, false},
+		"under load":             {commands: large, cosigned: last, want: cutUnderLoad},
+		"with a small entry":     {commands: large[:1], cosigned: last, want: cutEvery},
+		"before any is final":    {commands: large, want: cutEvery},
+		"another cut was final":  {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut + 1}, want: cutEvery},
+		"behind an open cut":     {commands: large, cosigned: last, open: 1, want: cutEvery},
+		"during a digest":        {commands: large, cosigned: last, digesting: true, want: cutEvery},
+		"in one country":         {roundTrip: 20 * time.Millisecond, want: cutEvery},
+		"on three continents":    {roundTrip: 300 * time.Millisecond, open: 1, want: 300 * time.Millisecond},
+		"by satellite":           {roundTrip: 800 * time.Millisecond, open: 2, want: cutEvery},
+		"while nothing is final": {roundTrip: 300 * time.Millisecond, open: maxOpenCuts, want: never},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &leadership{replica: h.r, collector: new(cosignatureCollector)}
-			l.collector.collected.Store(c.cosigned)
-			if l.cutLimiter.last = time.Now().Add(-cutUnderLoad); c.digesting {
+			l := &leadership{replica: h.r, collector: new(cosignatureCollector), roundTrip: func() time.Duration { return c.roundTrip }}
+			if c.cosigned != nil {
+				l.collector.keep(c.cosigned)
+			}
+			if c.digesting {
 				h.r.digesting.Add(1)
 				defer h.r.digesting.Add(-1)
 			}
+			l.cuts.ticked = true
+			for i := range c.open + 1 { // the first of them is applied
+				l.cuts.record(&fsm.Entry{Number: h.view().Number() + uint64(i), Cut: true, Commands: large[:1]})
+			}
 			e := &fsm.Entry{Commands: c.commands}
-			if l.markCut(e); e.Cut != c.want {
-				t.Errorf("%s: the entry is a cut: %t", name, e.Cut)
+			sleepInBubble(c.want - 1)
+			early := l.isCut(h.view(), e)
+			sleepInBubble(1)
+			if due := l.isCut(h.view(), e); early || due != (c.want != never) {
+				t.Errorf("%s: the entry is a cut before %s: %t, and then: %t", name, c.want, early, due)
 			}
 		})
 	}
