@@ -28,6 +28,7 @@
 //	pace.go       the rule
 //	limit.go      the contexts' common part, and the limit of a job
 //	watch.go      one transfer
+//	inorder.go    many fetches side by side
 //	conn.go       connections
 //	unsent_*.go   the kernel's queue
 package transfer
