@@ -139,8 +139,10 @@ func (srv *Server) awaitReadings(ctx context.Context, operation string, in query
 
 func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (out *reads.Answer[api.Readings], err error) {
 	out = new(reads.Answer[api.Readings])
-	out.Index, err = srv.awaitReadings(ctx, "readings", in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (bool, error) {
-		out.Body = query.Readings(s, r, in)
+	out.Index, err = srv.awaitReadings(ctx, "readings", in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (found bool, err error) {
+		if out.Body, err = query.Readings(s, r, in); err != nil {
+			return false, err
+		}
 		return len(out.Body.Readings) > 0 || in.Meter != "", in.Complete(s, r, &out.Body)
 	})
 	return out, err

@@ -24,6 +24,49 @@ type claimsInput struct {
 	Payer    string `query:"payer" maxLength:"64" doc:"only claims to this payer"`
 	Provider string `query:"provider" maxLength:"64" doc:"only claims of this provider"`
 	Month    string `query:"month" maxLength:"7" doc:"only claims of this month, such as 2026-11"`
+	From     string `query:"from" maxLength:"7" doc:"only claims of this month and later ones"`
+	Until    string `query:"until" maxLength:"7" doc:"only claims of this month and earlier ones"`
+}
+
+// ClaimFilter selects the unreleased settlements of one claim, or their disputes.
+type ClaimFilter struct {
+	Claim string `query:"claim" maxLength:"137" doc:"only those of this claim, as far as their settlements are unreleased" example:"grant/sola/2026-11"`
+}
+
+// selector returns the function that reports whether the filter selects a settlement.
+func (f ClaimFilter) selector() (func(oracle.Settlement) bool, error) {
+	if f.Claim == "" {
+		return func(oracle.Settlement) bool { return true }, nil
+	}
+	n, err := claim.ParseName(f.Claim)
+	if err != nil {
+		return nil, Malformed("claim", err)
+	}
+	return func(set oracle.Settlement) bool {
+		return n == claim.Name{Payer: set.Payer, Provider: set.Provider, Month: claim.MonthOf(set.ToMeasuredAt)}
+	}, nil
+}
+
+// optionalMonth parses a parameter, and returns 0 if it is absent.
+func optionalMonth(parameter, text string) (claim.Month, error) {
+	if text == "" {
+		return 0, nil
+	}
+	month, err := claim.ParseMonth(text)
+	if err != nil {
+		return 0, Malformed(parameter, err)
+	}
+	return month, nil
+}
+
+// A monthFilter selects months. A member that is 0 selects all.
+type monthFilter struct{ only, from, until claim.Month }
+
+func (f monthFilter) selects(m claim.Month) bool {
+	if f.only != 0 && m != f.only {
+		return false
+	}
+	return m >= f.from && (f.until == 0 || m <= f.until)
 }
 
 // ClaimInput selects a claim.
@@ -107,8 +150,8 @@ func (g *gathering) addOpen(n claim.Name, meters map[string][]waiting.ClaimReadi
 }
 
 // gatherClaims reads the selected claims of some agreements, with their open readings.
-func gatherClaims(s State, index *statements.Reader, pairs map[string]oracle.Agreement, month claim.Month) (_ map[claim.Name]*gathered, err error) {
-	selects := func(n claim.Name) bool { return pairs[n.Pair()].Version > 0 && cmp.Or(month, n.Month) == n.Month }
+func gatherClaims(s State, index *statements.Reader, pairs map[string]oracle.Agreement, months monthFilter) (_ map[claim.Name]*gathered, err error) {
+	selects := func(n claim.Name) bool { return pairs[n.Pair()].Version > 0 && months.selects(n.Month) }
 	g := gathering{index: index, all: map[claim.Name]*gathered{}}
 	for _, a := range pairs {
 		if err := g.addClosed(a, selects); err != nil {
@@ -180,23 +223,27 @@ func (in *claimsInput) pairs(s State, r rights.Reader) map[string]oracle.Agreeme
 	return pairs
 }
 
-// bounds returns the month of the filter and the last claim of the page before. Both can be zero.
-func (in *claimsInput) bounds() (month claim.Month, after claim.Name, err error) {
-	if in.Month != "" {
-		if month, err = claim.ParseMonth(in.Month); err != nil {
-			return 0, after, Malformed("month", err)
-		}
+// bounds returns the months of the filter and the last claim of the page before. Both can be zero.
+func (in *claimsInput) bounds() (months monthFilter, after claim.Name, err error) {
+	if months.only, err = optionalMonth("month", in.Month); err != nil {
+		return months, after, err
+	}
+	if months.from, err = optionalMonth("from", in.From); err != nil {
+		return months, after, err
+	}
+	if months.until, err = optionalMonth("until", in.Until); err != nil {
+		return months, after, err
 	}
 	if in.After != "" {
 		if after, err = claim.ParseName(in.After); err != nil {
-			return 0, after, Malformed("after", err)
+			return months, after, Malformed("after", err)
 		}
 	}
-	return month, after, nil
+	return months, after, nil
 }
 
 func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out api.ClaimList, err error) {
-	month, after, err := in.bounds()
+	months, after, err := in.bounds()
 	if err != nil {
 		return out, err
 	}
@@ -208,7 +255,7 @@ func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out
 	}
 	var all map[claim.Name]*gathered
 	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
-		all, err = gatherClaims(s, index, pairs, month)
+		all, err = gatherClaims(s, index, pairs, months)
 		if err == nil && in.After == "" {
 			out.Accounts, err = claimAccounts(s, r, index, pairs)
 		}
@@ -243,7 +290,9 @@ func Claim(ctx context.Context, s State, r rights.Reader, in *ClaimInput) (api.O
 	if err != nil {
 		return api.OneClaim{}, err
 	}
-	list, err := Claims(ctx, s, r, &claimsInput{ListInput{PageInput: PageInput{Limit: 1}}, n.Payer, n.Provider, in.Month})
+	filter := claimsInput{Payer: n.Payer, Provider: n.Provider, Month: in.Month}
+	filter.Limit = 1
+	list, err := Claims(ctx, s, r, &filter)
 	if err != nil || len(list.Claims) == 0 {
 		return api.OneClaim{}, cmp.Or[error](err, Missing(api.KindClaim, n.String()))
 	}

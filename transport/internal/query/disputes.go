@@ -16,11 +16,22 @@ import (
 
 type disputesInput struct {
 	Input
+	ClaimFilter
 	Market     string `query:"market" required:"true" maxLength:"64"`
 	Ended      bool   `query:"ended" doc:"list those that have ended"`
+	Since      int64  `query:"since" minimum:"0" doc:"with ended: only those that ended at this unix ms or later"`
 	Settlement uint64 `query:"settlement" doc:"only disputes of this settlement"`
+	Notes      bool   `query:"notes" doc:"add the opener's note to each open dispute"`
 	After      uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 	Limit      int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+}
+
+// selects reports whether a dispute passes the filters other than that for a claim.
+func (in *disputesInput) selects(d api.Dispute) bool {
+	if in.Ended && d.EndedAt < in.Since {
+		return false
+	}
+	return in.Settlement == 0 || uint64(d.Settlement) == in.Settlement
 }
 
 func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error) {
@@ -29,14 +40,18 @@ func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error)
 	if _, ok := s.Oracle().Market(in.Market); !ok {
 		return out, Missing(oracle.KindMarket, in.Market)
 	}
+	isOfClaim, err := in.selector()
+	if err != nil {
+		return out, err
+	}
 	add := func(d api.Dispute) bool {
-		if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) || in.Settlement != 0 && uint64(d.Settlement) != in.Settlement {
+		set, _ := s.Oracle().Settlement(d.Market, uint64(d.Settlement)) // a released one is of no claim
+		if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) || !in.selects(d) || !isOfClaim(set) {
 			return p.skip()
 		}
 		d.OpenerName = s.DisplayName(d.Opener)
 		return p.add(Decimal(uint64(d.Number)), d)
 	}
-	var err error
 	if in.Ended {
 		var below uint64
 		below, err = endedDisputes(s, in, add)
@@ -47,7 +62,25 @@ func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error)
 		s.Oracle().Disputes(in.Market, in.After, func(d oracle.Dispute) bool { return add(disputeOf(s, d)) })
 	}
 	s.OweRows(p.skipped)
+	if in.Notes && !in.Ended {
+		err = addNotes(s, out.Disputes)
+	}
 	return out, err
+}
+
+// addNotes adds the notes of open disputes, which only their receipts have.
+func addNotes(s State, open []api.Dispute) error {
+	if err := s.ChargeRows(RowsPerText * len(open)); err != nil {
+		return err
+	}
+	for i, d := range open {
+		whole, err := disputeFromReceipts(s, d.Market, uint64(d.Number))
+		if err != nil {
+			return err
+		}
+		open[i].Note = whole.Note
+	}
+	return nil
 }
 
 // endedDisputes yields the ended disputes of a market from the receipts, the newest first. One call

@@ -74,7 +74,7 @@ func monthlyClaims(ctx context.Context, s State, r rights.Reader, monthly map[st
 	}
 	var all map[claim.Name]*gathered
 	_, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
-		all, err = gatherClaims(s, index, new(claimsInput).pairs(s, r), 0)
+		all, err = gatherClaims(s, index, new(claimsInput).pairs(s, r), monthFilter{})
 		return err
 	})
 	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"errors"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -12,6 +13,7 @@ import (
 
 type metersInput struct {
 	ListInput
+	MeterFilter
 	Market   string `query:"market" maxLength:"64" doc:"only meters of this market"`
 	Provider string `query:"provider" maxLength:"64" doc:"only meters of this provider"`
 	Payer    string `query:"payer" maxLength:"64" doc:"only meters of this payer"`
@@ -35,11 +37,18 @@ func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api
 	if in.Details {
 		after = ""
 	}
-	if in.Meter == "" {
+	switch {
+	case in.Meter != "" && in.Meters != "":
+		return out, errMeterAndMeters()
+	case in.Meters != "":
+		w.addNamed(in.ids())
+	case in.Meter == "":
 		s.Oracle().Meters(after, w.add)
-	} else if m, known := s.Oracle().Meter(in.Meter); !known || !r.ReadsMeter(s.View, in.Meter) {
-		return out, Missing(oracle.KindMeter, in.Meter)
-	} else {
+	default:
+		m, known := s.Oracle().Meter(in.Meter)
+		if !known || !r.ReadsMeter(s.View, in.Meter) {
+			return out, Missing(oracle.KindMeter, in.Meter)
+		}
 		w.add(m)
 	}
 	s.OweRows(w.examined - len(out.Meters))
@@ -48,6 +57,10 @@ func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api
 	}
 	out.Counts = &w.counts
 	return out, addDetails(ctx, s, out.Meters)
+}
+
+func errMeterAndMeters() error {
+	return Malformed("meters", errors.New("give meter or meters, but not both"))
 }
 
 // meterWalk collects a page of meters, and counts all that fit.
@@ -82,6 +95,16 @@ func (w *meterWalk) add(m oracle.Meter) bool {
 		row.Condition = condition
 	}
 	return w.list.add(m.ID, row) || w.in.Details // which counts the others too
+}
+
+// addNamed examines the meters with some ids, which are in order.
+func (w *meterWalk) addNamed(ids []string) {
+	w.OweRows(len(ids))
+	for _, id := range ids {
+		if m, known := w.Oracle().Meter(id); known && !w.add(m) {
+			return
+		}
+	}
 }
 
 // weekDays is the number of days in the details of a meter.

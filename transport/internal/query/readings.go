@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -13,13 +14,15 @@ import (
 // ReadingsInput selects open readings.
 type ReadingsInput struct {
 	Input
-	Market string `query:"market" required:"true" maxLength:"64"`
-	Meter  string `query:"meter" maxLength:"64" doc:"only readings of this meter, in order of measurement; wait does not apply"`
-	After  uint64 `query:"after" doc:"only readings with a higher number; with meter, only readings measured later than this unix ms"`
-	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
-	Signed bool   `query:"signed" doc:"add the signed commands of the readings, so that an oracle need not believe this node"`
-	Brief  bool   `query:"brief" doc:"leave out the values that the signed commands contain, the weight of the votes, and those of others"`
-	Wait   int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none"`
+	MeterFilter
+	Market  string `query:"market" required:"true" maxLength:"64"`
+	Meter   string `query:"meter" maxLength:"64" doc:"only readings of this meter, in order of measurement; wait does not apply"`
+	Through string `query:"through" maxLength:"7" doc:"leave out the readings that were measured after this month, unless they have a vote" example:"2026-11"`
+	After   uint64 `query:"after" doc:"only readings with a higher number; with meter, only readings measured later than this unix ms"`
+	Limit   int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+	Signed  bool   `query:"signed" doc:"add the signed commands of the readings, so that an oracle need not believe this node"`
+	Brief   bool   `query:"brief" doc:"leave out the values that the signed commands contain, the weight of the votes, and those of others"`
+	Wait    int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none"`
 }
 
 // position returns the position behind a reading, as a value of after. Readings of a meter are in
@@ -61,21 +64,29 @@ func shortenReadings(list []api.Reading, reader rights.Reader) {
 }
 
 // Readings lists the open readings that the reader may read.
-func Readings(s State, reader rights.Reader, in *ReadingsInput) api.Readings {
+func Readings(s State, reader rights.Reader, in *ReadingsInput) (api.Readings, error) {
 	out := api.Readings{Last: api.Uint64(s.Oracle().LastNumber(in.Market))}
+	through, err := optionalMonth("through", in.Through)
+	if err != nil {
+		return out, err
+	}
 	p := listOf(s, &out.Page, &out.Readings, in.Limit)
 	whole := reader.ReadsMarket(s.View, in.Market)
 	yield := func(r oracle.Reading) bool {
 		if r.Market != in.Market {
 			return true
 		}
-		if !whole && !reader.ReadsMeter(s.View, r.Meter) {
+		if isUnvotedAfter(r, through) || !whole && !reader.ReadsMeter(s.View, r.Meter) {
 			return p.skip()
 		}
 		shown := LiveReading(s, r)
 		return p.add(in.position(shown), shown)
 	}
 	switch {
+	case in.Meter != "" && in.Meters != "":
+		return out, errMeterAndMeters()
+	case in.Meters != "":
+		readingsOfMeters(s, reader, in, yield)
 	case in.Meter != "" && in.After > 0:
 		s.Oracle().LiveReadingsOfMeter(in.Meter, int64(min(in.After, math.MaxInt64-1))+1, yield)
 	case in.Meter != "":
@@ -84,7 +95,39 @@ func Readings(s State, reader rights.Reader, in *ReadingsInput) api.Readings {
 		s.Oracle().LiveReadings(in.Market, in.After, yield)
 	}
 	s.OweRows(p.skipped)
-	return out
+	return out, nil
+}
+
+// isUnvotedAfter reports whether a reading has no vote and was measured after a month, which may be 0 for none.
+func isUnvotedAfter(r oracle.Reading, month claim.Month) bool {
+	return month != 0 && r.Accept|r.Reject == 0 && claim.MonthOf(r.MeasuredAt) > month
+}
+
+// readingsOfMeters yields the open readings of the selected meters by number. It examines no other meter's, and none
+// that the reader may not read, so its price reveals nothing about them.
+func readingsOfMeters(s State, reader rights.Reader, in *ReadingsInput, yield func(oracle.Reading) bool) {
+	var numbers []uint64
+	examined := 0
+	for _, id := range in.ids() {
+		examined++
+		if !reader.ReadsMeter(s.View, id) {
+			continue
+		}
+		s.Oracle().LiveReadingsOfMeter(id, 0, func(r oracle.Reading) bool {
+			examined++
+			if r.Market == in.Market && r.Number > in.After {
+				numbers = append(numbers, r.Number)
+			}
+			return true
+		})
+	}
+	s.OweRows(examined)
+	slices.Sort(numbers)
+	for _, number := range numbers {
+		if r, open := s.Oracle().Reading(in.Market, number); open && !yield(r) {
+			return
+		}
+	}
 }
 
 // LiveReading describes an open reading.

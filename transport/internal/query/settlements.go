@@ -16,6 +16,7 @@ import (
 
 type settlementsInput struct {
 	Input
+	ClaimFilter
 	Market string `query:"market" required:"true" maxLength:"64"`
 	After  uint64 `query:"after" doc:"only settlements with a higher number"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
@@ -27,9 +28,14 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 	if _, ok := s.Oracle().Market(in.Market); !ok {
 		return out, Missing(oracle.KindMarket, in.Market)
 	}
+	selects, err := in.selector()
+	if err != nil {
+		return out, err
+	}
 	whole := r.ReadsMarket(s.View, in.Market)
 	s.Oracle().Settlements(in.Market, in.After, func(set oracle.Settlement) bool {
-		if !whole && !r.Is(set.Provider) && !r.Is(set.Payer) {
+		readable := whole || r.Is(set.Provider) || r.Is(set.Payer)
+		if !readable || !selects(set) {
 			return p.skip()
 		}
 		return p.add(Decimal(set.Number), settlementOf(s, set))
@@ -39,7 +45,6 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 		if !set.Agreed {
 			continue
 		}
-		var err error
 		if out.Settlements[i].Cut, _, err = CutOf(s, set.Market, uint64(set.Number)); err != nil {
 			return out, err
 		}

@@ -2,7 +2,9 @@ package query
 
 import (
 	"context"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -80,6 +82,16 @@ type PageInput struct {
 type ListInput struct {
 	Input
 	PageInput
+}
+
+// MeterFilter selects meters by id. Its limit is that of a request line at common reverse proxies.
+type MeterFilter struct {
+	Meters string `query:"meters" maxLength:"8000" doc:"only these meters: ids, separated by commas. Unknown ones are left out" example:"roof-1,roof-2"`
+}
+
+// ids returns the selected ids in order, each once.
+func (f MeterFilter) ids() []string {
+	return slices.Compact(slices.Sorted(strings.SplitSeq(f.Meters, ",")))
 }
 
 // SearchedCommands limits a search through the journal to the newest commands or disputes.

@@ -83,8 +83,11 @@ func problemOf(err error) *api.Problem {
 }
 
 func readings(s query.State, r rights.Reader, in *query.ReadingsInput) (api.Readings, error) {
-	page := query.Readings(s, r, in)
-	err := in.Complete(s, r, &page)
+	page, err := query.Readings(s, r, in)
+	if err != nil {
+		return page, err
+	}
+	err = in.Complete(s, r, &page)
 	return page, err
 }
 
