@@ -75,6 +75,7 @@ var layers = [][]layer{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},
 		{path: "deploy/examples", what: "the example files that the program prints"},
 		{path: "cmd/internal/table", what: "the reader of tables"},
+		{path: "cmd/internal/narrow", what: "the reads of parts of lists"},
 	},
 	{
 		{path: "cmd/internal/files/...", what: "the program's local files", siblings: true},

@@ -3,12 +3,16 @@ package review
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"math"
+	"maps"
 	"net/url"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -33,11 +37,16 @@ type upholding struct {
 // guardDisputes returns the guard of a command that can uphold disputes. find returns these.
 func guardDisputes(find func(*reviewer, context.Context) ([]upholding, error)) func(*reviewer, context.Context) error {
 	return func(r *reviewer, ctx context.Context) error {
-		agreements, err := r.readAgreements(ctx)
-		if err != nil || len(agreements) == 0 {
+		var agreements map[string]api.Agreement
+		var reads errgroup.Group
+		reads.Go(func() (err error) {
+			agreements, err = r.readAgreements(ctx)
+			return err
+		})
+		all, err := find(r, ctx)
+		if err := reads.Wait(); err != nil || len(agreements) == 0 {
 			return err
 		}
-		all, err := find(r, ctx)
 		if client.IsCode(err, string(fsm.NotFound)) { // the cluster refuses an unknown market or key
 			return nil
 		}
@@ -79,13 +88,20 @@ func (r *reviewer) checkUpholdings(ctx context.Context, list []upholding, agreem
 	return nil
 }
 
-// readDisputed reads the meters of some disputes of one market.
+// readDisputed reads the meters of some disputes of one market, as far as they have one of the agreements.
 func (r *reviewer) readDisputed(ctx context.Context, list []upholding, agreements map[string]api.Agreement) (s claimcheck.State, err error) {
-	ids := words.Each(list, func(u upholding) string { return u.Dispute.Meter })
-	if s.Meters, err = r.readClaimedMeters(ctx, ids, agreements); err != nil || len(s.Meters) == 0 {
+	var reads errgroup.Group
+	reads.Go(func() (err error) {
+		s.Meters, err = r.readMeters(ctx, words.Each(list, func(u upholding) string { return u.Dispute.Meter }))
+		return err
+	})
+	markets, err := r.readMarkets(ctx)
+	if err := reads.Wait(); err != nil {
 		return s, err
 	}
-	markets, err := r.readMarkets(ctx)
+	if s, _ = splitByAgreement(s, agreements); len(s.Meters) == 0 {
+		return s, nil
+	}
 	if err != nil {
 		return s, err
 	}
@@ -94,35 +110,79 @@ func (r *reviewer) readDisputed(ctx context.Context, list []upholding, agreement
 		s.Market = markets[i]
 		s.IsSteady = r.Words.Genesis != nil && !claim.IsMonthlyExpiry(r.Words.Genesis, uint64(s.Market.ExpiryBlocks))
 	}
-	s.Open, err = r.readOpenOf(ctx, market, s.Meters)
+	var pending []string
+	for id, m := range s.Meters {
+		if m.Pending > 0 {
+			pending = append(pending, id)
+		}
+	}
+	open, err := r.readOpenOf(ctx, market, pending, 0)
+	if err != nil {
+		return s, err
+	}
+	s.Open, err = byMeter(open)
 	return s, err
 }
 
-// openDisputes has the open disputes of the markets that were read, by market and number.
-type openDisputes map[string]map[uint64]api.Dispute
+// namedDisputes has the numbers of the disputes that some commands name, by market.
+type namedDisputes map[string][]narrow.Span
 
-func (known openDisputes) of(ctx context.Context, node *client.Client, market string) (map[uint64]api.Dispute, error) {
-	if known[market] != nil {
-		return known[market], nil
+func disputesOfDecisions(list []*fsm.Resolve) namedDisputes {
+	named := namedDisputes{}
+	for _, b := range list {
+		named[b.Market] = append(named[b.Market], spansOf(b.Resolutions, func(one fsm.Resolution) uint64 { return one.Dispute })...)
 	}
-	list, err := client.ReadAll(ctx, node, api.GetDisputes, url.Values{"market": {market}})
-	known[market] = map[uint64]api.Dispute{}
-	for _, d := range list {
-		known[market][uint64(d.Number)] = d
+	return named
+}
+
+// readOpen returns those that are open, by [fsm.NumberKey]. more has further parameters, and may be nil.
+func (named namedDisputes) readOpen(ctx context.Context, node *client.Client, more url.Values) (map[string]api.Dispute, error) {
+	lists, err := narrow.Each(ctx, slices.Sorted(maps.Keys(named)), func(ctx context.Context, market string) ([]api.Dispute, error) {
+		query := url.Values{"market": {market}}
+		maps.Copy(query, more)
+		return narrow.Spans(ctx, node, api.GetDisputes, query, named[market], func(d api.Dispute) uint64 { return uint64(d.Number) })
+	})
+	open := map[string]api.Dispute{}
+	for _, d := range slices.Concat(lists...) {
+		open[fsm.NumberKey(d.Market, uint64(d.Number))] = d
 	}
-	return known[market], err
+	return open, err
+}
+
+// readWithNotes is readOpen for all of them, with their notes. It reads the ended ones one by one, and so all from an
+// older node.
+func (named namedDisputes) readWithNotes(ctx context.Context, node *client.Client) (map[string]api.Dispute, error) {
+	found, err := named.readOpen(ctx, node, url.Values{"notes": {"true"}})
+	if err != nil && !narrow.IsRefusedFilter(err) {
+		return nil, err
+	}
+	var missing []api.Route[api.OneDispute]
+	for market, spans := range named {
+		for _, s := range spans {
+			if _, is := found[fsm.NumberKey(market, s.First)]; !is {
+				missing = append(missing, api.GetDispute.Of(market, s.First))
+			}
+		}
+	}
+	others, err := narrow.Each(ctx, missing, func(ctx context.Context, route api.Route[api.OneDispute]) (api.OneDispute, error) {
+		return client.Read(ctx, node, route, nil)
+	})
+	for _, d := range others {
+		found[fsm.NumberKey(d.Market, uint64(d.Number))] = d.Dispute
+	}
+	return found, err
 }
 
 // resolved returns the decisions of the admins.
 func (r *reviewer) resolved(ctx context.Context) (all []upholding, err error) {
-	known := openDisputes{}
-	for i, b := range bodies[fsm.Resolve](r) {
-		open, err := known.of(ctx, r.Node, b.Market)
-		if err != nil {
-			return nil, err
-		}
+	list := bodies[fsm.Resolve](r)
+	open, err := disputesOfDecisions(list).readOpen(ctx, r.Node, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i, b := range list {
 		for _, one := range b.Resolutions {
-			if d, is := open[one.Dispute]; is && one.Upheld <= uint64(d.Units) { // the cluster refuses others
+			if d, is := open[fsm.NumberKey(b.Market, one.Dispute)]; is && one.Upheld <= uint64(d.Units) { // the cluster refuses others
 				all = append(all, upholding{claimcheck.Decision{Dispute: d, Upheld: one.Upheld, Reason: cmp.Or(one.Reason, d.Reason)}, i, true})
 			}
 		}
@@ -132,14 +192,18 @@ func (r *reviewer) resolved(ctx context.Context) (all []upholding, err error) {
 
 // agreed returns the disputes with which a party agrees. The second party ends them.
 func (r *reviewer) agreed(ctx context.Context) (all []upholding, err error) {
-	known := openDisputes{}
-	for i, b := range bodies[fsm.Agree](r) {
-		open, err := known.of(ctx, r.Node, b.Market)
-		if err != nil {
-			return nil, err
-		}
+	list := bodies[fsm.Agree](r)
+	named := namedDisputes{}
+	for _, b := range list {
+		named[b.Market] = append(named[b.Market], spansOf(b.Disputes, func(number uint64) uint64 { return number })...)
+	}
+	open, err := named.readOpen(ctx, r.Node, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i, b := range list {
 		for _, number := range b.Disputes {
-			if d, is := open[number]; is {
+			if d, is := open[fsm.NumberKey(b.Market, number)]; is {
 				all = append(all, upholding{claimcheck.Decision{Dispute: d, Upheld: uint64(d.Units), Reason: d.Reason}, i, len(d.Agreed) > 0})
 			}
 		}
@@ -174,13 +238,13 @@ func (r *reviewer) opened(ctx context.Context) (all []upholding, err error) {
 
 // decisionsOf returns the disputes of a command as if they were upheld. Each has the number of its settlement.
 func (r *reviewer) decisionsOf(ctx context.Context, b *fsm.Dispute) (list []claimcheck.Decision, err error) {
-	numbers := span{first: math.MaxUint64}
 	owed := map[uint64]uint64{}
 	for _, d := range b.Disputes {
-		numbers = span{min(numbers.first, d.Settlement), max(numbers.last, d.Settlement)}
 		owed[d.Settlement] = d.Owed
 	}
-	settlements, err := readSpan(ctx, r.Node, api.GetSettlements, b.Market, numbers, func(s api.Settlement) uint64 { return uint64(s.Number) })
+	spans := spansOf(b.Disputes, func(d fsm.DisputedSettlement) uint64 { return d.Settlement })
+	query := url.Values{"market": {b.Market}}
+	settlements, err := narrow.Spans(ctx, r.Node, api.GetSettlements, query, spans, func(s api.Settlement) uint64 { return uint64(s.Number) })
 	for _, s := range settlements {
 		if units, named := owed[uint64(s.Number)]; named && s.Delta != nil {
 			credited := uint64(*s.Delta)
@@ -213,8 +277,14 @@ func (r *reviewer) signersRole(ctx context.Context) (string, error) {
 
 // decisions describes the disputes that the commands decide, since these have only their numbers.
 func (r *reviewer) decisions(ctx context.Context) error {
+	var disputes map[string]api.Dispute
+	var reads errgroup.Group
+	reads.Go(func() (err error) {
+		disputes, err = disputesOfDecisions(bodies[fsm.Resolve](r)).readWithNotes(ctx, r.Node)
+		return err
+	})
 	markets, err := r.readMarkets(ctx)
-	if err != nil {
+	if err := errors.Join(err, reads.Wait()); err != nil {
 		return err
 	}
 	rates := map[string]uint32{}
@@ -224,12 +294,10 @@ func (r *reviewer) decisions(ctx context.Context) error {
 	r.Words.Decimals = map[string]uint8{}
 	for _, b := range bodies[fsm.Resolve](r) {
 		for _, decision := range b.Resolutions {
-			d, err := client.Read(ctx, r.Node, api.GetDispute.Of(b.Market, decision.Dispute), nil)
-			if err != nil {
-				return err
-			}
-			r.Words.Decimals[fsm.NumberKey(b.Market, decision.Dispute)] = d.Decimals
-			r.remark("%s%s", r.decisionText(d.Dispute, decision.Upheld), fineText(d.Dispute, decision, rates[b.Market], r.money()))
+			key := fsm.NumberKey(b.Market, decision.Dispute)
+			d := disputes[key]
+			r.Words.Decimals[key] = d.Decimals
+			r.remark("%s%s", r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
 		}
 	}
 	return nil

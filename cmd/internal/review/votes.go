@@ -2,43 +2,65 @@ package review
 
 import (
 	"context"
-	"math"
+	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
+// marketVotes has the votes on one market, and the result of reading their facts.
+type marketVotes struct {
+	votes []*fsm.Attest
+	state claimcheck.State
+	ended []api.Dispute
+	err   error
+}
+
 // guardVotes finds votes that would count other units than a claim states, or than the oracle accepts.
 func (r *reviewer) guardVotes(ctx context.Context) error {
-	agreements, err := r.readAgreements(ctx)
-	if err != nil {
+	all := bodies[fsm.Attest](r)
+	var agreements map[string]api.Agreement
+	var markets []*marketVotes
+	var reads errgroup.Group
+	reads.Go(func() (err error) {
+		agreements, err = r.readAgreements(ctx)
+		return err
+	})
+	for _, votes := range words.GroupBy(all, func(b *fsm.Attest) string { return b.Market }) {
+		m := &marketVotes{votes: votes}
+		m.state, m.ended, m.err = r.readVotedWithDisputes(ctx, votes)
+		markets = append(markets, m)
+	}
+	if err := reads.Wait(); err != nil {
 		return err
 	}
-	all := bodies[fsm.Attest](r)
-	for _, votes := range words.GroupBy(all, func(b *fsm.Attest) string { return b.Market }) {
-		state, ended, err := r.readVotedWithDisputes(ctx, votes)
+	for _, m := range markets {
 		switch {
-		case client.IsCode(err, string(fsm.NotFound)): // the cluster refuses an unknown market
+		case client.IsCode(m.err, string(fsm.NotFound)): // the cluster refuses an unknown market
 			continue
-		case err != nil && len(agreements) == 0:
-			r.add(Note, "NOT COMPARED with the open claims: %s. That matters only for meters with an agreement.", words.Reason(err))
+		case m.err != nil && len(agreements) == 0:
+			r.add(Note, "NOT COMPARED with the open claims: %s. That matters only for meters with an agreement.", words.Reason(m.err))
 			continue
-		case err != nil:
-			return err
+		case m.err != nil:
+			return m.err
 		}
-		agreed, others := splitByAgreement(state, agreements)
-		for _, b := range votes {
-			r.object(ctx, slices.Index(all, b), voteObjections(agreed, b, ended))
-			for _, o := range voteObjections(others, b, ended) {
+		agreed, others := splitByAgreement(m.state, agreements)
+		for _, b := range m.votes {
+			r.object(ctx, slices.Index(all, b), voteObjections(agreed, b, m.ended))
+			for _, o := range voteObjections(others, b, m.ended) {
 				r.add(Caution, "%s. This holds if the meter has an agreement: it has none that your key may read.", o.Text)
 			}
 		}
@@ -65,50 +87,84 @@ func splitByAgreement(s claimcheck.State, agreements map[string]api.Agreement) (
 	return agreed, others
 }
 
-// readVotedWithDisputes is readVoted, with the ended disputes of the market if a vote excludes units.
+// readVotedWithDisputes reads the meters for which the votes of one market cover a reading with stated units, and the
+// disputes that can have made their excluded totals stale.
 func (r *reviewer) readVotedWithDisputes(ctx context.Context, votes []*fsm.Attest) (s claimcheck.State, ended []api.Dispute, err error) {
-	if s, err = r.readVoted(ctx, votes); err != nil || len(s.Meters) == 0 {
+	voted, err := r.readVoted(ctx, votes)
+	if err != nil || !slices.ContainsFunc(voted, claimcheck.IsStated) {
 		return s, nil, err
 	}
-	if slices.ContainsFunc(votes, func(b *fsm.Attest) bool { return len(b.Exclusions) > 0 }) {
-		ended, err = client.ReadAll(ctx, r.Node, api.GetDisputes, url.Values{"market": {votes[0].Market}, "ended": {"true"}})
-	}
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.Go(func() (err error) {
+		s, err = r.readStatedMeters(ctx, votes[0].Market, voted)
+		return err
+	})
+	reads.Go(func() (err error) {
+		ended, err = r.readEndedSince(ctx, votes)
+		return err
+	})
+	err = reads.Wait()
 	return s, ended, err
 }
 
-// readVoted reads the meters for which the votes of one market cover a reading with stated units.
-func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest) (s claimcheck.State, err error) {
-	voted := span{first: math.MaxUint64}
+// readVoted returns the open readings that the votes of one market cover, and perhaps some between them.
+func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest) ([]api.Reading, error) {
+	var spans []narrow.Span
 	for _, b := range votes {
 		for _, one := range b.Ranges {
-			voted = span{min(voted.first, one.From), max(voted.last, one.To)}
+			spans = append(spans, narrow.Span{First: one.From, Last: one.To})
 		}
 	}
-	read := func(numbers span) ([]api.Reading, error) {
-		return readSpan(ctx, r.Node, api.GetReadings, votes[0].Market, numbers, func(one api.Reading) uint64 { return uint64(one.Number) })
-	}
-	open, err := read(voted)
-	if err != nil {
-		return s, err
-	}
+	query := url.Values{"market": {votes[0].Market}}
+	return narrow.Spans(ctx, r.Node, api.GetReadings, query, spans, func(one api.Reading) uint64 { return uint64(one.Number) })
+}
+
+// readStatedMeters reads the meters of the readings that state their units, and those of their other open readings on
+// which these build.
+func (r *reviewer) readStatedMeters(ctx context.Context, market string, voted []api.Reading) (s claimcheck.State, err error) {
 	var ids []string
-	for _, one := range open {
+	var newest claim.Month
+	for _, one := range voted {
+		newest = max(newest, claim.MonthOf(one.MeasuredAt))
 		if claimcheck.IsStated(one) {
 			ids = append(ids, one.Meter)
 		}
 	}
-	if s.Meters, err = intake.Meters(ctx, r.Node, slices.Compact(slices.Sorted(slices.Values(ids)))); err != nil || len(s.Meters) == 0 {
+	if s.Meters, err = r.readMeters(ctx, ids); err != nil {
 		return s, err
 	}
-	for _, others := range []span{voted.before(), voted.behind()} { // a month that was sent again has higher numbers
-		more, err := read(others)
-		if err != nil {
-			return s, err
-		}
-		open = append(open, more...)
+	if s.Open, err = byMeter(voted); err != nil {
+		return s, err
 	}
-	s.Open, err = byMeter(open)
+	var partial []string
+	for id, m := range s.Meters {
+		if int(m.Pending) != len(s.Open[id]) {
+			partial = append(partial, id)
+			delete(s.Open, id)
+		}
+	}
+	again, err := r.readOpenOf(ctx, market, partial, newest)
+	if err != nil {
+		return s, err
+	}
+	whole, err := byMeter(again)
+	maps.Copy(s.Open, whole)
 	return s, err
+}
+
+// readEndedSince returns the disputes of a market that have ended since the first vote that excludes units was made.
+func (r *reviewer) readEndedSince(ctx context.Context, votes []*fsm.Attest) ([]api.Dispute, error) {
+	var issued []int64
+	for _, b := range votes {
+		if len(b.Exclusions) > 0 {
+			issued = append(issued, max(b.IssuedAt, 0))
+		}
+	}
+	if len(issued) == 0 {
+		return nil, nil
+	}
+	query := url.Values{"market": {votes[0].Market}, "ended": {"true"}}
+	return narrow.List(ctx, r.Node, api.GetDisputes, query, url.Values{"since": {strconv.FormatInt(slices.Min(issued), 10)}})
 }
 
 // removals has the cautions for the end of a principal's keys.

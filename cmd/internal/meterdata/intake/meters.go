@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -23,7 +24,6 @@ func Meters(ctx context.Context, node *client.Client, ids []string) (map[string]
 	var mu sync.Mutex
 	found := map[string]api.Meter{}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(asksAtATime)
 	for _, id := range ids {
 		group.Go(func() error {
 			list, err := meterRows(ctx, node, url.Values{"meter": {id}, "consistency": {"linearizable"}})
@@ -53,6 +53,9 @@ func meterRows(ctx context.Context, node *client.Client, query url.Values) (api.
 		return rows, err
 	}
 	second, err := node.GetFrom(ctx, string(api.GetMeters), query, &others, first)
+	if narrow.IsRefusedFilter(err) { // without the filter, that node can compare them
+		return rows, err
+	}
 	if err != nil {
 		return rows, nil //nolint:nilerr // no second node answers
 	}
@@ -69,29 +72,38 @@ func meterRows(ctx context.Context, node *client.Client, query url.Values) (api.
 	return rows, nil
 }
 
-// A few meters are read one by one. For more, reading the list is faster.
-const (
-	fewMeters   = 64
-	asksAtATime = 8
-)
+// fewMeters is the number of meters that are read one by one, which all nodes can do in one round trip.
+const fewMeters = 8
 
 func listMeters(ctx context.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	found := map[string]api.Meter{}
-	// The list is read from the first of these meters to the last.
+	// A node without the filter lists all from the first of these meters to the last.
 	slices.Sort(ids)
 	query := url.Values{"limit": {"1000"}, "consistency": {"linearizable"}, "after": {justBefore(ids[0])}}
-	for last := ids[len(ids)-1]; ; {
+	list, err := narrow.Read(ctx, query, narrow.ByMeters(ids, nil), func(ctx context.Context, query url.Values) ([]api.Meter, error) {
+		return meterRowsUpTo(ctx, node, query, ids[len(ids)-1])
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading the list of meters: %w", err)
+	}
+	found := map[string]api.Meter{}
+	for _, m := range list {
+		if _, wanted := slices.BinarySearch(ids, m.Meter); wanted {
+			found[m.Meter] = m
+		}
+	}
+	return found, nil
+}
+
+// meterRowsUpTo is meterRows for all pages up to that with an id.
+func meterRowsUpTo(ctx context.Context, node *client.Client, query url.Values, last string) (list []api.Meter, err error) {
+	for {
 		page, err := meterRows(ctx, node, query)
 		if err != nil {
-			return nil, fmt.Errorf("reading the list of meters: %w", err)
+			return nil, err
 		}
-		for _, m := range page.Meters {
-			if _, wanted := slices.BinarySearch(ids, m.Meter); wanted {
-				found[m.Meter] = m
-			}
-		}
+		list = append(list, page.Meters...)
 		if page.Next == "" || page.Next >= last {
-			return found, nil
+			return list, nil
 		}
 		query.Set("after", page.Next)
 	}
