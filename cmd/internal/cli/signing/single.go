@@ -66,6 +66,8 @@ type Sequence struct {
 	Planned bool
 	// Advisory means that the guard only warns.
 	Advisory bool
+	// Together means that a command may take effect although an earlier one has failed, so several go in one request.
+	Together bool
 
 	// Confirmed, if set, runs once after the person's confirmation, before the first signature.
 	Confirmed func() error
@@ -104,7 +106,7 @@ func (s Sequence) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r := sequenceRun{Sequence: s, key: key}
+	r := sequenceRun{Sequence: s, key: key, accepted: map[int]bool{}}
 	if r.job, err = newJob(c); err != nil {
 		return err
 	}
@@ -135,8 +137,10 @@ type sequenceRun struct {
 
 	built     time.Time // when the commands got their time of issue
 	confirmed bool
-	done      int  // accepted commands
-	written   bool // the file of --out has a command of this run
+	accepted  map[int]bool // by place in Commands
+	places    []int        // in Commands, of the commands that were built last
+	unknown   int          // commands that were sent, and have no known outcome
+	written   bool         // the file of --out has a command of this run
 }
 
 // attempt takes the commands that are left to the cluster.
@@ -161,11 +165,16 @@ func (r *sequenceRun) attempt() error {
 		bar = shell.NewProgressOf(r.c, "commands")
 	}
 	defer bar.End()
-	for _, e := range r.list {
-		bar.Show(uint64(r.done), uint64(len(r.Commands)))
-		if err := r.signAndSend(node, e); err != nil {
+	for next := 0; next < len(r.list); {
+		bar.Show(uint64(len(r.accepted)), uint64(len(r.Commands)))
+		group, err := r.signGroup(next)
+		if err != nil {
 			return err
 		}
+		if err := r.sendGroup(node, group); err != nil {
+			return err
+		}
+		next += len(group)
 	}
 	return nil
 }
@@ -183,7 +192,11 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 	}
 	h := distinct(headers.Single(lane, nonce, &signer))
 	r.list, r.built = nil, time.Now()
-	for _, one := range r.Commands[r.done:] {
+	r.places = nil
+	for place, one := range r.Commands {
+		if r.accepted[place] {
+			continue
+		}
 		payload, err := one.Build(ctx, node, h)
 		if err != nil {
 			return err
@@ -193,6 +206,7 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 			return err
 		}
 		r.list = append(r.list, e)
+		r.places = append(r.places, place)
 		h.Nonce++
 	}
 	return nil
@@ -216,38 +230,6 @@ func (r *sequenceRun) ask() error {
 		return r.Confirmed()
 	}
 	return nil
-}
-
-// signAndSend sends one command. A file in --out is written before.
-func (r *sequenceRun) signAndSend(node *client.Client, e envelope.Envelope) error {
-	e, err := command.SignWith(e, r.key)
-	if err != nil {
-		return err
-	}
-	if err := r.save(e); err != nil {
-		return err
-	}
-	ctx, cancel := shell.TimeLimit(r.c.Context, r.c) // the time to read and to touch does not count
-	defer cancel()
-	_, outcome, err := node.SubmitNumberedWith(ctx, e, shownOnly{r.key}, nil)
-	if errors.Is(err, errNonceUsed) {
-		return errNonceUsed
-	}
-	if hasAged(err, time.Since(r.built)) {
-		return errAged
-	}
-	result, err := r.conclude(ctx, node, e, outcome, err)
-	if err != nil {
-		return err
-	}
-	if !outcome.Accepted || result.Failed && !r.Quiet {
-		return Results{result}.Err(r.c)
-	}
-	r.done++
-	if r.Accepted == nil {
-		return nil
-	}
-	return r.Accepted(r.done-1, outcome)
 }
 
 // hasAged reports whether the cluster has refused a command for its time of issue, and its age explains that. Otherwise a
@@ -276,13 +258,15 @@ func (r *sequenceRun) save(e envelope.Envelope) error {
 
 // reportProgress says how far a run has come. While a command may still count, the rest must wait for its outcome.
 func (r *sequenceRun) reportProgress(failure error) {
-	shell.PrintMessage(r.c, "%d of %d commands took effect.\n", r.done, len(r.Commands))
+	shell.PrintMessage(r.c, "%d of %d commands took effect.\n", len(r.accepted), len(r.Commands))
 	switch {
 	case r.Resume == nil:
+	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)) && r.unknown > 1:
+		shell.PrintMessage(r.c, "%d more may count too, so find out the outcome of the first before you go on with the others.\n", r.unknown)
 	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)):
 		shell.PrintMessage(r.c, "The next one may count too, so find out its outcome before you go on with the others.\n")
 	default:
-		shell.PrintMessage(r.c, "%s\n", r.Resume(r.done))
+		shell.PrintMessage(r.c, "%s\n", r.Resume(len(r.accepted)))
 	}
 }
 

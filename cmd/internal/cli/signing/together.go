@@ -1,0 +1,130 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+const (
+	// maxGroupBytes bounds the payloads of one request, which a broken connection makes the client send again.
+	maxGroupBytes = 512 << 10
+	// longestSigning ends a group. A token that waits for touches would otherwise let its first commands grow too old.
+	longestSigning = time.Second
+)
+
+// A member is a signed command in a group, which is the commands of one request.
+type member struct {
+	place  int // in [Sequence.Commands]
+	signed envelope.Envelope
+	client.Result
+}
+
+// signGroup signs a command of the list, and those after it that go with it. A file in --out is written.
+func (r *sequenceRun) signGroup(first int) (group []member, err error) {
+	began := time.Now()
+	size := 0
+	for i := first; i < len(r.list); i++ {
+		e, err := command.SignWith(r.list[i], r.key)
+		if err != nil {
+			return nil, err
+		}
+		if err := r.save(e); err != nil {
+			return nil, err
+		}
+		group = append(group, member{place: r.places[i], signed: e})
+		size += len(e.Payload)
+		if !r.Together || size >= maxGroupBytes || time.Since(began) >= longestSigning {
+			break
+		}
+	}
+	return group, nil
+}
+
+// sendGroup sends commands in one request, and records those that are accepted. It returns the gravest failure.
+func (r *sequenceRun) sendGroup(node *client.Client, group []member) error {
+	ctx, cancel := shell.TimeLimit(r.c.Context, r.c) // the time to read and to touch does not count
+	defer cancel()
+	r.submit(ctx, node, group)
+	var failure error
+	var gravest *member
+	for i, m := range group {
+		if errors.Is(m.Err, client.ErrUnknown) {
+			r.unknown++
+		}
+		if m.Outcome.Accepted {
+			if err := r.record(ctx, node, m); failure == nil {
+				failure = err
+			}
+		} else if gravest == nil || r.gravity(m) > r.gravity(*gravest) {
+			gravest = &group[i]
+		}
+	}
+	if gravest == nil || failure != nil && r.unknown == 0 {
+		return failure
+	}
+	return r.record(ctx, node, *gravest)
+}
+
+// submit sets the result of each command. That of a command whose nonce another program has taken is errNonceUsed.
+func (r *sequenceRun) submit(ctx context.Context, node *client.Client, group []member) {
+	if len(group) > 1 {
+		for i, result := range node.SubmitBatch(ctx, words.Each(group, func(m member) envelope.Envelope { return m.signed })) {
+			group[i].Result = result
+		}
+	}
+	for i, m := range group {
+		if len(group) == 1 || client.IsCode(m.Err, string(fsm.NonceReplay)) { // the client then proves that it can never count
+			_, group[i].Outcome, group[i].Err = node.SubmitNumberedWith(ctx, m.signed, shownOnly{r.key}, nil)
+		}
+	}
+}
+
+// renewal returns the reason for which a command must be made anew, or nil.
+func (r *sequenceRun) renewal(m member) error {
+	switch {
+	case errors.Is(m.Err, errNonceUsed):
+		return errNonceUsed
+	case hasAged(m.Err, time.Since(r.built)):
+		return errAged
+	}
+	return nil
+}
+
+// gravity orders the commands that were not accepted. No command may be made anew while another one can still take
+// effect, or has failed for good.
+func (r *sequenceRun) gravity(m member) int {
+	switch {
+	case r.renewal(m) != nil:
+		return 0
+	case errors.Is(m.Err, client.ErrUnknown):
+		return 2
+	}
+	return 1
+}
+
+// record prints the end of a command, and returns an error unless the run can go on.
+func (r *sequenceRun) record(ctx context.Context, node *client.Client, m member) error {
+	if err := r.renewal(m); err != nil {
+		return err
+	}
+	result, err := r.conclude(ctx, node, m.signed, m.Outcome, m.Err)
+	if err != nil {
+		return err
+	}
+	if !m.Outcome.Accepted || result.Failed && !r.Quiet {
+		return Results{result}.Err(r.c)
+	}
+	r.accepted[m.place] = true
+	if r.Accepted == nil {
+		return nil
+	}
+	return r.Accepted(m.place, m.Outcome)
+}
