@@ -24,7 +24,8 @@ import (
 const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or sample"
 
 // Sign plans an oracle's votes from a sheet with [VerdictColumns], at most so many in one command.
-// It leaves out the rows that must be sent again. It needs the answers Money, Rows, Meters and Open.
+// It leaves out the rows that must be sent again. It needs the answers Money, Rows, and the Meters and Open of the rows
+// that wait for a verdict. Open may lack the readings of later months that have no vote, except for [RejectedInPart].
 func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
 	for _, rows := range b.match(a, sheet) {
@@ -242,7 +243,7 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 // add adds the votes on the readings of a row, or records a problem.
 func (b *ballot) add(w row, v verdict) bool {
 	open := b.open[w.Meter]
-	if len(open) == 0 {
+	if _, known := b.meters[w.Meter]; !known || len(open) == 0 {
 		b.Problem(w.line, "meter %s has just changed: run this again", w.Meter)
 		return false
 	}

@@ -59,3 +59,21 @@ func rangesOf(list []api.Reading) (ranges []fsm.AttestedRange, covered int, err 
 	}
 	return ranges, len(list), nil
 }
+
+// RejectedInPart returns the meters of which some votes reject a reading, and of which the answers lack open readings.
+// Those of later months must be rejected too.
+func RejectedInPart(a Answers, votes []*fsm.Attest) (meters []api.Meter) {
+	rejected := map[string]bool{} // by fsm.NumberKey
+	for _, b := range votes {
+		for _, number := range b.Rejects {
+			rejected[fsm.NumberKey(b.Market, number)] = true
+		}
+	}
+	isRejected := func(r api.Reading) bool { return rejected[fsm.NumberKey(r.Market, uint64(r.Number))] }
+	for id, open := range a.openByMeter() {
+		if m := a.Meters[id]; int(m.Pending) > len(open) && slices.ContainsFunc(open, isRejected) {
+			meters = append(meters, m)
+		}
+	}
+	return meters
+}

@@ -4,10 +4,8 @@ package claim
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"math"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -17,11 +15,9 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // Command returns the noun claim.
@@ -39,43 +35,6 @@ company may contest, the admins decide and pay, and anybody can check its proof.
 			correctCommand(), showCommand(), listCommand(), proofCommand(),
 		},
 	}
-}
-
-// A run is one verb with its connection. Each of its requests has the whole --timeout.
-type run struct {
-	c     *cli.Context
-	node  *client.Client
-	money phrase.Money
-}
-
-func connected(work func(*run) error) cli.ActionFunc {
-	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-		money, err := shell.ClusterMoney(ctx, c, node)
-		if err != nil {
-			return err
-		}
-		return work(&run{c: c, node: node, money: money})
-	})
-}
-
-func (r *run) step() (context.Context, context.CancelFunc) {
-	return shell.TimeLimit(r.c.Context, r.c)
-}
-
-func read[T any](r *run, route api.Route[T], query url.Values) (T, error) {
-	ctx, cancel := r.step()
-	defer cancel()
-	return client.Read(ctx, r.node, route, query)
-}
-
-func readAll[P api.Paged[T], T any](r *run, route api.Route[P], query url.Values) ([]T, error) {
-	ctx, cancel := r.step()
-	defer cancel()
-	return client.ReadAll(ctx, r.node, route, query)
-}
-
-func routeOf[T any](route api.Route[T], n claim.Name) api.Route[T] {
-	return route.Of(n.Payer, n.Provider, n.Month)
 }
 
 func nameOf(c api.Claim) claim.Name {
@@ -103,17 +62,6 @@ func listed(texts []string) string {
 }
 
 func count(n int, noun string) string { return phrase.Count(uint64(n), noun) }
-
-// signer returns the owner of --key, who must have a role.
-func (r *run) signer(role, task string) (string, error) {
-	ctx, cancel := r.step()
-	defer cancel()
-	key, err := shell.KeyOwner(ctx, r.c, r.node)
-	if err == nil && key.Role != role {
-		err = shell.WithAdvice(fmt.Errorf("this is the key of %s %s, and only the %s %s", key.Role, key.Principal, role, task), "Give that key with --key. Nothing was signed.")
-	}
-	return key.Principal, err
-}
 
 func monthFlag() cli.Flag {
 	return &cli.StringFlag{Name: "month", Usage: "`MONTH` of delivery, such as 2026-11"}
@@ -143,113 +91,6 @@ func checkMonth(c *cli.Context) error {
 	return nil
 }
 
-func (r *run) claim(n claim.Name) (api.Claim, error) {
-	one, err := read(r, routeOf(api.GetClaim, n), nil)
-	if client.IsCode(err, string(fsm.NotFound)) {
-		err = noClaim(n)
-	}
-	return one.Claim, err
-}
-
-func noClaim(n claim.Name) error {
-	err := fmt.Errorf("there is no claim %s that your key may read", n)
-	return shell.WithAdvice(err, "It begins when its company submits. This lists yours: tallyvault claim list")
-}
-
-// claims returns the claims that the command line names, each once, or those of --month.
-func (r *run) claims() (list []api.Claim, err error) {
-	if !r.c.Args().Present() {
-		if list, err = readAll(r, api.GetClaims, url.Values{"month": {r.c.String("month")}}); err == nil && len(list) == 0 {
-			err = shell.WithAdvice(fmt.Errorf("there is no claim for %s that your key may read", r.c.String("month")), "This lists yours: tallyvault claim list")
-		}
-		return list, err
-	}
-	for _, text := range r.c.Args().Slice() {
-		n, _ := claim.ParseName(text) // checkNames has accepted it
-		if slices.ContainsFunc(list, func(c api.Claim) bool { return nameOf(c) == n }) {
-			continue
-		}
-		one, err := r.claim(n)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, one)
-	}
-	return list, nil
-}
-
-// rows returns the rows of some claims, which must exist.
-func (r *run) rows(names []claim.Name) (map[claim.Name][]api.ClaimRow, error) {
-	all := map[claim.Name][]api.ClaimRow{}
-	for _, n := range names {
-		rows, err := readAll(r, routeOf(api.GetClaimRows, n), nil)
-		if client.IsCode(err, string(fsm.NotFound)) || err == nil && len(rows) == 0 {
-			err = noClaim(n)
-		}
-		if err != nil {
-			return nil, err
-		}
-		all[n] = rows
-	}
-	return all, nil
-}
-
-// namedRows returns the claims that the command line selects, with their rows.
-func (r *run) namedRows() (names []claim.Name, a fund.Answers, err error) {
-	claims, err := r.claims()
-	if err != nil {
-		return nil, a, err
-	}
-	names = words.Each(claims, nameOf)
-	a.Rows, err = r.rows(names)
-	return names, a, err
-}
-
-// meters returns the meters of the pairs of some claims.
-func (r *run) meters(names ...claim.Name) (map[string]api.Meter, error) {
-	byID := map[string]api.Meter{}
-	for _, n := range names {
-		list, err := readAll(r, api.GetMeters, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range list {
-			byID[m.Meter] = m
-		}
-	}
-	return byID, nil
-}
-
-// openReadings returns the meters of the pairs of some claims, and the open readings of their markets. The values are those
-// that the providers signed, and two nodes agree on them.
-func (r *run) openReadings(names ...claim.Name) (meters map[string]api.Meter, open []api.Reading, err error) {
-	if meters, err = r.meters(names...); err != nil {
-		return nil, nil, err
-	}
-	markets := map[string]bool{}
-	for _, m := range meters {
-		markets[m.Market] = markets[m.Market] || m.Pending > 0
-	}
-	bar := shell.NewProgressOf(r.c, "readings")
-	defer bar.End()
-	for market, more := range markets {
-		for after := uint64(0); more; {
-			ctx, cancel := r.step()
-			page, err := r.node.OpenReadings(ctx, market, after, url.Values{"limit": {"1000"}})
-			cancel()
-			if err != nil {
-				return nil, nil, fmt.Errorf("requesting the open readings of market %s: %w", market, err)
-			}
-			for _, one := range page.Readings.Readings {
-				open, after = append(open, one), uint64(one.Number)
-			}
-			more = page.Next != "" && len(page.Readings.Readings) > 0
-			bar.Show(after, uint64(page.Last))
-		}
-	}
-	return meters, open, nil
-}
-
 // mostRows returns the limit of rows in one command that the command line sets.
 func (r *run) mostRows() int { return shell.MostRows(r.c, math.MaxInt) }
 
@@ -273,6 +114,7 @@ func (r *run) send(s signing.Sequence) error {
 	}
 	s.Node = r.node
 	s.Summary, s.Quiet = true, true
+	s.Together = true // a second run completes any part of a plan
 	s.Resume = func(int) string { return again }
 	err := s.Run(r.c)
 	if err == nil && len(s.Commands) > 1 && signing.ModeOf(r.c).Sends() {
@@ -281,21 +123,30 @@ func (r *run) send(s signing.Sequence) error {
 	return err
 }
 
-// report prints the stage of a claim, and returns it.
-func (r *run) report(n claim.Name) (api.Claim, error) {
-	c, err := r.claim(n)
+// report prints the stages of some claims, and returns these in the same order.
+func (r *run) report(names ...claim.Name) ([]api.Claim, error) {
+	claims, err := readEach(r, names, r.claim)
 	if err != nil {
-		return c, err
+		return nil, err
 	}
+	for i, c := range claims {
+		if err := r.printStage(names[i], c); err != nil {
+			return nil, err
+		}
+	}
+	return claims, nil
+}
+
+func (r *run) printStage(n claim.Name, c api.Claim) error {
 	a, decided := c.Amounts, ""
 	if c.Stage != api.ClaimVerifying || a.Open != a.Claimed {
 		decided = fmt.Sprintf(", %s struck out, %s beyond the agreement, %s accepted", r.money.Amount(a.Struck), r.money.Amount(a.Beyond), r.money.Amount(a.Accepted))
 	}
-	err = shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence)
+	err := shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence)
 	for _, results := range c.Results {
 		if carried := strings.TrimPrefix(results.Fractions, "-"); carried != "" {
 			r.say("  The sums of %s differ by %s, since each meter carries its rounding between months.\n", results.Market, r.money.Amount(carried))
 		}
 	}
-	return c, err
+	return err
 }

@@ -1,7 +1,6 @@
 package claim
 
 import (
-	"maps"
 	"net/url"
 	"slices"
 
@@ -33,10 +32,12 @@ money of the claim is held.
 }
 
 func contest(r *run) error {
-	if _, err := r.signer(genesis.RoleProvider, "contests a verdict"); err != nil {
+	var sheet fund.Sheet
+	var a fund.Answers
+	_, err := r.signer(genesis.RoleProvider, "contests a verdict", func() (err error) {
+		sheet, a, err = r.readFilled(fund.ContestColumns)
 		return err
-	}
-	sheet, a, err := r.readFilled(fund.ContestColumns)
+	})
 	if err != nil {
 		return err
 	}
@@ -54,37 +55,25 @@ func contest(r *run) error {
 	if err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}
-	for _, n := range sheet.Claims() {
-		if _, err := r.report(n); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err = r.report(sheet.Claims()...)
+	return err
 }
 
-// addDisputes reads the settlements and disputes of the markets in which rows have struck units.
+// addDisputes reads the settlements and disputes of the claims in which rows have struck units.
 func (r *run) addDisputes(a *fund.Answers) error {
-	markets := map[string]bool{}
-	for _, w := range slices.Concat(slices.Collect(maps.Values(a.Rows))...) {
-		if w.Struck.Units != "" || w.Restored.Units != "" {
-			markets[w.Market] = true
-		}
+	filters := claimFilters(a.Rows, func(w api.ClaimRow) bool { return w.Struck.Units != "" || w.Restored.Units != "" })
+	var open, ended []api.Dispute
+	err := together(
+		func() (err error) { a.Settlements, err = readOfClaims(r, api.GetSettlements, filters, nil); return err },
+		func() (err error) { open, err = readOfClaims(r, api.GetDisputes, filters, nil); return err },
+	)
+	if err != nil {
+		return err
 	}
-	for market := range markets {
-		settlements, err := readAll(r, api.GetSettlements, url.Values{"market": {market}})
-		if err != nil {
-			return err
-		}
-		a.Settlements = append(a.Settlements, settlements...)
-		for _, ended := range []string{"false", "true"} {
-			disputes, err := readAll(r, api.GetDisputes, url.Values{"market": {market}, "ended": {ended}})
-			if err != nil {
-				return err
-			}
-			a.Disputes = append(a.Disputes, disputes...)
-		}
-	}
-	return nil
+	// These come second, so that a dispute that ends meanwhile is in one of the lists.
+	ended, err = readOfClaims(r, api.GetDisputes, filters, url.Values{"ended": {"true"}})
+	a.Disputes = slices.Concat(open, ended)
+	return err
 }
 
 func decideCommand() *cli.Command {
@@ -124,32 +113,24 @@ func decide(r *run) error {
 	})
 }
 
-// addOpenDisputes reads the open disputes of the markets in which rows are contested. A node of an older release names
+// addOpenDisputes reads the open disputes of the claims in which rows are contested. A node of an older release names
 // no claim in them, so their settlements and meters are read too.
 func (r *run) addOpenDisputes(a *fund.Answers) (err error) {
-	markets := map[string]bool{}
-	for _, w := range slices.Concat(slices.Collect(maps.Values(a.Rows))...) {
-		if w.Contested.Units != "" {
-			markets[w.Market] = true
+	isContested := func(w api.ClaimRow) bool { return w.Contested.Units != "" }
+	filters := claimFilters(a.Rows, isContested)
+	if a.Disputes, err = readOfClaims(r, api.GetDisputes, filters, nil); err != nil {
+		return err
+	}
+	for _, d := range a.Disputes {
+		if d.Claim != "" {
+			delete(filters, d.Market)
 		}
 	}
-	for market := range markets {
-		disputes, err := readAll(r, api.GetDisputes, url.Values{"market": {market}})
-		if err != nil {
-			return err
-		}
-		a.Disputes = append(a.Disputes, disputes...)
-		if slices.ContainsFunc(disputes, func(d api.Dispute) bool { return d.Claim != "" }) {
-			continue
-		}
-		settlements, err := readAll(r, api.GetSettlements, url.Values{"market": {market}})
-		if err != nil {
-			return err
-		}
-		a.Settlements = append(a.Settlements, settlements...)
+	if len(filters) == 0 {
+		return nil
 	}
-	if len(a.Settlements) > 0 {
-		a.Meters, err = r.meters(slices.Collect(maps.Keys(a.Rows))...)
-	}
-	return err
+	return together(
+		func() (err error) { a.Settlements, err = readOfClaims(r, api.GetSettlements, filters, nil); return err },
+		func() (err error) { a.Meters, err = r.meters(a.Rows, isContested); return err },
+	)
 }

@@ -79,7 +79,7 @@ func (r *run) addPooledClaims(a *fund.Answers, names []claim.Name) error {
 		if !slices.ContainsFunc(a.Rows[n], func(w api.ClaimRow) bool { return w.Cut.Units != "" }) {
 			continue
 		}
-		claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
+		claims, err := readAll(r, api.GetClaims, pairOf(n))
 		if err != nil {
 			return err
 		}
@@ -113,11 +113,19 @@ func (r *run) correctionFacts(a fund.Answers) (facts fund.CorrectionFacts, err e
 	for _, c := range review.Waiting(admins) {
 		facts.Waiting = append(facts.Waiting, c)
 	}
-	byLeaf := map[api.Uint64]any{}
-	for n := range a.Rows {
-		if err := r.addReceipts(n, byLeaf); err != nil {
-			return facts, fmt.Errorf("requesting the receipts of %s: %w", n, err)
+	lists, err := readEach(r, slices.Collect(maps.Keys(a.Rows)), func(n claim.Name) (map[api.Uint64]any, error) {
+		own := map[api.Uint64]any{}
+		if err := r.addReceipts(n, own); err != nil {
+			return nil, fmt.Errorf("requesting the receipts of %s: %w", n, err)
 		}
+		return own, nil
+	})
+	if err != nil {
+		return facts, err
+	}
+	byLeaf := map[api.Uint64]any{}
+	for _, own := range lists {
+		maps.Copy(byLeaf, own)
 	}
 	for _, leaf := range slices.Sorted(maps.Keys(byLeaf)) {
 		facts.Receipts = append(facts.Receipts, byLeaf[leaf])

@@ -121,7 +121,13 @@ func (r *run) listing() (l listing, err error) {
 			query.Set(filter, r.c.String(filter))
 		}
 	}
-	answers, err := readAll(r, api.GetClaims, query)
+	months := url.Values{}
+	for _, filter := range []string{"from", "until"} {
+		if r.c.IsSet(filter) {
+			months.Set(filter, r.c.String(filter))
+		}
+	}
+	answers, err := readSome(r, api.GetClaims, query, months)
 	if err != nil {
 		return l, err
 	}

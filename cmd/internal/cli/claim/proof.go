@@ -71,9 +71,12 @@ func writeProof(r *run) error {
 
 // prove verifies the evidence of a claim, and returns its facts and its page.
 func (r *run) prove(c api.Claim, file []byte) (report claimproof.Report, page []byte, err error) {
-	ctx, cancel := r.step()
-	defer cancel()
-	verifier, err := r.node.Verifier(ctx)
+	var verifier *receipt.Verifier
+	var policy []byte
+	err = together( // after the evidence, so that they know the committee of its checkpoints
+		func() (err error) { verifier, err = fetch(r, r.node.Verifier); return err },
+		func() (err error) { policy, err = fetch(r, r.node.Policy); return err },
+	)
 	if err != nil {
 		return report, nil, err
 	}
@@ -82,10 +85,6 @@ func (r *run) prove(c api.Claim, file []byte) (report claimproof.Report, page []
 		return report, nil, shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "%s", advice)
 	}
 	if err := checkTransfers(c, report.Claim); err != nil {
-		return report, nil, err
-	}
-	policy, err := r.node.Policy(ctx)
-	if err != nil {
 		return report, nil, err
 	}
 	page, err = explorer.Paper{

@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -149,38 +150,54 @@ func printDraw(c *cli.Context, s *claim.Sample) error {
 // identities returns those of a claim's open readings, by meter. A payer may not read their commands, so one node
 // is believed. If it lies, the proof shows that the sample has other readings than the settlements.
 func (r *run) identities(n claim.Name) (map[string][]string, error) {
-	c, err := r.claim(n)
-	meters, failed := r.meters(n)
-	ids := map[string][]string{}
-	err = cmp.Or(err, failed)
-	for _, results := range c.Results {
-		open, failed := readAll(r, api.GetReadings, url.Values{"market": {results.Market}})
-		slices.SortFunc(open, func(a, b api.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
-		for _, one := range open {
-			if meters[one.Meter].Meter != "" && claim.MonthOf(one.MeasuredAt) == n.Month {
-				ids[one.Meter] = append(ids[one.Meter], one.Identity)
-			}
+	rows, err := r.rows([]claim.Name{n})
+	if err != nil {
+		return nil, err
+	}
+	byMarket := meterSet{}
+	own := map[string]bool{}
+	for _, w := range rows[n] {
+		if isVerified(w) || w.Stage == api.ClaimReturned { // the readings of a returned row may be open too
+			byMarket.add(w.Market, w.Meter)
+			own[w.Meter] = true
 		}
-		err = cmp.Or(err, failed)
 	}
-	if err == nil && len(ids) == 0 {
-		err = shell.WithAdvice(fmt.Errorf("claim %s has no open reading", n), "A sample is drawn after the company's claim, and before the verdict.")
+	lists, err := readEach(r, byMarket.keys(), func(market string) ([]api.Reading, error) {
+		return readSome(r, api.GetReadings, url.Values{"market": {market}}, narrow.ByMeters(byMarket[market], through(n.Month))...)
+	})
+	if err != nil {
+		return nil, err
 	}
-	return ids, err
+	open := slices.Concat(lists...)
+	slices.SortFunc(open, func(a, b api.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
+	ids := map[string][]string{}
+	for _, one := range open {
+		if own[one.Meter] && claim.MonthOf(one.MeasuredAt) == n.Month {
+			ids[one.Meter] = append(ids[one.Meter], one.Identity)
+		}
+	}
+	if len(ids) == 0 {
+		return nil, shell.WithAdvice(fmt.Errorf("claim %s has no open reading", n), "A sample is drawn after the company's claim, and before the verdict.")
+	}
+	return ids, nil
 }
 
 func request(r *run) error {
 	n, _ := claim.ParseName(r.c.Args().First()) // checkNames has accepted it
-	if _, err := r.signer(genesis.RoleOracle, "requests a sample"); err != nil {
+	var ids map[string][]string
+	_, err := r.signer(genesis.RoleOracle, "requests a sample", func() (err error) {
+		ids, err = r.identities(n)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	key, err := shell.SigningKey(r.c)
 	if err != nil {
 		return err
 	}
-	ids, err := r.identities(n)
-	if size := r.c.Int("count"); err != nil || size < 1 || size > len(ids) {
-		return cmp.Or(err, shell.Usage("--count %d: claim %s has %s", size, n, count(len(ids), "open row")))
+	if size := r.c.Int("count"); size < 1 || size > len(ids) {
+		return shell.Usage("--count %d: claim %s has %s", size, n, count(len(ids), "open row"))
 	}
 	s, err := claim.NewSample(key, n, ids, r.c.Int("count"))
 	if err != nil {
@@ -196,17 +213,23 @@ func request(r *run) error {
 // answer adds the payer's number to a request for the open readings.
 func (r *run) answer(s *claim.Sample) error {
 	n, _ := claim.ParseName(s.Claim) // readSample has checked it
-	payer, err := r.signer(genesis.RolePayer, "answers a request")
-	if err != nil || payer != n.Payer {
-		return cmp.Or(err, fmt.Errorf("the request is for payer %s, and this is the key of %s", n.Payer, payer))
+	var ids map[string][]string
+	payer, err := r.signer(genesis.RolePayer, "answers a request", func() (err error) {
+		ids, err = r.identities(n)
+		return err
+	})
+	if payer != "" && payer != n.Payer {
+		return fmt.Errorf("the request is for payer %s, and this is the key of %s", n.Payer, payer)
+	}
+	if err != nil {
+		return err
 	}
 	key, err := shell.SigningKey(r.c)
 	if err != nil {
 		return err
 	}
-	ids, err := r.identities(n)
-	if err != nil || (&claim.Sample{Readings: ids}).ReadingsHash() != s.ReadingsHash() {
-		return cmp.Or(err, shell.WithAdvice(fmt.Errorf("the request does not have the open readings of %s", n), "Ask the verifier for a new one."))
+	if (&claim.Sample{Readings: ids}).ReadingsHash() != s.ReadingsHash() {
+		return shell.WithAdvice(fmt.Errorf("the request does not have the open readings of %s", n), "Ask the verifier for a new one.")
 	}
 	if s, err = r.keptAnswer(s, key); err != nil {
 		return err

@@ -52,7 +52,7 @@ func writeSheet(r *run) error {
 		return err
 	}
 	if fund.NeedsReadings(a) {
-		if a.Meters, a.Open, err = r.openReadings(names...); err != nil {
+		if err := r.addVerified(&a); err != nil {
 			return err
 		}
 	}

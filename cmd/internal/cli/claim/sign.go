@@ -3,7 +3,7 @@ package claim
 import (
 	"errors"
 	"fmt"
-	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -48,35 +48,65 @@ verdicts of the verifier. To strike out more, write the sheet, which has them, a
 }
 
 func sign(r *run) error {
-	voter, err := r.signer(genesis.RoleOracle, "signs verdicts")
+	var sheet fund.Sheet
+	var a fund.Answers
+	voter, err := r.signer(genesis.RoleOracle, "signs verdicts", func() (err error) {
+		sheet, a, err = r.readFilled(fund.VerdictColumns)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	sheet, a, err := r.readFilled(fund.VerdictColumns)
+	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.Sign(a, sheet, voter, r.mostRows()) })
 	if err != nil {
 		return err
 	}
-	if a.Meters, a.Open, err = r.openReadings(sheet.Claims()...); err != nil {
-		return err
-	}
-	a.Money = r.money
-	return r.vote(fund.Sign(a, sheet, voter, r.mostRows()), sheet.Claims(), a)
+	return r.vote(plan, sheet.Claims(), a)
 }
 
 func approve(r *run) error {
-	voter, err := r.signer(genesis.RoleOracle, "signs verdicts")
+	var names []claim.Name
+	var a fund.Answers
+	voter, err := r.signer(genesis.RoleOracle, "signs verdicts", func() (err error) {
+		names, a, err = r.namedRows()
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	names, a, err := r.namedRows()
+	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.Approve(a, names, voter, r.mostRows()) })
 	if err != nil {
 		return err
 	}
-	if a.Meters, a.Open, err = r.openReadings(names...); err != nil {
-		return err
-	}
+	return r.vote(plan, names, a)
+}
+
+// planVotes completes the answers, and returns their plan. Only a row that is returned takes the later months of its
+// meter with it, so those are read only then.
+func (r *run) planVotes(a *fund.Answers, plan func() fund.Plan[*fsm.Attest]) (fund.Plan[*fsm.Attest], error) {
 	a.Money = r.money
-	return r.vote(fund.Approve(a, names, voter, r.mostRows()), names, a)
+	if err := r.addVerified(a); err != nil {
+		return fund.Plan[*fsm.Attest]{}, err
+	}
+	first := plan()
+	partial := meterSet{}
+	again := map[string]bool{}
+	for _, m := range fund.RejectedInPart(*a, first.Payloads) {
+		partial.add(m.Market, m.Meter)
+		again[m.Meter] = true
+	}
+	if len(partial) == 0 {
+		return first, nil
+	}
+	whole, err := r.openReadings(partial, nil)
+	if err != nil {
+		return first, err
+	}
+	for _, one := range whole { // an older node returns other meters too
+		again[one.Meter] = true
+	}
+	a.Open = append(slices.DeleteFunc(a.Open, func(one api.Reading) bool { return again[one.Meter] }), whole...)
+	return plan(), nil
 }
 
 // vote sends the votes on some claims. It fails unless each row got its vote, and counts as the verdict says.
@@ -121,13 +151,13 @@ func (r *run) sendVotes(payloads []*fsm.Attest) (uncounted int, err error) {
 
 // checkSettled prints the stage of each claim. It reads the rows of those whose totals differ from the verdicts.
 func (r *run) checkSettled(signed fund.Signed, names []claim.Name) (err error) {
+	claims, err := r.report(names...)
+	if err != nil {
+		return err
+	}
 	var differing []claim.Name
-	for _, n := range names {
-		c, err := r.report(n)
-		if err != nil {
-			return err
-		}
-		if !signed.AddsUp(n, c) {
+	for i, n := range names {
+		if !signed.AddsUp(n, claims[i]) {
 			differing = append(differing, n)
 		}
 	}
@@ -135,10 +165,11 @@ func (r *run) checkSettled(signed fund.Signed, names []claim.Name) (err error) {
 		return nil
 	}
 	var after fund.Answers
-	if after.Rows, err = r.rows(differing); err != nil {
-		return err
-	}
-	if after.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
+	err = together(
+		func() (err error) { after.Rows, err = r.rows(differing); return err },
+		func() (err error) { after.Markets, err = readAll(r, api.GetMarkets, nil); return err },
+	)
+	if err != nil {
 		return err
 	}
 	var rejected error
@@ -146,24 +177,24 @@ func (r *run) checkSettled(signed fund.Signed, names []claim.Name) (err error) {
 		rejected = fmt.Errorf("the rules have rejected %s:\n%s", count(len(lost), "row"), listed(lost))
 		rejected = shell.WithAdvice(rejected, "Their provider must correct them and send them again.")
 	}
-	return errors.Join(r.mend(signed.Differences(after)), rejected)
+	return errors.Join(r.mend(signed.Differences(after), after), rejected)
 }
 
 // mend returns an error with the disputes that make the settlements of some rows agree with their verdicts.
-func (r *run) mend(differences []fund.Difference) error {
+func (r *run) mend(differences []fund.Difference, after fund.Answers) error {
 	if len(differences) == 0 {
 		return nil
 	}
-	var lines []string
-	for _, some := range words.GroupBy(differences, func(d fund.Difference) string { return d.Market }) {
-		settlements, err := readAll(r, api.GetSettlements, url.Values{"market": {some[0].Market}})
-		if err != nil {
-			return fmt.Errorf("%s are settled otherwise than you signed; requesting their settlements: %w", count(len(differences), "row"), err)
-		}
-		for _, d := range some {
-			lines = append(lines, d.Describe(settlements))
-		}
+	markets := map[string]bool{}
+	for _, d := range differences {
+		markets[d.Market] = true
 	}
+	filters := claimFilters(after.Rows, func(w api.ClaimRow) bool { return markets[w.Market] })
+	settlements, err := readOfClaims(r, api.GetSettlements, filters, nil)
+	if err != nil {
+		return fmt.Errorf("%s are settled otherwise than you signed; requesting their settlements: %w", count(len(differences), "row"), err)
+	}
+	lines := words.Each(differences, func(d fund.Difference) string { return d.Describe(settlements) })
 	return fmt.Errorf("a decision or another oracle's verdict has changed the result of %s. The money is still held, and these disputes mend it:\n  %s",
 		count(len(lines), "row"), strings.Join(lines, "\n  "))
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -63,16 +64,20 @@ For unknown houses, FILE-new-houses.csv is written, with which the admins regist
 
 func submit(r *run) error {
 	month, _ := claim.ParseMonth(r.c.String("month")) // checkMonth has accepted it
-	provider, err := r.signer(genesis.RoleProvider, "submits a claim")
+	a := fund.Answers{}
+	var agreements []api.Agreement // a provider reads only her own
+	provider, err := r.signer(genesis.RoleProvider, "submits a claim",
+		func() (err error) { agreements, err = readAll(r, api.GetAgreements, nil); return err },
+		func() (err error) { a.Markets, err = readAll(r, api.GetMarkets, nil); return err },
+	)
 	if err != nil {
 		return err
 	}
-	agreement, err := r.agreementOf(provider)
-	if err != nil {
+	if a.Agreement, err = r.agreementOf(provider, agreements); err != nil {
 		return err
 	}
-	n := claim.Name{Payer: agreement.Payer, Provider: provider, Month: month}
-	a, claims, err := r.submissionAnswers(agreement, n)
+	n := claim.Name{Payer: a.Agreement.Payer, Provider: provider, Month: month}
+	claims, err := r.addPair(&a, n)
 	if err != nil {
 		return err
 	}
@@ -95,17 +100,27 @@ func submit(r *run) error {
 	return err
 }
 
-// submissionAnswers reads the answers that [fund.RequestOf] needs, and the claims of the pair.
-func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name) (a fund.Answers, claims []api.Claim, err error) {
-	a = fund.Answers{Now: r.node.Now().UnixMilli(), Money: r.money, Agreement: agreement}
-	if claims, err = readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}}); err != nil {
-		return a, nil, err
+// addPair reads the further answers that [fund.RequestOf] needs, and returns the claims of the pair.
+func (r *run) addPair(a *fund.Answers, n claim.Name) (claims []api.Claim, err error) {
+	a.Now = r.node.Now().UnixMilli()
+	a.Money = r.money
+	var meters []api.Meter
+	err = together(
+		func() (err error) { claims, err = readAll(r, api.GetClaims, pairOf(n)); return err },
+		func() (err error) { meters, err = readAll(r, api.GetMeters, pairOf(n)); return err },
+	)
+	if err != nil {
+		return nil, err
 	}
-	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
-		return a, nil, err
+	a.Meters = byID(meters)
+	pending := meterSet{}
+	for _, m := range meters {
+		if m.Pending > 0 {
+			pending.add(m.Market, m.Meter)
+		}
 	}
-	a.Meters, a.Open, err = r.openReadings(n)
-	return a, claims, err
+	a.Open, err = r.openReadings(pending, nil)
+	return claims, err
 }
 
 // addEarlierRows reads the further answers that [fund.Submit] needs.
@@ -124,15 +139,14 @@ func (r *run) addEarlierRows(a *fund.Answers, n claim.Name, claims []api.Claim, 
 			names = append(names, nameOf(c))
 		}
 	}
-	for market := range refunded {
-		ended, err := readAll(r, api.GetDisputes, url.Values{"market": {market}, "ended": {"true"}})
-		if err != nil {
-			return err
-		}
-		a.Disputes = append(a.Disputes, ended...)
+	addDisputes := func() error {
+		lists, err := readEach(r, slices.Sorted(maps.Keys(refunded)), func(market string) ([]api.Dispute, error) {
+			return readAll(r, api.GetDisputes, url.Values{"market": {market}, "ended": {"true"}})
+		})
+		a.Disputes = slices.Concat(lists...)
+		return err
 	}
-	a.Rows, err = r.rows(names)
-	return err
+	return together(addDisputes, func() (err error) { a.Rows, err = r.rows(names); return err })
 }
 
 // writeNewHouses writes the sheet with which the admins register unknown houses. The claim has failed already, so a
@@ -174,14 +188,11 @@ func createBeside(stem string, s table.Sheet) (string, error) {
 	}
 }
 
-// agreementOf returns the only agreement of a provider, or that with --payer.
-func (r *run) agreementOf(provider string) (none api.Agreement, err error) {
-	list, err := readAll(r, api.GetAgreements, url.Values{"provider": {provider}})
+// agreementOf returns the only agreement of a provider in a list, or that with --payer.
+func (r *run) agreementOf(provider string, list []api.Agreement) (none api.Agreement, err error) {
 	payer := r.c.String("payer")
-	list = slices.DeleteFunc(list, func(a api.Agreement) bool { return payer != "" && a.Payer != payer })
+	list = slices.DeleteFunc(list, func(a api.Agreement) bool { return a.Provider != provider || payer != "" && a.Payer != payer })
 	switch {
-	case err != nil:
-		return none, err
 	case len(list) == 0:
 		err = fmt.Errorf("%s has no agreement with %s", provider, cmp.Or(payer, "any payer"))
 		return none, shell.WithAdvice(err, "The admins make one: tallyvault agreement set --help")

@@ -1,0 +1,102 @@
+package claim
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"sync"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// A run is one verb with its connection. Each of its reads has the whole --timeout.
+type run struct {
+	c    *cli.Context
+	node *client.Client
+	// money is read beside the verb's first reads, and is known when any of them has returned.
+	money      phrase.Money
+	awaitMoney func() error
+}
+
+func connected(work func(*run) error) cli.ActionFunc {
+	return shell.Connected(func(_ context.Context, c *cli.Context, node *client.Client) error {
+		r := &run{c: c, node: node}
+		r.awaitMoney = sync.OnceValue(func() (err error) {
+			ctx, cancel := r.step()
+			defer cancel()
+			r.money, err = shell.ClusterMoney(ctx, c, node)
+			return err
+		})
+		return work(r)
+	})
+}
+
+func (r *run) step() (context.Context, context.CancelFunc) {
+	return shell.TimeLimit(r.c.Context, r.c)
+}
+
+// together runs some steps side by side, and returns the first error in their order.
+func together(steps ...func() error) error {
+	failures := make([]error, len(steps))
+	var running sync.WaitGroup
+	for i, step := range steps {
+		running.Go(func() { failures[i] = step() })
+	}
+	running.Wait()
+	for _, err := range failures {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fetch calls a function that makes requests, within the time limit.
+func fetch[T any](r *run, request func(context.Context) (T, error)) (result T, err error) {
+	ctx, cancel := r.step()
+	defer cancel()
+	err = together(r.awaitMoney, func() (err error) {
+		result, err = request(ctx)
+		return err
+	})
+	return result, err
+}
+
+func read[T any](r *run, route api.Route[T], query url.Values) (T, error) {
+	return fetch(r, func(ctx context.Context) (T, error) { return client.Read(ctx, r.node, route, query) })
+}
+
+func readAll[P api.Paged[T], T any](r *run, route api.Route[P], query url.Values) ([]T, error) {
+	return fetch(r, func(ctx context.Context) ([]T, error) { return client.ReadAll(ctx, r.node, route, query) })
+}
+
+// readSome returns the items of a list that some filters select. An older node returns all.
+func readSome[P api.Paged[T], T any](r *run, route api.Route[P], query url.Values, filters ...url.Values) ([]T, error) {
+	return fetch(r, func(ctx context.Context) ([]T, error) { return narrow.List(ctx, r.node, route, query, filters...) })
+}
+
+// readEach calls a function that reads for all keys side by side, and returns the results in their order.
+func readEach[K, T any](r *run, keys []K, readOne func(K) (T, error)) ([]T, error) {
+	return narrow.Each(r.c.Context, keys, func(_ context.Context, key K) (T, error) { return readOne(key) })
+}
+
+// signer returns the owner of --key, who must have a role. The verb's first reads run beside that one.
+func (r *run) signer(role, task string, reads ...func() error) (principal string, err error) {
+	check := func() error {
+		key, err := fetch(r, func(ctx context.Context) (api.Key, error) { return shell.KeyOwner(ctx, r.c, r.node) })
+		if err == nil && key.Role != role {
+			err = fmt.Errorf("this is the key of %s %s, and only the %s %s", key.Role, key.Principal, role, task)
+			return shell.WithAdvice(err, "Give that key with --key. Nothing was signed.")
+		}
+		principal = key.Principal
+		return err
+	}
+	err = together(append([]func() error{check}, reads...)...)
+	return principal, err
+}
