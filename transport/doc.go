@@ -46,6 +46,12 @@
 // memory for bodies keep a reserve for such addresses (quota.go). When there is no free slot
 // for a connection, another one is closed for it (listener.go).
 //
+// # Slow links
+//
+// Answers and the bodies of requests are packed where the client can (package internal/packing); all limits count the
+// unpacked bytes. They have no total time limit, but a patience and a least rate (package internal/pacing). So a handler
+// sets no deadline and no coding. If it pauses in the middle of an answer, it flushes first.
+//
 // # Reading
 //
 // Records of households are personal data, so their readers need a key; a request proves it
@@ -135,7 +141,7 @@
 //	reads.go                         the reads that need the server or take no token; internal/reads has all others
 //	access.go                        the checks of the caller before a read
 //	limits.go, proofs.go, quota.go   budgets, and shares of limited resources for each address
-//	listener.go, body.go             connections, and memory for request bodies
+//	listener.go, body.go             connections, and reading and unpacking request bodies
 //	token.go, identity.go, certificate.go   reading tokens, and the TLS certificates of node and operator
 //	commands.go, batch.go, treasury.go, problem.go   commands, and errors as problem documents
 //	wait.go                          reads that wait for an outcome or a reading

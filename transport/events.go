@@ -22,11 +22,10 @@ import (
 // eventTimes are the time limits of a stream of events.
 type eventTimes struct {
 	heartbeat time.Duration // the longest time without output
-	stall     time.Duration // how long a write may wait for the reader
 	behind    time.Duration // how long a stream waits for this node to reach the reader's position
 }
 
-var defaultEventTimes = eventTimes{heartbeat: 10 * time.Second, stall: 20 * time.Second, behind: maxWait}
+var defaultEventTimes = eventTimes{heartbeat: 10 * time.Second, behind: maxWait}
 
 const eventsDescription = `The stream sends the contents of the journal in order, as server-sent events, and reports which part of the journal is final.
 The id of an event is the number of its journal leaf. It is the same on every node and after every restart, ` +
@@ -35,7 +34,7 @@ The id of an event is the number of its journal leaf. It is the same on every no
 A checkpoint event states that everything below its size is final. It follows all events below that size and also comes once at the ` +
 	`beginning of a stream. The filters for market, meter and provider do not apply to it. Its id is the last leaf that the stream has passed.
 After at most 10 seconds without an event, the stream sends its position as an id without data, which clients do not treat as an event.
-The last event is end, with a reason. A reader that does not read for 20 seconds is disconnected without it, ` +
+The last event is end, with a reason. A reader that does not read for a minute, or stays below 16 kbit/s, is disconnected without it, ` +
 	`and can continue after the last complete event.
 
 A submit_readings of which some readings were refused gives reading_accepted, and its outcome lists the refusals. ` +
@@ -272,17 +271,9 @@ func (s *stream) flush() error {
 	if s.pending.Len() == 0 {
 		return nil
 	}
-	err := s.control.SetWriteDeadline(time.Now().Add(s.server.times.stall))
-	if err == nil {
-		_, err = s.pending.WriteTo(s.out)
-	}
+	_, err := s.pending.WriteTo(s.out)
 	if err == nil {
 		err = s.control.Flush()
-	}
-	if err == nil {
-		// HTTP/2 closes a stream when the deadline passes, even if nothing is being
-		// written.
-		err = s.control.SetWriteDeadline(time.Time{})
 	}
 	s.written = time.Now()
 	return err

@@ -52,7 +52,8 @@ func (srv *Server) HoldTurns() (giveBack func()) {
 
 // SetEventTimes shortens the time limits of streams. Call it before Run.
 func (srv *Server) SetEventTimes(heartbeat, stall, behind time.Duration) {
-	srv.times = eventTimes{heartbeat: heartbeat, stall: stall, behind: behind}
+	srv.times = eventTimes{heartbeat: heartbeat, behind: behind}
+	srv.patience = stall
 }
 
 // SetBodyMemory sets the memory for request bodies. Call it before Run.

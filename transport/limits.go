@@ -58,10 +58,10 @@ const (
 )
 
 // An address without a proven key may use this much while such addresses have used up
-// their common budget. It suffices to connect and prove a key.
+// their common budget. It suffices to connect, and for a client's first reads side by side, of which one proves its key.
 const (
 	modestPerSecond = 1
-	modestBurst     = 12
+	modestBurst     = 24
 )
 
 // strangersRate is the common rate of all addresses without a proven key, as a part of the

@@ -125,14 +125,14 @@ func TestStrangersShareABudget(t *testing.T) {
 		t.Errorf("a greedy stranger: %+v, %v", left, ok)
 	}
 	newcomer := address(100)
-	if _, ok := b.take(newcomer, handshakePrice+requestPrice, now); !ok {
-		t.Error("a newcomer cannot prove a key")
+	if _, ok := b.take(newcomer, handshakePrice+16*requestPrice, now); !ok {
+		t.Error("a newcomer cannot prove a key with its first reads side by side")
 	}
-	if _, ok := b.take(newcomer, 1000, now); ok {
+	if _, ok := b.take(newcomer, 900, now); ok {
 		t.Error("a newcomer used more than the common budget has")
 	}
 	b.proofs.add(newcomer, "ada", now)
-	if _, ok := b.take(newcomer, 10, now); !ok {
+	if _, ok := b.take(newcomer, 100, now); !ok {
 		t.Error("a proven address depends on strangers")
 	}
 }

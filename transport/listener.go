@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // limitedListener limits the open connections, in total and for each address. If a limit is
@@ -73,6 +75,7 @@ func (l *limitedListener) admit(conn net.Conn, address netip.Prefix) *countedCon
 		l.replaced.Inc()
 		_ = other.Close()
 	}
+	transfer.LimitUnsent(conn) // so that the writes of an answer show the progress of the link
 	c := &countedConn{Conn: conn, slot: slot}
 	c.leave = sync.OnceFunc(func() { l.leave(c) })
 	c.changed.Store(time.Now().UnixNano())

@@ -13,12 +13,23 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/pacing"
 )
 
 // maxRefusedRequests is the number of requests refused for lack of a budget after which a
 // connection is closed. It costs much less to turn away a connection than to answer on it.
 const maxRefusedRequests = 8
+
+// Limits of the memory for answers that are sent slowly. An answer stays in memory until it is sent. One that finds no room
+// is sent all the same, but only within [answerPatience].
+const (
+	maxAnswerMemory           = 512 << 20
+	maxAnswerMemoryPerAddress = 128 << 20
+	// shortAnswer bytes pass within that time even at the least rate, so they need no room.
+	shortAnswer = int(answerPatience/time.Second) * transfer.ClientRate
+)
 
 // ServeHTTP handles every request: it charges, counts and logs the request, and contains a
 // panic to it.
@@ -27,10 +38,13 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = srv.withLog(r)
 	srv.metrics.underWay.Inc()
 	address := addressOf(r.RemoteAddr)
-	packed := srv.packer.Answer(w, acceptedCodings(r))
+	paced := srv.pacing().Begin(w, r)
+	defer paced.Finish()
+	packed := srv.packer.Answer(paced, acceptedCodings(r))
 	answer := &statusRecorder{
 		ResponseWriter: packed,
 		owe:            func(checks int) { srv.budgets.owe(address, checks, time.Now()) },
+		hold:           func(length int) func() { return srv.holdAnswer(address, paced, length) },
 		policyChanges:  srv.policyChanges,
 	}
 	if conn := connOf(r); conn != nil {
@@ -49,6 +63,15 @@ func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	srv.mux.ServeHTTP(answer, r)
+}
+
+// holdAnswer takes room for bytes that are being sent.
+func (srv *Server) holdAnswer(address netip.Prefix, paced *pacing.Answer, length int) (release func()) {
+	memory := srv.answers.holding(address, time.Now())
+	if !memory.take(min(length, srv.answers.ofEach)) {
+		paced.Fix()
+	}
+	return memory.release
 }
 
 // acceptedCodings returns the codings in which the answer may be packed, as the header Accept-Encoding lists them.
@@ -140,6 +163,7 @@ type statusRecorder struct {
 	status        int
 	owe           func(checks int)
 	unpaid        int // bytes
+	hold          func(length int) (release func())
 	policyChanges func() int
 }
 
@@ -164,10 +188,13 @@ func (w *statusRecorder) Write(b []byte) (int, error) {
 		w.owe(w.unpaid / bytesPerCheck)
 		w.unpaid %= bytesPerCheck
 	}
+	if len(b) > shortAnswer {
+		defer w.hold(len(b))()
+	}
 	return w.ResponseWriter.Write(b)
 }
 
-// Unwrap gives http.ResponseController access to deadlines and flushing.
+// Unwrap gives http.ResponseController access to flushing.
 func (w *statusRecorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // writeProblem sends a problem document.

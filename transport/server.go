@@ -28,21 +28,25 @@ import (
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 	"github.com/tallyvault/tallyvault/transport/inbox"
+	"github.com/tallyvault/tallyvault/transport/internal/pacing"
 	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/reference"
 )
 
-// Time limits of a connection. An answer may take as long as the longest wait that a
-// caller can request, plus time to send it. A whole request must arrive within bodyFactor
-// times the limit for its header.
+// Time limits of a connection. Those of bodies and answers move with their bytes (package pacing).
 const (
-	readHeaderTimeout = 5 * time.Second
-	bodyFactor        = 4
-	writeTimeout      = maxWait + 30*time.Second
-	idleTimeout       = 90 * time.Second
-	shutdownTimeout   = 3 * time.Second
-	maxStreams        = 128 // concurrent requests on one HTTP/2 connection
+	// readHeaderTimeout lets the longest header, or a handshake, arrive at the least rate.
+	readHeaderTimeout = 10 * time.Second
+	// bodyFactor times the limit for a header is the patience of a request's body.
+	bodyFactor = 4
+	// workTimeout is the time until an answer begins: the longest wait that a caller can request, and the work.
+	workTimeout = maxWait + 30*time.Second
+	// answerPatience is long because a slow reader makes room in bursts, as its buffers empty.
+	answerPatience  = time.Minute
+	idleTimeout     = 90 * time.Second
+	shutdownTimeout = 3 * time.Second
+	maxStreams      = 128 // concurrent requests on one HTTP/2 connection
 )
 
 // Config configures a [Server].
@@ -66,8 +70,8 @@ type Config struct {
 	Logger     *slog.Logger
 	// Registry receives the server's metrics; nil disables them.
 	Registry *prometheus.Registry
-	// ReadHeaderTimeout limits the time for a request's header; the whole request may
-	// take four times as long. Default 5 s.
+	// ReadHeaderTimeout limits the time for a handshake, and for a request's header. Its body
+	// may stand still for four times as long. Default 10 s.
 	ReadHeaderTimeout time.Duration
 	// DryRun makes New check the certificate and the inbox without changing a file. Such a server cannot run.
 	DryRun bool
@@ -95,6 +99,8 @@ type Server struct {
 	streams     *quota                         // open streams of events
 	exports     *quota                         // exports being written
 	bodies      *quota                         // bytes of request bodies in memory
+	answers     *quota                         // bytes of long answers that may take their time
+	patience    time.Duration                  // of an answer
 	packer      *packing.Packer
 	conditions  *conditions.Watcher
 	inbox       *inbox.Inbox // commands that wait for signatures
@@ -188,6 +194,8 @@ func newServer(c Config) *Server {
 		streams:     newQuota("streams of events", c.Limits.Streams, c.Limits.StreamsPerAddress, 1, proofs),
 		exports:     newQuota("exports", maxExports, maxExportsPerAddress, 1, proofs),
 		bodies:      newQuota("bytes of request bodies", maxBodyMemory, maxBodyMemoryPerAddress, smallBodyMemory, proofs),
+		answers:     newQuota("bytes of answers", maxAnswerMemory, maxAnswerMemoryPerAddress, 0, proofs),
+		patience:    answerPatience,
 		packer:      packing.New(runtime.GOMAXPROCS(0)),
 		times:       defaultEventTimes,
 		turns:       make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
@@ -233,14 +241,13 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 		Handler:           srv,
 		TLSConfig:         srv.identity.tlsConfig(),
 		ReadHeaderTimeout: srv.config.ReadHeaderTimeout,
-		ReadTimeout:       bodyFactor * srv.config.ReadHeaderTimeout,
-		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ConnContext:       withConn,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
 		ErrorLog:          slog.NewLogLogger(srv.config.Logger.Handler(), slog.LevelDebug),
 	}
+	srv.pacing().Configure(server)
 	watching, stopWatching := context.WithCancel(ctx)
 	var helpers sync.WaitGroup
 	helpers.Go(func() { srv.identity.watch(watching, srv.config.Node.Time) })
@@ -263,6 +270,10 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 		return nil
 	}
 	return err
+}
+
+func (srv *Server) pacing() pacing.Limits {
+	return pacing.Limits{Upload: bodyFactor * srv.config.ReadHeaderTimeout, Work: workTimeout, Answer: srv.patience}
 }
 
 // ReloadCertificate reads the certificate again at once. After an error the old one stays in

@@ -21,7 +21,7 @@ import (
 const (
 	walkedRowsPerExported = 32               // cost of exporting one disbursement, in examined rows
 	prepaidRows           = 20_000           // rows charged before the first byte
-	exportTime            = 15 * time.Minute // maximum duration
+	exportWait            = 15 * time.Minute // for the budget, in all
 	maxExports            = 16               // concurrent exports
 	maxExportsPerAddress  = 4                // concurrent exports to one address
 )
@@ -68,9 +68,7 @@ func (srv *Server) treasuryExport(ctx context.Context, in *query.Input) (*export
 		defer leave()
 		r, w := humago.Unwrap(c)
 		w.Header().Set("Content-Type", "application/json")
-		ctx, cancel := context.WithTimeout(r.Context(), exportTime)
-		defer cancel()
-		e := srv.exporterTo(ctx, w, address, paid)
+		e := srv.exporterTo(r.Context(), w, address, paid)
 		if e.Export(s) != nil {
 			panic(http.ErrAbortHandler) // breaks the connection, so that a partial export does not look complete
 		}
@@ -80,23 +78,24 @@ func (srv *Server) treasuryExport(ctx context.Context, in *query.Input) (*export
 // exporterTo returns an exporter that writes to w and charges the address. The cost of the
 // first paid rows has been charged already.
 func (srv *Server) exporterTo(ctx context.Context, w http.ResponseWriter, address netip.Prefix, paid int) *query.Exporter {
-	control := http.NewResponseController(w)
+	patience := exportWait
 	return &query.Exporter{
 		Pay: func() error {
-			// HTTP/2 closes a stream when the deadline passes, even if nothing is
-			// being written.
-			err := control.SetWriteDeadline(time.Time{})
-			return errors.Join(err, srv.payForRows(ctx, address, query.RowsPerPayment*walkedRowsPerExported))
+			begun := time.Now()
+			waiting, cancel := context.WithTimeout(ctx, patience)
+			defer cancel()
+			err := srv.payForRows(waiting, address, query.RowsPerPayment*walkedRowsPerExported)
+			patience -= time.Since(begun)
+			return err
 		},
 		Write: func(part []byte) error {
-			err := errors.Join(ctx.Err(), control.SetWriteDeadline(time.Now().Add(srv.times.stall)))
-			if err == nil {
-				_, err = w.Write(part)
+			if err := ctx.Err(); err != nil {
+				return err
 			}
-			if err == nil {
-				err = control.Flush()
+			if _, err := w.Write(part); err != nil {
+				return err
 			}
-			return err
+			return http.NewResponseController(w).Flush() // a wait for the budget may follow
 		},
 		Paid: paid + query.RowsPerPayment,
 	}

@@ -21,6 +21,7 @@ const (
 func (p *Pages) changes(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Accel-Buffering", "no") // proxies must not buffer the events
 	out := http.NewResponseController(w)
 	look := time.NewTicker(lookEvery)
 	defer look.Stop()
@@ -37,7 +38,6 @@ func (p *Pages) changes(w http.ResponseWriter, r *http.Request) {
 		if now != "" {
 			last = now
 		}
-		_ = out.SetWriteDeadline(time.Now().Add(4 * lookEvery)) // only the test's recorder has none
 		if _, err := fmt.Fprintf(w, "event: %s\ndata: \n\n", event); err != nil || out.Flush() != nil {
 			return
 		}
