@@ -1,12 +1,12 @@
 // Package pacing moves the deadlines of an HTTP exchange with its bytes, by the rule of package transfer.
 // A request's body and an answer then fail only if they stop, or stay below [transfer.ClientRate].
 //
-// Each exchange has its own allowances, also on a connection of HTTP/2: one that moves must not keep stalled ones in memory.
+// Each answer has its own allowance, also on a connection of HTTP/2, where the server sends them in turns. But the client
+// chooses the order of its uploads, so each of them also earns its share of the others' bytes.
 // A handler that pauses in the middle of its answer flushes first. The pause then counts for nothing.
 package pacing
 
 import (
-	"io"
 	"net/http"
 	"time"
 
@@ -31,6 +31,7 @@ const (
 func (l Limits) Configure(server *http.Server) {
 	server.ReadTimeout = l.Upload
 	server.WriteTimeout = l.Work
+	server.ConnContext = withUploads(server.ConnContext)
 	if server.HTTP2 == nil {
 		server.HTTP2 = new(http.HTTP2Config)
 	}
@@ -65,6 +66,7 @@ type Answer struct {
 	allowance *transfer.Allowance // nil before the first byte
 	paused    time.Time           // the end of a flush that no write has followed
 	fixed     bool
+	upload    *upload // nil without a body
 }
 
 // Begin begins an exchange on a server with these limits. It replaces the body of r. The caller must call Finish.
@@ -77,36 +79,17 @@ func (l Limits) Begin(w http.ResponseWriter, r *http.Request) *Answer {
 		deadline:       deadline{at: now.Add(l.Work), slack: l.Answer / slackParts, set: control.SetWriteDeadline},
 	}
 	if r.ContentLength != 0 {
-		r.Body = &body{
+		a.upload = &upload{
 			ReadCloser: r.Body,
+			siblings:   uploadsOf(r),
 			allowance:  transfer.Pace{Patience: l.Upload, Rate: transfer.ClientRate}.Begin(now),
 			deadline:   deadline{slack: l.Upload / slackParts, set: control.SetReadDeadline},
 			answer:     &a.deadline,
 			work:       l.Work,
 		}
+		r.Body = a.upload
 	}
 	return a
-}
-
-// A body is the body of a request. Its progress also moves the deadline of the answer, which HTTP/2 enforces from the start.
-type body struct {
-	io.ReadCloser
-	allowance transfer.Allowance
-	deadline  deadline
-	answer    *deadline
-	work      time.Duration
-}
-
-// Read implements io.Reader.
-func (b *body) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	now := time.Now()
-	b.answer.moveTo(now.Add(b.work))
-	// After the end of the body, a read deadline of HTTP/1.1 would cancel the request.
-	if err == nil {
-		b.deadline.moveTo(b.allowance.Moved(n, now))
-	}
-	return n, err
 }
 
 // Write implements http.ResponseWriter.
@@ -139,6 +122,9 @@ func (a *Answer) resume() {
 	now := time.Now()
 	switch {
 	case a.allowance == nil:
+		if a.upload != nil {
+			a.upload.end()
+		}
 		a.allowance = new(a.pace.Begin(now))
 	case !a.paused.IsZero():
 		// The pause is given back, and earns as much again: a quiet stream has too few bytes to earn its time.
