@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,8 +19,12 @@ import (
 // MaxBatch is the largest number of commands in one request.
 const MaxBatch = 1024
 
-// maxBatchBytes keeps a request below the node's limit of 4 MiB.
-const maxBatchBytes = 4<<20 - 64<<10
+const (
+	// maxBatchBytes keeps a request below the node's limit of 4 MiB.
+	maxBatchBytes = 4<<20 - 64<<10
+	// shortBatchBytes is the size below which broken connections do not shorten requests.
+	shortBatchBytes = 32 << 10
+)
 
 // Result is the result for one command of a batch.
 type Result struct {
@@ -73,8 +78,9 @@ func (c *Client) SubmitBatch(ctx context.Context, envelopes []envelope.Envelope)
 // can be sent again together. stuck reports that another round is of no use.
 func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait time.Duration, stuck bool) {
 	for len(pending) > 0 {
-		r, sent := batchRequest(pending)
+		r, sent := batchRequest(pending, c.batchBytes())
 		won, all := c.tryNodes(ctx, r, attempt.succeeded)
+		c.fitBatches(len(r.body), won != nil, all)
 		wait = max(wait, requestedPause(all))
 		for _, t := range all {
 			if err := t.failure(); err != nil {
@@ -96,6 +102,20 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 	return wait, false
 }
 
+// batchBytes returns the size of the next request with commands.
+func (c *Client) batchBytes() int { return cmp.Or(int(c.shortened.Load()), maxBatchBytes) }
+
+// fitBatches adapts the size of requests to the link. One that breaks off is lost whole, so on a link that keeps breaking
+// only shorter ones make progress. They grow again while nothing breaks.
+func (c *Client) fitBatches(sent int, won bool, all []attempt) {
+	switch broke := slices.ContainsFunc(all, attempt.unanswered); {
+	case broke && !won && sent > shortBatchBytes:
+		c.shortened.Store(int64(max(sent/4, shortBatchBytes)))
+	case !broke && won:
+		c.shortened.Store(int64(min(c.batchBytes()*5/4, maxBatchBytes)))
+	}
+}
+
 // served reports whether the node that has answered could deal with the command.
 func (s *submission) served() bool {
 	problem, ok := errors.AsType[*api.Problem](s.Err)
@@ -109,10 +129,10 @@ func (s *submission) keepPending(sent bool, err error) {
 }
 
 // batchRequest returns a request with as many of the first commands as fit, and these commands.
-func batchRequest(list []*submission) (request, []*submission) {
+func batchRequest(list []*submission, most int) (request, []*submission) {
 	r := request{method: http.MethodPost, path: "/v1/commands:batch", contentType: "application/x-ndjson"}
 	for n, s := range list {
-		if n == MaxBatch || (n > 0 && len(r.body)+len(s.line) >= maxBatchBytes) {
+		if n == MaxBatch || (n > 0 && len(r.body)+len(s.line) >= most) {
 			return r, list[:n]
 		}
 		r.body = append(append(r.body, s.line...), '\n')

@@ -88,6 +88,7 @@ type Client struct {
 	committee *committee   // nil without a genesis
 	last      atomic.Int64 // index of the endpoint that answered last
 	feedAfter atomic.Int64 // unix ns before which [Client.Feed] reads the list of readings
+	shortened atomic.Int64 // bytes of a request with commands; 0 means the most
 	ahead     atomic.Int64 // cluster time minus local time, in ns
 
 	listing   sync.Mutex

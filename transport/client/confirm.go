@@ -37,7 +37,7 @@ func (c *Client) confirmRefusals(ctx context.Context, by attempt, sent []*submis
 	}
 	asked := []string{by.node.base, by.answer.by}
 	for len(open) > 0 {
-		r, _ := batchRequest(open) // they have fitted one request before
+		r, _ := batchRequest(open, maxBatchBytes) // they have fitted one request before
 		r.except = asked
 		won, all := c.tryNodes(ctx, r, attempt.succeeded)
 		if won == nil {

@@ -14,11 +14,10 @@
 //
 // The genesis, the file that founded the cluster, lists the node keys. With a genesis in
 // [Config], the client accepts the certificate of a node only if the node has signed its TLS
-// key with its node key. Such a signed key is a pin. The first connection to a URL requests
-// the pins from /v1/nodes and checks them against the genesis. Every later connection must
-// show a pinned key before the client sends a byte of a request. If a certificate does not
-// match, the client requests the pins again, once. Without a genesis, certificate authorities
-// vouch for the nodes, as in a browser.
+// key with its node key. Such a signed key is a pin. A connection must show a pinned key before the client sends a byte
+// of a request. If the client has no such pin, it requests the pins from /v1/nodes over that connection, and checks them
+// against the genesis. It saves them beside [Config].ChainFile, and checks them again when it reads them. Without a genesis,
+// certificate authorities vouch for the nodes, as in a browser.
 //
 // At the API address of a member, only that member's pins count. The genesis lists the addresses; a
 // policy chain proves those of nodes that joined or moved later. At any other address, such as that of
@@ -33,7 +32,7 @@
 // # Sending
 //
 // [Client.Submit] sends the same bytes to one node after the other until one reports the
-// outcome or ctx ends. When a node is silent for [Config].Patience, the next node gets the same
+// outcome or ctx ends. When a node is late, the next node gets the same
 // bytes as well. That is safe: a command takes effect once, however often it arrives.
 //
 // Requests begin with the first URL, and then with the node that answered last. Programs that run in
@@ -44,6 +43,18 @@
 //
 // A wait, such as [Client.AwaitCheckpoint], goes on at other nodes after [Config].Patience, since its node may be behind.
 // [ErrNotFinal] means that the time ran out after the command was logged.
+//
+// # Slow links and proxies
+//
+// A request fails when nothing has moved for [Config].Timeout, or when it stays below 16 kbit/s. A deadline of ctx holds
+// anyway, so give a large transfer none. A node is late if it has not begun to answer after [Config].Patience and two
+// round trips, or while it is below that rate. Only then does a second node get the request.
+//
+// Requests to one node share a connection, which is tested after 10 s of silence. Several clients can share
+// [Connections]. Bodies are compressed if the node can do that; the limit of an answer counts its unpacked bytes.
+//
+// The client uses the proxy in HTTPS_PROXY, with http, https or socks5, and names it in errors. If a proxy refuses all nodes or
+// opens TLS ([ErrTLSOpened]), a request ends at once. Only [Client.Follow] keeps trying.
 //
 // # Refusals
 //

@@ -94,7 +94,7 @@ func (r *race) next(ctx context.Context) (attempt, bool) {
 	for {
 		var late <-chan time.Time
 		if again := r.advance(ctx); !again.IsZero() {
-			late = time.After(time.Until(again))
+			late = time.After(min(time.Until(again), r.client.config.Patience)) // a new stage may be late sooner
 		}
 		if len(r.runners) == 0 {
 			return attempt{}, false

@@ -19,13 +19,16 @@ var ErrNotFinal = errors.New("the command is logged, but no cosigned checkpoint 
 // waitFinal lets a node delay its answer until a checkpoint covers it.
 const waitFinal = "final"
 
+// pollsPerPause is how often a poll uses each pause. So it ends soon after its event, also on a far committee.
+const pollsPerPause = 4
+
 // Poll calls done, with growing pauses, until it returns true. It returns the cause of ctx if that ends first.
 // A node that is behind answers without ever making progress. So after Config.Patience, the requests
 // of each call begin with another node.
 func (c *Client) Poll(ctx context.Context, done func() bool) error {
 	began, node := time.Now(), c.last.Load()
 	for round := 0; !done(); round++ {
-		if ctx.Err() != nil || !pause(ctx, round, 0) {
+		if ctx.Err() != nil || !pause(ctx, round/pollsPerPause, 0) {
 			return context.Cause(ctx)
 		}
 		if time.Since(began) >= c.config.Patience {

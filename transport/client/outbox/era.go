@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -52,7 +53,7 @@ func (o *Outbox) catchUp(ctx context.Context, era int) error {
 	if len(o.config.Cluster.Recoveries()) >= era {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	ctx, cancel := transfer.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	if _, err := o.config.Cluster.Era(ctx); err != nil {
 		return errors.Join(errUnreachable, err)

@@ -9,11 +9,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 const (
-	sendTimeout  = 20 * time.Second // for one attempt at a batch
+	sendTimeout  = 20 * time.Second // in which nothing moves, for one attempt at a batch
 	firstPause   = time.Second
 	longestPause = time.Minute
 	maxIdle      = 30 * time.Second // between two checks for measurements to send
@@ -76,7 +77,7 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 		return false, err
 	}
 	// The timeout makes sure that the log reports why the outbox waits.
-	bounded, cancel := context.WithTimeout(ctx, sendTimeout)
+	bounded, cancel := transfer.WithTimeout(ctx, sendTimeout)
 	err = o.initPosition(bounded)
 	if err == nil && len(next.fresh) > 0 {
 		err = o.fetchNonce(bounded, next.lane)
@@ -97,7 +98,7 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 	for i, c := range batch {
 		envelopes[i] = c.envelope
 	}
-	bounded, cancel = context.WithTimeout(ctx, sendTimeout)
+	bounded, cancel = transfer.WithTimeout(ctx, sendTimeout)
 	results := o.config.Cluster.SubmitBatch(bounded, envelopes)
 	cancel()
 	return o.recordResults(ctx, eras, batch, results)

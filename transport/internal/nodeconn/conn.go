@@ -32,6 +32,7 @@ type meter struct {
 	bodies atomic.Int32 // that are moving now; an opening counts as one
 	bytes  atomic.Int64 // in both directions, while there was one
 	reads  atomic.Int64 // arrivals of any bytes
+	users  atomic.Int64 // requests that have the connection
 }
 
 func (m *meter) count(n int) {

@@ -120,7 +120,11 @@ func (x *Exchange) try(r Request) (response *http.Response, again bool, err erro
 	if err != nil {
 		return nil, false, err
 	}
-	release := sync.OnceFunc(func() { x.pool.release(conn) })
+	conn.meter.users.Add(1)
+	release := sync.OnceFunc(func() {
+		conn.meter.users.Add(-1)
+		x.pool.release(conn)
+	})
 	worked := conn.answered.Load()
 	if err := x.prepare(conn, r); err != nil {
 		broken := worked && conn.http.Err() != nil

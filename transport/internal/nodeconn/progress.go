@@ -12,9 +12,13 @@ import (
 const (
 	// sampleEvery is the time between two looks at the counts. A look at each packet would cost more than the packet.
 	sampleEvery = 200 * time.Millisecond
-	// turnBytes of the connection count for a request before its own first byte, and fairShare times its own bytes after that.
+	// turnBytes of the connection count for a request before its own first byte, for each request that shares the connection.
+	// After that, fairShare times its own bytes count too.
 	turnBytes = 256 << 10
 	fairShare = 16
+	// signsPerPiece bounds the arrivals that count as confirmations of an upload. HTTP/2 sends one for the request and one
+	// for the connection.
+	signsPerPiece = 3
 	// hiccup is a further pause that does not make a moving request late. A lost packet causes one.
 	hiccup = 3 * time.Second
 )
@@ -31,6 +35,7 @@ type progress struct {
 	meter    *meter
 	before   counts // of the meter, when this part of the request began
 	upload   int64  // bytes that the server has to confirm
+	sharers  int64  // the most requests that have had the connection together
 	credited int64
 	late     transfer.Allowance
 	// allowed is the time after which the request is late if nothing moves, with round trips.
@@ -82,6 +87,7 @@ func (p *progress) restart(m *meter) {
 	p.sample()
 	p.meter = m
 	p.before = counts{own: p.own.Load(), bytes: m.bytes.Load(), reads: m.reads.Load()}
+	p.sharers = 1
 	p.credited = 0
 	p.upload = 0
 	p.moving = false
@@ -122,13 +128,14 @@ func (p *progress) sample() {
 	if p.meter == nil {
 		return
 	}
-	confirmed := min((p.meter.reads.Load()-p.before.reads)*uploadPiece, p.upload)
-	if confirmed > uploadPiece && !p.moving {
+	confirmed := min((p.meter.reads.Load()-p.before.reads)*uploadPiece, signsPerPiece*p.upload)
+	if confirmed > 0 && p.upload > uploadPiece && !p.moving {
 		p.moving = true
 		p.lateAfter(p.allowed + hiccup)
 	}
 	own := p.own.Load() - p.before.own + confirmed
-	shared := min(p.meter.bytes.Load()-p.before.bytes, turnBytes+fairShare*own)
+	p.sharers = max(p.sharers, p.meter.users.Load())
+	shared := min(p.meter.bytes.Load()-p.before.bytes, p.sharers*turnBytes+fairShare*own)
 	if more := int(max(own, shared) - p.credited); more > 0 {
 		p.credited += int64(more)
 		p.watch.Moved(more)
