@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"sync"
 	"sync/atomic"
 )
 
@@ -70,6 +71,13 @@ func CheckAnswer(_ context.Context, proxy *url.URL, _ *http.Request, answer *htt
 	}
 	return &Error{Proxy: nameOf(proxy), Stage: Tunnelling, Status: answer.StatusCode}
 }
+
+// Web returns a transport for other servers than nodes. It is that of package net/http, and names a proxy that refuses.
+var Web = sync.OnceValue(func() *http.Transport {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.OnProxyConnectResponse = CheckAnswer
+	return t
+})
 
 func nameOf(proxy *url.URL) string { return proxy.Scheme + "://" + proxy.Host }
 

@@ -12,6 +12,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/proxy"
 )
 
 // Defaults of a source.
@@ -53,6 +55,7 @@ func NewSeriesCache(p Policy, log *slog.Logger) *SeriesCache {
 
 func newSeriesCache(p Policy, log *slog.Logger, m *metrics) *SeriesCache {
 	l := &SeriesCache{log: log, metrics: m, entries: map[string]*cachedSeries{}, client: &http.Client{
+		Transport: proxy.Web(),
 		// A source is read only where the policy says, so redirects are not
 		// followed.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/internal/retryafter"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
@@ -104,7 +105,10 @@ func Webhook(address string, secrets [][]byte) (Receiver, error) {
 	if err != nil || u.Hostname() == "" || u.Scheme != "https" && (u.Scheme != "http" || !api.IsLoopback(u.Hostname())) {
 		return nil, errors.New("want an https URL, since messages have names and accounts; http is only for this computer")
 	}
-	web := &http.Client{Timeout: attemptTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	web := &http.Client{
+		Transport: proxy.Web(), Timeout: attemptTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 	return func(ctx context.Context, m Message) error {
 		r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(m.Body))
 		if err != nil {
