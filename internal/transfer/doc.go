@@ -14,6 +14,7 @@
 //	Pace.Watch    the context of one transfer
 //	Conn          a connection whose deadlines follow the rule, for libraries that set fixed ones
 //	WithTimeout   the context of a job with many transfers and pauses, such as a command
+//	WithSilence   the context of a few requests to a peer that may be absent
 //
 // A job's time does not pass while one of its transfers moves. Transfers earn it no more time than they took, so a job that
 // waits for something and polls still ends.

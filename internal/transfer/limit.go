@@ -81,6 +81,7 @@ type Limit struct {
 	movable
 	outer    *Limit
 	timeout  time.Duration
+	restarts bool // with each byte
 	deadline time.Time
 	excused  time.Time // the end of the last span that did not count, so that transfers side by side count once
 }
@@ -103,6 +104,14 @@ func NewLimit(parent context.Context, timeout time.Duration) *Limit {
 // WithTimeout is [NewLimit] in the form of [context.WithTimeout], which it replaces around requests.
 func WithTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	l := NewLimit(parent, timeout)
+	return l, l.End
+}
+
+// WithSilence is [WithTimeout] for a peer that may be absent: its time begins again with each byte. The job must end by
+// itself, so it must not poll or retry.
+func WithSilence(parent context.Context, silence time.Duration) (context.Context, context.CancelFunc) {
+	l := NewLimit(parent, silence)
+	l.restarts = true
 	return l, l.End
 }
 

@@ -150,3 +150,18 @@ func TestConnKeepsADeadlineAheadOfItsBytes(t *testing.T) {
 		}
 	})
 }
+
+func TestSilenceBeginsWithTheLastByte(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		ctx, cancel := WithSilence(t.Context(), 2*time.Second)
+		defer cancel()
+		watch := pace.Watch(ctx)
+		defer watch.End()
+		feed(watch, 1, 5)
+		<-ctx.Done()
+		if took := time.Since(began); took != 7*time.Second {
+			t.Errorf("it ends after %v", took)
+		}
+	})
+}

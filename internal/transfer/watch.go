@@ -30,6 +30,9 @@ func (w *Watch) Moved(n int) {
 	from, to := w.record(n, time.Now())
 	for job := w.jobs; job != nil; job = job.outer {
 		job.excuse(from, to)
+		if job.restarts && n > 0 {
+			job.Restart()
+		}
 	}
 }
 
