@@ -26,6 +26,7 @@ var layers = [][]layer{
 	{{path: "internal/loopback", what: "the addresses of local servers"}},
 	{
 		{path: "internal/transfer", what: "the time limits of transfers"},
+		{path: "internal/readonce", what: "reads that several steps share"},
 		{path: "internal/coding", what: "packed bodies of HTTP"},
 		{path: "internal/proxy", what: "connections through a proxy"},
 		{path: "internal/slowlink", what: "links with delay, for the benchmark and tests"},

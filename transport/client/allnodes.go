@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 )
 
 const (
@@ -33,6 +34,14 @@ func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
 		}
 	}
 	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("no answer was readable")))))
+}
+
+// readAll is requestAll for a read, which the memory of the context may have.
+func (c *Client) readAll(ctx context.Context, forms ...request) []attempt {
+	return readonce.Do(ctx, c.keyOf("all", forms[0]), func() ([]attempt, bool) {
+		all := c.requestAll(ctx, forms...)
+		return all, ctx.Err() == nil && slices.ContainsFunc(all, attempt.succeeded)
+	})
 }
 
 // requestAll makes a request to all nodes at the same time. It waits and repeats it if every node that answers

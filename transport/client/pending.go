@@ -5,20 +5,18 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/internal/inboxrow"
 )
 
 // Inbox has the commands that wait for signatures of admins, merged from all nodes that answered.
@@ -77,8 +75,8 @@ type InboxList struct {
 	Commands []Listed
 	Failed   NodeErrors // the nodes that gave no list, or not the payloads of their list
 
-	rows     map[envelope.Identity][]inboxRow
-	answered int // nodes
+	rows  map[envelope.Identity][]inboxrow.Row
+	nodes map[string]*endpoint // that have answered, by URL
 }
 
 // Inbox returns the commands that are whole.
@@ -124,8 +122,8 @@ func (c *Client) ListInbox(ctx context.Context, kinds ...fsm.Type) (InboxList, e
 	if len(names) > 0 {
 		query.Set("command", strings.Join(names, ","))
 	}
-	all := c.requestAll(ctx, getRequest(string(api.GetPending), query), getRequest(string(api.GetPending), nil))
-	list := InboxList{rows: map[envelope.Identity][]inboxRow{}, Failed: NodeErrors(nil).with(ctx, all)}
+	all := c.readAll(ctx, getRequest(string(api.GetPending), query), getRequest(string(api.GetPending), nil))
+	list := InboxList{rows: map[envelope.Identity][]inboxrow.Row{}, nodes: map[string]*endpoint{}, Failed: NodeErrors(nil).with(ctx, all)}
 	answered := map[string]bool{}
 	for _, t := range all {
 		var page api.PendingCommands
@@ -133,13 +131,13 @@ func (c *Client) ListInbox(ctx context.Context, kinds ...fsm.Type) (InboxList, e
 			continue
 		}
 		answered[t.answer.by] = true
-		list.answered++
+		list.nodes[t.node.base] = t.node
 		list.add(t.node, page, names)
 	}
-	if list.answered == 0 {
+	if len(list.nodes) == 0 {
 		return list, c.noneAnswered(all, list.Failed)
 	}
-	return c.fetchPayloads(ctx, list, func(id envelope.Identity) bool { return disagree(list.rows[id]) })
+	return c.fetchPayloads(ctx, list, func(id envelope.Identity) bool { return inboxrow.Disagree(list.rows[id]) })
 }
 
 // add adds the commands of one node. An older node also sends those that have none of the names.
@@ -147,12 +145,12 @@ func (l *InboxList) add(node *endpoint, page api.PendingCommands, names []string
 	l.Reader = cmp.Or(l.Reader, page.Reader)
 	l.MaySign = l.MaySign || page.MaySign
 	for _, p := range page.Commands[:min(len(page.Commands), longestInbox)] {
-		row, err := inboxRowOf(node, p)
+		row, err := inboxrow.Of(node.base, p)
 		if err != nil || len(names) > 0 && !slices.Contains(names, row.Name) {
 			continue
 		}
-		if known := l.rows[row.id]; len(known) == 0 || known[len(known)-1].node != node { // a node counts once
-			l.rows[row.id] = append(known, row)
+		if known := l.rows[row.Identity]; len(known) == 0 || known[len(known)-1].Node != node.base { // a node counts once
+			l.rows[row.Identity] = append(known, row)
 		}
 	}
 }
@@ -175,8 +173,8 @@ func (c *Client) fetchPayloads(ctx context.Context, list InboxList, wanted func(
 	var common, rare []envelope.Identity
 	for id, rows := range list.rows {
 		switch {
-		case hasPayload(rows) || !wanted(id):
-		case len(rows) > list.answered/2:
+		case inboxrow.HasPayload(rows) || !wanted(id):
+		case len(rows) > len(list.nodes)/2:
 			common = append(common, id)
 		default:
 			rare = append(rare, id)
@@ -192,7 +190,7 @@ func (c *Client) fetchPayloads(ctx context.Context, list InboxList, wanted func(
 		return list, err
 	}
 	for _, id := range slices.Concat(common, rare) {
-		if !hasPayload(list.rows[id]) {
+		if !inboxrow.HasPayload(list.rows[id]) {
 			delete(list.rows, id)
 		}
 	}
@@ -209,6 +207,7 @@ func (c *Client) fetchPayloads(ctx context.Context, list InboxList, wanted func(
 
 // fetchParts reads payloads in as few requests as it can. It returns the first failure.
 func (c *Client) fetchParts(ctx context.Context, list *InboxList, ids []envelope.Identity) (failure error) {
+	slices.SortFunc(ids, func(a, b envelope.Identity) int { return bytes.Compare(a[:], b[:]) })
 	for len(ids) > 0 {
 		var part []envelope.Identity
 		part, ids = list.firstPart(ids)
@@ -223,7 +222,7 @@ func (c *Client) fetchParts(ctx context.Context, list *InboxList, ids []envelope
 func (l *InboxList) firstPart(ids []envelope.Identity) (part, rest []envelope.Identity) {
 	size := 0
 	for _, id := range ids {
-		sameNodes := slices.EqualFunc(l.rows[id], l.rows[ids[0]], func(a, b inboxRow) bool { return a.node == b.node })
+		sameNodes := slices.EqualFunc(l.rows[id], l.rows[ids[0]], func(a, b inboxrow.Row) bool { return a.Node == b.Node })
 		if sameNodes && len(part) < api.MaxPendingFilter && size < fetchedAtOnce {
 			part = append(part, id)
 			size += int(l.rows[id][0].Size)
@@ -242,18 +241,25 @@ func (c *Client) fetchPart(ctx context.Context, list *InboxList, ids []envelope.
 	}
 	var nodes []*endpoint
 	for _, row := range list.rows[ids[0]] {
-		nodes = append(nodes, row.node)
+		nodes = append(nodes, list.nodes[row.Node])
 	}
 	if i := slices.Index(nodes, c.order()[0]); i > 0 {
 		nodes = slices.Concat(nodes[i:], nodes[:i])
 	}
 	r := getRequest(string(api.GetPending), url.Values{"id": {strings.Join(digits, ",")}})
-	isMissing := func(id envelope.Identity) bool { return !hasPayload(list.rows[id]) }
-	won, all := c.raceAt(ctx, nodes, r, func(t attempt) bool {
-		list.addPayloads(t, ids)
-		return !slices.ContainsFunc(ids, isMissing)
-	}, nil)
-	if won != nil {
+	all := readonce.Do(ctx, c.keyOf("listing", r), func() ([]attempt, bool) {
+		missing := slices.Clone(ids)
+		won, all := c.raceAt(ctx, nodes, r, func(t attempt) bool {
+			delivered := payloadsIn(t)
+			missing = slices.DeleteFunc(missing, func(id envelope.Identity) bool { return delivered[id] != nil })
+			return len(missing) == 0
+		}, nil)
+		return all, won != nil
+	})
+	for _, t := range all {
+		list.addPayloads(payloadsIn(t))
+	}
+	if !slices.ContainsFunc(ids, func(id envelope.Identity) bool { return !inboxrow.HasPayload(list.rows[id]) }) {
 		return nil
 	}
 	list.Failed = list.Failed.with(ctx, all)
@@ -263,180 +269,41 @@ func (c *Client) fetchPart(ctx context.Context, list *InboxList, ids []envelope.
 	return c.noneAnswered(all, list.Failed)
 }
 
-// addPayloads takes the requested payloads from an answer.
-func (l *InboxList) addPayloads(t attempt, requested []envelope.Identity) {
+// payloadsIn returns the commands whose payloads an answer has.
+func payloadsIn(t attempt) map[envelope.Identity]*fsm.Command {
 	var page api.PendingCommands
 	if !t.succeeded() || json.Unmarshal(t.answer.body, &page) != nil {
-		return
+		return nil
 	}
+	commands := map[envelope.Identity]*fsm.Command{}
 	for _, p := range page.Commands {
-		if row, err := inboxRowOf(t.node, p); err == nil && row.command != nil && slices.Contains(requested, row.id) {
-			l.rows[row.id] = slices.Clone(l.rows[row.id])
-			l.rows[row.id][0].command = row.command
+		if row, err := inboxrow.Of(t.node.base, p); err == nil && row.Parsed != nil {
+			commands[row.Identity] = row.Parsed
 		}
 	}
+	return commands
 }
 
-// An inboxRow is a command as one node has listed it.
-type inboxRow struct {
-	api.PendingCommand
-	node       *endpoint
-	id         envelope.Identity
-	signatures []envelope.Signature // as in Signed
-	command    *fsm.Command         // nil without the payload
-}
-
-// inboxRowOf decodes a row. A payload overrules the node's word about it.
-func inboxRowOf(node *endpoint, p api.PendingCommand) (inboxRow, error) {
-	e, err := p.Command()
-	if err != nil {
-		return inboxRow{}, err
-	}
-	row := inboxRow{PendingCommand: p, node: node, signatures: e.Signatures}
-	if p.Payload == "" {
-		if !slices.Contains(commandNames(), p.Name) {
-			return row, errors.New("the command is not known")
-		}
-		return row, envelope.ParseHex(row.id[:], p.ID)
-	}
-	if row.command, err = command.Parse(e); err != nil {
-		return row, err
-	}
-	if row.command.ThresholdHeader() == nil {
-		return row, errors.New("the command takes one signature")
-	}
-	row.id = e.Identity()
-	row.Name = row.command.Name()
-	return row, nil
-}
-
-var commandNames = sync.OnceValue(fsm.CommandNames)
-
-func hasPayload(rows []inboxRow) bool {
-	return slices.ContainsFunc(rows, func(r inboxRow) bool { return r.command != nil })
-}
-
-// disagree reports whether nodes describe one payload differently.
-func disagree(rows []inboxRow) bool {
-	first := rows[0]
-	return slices.ContainsFunc(rows, func(r inboxRow) bool {
-		sameTimes := r.IssuedAt == first.IssuedAt && r.ExpiresAt == first.ExpiresAt
-		return r.Name != first.Name || r.Size != first.Size || !sameTimes
-	})
-}
-
-// A claim is the statement of a node that an addition is by an admin.
-type claim struct {
-	admin    string
-	key      envelope.KeyID
-	decision string // payload
-}
-
-// additions counts the nodes that state each addition to a command.
-type additions map[claim]*claimed
-
-type claimed struct {
-	api.Addition
-	last *endpoint // the node that was counted last
-}
-
-// add adds the signatures and decisions of one node. It leaves out signatures that do not fit their key, which for
-// those on the command takes its payload.
-func (m additions) add(row inboxRow, one Listed, cluster *[16]byte) {
-	for i, s := range row.signatures {
-		if !one.Whole || api.VerifySignature(one.Command, s, row.Signed[i].PublicKey) == nil {
-			m.count(row.node, api.Addition{Admin: row.Signed[i].Principal, Signature: s})
+func (l *InboxList) addPayloads(commands map[envelope.Identity]*fsm.Command) {
+	for id, whole := range commands {
+		if rows := slices.Clone(l.rows[id]); len(rows) > 0 {
+			rows[0].Parsed = whole
+			l.rows[id] = rows
 		}
 	}
-	for _, d := range row.Declined {
-		decision, err := d.Statement.Decode()
-		if err != nil {
-			continue
-		}
-		_, err = readDecision(decision, cluster, one.ID)
-		if err == nil && api.VerifySignature(decision, decision.Signatures[0], d.PublicKey) == nil {
-			m.count(row.node, api.Addition{Admin: d.Principal, Signature: decision.Signatures[0], Decision: &decision})
-		}
-	}
-}
-
-// readDecision reads a decision about a command. Without the command's cluster, it accepts the one that the decision names.
-func readDecision(decision envelope.Envelope, cluster *[16]byte, id envelope.Identity) (api.Declined, error) {
-	if cluster == nil {
-		var stated api.Declined
-		if err := strict.Decode(decision.Payload, &stated); err != nil {
-			return stated, err
-		}
-		cluster = &stated.Cluster
-	}
-	return api.ReadDeclined(decision, *cluster, id)
-}
-
-// count counts a node for an addition, once.
-func (m additions) count(node *endpoint, a api.Addition) {
-	c := claim{admin: a.Admin, key: a.Signature.KeyID}
-	if a.Decision != nil {
-		c.decision = string(a.Decision.Payload)
-	}
-	if m[c] == nil {
-		m[c] = &claimed{Addition: a}
-	}
-	if known := m[c]; known.last != node {
-		known.Nodes++
-		known.last = node
-	}
-}
-
-// describe returns a command without its additions, and its cluster if it is whole.
-func describe(rows []inboxRow) (one Listed, cluster *[16]byte) {
-	var required []int
-	for _, row := range rows {
-		required = append(required, int(row.Required))
-	}
-	slices.Sort(required)
-	one.Required = required[len(required)/2] // the median, so that a minority of nodes cannot change it
-	one.ID = rows[0].id
-	i := slices.IndexFunc(rows, func(r inboxRow) bool { return r.command != nil })
-	if i < 0 {
-		one.Name, one.Size = rows[0].Name, int(rows[0].Size)
-		one.Issued, one.Expires = time.UnixMilli(rows[0].IssuedAt), time.UnixMilli(rows[0].ExpiresAt)
-		return one, nil
-	}
-	whole := rows[i].command
-	header := whole.ThresholdHeader()
-	one.Whole = true
-	one.Command = envelope.Envelope{PayloadType: whole.Type.PayloadType(), Payload: whole.Payload}
-	one.Name, one.Size = whole.Name(), len(whole.Payload)
-	one.Issued, one.Expires = time.UnixMilli(header.IssuedAt), time.UnixMilli(header.ExpiresAt)
-	return one, &header.Cluster
 }
 
 // merge returns a command with what all nodes have added to it. It is closed if it has expired, or if everybody who
 // signed has declined it since.
-func (c *Client) merge(rows []inboxRow) (one Listed, open bool) {
-	one, cluster := describe(rows)
-	if g := c.config.Genesis; g != nil && one.Whole && *cluster != g.Cluster {
+func (c *Client) merge(rows []inboxrow.Row) (one Listed, open bool) {
+	m := inboxrow.Merge(rows)
+	if g := c.config.Genesis; g != nil && m.Whole && *m.Cluster != g.Cluster {
 		return one, false
 	}
-	stated := additions{}
-	for _, row := range rows {
-		stated.add(row, one, cluster)
-	}
-	all := make([]api.Addition, 0, len(stated))
-	for _, a := range stated {
-		all = append(all, a.Addition)
-	}
-	now := api.Merge(all)
-	for _, d := range now.Declined {
-		if read, err := readDecision(*d.Decision, cluster, one.ID); err == nil {
-			one.Declined = append(one.Declined, Declined{Principal: d.Admin, Declined: read})
-		}
-	}
-	for _, s := range now.Signed[:min(len(now.Signed), envelope.MaxSignatures-1)] {
-		one.Signers = append(one.Signers, s.Admin)
-		if one.Whole {
-			one.Command.Signatures = append(one.Command.Signatures, s.Signature)
-		}
+	one = Listed{ID: m.ID, Name: m.Name, Size: m.Size, Whole: m.Whole}
+	one.Pending = Pending{Command: m.Command, Signers: m.Signers, Required: m.Required, Issued: m.Issued, Expires: m.Expires}
+	for _, d := range m.Declined {
+		one.Declined = append(one.Declined, Declined(d))
 	}
 	return one, len(one.Signers) > 0 && one.Expires.After(c.Now())
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -100,6 +101,33 @@ func delayOf(wait string) time.Duration {
 
 // read returns the answer of the first node that answers. After a refusal it returns both.
 func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
+	type result struct {
+		won *attempt
+		err error
+	}
+	got := readonce.Do(ctx, c.keyOf("one", r), func() (result, bool) {
+		won, err := c.readAnew(ctx, r)
+		return result{won, err}, won != nil
+	})
+	return got.won, got.err
+}
+
+// A readKey is the same for reads that may share an answer, also of different clients.
+type readKey struct {
+	reader                          *TokenCache
+	nodes, from, except, path, body string
+}
+
+// keyOf returns the key of a read from some nodes, such as "one" or "all".
+func (c *Client) keyOf(from string, r request) readKey {
+	return readKey{
+		reader: c.config.Tokens, nodes: strings.Join(c.config.URLs, " "), from: from,
+		except: strings.Join(r.except, " "), path: r.path, body: string(r.body),
+	}
+}
+
+// readAnew is read without the memory of the context.
+func (c *Client) readAnew(ctx context.Context, r request) (*attempt, error) {
 	var failed NodeErrors
 	for round := 0; ; round++ {
 		won, all := c.tryNodes(ctx, r, func(t attempt) bool {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -27,12 +28,12 @@ func Read[T any](ctx context.Context, c *Client, route api.Route[T], query url.V
 func ReadFromTwo[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values) ([]T, error) {
 	r := getRequest(string(route), query)
 	r.awaitsIndex = true
-	attempts, err := c.readTwice(ctx, r)
-	if err != nil {
-		return nil, err
+	got := c.readTwice(ctx, r)
+	if got.err != nil {
+		return nil, got.err
 	}
-	answers := make([]T, len(attempts))
-	for i, a := range attempts {
+	answers := make([]T, len(got.attempts))
+	for i, a := range got.attempts {
 		if err := decode(a.answer.body, &answers[i]); err != nil {
 			return nil, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
 		}
@@ -40,8 +41,42 @@ func ReadFromTwo[T any](ctx context.Context, c *Client, route api.Route[T], quer
 	return answers, nil
 }
 
-// readTwice returns the answers of two nodes. It asks both side by side, and a further one if that gives no second answer.
-func (c *Client) readTwice(ctx context.Context, r request) ([]*attempt, error) {
+// Stated is the answer of one node.
+type Stated[T any] struct {
+	Node   string // its name, or without a genesis its URL
+	Answer T
+}
+
+// ReadToCompare is [ReadFromTwo] for a caller that can go on with one answer. If only the second read fails, it returns
+// the first answer with the error.
+func ReadToCompare[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values) ([]Stated[T], error) {
+	got := c.readTwice(ctx, getRequest(string(route), query))
+	var all []Stated[T]
+	for _, a := range got.attempts {
+		one := Stated[T]{Node: a.answer.by}
+		if err := decode(a.answer.body, &one.Answer); err != nil {
+			return all, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
+		}
+		all = append(all, one)
+	}
+	return all, got.err
+}
+
+// twoAnswers are those of different nodes. There are fewer after an error, or for a client with one URL.
+type twoAnswers struct {
+	attempts []*attempt
+	err      error
+}
+
+func (c *Client) readTwice(ctx context.Context, r request) twoAnswers {
+	return readonce.Do(ctx, c.keyOf("two", r), func() (twoAnswers, bool) {
+		attempts, err := c.readTwiceAnew(ctx, r)
+		return twoAnswers{attempts, err}, err == nil
+	})
+}
+
+// readTwiceAnew asks two nodes side by side, and a further one if that gives no second answer.
+func (c *Client) readTwiceAnew(ctx context.Context, r request) ([]*attempt, error) {
 	nodes := c.order()
 	early := make(chan *attempt, 1)
 	if len(nodes) > 1 {
@@ -65,7 +100,7 @@ func (c *Client) readTwice(ctx context.Context, r request) ([]*attempt, error) {
 	if second == nil || second.node == first.node || second.answer.by == first.answer.by {
 		r.except = []string{first.node.base, first.answer.by}
 		if second, err = c.read(ctx, r); err != nil {
-			return nil, err
+			return []*attempt{first}, err
 		}
 	}
 	return []*attempt{first, second}, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -38,6 +39,22 @@ func (c *Client) Try(ctx context.Context, commands []envelope.Envelope) ([]Tried
 	if c.config.Signer == nil {
 		return nil, ErrNotAdmin
 	}
+	type result struct {
+		tried []Tried
+		err   error
+	}
+	ids := request{path: api.TrialPath}
+	for _, e := range commands {
+		ids.body = append(ids.body, e.Identity().String()...)
+	}
+	got := readonce.Do(ctx, c.keyOf("two", ids), func() (result, bool) {
+		tried, err := c.tryAnew(ctx, commands)
+		return result{tried, err}, !errors.Is(err, ErrUnavailable) && ctx.Err() == nil
+	})
+	return slices.Clone(got.tried), got.err
+}
+
+func (c *Client) tryAnew(ctx context.Context, commands []envelope.Envelope) ([]Tried, error) {
 	var results []Tried
 	for len(results) < len(commands) {
 		part := firstTrial(commands[len(results):])

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -42,10 +43,26 @@ func (c *Client) Poll(ctx context.Context, done func() bool) error {
 // CatchUp makes the next requests begin with a node that has applied what the leader has. Call it before a read
 // that shows a node's own state, such as the asset. It needs a key, and gives up silently if there is no leader.
 func (c *Client) CatchUp(ctx context.Context) {
-	// With a leader only a minority is behind, and each of these nodes holds the read for Config.Patience.
-	ctx, cancel := transfer.WithTimeout(ctx, time.Duration(len(c.endpoints())/2+1)*c.config.Patience)
-	defer cancel()
-	_, _ = Read(ctx, c, api.GetMarkets, url.Values{"limit": {"1"}})
+	ctx = readonce.With(ctx, nil) // only a request chooses a node
+	// With a leader only a minority is behind, and each of these nodes holds the read until it is late.
+	within := func(roundTrip time.Duration) bool {
+		ctx, cancel := transfer.WithTimeout(ctx, time.Duration(len(c.endpoints())/2+1)*(c.config.Patience+3*roundTrip))
+		defer cancel()
+		_, _ = Read(ctx, c, api.GetMarkets, url.Values{"limit": {"1"}})
+		return ctx.Err() == nil
+	}
+	known := c.roundTripTime()
+	if !within(known) && c.roundTripTime() > known+c.config.Patience/10 { // the first connection has shown a distance
+		within(c.roundTripTime())
+	}
+}
+
+// roundTripTime returns the longest round trip that a connection has shown, or 0.
+func (c *Client) roundTripTime() (longest time.Duration) {
+	for _, e := range c.endpoints() {
+		longest = max(longest, e.pool.RoundTrip())
+	}
+	return longest
 }
 
 // AwaitFinal waits until a checkpoint that the committee cosigned covers the outcome of a

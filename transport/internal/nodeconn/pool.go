@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/tallyvault/tallyvault/internal/proxy"
 )
@@ -59,6 +60,16 @@ func NewPool(c Config) *Pool {
 		c.Route = proxy.To
 	}
 	return &Pool{config: c, capacity: sharedBy}
+}
+
+// RoundTrip returns the longest round trip that the opening of a connection in the pool has shown, or 0.
+func (p *Pool) RoundTrip() (longest time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.conns {
+		longest = max(longest, c.roundTrip)
+	}
+	return longest
 }
 
 // take returns a connection for one request, which must release it. It passes the meter of an opening to watch.
