@@ -117,11 +117,11 @@ func (r *reviewer) changedSince(ctx context.Context) (text string, err error) {
 			return text, err
 		}
 		later := slices.DeleteFunc(page.Receipts, func(l api.ListedReceipt) bool { return l.At < issued })
-		for _, l := range later {
-			b, err := readThresholdReceipt(ctx, r.Node, l)
-			if err != nil {
-				return text, err
-			}
+		receipts, err := r.readThresholdReceipts(ctx, later)
+		if err != nil {
+			return text, err
+		}
+		for _, b := range receipts {
 			if b.Command == name && r.replaces(b.Facts) {
 				text += fmt.Sprintf("  CAUTION: CHANGED SINCE this command was issued, by %s. This command may undo that.\n", byCommand(b))
 			}

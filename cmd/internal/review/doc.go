@@ -20,6 +20,7 @@
 // rows.go has one row for each command, and a test fails for a command without one. The other files, in reading order:
 //
 //	reviewer.go, findings.go   the steps, and their results
+//	ahead.go                   the reads of all steps, side by side
 //	trial.go                   the form and the trial
 //	mentions.go, names.go      the things that a command names
 //	changes.go, inforce.go     the values before and after

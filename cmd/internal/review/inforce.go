@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -40,6 +41,7 @@ func (r *reviewer) weights(ctx context.Context) (all []any, err error) {
 }
 
 func (r *reviewer) agreements(ctx context.Context) (all []any, err error) {
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = client.ReadAll(ctx, r.Node, api.GetAgreements, nil) })()
 	if _, err := r.readMarkets(ctx); err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -31,15 +32,16 @@ type MeterComparison struct {
 // CompareMeters reads the meters of some changes, and the markets.
 func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money, verbose bool, rows []fsm.MeterChange) (k MeterComparison, err error) {
 	k.money, k.verbose = money, verbose
-	markets, err := client.ReadAll(ctx, node, api.GetMarkets, nil)
-	if err != nil {
-		return k, err
-	}
-	k.Units, k.free, k.agreed = map[string]string{}, map[string]bool{}, AgreedMarkets(ctx, node)
+	ids := words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter })
+	var markets []api.Market
+	err = narrow.All(ctx,
+		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return client.ReadAll(ctx, node, api.GetMarkets, nil) }),
+		narrow.Into(&k.agreed, func(ctx context.Context) (AgreedSince, error) { return AgreedMarkets(ctx, node) }),
+		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return intake.Meters(ctx, node, ids) }))
+	k.Units, k.free = map[string]string{}, map[string]bool{}
 	for _, m := range markets {
 		k.Units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
 	}
-	k.meters, err = intake.Meters(ctx, node, words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter }))
 	return k, err
 }
 
@@ -47,16 +49,19 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 type AgreedSince map[[3]string]int64
 
 // AgreedMarkets reads the starts of all agreements.
-func AgreedMarkets(ctx context.Context, node *client.Client) AgreedSince {
+func AgreedMarkets(ctx context.Context, node *client.Client) (AgreedSince, error) {
 	agreed := AgreedSince{}
-	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
+	agreements, err := client.ReadAll(ctx, node, api.GetAgreements, nil)
+	if err != nil && !isRefusal(err) { // an older node has none
+		return nil, err
+	}
 	for _, a := range agreements {
 		for _, line := range a.Lines {
 			deal := [3]string{a.Payer, a.Provider, line.Market}
 			agreed[deal] = min(line.From, cmp.Or(agreed[deal], line.From))
 		}
 	}
-	return agreed
+	return agreed, nil
 }
 
 // Leaves reports whether a meter has an agreement, and has none with the next payer, provider and market.

@@ -10,10 +10,13 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -28,6 +31,12 @@ type placedRow struct {
 // guardPayouts checks the rows of all payouts together, since they share the money of their accounts.
 func (r *reviewer) guardPayouts(ctx context.Context) error {
 	var placed []placedRow
+	if !r.Author {
+		readEach(ctx, r.Commands, func(ctx context.Context, e envelope.Envelope) error {
+			_, _ = r.Node.Outcome(ctx, e.Identity())
+			return nil
+		})
+	}
 	for i, b := range bodies[fsm.Payout](r) {
 		if r.isLogged(ctx, i) { // The balances have its payments already.
 			continue
@@ -37,6 +46,7 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 		}
 	}
 	rows := words.Each(placed, func(p placedRow) fsm.PayoutRow { return p.PayoutRow })
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = r.checkClaims(ctx, rows) })()
 	books, err := payouts.ReadBooks(ctx, r.Node, r.money(), rows)
 	if err != nil {
 		return err
@@ -48,7 +58,13 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, found := range books.Check(rows) {
+	ofBooks := books.Check(rows)
+	held := slices.DeleteFunc(slices.Concat(ofBooks, ofClaims), func(f payouts.Finding) bool { return !f.Holds })
+	readEach(ctx, held, func(ctx context.Context, f payouts.Finding) error {
+		_, _, err := r.payoutUnder(ctx, rows[f.Row].Reference)
+		return err
+	})
+	for _, found := range ofBooks {
 		r.addPayoutFinding(ctx, found, placed, r.losesOnlyRow)
 	}
 	for _, found := range ofClaims {
@@ -87,25 +103,34 @@ func (r *reviewer) isLogged(ctx context.Context, command int) bool {
 
 // payoutCautions names the claims whose money a payout under another reference takes.
 func (r *reviewer) payoutCautions(ctx context.Context) error {
+	var providers []string
 	for _, one := range r.list {
 		for _, row := range spendingOf(one) {
 			provider, isProvider := strings.CutPrefix(row.Account, "provider/")
-			if !isProvider || !row.IsUnrequested() || payouts.IsClaim(row.Reference) {
-				continue
-			}
-			if name := PayableClaim(ctx, r.Node, provider); name != "" {
-				r.add(Caution, "this is paid from the balance of %s, which has the money of claim %s. What exceeds its other money is missing in that claim's "+
-					"results and proof. To pay the claim: tallyvault claim pay %s --post", provider, name, phrase.Quote(name))
+			if isProvider && row.IsUnrequested() && !payouts.IsClaim(row.Reference) {
+				providers = append(providers, provider)
 			}
 		}
 	}
-	return r.takenReferences(ctx)
+	names, unread := narrow.Each(ctx, providers, func(ctx context.Context, provider string) (string, error) {
+		return PayableClaim(ctx, r.Node, provider)
+	})
+	for i, name := range names {
+		if name != "" {
+			r.add(Caution, "this is paid from the balance of %s, which has the money of claim %s. What exceeds its other money is missing in that claim's "+
+				"results and proof. To pay the claim: tallyvault claim pay %s --post", providers[i], name, phrase.Quote(name))
+		}
+	}
+	return errors.Join(unread, r.takenReferences(ctx))
 }
 
 // PayableClaim returns the name of a provider's oldest claim that waits for its payment, or "". Other outflows reduce that one first.
-func PayableClaim(ctx context.Context, node *client.Client, provider string) string {
-	claims, _ := client.ReadAll(ctx, node, api.GetClaims, url.Values{"provider": {provider}}) // an older node has none
-	return oldestPayable(claims)
+func PayableClaim(ctx context.Context, node *client.Client, provider string) (string, error) {
+	claims, err := client.ReadAll(ctx, node, api.GetClaims, url.Values{"provider": {provider}})
+	if isRefusal(err) { // an older node has none
+		return "", nil
+	}
+	return oldestPayable(claims), err
 }
 
 func oldestPayable(claims []api.Claim) string {

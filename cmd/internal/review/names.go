@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -159,6 +160,7 @@ func (k *register) read(ctx context.Context, open []mention) error {
 		}
 		ids[m.kind] = append(ids[m.kind], m.id)
 	}
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = intake.Meters(ctx, k.Node, ids[kindMeter]) })()
 	if ids[kindPrincipal] != nil {
 		if err := k.readPrincipals(ctx); err != nil {
 			return err
@@ -174,7 +176,7 @@ func (k *register) read(ctx context.Context, open []mention) error {
 		}
 	}
 	for _, reference := range ids[kindReference] {
-		found, err := client.Read(ctx, k.Node, api.GetDeposits, url.Values{"reference": {reference}})
+		found, err := client.Read(ctx, k.Node, api.GetDeposits, url.Values{"reference": {reference}, "consistency": {"linearizable"}})
 		if err != nil {
 			return err
 		}

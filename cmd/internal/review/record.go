@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -26,8 +27,13 @@ func MayBeRecorded(e envelope.Envelope) bool {
 // FindRecord looks for the cluster's record that has the form of the only command, which is then needless. Without one,
 // or if no node answers, the report has no record, and [Check] decides.
 func FindRecord(ctx context.Context, q Request) (Report, error) {
-	r, err := newReviewer(ctx, q)
-	if err != nil || r.Node == nil || fsm.CheckForm(r.list[0].Body(), r.Words.Genesis) != nil {
+	r, err := newReviewer(q)
+	if err != nil || fsm.CheckForm(r.list[0].Body(), r.Words.Genesis) != nil {
+		return Report{}, err
+	}
+	ctx = readonce.Ensure(ctx)
+	defer r.readAhead(ctx, func(r *reviewer, ctx context.Context) { r.row.record(r, ctx) })()
+	if err := r.readAdmins(ctx); err != nil || r.Node == nil {
 		return Report{}, err
 	}
 	record := r.row.record(r, ctx)

@@ -13,6 +13,12 @@ import (
 
 // returnedTransfers compares each deposit that brings a transfer back with that transfer.
 func (r *reviewer) returnedTransfers(ctx context.Context) error {
+	readEach(ctx, bodies[fsm.Deposit](r), func(ctx context.Context, b *fsm.Deposit) (err error) {
+		if reference, returns := claim.TakenBack(b.Reference); returns {
+			_, _, err = r.payoutUnder(ctx, reference)
+		}
+		return err
+	})
 	for _, b := range bodies[fsm.Deposit](r) {
 		reference, returns := claim.TakenBack(b.Reference)
 		if !returns {

@@ -6,12 +6,12 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // The admins give their sheets again to add rows. An old sheet then builds commands that undo later changes, and nothing in
@@ -42,16 +42,12 @@ func (r *reviewer) readHistory(ctx context.Context, fact, value string) (h histo
 		if err != nil {
 			return nil, err
 		}
-		for _, listed := range page.Receipts {
-			one, err := client.Read(ctx, r.Node, api.GetReceipt.Of(listed.Leaf), nil)
-			if err != nil {
-				return nil, err
-			}
-			content, err := receipt.Parse(one.Body)
-			if err != nil {
-				return nil, err
-			}
-			if b, is := content.Body.(*fsm.ThresholdReceipt); is && b.Command == r.list[0].Name() {
+		receipts, err := r.readThresholdReceipts(ctx, page.Receipts)
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range receipts {
+			if b.Command == r.list[0].Name() {
 				h = append(h, b)
 			}
 		}
@@ -60,6 +56,20 @@ func (r *reviewer) readHistory(ctx context.Context, fact, value string) (h histo
 		}
 		query.Set("before", page.Next)
 	}
+}
+
+func (r *reviewer) readThresholdReceipts(ctx context.Context, list []api.ListedReceipt) ([]*fsm.ThresholdReceipt, error) {
+	return narrow.Each(ctx, list, func(ctx context.Context, listed api.ListedReceipt) (*fsm.ThresholdReceipt, error) {
+		return readThresholdReceipt(ctx, r.Node, listed)
+	})
+}
+
+// readHistories reads several histories side by side, so that historyOf finds them.
+func (r *reviewer) readHistories(ctx context.Context, fact string, values []string) {
+	readEach(ctx, values, func(ctx context.Context, value string) error {
+		_, err := r.readHistory(ctx, fact, value)
+		return err
+	})
 }
 
 // valuesOf returns the values of all facts with a name, in order of value.
@@ -102,14 +112,20 @@ func (r *reviewer) accountCautions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var known []*fsm.SetAccount
+	var accounts []string
 	for _, b := range bodies[fsm.SetAccount](r) {
 		at := slices.IndexFunc(ledger, func(a api.Account) bool {
 			return a.Account == "provider/"+b.Principal || a.Account == "payer/"+b.Principal
 		})
-		if at < 0 {
-			continue
+		if at >= 0 {
+			known = append(known, b)
+			accounts = append(accounts, ledger[at].Account)
 		}
-		h, err := r.historyOf(ctx, "account", ledger[at].Account)
+	}
+	r.readHistories(ctx, "account", accounts)
+	for i, b := range known {
+		h, err := r.historyOf(ctx, "account", accounts[i])
 		if err != nil {
 			return err
 		}
@@ -122,11 +138,12 @@ func (r *reviewer) accountCautions(ctx context.Context) error {
 
 // revertedAgreements warns of a ceiling, lines or a document that an amendment has replaced.
 func (r *reviewer) revertedAgreements(ctx context.Context) error {
-	for _, b := range bodies[fsm.SetAgreement](r) {
-		if b.Version <= 2 { // it has no amendment to undo
-			continue
-		}
-		name := b.Payer + "/" + b.Provider
+	// Up to version 2, an agreement has no amendment to undo.
+	amended := slices.DeleteFunc(bodies[fsm.SetAgreement](r), func(b *fsm.SetAgreement) bool { return b.Version <= 2 })
+	names := words.Each(amended, func(b *fsm.SetAgreement) string { return b.Payer + "/" + b.Provider })
+	r.readHistories(ctx, "agreement", names)
+	for i, b := range amended {
+		name := names[i]
 		h, err := r.historyOf(ctx, "agreement", name)
 		if err != nil {
 			return err

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -90,8 +92,8 @@ var (
 	errNoAnswer = errors.New("no node told what it has")
 )
 
-// newReviewer parses the commands, and reads the rules of the admins.
-func newReviewer(ctx context.Context, q Request) (*reviewer, error) {
+// newReviewer parses the commands.
+func newReviewer(q Request) (*reviewer, error) {
 	r := &reviewer{Request: q, unasked: errNotAsked}
 	for _, e := range q.Commands {
 		one, err := command.Parse(e)
@@ -105,18 +107,26 @@ func newReviewer(ctx context.Context, q Request) (*reviewer, error) {
 	}
 	r.row = rows[r.list[0].Type]
 	if r.Node != nil {
+		r.unasked = nil
+	}
+	return r, nil
+}
+
+// readAdmins reads the rules of the admins. Without an answer, the review goes on without a node.
+func (r *reviewer) readAdmins(ctx context.Context) error {
+	if r.Node != nil {
 		admins, err := ReadAdminRules(ctx, r.Node)
 		if err != nil && r.mustGuard() {
-			return nil, r.guardFailed(err)
+			return r.guardFailed(err)
 		}
-		r.admins, r.unasked = admins, nil
+		r.admins = admins
 		if err != nil {
 			r.Node, r.unasked = nil, errNoAnswer
 		}
 	}
 	r.Words.Threshold, r.Words.Waiting = r.admins.Threshold, r.admins.Waiting
 	r.last = r.Goal == ToSubmit || r.Goal == ToPost && r.hasEnoughSignatures()
-	return r, nil
+	return nil
 }
 
 func (r *reviewer) hasEnoughSignatures() bool {
@@ -133,8 +143,13 @@ func (r *reviewer) mustGuard() bool {
 // Check reviews commands before a signature. Its error is a [*Doomed] if nobody should sign them; the report then has
 // the other findings.
 func Check(ctx context.Context, q Request) (Report, error) {
-	r, err := newReviewer(ctx, q)
+	r, err := newReviewer(q)
 	if err != nil {
+		return Report{}, err
+	}
+	ctx = readonce.Ensure(ctx)
+	defer r.readAhead(ctx, r.stepsOfCheck()...)()
+	if err := r.readAdmins(ctx); err != nil {
 		return Report{}, err
 	}
 	predicts := r.Goal != ToRead && (!r.last || !r.OwnAnswer)
@@ -161,8 +176,13 @@ func Check(ctx context.Context, q Request) (Report, error) {
 
 // Guard reviews commands that are signed already. Only a guard stops them: the cluster's refusal costs nothing.
 func Guard(ctx context.Context, q Request) (Report, error) {
-	r, err := newReviewer(ctx, q)
+	r, err := newReviewer(q)
 	if err != nil {
+		return Report{}, err
+	}
+	ctx = readonce.Ensure(ctx)
+	defer r.readAhead(ctx, (*reviewer).try, (*reviewer).rehearseGuard)()
+	if err := r.readAdmins(ctx); err != nil {
 		return Report{}, err
 	}
 	r.try(ctx)
@@ -210,12 +230,18 @@ func (r *reviewer) compare(ctx context.Context) {
 	if r.row.cautions == nil {
 		return
 	}
+	before := len(r.findings)
 	err := r.unasked
 	if err == nil {
 		err = r.row.cautions(r, ctx)
 	}
-	if err != nil && r.row.unread != "" {
+	noted := slices.ContainsFunc(r.findings[before:], func(f Finding) bool { return f.Level == Note })
+	switch {
+	case err == nil:
+	case r.row.unread != "":
 		r.add(Note, "%s", r.row.unread)
+	case errors.Is(err, client.ErrUnavailable) && !noted:
+		r.add(Note, "NOT COMPARED in full with the state of the cluster: %s.", words.Reason(err))
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 type depositsInput struct {
 	ListInput
 	Reference string `query:"reference" minLength:"1" maxLength:"128" doc:"only the deposit with this whole reference, regardless of case and additional spaces"`
+	Amount    string `query:"amount" pattern:"^[0-9]{1,39}$" doc:"only deposits of so many minor units; a page can then be short or empty, and next continues it"`
 }
 
 // receiptRows is what reading a receipt from the journal costs, in examined rows.
@@ -41,6 +42,9 @@ func Deposits(s State, r rights.Reader, in *depositsInput) (out api.Deposits, er
 			return out, err
 		}
 		out.Deposits = append(out.Deposits, list...)
+	}
+	if in.Amount != "" {
+		out.Deposits = slices.DeleteFunc(out.Deposits, func(d api.Deposit) bool { return d.Amount != in.Amount })
 	}
 	out.Next = page.Next
 	return out, nil

@@ -2,6 +2,7 @@ package payouts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -9,9 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -28,6 +31,8 @@ type Books struct {
 	Suspended []string                         // accounts of providers
 	Taken     map[string][]api.ClaimWithdrawal // by id: the money of claims in open withdrawals; nodes of v1.1.1 state none
 	Paused    bool                             // all payments
+	// TakenUnknown means that no node has stated Taken in time.
+	TakenUnknown bool
 }
 
 // ReadBooks reads the books for a check of rows. Payouts of withdrawals need not be among the rows.
@@ -37,19 +42,35 @@ func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, row
 	if err := b.readWaiting(ctx, node); err != nil {
 		return b, fmt.Errorf("requesting the commands that wait for the admins' delay: %w", err)
 	}
-	if err := b.readAccounts(ctx, node); err != nil {
-		return b, fmt.Errorf("requesting the accounts: %w", err)
+	err := narrow.All(ctx,
+		requesting("the accounts", func(ctx context.Context) error { return b.readAccounts(ctx, node) }),
+		requesting("the accounts", func(ctx context.Context) error { return b.readSuspended(ctx, node) }),
+		requesting("the payouts", func(ctx context.Context) error { return b.readOpen(ctx, node) }),
+		requesting("the payouts", func(ctx context.Context) error { return b.readPaid(ctx, node, rows) }),
+		requesting("the pauses", func(ctx context.Context) error { return b.readPause(ctx, node) }))
+	if err == nil {
+		b.readTaken(ctx, node)
 	}
-	if err := b.readWithdrawals(ctx, node, rows); err != nil {
-		return b, fmt.Errorf("requesting the payouts: %w", err)
+	return b, err
+}
+
+// requesting adds its subject to the error of a read.
+func requesting(subject string, read func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := read(ctx); err != nil {
+			return fmt.Errorf("requesting %s: %w", subject, err)
+		}
+		return nil
 	}
+}
+
+func (b *Books) readPause(ctx context.Context, node *client.Client) error {
 	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
-	if err != nil && !client.IsCode(err, string(fsm.Unauthorized)) { // an owner lists her withdrawals without it
-		return b, fmt.Errorf("requesting the pauses: %w", err)
+	if client.IsCode(err, string(fsm.Unauthorized)) { // an owner lists her withdrawals without it
+		return nil
 	}
 	b.Paused = slices.Contains(summary.Paused, treasury.ScopeAll)
-	b.readTaken(ctx, node)
-	return b, nil
+	return err
 }
 
 // readTaken reads the claims whose money open withdrawals have taken. That is only a mark, so a failure stops nothing.
@@ -58,9 +79,10 @@ func (b *Books) readTaken(ctx context.Context, node *client.Client) {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(b.Open)), awaitsTransferToProvider) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, takenTimeout)
+	ctx, cancel := transfer.WithTimeout(ctx, takenTimeout)
 	defer cancel()
-	list, _ := client.Read(ctx, node, api.GetClaims, url.Values{"limit": {"1"}})
+	list, err := client.Read(ctx, node, api.GetClaims, url.Values{"limit": {"1"}})
+	b.TakenUnknown = errors.Is(err, client.ErrUnavailable)
 	for _, a := range list.Accounts {
 		for _, w := range a.Withdrawals {
 			b.Taken[w.Withdrawal] = append(b.Taken[w.Withdrawal], w)
@@ -109,6 +131,10 @@ func (b *Books) readAccounts(ctx context.Context, node *client.Client) error {
 		}
 		b.Accounts[a.Account] = a
 	}
+	return nil
+}
+
+func (b *Books) readSuspended(ctx context.Context, node *client.Client) error {
 	providers, err := client.ReadAll(ctx, node, api.GetProviders, nil)
 	for _, p := range providers {
 		if !p.Active {
@@ -118,7 +144,7 @@ func (b *Books) readAccounts(ctx context.Context, node *client.Client) error {
 	return err
 }
 
-func (b *Books) readWithdrawals(ctx context.Context, node *client.Client, rows []fsm.PayoutRow) error {
+func (b *Books) readOpen(ctx context.Context, node *client.Client) error {
 	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})
 	if err != nil {
 		return err
@@ -129,6 +155,10 @@ func (b *Books) readWithdrawals(ctx context.Context, node *client.Client, rows [
 		}
 		b.Open[w.ID] = w
 	}
+	return nil
+}
+
+func (b *Books) readPaid(ctx context.Context, node *client.Client, rows []fsm.PayoutRow) (err error) {
 	paid := url.Values{"state": {treasury.Paid.String()}}
 	if !slices.ContainsFunc(rows, fsm.PayoutRow.IsUnrequested) {
 		return nil

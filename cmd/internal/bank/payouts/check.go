@@ -158,7 +158,9 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 	if w.NewAddress {
 		found = append(found, Finding{Cause: transfer + ": " + NewMark(w), New: true})
 	}
-	if mark := b.ClaimMark(w); mark != "" {
+	if b.mayTakeClaims(w) {
+		found = append(found, Finding{Cause: transfer + ": " + claimsUnknown, Informs: true})
+	} else if mark := b.ClaimMark(w); mark != "" {
 		next := "The claim then shows that as set off, and not as paid. To pay the claim instead: tallyvault treasury recall " + phrase.Quote(w.ID) + " --post"
 		found = append(found, Finding{Cause: transfer + ": it " + mark, Next: next})
 	}
@@ -173,8 +175,17 @@ func Describe(w api.Withdrawal, money phrase.Money) string {
 	return fmt.Sprintf("%s from %s to %+q", money.Amount(w.Amount), w.Account, w.Payee)
 }
 
+const claimsUnknown = "NOT COMPARED with the claims whose money it may take, since no node has stated them"
+
+func (b Books) mayTakeClaims(w api.Withdrawal) bool {
+	return b.TakenUnknown && awaitsTransferToProvider(w)
+}
+
 // ClaimMark names the claims whose money a withdrawal takes, or returns "".
 func (b Books) ClaimMark(w api.Withdrawal) string {
+	if b.mayTakeClaims(w) {
+		return claimsUnknown
+	}
 	if len(b.Taken[w.ID]) == 0 {
 		return ""
 	}

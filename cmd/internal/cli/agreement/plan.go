@@ -18,7 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
-	"github.com/tallyvault/tallyvault/internal/transfer"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -37,6 +37,9 @@ var steps = [...]struct{ command, noun, file string }{
 	agreementStep: {"set_agreement", "agreement", "agreements"},
 	meterStep:     {"set_meters", "meter list", "meters"},
 }
+
+// plannedKinds are the commands of the steps.
+var plannedKinds = []fsm.Type{fsm.TypeRegisterPrincipal, fsm.TypeSetAccount, fsm.TypeSetAgreement, fsm.TypeSetMeters}
 
 // A plan collects the commands that rows need, and their problems.
 type plan struct {
@@ -65,20 +68,24 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := transfer.WithTimeout(c.Context, signing.Patience(c))
+		ctx, cancel := signing.Checking(c)
 		defer cancel()
 		node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !signing.ModeOf(c).Addressed()})
 		if err != nil {
 			return err
 		}
 		defer node.Close()
+		comparesPosted := signing.ModeOf(c).Post || signing.ModeOf(c).Check
+		if comparesPosted {
+			defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = node.InboxOf(ctx, plannedKinds...) })()
+		}
 		if err := p.read(ctx, node); err != nil {
 			if signing.ModeOf(c).Addressed() {
 				return fmt.Errorf("requesting the present state: %w", err)
 			}
 			shell.PrintMessage(c, "warning: the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.\n", words.Reason(err))
-		} else if mode := signing.ModeOf(c); mode.Post || mode.Check {
-			p.addPosted(signing.Posted(ctx, c, node, fsm.TypeRegisterPrincipal, fsm.TypeSetAccount, fsm.TypeSetAgreement, fsm.TypeSetMeters))
+		} else if comparesPosted {
+			p.addPosted(signing.Posted(ctx, c, node, plannedKinds...))
 		}
 		ctx, cancel = shell.TimeLimit(c.Context, c)
 		defer cancel()

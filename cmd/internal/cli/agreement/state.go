@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -50,18 +51,20 @@ func stateOf(g *genesis.Signed) state {
 
 // read adds the present state.
 func (s *state) read(ctx context.Context, node *client.Client) error {
-	keys, err := shell.FetchKeys(ctx, node, url.Values{"consistency": {"linearizable"}})
+	var (
+		keys       []api.Key
+		markets    []api.Market
+		accounts   []account
+		agreements []api.Agreement
+		rules      api.AdminRules
+	)
+	err := narrow.All(ctx,
+		narrow.Into(&keys, func(ctx context.Context) ([]api.Key, error) { return fetchAllKeys(ctx, node) }),
+		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return shell.FetchMarkets(ctx, node) }),
+		narrow.Into(&accounts, func(ctx context.Context) ([]account, error) { return fetchAccounts(ctx, nil, node) }),
+		narrow.Into(&agreements, func(ctx context.Context) ([]api.Agreement, error) { return fetchAgreements(ctx, node, nil) }),
+		narrow.Into(&rules, func(ctx context.Context) (api.AdminRules, error) { return review.ReadAdminRules(ctx, node) }))
 	if err != nil {
-		return err
-	}
-	if !slices.ContainsFunc(keys, func(k api.Key) bool { return k.Role == genesis.RoleAdmin }) {
-		return errors.New("only the key of an admin or an auditor can read all parties")
-	}
-	markets, noMarkets := shell.FetchMarkets(ctx, node)
-	accounts, noAccounts := fetchAccounts(ctx, nil, node)
-	agreements, noAgreements := fetchAgreements(ctx, node, nil)
-	rules, noRules := review.ReadAdminRules(ctx, node)
-	if err := cmp.Or(noMarkets, noAccounts, noAgreements, noRules); err != nil {
 		return err
 	}
 	s.delayed = rules.DelayEpochs > 0
@@ -84,6 +87,14 @@ func (s *state) read(ctx context.Context, node *client.Client) error {
 	}
 	s.node = node
 	return nil
+}
+
+func fetchAllKeys(ctx context.Context, node *client.Client) ([]api.Key, error) {
+	keys, err := shell.FetchKeys(ctx, node, url.Values{"consistency": {"linearizable"}})
+	if err == nil && !slices.ContainsFunc(keys, func(k api.Key) bool { return k.Role == genesis.RoleAdmin }) {
+		return nil, errors.New("only the key of an admin or an auditor can read all parties")
+	}
+	return keys, err
 }
 
 // addPosted notes the commands that wait for signatures.

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -163,6 +164,9 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	ctx, cancel := shell.TimeLimit(ctx, c)
 	defer cancel()
 	d := importPlan{imported: newImported(file, named)}
+	ids := words.Each(named, func(n NamedSeries) string { return n.ID })
+	ctx = readonce.Ensure(ctx)
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = intake.Meters(ctx, node, ids) })()
 	market, known, err := intake.Market(ctx, node, c.String("market"))
 	if err != nil {
 		return d, err
@@ -171,10 +175,6 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
 	}
 	d.market, d.asked = market, true
-	var ids []string
-	for _, n := range named {
-		ids = append(ids, n.ID)
-	}
 	if d.meters, err = intake.Meters(ctx, node, ids); err != nil {
 		return d, err
 	}

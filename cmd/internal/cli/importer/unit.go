@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -26,7 +25,7 @@ func AskOnce(c *cli.Context, read func(context.Context, *client.Client) error) e
 		return err
 	}
 	defer node.Close()
-	ctx, cancel := transfer.WithTimeout(c.Context, signing.Patience(c))
+	ctx, cancel := signing.Checking(c)
 	defer cancel()
 	return read(ctx, node)
 }

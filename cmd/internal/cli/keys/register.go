@@ -17,7 +17,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
-	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -104,7 +103,7 @@ func (r *registration) planFurtherKey(c *cli.Context) error {
 		return nil //nolint:nilerr // the review reports it
 	}
 	defer node.Close()
-	ctx, cancel := transfer.WithTimeout(c.Context, signing.Patience(c))
+	ctx, cancel := signing.Checking(c)
 	defer cancel()
 	if err := r.readTerms(ctx, c, node); keysign.Failed(err) || isRefusal(err) {
 		return err

@@ -2,6 +2,7 @@ package market
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -28,7 +30,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 	s.market = func(id string) (m api.Market, err error) {
 		m, asked := markets[id]
 		if !asked {
-			ctx, cancel := shell.TimeLimit(c.Context, c)
+			ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 			defer cancel()
 			m, _, err = intake.Market(ctx, node, id)
 		}
@@ -37,14 +39,21 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 		}
 		return m, err
 	}
-	s.meters, err = readMetersNamed(c, node, l.ids())
+	ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
+	defer cancel()
+	err = narrow.All(ctx,
+		narrow.Into(&s.meters, func(ctx context.Context) (map[string]api.Meter, error) { return intake.Meters(ctx, node, l.ids()) }),
+		func(ctx context.Context) error {
+			marketsAhead(node)(ctx)
+			return nil
+		})
 	s.calendar = l.calendar(words.Calendar{Zone: zone, Now: node.Now()})
 	return s, err
 }
 
 // readMetersNamed reads the meters that exist among some ids.
 func readMetersNamed(c *cli.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	ctx, cancel := shell.TimeLimit(c.Context, c)
+	ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 	defer cancel()
 	return intake.Meters(ctx, node, ids)
 }

@@ -125,7 +125,7 @@ func postedChanges(c *cli.Context, node *client.Client) map[string]fsm.MeterChan
 	if signing.ModeOf(c).Submit {
 		return nil
 	}
-	ctx, cancel := shell.TimeLimit(c.Context, c)
+	ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 	defer cancel()
 	rows := map[string]fsm.MeterChange{}
 	for _, parsed := range signing.Posted(ctx, c, node, fsm.TypeSetMeters) {

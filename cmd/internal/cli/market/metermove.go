@@ -134,7 +134,11 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 	if err != nil {
 		return fmt.Errorf("requesting the providers and payers: %w", err)
 	}
-	roles, agreed := map[string]string{}, review.AgreedMarkets(ctx, node)
+	agreed, err := review.AgreedMarkets(ctx, node)
+	if err != nil {
+		return fmt.Errorf("requesting the agreements: %w", err)
+	}
+	roles := map[string]string{}
 	for _, k := range keys {
 		roles[k.Principal] = k.Role
 	}

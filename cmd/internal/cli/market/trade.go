@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -94,7 +96,8 @@ func checkRegister(c *cli.Context) error {
 }
 
 func submitReading(c *cli.Context) error {
-	if _, err := shell.SigningKey(c); err != nil {
+	key, err := shell.SigningKey(c)
+	if err != nil {
 		return err
 	}
 	ctx, node, done, err := shell.Connect(c)
@@ -102,7 +105,9 @@ func submitReading(c *cli.Context) error {
 		return err
 	}
 	defer done()
-	b, err := buildReading(ctx, c, node)
+	planning := shell.ShareReads(ctx, c)
+	defer readonce.Ahead(planning, signing.NonceAhead(c, node, key.ID(), command.MeterLane(c.String("meter"))))()
+	b, err := buildReading(planning, c, node)
 	if err != nil {
 		return err
 	}
@@ -172,6 +177,7 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	if c.IsSet("register-units") {
 		return c.Uint64("register-units"), nil
 	}
+	defer readonce.Ahead(ctx, marketsAhead(node))()
 	meter, err := meterNamed(ctx, node, c.String("meter"))
 	if err != nil {
 		return 0, err
@@ -195,6 +201,11 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	return n, nil
 }
 
+// marketsAhead returns a step for [readonce.Ahead] that makes the reads of [intake.Market].
+func marketsAhead(node *client.Client) func(context.Context) {
+	return func(ctx context.Context) { _, _, _ = intake.Market(ctx, node, "") }
+}
+
 // warnOfHistory says how much a reading claims if the meter has an agreement, and stands at 0 or at the end of a month.
 // With a start of 0, the register of such a meter is the sum of its claims, and not the device's counter.
 func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m api.Meter, register uint64) {
@@ -206,7 +217,8 @@ func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m a
 	if !startsAtZero && mark.MeasuredAt != claim.MonthOf(mark.MeasuredAt).End() {
 		return
 	}
-	if _, err := client.Read(ctx, node, api.GetAgreement.Of(m.Payer, m.Provider), nil); err != nil {
+	_, err := client.Read(ctx, node, api.GetAgreement.Of(m.Payer, m.Provider), nil)
+	if err != nil && !errors.Is(err, client.ErrUnavailable) { // without an answer, it may have one
 		return
 	}
 	shell.PrintMessage(c, "warning: this claims %s since %s. If meter %s is claimed with Delivered, its register is not the device's counter, "+

@@ -15,11 +15,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// oldNodesTimeout limits the calls to the nodes of a lost committee. Most of them are expected to be silent.
+// oldNodesTimeout is the silence that ends the calls to the nodes of a lost committee. Most of them are expected to be silent.
 const oldNodesTimeout = 3 * time.Second
 
 func recoverRetireCommand() *cli.Command {
@@ -110,7 +111,7 @@ type oldMember struct{ name, leader string }
 
 // runningNodes returns the members that answer at their addresses.
 func runningNodes(ctx context.Context, view *fsm.View) []oldMember {
-	ctx, cancel := context.WithTimeout(ctx, oldNodesTimeout)
+	ctx, cancel := transfer.WithSilence(ctx, oldNodesTimeout)
 	defer cancel()
 	members := activeMembers(view)
 	found := make([]oldMember, len(members))

@@ -20,6 +20,7 @@ func Confirm(c *cli.Context, question string) error {
 	if c.Bool("yes") {
 		return nil
 	}
+	defer ForgetReads(c)
 	if d := dialogOf(c); d != nil {
 		if !d.Confirm(c.Context) {
 			return ErrDeclined

@@ -54,6 +54,10 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 	if err != nil {
 		return nil, Usage("%v", err)
 	}
+	if own := stateOf(c); c.Bool("post") && !own.connected { // the first reads go to one node, and the command to all
+		own.connected = true
+		api.Connect(c.Context)
+	}
 	if _, err := api.Token(); err != nil { // the time for a touch counts for no request
 		return nil, err
 	}

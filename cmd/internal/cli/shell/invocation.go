@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -28,6 +29,8 @@ type invocation struct {
 	sent    string // the advice for a failure, once a command of this run counts
 	// connections serve all clients of the command, and of the commands that it runs.
 	connections *client.Connections
+	reads       readonce.Memory // of the checks before the next question or command
+	connected   bool            // to all nodes
 	// scopes reads those of the first key with which the command has connected. It is nil before.
 	scopes func() ([]string, error)
 }
@@ -52,3 +55,11 @@ func stateOf(c *cli.Context) *invocation { return c.Context.Value(invocationKey{
 
 // Noted returns a set in which the steps of one command leave notes for later steps.
 func Noted(c *cli.Context) map[any]bool { return stateOf(c).noted }
+
+// ShareReads returns a context in which equal reads are made once, until [ForgetReads]. Nothing may poll in it.
+func ShareReads(ctx context.Context, c *cli.Context) context.Context {
+	return readonce.With(ctx, &stateOf(c).reads)
+}
+
+// ForgetReads makes later reads go to the nodes again. A question and a command that is sent both do so.
+func ForgetReads(c *cli.Context) { stateOf(c).reads.Forget() }

@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -154,7 +153,7 @@ func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
 		return d
 	}
 	defer node.Close()
-	ctx, cancel := transfer.WithTimeout(c.Context, TimeToCompare)
+	ctx, cancel := OfflineLimit(c)
 	defer cancel()
 	d.Money, _ = ClusterMoney(ctx, c, node)
 	return d
@@ -169,6 +168,3 @@ func DescriberFrom(ctx context.Context, c *cli.Context, node *client.Client) (wo
 	money, err := ClusterMoney(ctx, c, node)
 	return words.Describer{Genesis: g, Money: money, Now: time.Now(), Terminal: OnTerminal(c.App.Writer) && !c.Bool("json")}, err
 }
-
-// TimeToCompare bounds the request for the parameters in force, since a signer may be offline.
-const TimeToCompare = 5 * time.Second

@@ -71,7 +71,7 @@ func (p Printed) needsOtherKey(c *cli.Context) bool {
 	return err == nil && !slices.Contains(scopes, scopeOf(name))
 }
 
-// scopesWithin bounds how long advice waits for the scopes of a key.
+// scopesWithin is the silence after which advice goes without the scopes of a key.
 const scopesWithin = 2 * time.Second
 
 // lazyScopes returns a function that reads the scopes of a client's key at its first call. It shares that client's token.
@@ -85,7 +85,7 @@ func lazyScopes(ctx context.Context, of client.Config, key envelope.KeyID) func(
 			return nil, err
 		}
 		defer node.Close()
-		ctx, cancel := transfer.WithTimeout(ctx, scopesWithin)
+		ctx, cancel := transfer.WithSilence(ctx, scopesWithin)
 		defer cancel()
 		registered, err := KeyNamed(ctx, node, key.String())
 		return registered.Scopes, err

@@ -17,6 +17,15 @@ func TimeLimit(parent context.Context, c *cli.Context) (context.Context, context
 	return transfer.WithTimeout(parent, c.Duration("timeout"))
 }
 
+// offlineAfter is the silence after which a person who may be offline goes on without the nodes.
+const offlineAfter = 5 * time.Second
+
+// OfflineLimit returns the context for requests that a command can do without, by a client that does not retry. It
+// ends only when the nodes are silent, so a slow link loses no check.
+func OfflineLimit(c *cli.Context) (context.Context, context.CancelFunc) {
+	return transfer.WithSilence(c.Context, offlineAfter)
+}
+
 // indexingSaidEvery is the time between two messages about a node that makes its index.
 const indexingSaidEvery = 10 * time.Second
 

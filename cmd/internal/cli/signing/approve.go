@@ -119,6 +119,7 @@ func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.In
 		return err
 	}
 	defer done()
+	ctx = shell.ShareReads(ctx, c)
 	list, err := nodes.ListInbox(ctx)
 	if err != nil {
 		return err

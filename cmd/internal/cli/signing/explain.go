@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/keysign"
-	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -150,7 +149,7 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 			return review.Report{}, err
 		}
 	}
-	ctx, cancel := transfer.WithTimeout(j.c.Context, Patience(j.c))
+	ctx, cancel := Checking(j.c)
 	defer cancel()
 	return check(ctx, q)
 }

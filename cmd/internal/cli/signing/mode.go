@@ -1,7 +1,7 @@
 package signing
 
 import (
-	"time"
+	"context"
 
 	"github.com/urfave/cli/v2"
 
@@ -40,12 +40,14 @@ func (m Mode) ToFile() bool { return !m.Sends() && !m.Check }
 // --submit gets the cluster's refusal instead.
 func (m Mode) MayRepeat() bool { return m.Check || m.Sends() && !m.Submit }
 
-// Patience is the time for which a check may wait for the nodes. A signer who sends nothing may be offline.
-func Patience(c *cli.Context) time.Duration {
+// Checking returns the context for reads that precede a signature. They share their answers with the review. A signer
+// who sends nothing may be offline, so her client must not retry.
+func Checking(c *cli.Context) (context.Context, context.CancelFunc) {
 	if ModeOf(c).Sends() {
-		return c.Duration("timeout")
+		return shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 	}
-	return shell.TimeToCompare
+	ctx, cancel := shell.OfflineLimit(c)
+	return shell.ShareReads(ctx, c), cancel
 }
 
 // CheckSending checks the flags that send a command after signing. It runs before every command.

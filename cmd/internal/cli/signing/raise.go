@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -27,12 +28,42 @@ var errRaised = errors.New("the activation was signed")
 
 // checkAfterRules is the review's check for commands that may wait for a protocol version.
 func (j *job) checkAfterRules(ctx context.Context, q review.Request) (report review.Report, err error) {
-	if q.Node != nil && !j.reads {
-		if q.RulesInactive, err = j.checkRules(ctx, q.Node, q.Commands); err != nil {
-			return report, err
-		}
+	if q.Node == nil || j.reads {
+		return review.Check(ctx, q)
+	}
+	// Almost always the rules are active, so the review does not wait for that answer.
+	active := make(chan bool, 1)
+	go func() { active <- rulesAreActive(ctx, q.Node, q.Commands) }()
+	report, err = review.Check(ctx, q)
+	if <-active {
+		return report, err
+	}
+	shell.ForgetReads(j.c) // an activation may be due, and change the answers
+	if q.RulesInactive, err = j.checkRules(readonce.With(ctx, nil), q.Node, q.Commands); err != nil {
+		return review.Report{}, err
 	}
 	return review.Check(ctx, q)
+}
+
+// rulesAreActive reports whether commands certainly wait for no rules. A node may be behind, but rules never go back.
+func rulesAreActive(ctx context.Context, node *client.Client, list batch) bool {
+	needed := rulesOfAll(ctx, node, list)
+	if raisedBy(list[0]) > fsm.OldestRules().Number+1 {
+		return false
+	}
+	if needed == fsm.OldestRules().Number {
+		return true
+	}
+	s, err := node.Status(ctx)
+	return err != nil || s.Rules.Active >= needed && !activationDue(s) // without an answer, the cluster decides
+}
+
+func rulesOfAll(ctx context.Context, node *client.Client, list batch) uint32 {
+	needed := fsm.OldestRules().Number
+	for _, e := range list {
+		needed = max(needed, rulesNeeded(ctx, node, e))
+	}
+	return needed
 }
 
 // rulesNeeded returns the number of the first rules that can accept a command.
@@ -52,17 +83,10 @@ func rulesNeeded(ctx context.Context, node *client.Client, e envelope.Envelope) 
 // checkRules stops commands that need newer rules than the committee follows. If nobody signs now, it only warns
 // and reports that they are inactive. It waits for an activation that is due, which takes a tick.
 func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (inactive bool, err error) {
-	oldest := fsm.OldestRules().Number
-	needed := oldest
-	for _, e := range list {
-		needed = max(needed, rulesNeeded(ctx, node, e))
-	}
-	if needed == oldest && raisedBy(list[0]) <= oldest+1 {
-		return false, nil
-	}
+	needed := rulesOfAll(ctx, node, list)
 	node.CatchUp(ctx) // a status is one node's own
 	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return !activationDue(s) })
-	if err != nil || max(s.Rules.Active, oldest) >= needed {
+	if err != nil || max(s.Rules.Active, fsm.OldestRules().Number) >= needed {
 		return false, nil //nolint:nilerr // without an answer, the cluster decides
 	}
 	stop := fmt.Errorf("%s needs rules %d, and the committee follows rules %d", CommandName(list[0]), needed, s.Rules.Active)

@@ -75,6 +75,7 @@ func (j *job) sendSigned() (Results, error) {
 
 // sendAll posts or submits one signed command after the other. It stops at one whose end is not known.
 func (j *job) sendAll() (results Results, err error) {
+	defer shell.ForgetReads(j.c)
 	nodes, done, err := j.connect()
 	if err != nil {
 		return nil, err

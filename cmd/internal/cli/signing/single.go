@@ -150,6 +150,7 @@ func (r *sequenceRun) attempt() error {
 		return err
 	}
 	defer done()
+	defer shell.ForgetReads(r.c)
 	node = cmp.Or(r.Node, node)
 	if err := r.build(ctx, node); err != nil {
 		return err
@@ -181,8 +182,8 @@ func (r *sequenceRun) attempt() error {
 
 // build makes the commands that are left, with the next nonces of their signer.
 func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
-	lane, signer := cmp.Or(r.c.String("lane"), r.Lane, ownLane), envelope.KeyID(r.key.ID())
-	nonce, err := node.NextNonce(ctx, signer, lane)
+	lane, signer := laneOf(r.c, r.Lane), envelope.KeyID(r.key.ID())
+	nonce, err := node.NextNonce(shell.ShareReads(ctx, r.c), signer, lane)
 	if err != nil {
 		return fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
 	}
@@ -210,6 +211,15 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 		h.Nonce++
 	}
 	return nil
+}
+
+func laneOf(c *cli.Context, usual string) string { return cmp.Or(c.String("lane"), usual, ownLane) }
+
+// NonceAhead returns a step for [readonce.Ahead] that reads the first nonce of a [Sequence] with this lane.
+func NonceAhead(c *cli.Context, node *client.Client, key envelope.KeyID, lane string) func(context.Context) {
+	return func(ctx context.Context) {
+		_, _ = node.NextNonce(ctx, key, laneOf(c, lane)) // the sequence reports a failure
+	}
 }
 
 // ask shows the commands, and returns an error unless the person confirms them.

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -132,19 +133,23 @@ func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorde
 
 // write plans recorded transfers once more, since the books may have changed, and gives those that are ready to put.
 func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded, put func([]payouts.Transfer) error) error {
+	inOrder, err := narrow.Each(ctx, list, func(ctx context.Context, r payouts.Recorded) (string, error) {
+		if err := decimal.Check(r.Withdrawal.Amount); err != nil {
+			return "", err
+		}
+		if r.Claim.Provider != "" {
+			return "Claim " + r.Claim.String(), nil
+		}
+		return textForRecipient(ctx, w.c, w.node, r.Withdrawal)
+	})
+	if err != nil {
+		return err
+	}
 	var candidates []api.Withdrawal
 	texts := map[string]string{}
-	for _, r := range list {
-		err := decimal.Check(r.Withdrawal.Amount)
-		text := "Claim " + r.Claim.String()
-		if err == nil && r.Claim.Provider == "" {
-			text, err = textForRecipient(ctx, w.c, w.node, r.Withdrawal)
-		}
-		if err != nil {
-			return err
-		}
+	for i, r := range list {
 		r.Withdrawal.NewAddress = w.bank.Open[r.Withdrawal.ID].NewAddress
-		candidates, texts[r.Withdrawal.ID] = append(candidates, r.Withdrawal), text
+		candidates, texts[r.Withdrawal.ID] = append(candidates, r.Withdrawal), inOrder[i]
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)
 	for _, t := range apart {
@@ -211,20 +216,23 @@ func (w *writer) recorded(ctx context.Context, prefix string) ([]payouts.Recorde
 }
 
 func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.Payouts, err error) {
-	first, err := w.node.GetFrom(ctx, string(api.GetPayouts), query, &page)
-	if err != nil {
+	stated, err := client.ReadToCompare(ctx, w.node, api.GetPayouts, query)
+	if len(stated) == 0 {
 		return page, fmt.Errorf("requesting the recorded transfers: %w", err)
 	}
+	page, first := stated[0].Answer, stated[0].Node
 	if shell.TrustsOneNode(w.c) {
 		shell.PrintMessage(w.c, "Only %s has stated the bank accounts in this file, since --api names no other node.\n", first)
 		return page, nil
 	}
-	var again api.Payouts
-	second, err := w.node.GetFrom(ctx, string(api.GetPayouts), query, &again, first)
-	if err != nil {
+	if len(stated) == 1 {
+		if err == nil {
+			err = errors.New("there is no other node")
+		}
 		return page, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts: %w", err),
 			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
 	}
+	again, second := stated[1].Answer, stated[1].Node
 	if !slices.EqualFunc(page.Payouts, again.Payouts, sameTransfer) || page.Next != again.Next {
 		return page, shell.WithAdvice(fmt.Errorf("%w: %s and %s state different transfers; no file was written", client.ErrFalseAnswer, first, second),
 			"If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api.")

@@ -17,10 +17,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -30,25 +32,39 @@ import (
 
 // readLedger returns all bank transfers that the cluster knows. It takes a request for each thousand of them.
 func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l matching.Ledger, err error) {
-	if l.Money, err = shell.ClusterMoney(ctx, c, nodes); err != nil {
-		return l, err
-	}
 	// A command that is approved meanwhile must be in one of the lists, so the waiting ones come first.
-	waiting, err := waitingCommands(ctx, c, nodes)
+	var waiting []waitingCommand
+	err = narrow.All(ctx,
+		narrow.Into(&l.Money, func(ctx context.Context) (phrase.Money, error) { return shell.ClusterMoney(ctx, c, nodes) }),
+		narrow.Into(&waiting, func(ctx context.Context) ([]waitingCommand, error) { return waitingCommands(ctx, c, nodes) }))
 	if err != nil {
 		return l, err
 	}
-	if l.Records, err = readRecords(ctx, c, nodes, true); err != nil {
+	err = narrow.All(ctx,
+		narrow.Into(&l.Records, func(ctx context.Context) ([]*matching.Record, error) { return readRecords(ctx, c, nodes, nil) }),
+		func(ctx context.Context) error { return addOwners(ctx, nodes, &l) })
+	if err != nil {
 		return l, err
 	}
 	addWaiting(&l, waiting)
 	l.Now = nodes.Now()
-	return l, addOwners(ctx, nodes, &l)
+	return l, nil
 }
 
 // addOwners adds the facts that tell whose money a transfer without a record is: the accounts that a text can name, the
 // registered addresses, the claims, and the withdrawals that were open at a recovery.
 func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) error {
+	return narrow.All(ctx,
+		func(ctx context.Context) error { return addParties(ctx, node, l) },
+		func(ctx context.Context) error { return addAccounts(ctx, node, l) },
+		func(ctx context.Context) error { return addUnsent(ctx, node, l) },
+		func(ctx context.Context) (err error) {
+			l.Pairs, l.Files, err = readClaimFiles(ctx, node)
+			return err
+		})
+}
+
+func addParties(ctx context.Context, node *client.Client, l *matching.Ledger) error {
 	keys, err := shell.FetchKeys(ctx, node, url.Values{})
 	if err != nil {
 		return err
@@ -58,9 +74,10 @@ func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) err
 			l.Accounts = append(l.Accounts, k.Role+"/"+k.Principal)
 		}
 	}
-	if err := addAccounts(ctx, node, l); err != nil {
-		return err
-	}
+	return nil
+}
+
+func addUnsent(ctx context.Context, node *client.Client, l *matching.Ledger) error {
 	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Unknown.String()}})
 	if err != nil {
 		return err
@@ -74,8 +91,7 @@ func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) err
 			l.Unsent = append(l.Unsent, r)
 		}
 	}
-	l.Pairs, l.Files, err = readClaimFiles(ctx, node)
-	return err
+	return nil
 }
 
 // addAccounts adds the registered addresses, and the balances that can bear a fee.
@@ -170,12 +186,19 @@ func addWaiting(l *matching.Ledger, waiting []waitingCommand) {
 	}
 }
 
-// readRecords returns the deposits, and the payouts if they are wanted, also from before a migration.
-func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withPayouts bool) (list []*matching.Record, err error) {
-	deposits, err := client.ReadAll(ctx, node, api.GetDeposits, nil)
+// readRecords returns the deposits and the payouts, also from before a migration. With an amount, it may leave out all
+// but the deposits of that amount.
+func readRecords(ctx context.Context, c *cli.Context, node *client.Client, amount *fsm.Amount) (list []*matching.Record, err error) {
+	var deposits []api.Deposit
 	var paid []api.Payout
-	if err == nil && withPayouts {
-		paid, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
+	if amount != nil {
+		deposits, err = narrow.List(ctx, node, api.GetDeposits, nil, url.Values{"amount": {amount.String()}})
+	} else {
+		err = narrow.All(ctx,
+			narrow.Into(&deposits, func(ctx context.Context) ([]api.Deposit, error) {
+				return client.ReadAll(ctx, node, api.GetDeposits, nil)
+			}),
+			narrow.Into(&paid, func(ctx context.Context) ([]api.Payout, error) { return client.ReadAll(ctx, node, api.GetPayouts, nil) }))
 	}
 	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
 		books, err := readBooks(ctx, c, node, accounting.Period{}, false)

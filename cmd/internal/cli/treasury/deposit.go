@@ -101,7 +101,7 @@ func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amo
 		return err
 	}
 	defer done()
-	list, err := readRecords(ctx, c, node, false)
+	list, err := readRecords(ctx, c, node, &amount)
 	if err != nil { // the command must be saved and sent in any case
 		cause, _ := words.Cause(err)
 		shell.PrintMessage(c, "Not compared with earlier deposits: %s.\n\n", cause)

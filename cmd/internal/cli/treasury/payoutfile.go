@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -154,14 +155,19 @@ func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
 func (p *pendingPayouts) addTexts(ctx context.Context, c *cli.Context, node *client.Client) error {
 	ready := p.Ready
 	p.Ready = nil
-	for _, t := range ready {
+	described, err := narrow.Each(ctx, ready, func(ctx context.Context, t payouts.Transfer) (payouts.Transfer, error) {
 		var err error
 		if t.Text, err = textForRecipient(ctx, c, node, t.Withdrawal); err != nil {
 			t.Problem = err.Error()
+		}
+		return t, nil
+	})
+	for _, t := range described {
+		if t.Problem != "" {
 			p.Apart = append(p.Apart, t)
 			continue
 		}
 		p.Ready = append(p.Ready, t)
 	}
-	return nil
+	return err
 }

@@ -15,8 +15,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/statement"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -101,9 +103,6 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 	if err != nil {
 		return d, err
 	}
-	if d.Money, err = shell.ClusterMoney(ctx, c, node); err != nil {
-		return d, err
-	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return d, err
@@ -111,35 +110,52 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 	if g != nil {
 		d.Cluster, d.Node = g.Name, node.Members()[0].URL
 	}
-	if d.Statement, err = fetchMovements(ctx, node, name, periodQuery(period)); err != nil {
+	err = narrow.All(ctx,
+		narrow.Into(&d.Money, func(ctx context.Context) (phrase.Money, error) { return shell.ClusterMoney(ctx, c, node) }),
+		narrow.Into(&d.Statement, func(ctx context.Context) (api.Statement, error) {
+			return fetchMovements(ctx, node, name, periodQuery(period))
+		}))
+	if err != nil {
 		return d, err
 	}
 	if err := period.CheckBegun(time.UnixMilli(d.Now).UTC()); err != nil {
 		return d, err
 	}
-	if d.Meters, err = fetchMeterSums(ctx, node, name, d.Statement); err != nil {
-		return d, err
+	reads := []func(context.Context) error{
+		narrow.Into(&d.Meters, func(ctx context.Context) ([]api.StatementMeter, error) {
+			return fetchMeterSums(ctx, node, name, d.Statement)
+		}),
+		func(ctx context.Context) error { return fetchNow(ctx, node, &d) },
+		func(ctx context.Context) error { return fetchOfRules2(ctx, node, periodQuery(period), &d) },
 	}
 	if c.Bool("readings") {
-		if err := fetchClosedReadings(ctx, node, name, periodQuery(period), &d); err != nil {
-			return d, err
-		}
+		reads = append(reads, func(ctx context.Context) error { return fetchClosedReadings(ctx, node, name, periodQuery(period), &d) })
 	}
-	return d, cmp.Or(fetchNow(ctx, node, &d), fetchNotices(ctx, node, periodQuery(period), &d))
+	if err := narrow.All(ctx, reads...); err != nil {
+		return d, err
+	}
+	if d.Provider == nil || len(d.Agreements) == 0 {
+		return d, nil
+	}
+	payable, err := review.PayableClaim(ctx, node, d.Account)
+	d.ByClaims = payable != ""
+	return d, err
 }
 
-// fetchNotices adds the agreements as they are now, and the notices of the period. Rules 1 have neither.
-func fetchNotices(ctx context.Context, node *client.Client, query url.Values, d *statement.Data) error {
+// fetchOfRules2 adds the agreements as they are now, and the notices of the period. Rules 1 have neither.
+func fetchOfRules2(ctx context.Context, node *client.Client, query url.Values, d *statement.Data) error {
 	status, err := node.Status(ctx)
 	if err != nil || status.Rules.Active < 2 {
 		return err
 	}
-	if d.Agreements, err = client.ReadAll(ctx, node, api.GetAgreements, url.Values{d.Role: {d.Account}}); err != nil {
-		return err
-	}
-	if d.Provider != nil && len(d.Agreements) > 0 {
-		d.ByClaims = review.PayableClaim(ctx, node, d.Account) != ""
-	}
+	return narrow.All(ctx,
+		narrow.Into(&d.Agreements, func(ctx context.Context) ([]api.Agreement, error) {
+			return client.ReadAll(ctx, node, api.GetAgreements, url.Values{d.Role: {d.Account}})
+		}),
+		func(ctx context.Context) error { return fetchNotices(ctx, node, query, d) })
+}
+
+func fetchNotices(ctx context.Context, node *client.Client, query url.Values, d *statement.Data) error {
 	query.Set("list", "notices")
 	for query.Set("limit", "1000"); ; {
 		page, err := client.Read(ctx, node, api.GetStatement.Of(d.Account), query)
@@ -222,17 +238,25 @@ func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error
 	if !d.Current() {
 		return nil
 	}
+	var waiting, owed []api.Withdrawal
+	err := narrow.All(ctx,
+		narrow.Into(&waiting, func(ctx context.Context) ([]api.Withdrawal, error) {
+			return client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
+		}),
+		narrow.Into(&owed, func(ctx context.Context) ([]api.Withdrawal, error) {
+			return fetchNewer(ctx, node, api.GetOwedPayouts, nil)
+		}),
+		func(ctx context.Context) error { return fetchPosition(ctx, node, d) })
 	account := d.Role + "/" + d.Account
-	waiting, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
-	owed, err2 := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
-	if err := cmp.Or(err, err2); err != nil {
-		return err
-	}
 	ofOthers := func(w api.Withdrawal) bool { return w.Account != account } // admins read those of all
 	d.Waiting = slices.DeleteFunc(waiting, ofOthers)
 	d.Owed = slices.DeleteFunc(owed, func(w api.Withdrawal) bool {
 		return ofOthers(w) && (w.Correction == nil || w.Correction.Payer != d.Account)
 	})
+	return err
+}
+
+func fetchPosition(ctx context.Context, node *client.Client, d *statement.Data) error {
 	if d.Role == genesis.RolePayer {
 		position, err := client.Read(ctx, node, api.GetPayerPosition.Of(d.Account), nil)
 		d.Payer = &position

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -72,7 +73,9 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	if a.Account == "" {
 		return address, nil
 	}
-	if name := review.PayableClaim(ctx, node, owner.Principal); name != "" {
+	if name, err := review.PayableClaim(ctx, node, owner.Principal); err != nil {
+		shell.PrintMessage(c, "NOT COMPARED with the claims that wait for their payment: %s.\n", words.Reason(err))
+	} else if name != "" {
 		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", name)
 	}
 	if !signing.ModeOf(c).Check { // the cluster answers at once

@@ -47,29 +47,33 @@ func Meters(ctx context.Context, node *client.Client, ids []string) (map[string]
 // meterRows reads rows of meters from two nodes if two can be reached, and compares the
 // decimals. A node that states false ones would make a provider sign ten times the energy.
 func meterRows(ctx context.Context, node *client.Client, query url.Values) (api.Meters, error) {
-	var rows, others api.Meters
-	first, err := node.GetFrom(ctx, string(api.GetMeters), query, &rows)
+	stated, err := readToCompare(ctx, node, api.GetMeters, query)
 	if err != nil {
-		return rows, err
+		return api.Meters{}, err
 	}
-	second, err := node.GetFrom(ctx, string(api.GetMeters), query, &others, first)
-	if narrow.IsRefusedFilter(err) { // without the filter, that node can compare them
-		return rows, err
-	}
-	if err != nil {
-		return rows, nil //nolint:nilerr // no second node answers
-	}
+	first, second := stated[0], stated[len(stated)-1]
+	rows := first.Answer
 	decimals := map[string]uint8{}
-	for _, m := range others.Meters {
+	for _, m := range second.Answer.Meters {
 		decimals[m.Meter] = m.Decimals
 	}
 	for _, m := range rows.Meters {
 		if other, ok := decimals[m.Meter]; ok && other != m.Decimals {
 			return rows, fmt.Errorf("%w: the register of meter %s has %d decimals according to %s, and %d according to %s; nothing was signed. Compare with the registration of the meter, and leave out the wrong node with --api",
-				client.ErrFalseAnswer, m.Meter, m.Decimals, first, other, second)
+				client.ErrFalseAnswer, m.Meter, m.Decimals, first.Node, other, second.Node)
 		}
 	}
 	return rows, nil
+}
+
+// readToCompare returns the answers of two nodes, or one if no other node answers. The end of the time is no reason to go
+// on with one, and neither is a filter that the other node does not know.
+func readToCompare[T any](ctx context.Context, node *client.Client, route api.Route[T], query url.Values) ([]client.Stated[T], error) {
+	stated, err := client.ReadToCompare(ctx, node, route, query)
+	if len(stated) > 0 && ctx.Err() == nil && !narrow.IsRefusedFilter(err) {
+		return stated, nil
+	}
+	return stated, err
 }
 
 // fewMeters is the number of meters that are read one by one, which all nodes can do in one round trip.

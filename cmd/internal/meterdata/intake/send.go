@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -155,7 +156,7 @@ func (s *sender) nextRequest() []part {
 // request signs and sends the parts together, and records the answer. A reading remains in the
 // backlog until its outcome is known.
 func (s *sender) request(ctx context.Context, parts []part) error {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	if err := s.needNonce(ctx); err != nil {
 		return err
@@ -280,7 +281,7 @@ func (s *sender) awaitRoom(ctx context.Context) error {
 // refreshMeters reads how many readings each meter has open, and notices when they close
 // but the base does not change.
 func (s *sender) refreshMeters(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	var ids []string
 	for _, l := range s.unfinished() {

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -169,7 +170,7 @@ func (s *survey) attest(ctx context.Context, by *signer, market genesis.Market, 
 // unvoted returns the open baselines on which an oracle has not voted.
 func (s *survey) unvoted(ctx context.Context, by *signer, market string, due map[string]Meter) (readings []api.Reading, err error) {
 	for after := uint64(0); ; {
-		limited, cancel := context.WithTimeout(ctx, by.node.timeout)
+		limited, cancel := transfer.WithTimeout(ctx, by.node.timeout)
 		page, err := by.node.OpenReadings(limited, market, after, nil)
 		cancel()
 		if err != nil || len(page.Readings.Readings) == 0 {
@@ -187,7 +188,7 @@ func (s *survey) unvoted(ctx context.Context, by *signer, market string, due map
 
 // send submits a command with the next nonce of a lane.
 func (s *signer) send(ctx context.Context, lane string, build func(nonce uint64) (envelope.Envelope, error)) (client.Outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.node.timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, s.node.timeout)
 	defer cancel()
 	nonce, err := s.node.NextNonce(ctx, s.KeyID(), lane)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -41,7 +42,7 @@ func addressesOf(g *genesis.Signed) []string {
 
 // get reads one document.
 func get[T any](ctx context.Context, r reader, route api.Route[T], query url.Values) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	answer, err := client.Read(ctx, r.Client, route, query)
 	if err != nil {

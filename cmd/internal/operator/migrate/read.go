@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -109,7 +110,7 @@ func request(ctx context.Context, node reader) (a answers, err error) {
 
 // awaitFinal waits until a checkpoint covers all that the cluster has decided.
 func awaitFinal(ctx context.Context, node reader) error {
-	ctx, cancel := context.WithTimeout(ctx, node.timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, node.timeout)
 	defer cancel()
 	for {
 		if facts, err := get(ctx, node, api.Route[api.Facts](api.GetTreasuryBalance), nil); err != nil || facts.Final {

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -267,7 +268,7 @@ func (r *Run) signDecisions(ctx context.Context, s *survey) (progress bool, err 
 
 // notePosted notes the commands that these admins have signed before, and that wait for others.
 func (r *Run) notePosted(ctx context.Context, node reader, admins []string) error {
-	ctx, cancel := context.WithTimeout(ctx, node.timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, node.timeout)
 	defer cancel()
 	inbox, err := node.Inbox(ctx)
 	for _, p := range inbox.Commands {
@@ -290,7 +291,7 @@ func (r *Run) post(ctx context.Context, node reader, e envelope.Envelope, admins
 	if e, err = command.SignWith(e, admins...); err != nil {
 		return false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, node.timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, node.timeout)
 	defer cancel()
 	posted, err := node.Post(ctx, e)
 	err = cmp.Or(err, posted.Err)

@@ -13,11 +13,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// probeTime bounds the wait for an old node that may still run.
+// probeTime is the silence after which the old nodes count as stopped.
 const probeTime = 3 * time.Second
 
 // CheckSilent checks that no old node answers at its address. Otherwise the same money could be spent in both
@@ -38,7 +39,7 @@ func (d *Dir) CheckSilent(ctx context.Context) error {
 		return err
 	}
 	defer node.Close()
-	limited, cancel := context.WithTimeout(ctx, probeTime)
+	limited, cancel := transfer.WithSilence(ctx, probeTime)
 	defer cancel()
 	if name, err := node.GetFrom(limited, "/v1/nodes", nil, new(api.Nodes)); err == nil {
 		return fmt.Errorf("the old cluster still runs: %s answers. Stop all old nodes for good; if they have decided anything since, run tallyvault migrate read again first", name)
