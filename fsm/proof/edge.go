@@ -107,6 +107,28 @@ func RootOf(hashes []tlog.Hash) tlog.Hash {
 // RootAround returns the root of a tree from some of its leaves, whose indexes ascend and lie below its size. leaf returns
 // the hash of the i-th of them. other returns the hash of each largest subtree without any, from left to right.
 func RootAround(size uint64, indexes []uint64, leaf func(i int) tlog.Hash, other func(from, to uint64) tlog.Hash) tlog.Hash {
+	return foldAround(size, indexes, leaf, other, func(_, _, _ int, _, _ tlog.Hash) {})
+}
+
+// PathsAround returns the path from each of some leaves to the root of [RootAround], which takes the same arguments.
+func PathsAround(size uint64, indexes []uint64, leaf func(i int) tlog.Hash, other func(from, to uint64) tlog.Hash) []tlog.RecordProof {
+	paths := make([]tlog.RecordProof, len(indexes))
+	foldAround(size, indexes, leaf, other, func(first, middle, end int, left, right tlog.Hash) {
+		for i := first; i < middle; i++ {
+			paths[i] = append(paths[i], right)
+		}
+		for i := middle; i < end; i++ {
+			paths[i] = append(paths[i], left)
+		}
+	})
+	return paths
+}
+
+// foldAround is [RootAround]. It calls join for each node above a leaf, from the bottom up. The leaves [first, middle) lie
+// below the left child, and [middle, end) below the right one.
+func foldAround(size uint64, indexes []uint64, leaf func(i int) tlog.Hash, other func(from, to uint64) tlog.Hash,
+	join func(first, middle, end int, left, right tlog.Hash),
+) tlog.Hash {
 	next := 0
 	var subtree func(from, to uint64) tlog.Hash
 	subtree = func(from, to uint64) tlog.Hash {
@@ -118,8 +140,12 @@ func RootAround(size uint64, indexes []uint64, leaf func(i int) tlog.Hash, other
 			return leaf(next - 1)
 		}
 		middle := from + 1<<(bits.Len64(to-from-1)-1)
+		first := next
 		left := subtree(from, middle)
-		return tlog.NodeHash(left, subtree(middle, to))
+		firstRight := next
+		right := subtree(middle, to)
+		join(first, firstRight, next, left, right)
+		return tlog.NodeHash(left, right)
 	}
 	return subtree(0, size)
 }

@@ -210,6 +210,12 @@ func TestRootAround(t *testing.T) {
 			if root != RootOf(leaves) {
 				t.Fatalf("leaves %b of %d give another root", chosen, size)
 			}
+			leaf := func(i int) tlog.Hash { return leaves[indexes[i]] }
+			for i, path := range PathsAround(uint64(size), indexes, leaf, func(from, to uint64) tlog.Hash { return RootOf(leaves[from:to]) }) {
+				if err := tlog.CheckRecord(path, int64(size), root, int64(indexes[i]), leaf(i)); err != nil {
+					t.Fatalf("leaves %b of %d: the path of leaf %d: %v", chosen, size, indexes[i], err)
+				}
+			}
 		}
 	}
 }
