@@ -139,20 +139,22 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 	requests := map[string][]string{
 		"outcome": both("/v1/commands/%s", commands["sunny"], commands["windy"]),
 		"pending": {"/v1/pending"}, "markets": {"/v1/markets"}, "market-days": {"/v1/markets/energy/days"}, "provider-service": {"/v1/provider-service", "/v1/provider-service?limit=1"}, "governor": {"/v1/governor", "/v1/governor?market=energy&limit=5"}, "energy-summary": {"/v1/energy/summary"}, "market-history": {"/v1/markets/energy/history"}, "providers": {"/v1/providers", "/v1/providers?limit=1"},
-		"meters":   append(both("/v1/meters?meter=%s", meterA, meterB), "/v1/meters", "/v1/meters?limit=1", "/v1/meters?market=energy", "/v1/meters?details=true", "/v1/meters?payer=city&idle=true&details=true&limit=1", "/v1/meters?payer=town"),
+		"meters":   append(both("/v1/meters?meter=%s", meterA, meterB), "/v1/meters", "/v1/meters?limit=1", "/v1/meters?market=energy", "/v1/meters?details=true", "/v1/meters?payer=city&idle=true&details=true&limit=1", "/v1/meters?payer=town", "/v1/meters?meters="+meterA+","+meterB),
 		"names":    both("/v1/names?text=%.3s", "sunny", "windy"),
-		"readings": append(both("/v1/readings?market=energy&meter=%s", meterA, meterB), "/v1/readings?market=energy"),
+		"readings": append(both("/v1/readings?market=energy&meter=%s", meterA, meterB), "/v1/readings?market=energy", "/v1/readings?market=energy&meters="+meterA+","+meterB),
 		"reading":  numbers("/v1/readings"), "feed": {"/v1/feed?market=energy&signed=true"},
 		"opening": {"/v1/treasury/opening?day=2100-01-01", "/v1/treasury/opening?day=2100-01-01&limit=1"}, "payment-receipts": {"/v1/treasury/receipts", "/v1/treasury/receipts?limit=1"},
 		"rejected-readings": append(both("/v1/readings/rejected?meter=%s", meterA, meterB), "/v1/readings/rejected"),
 		"meter-readings":    append(both("/v1/meters/%s/readings", meterA, meterB), "/v1/meters/"+meterB+"/readings?limit=1"), "meter-days": both("/v1/meters/%s/days", meterA, meterB),
 		"settlements": {"/v1/settlements?market=energy", "/v1/settlements?market=energy&limit=1"}, "settlement": numbers("/v1/settlements"),
-		"disputes": {"/v1/disputes?market=energy", "/v1/disputes?market=energy&limit=1", "/v1/disputes?market=energy&ended=true"}, "dispute": {"/v1/disputes/energy/1", "/v1/disputes/energy/2"},
+		"disputes": {"/v1/disputes?market=energy", "/v1/disputes?market=energy&limit=1", "/v1/disputes?market=energy&ended=true", "/v1/disputes?market=energy&notes=true"}, "dispute": {"/v1/disputes/energy/1", "/v1/disputes/energy/2"},
 		"settled-readings": {"/v1/settlements/energy/1/readings", "/v1/settlements/energy/2/readings", "/v1/settlements/energy/3/readings"},
 		"accounts":         {"/v1/accounts", "/v1/accounts?limit=1"}, "provider-position": both("/v1/providers/%s/position", "sunny", "windy"),
 		"agreements": {"/v1/agreements", "/v1/agreements?limit=1", "/v1/agreements?payer=town"}, "agreement": both("/v1/agreements/%s", "city/sunny", "town/windy"),
 		"claims": {"/v1/claims", "/v1/claims?limit=1", "/v1/claims?provider=windy"}, "claim": s.claims(""), "claim-rows": s.claims("/rows"), "claim-evidence": s.claims("/evidence"),
 		"settled-evidence": {"/v1/markets/energy/evidence?settlements=1", "/v1/markets/energy/evidence?settlements=1,2,3"},
+		"settled-together": {"/v1/markets/energy/settled?settlements=1,2", "/v1/markets/energy/settled?settlements=2,1"},
+		"proofs":           nil, // leavesByRole
 		"admin-rules":      {"/v1/admin-rules"}, "owed-payouts": {"/v1/treasury/owed", "/v1/treasury/owed?limit=1"},
 		"payers":           {"/v1/payers", "/v1/payers?limit=1", "/v1/payers?soonest=true"},
 		"payer-position":   both("/v1/payers/%s/position", "city", "town"),
@@ -307,6 +309,14 @@ func (s *story) leavesByRole(t *testing.T) {
 				t.Fatal(err)
 			}
 			response, _ := s.as(t, who, path)
+			if text[0] == fsm.LeafReceipt {
+				batchPath := fmt.Sprintf("/v1/proofs?leaves=%d,%d", leaf, leaf+1)
+				batch, body := s.as(t, who, batchPath)
+				checkAnswer(t, who, batchPath, body)
+				if batch.StatusCode != response.StatusCode {
+					t.Errorf("%s as %q: %d, and for the single leaf %d", batchPath, who, batch.StatusCode, response.StatusCode)
+				}
+			}
 			switch {
 			case response.StatusCode == 200:
 				found++

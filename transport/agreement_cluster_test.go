@@ -85,7 +85,10 @@ func (s *story) rules2(t *testing.T) {
 	expectText(t, "claimed", own.Results[0].Claimed.Units, "0.2")
 	s.get(t, s.claims("/rows")[0], nil, new(api.ClaimRows))
 	s.get(t, s.claims("/evidence")[0], nil, new(api.ClaimEvidence))
-	s.get(t, "/v1/markets/energy/evidence", url.Values{"settlements": {"1,2"}}, new(api.SettledEvidence))
+	var evidence api.SettledEvidence
+	s.get(t, "/v1/markets/energy/evidence", url.Values{"settlements": {"1,2"}}, &evidence)
+	s.get(t, "/v1/proofs", url.Values{"leaves": {fmt.Sprint(uint64(evidence.Bundle.Leaves[0].Leaf))}}, new(api.Bundle))
+	s.get(t, "/v1/markets/energy/settled", url.Values{"settlements": {"1,2"}}, new(api.SettledTogether))
 	s.get(t, "/v1/admin-rules", nil, new(api.AdminRules))
 	s.get(t, "/v1/treasury/owed", nil, new(api.Withdrawals))
 	s.pagesOfTheBooks(t)

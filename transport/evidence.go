@@ -5,10 +5,12 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -52,6 +54,7 @@ func (srv *Server) evidenceRoutes() {
 		Parameters:  []*huma.Param{leaf, wait}, Responses: srv.responses(http.StatusOK, "the proof", text(plainText)),
 	})
 	srv.api.OpenAPI().AddOperation(&proof)
+	srv.proofsRoute()
 	srv.raw(huma.Operation{
 		OperationID: "checkpoint", Method: http.MethodGet, Path: "/checkpoint", Tags: []string{"evidence"},
 		Summary:     "The newest checkpoint with all required cosignatures (C2SP signed note)",
@@ -97,13 +100,7 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 		return query.Malformed("leaf", errors.New("it must be the decimal number of a leaf"))
 	}
 	wait := srv.longPoll(params["wait"] == "final")
-	// An outcome can name a leaf before this node has applied its entry.
-	if leaf >= srv.config.Node.View().TreeSize() && wait.active(r.Context()) {
-		if _, err := srv.state(r.Context(), query.Freshness{Consistency: "default"}); err != nil {
-			return err
-		}
-	}
-	text, err := reader.Leaf(srv.config.Node, leaf)
+	text, err := srv.awaitLeaf(r.Context(), reader, leaf, wait)
 	if err != nil {
 		return err
 	}
@@ -128,6 +125,105 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 	}
 	w.Header().Set("Tallyvault-Index", query.Decimal(s.Number()))
 	return writeJSON(w, out)
+}
+
+// awaitLeaf returns a leaf that the reader may read. An outcome can name one before this node has applied its entry.
+func (srv *Server) awaitLeaf(ctx context.Context, reader rights.Reader, leaf uint64, wait *longPoll) ([]byte, error) {
+	if leaf >= srv.config.Node.View().TreeSize() && wait.active(ctx) {
+		if _, err := srv.state(ctx, query.Freshness{Consistency: "default"}); err != nil {
+			return nil, err
+		}
+	}
+	return reader.Leaf(srv.config.Node, leaf)
+}
+
+// The bounds of an answer with several proofs.
+const (
+	maxProvenLeaves = 256
+	maxProvenBytes  = 1 << 20
+	proofsWait      = 3 * time.Second
+)
+
+func (srv *Server) proofsRoute() {
+	leaves := &huma.Param{
+		Name: "leaves", In: "query", Required: true, Description: "up to 256 ascending numbers, separated by commas",
+		Schema: &huma.Schema{Type: huma.TypeString, Pattern: "^[0-9]+(,[0-9]+)*$"},
+	}
+	srv.guarded(rights.OfReceipts, huma.Operation{
+		OperationID: "proofs", Method: http.MethodGet, Path: string(api.GetProofs), Tags: []string{"evidence"},
+		Summary: "Several receipts with one proof, from which the proof file of each follows",
+		Description: "It waits up to 3 s for the proof of the first leaf. The answer ends before the first other one that has no proof yet, " +
+			"that the caller may not read, or that would make it longer than 1 MiB.",
+		Parameters: []*huma.Param{leaves}, Responses: srv.responses(http.StatusOK, "the bundle", contentOf(srv, api.GetProofs)),
+	}, srv.provenLeaves)
+}
+
+// provenLeaves serves the first of some leaves, as far as they have a proof.
+func (srv *Server) provenLeaves(w http.ResponseWriter, r *http.Request, reader rights.Reader) error {
+	leaves, err := leavesIn(r)
+	if err != nil {
+		return err
+	}
+	budget := rowBudget{srv, addressOf(r.RemoteAddr)}
+	if err := budget.ChargeRows(2 * query.RowsPerText * len(leaves)); err != nil {
+		return err
+	}
+	ctx, node := r.Context(), srv.config.Node
+	wait := srv.longPollFor(proofsWait)
+	first, err := srv.awaitLeaf(ctx, reader, leaves[0], wait)
+	if err != nil {
+		return err
+	}
+	if !isReceipt(first) {
+		return query.Malformed("leaves", errors.New("the first one is no receipt, so request its proof file by itself"))
+	}
+	checkpoint, err := node.Witnessed(leaves[0] + 1)
+	for err != nil && wait.active(ctx) {
+		wait.until(ctx, node.WaitWitnessed, leaves[0]+1)
+		checkpoint, err = node.Witnessed(leaves[0] + 1)
+	}
+	if err != nil {
+		return err
+	}
+	bundle, err := query.BundleOf(ctx, srv.now(), srv.bundled(reader, leaves, checkpoint.Size))
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, bundle)
+}
+
+// bundled returns the first of some leaves, and those after it that can join it under a checkpoint of some size.
+func (srv *Server) bundled(reader rights.Reader, leaves []uint64, size uint64) []uint64 {
+	bytes := 0
+	for i, leaf := range leaves[1:] {
+		text, err := reader.Leaf(srv.config.Node, leaf)
+		bytes += len(text)
+		servable := err == nil && isReceipt(text) && leaf < size
+		if !servable || bytes > maxProvenBytes {
+			return leaves[:1+i]
+		}
+	}
+	return leaves
+}
+
+// isReceipt reports whether a leaf is a receipt. A bundle cannot hold the others, which are no text.
+func isReceipt(leaf []byte) bool { return len(leaf) > 0 && leaf[0] == fsm.LeafReceipt }
+
+// leavesIn returns the leaves that a request names, at least one.
+func leavesIn(r *http.Request) (leaves []uint64, err error) {
+	params, err := onlyQuery(r, "leaves")
+	if err != nil {
+		return nil, err
+	}
+	for text := range strings.SplitSeq(params["leaves"], ",") {
+		leaf, err := strconv.ParseUint(text, 10, 63)
+		ascends := len(leaves) == 0 || leaf > leaves[len(leaves)-1]
+		if err != nil || !ascends || len(leaves) == maxProvenLeaves {
+			return nil, query.Malformed("leaves", fmt.Errorf("want 1 to %d ascending numbers, separated by commas", maxProvenLeaves))
+		}
+		leaves = append(leaves, leaf)
+	}
+	return leaves, nil
 }
 
 // proof serves a receipt file, as soon as a checkpoint has the leaf and all required cosignatures.

@@ -105,3 +105,11 @@ type SettledEvidence struct {
 	Page
 	Bundle *Bundle `json:"bundle,omitempty" doc:"absent if there is no receipt"`
 }
+
+// SettledTogether has several settlements with their readings, and each command that submitted those once.
+type SettledTogether struct {
+	Facts
+	Settlements []Settlement    `json:"settlements" doc:"the first of the named ones, as many as fit, with the leaves of their receipts and notices"`
+	Readings    []Reading       `json:"readings" doc:"those of these settlements; with their text if you may not read their command"`
+	Commands    []SignedCommand `json:"commands"`
+}

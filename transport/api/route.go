@@ -69,6 +69,7 @@ const (
 	GetSettlement        Route[OneSettlement]     = "/v1/settlements/{market}/{number}"
 	GetSettledReadings   Route[Readings]          = "/v1/settlements/{market}/{number}/readings"
 	GetSettledEvidence   Route[SettledEvidence]   = "/v1/markets/{market}/evidence"
+	GetSettledTogether   Route[SettledTogether]   = "/v1/markets/{market}/settled"
 	GetStatement         Route[Statement]         = "/v1/statements/{account}"
 	GetStatementMeters   Route[StatementMeters]   = "/v1/statements/{account}/meters"
 	GetStatementReadings Route[StatementReadings] = "/v1/statements/{account}/readings"
@@ -97,6 +98,7 @@ const (
 	GetReceiptList     Route[Receipts]    = "/v1/receipts"
 	GetReceipt         Route[OneReceipt]  = "/v1/receipts/{leaf}"
 	GetReceiptProof    Route[[]byte]      = "/v1/receipts/{leaf}.tlog-proof"
+	GetProofs          Route[Bundle]      = "/v1/proofs"
 	GetWitnesses       Route[Witnesses]   = "/v1/witnesses"
 
 	GetEvents Route[[]byte] = "/v1/events"

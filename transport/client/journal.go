@@ -7,14 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 const (
@@ -22,9 +27,8 @@ const (
 	bundleLeaves = 256
 	// tileHeight is that of the tiles that nodes serve.
 	tileHeight = 8
-	// bundlesAhead is how many bundles are fetched at the same time, so that the delay of
-	// a distant node counts once and not for every bundle.
-	bundlesAhead = 8
+	// maxKeptTiles bounds the verified tiles of hashes that a journal keeps for its next root.
+	maxKeptTiles = 32
 )
 
 // Journal reads the leaves of a cluster's journal up to one checkpoint. Nodes serve them
@@ -36,6 +40,7 @@ type Journal struct {
 	fetch      func(path string) ([]byte, error)
 	size       uint64
 	checkpoint []byte
+	verified   *keptTiles
 }
 
 // Paths of the newest checkpoint: with the cosignatures of the committee, and with all that it requires.
@@ -45,7 +50,7 @@ const (
 )
 
 // Journal fetches the newest final checkpoint and returns the journal up to it. timeout bounds
-// the time for each document with all its retries; ctx ends all reads. Leaves may contain
+// the time in which nothing of a document arrives, with all its retries; ctx ends all reads. Leaves may contain
 // commands, so nodes serve them only to a client with a key.
 func (c *Client) Journal(ctx context.Context, timeout time.Duration) (*Journal, error) {
 	return openJournal(c.fetcher(ctx, timeout), finalCheckpoint)
@@ -54,7 +59,7 @@ func (c *Client) Journal(ctx context.Context, timeout time.Duration) (*Journal, 
 // NewestJournal is like Journal, with the newest checkpoint that any node can prove, and returns its policy chain too.
 // So one node cannot keep a backup old. The client needs a genesis.
 func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *Journal, chain string, err error) {
-	limited, cancel := context.WithTimeout(ctx, timeout)
+	limited, cancel := transfer.WithTimeout(ctx, timeout)
 	defer cancel()
 	notes := c.requestAll(limited, getRequest(finalCheckpoint, nil))
 	for _, shown := range c.newestChains(limited) { // afterwards, so that each chain has its note's committee
@@ -63,7 +68,7 @@ func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *J
 			continue
 		}
 		if cp, _, err := shown.history.VerifyCheckpoint(notes[i].answer.body); err == nil && (j == nil || cp.Size > j.size) {
-			j, chain = &Journal{fetch: c.fetcher(ctx, timeout), size: cp.Size, checkpoint: notes[i].answer.body}, shown.text
+			j, chain = newJournal(c.fetcher(ctx, timeout), cp.Size, notes[i].answer.body), shown.text
 			c.preferNode(shown.node)
 		}
 	}
@@ -110,7 +115,7 @@ func (c *Client) WitnessedJournal(ctx context.Context, timeout time.Duration) (*
 
 func (c *Client) fetcher(ctx context.Context, timeout time.Duration) func(path string) ([]byte, error) {
 	return func(path string) ([]byte, error) {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
+		ctx, cancel := transfer.WithTimeout(ctx, timeout)
 		defer cancel()
 		return c.GetBytes(ctx, path, nil)
 	}
@@ -130,7 +135,11 @@ func openJournal(fetch func(path string) ([]byte, error), checkpointPath string)
 	if err != nil {
 		return nil, err
 	}
-	return &Journal{fetch: fetch, size: stated.Size, checkpoint: checkpoint}, nil
+	return newJournal(fetch, stated.Size, checkpoint), nil
+}
+
+func newJournal(fetch func(path string) ([]byte, error), size uint64, checkpoint []byte) *Journal {
+	return &Journal{fetch: fetch, size: size, checkpoint: checkpoint, verified: &keptTiles{data: map[tlog.Tile][]byte{}}}
 }
 
 // Size is the number of leaves under the checkpoint.
@@ -161,19 +170,48 @@ type tileReader struct{ *Journal }
 func (tileReader) Height() int { return tileHeight }
 
 // ReadTiles implements tlog.TileReader.
-func (r tileReader) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
-	data := make([][]byte, len(tiles))
-	for i, t := range tiles {
-		var err error
-		if data[i], err = r.Tile(t); err != nil {
-			return nil, fmt.Errorf("fetching hashes: %w", err)
+func (r tileReader) ReadTiles(tiles []tlog.Tile) (all [][]byte, err error) {
+	fetch := func(i int) ([]byte, error) {
+		if data := r.verified.get(tiles[i]); data != nil {
+			return data, nil
 		}
+		return r.Tile(tiles[i])
 	}
-	return data, nil
+	err = transfer.InOrder(len(tiles), fetch, func(_ int, data []byte) error {
+		all = append(all, data)
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("fetching hashes: %w", err)
+	}
+	return all, nil
 }
 
 // SaveTiles implements tlog.TileReader.
-func (tileReader) SaveTiles([]tlog.Tile, [][]byte) {}
+func (r tileReader) SaveTiles(tiles []tlog.Tile, data [][]byte) { r.verified.put(tiles, data) }
+
+// keptTiles has the tiles of the last roots. Roots that lie close together need the same ones.
+type keptTiles struct {
+	mu   sync.Mutex
+	data map[tlog.Tile][]byte
+}
+
+func (k *keptTiles) get(t tlog.Tile) []byte {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.data[t]
+}
+
+func (k *keptTiles) put(tiles []tlog.Tile, data [][]byte) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.data) >= maxKeptTiles {
+		clear(k.data)
+	}
+	for i, t := range tiles {
+		k.data[t] = data[i]
+	}
+}
 
 // ReportBackup reports to all nodes that a backup is complete. One of them is enough, since nodes exchange the time of
 // the newest backup.
@@ -185,50 +223,26 @@ func (c *Client) ReportBackup(ctx context.Context) error {
 	return c.noneAnswered(all, NodeErrors(nil).with(ctx, all))
 }
 
-// bundle is the result of fetching an entry bundle.
-type bundle struct {
-	leaves [][]byte
-	err    error
-}
-
 // Leaves calls fn for the leaves [from, to) in order. An error of fn ends the call and is
 // returned.
 func (j *Journal) Leaves(from, to uint64, fn func(i uint64, leaf []byte) error) error {
 	if from > to || to > j.size {
 		return fmt.Errorf("leaves %d to %d of a journal of %d", from, to, j.size)
 	}
-	var pending []chan bundle // each receives one value
-	defer func() {            // no fetch outlives the call
-		for _, result := range pending {
-			<-result
-		}
-	}()
-	next := from / bundleLeaves
-	for i := from; i < to; {
-		for ; len(pending) < bundlesAhead && next*bundleLeaves < to; next++ {
-			pending = append(pending, j.start(next))
-		}
-		b := <-pending[0]
-		if pending = pending[1:]; b.err != nil {
-			return b.err
-		}
-		for end := min(to, (i/bundleLeaves+1)*bundleLeaves); i < end; i++ {
-			if err := fn(i, b.leaves[i%bundleLeaves]); err != nil {
+	if from == to {
+		return nil
+	}
+	first, last := from/bundleLeaves, (to-1)/bundleLeaves
+	fetch := func(n int) ([][]byte, error) { return j.fetchBundle(first + uint64(n)) }
+	return transfer.InOrder(int(last-first+1), fetch, func(n int, leaves [][]byte) error {
+		start := (first + uint64(n)) * bundleLeaves
+		for i := max(from, start); i < min(to, start+bundleLeaves); i++ {
+			if err := fn(i, leaves[i-start]); err != nil {
 				return err
 			}
 		}
-	}
-	return nil
-}
-
-// start begins to fetch bundle n.
-func (j *Journal) start(n uint64) chan bundle {
-	result := make(chan bundle, 1)
-	go func() {
-		leaves, err := j.fetchBundle(n)
-		result <- bundle{leaves, err}
-	}()
-	return result
+		return nil
+	})
 }
 
 func (j *Journal) fetchBundle(n uint64) ([][]byte, error) {
@@ -265,4 +279,89 @@ func SplitBundle(data []byte, width int) ([][]byte, error) {
 // the tile height in them and with "data" instead of "entries".
 func TilePath(t tlog.Tile) string {
 	return strings.NewReplacer("tile/8/data/", "tile/entries/", "tile/8/", "tile/").Replace(t.Path())
+}
+
+// namedTogether is the most leaves or settlements that one request may name.
+const namedTogether = 256
+
+// Receipts returns the receipt files of the first of some ascending leaves, with one request. It waits for the first one
+// as [Client.Receipt] does, and ends before the first other one that cannot be proven yet. Call it again for the rest.
+func (c *Client) Receipts(ctx context.Context, leaves []uint64) ([][]byte, error) {
+	if len(leaves) == 0 {
+		return nil, nil
+	}
+	leaves = leaves[:min(len(leaves), namedTogether)]
+	numbers := make([]string, len(leaves))
+	for i, leaf := range leaves {
+		numbers[i] = strconv.FormatUint(leaf, 10)
+	}
+	bundle, err := Read(ctx, c, api.GetProofs, url.Values{"leaves": {strings.Join(numbers, ",")}})
+	if err == nil && beginsWith(leaves, bundle.Leaves) {
+		if files, err := receipt.Files(bundle); err == nil {
+			return files, nil
+		}
+	}
+	if errors.Is(err, ErrUnavailable) {
+		return nil, err
+	}
+	if !isUnknownRoute(err) { // the request for a single leaf waits longer, and gives the reason
+		leaves = leaves[:1]
+	}
+	return c.receiptsOneByOne(ctx, leaves)
+}
+
+// beginsWith reports whether a bundle has the first of some leaves, at least one.
+func beginsWith(leaves []uint64, served []api.BundleLeaf) bool {
+	same := func(leaf uint64, l api.BundleLeaf) bool { return leaf == uint64(l.Leaf) }
+	return len(served) > 0 && slices.EqualFunc(leaves[:min(len(leaves), len(served))], served, same)
+}
+
+// isUnknownRoute reports whether a node is of a release without the route of a request.
+func isUnknownRoute(err error) bool {
+	refused, is := errors.AsType[*Refused](err)
+	return is && refused.Code == codeNotFound && refused.Fields["kind"] == "route"
+}
+
+// receiptsOneByOne is [Client.Receipts] with a request for each leaf.
+func (c *Client) receiptsOneByOne(ctx context.Context, leaves []uint64) (files [][]byte, err error) {
+	fetch := func(i int) ([]byte, error) {
+		if i == 0 {
+			return c.Receipt(ctx, leaves[0])
+		}
+		return Read(ctx, c, api.GetReceiptProof.Of(leaves[i]), nil)
+	}
+	err = transfer.InOrder(len(leaves), fetch, func(_ int, file []byte) error {
+		files = append(files, file)
+		return nil
+	})
+	if len(files) == 0 {
+		return nil, err
+	}
+	return files, nil
+}
+
+// allReceipts returns the receipt files of some leaves, in their order.
+func (c *Client) allReceipts(ctx context.Context, leaves []uint64) (files []string, err error) {
+	batches := slices.Collect(slices.Chunk(slices.Compact(slices.Sorted(slices.Values(leaves))), namedTogether))
+	fetch := func(i int) (all [][]byte, err error) {
+		for len(all) < len(batches[i]) {
+			more, err := c.Receipts(ctx, batches[i][len(all):])
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, more...)
+		}
+		return all, nil
+	}
+	byLeaf := map[uint64]string{}
+	err = transfer.InOrder(len(batches), fetch, func(i int, all [][]byte) error {
+		for at, file := range all {
+			byLeaf[batches[i][at]] = string(file)
+		}
+		return nil
+	})
+	for _, leaf := range leaves {
+		files = append(files, byLeaf[leaf])
+	}
+	return files, err
 }

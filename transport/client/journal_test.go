@@ -126,7 +126,7 @@ func TestAnErrorEndsLeaves(t *testing.T) {
 	}); !errors.Is(err, stop) {
 		t.Errorf("error %v", err)
 	}
-	if len(n.paths) > 1+bundlesAhead {
+	if len(n.paths) > 3 { // the checkpoint, and the first two bundles
 		t.Errorf("%d requests were made for ten leaves", len(n.paths))
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -20,8 +20,6 @@ import (
 const (
 	// maxWalked bounds the settlements of one walk.
 	maxWalked = 4096
-	// walksAhead is the number of settlements that are requested at the same time.
-	walksAhead = 8
 	// firstSearch is the number of leaves in which the search for releases begins.
 	firstSearch = 1 << 16
 )
@@ -63,41 +61,16 @@ func (c *Client) walk(ctx context.Context, leaf uint64, whole, notices bool) (re
 	default:
 		return w, fmt.Errorf("a walk begins with a settlement, a release or a withdrawal, but leaf %d is none of them", leaf)
 	}
-	parts, err := c.settledParts(ctx, settlements, notices)
+	found, err := c.settledWithOriginals(ctx, settlements)
 	if err != nil {
 		return w, err
 	}
-	return w, addParts(&w, parts, whole)
-}
-
-// settledParts collects the evidence of settlements. For restored units that includes the settlement
-// from which they had been excluded, since it has the readings.
-func (c *Client) settledParts(ctx context.Context, settlements []string, notices bool) ([]settledPart, error) {
-	parts := make([]settledPart, len(settlements))
-	group, inner := errgroup.WithContext(ctx)
-	group.SetLimit(walksAhead)
-	for i, key := range settlements {
-		group.Go(func() (err error) {
-			if parts[i], err = c.settledPart(inner, key, notices); err != nil {
-				return fmt.Errorf("settlement %s: %w", key, err)
-			}
-			return nil
-		})
+	files, err := c.allReceipts(ctx, found.leaves(notices))
+	if err != nil {
+		return w, err
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	for _, p := range parts {
-		if p.restores == "" || slices.Contains(settlements, p.restores) {
-			continue
-		}
-		original, err := c.settledPart(ctx, p.restores, notices)
-		if err != nil {
-			return nil, fmt.Errorf("settlement %s: %w", p.restores, err)
-		}
-		parts, settlements = append(parts, original), append(settlements, p.restores)
-	}
-	return parts, nil
+	w.Receipts = append(w.Receipts, files...)
+	return w, found.addReadings(&w, whole)
 }
 
 func (c *Client) openReceipt(ctx context.Context, leaf uint64) (file string, body any, err error) {
@@ -221,44 +194,98 @@ func (c *Client) releases(ctx context.Context, provider string, from, to uint64,
 	return found, sum.Cmp(amount) >= 0, nil
 }
 
-// settledPart is the evidence of one settlement.
-type settledPart struct {
-	receipts []string
-	restores string // key of the settlement from which its units had been excluded
-	meter    string
-	readings []api.Reading
-	commands []api.SignedCommand
+// settled is the evidence of the settlements of a walk, apart from their proofs.
+type settled struct {
+	order       []string                  // keys of the settlements
+	settlements map[string]api.Settlement // by fsm.NumberKey
+	readings    []api.Reading
+	commands    []api.SignedCommand
+	hasCommand  map[string]bool // by payload
 }
 
-func (c *Client) settledPart(ctx context.Context, key string, notices bool) (settledPart, error) {
+func (s *settled) add(part api.SettledTogether) {
+	for _, set := range part.Settlements {
+		s.settlements[fsm.NumberKey(set.Market, uint64(set.Number))] = set
+	}
+	s.readings = append(s.readings, part.Readings...)
+	for _, signed := range part.Commands {
+		if !s.hasCommand[signed.Signed.Payload] {
+			s.hasCommand[signed.Signed.Payload] = true
+			s.commands = append(s.commands, signed)
+		}
+	}
+}
+
+// settledWithOriginals collects the evidence of settlements. For restored units that includes the settlement
+// from which they had been excluded, since it has the readings.
+func (c *Client) settledWithOriginals(ctx context.Context, keys []string) (*settled, error) {
+	s := &settled{order: slices.Clone(keys), settlements: map[string]api.Settlement{}, hasCommand: map[string]bool{}}
+	if err := c.addSettled(ctx, s, keys); err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		set := s.settlements[key]
+		if original := fsm.NumberKey(set.Market, uint64(set.Restores)); set.Restores != 0 && !slices.Contains(s.order, original) {
+			s.order = append(s.order, original)
+		}
+	}
+	return s, c.addSettled(ctx, s, s.order[len(keys):])
+}
+
+// addSettled requests many settlements together. It requests those one by one that a node leaves out, or all from a node
+// of v1.1.1.
+func (c *Client) addSettled(ctx context.Context, s *settled, keys []string) error {
+	add := func(_ int, part api.SettledTogether) error {
+		s.add(part)
+		return nil
+	}
+	routes := routesOfSettled(keys)
+	err := transfer.InOrder(len(routes), func(i int) (api.SettledTogether, error) { return Read(ctx, c, routes[i], nil) }, add)
+	if err != nil && !isUnknownRoute(err) {
+		return fmt.Errorf("requesting the settlements: %w", err)
+	}
+	rest := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return s.settlements[key].Number != 0 })
+	return transfer.InOrder(len(rest), func(i int) (part api.SettledTogether, err error) {
+		if part, err = c.oneSettled(ctx, rest[i]); err != nil {
+			err = fmt.Errorf("settlement %s: %w", rest[i], err)
+		}
+		return part, err
+	}, add)
+}
+
+// routesOfSettled divides settlements among requests. Neighbours stay together, since they share their commands.
+func routesOfSettled(keys []string) (routes []api.Route[api.SettledTogether]) {
+	byMarket := map[string][]string{}
+	for _, key := range keys {
+		market, number, _ := strings.Cut(key, "/")
+		byMarket[market] = append(byMarket[market], number)
+	}
+	for _, market := range slices.Sorted(maps.Keys(byMarket)) {
+		for numbers := range slices.Chunk(byMarket[market], namedTogether) {
+			query := url.Values{"settlements": {strings.Join(numbers, ",")}}
+			routes = append(routes, api.GetSettledTogether.Of(market)+api.Route[api.SettledTogether]("?"+query.Encode()))
+		}
+	}
+	return routes
+}
+
+func (c *Client) oneSettled(ctx context.Context, key string) (part api.SettledTogether, err error) {
 	market, number, _ := strings.Cut(key, "/")
 	set, err := Read(ctx, c, api.GetSettlement.Of(market, number), nil)
 	if err != nil {
-		return settledPart{}, err
+		return part, err
 	}
-	part := settledPart{meter: set.Meter}
-	if set.Restores != 0 {
-		part.restores = fsm.NumberKey(set.Market, uint64(set.Restores))
+	if fsm.NumberKey(set.Market, uint64(set.Number)) != key {
+		return part, fmt.Errorf("%w: it sent another settlement", ErrFalseAnswer)
 	}
-	if notices {
-		set.Receipts = append(set.Receipts, set.Notices...)
-	}
-	for i, r := range set.Receipts {
-		if i > 0 && r.Kind == fsm.KindSettlement { // the payer lacked money at first
-			continue
-		}
-		file, err := c.Receipt(ctx, uint64(r.Leaf))
-		if err != nil {
-			return part, err
-		}
-		part.receipts = append(part.receipts, string(file))
-	}
+	part.Settlements = []api.Settlement{set.Settlement}
 	for query := (url.Values{}); ; {
 		page, err := Read(ctx, c, api.GetSettledReadings.Of(market, number), query)
 		if err != nil {
 			return part, err
 		}
-		part.readings, part.commands = append(part.readings, page.Readings...), append(part.commands, page.Commands...)
+		part.Readings = append(part.Readings, page.Readings...)
+		part.Commands = append(part.Commands, page.Commands...)
 		if page.Next == "" {
 			return part, nil
 		}
@@ -269,39 +296,52 @@ func (c *Client) settledPart(ctx context.Context, key string, notices bool) (set
 	}
 }
 
-// addParts adds the evidence of all settlements to a walk, each command once.
-func addParts(w *receipt.Walk, parts []settledPart, whole bool) error {
-	meters, cited, seen := map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, p := range parts {
-		w.Receipts = append(w.Receipts, p.receipts...)
-		meters[p.meter] = true
-		for _, r := range p.readings {
-			cited[r.Identity] = true
-			if r.Text != "" {
-				w.Readings = append(w.Readings, receipt.ReadingText{Command: r.Command, Position: r.Position, Text: r.Text})
+// leaves returns those of the receipts of all settlements, and perhaps of their notices.
+func (s *settled) leaves(notices bool) (leaves []uint64) {
+	for _, key := range s.order {
+		receipts := s.settlements[key].Receipts
+		if notices {
+			receipts = slices.Concat(receipts, s.settlements[key].Notices)
+		}
+		for i, r := range receipts {
+			if i == 0 || r.Kind != fsm.KindSettlement { // a second one only brings the payer's money
+				leaves = append(leaves, uint64(r.Leaf))
 			}
 		}
 	}
-	for _, p := range parts {
-		commands, err := receipt.VerifyCommands(p.commands)
-		if err != nil {
-			return fmt.Errorf("%w: readings of %s: %w", ErrFalseAnswer, p.meter, err)
+	return leaves
+}
+
+// addReadings adds the readings to a walk, as commands or as texts.
+func (s *settled) addReadings(w *receipt.Walk, whole bool) error {
+	meters := map[string]bool{}
+	for _, key := range s.order {
+		meters[s.settlements[key].Meter] = true
+	}
+	cited := map[string]bool{}
+	for _, r := range s.readings {
+		cited[r.Identity] = true
+		if r.Text != "" {
+			w.Readings = append(w.Readings, receipt.ReadingText{Command: r.Command, Position: r.Position, Text: r.Text})
 		}
-		for i, command := range commands {
-			id := command.Identity().String()
-			if seen[id] {
-				continue
-			}
-			seen[id] = true
-			readings := command.Readings()
-			if whole || !slices.ContainsFunc(readings, func(r fsm.SignedReading) bool { return !meters[r.Meter] }) {
-				w.Commands = append(w.Commands, p.commands[i])
-				continue
-			}
-			for _, r := range readings {
-				if cited[r.Identity.String()] {
-					w.Readings = append(w.Readings, receipt.ReadingText{Command: id, Position: r.Position, Text: string(r.Text)})
-				}
+	}
+	commands, err := receipt.VerifyCommands(s.commands)
+	if err != nil {
+		return fmt.Errorf("%w: the readings of the settlements: %w", ErrFalseAnswer, err)
+	}
+	for i, command := range commands {
+		readings := command.Readings()
+		isCited := func(r fsm.SignedReading) bool { return cited[r.Identity.String()] }
+		if !slices.ContainsFunc(readings, isCited) { // of a settlement that did not fit an answer
+			continue
+		}
+		if whole || !slices.ContainsFunc(readings, func(r fsm.SignedReading) bool { return !meters[r.Meter] }) {
+			w.Commands = append(w.Commands, s.commands[i])
+			continue
+		}
+		for _, r := range readings {
+			if isCited(r) {
+				w.Readings = append(w.Readings, receipt.ReadingText{Command: command.Identity().String(), Position: r.Position, Text: string(r.Text)})
 			}
 		}
 	}

@@ -57,13 +57,13 @@ func ClaimEvidence(ctx context.Context, s State, r rights.Reader, in *claimEvide
 		return out, Missing(api.KindClaim, n.String())
 	}
 	if len(e.more) > 0 {
-		more, err := bundleOf(ctx, s, e.more)
+		more, err := BundleOf(ctx, s, e.more)
 		if err != nil {
 			return out, err
 		}
 		out.More = &more
 	}
-	if out.Bundle, err = bundleOf(ctx, s, e.leaves); err != nil {
+	if out.Bundle, err = BundleOf(ctx, s, e.leaves); err != nil {
 		return out, err
 	}
 	return out, addReadings(s, n, &out)
@@ -118,8 +118,8 @@ func (e *evidence) keepPage(after uint64) (next string) {
 	return next
 }
 
-// bundleOf returns the receipts at some leaves with their proof.
-func bundleOf(ctx context.Context, s State, leaves []uint64) (api.Bundle, error) {
+// BundleOf returns the receipts at some leaves with their proof.
+func BundleOf(ctx context.Context, s State, leaves []uint64) (api.Bundle, error) {
 	out := api.Bundle{Leaves: []api.BundleLeaf{}, Hashes: []string{}}
 	if len(leaves) == 0 {
 		return out, nil

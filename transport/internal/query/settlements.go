@@ -171,19 +171,66 @@ func SettledReadings(s State, reader rights.Reader, in *settledInput) (api.Readi
 	if err != nil {
 		return api.Readings{}, err
 	}
-	first := BodyOf(&set.Receipts[0]).(*fsm.SettlementReceipt) // the only one with the list
-	out := api.Readings{Page: api.Page{Facts: s.Facts()}, Last: api.Uint64(s.Oracle().LastNumber(in.Market)), Readings: []api.Reading{}}
-	for _, cited := range first.Readings.List {
-		if cited.Number == in.After { // the previous page ended here
-			out.Readings = out.Readings[:0]
-			continue
-		}
-		r := api.Reading{Market: in.Market, Number: api.Uint64(cited.Number)}
-		describeSettled(&r, first)
-		out.Readings = append(out.Readings, r)
-	}
+	out := api.Readings{Page: api.Page{Facts: s.Facts()}, Last: api.Uint64(s.Oracle().LastNumber(in.Market)), Readings: citedBy(set.Settlement)}
+	endOfPrevious := slices.IndexFunc(out.Readings, func(r api.Reading) bool { return uint64(r.Number) == in.After })
+	out.Readings = out.Readings[endOfPrevious+1:]
 	s.OweRows(RowsPerText * len(out.Readings))
 	return out, addSignedPage(s, reader, &out, numberOf)
+}
+
+// citedBy returns the readings of a settlement that has its receipts.
+func citedBy(set api.Settlement) []api.Reading {
+	first := BodyOf(&set.Receipts[0]).(*fsm.SettlementReceipt) // the only one with the list
+	list := make([]api.Reading, len(first.Readings.List))
+	for i, cited := range first.Readings.List {
+		list[i] = api.Reading{Market: set.Market, Number: api.Uint64(cited.Number)}
+		describeSettled(&list[i], first)
+	}
+	return list
+}
+
+// settledReadingsTogether bounds the readings in an answer about several settlements.
+const settledReadingsTogether = 1_000
+
+// SettledTogether answers [api.GetSettledTogether], for a walk through many settlements. The first one that fails or does
+// not fit ends the list: the reads of a single settlement have the reason, and pages.
+func SettledTogether(s State, reader rights.Reader, in *SettlementListInput) (out api.SettledTogether, err error) {
+	out = api.SettledTogether{Facts: s.Facts(), Settlements: []api.Settlement{}, Commands: []api.SignedCommand{}}
+	numbers, err := in.numbers()
+	if err != nil {
+		return out, err
+	}
+	page := api.Readings{Readings: []api.Reading{}}
+	ends := []int{0} // the number of readings of the first settlements
+	for _, number := range numbers {
+		set, err := Settlement(s, reader, &NumberedInput{Market: in.Market, Number: number})
+		if err != nil || len(page.Readings)+int(set.Readings) > settledReadingsTogether {
+			break
+		}
+		s.OweRows(RowsPerText * (len(set.Receipts) + len(set.Notices) + int(set.Readings)))
+		page.Readings = append(page.Readings, citedBy(set.Settlement)...)
+		ends = append(ends, len(page.Readings))
+		out.Settlements = append(out.Settlements, withoutTexts(set.Settlement))
+	}
+	if err := addSignedPage(s, reader, &page, numberOf); err != nil {
+		return out, err
+	}
+	whole, _ := slices.BinarySearch(ends[1:], len(page.Readings)+1)
+	out.Settlements = out.Settlements[:whole]
+	out.Readings = page.Readings[:ends[whole]]
+	out.Commands = append(out.Commands, page.Commands...)
+	return out, nil
+}
+
+// withoutTexts returns a settlement with only the places of its receipts.
+func withoutTexts(set api.Settlement) api.Settlement {
+	for _, list := range [][]api.Receipt{set.Receipts, set.Notices} {
+		for i := range list {
+			list[i].Body = nil
+		}
+	}
+	set.Covers = nil
+	return set
 }
 
 func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settlement {
@@ -206,19 +253,32 @@ func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settleme
 // statusReleased is the status of a settlement whose dispute window is over.
 const statusReleased = "released"
 
-type settledEvidenceInput struct {
+// SettlementListInput selects several settlements of a market.
+type SettlementListInput struct {
 	Input
 	Market      string `path:"market" maxLength:"64"`
 	Settlements string `query:"settlements" required:"true" maxLength:"5376" pattern:"^[0-9]+(,[0-9]+)*$" doc:"up to 256 numbers, separated by commas" example:"1,2"`
-	After       uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
+}
+
+func (in *SettlementListInput) numbers() ([]string, error) {
+	numbers := strings.Split(in.Settlements, ",")
+	if len(numbers) > oracle.MaxCorrectionRows {
+		return nil, Malformed("settlements", fmt.Errorf("want at most %d numbers", oracle.MaxCorrectionRows))
+	}
+	return numbers, nil
+}
+
+type settledEvidenceInput struct {
+	SettlementListInput
+	After uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 }
 
 // SettledEvidence answers [api.GetSettledEvidence]. The signers of a correction compare its rows with it.
 func SettledEvidence(ctx context.Context, s State, r rights.Reader, in *settledEvidenceInput) (api.SettledEvidence, error) {
 	out := api.SettledEvidence{Page: api.Page{Facts: s.Facts()}}
-	numbers := strings.Split(in.Settlements, ",")
-	if len(numbers) > oracle.MaxCorrectionRows {
-		return out, Malformed("settlements", fmt.Errorf("want at most %d numbers", oracle.MaxCorrectionRows))
+	numbers, err := in.numbers()
+	if err != nil {
+		return out, err
 	}
 	var leaves []uint64
 	for _, number := range numbers {
@@ -236,7 +296,7 @@ func SettledEvidence(ctx context.Context, s State, r rights.Reader, in *settledE
 		leaves = leaves[:evidenceLeaves]
 		out.Next = Decimal(leaves[evidenceLeaves-1])
 	}
-	bundle, err := bundleOf(ctx, s, leaves)
+	bundle, err := BundleOf(ctx, s, leaves)
 	out.Bundle = &bundle
 	return out, err
 }

@@ -86,6 +86,9 @@ func moneyReads(g Group) {
 	Read(g, "settled-readings", api.GetSettledReadings, query.SettledReadings, rights.OfMeters,
 		"The readings of a settlement in order of measuring, with the commands that submitted them",
 		"A command that also has readings of other payers is left out for those who may not read it. The reading then has its text, from which its identity follows.")
+	Read(g, "settled-together", api.GetSettledTogether, query.SettledTogether, rights.OfMeters,
+		"Several settlements with their readings, and the commands that submitted them",
+		"The list ends before the first settlement that does not fit the answer, or that the caller may not read. Request that one by itself.")
 	readWaiting(g, "settled-evidence", api.GetSettledEvidence, query.SettledEvidence, rights.OfMeters, "The receipts of several settlements with their proof",
 		"It has their releases, disputes and corrections, also a correction that contradicts its settlement. It leaves out the settlements that the caller may not read.")
 	readWaiting(g, "statement", api.GetStatement, query.Statement, rights.OfMoney,
