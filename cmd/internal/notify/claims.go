@@ -5,7 +5,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -19,10 +21,44 @@ const maxKnownClaims = 1 << 14
 // fresh is the consistency of all reads: a node that is behind would not know the claim of a new receipt.
 const fresh = "linearizable"
 
-// claimFinder finds the claims of receipts. No receipt names one, so it asks a node.
+// claimFinder finds the claims of receipts. No receipt names one, so it asks a node. Only its method of may be called
+// from several goroutines.
 type claimFinder struct {
-	client *client.Client
-	exists map[claim.Name]bool // to be cleared when an agreement may have begun
+	client   *client.Client
+	disputed map[string]claim.Name // the claims of some settlements, by fsm.NumberKey
+
+	mu     sync.Mutex // held during the request, which other receipts of the same claim would only repeat
+	exists map[claim.Name]bool
+}
+
+func newClaimFinder(node *client.Client) *claimFinder {
+	return &claimFinder{client: node, disputed: map[string]claim.Name{}, exists: map[claim.Name]bool{}}
+}
+
+// forget is for the time when an agreement may have begun.
+func (f *claimFinder) forget() { clear(f.exists) }
+
+// readDisputed reads the unreleased settlements of the disputes among some receipts together. A settlement that it misses
+// is read by itself later.
+func (f *claimFinder) readDisputed(ctx context.Context, list []provenLeaf) {
+	clear(f.disputed)
+	spans := map[string][]narrow.Span{}
+	for _, p := range list {
+		if r, is := p.content.Body.(*fsm.DisputeReceipt); is {
+			spans[r.Market] = append(spans[r.Market], narrow.Span{First: r.Settlement, Last: r.Settlement})
+		}
+	}
+	for market, some := range spans {
+		query := url.Values{"market": {market}, "consistency": {fresh}}
+		found, _ := narrow.Spans(ctx, f.client, api.GetSettlements, query, some, func(s api.Settlement) uint64 { return uint64(s.Number) })
+		for _, s := range found {
+			f.disputed[fsm.NumberKey(market, uint64(s.Number))] = claimOf(s)
+		}
+	}
+}
+
+func claimOf(s api.Settlement) claim.Name {
+	return claim.Name{Payer: s.Payer, Provider: s.Provider, Month: claim.MonthOf(s.ToMeasuredAt)}
 }
 
 // of returns the name of a receipt's claim, or "".
@@ -53,6 +89,8 @@ func hidden(err error) bool {
 }
 
 func (f *claimFinder) named(ctx context.Context, n claim.Name) (string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if _, known := f.exists[n]; !known {
 		_, err := client.Read(ctx, f.client, api.GetClaim.Of(n.Payer, n.Provider, n.Month), url.Values{"consistency": {fresh}})
 		if err != nil && !hidden(err) {
@@ -70,11 +108,14 @@ func (f *claimFinder) named(ctx context.Context, n claim.Name) (string, error) {
 }
 
 func (f *claimFinder) ofSettlement(ctx context.Context, market string, number uint64) (string, error) {
+	if n, known := f.disputed[fsm.NumberKey(market, number)]; known {
+		return f.named(ctx, n)
+	}
 	s, err := client.Read(ctx, f.client, api.GetSettlement.Of(market, number), url.Values{"consistency": {fresh}})
 	if err != nil {
 		return "", err
 	}
-	return f.named(ctx, claim.Name{Payer: s.Payer, Provider: s.Provider, Month: claim.MonthOf(s.ToMeasuredAt)})
+	return f.named(ctx, claimOf(s.Settlement))
 }
 
 // ofDispute returns the claim of a dispute's settlement. A correction that contradicts its settlement has none.

@@ -12,7 +12,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -41,7 +41,7 @@ type Feed struct {
 	// After is the leaf after which a feed without that file begins, or [client.FromNow].
 	After    uint64
 	Only     []string      // see [Selects]
-	Timeout  time.Duration // for the requests about one event
+	Timeout  time.Duration // for a request in which nothing moves
 	Receiver Receiver
 
 	Started   func(next uint64, resumed bool)
@@ -57,7 +57,7 @@ type feedRun struct {
 	savedAt  time.Time
 	tookOver bool // at is the position in Handover
 	verifier *receipt.Verifier
-	claims   claimFinder
+	claims   *claimFinder
 }
 
 // errNewEra means that the stream of a node must begin again.
@@ -71,7 +71,7 @@ func (f Feed) Run(ctx context.Context) (err error) {
 		return cmp.Or(err, fmt.Errorf("another watch uses the position in %s: stop it, or give each receiver its own --position", f.Path))
 	}
 	defer lock.Close() //nolint:errcheck // it has no content
-	r := &feedRun{Feed: f, claims: claimFinder{f.Client, map[claim.Name]bool{}}}
+	r := &feedRun{Feed: f, claims: newClaimFinder(f.Client)}
 	if r.at, err = readPosition(f.Path, f.Cluster); err != nil {
 		return err
 	}
@@ -127,27 +127,70 @@ func (r *feedRun) follow(ctx context.Context) error {
 	if err := r.enterEra(ctx); err != nil {
 		return err
 	}
-	for e, err := range r.Client.Follow(ctx, client.EventFilter{Kinds: streamKinds}, r.at.Next-1) {
-		if e.Kind == fsm.KindThreshold {
-			clear(r.claims.exists)
+	events := followAhead(ctx, r.Client, r.at.Next-1)
+	defer events.close()
+	for {
+		if err := events.fill(); err != nil {
+			return err
 		}
-		switch {
-		case err != nil:
-		case e.Checkpoint != nil:
-			err = r.pass(ctx, e.Checkpoint)
-		case uint64(e.Leaf) >= r.at.Next:
-			err = r.deliverLeaf(ctx, e)
-		}
+		handled, err := r.deliverFirst(ctx, events.waiting)
 		if err != nil {
 			return err
 		}
+		events.waiting = events.waiting[handled:]
 	}
-	return ctx.Err()
+}
+
+// deliverFirst proves the receipts of some events together, and delivers those that have their proof. It returns the
+// number of events that it has handled, which is at least one.
+func (r *feedRun) deliverFirst(ctx context.Context, events []client.Event) (handled int, err error) {
+	var leaves []uint64
+	for _, e := range events {
+		if e.Kind == fsm.KindThreshold {
+			r.claims.forget()
+		}
+		if r.wants(e) && (len(leaves) == 0 || uint64(e.Leaf) > leaves[len(leaves)-1]) {
+			leaves = append(leaves, uint64(e.Leaf))
+		}
+	}
+	proven, err := r.prove(ctx, leaves)
+	if err != nil {
+		return 0, err
+	}
+	for i, e := range events {
+		switch {
+		case e.Checkpoint != nil:
+			err = r.pass(ctx, e.Checkpoint)
+		case !r.wants(e):
+		case len(proven) == 0 || proven[0].data.Leaf != e.Leaf:
+			return i, nil
+		default:
+			err = r.deliverLeaf(ctx, proven[0])
+			proven = proven[1:]
+		}
+		if err != nil {
+			return i, err
+		}
+	}
+	return len(events), nil
+}
+
+// wants reports whether a streamed event is a receipt from the position on that may cause a selected event.
+func (r *feedRun) wants(e client.Event) bool {
+	if e.Checkpoint != nil || uint64(e.Leaf) < r.at.Next {
+		return false
+	}
+	stated, err := receipt.Parse(e.Receipt)
+	if err != nil {
+		return true // its proof decides
+	}
+	c := changeOf(stated.Body)
+	return Selects(r.Only, c.ownType) || Selects(r.Only, c.claimType)
 }
 
 // prepare reads the newest era and committee, and gives a new feed its position.
 func (r *feedRun) prepare(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	ctx, cancel := transfer.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 	if _, err = r.Client.Era(ctx); err == nil {
 		r.verifier, err = r.Client.Verifier(ctx)
@@ -236,17 +279,13 @@ func (r *feedRun) pass(ctx context.Context, c *api.Checkpoint) error {
 }
 
 // deliverLeaf delivers the events of one receipt: that of its own object, then that of its claim.
-func (r *feedRun) deliverLeaf(ctx context.Context, streamed client.Event) error {
-	if stated, err := receipt.Parse(streamed.Receipt); err == nil {
-		if c := changeOf(stated.Body); !Selects(r.Only, c.ownType) && !Selects(r.Only, c.claimType) {
-			return nil
-		}
-	}
-	leaf := uint64(streamed.Leaf)
-	content, data, err := r.prove(ctx, leaf)
+func (r *feedRun) deliverLeaf(ctx context.Context, p provenLeaf) error {
+	err := r.checkEra()
 	if err != nil {
 		return err
 	}
+	content, data := p.content, p.data
+	leaf := uint64(data.Leaf)
 	c := changeOf(content.Body)
 	send := func(eventType, object string) error {
 		data.Object = object
@@ -272,29 +311,6 @@ func (r *feedRun) deliverLeaf(ctx context.Context, streamed client.Event) error 
 	}
 	r.at.Next, r.at.Begun = leaf+1, false
 	return r.save()
-}
-
-// prove waits until a leaf is final, and returns its verified receipt with the data of its events.
-func (r *feedRun) prove(ctx context.Context, leaf uint64) (content receipt.Content, data Data, err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
-	defer cancel()
-	file, err := r.Client.Receipt(ctx, leaf)
-	if err != nil {
-		return content, data, err
-	}
-	var proven receipt.Proven
-	if err = r.verified(ctx, func() (err error) { proven, err = r.verifier.Verify(file); return err }); err == nil && proven.Leaf != leaf {
-		err = fmt.Errorf("%w: it sent the proof of leaf %d", client.ErrFalseAnswer, proven.Leaf)
-	}
-	if err == nil {
-		content, err = receipt.Parse(proven.Text)
-	}
-	if err != nil {
-		return content, data, fmt.Errorf("verifying receipt %d: %w", leaf, err)
-	}
-	data = Data{Cluster: r.Cluster, Leaf: api.Uint64(leaf), Receipt: proven.Text, Proof: string(file)}
-	data.Claim, err = r.claims.of(ctx, content.Body)
-	return content, data, err
 }
 
 // deliver repeats an event until the receiver has taken it, or is gone.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,6 +43,7 @@ type node struct {
 	// handover is the file of that name in a feed. goneAt is the number of events after which the receiver answers 410.
 	handover string
 	goneAt   int
+	older    bool // it proves only single leaves
 	lie      func(path string, answer []byte) []byte
 }
 
@@ -59,6 +61,28 @@ func (n *node) proofOf(leaf int) []byte {
 	return proof.FormatProof(n.leaves[leaf], uint64(leaf), path, n.note)
 }
 
+// bundleOf proves the first fifty of some leaves, as if the others were not final yet.
+func (n *node) bundleOf(numbers []string) []byte {
+	var b api.Bundle
+	var indexes []uint64
+	for _, number := range numbers[:min(len(numbers), 50)] {
+		leaf, _ := strconv.Atoi(number)
+		indexes = append(indexes, uint64(leaf))
+		b.Leaves = append(b.Leaves, api.BundleLeaf{Leaf: api.Uint64(leaf), Text: string(n.leaves[leaf])})
+	}
+	b.Anchor = string(n.proofOf(int(indexes[len(indexes)-1])))
+	proof.RootAround(uint64(len(n.leaves)), indexes, func(int) tlog.Hash { return tlog.Hash{} }, func(from, to uint64) tlog.Hash {
+		var hashes []tlog.Hash
+		for _, leaf := range n.leaves[from:to] {
+			hashes = append(hashes, tlog.RecordHash(leaf))
+		}
+		b.Hashes = append(b.Hashes, proof.RootOf(hashes).String())
+		return tlog.Hash{}
+	})
+	text, _ := json.Marshal(b)
+	return text
+}
+
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var answer []byte
 	switch path := r.URL.Path; {
@@ -70,8 +94,16 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case path == string(api.GetEvents):
 		after, _ := strconv.Atoi(r.FormValue("after"))
 		for leaf := after + 1; leaf < len(n.leaves); leaf++ {
+			if n.leaves[leaf][0] == fsm.LeafHeader {
+				continue
+			}
 			answer = fmt.Appendf(answer, "id: %d\ndata: {\"kind\": \"settlement\", \"leaf\": \"%[1]d\", \"receipt\": %s}\n\n", leaf, n.leaves[leaf])
 		}
+	case path == string(api.GetProofs) && n.older:
+		w.WriteHeader(http.StatusNotFound)
+		answer = []byte(`{"code": "NotFound", "fields": {"kind": "route"}}`)
+	case path == string(api.GetProofs):
+		answer = n.bundleOf(strings.Split(r.FormValue("leaves"), ","))
 	case strings.HasSuffix(path, ".tlog-proof"):
 		leaf, _ := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".tlog-proof"))
 		answer = n.proofOf(leaf)
@@ -100,6 +132,9 @@ func (n *node) run(t *testing.T, most int, only ...string) (events []string, err
 			must(t, json.Unmarshal(m.Body, &e))
 			if !bytes.Equal(e.Data.Receipt, n.leaves[e.Data.Leaf]) {
 				t.Errorf("%s has a receipt that is not in the journal", e.ID)
+			}
+			if e.Data.Proof != string(n.proofOf(int(e.Data.Leaf))) {
+				t.Errorf("%s has another proof than a node serves", e.ID)
 			}
 			events = append(events, e.Type+" "+e.Data.Object)
 			return nil
@@ -223,6 +258,13 @@ func TestNodeInventsNoEvent(t *testing.T) {
 	} {
 		n := newNode(t)
 		n.lie = func(path string, answer []byte) []byte {
+			if path == string(api.GetProofs) { // a bundle of that proof
+				p, _ := proof.ParseProof(forge(n))
+				var b api.Bundle
+				_ = json.Unmarshal(n.bundleOf([]string{fmt.Sprint(p.Index)}), &b)
+				b.Leaves[0].Text = string(p.Leaf)
+				answer, _ = json.Marshal(b)
+			}
 			return map[bool][]byte{true: forge(n), false: answer}[strings.HasSuffix(path, "/1.tlog-proof")]
 		}
 		if got, err := n.run(t, 1); len(got) > 0 || !strings.Contains(fmt.Sprint(err), "verifying receipt 1") {
@@ -261,5 +303,49 @@ func TestTypesAreComplete(t *testing.T) {
 				t.Errorf("Types or docs/events.md lacks %s.%s", group, word)
 			}
 		}
+	}
+}
+
+func TestProofsComeInBatches(t *testing.T) {
+	const settlements = 120
+	for _, older := range []bool{false, true} {
+		n := newNode(t)
+		n.older = older
+		var leaves [][]byte
+		var want []string
+		for number := uint64(1); number <= settlements; number++ {
+			want = append(want, fmt.Sprint("settlement.held settlement/mwh/", number))
+			if number > 3 { // the node has the first ones
+				leaves = append(leaves, []byte{fsm.LeafHeader}, settlement(number, number))
+			}
+		}
+		n.grow(t, leaves...)
+		var single atomic.Int64
+		n.lie = func(path string, answer []byte) []byte {
+			if strings.HasSuffix(path, ".tlog-proof") {
+				single.Add(1)
+			}
+			return answer
+		}
+		if got, err := n.run(t, settlements, "settlement"); !slices.Equal(got, want) || older != (single.Load() > 0) {
+			t.Errorf("older node %v: %d events with %d single proofs: %v", older, len(got), single.Load(), err)
+		}
+	}
+}
+
+func TestEventsThatArriveMeanwhileGoTogether(t *testing.T) {
+	l := &lookahead{arrived: make(chan client.Event, maxAhead), waiting: make([]client.Event, 10), failure: errEnough}
+	for range maxAhead {
+		l.arrived <- client.Event{}
+	}
+	close(l.arrived)
+	for _, want := range []int{maxAhead, 10} {
+		if err := l.fill(); err != nil || len(l.waiting) != want {
+			t.Errorf("%d events wait, want %d: %v", len(l.waiting), want, err)
+		}
+		l.waiting = nil
+	}
+	if err := l.fill(); !errors.Is(err, errEnough) {
+		t.Errorf("the end of the stream gives %v", err)
 	}
 }
