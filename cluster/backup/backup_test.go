@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cloudflare/circl/dh/x25519"
@@ -241,5 +242,33 @@ func TestForeignDirectoriesAreRefused(t *testing.T) {
 	other.genesis = n.genesis
 	if _, err := other.save(t.TempDir()); err == nil {
 		t.Error("a checkpoint of another cluster is accepted")
+	}
+}
+
+// On a slow link, an interruption loses only the last seconds, although the journal is shorter than one whole step.
+func TestASlowBackupKeepsItsLeaves(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.grow(9_000)
+	lost := errors.New("connection lost")
+	n.alter = func(i uint64, leaf []byte) ([]byte, error) {
+		if time.Sleep(5 * time.Millisecond); i == 8_000 {
+			return nil, lost
+		}
+		return leaf, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if _, err := n.save(dir); !errors.Is(err, lost) {
+			t.Fatal(err)
+		}
+	})
+	if _, err := Verify(dir, nil); err == nil {
+		t.Error("the part is accepted as a whole backup")
+	}
+	n.alter = nil
+	if saved, err := n.save(dir); err != nil || saved.Added < 1_000 || saved.Added > 2_200 {
+		t.Fatalf("%+v, %v", saved, err)
+	}
+	if r, err := Verify(dir, nil); err != nil || r.Leaves != 9_000 {
+		t.Fatalf("%+v, %v", r, err)
 	}
 }

@@ -15,7 +15,7 @@
 //
 // [Dir.Save] copies the leaves that are missing, up to the newest final checkpoint of a [Source]. It syncs them in steps,
 // each only after the step's root agrees with the checkpoint. So an interrupted backup continues at the last step, and
-// leaves of a source that lies are never kept.
+// leaves of a source that lies are never kept. A slow source has shorter [Steps].
 //
 // # Verifying
 //

@@ -27,12 +27,8 @@ const (
 	checkpointName = "checkpoint"
 )
 
-const (
-	// stepLeaves is the number of leaves that are verified and synced together.
-	stepLeaves = 1 << 16
-	// batchLeaves is the number of leaves in one write.
-	batchLeaves = 1 << 10
-)
+// batchLeaves is the number of leaves in one write.
+const batchLeaves = 1 << 10
 
 // A Source is a journal from which a backup is made.
 type Source interface {
@@ -191,18 +187,19 @@ func (d *Dir) Save(ctx context.Context, s Source, progress func(done, total uint
 	if err := d.compare(s, have); err != nil {
 		return Saved{}, err
 	}
-	for at := have; at < cp.Size; {
-		next := min(cp.Size, (at/stepLeaves+1)*stepLeaves)
-		if err := d.copy(ctx, s, at, next, func(done uint64) { progress(done, cp.Size) }); err != nil {
+	steps := NewSteps(s, have, cp.Size)
+	defer steps.Close()
+	for steps.More() {
+		first := d.journal.Size()
+		if err := d.copy(ctx, steps, func(done uint64) { progress(done, cp.Size) }); err != nil {
 			return Saved{}, err
 		}
-		if err := d.compare(s, next); err != nil {
-			return Saved{}, fmt.Errorf("leaves %d to %d: %w", at, next, err)
+		if err := d.compare(s, d.journal.Size()); err != nil {
+			return Saved{}, fmt.Errorf("leaves %d to %d: %w", first, d.journal.Size(), err)
 		}
 		if err := d.journal.Sync(); err != nil {
 			return Saved{}, explain(d.path, err)
 		}
-		at = next
 	}
 	if err := content.checkChainFrom(d.journal, d.checkedLeaves(content)); err != nil {
 		return Saved{}, explain(d.path, err)
@@ -246,26 +243,32 @@ func (d *Dir) compare(s Source, size uint64) error {
 	return nil
 }
 
-// copy appends the leaves [from, to).
-func (d *Dir) copy(ctx context.Context, s Source, from, to uint64, progress func(done uint64)) error {
+// copy appends the leaves of the next step.
+func (d *Dir) copy(ctx context.Context, steps *Steps, progress func(done uint64)) error {
 	var leaves [][]byte
 	var hashes []tlog.Hash
-	first := from
-	return s.Leaves(from, to, func(i uint64, leaf []byte) error {
-		leaves, hashes = append(leaves, leaf), append(hashes, tlog.RecordHash(leaf))
-		if len(leaves) < batchLeaves && i+1 < to {
-			return nil
-		}
-		if err := ctx.Err(); err != nil {
+	write := func() error {
+		if err := ctx.Err(); err != nil || len(leaves) == 0 {
 			return err
 		}
-		if err := d.journal.Append(first, leaves, hashes); err != nil {
+		if err := d.journal.Append(d.journal.Size(), leaves, hashes); err != nil {
 			return explain(d.path, err)
 		}
-		first, leaves, hashes = i+1, leaves[:0], hashes[:0]
-		progress(first)
+		leaves, hashes = leaves[:0], hashes[:0]
+		progress(d.journal.Size())
 		return nil
+	}
+	err := steps.Next(func(_ uint64, leaf []byte) error {
+		leaves, hashes = append(leaves, leaf), append(hashes, tlog.RecordHash(leaf))
+		if len(leaves) < batchLeaves {
+			return nil
+		}
+		return write()
 	})
+	if err != nil {
+		return err
+	}
+	return write()
 }
 
 // verifyNote verifies a checkpoint from genesis on.

@@ -159,7 +159,7 @@ func openBackupSource(c *cli.Context, g *genesis.Signed) (source backup.Source, 
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	// --timeout limits each request. A first backup takes hours.
+	// --timeout limits the silence of each request. A first backup takes hours.
 	j, chain, err := node.NewestJournal(c.Context, c.Duration("timeout"))
 	if err != nil {
 		done()

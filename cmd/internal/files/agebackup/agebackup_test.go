@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"filippo.io/age"
 	"github.com/gofrs/flock"
@@ -248,4 +250,28 @@ func TestKeys(t *testing.T) {
 	refused(t, err, "give the file that age-keygen wrote")
 	_, err = Identities([]string{classic.String()})
 	refused(t, err, "not its text")
+}
+
+// On a slow link the parts are shorter, so an interruption loses only the last seconds.
+func TestASlowRunKeepsItsParts(t *testing.T) {
+	r := newRig(t)
+	r.add(3_000)
+	r.alter = func(i uint64, leaf []byte) ([]byte, error) {
+		if time.Sleep(5 * time.Millisecond); i == 2_500 {
+			return nil, errors.New("the network is down")
+		}
+		return leaf, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		_, err := r.save()
+		refused(t, err, "the network is down")
+	})
+	if r.verify() == nil {
+		t.Error("the parts are accepted as a whole backup")
+	}
+	r.alter = nil
+	if saved, err := r.save(); err != nil || saved.Added < 500 || saved.Added > 1_100 {
+		t.Errorf("the second run added %d leaves: %v", saved.Added, err)
+	}
+	must(t, r.verify())
 }

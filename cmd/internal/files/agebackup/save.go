@@ -35,7 +35,7 @@ const (
 	partsName = "parts"
 	lockName  = "encrypted-backup.lock"
 
-	partLeaves     = 1 << 16   // the most leaves in a part
+	partLeaves     = 1 << 16   // the most leaves in a part, as in a step of package backup
 	progressLeaves = 1 << 10   // between two reports of progress
 	rereadBytes    = 256 << 20 // of the older parts in one run
 	maxFile        = 64 << 20  // bytes of the state, and of the decrypted proof
@@ -99,8 +99,10 @@ func (w *writer) save(ctx context.Context, content backup.Content, progress func
 	if err := w.compare(); err != nil {
 		return backup.Saved{}, err
 	}
-	for err = w.checkChain(); err == nil && w.edge.Size() < size; {
-		err = w.addPart(ctx, min(size, partEnd(w.edge.Size())), func(done uint64) { progress(done, size) })
+	steps := backup.NewSteps(w.source, have, size)
+	defer steps.Close()
+	for err = w.checkChain(); err == nil && steps.More(); {
+		err = w.addPart(ctx, steps, func(done uint64) { progress(done, size) })
 	}
 	if err == nil && w.edge.Root() != content.Verified.Root {
 		err = errOtherLeaves
@@ -247,15 +249,15 @@ func (w *writer) compare() error {
 	return err
 }
 
-// addPart writes the leaves up to a size. The file gets its name only if they agree with the checkpoint.
-func (w *writer) addPart(ctx context.Context, size uint64, progress func(done uint64)) error {
+// addPart writes the leaves of the next step. The file gets its name only if they agree with the checkpoint.
+func (w *writer) addPart(ctx context.Context, steps *backup.Steps, progress func(done uint64)) error {
 	first := w.edge.Size()
 	err := w.encrypt(partPath(w.dir, first), func(out io.Writer) error {
 		packed, err := zstd.NewWriter(out, zstd.WithEncoderConcurrency(1))
 		if err != nil {
 			return err
 		}
-		err = w.source.Leaves(first, size, func(i uint64, leaf []byte) error {
+		err = steps.Next(func(i uint64, leaf []byte) error {
 			if len(leaf) > math.MaxUint16 {
 				return fmt.Errorf("leaf %d has %d bytes, more than a journal allows", i, len(leaf))
 			}
@@ -275,7 +277,7 @@ func (w *writer) addPart(ctx context.Context, size uint64, progress func(done ui
 		return w.compare()
 	})
 	if err != nil {
-		return fmt.Errorf("leaves %d to %d: %w", first, size, err)
+		return fmt.Errorf("leaves %d to %d: %w", first, w.edge.Size(), err)
 	}
 	added, err := partAt(w.dir, first)
 	if err != nil {
