@@ -39,7 +39,7 @@ const (
 
 // A Source serves the tiles of a journal. Nothing that it returns is believed.
 type Source interface {
-	// Tile returns a tile of hashes, or an entry bundle if its level is -1.
+	// Tile returns a tile of hashes, or an entry bundle if its level is -1. Several calls run at the same time.
 	Tile(t tlog.Tile) ([]byte, error)
 	// Root returns the root of the first leaves, proven by the checkpoint.
 	Root(size uint64) (tlog.Hash, error)

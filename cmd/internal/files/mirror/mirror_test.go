@@ -11,7 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -26,6 +29,9 @@ type journal struct {
 	text   string // begins each leaf
 	forged string // the path of a tile with a wrong last byte
 
+	delay time.Duration // of each tile
+
+	mu      sync.Mutex
 	fetched []string // paths
 	written Written  // by the last run
 }
@@ -58,6 +64,9 @@ func (j *journal) Tile(t tlog.Tile) (data []byte, err error) {
 		leaf := j.leaf(t.N*full + int64(i))
 		data = append(binary.BigEndian.AppendUint16(data, uint16(len(leaf))), leaf...)
 	}
+	time.Sleep(j.delay)
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.fetched = append(j.fetched, client.TilePath(t))
 	if client.TilePath(t) == j.forged {
 		data[len(data)-1]++
@@ -238,7 +247,8 @@ func TestStoredTilesAreNotFetchedAgain(t *testing.T) {
 	border := []string{"tile/0/005.p/20", "tile/1/000.p/5"}
 	for _, more := range [][]string{{"tile/entries/003", "tile/0/004", "tile/entries/004", "tile/entries/005.p/20"}, nil} {
 		must(t, j.mirror(dir, 1_300, true))
-		if want := slices.Concat(border, more); !slices.Equal(j.fetched, want) || len(j.written.Repaired) > 0 {
+		slices.Sort(j.fetched) // some are fetched side by side
+		if want := slices.Sorted(slices.Values(slices.Concat(border, more))); !slices.Equal(j.fetched, want) || len(j.written.Repaired) > 0 {
 			t.Errorf("fetched %q, want %q; repaired %q", j.fetched, want, j.written.Repaired)
 		}
 	}
@@ -297,4 +307,17 @@ func TestAllTilesAreLost(t *testing.T) {
 			t.Errorf("entries %v: repaired %q", entries, j.written.Repaired)
 		}
 	}
+}
+
+func TestTilesAreFetchedSideBySide(t *testing.T) {
+	const roundTrip = 600 * time.Millisecond
+	j := newJournal("leaf ", 48*full+3)
+	j.delay = roundTrip
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		err := j.mirror(t.TempDir(), 48*full+3, true)
+		if trips := time.Since(began) / roundTrip; err != nil || len(j.fetched) != 99 || trips > 20 {
+			t.Errorf("%d tiles took %d round trips: %v", len(j.fetched), trips, err)
+		}
+	})
 }

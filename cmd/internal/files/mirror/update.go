@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -44,53 +45,86 @@ func (u *update) run(ctx context.Context) error {
 
 // descend updates all that lies below a verified tile.
 func (u *update) descend(ctx context.Context, t tlog.Tile, hashes []byte) error {
+	if t.L == 0 {
+		return u.finish(ctx, u.withBundle(branch{tile: loaded{Tile: t, data: hashes}}))
+	}
+	load := func(i int) (branch, error) {
+		below := tlog.Tile{H: height, L: t.L - 1, N: t.N*full + int64(i), W: full}
+		tile := u.load(below, func(data []byte) bool { return hasRoot(data, hashAt(hashes, i)) })
+		return u.withBundle(branch{tile: tile}), nil
+	}
+	return transfer.InOrder(t.W, load, func(_ int, b branch) error {
+		if err := u.accept(b.tile); err != nil {
+			return err
+		}
+		return u.finish(ctx, b)
+	})
+}
+
+// A loaded tile is valid unless it has an error.
+type loaded struct {
+	tlog.Tile
+	data    []byte
+	fetched bool // the mirror lacks it
+	err     error
+}
+
+// A branch is a tile of hashes, with its leaves if it is of level 0 and the mirror has leaves.
+type branch struct {
+	tile   loaded
+	bundle *loaded
+}
+
+// withBundle loads the leaves of a branch. Like load, it may run side by side with other calls.
+func (u *update) withBundle(b branch) branch {
+	if u.Entries && b.tile.L == 0 && b.tile.err == nil {
+		t := b.tile.Tile
+		t.L = -1
+		b.bundle = new(u.load(t, func(data []byte) bool { return hasLeaves(data, b.tile.data) }))
+	}
+	return b
+}
+
+// finish updates all that lies below the tile of a branch.
+func (u *update) finish(ctx context.Context, b branch) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if t.L == 0 {
-		u.Progress(uint64(t.N*full)+uint64(t.W), u.Checkpoint.Size)
-		return u.updateBundle(t, hashes)
+	if b.tile.L > 0 {
+		return u.descend(ctx, b.tile.Tile, b.tile.data)
 	}
-	for i := range t.W {
-		below := tlog.Tile{H: height, L: t.L - 1, N: t.N*full + int64(i), W: full}
-		data, err := u.obtain(below, func(data []byte) bool { return hasRoot(data, hashAt(hashes, i)) })
-		if err != nil {
-			return err
-		}
-		if err := u.descend(ctx, below, data); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// updateBundle updates the leaves of a tile of level 0, if the mirror has leaves.
-func (u *update) updateBundle(t tlog.Tile, hashes []byte) error {
-	if !u.Entries {
+	u.Progress(uint64(b.tile.N*full)+uint64(b.tile.W), u.Checkpoint.Size)
+	if b.bundle == nil {
 		return nil
 	}
-	t.L = -1
-	_, err := u.obtain(t, func(data []byte) bool { return hasLeaves(data, hashes) })
-	return err
+	return u.accept(*b.bundle)
 }
 
-// obtain returns a valid tile from the mirror. If there is none, it fetches and writes it.
-func (u *update) obtain(t tlog.Tile, valid func(data []byte) bool) ([]byte, error) {
+// load returns a valid tile from the mirror, or else from the source. It writes nothing.
+func (u *update) load(t tlog.Tile, valid func(data []byte) bool) loaded {
 	data, unread := u.read(t)
 	if unread == nil && valid(data) {
-		return data, u.keepPartials(t, data)
+		return loaded{Tile: t, data: data}
 	}
 	data, err := u.fetch(t)
 	if err == nil && !valid(data) {
 		err = forged(t)
 	}
 	if err != nil && u.isDamage(t, unread) {
-		return nil, fmt.Errorf("%s is damaged or missing, and stays so: %w", u.path(client.TilePath(t)), err)
+		err = fmt.Errorf("%s is damaged or missing, and stays so: %w", u.path(client.TilePath(t)), err)
 	}
-	if err != nil {
-		return nil, err
+	return loaded{Tile: t, data: data, fetched: true, err: err}
+}
+
+// accept stores a loaded tile, or returns its error.
+func (u *update) accept(l loaded) error {
+	switch {
+	case l.err != nil:
+		return l.err
+	case l.fetched:
+		return u.keep(l.Tile, l.data)
 	}
-	return data, u.keep(t, data)
+	return u.keepPartials(l.Tile, l.data)
 }
 
 // keep stores a verified tile, and its earlier forms.
