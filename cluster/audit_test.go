@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/cluster/journal"
@@ -198,6 +200,42 @@ func TestAuditContinues(t *testing.T) {
 		_ = os.WriteFile(path, content, 0o600)
 		if _, err := run(leaves, notes[2]); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
+
+// The result at any cut lets a later audit continue, and it then reports the same as one from the genesis.
+func TestAuditContinuesAtACut(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	for round := range 3 {
+		h.commands(h.c.deposits(fmt.Sprint("tranche ", round), 2)...)
+		h.cutUntilDigest()
+	}
+	h.cosign(0, 1)
+	var leaves sliceSource
+	_ = h.r.journal.Leaves(0, h.r.journal.Size(), func(_ uint64, leaf []byte) error { leaves = append(leaves, bytes.Clone(leaf)); return nil })
+	config := audit.Config{Genesis: h.c.genesis, Source: leaves, Checkpoint: h.note.Note}
+	saving := config
+	states := map[uint64]*bytes.Buffer{}
+	saving.OnCut = func(size uint64, root tlog.Hash, save func(io.Writer) error) error {
+		if want, err := h.r.journal.Root(size); err != nil || root != want {
+			t.Errorf("the root of %d leaves is %s, want %s: %v", size, root, want, err)
+		}
+		states[size] = new(bytes.Buffer)
+		return save(states[size])
+	}
+	whole, err := audit.Run(t.Context(), saving)
+	if err != nil || !whole.Clean() || len(states) < 2 {
+		t.Fatalf("%d states of %+v: %v", len(states), whole, err)
+	}
+	config.Resume = filepath.Join(t.TempDir(), "state")
+	for size, state := range states {
+		if err := os.WriteFile(config.Resume, state.Bytes(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		continued, err := audit.Run(t.Context(), config)
+		if err != nil || !continued.Clean() || continued.Resumed != size || continued.Digest != whole.Digest {
+			t.Errorf("from leaf %d: %+v, %v", size, continued, err)
 		}
 	}
 }

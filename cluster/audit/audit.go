@@ -39,6 +39,9 @@ type Config struct {
 	// Save, unless nil, receives the result up to the checkpoint. Keep it only if the report is clean. It contains
 	// the whole state, which is as secret as the journal.
 	Save io.Writer
+	// OnCut is called after each cut below the checkpoint. save writes the result so far, from which Resume continues.
+	// Keep it only if the checkpoint proves that root for that size. An error ends the audit. It may be nil.
+	OnCut func(size uint64, root tlog.Hash, save func(io.Writer) error) error
 	// Workers is the number of goroutines that verify signatures; 0 means one for each
 	// core.
 	Workers int

@@ -158,10 +158,21 @@ func (a *audit) applyEntry(e *entry) error {
 		}
 	}
 	a.count(e, result)
+	if err := a.offerInterim(result); err != nil {
+		return err
+	}
 	if a.config.OnApplied != nil {
 		return a.config.OnApplied(a.machine, result)
 	}
 	return nil
+}
+
+// offerInterim calls Config.OnCut if an entry was a cut below the checkpoint.
+func (a *audit) offerInterim(result *fsm.Result) error {
+	if a.config.OnCut == nil || result.Cut == nil || a.report.Leaves >= a.report.Checkpoint.Size {
+		return nil
+	}
+	return a.config.OnCut(a.report.Leaves, a.machine.View().Root(), a.save)
 }
 
 func (a *audit) replay(e *entry) (*fsm.Result, error) {

@@ -6,11 +6,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/audit"
@@ -21,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func AuditCommand() *cli.Command {
@@ -40,7 +44,8 @@ from another node (--checkpoint). Otherwise it cannot detect that leaves were re
 the end or reordered. --no-checkpoint accepts that, and the result says so.
 
 With --state, the audit keeps its result in a file, and the next one checks only what is new.
-Guard that file like the journal: it has everybody's data, and the audit believes it.
+An interrupted audit of a URL then continues too. Guard that file like the journal: it has
+everybody's data, and the audit believes it.
 
    tallyvault audit --genesis genesis.json --journal https://a.example:8443 --key auditor.key --state audit.state
 
@@ -158,8 +163,61 @@ func openJournal(c *cli.Context, config *audit.Config) (done func(), err error) 
 	config.Source = source
 	if config.Checkpoint == nil {
 		config.Checkpoint = source.Checkpoint()
+		if config.Resume != "" {
+			config.OnCut = (&interim{c: c, node: node, journal: source, due: time.Now().Add(interimEvery)}).keep
+		}
 	}
 	return done, nil
+}
+
+const (
+	// interimEvery is the least time between two saves of an audit that still runs.
+	interimEvery = 3 * time.Second
+	// interimShare is how many times longer than a save the audit runs before the next one.
+	interimShare = 10
+)
+
+// An interim saves the state of a long audit from time to time, so that the next one continues after an interruption.
+type interim struct {
+	c       *cli.Context
+	node    *client.Client
+	journal *client.Journal
+	signed  bool // the committee's signatures on the journal's checkpoint are verified
+	due     time.Time
+}
+
+// keep is [audit.Config].OnCut. It saves only leaves that the committee has signed, so no node can spoil the file.
+func (i *interim) keep(size uint64, root tlog.Hash, save func(io.Writer) error) error {
+	began := time.Now()
+	if began.Before(i.due) {
+		return nil
+	}
+	defer func() { i.due = time.Now().Add(max(interimEvery, interimShare*time.Since(began))) }()
+	if !i.isProven(size, root) { // the audit itself finds the cause
+		return nil
+	}
+	var state bytes.Buffer
+	if err := save(&state); err != nil {
+		return err
+	}
+	return smallfile.Replace(i.c.String("state"), &state, 0o600)
+}
+
+func (i *interim) isProven(size uint64, root tlog.Hash) bool {
+	if !i.signed {
+		ctx, cancel := shell.TimeLimit(i.c.Context, i.c)
+		defer cancel()
+		verifier, err := i.node.Verifier(ctx)
+		if err != nil {
+			return false
+		}
+		if _, _, err := verifier.History.VerifyCheckpoint(i.journal.Checkpoint()); err != nil {
+			return false
+		}
+		i.signed = true
+	}
+	proven, err := i.journal.Root(size)
+	return err == nil && proven == root
 }
 
 // CheckStopped refuses the directory of a running node: its newest leaves are not in the journal yet.
