@@ -78,3 +78,25 @@ func TestNoVoteOnAReadingThatDoesNotFit(t *testing.T) {
 	}
 	f.expect(0, "oracle attest --market mwh --from 1 --to 99 --key vera.key --yes", "CAUTION: "+second+", meter roof: reading", cause)
 }
+
+// A verifier reads later months only for a row that she returns, since it takes them with it.
+func TestAReturnedRowTakesItsLaterMonths(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "", "--dispute-window 1h", "none")
+	deliver := func(ago int) []string {
+		return []string{"roof|" + monthAgo(ago) + "-20|100", "000123|" + monthAgo(ago) + "-20|5"}
+	}
+	first := f.sendAndFill(monthAgo(3), deliver(3))
+	later := f.sendAndFill(monthAgo(2), deliver(2))
+	f.fill(monthAgo(3)+".csv", "v.csv", "roof Reason=resubmit")
+	f.expect(0, "claim sign v.csv --key vera.key --yes", "returned to the provider: 1 row")
+	for name, open := range map[string]bool{first: false, later: true} {
+		if c := f.claim(name); c.Returned != 1 || (c.Amounts.Open != "0") != open {
+			t.Errorf("claim %s is %+v", name, c)
+		}
+	}
+	f.expect(0, "claim sheet --out again.csv --key vera.key "+later)
+	if sheet := string(f.file("again.csv")); strings.Contains(sheet, "would now count") {
+		t.Errorf("the later reading is still open:\n%s", sheet)
+	}
+}

@@ -87,7 +87,7 @@ A decision waits while a later month of the meter has only some of its votes.
 
    tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
-		Action: connected(decide),
+		Action: connectedToAll(decide),
 	}
 }
 

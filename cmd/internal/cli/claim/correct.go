@@ -33,7 +33,7 @@ For money that is still held, it prints the dispute instead. The exit status is 
 is decided. The same sheet takes nothing a second time. It needs rules 3, and waits for the
 admins' delay.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
-		Action: connected(correct),
+		Action: connectedToAll(correct),
 	}
 }
 

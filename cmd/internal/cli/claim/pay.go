@@ -44,7 +44,7 @@ whose account is being replaced. A SEPA file has all transfers of one command, a
 ID. If the claims are in several files, the newest is written, and the others are named.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(checkPayFlags, "genesis"),
-		Action: connected(pay),
+		Action: connectedToAll(pay),
 	}
 }
 

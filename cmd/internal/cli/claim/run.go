@@ -37,6 +37,16 @@ func connected(work func(*run) error) cli.ActionFunc {
 	})
 }
 
+// connectedToAll is connected for a verb that compares the responses of two nodes, or posts to all.
+func connectedToAll(work func(*run) error) cli.ActionFunc {
+	return connected(func(r *run) error {
+		ctx, cancel := context.WithCancel(r.c.Context)
+		defer cancel()
+		r.node.Connect(ctx)
+		return work(r)
+	})
+}
+
 func (r *run) step() (context.Context, context.CancelFunc) {
 	return shell.TimeLimit(r.c.Context, r.c)
 }

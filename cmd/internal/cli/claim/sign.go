@@ -31,7 +31,7 @@ signed in order. A row that is returned gets no vote: the others are signed, and
 
    tallyvault claim sign check.xlsx --key vera.key`,
 		Flags: signerFlags("the verifier", shell.DecimalFlag()), Before: shell.Needs("key", "genesis"),
-		Action: connected(sign),
+		Action: connectedToAll(sign),
 	}
 }
 
@@ -43,7 +43,7 @@ verdicts of the verifier. To strike out more, write the sheet, which has them, a
 
    tallyvault claim approve --month 2026-11 --key officer.key`,
 		Flags: signerFlags("the second oracle", monthFlag()), Before: shell.NeedsAnd(needsClaims, "key", "genesis"),
-		Action: connected(approve),
+		Action: connectedToAll(approve),
 	}
 }
 

@@ -58,7 +58,7 @@ For unknown houses, FILE-new-houses.csv is written, with which the admins regist
 		Flags: append(signerFlags("the provider", monthFlag(), &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}),
 			fileFlags()...),
 		Before: shell.NeedsAnd(checkMonth, "month", "key", "genesis"),
-		Action: connected(submit),
+		Action: connectedToAll(submit),
 	}
 }
 
