@@ -65,7 +65,7 @@ func TestOpenAPIIsCommitted(t *testing.T) {
 		t.Errorf("openapi is %q", document.OpenAPI)
 	}
 	public := map[string]bool{
-		"submit": true, "submit-batch": true, "nodes": true, "receipt": true, "receipt-proof": true,
+		"submit": true, "submit-batch": true, "nodes": true, "receipt": true, "receipt-proof": true, "proofs": true,
 		"checkpoint": true, "tile": true, "policy": true, "genesis": true, "index": true, "openapi": true, "schemas": true, "schema": true, "reference": true,
 		"events": true, "conditions": true, "asset": true, "receipt-list": true, "reader": true,
 		"final-checkpoint": true, "witnesses": true, "add-checkpoint": true, "witnessed-checkpoint": true,

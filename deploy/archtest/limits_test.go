@@ -40,7 +40,7 @@ var internalLimits = []internalGroup{
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
 		client.maxStalls client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
-		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep backup.shortestStep client.maxKeptTiles
+		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
 		cmd/internal/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
