@@ -28,6 +28,21 @@ func startFarCommittee(t *testing.T, nodes int) (c *committee, leader int) {
 	return c, leader
 }
 
+// startWithFarFollower returns near nodes with their leader, and the last node behind a slow link.
+func startWithFarFollower(t *testing.T, nodes int, shape slowlink.Shape, prepare func(int, *Node)) (c *committee, leader int) {
+	t.Helper()
+	far := nodes - 1
+	c = newCommitteeOfSlowBlocks(t, nodes, defaultRaft)
+	c.prepare = prepare
+	c.net.line(far, shape)
+	if c.startAll().leader() == far {
+		if _, err := c.members[far].StepDown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return c, c.leader()
+}
+
 // finalAfter submits a command on a node, and returns the times until its outcome and until it is final there.
 func (c *committee) finalAfter(node int, cmd *fsm.Command) (written, final time.Duration) {
 	c.t.Helper()
@@ -161,14 +176,7 @@ func TestFarNodeTakesItsSeat(t *testing.T) {
 func TestSignaturesOfAFarMemberAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const far = 2
-		c := newCommitteeOfSlowBlocks(t, 3, func(config *Config) { config.RaftTimeout = 2 * time.Second })
-		c.net.line(far, slowlink.Shape{RoundTrip: 700 * time.Millisecond})
-		if c.startAll().leader() == far {
-			if _, err := c.members[far].StepDown(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		leader := c.leader()
+		c, leader := startWithFarFollower(t, 3, slowlink.Shape{RoundTrip: 700 * time.Millisecond}, nil)
 		stop := c.keepWriting(leader)
 		sleepInBubble(time.Second)
 		size := c.members[leader].View().TreeSize()
@@ -187,4 +195,72 @@ func TestSignaturesOfAFarMemberAreKept(t *testing.T) {
 			t.Errorf("the last checkpoint is cosigned by %v", cosigners)
 		}
 	})
+}
+
+// Another size needs the cosignatures of all nodes on one cut, and each far node is late by a time of its own.
+func TestFarNodesChangeTheSize(t *testing.T) {
+	testrun.FullOnly(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeOfSlowBlocks(t, 3, defaultRaft)
+		c.net.line(3, slowlink.Shape{RoundTrip: 320 * time.Millisecond})
+		c.net.line(4, slowlink.Shape{RoundTrip: 750 * time.Millisecond})
+		leader := c.startAll().leader()
+		stop := c.keepWriting(leader)
+		_, grow := c.grow(1)
+		c.must(leader, grow)
+		c.awaitVoters(0, 1, 2, 3, 4)
+		stop()
+		near := slices.DeleteFunc([]int{0, 1, 2}, func(i int) bool { return i == leader })
+		c.must(leader, c.shrinkCommand(0, near[0], near[1]))
+		c.awaitRemoved(near...)
+		c.awaitVoters(leader, 3, 4)
+		c.finalAfter(4, c.deposit("after"))
+	})
+}
+
+// New rules need the statements of k nodes. One of the two near nodes has an old program.
+func TestFarNodeActivatesRules(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const far = 2
+		c, leader := startWithFarFollower(t, 3, slowlink.Shape{RoundTrip: 850 * time.Millisecond}, func(i int, n *Node) {
+			if i == 0 {
+				n.clocks.rules = 1
+			}
+		})
+		raise := fsm.RaiseRules{ThresholdHeader: c.threshold(), Rules: 2, Release: "v1.1.0"}
+		c.must(leader, c.command(raise, "raise_rules", "alice", "bob"))
+		c.eventuallyIn(3*time.Second, "the rules are active", func() error {
+			if rules := c.members[far].View().Rules(); rules != 2 {
+				return fmt.Errorf("rules %d are", rules)
+			}
+			return nil
+		})
+	})
+}
+
+// A follower on a narrow link applies the command that it has forwarded long after the leader's answer. Its state shows
+// an old time meanwhile. The leader is not to blame for either.
+func TestSlowFollowerBlamesNoLeader(t *testing.T) {
+	testrun.FullOnly(t)
+	for _, nodes := range []int{3, 5} {
+		synctest.Test(t, func(t *testing.T) {
+			c, leader := startWithFarFollower(t, nodes, slowlink.Shape{RoundTrip: 300 * time.Millisecond, BitsPerSecond: 128_000}, nil)
+			slow := c.members[nodes-1]
+			began := time.Now()
+			c.must(leader, c.deposits("bulk", 7_000)...)
+			forwarded := c.deposit("forwarded")
+			if _, err := slow.Submit(t.Context(), []*fsm.Command{forwarded}); err != nil {
+				t.Fatal(err)
+			}
+			for c.balance(nodes-1) < c.balance(leader) {
+				sleepInBubble(time.Second)
+				if alarms := slow.Status().LocalAlarms; len(alarms) > 0 || time.Since(began) > 5*time.Minute {
+					t.Fatalf("%d nodes: after %s the alarms are %v", nodes, time.Since(began), alarms)
+				}
+			}
+			if took := time.Since(began); took < 2*forwardTimeout {
+				t.Errorf("the follower lags only for %s", took)
+			}
+		})
+	}
 }

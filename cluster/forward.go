@@ -46,7 +46,7 @@ func (n *Node) forwardPart(ctx context.Context, leader string, commands []*fsm.C
 	defer cancel()
 	go n.cancelWithoutLeader(ctx, leader, cancel)
 	to, view := n.termOf(leader), n.View()
-	n.forwards.add(commands, to, time.Now())
+	n.forwards.add(commands, to, time.Now().Add(longestTransfer(commands)))
 	answers, err := n.calls.submit(ctx, leader, commands)
 	if err != nil {
 		for _, c := range commands {
@@ -61,6 +61,15 @@ func (n *Node) forwardPart(ctx context.Context, leader string, commands []*fsm.C
 		answers[i] = n.checkAnswer(ctx, leader, commands[i], answer)
 	}
 	return answers
+}
+
+// longestTransfer returns the time that commands take between two nodes at the least rate.
+func longestTransfer(commands []*fsm.Command) time.Duration {
+	bytes := 0
+	for _, c := range commands {
+		bytes += frameBytes(c)
+	}
+	return time.Duration(bytes) * time.Second / transfer.PeerRate
 }
 
 // excuseInvalid follows a call whose answer was lost. The leader owes no entry for the commands that this node's state

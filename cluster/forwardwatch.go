@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// forwardTimeout is how soon the node that forwarded a command must have applied it.
-	// This detects a leader that withholds commands.
+	// forwardTimeout is how soon the node that forwarded a command must have applied it, besides the
+	// time for the bytes of its call at the least rate. This detects a leader that withholds commands.
 	forwardTimeout = 30 * time.Second
 	// maxForwarded limits the commands that are watched. Under a higher load the others
 	// go unwatched.
@@ -95,13 +95,13 @@ func (n *Node) termOf(leader string) leaderTerm {
 type forwardedCommand struct {
 	method  string
 	to      leaderTerm
-	at      time.Time
+	at      time.Time    // when its call has arrived at the latest
 	sends   int          // how often it was sent in that term and not excused
 	claimed *fsm.Outcome // the leader's answer, if it has given one
 }
 
-// add starts watching commands, or restarts the watch in another term.
-func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, now time.Time) {
+// add starts watching commands, or restarts the watch in another term. Their time counts from arrival.
+func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, arrival time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.sent == nil {
@@ -113,7 +113,7 @@ func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, now time
 			continue
 		}
 		if !known || s.to != to {
-			s = forwardedCommand{method: c.Name(), to: to, at: now}
+			s = forwardedCommand{method: c.Name(), to: to, at: arrival}
 		}
 		s.sends++
 		f.sent[c.Identity()] = s
@@ -219,6 +219,9 @@ func (n *Node) watchForwards(ctx context.Context) {
 		}
 		if !pause(ctx, forwardCheckInterval) {
 			return
+		}
+		if n.trailsCommittee() {
+			continue // the entries with the commands may be on their way
 		}
 		now, leader := time.Now(), n.leader()
 		if overdue := n.unapplied(n.forwards.overdue(n.termOf(leader), now)); len(overdue) > 0 {

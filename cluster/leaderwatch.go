@@ -124,7 +124,7 @@ func (w *leaderWatch) observeMembers(n *Node, passed time.Duration) {
 // neglected returns the duty that the leader has neglected for longer than the limit, or "".
 func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosignatureCollector, limit time.Duration) string {
 	view := n.View()
-	if view.Number()+nearEntries < n.progress() || !n.replica.journalComplete() {
+	if n.trailsCommittee() || !n.replica.journalComplete() {
 		return "" // this node is behind, so it cannot judge
 	}
 	allowance := time.Duration(view.Genesis().AllowanceMs) * time.Millisecond
@@ -150,6 +150,14 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 		w.joined, w.change = ready, limit/2
 	}
 	return ""
+}
+
+// trailsCommittee reports whether the peers confirm that this node is behind, as on a slow link. Its state then says
+// nothing about the leader's work. The leader's word alone is not enough.
+func (n *Node) trailsCommittee() bool {
+	view := n.View()
+	own := Status{Entry: view.Number(), Now: view.Now()}
+	return confirmedDistance(own, n.activePeers(), n.members.faulty(), false).exceeds(false, n.config.idleTick)
 }
 
 // completesChange reports whether the collected cosignatures can bring the pending change of the committee into effect.

@@ -75,11 +75,15 @@ func confirmedDistance(own Status, peers []PeerStatus, faulty int, stale bool) (
 	return d
 }
 
+// activePeers returns the statuses of the other active members.
+func (n *Node) activePeers() []PeerStatus {
+	return n.monitor.list(slices.DeleteFunc(n.members.peers(), func(peer string) bool { return !n.members.isActive(peer) }))
+}
+
 // distance returns how far this node is behind, by Raft's figures or by those of the active members.
 func (n *Node) distance(s Status) distance {
-	active := slices.DeleteFunc(n.members.peers(), func(peer string) bool { return !n.members.isActive(peer) })
 	stale := n.config.Clock().Sub(time.UnixMilli(s.Now)) > farTicks*n.config.idleTick
-	d := confirmedDistance(s, n.monitor.list(active), n.members.faulty(), stale)
+	d := confirmedDistance(s, n.activePeers(), n.members.faulty(), stale)
 	d.entries = max(d.entries, s.CommitIndex-min(s.CommitIndex, s.AppliedIndex))
 	return d
 }
