@@ -77,7 +77,8 @@
 //  3. The command waits in the leader's queue, which serves principals in turn, by the share
 //     of an entry that their commands use. One goroutine packs waiting commands into an
 //     entry, gives it the next number and hands it to Raft. Only a few entries are proposed
-//     at a time, so that under load many commands share one.
+//     at a time, so that under load many commands share one. Entries that only travel to far
+//     followers do not count (package flight).
 //  4. Once k nodes have stored the entry, every node applies it: it decodes the entry,
 //     verifies signatures that it has not verified yet, calls Apply, and writes leaves,
 //     outcomes and index rows to the journal. The leader keeps its own entries parsed and
@@ -113,7 +114,8 @@
 //
 // With f > 0 each follower also checks the rest of the leader's work (leaderwatch.go). It
 // raises [AlarmLeader] and does not follow a leader that refuses commands without a reason,
-// holds the committee's time back, or lets no cut become final.
+// holds the committee's time back, or lets no cut become final. A follower blames no leader
+// while its peers confirm that it is behind.
 //
 // A follower cannot detect a leader that prefers some commands, delays reads, or hides entries
 // that no peer has reported yet. Only a receipt under a cosigned checkpoint proves an
@@ -132,10 +134,10 @@
 //
 // For each tick the leader collects signed clock readings from a majority that includes
 // itself, and waits 50 ms more for the other live nodes. While the clocks disagree by more
-// than the allowance it waits for all live nodes. It proposes a tick every five seconds
-// when idle, at once when an item is due at a height that has been reached, and when a cut
-// is needed; one that is only a cut has no clock readings. Only one tick is pending at a time. A node signs clock readings only for its
-// own cluster and era, and only for ticks near its own count.
+// than the allowance it waits up to 2 s for all live nodes. It proposes a tick every five seconds,
+// and at once when an item is due at a height that has been reached, or when a change of the
+// committee has its cosignatures. Only one tick is pending at a time. A node signs clock readings
+// only for its own cluster and era, and only for ticks near its own count.
 //
 // A node's clock may be arbitrarily wrong. So the leader schedules ticks by the committee's
 // time, each node keeps the time of its cosignatures within the bounds of the state, and
@@ -144,12 +146,17 @@
 //
 // # Finality
 //
-// There are two cuts a second, more among large entries, and only if something was added since the last one.
-// A cut covers the leaves before its entry, which is a tick, or under load one with commands. Every node that has applied
-// the cut compares its root with its journal and cosigns it (the rules are in package
-// cosign). The leader collects the cosignatures, publishes the checkpoint when k nodes
-// agree, pushes it to all nodes, and puts the cosignatures into the header of the next
-// tick with clock statements.
+// There are two cuts a second, more among large entries and in a far committee, and only if
+// something was added since the last one. A cut covers the leaves before its entry. That is a
+// tick, an entry with commands, or an empty one, and it does not wait until the earlier entries
+// are applied. Every node that has applied the cut compares its root with its journal and cosigns
+// it (the rules are in package cosign). The leader collects the cosignatures, publishes the
+// checkpoint when k nodes agree, and pushes it to all nodes. So a command is final after two
+// round trips between the nodes, and after three at a follower.
+//
+// The leader goes on collecting for a final cut, up to 10 s and beside later cuts. The header of the
+// next tick carries the cosignatures that complete a pending change of the committee, or else the
+// most of any recent cut. So those of a far member count too.
 //
 // A node publishes only checkpoints that match its own computation. If k others have
 // cosigned another root, the node ends with an error. A single contradicting cosignature,
@@ -266,13 +273,13 @@
 //	commands in the leader's queue      16,384 and 32 MiB, and for each principal as much as
 //	                                    is free; beyond: Unavailable, try again
 //	commands and reads of a signer      see package ratelimit; beyond: wait, nothing is logged
-//	proposed entries                    4
+//	proposed entries                    4, and up to 64 that travel
 //	lag of a follower                   2,048 entries; then the leader waits for it, unless
 //	                                    it is dead for 3 s, stuck for 10 s, or has used up
 //	                                    its 30 s by lagging most of the time. The f slowest
 //	                                    followers, at least one, do not count
 //	one call between nodes              1,024 commands and 8 MiB, 4 MiB of leaves
-//	forwarded and not applied           alarm after 30 s
+//	forwarded and not applied           alarm after 30 s and the time for its call's bytes
 //	Submit looks for a leader           3 s
 //	Submit looks for an outcome         15 s, or until the leader is silent for 6 s
 //
