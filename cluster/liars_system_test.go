@@ -69,9 +69,9 @@ func TestSystemForgedEntryOfAnEarlierLeader(t *testing.T) {
 		acknowledged.Wait()
 		c.kill(leader)
 		c.net.reset(leader) // its messages to the node behind are lost with it
-		c.net.heal()
 		u := c.attacker().usurper()
 		t.Cleanup(func() { _ = u.Transport.Close() })
+		c.net.heal() // with the last node, the others would elect a leader
 
 		honest := c.members[(leader+2)%4]
 		applied := honest.replica.index.Load()
