@@ -113,10 +113,6 @@ func (c *peerClient) pushCheckpoint(ctx context.Context, member string, note []b
 	return response.Body.Close()
 }
 
-func (c *peerClient) status(ctx context.Context, member string) (s Status, err error) {
-	return s, c.json(ctx, member, http.MethodGet, pathStatus, nil, nil, &s)
-}
-
 func (c *peerClient) members(ctx context.Context, member string) (f membersFile, err error) {
 	return f, c.document(ctx, member, http.MethodGet, pathMembers, nil, nil, &f, maxMembersBytes)
 }
@@ -126,9 +122,10 @@ func (c *peerClient) witnessed(ctx context.Context, member string, after uint64)
 	return r, c.document(ctx, member, http.MethodGet, pathWitnessed, url.Values{"after": {number(after)}}, nil, &r, maxMembersBytes)
 }
 
-func (c *peerClient) readIndex(ctx context.Context, member string, linearizable bool) (uint64, error) {
+// readIndex requests the entry that a read must wait for. term is this node's term, read after the read began.
+func (c *peerClient) readIndex(ctx context.Context, member string, linearizable bool, term uint64) (uint64, error) {
 	var a readIndexAnswer
-	query := url.Values{"linearizable": {strconv.FormatBool(linearizable)}}
+	query := url.Values{"linearizable": {strconv.FormatBool(linearizable)}, "term": {number(term)}}
 	err := c.json(ctx, member, http.MethodGet, pathReadIndex, query, nil, &a)
 	return a.Entry, err
 }

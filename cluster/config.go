@@ -56,10 +56,9 @@ type Config struct {
 	NameProviders bool
 	// Clock returns the wall time. Only tests and the demo replace time.Now.
 	Clock func() time.Time
-	// RaftTimeout is how long a follower waits for its leader before it starts an
-	// election. Raft's other timeouts are derived from it. The default of one second
-	// suits networks with round trips of up to 50 ms. Calls between nodes always have at
-	// least 2 s, so round trips should stay below half a second.
+	// RaftTimeout is how late a heartbeat of the leader may be before a follower starts an
+	// election. Raft's other timeouts are derived from it. The default is a second;
+	// [RaftTimeoutFor] returns the value for a round trip.
 	RaftTimeout time.Duration
 	// Every SnapshotInterval the node takes a snapshot if SnapshotThreshold Raft entries
 	// have come since the last one. TrailingLogs entries, up to 128 MiB, are kept for followers that lag.
@@ -113,6 +112,10 @@ const (
 	maxRaftTimeout     = time.Minute
 	defaultRaftTimeout = time.Second
 )
+
+// RaftTimeoutFor returns the least RaftTimeout that suits a round trip between nodes: the default suits 400 ms. A request
+// for votes on a new connection takes three round trips, and must be answered within the silence limit.
+func RaftTimeoutFor(roundTrip time.Duration) time.Duration { return roundTrip * 5 / 2 }
 
 const (
 	defaultSnapshotThreshold = 256

@@ -52,6 +52,7 @@ type raftRun struct {
 	conflict <-chan struct{} // receives a value when Raft must be reopened
 	stopped  chan struct{}   // closed once Raft has stopped
 	stop     func()          // ends an election under way, before Raft is stopped
+	confirm  confirmLeader   // nil in tests without other members
 }
 
 // errClosed means that the node is ending, so Raft stays closed.
@@ -92,6 +93,7 @@ func (c *consensus) openLocked() (*raftRun, error) {
 	machine := stateMachine{replica: c.replica, snapshots: store}
 	if t, ok := transport.(*raftguard.Transport); ok {
 		machine.announce = t.Announce
+		run.confirm = t.ConfirmLeader
 	}
 	reporting := storagewatch.Machine{BatchingFSM: machine, Faults: c.storage}
 	run.raft, err = raft.NewRaft(config, reporting, logs, c.log, storagewatch.Store{SnapshotStore: store, Faults: c.storage}, transport)

@@ -130,6 +130,10 @@
 // later term. So a leader that was paused while another one led cannot give one number to
 // two entries.
 //
+// A leader sends two heartbeats a second. A follower gives it up when one is late by
+// [Config.RaftTimeout], and a leader steps down after the same silence. Each node also
+// streams its status to each peer: once a second, and up to four times if it has news.
+//
 // # Time
 //
 // For each tick the leader collects signed clock readings from a majority that includes
@@ -267,6 +271,11 @@
 // answered for. Readers see only entry numbers; Raft's own index runs ahead of the state
 // machine.
 //
+// For a linearizable read, k members must have been in the leader's term after the read
+// arrived. The leader and the follower that has the read count themselves; the others
+// answer a heartbeat that is sent afterwards. So the read takes one round trip, or two at
+// a follower if k is above 2. A default read takes one at a follower.
+//
 // # Limits
 //
 //	commands in one Submit              MaxSubmit (8,192)
@@ -283,7 +292,7 @@
 //	Submit looks for a leader           3 s
 //	Submit looks for an outcome         15 s, or until the leader is silent for 6 s
 //
-// With a RaftTimeout above one second the interval between status requests and the times
+// With a RaftTimeout above one second the interval between statuses and the times
 // for dead, stuck, silent and lagging peers grow in proportion.
 //
 // # Stopping

@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -14,21 +17,19 @@ import (
 func (n *Node) runRaft(ctx context.Context, run *raftRun) {
 	for {
 		leading, stop := context.WithCancel(ctx)
-		ended := make(chan struct{})
-		go func() {
-			defer close(ended)
-			n.leadWhenElected(leading, run)
-		}()
+		var tasks sync.WaitGroup
+		tasks.Go(func() { n.leadWhenElected(leading, run) })
+		tasks.Go(func() { n.watchSilence(leading, run.raft) })
 		reopen := await(ctx, run.conflict)
 		stop()
 		if !reopen {
-			<-ended
+			tasks.Wait()
 			return
 		}
 		n.config.Logger.Warn("the log contradicts the installed snapshot; dropping the log and reopening Raft")
 		next, err := n.consensus.reopen()
 		// A leadership is certain to end only once its Raft has stopped.
-		<-ended
+		tasks.Wait()
 		if err != nil {
 			if !errors.Is(err, errClosed) {
 				n.fail(err)
@@ -39,6 +40,34 @@ func (n *Node) runRaft(ctx context.Context, run *raftRun) {
 		n.raft.Store(run.raft)
 		n.replica.configurationChanged.fire()
 	}
+}
+
+// watchSilence makes a follower give up its leader as soon as the silence limit has passed. The library checks this only at
+// random times, up to two limits later. A node that has just started waits for one or two of its timeouts.
+func (n *Node) watchSilence(ctx context.Context, r *raft.Raft) {
+	limit := r.ReloadableConfig().HeartbeatTimeout
+	wait := n.config.RaftTimeout + rand.N(n.config.RaftTimeout)
+	for pause(ctx, wait) {
+		if wait = limit - time.Since(r.LastContact()); wait > 0 {
+			continue
+		}
+		wait = limit
+		if r.State() != raft.Follower {
+			continue
+		}
+		if err := checkContact(r); err != nil {
+			n.config.Logger.Warn("could not make Raft check its leader", "error", err)
+		}
+	}
+}
+
+// checkContact makes a follower check at once when it last heard its leader. The library does so when its timeout is lowered.
+func checkContact(r *raft.Raft) error {
+	usual := r.ReloadableConfig()
+	longer := usual
+	longer.HeartbeatTimeout++
+	longer.ElectionTimeout++
+	return errors.Join(r.ReloadConfig(longer), r.ReloadConfig(usual))
 }
 
 // leadWhenElected runs a leadership whenever this node leads, until ctx ends. If a
@@ -88,8 +117,8 @@ func (n *Node) newLeadership(ctx context.Context, run *raftRun) *leadership {
 		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.config.Clock, clocks: n.clocks,
 		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick, roundTrip: n.guard.QuorumRoundTrip,
 		queue: newQueue(), ticks: make(chan *tick), tickNow: make(chan struct{}, 1),
-		window:      flight.NewWindow(workingEntries, n.guard.QuorumRoundTrip),
-		raftStopped: run.stopped, ended: make(chan struct{}),
+		window:  flight.NewWindow(workingEntries, n.guard.QuorumRoundTrip),
+		confirm: run.confirm, raftStopped: run.stopped, ended: make(chan struct{}),
 	}
 	l.collector = &cosignatureCollector{
 		finality: n.finality, calls: n.calls, self: n.self.Name, monitor: n.monitor, again: pushAgain * n.config.timeScale(),

@@ -37,6 +37,7 @@ type leadership struct {
 	clocks    *committeeClock
 	collector *cosignatureCollector
 	monitor   *peerMonitor
+	confirm   confirmLeader
 	log       *slog.Logger
 	// idleTick is the interval between ticks of an idle cluster.
 	idleTick time.Duration

@@ -27,7 +27,7 @@ func TestSystemManyCallsOfOneMember(t *testing.T) {
 		calls, victim := newPeerClient(a.port), c.members[0]
 		began := time.Now()
 		for range 1_000 {
-			if _, err := calls.status(t.Context(), victim.Name()); err != nil {
+			if err := calls.json(t.Context(), victim.Name(), "GET", pathStatus, nil, nil, new(Status)); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -1,17 +1,27 @@
 package cluster
 
 import (
+	"bufio"
 	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
 	"sync"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/coding"
 )
 
 const (
-	// statusEvery is the interval between status requests to a peer when Raft's timeout
+	// statusEvery is the least time between two statuses of a peer when Raft's timeout
 	// is a second. With longer timeouts all times here grow in proportion.
 	statusEvery = 250 * time.Millisecond
-	// statusTimeout limits one status request.
+	// statusTimeout limits the wait for a peer's next status.
 	statusTimeout = 2 * time.Second
+	// maxStatusStreamBytes limits a stream of statuses, both packed and unpacked.
+	maxStatusStreamBytes = 4 * maxSmallBytes
 	// FreshStatus is the greatest age of a status for which a peer counts as alive.
 	FreshStatus = 3 * time.Second
 	// silentAfter is the age of a leader's status from which on this node sends it no
@@ -60,21 +70,26 @@ func (r *peerRecord) updatePatience(trails bool, most time.Duration, now time.Ti
 
 // A peerMonitor follows the status of all peers.
 type peerMonitor struct {
-	changed   signal        // fires when a status request has been answered or has failed
+	changed   signal        // fires when a status has arrived, or a request for one has failed
 	timeScale time.Duration // factor by which all times are longer than usual
 
 	// ignored returns how many of the slowest peers never slow the leader. Some may only claim to lag.
 	ignored  func() int
 	isActive func(peer string) bool // whether a peer is an active member
 
+	serving    context.Context // ends when this node sends no more streams of its own status
+	endStreams context.CancelFunc
+
 	mu    sync.Mutex
 	peers map[string]peerRecord
 }
 
 func newPeerMonitor(raftTimeout time.Duration, ignored func() int, isActive func(peer string) bool) *peerMonitor {
-	return &peerMonitor{
+	m := &peerMonitor{
 		timeScale: max(1, raftTimeout/defaultRaftTimeout), ignored: ignored, isActive: isActive, peers: make(map[string]peerRecord),
 	}
+	m.serving, m.endStreams = context.WithCancel(context.Background())
+	return m
 }
 
 // watch requests a peer's status again and again until ctx ends, and then removes its
@@ -82,18 +97,45 @@ func newPeerMonitor(raftTimeout time.Duration, ignored func() int, isActive func
 func (m *peerMonitor) watch(ctx context.Context, c *peerClient, peer string) {
 	defer m.forget(peer)
 	for {
-		asking, cancel := context.WithTimeout(ctx, statusTimeout)
-		status, err := c.status(asking, peer)
-		cancel()
-		if err == nil {
-			m.record(peer, status, time.Now())
-		}
+		_ = m.follow(ctx, c, peer) // the age of the last status shows a failure
 		// A failed request matters too: a dead peer must not slow the leader.
 		m.changed.fire()
 		if !pause(ctx, statusEvery*m.timeScale) {
 			return
 		}
 	}
+}
+
+// follow records the statuses of one stream. A peer of release 1.1.1 or older sends only one.
+func (m *peerMonitor) follow(ctx context.Context, c *peerClient, peer string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(FreshStatus*m.timeScale, cancel) // the first status may need a new connection
+	defer silence.Stop()
+	every := (statusEvery * m.timeScale).Milliseconds()
+	response, err := c.do(ctx, peer, http.MethodGet, pathStatus, url.Values{"every_ms": {strconv.FormatInt(every, 10)}}, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Body.Close() }()
+	packed := io.LimitReader(response.Body, maxStatusStreamBytes)
+	body, err := coding.NewReader(response.Header.Get("Content-Encoding"), packed, maxStatusStreamBytes)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = body.Close() }()
+	lines := bufio.NewScanner(body)
+	lines.Buffer(nil, maxSmallBytes)
+	for count := 0; lines.Scan() && count < statusesPerStream; count++ {
+		var s Status
+		if err := json.Unmarshal(lines.Bytes(), &s); err != nil {
+			return err
+		}
+		silence.Reset(statusTimeout * m.timeScale)
+		m.record(peer, s, time.Now())
+		m.changed.fire()
+	}
+	return lines.Err()
 }
 
 func (m *peerMonitor) record(peer string, s Status, now time.Time) {
@@ -114,11 +156,13 @@ func (m *peerMonitor) forget(peer string) {
 }
 
 // alive reports whether a peer has answered recently.
-func (m *peerMonitor) alive(peer string) bool {
+func (m *peerMonitor) alive(peer string) bool { return m.heardWithin(peer, FreshStatus) }
+
+func (m *peerMonitor) heardWithin(peer string, age time.Duration) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r, known := m.peers[peer]
-	return known && time.Since(r.at) < FreshStatus*m.timeScale
+	return known && time.Since(r.at) < age*m.timeScale
 }
 
 // unresponsive reports whether a peer that once answered has been silent for so long that

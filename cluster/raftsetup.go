@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/logstore"
+	"github.com/tallyvault/tallyvault/cluster/raftguard"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/dryrun"
 )
@@ -43,8 +44,9 @@ func raftConfig(c Config, self string, notify chan<- bool) *raft.Config {
 	r.NotifyCh = notify
 	r.NoLegacyTelemetry = true
 	r.MaxAppendEntries = maxAppendEntries
-	r.HeartbeatTimeout, r.ElectionTimeout = c.RaftTimeout, c.RaftTimeout
-	r.LeaderLeaseTimeout = c.RaftTimeout / 2
+	silence := raftguard.SilenceLimit(c.RaftTimeout)
+	r.HeartbeatTimeout, r.ElectionTimeout = silence, silence
+	r.LeaderLeaseTimeout = silence // no read relies on the lease
 	r.CommitTimeout = max(c.RaftTimeout/20, time.Millisecond)
 	r.SnapshotThreshold, r.SnapshotInterval = c.SnapshotThreshold, c.SnapshotInterval
 	if c.TrailingLogs > 0 {

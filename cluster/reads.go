@@ -363,7 +363,7 @@ func (n *Node) awaitSignal(ctx context.Context, moved <-chan struct{}) error {
 // ReadIndex returns the number of the entry that this node must have applied before a
 // read sees everything that the leader sees. A linearizable read also sees everything
 // that any client was answered before the call: the leader takes the last number it has
-// assigned and then confirms that it still leads. During an election ReadIndex retries
+// assigned and confirms that it still led when the call began. During an election ReadIndex retries
 // for as long as Submit would look for a leader.
 func (n *Node) ReadIndex(ctx context.Context, linearizable bool) (uint64, error) {
 	started := time.Now()
@@ -392,7 +392,7 @@ func (n *Node) readIndex(ctx context.Context, linearizable bool) (uint64, error)
 		// until these nodes have exchanged their status.
 		before = max(before, n.progress())
 	}
-	entry, err := n.calls.readIndex(ctx, leader, linearizable)
+	entry, err := n.calls.readIndex(ctx, leader, linearizable, n.raftTerm())
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", unavailable("the leader does not answer"), err)
 	}
@@ -406,22 +406,28 @@ func (n *Node) readIndex(ctx context.Context, linearizable bool) (uint64, error)
 	return entry, nil
 }
 
+// confirmLeader is [raftguard.Transport.ConfirmLeader].
+type confirmLeader func(ctx context.Context, term uint64, known ...string) error
+
 // readIndex does not need the commit index. The entries of this term have no holes, so
 // the last proposed entry is at least the last committed one; the entries of earlier
-// terms were applied before this leadership began.
-func (l *leadership) readIndex(ctx context.Context, linearizable bool) (uint64, error) {
+// terms were applied before this leadership began. The members in known were in this term after the read began.
+func (l *leadership) readIndex(ctx context.Context, linearizable bool, known ...string) (uint64, error) {
 	if !linearizable {
 		return l.replica.view.Load().Number(), nil
 	}
 	entry := l.proposed.Load()
-	verified := spawn(func() error { return l.awaitFuture(l.raft.VerifyLeader()) })
-	select {
-	case <-ctx.Done():
+	confirming, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(l.ctx, cancel)()
+	err := l.confirm(confirming, l.term, known...)
+	switch {
+	case ctx.Err() != nil:
 		return 0, ctx.Err()
-	case err := <-verified:
-		if err != nil || l.ctx.Err() != nil || l.raft.CurrentTerm() != l.term {
-			return 0, unavailable("the leader has changed")
-		}
+	case l.ctx.Err() != nil:
+		return 0, unavailable("the leader has changed")
+	case err != nil:
+		return 0, unavailable(err.Error())
 	}
 	return entry, nil
 }

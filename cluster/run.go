@@ -74,6 +74,7 @@ func (n *Node) run(ctx context.Context) error {
 	n.dir.removeReceived()
 	wait.Go(func() { n.watchStorage(running) })
 	server := n.peerServer()
+	server.RegisterOnShutdown(n.monitor.endStreams)
 	wait.Go(func() {
 		if err := n.port.Run(); err != nil {
 			n.fail(err)

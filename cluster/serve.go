@@ -196,10 +196,6 @@ func readCommands(in io.Reader) ([]*fsm.Command, error) {
 	}
 }
 
-func (n *Node) serveStatus(w http.ResponseWriter, _ *http.Request) error {
-	return writeJSON(w, n.ownStatus())
-}
-
 func (n *Node) serveReadIndex(w http.ResponseWriter, r *http.Request) error {
 	linearizable, err := strconv.ParseBool(r.FormValue("linearizable"))
 	if err != nil {
@@ -209,7 +205,12 @@ func (n *Node) serveReadIndex(w http.ResponseWriter, r *http.Request) error {
 	if l == nil {
 		return &callError{statusNotLeader, "this node does not lead"}
 	}
-	entry, err := l.readIndex(r.Context(), linearizable)
+	// A caller in this term confirms the leader for its own read. In a committee of three, no further message is needed.
+	var known []string
+	if r.FormValue("term") == number(l.term) {
+		known = append(known, peer.Caller(r.Context()))
+	}
+	entry, err := l.readIndex(r.Context(), linearizable, known...)
 	if err != nil {
 		return &callError{http.StatusServiceUnavailable, err.Error()}
 	}

@@ -1,12 +1,21 @@
 package cluster
 
 import (
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/coding"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
@@ -159,4 +168,82 @@ func (n *Node) describeRaft(s *Status) {
 		s.Role = RoleCandidate
 	case raft.Shutdown:
 	}
+}
+
+const (
+	// statusesPerStream is the length of a stream. It lasts about a minute on an idle node.
+	statusesPerStream = 64
+	// checksPerStatus is after how many checks a node sends its status although it has no news.
+	checksPerStatus = 4
+)
+
+// serveStatus sends this node's status. A caller that names an interval gets a stream, as long as its own status arrives
+// here. So a peer counts as alive only while the link works in both directions.
+func (n *Node) serveStatus(w http.ResponseWriter, r *http.Request) error {
+	if r.FormValue("every_ms") == "" || !n.hearsCaller(r.Context()) {
+		return writeJSON(w, n.ownStatus())
+	}
+	ms, err := strconv.ParseUint(r.FormValue("every_ms"), 10, 16)
+	if err != nil {
+		return fmt.Errorf("every_ms: %w", err)
+	}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(n.monitor.serving, cancel)()
+	// After an error the answer has begun, and the caller notices that it is cut short.
+	_ = n.streamStatus(ctx, w, max(time.Duration(ms)*time.Millisecond, statusEvery))
+	return nil
+}
+
+// streamStatus sends lines of JSON. Unlike a [coding.Stream], its packer refers to earlier pieces, and so needs only a
+// few bytes for a status.
+func (n *Node) streamStatus(ctx context.Context, w http.ResponseWriter, every time.Duration) error {
+	w.Header().Set("Content-Encoding", coding.Gzip)
+	packer, status := gzip.NewWriter(w), n.ownStatus()
+	for left := statusesPerStream - 1; ; left-- {
+		if err := json.NewEncoder(packer).Encode(status); err != nil {
+			return err
+		}
+		if left == 0 {
+			return packer.Close()
+		}
+		if err := errors.Join(packer.Flush(), http.NewResponseController(w).Flush()); err != nil {
+			return err
+		}
+		status = n.awaitNews(ctx, status, every)
+		if ctx.Err() != nil || !n.hearsCaller(ctx) {
+			return packer.Close()
+		}
+	}
+}
+
+// hearsCaller reports whether the peer that has made a call is still a member, and sends its status.
+func (n *Node) hearsCaller(ctx context.Context) bool {
+	caller := peer.Caller(ctx)
+	return n.members.mayCall(caller) && n.monitor.heardWithin(caller, statusTimeout)
+}
+
+// awaitNews returns this node's status as soon as it has news for peers, or after some checks without any.
+func (n *Node) awaitNews(ctx context.Context, sent Status, every time.Duration) Status {
+	status := sent
+	for range checksPerStatus {
+		if !pause(ctx, every) {
+			break
+		}
+		if status = n.ownStatus(); status.news() != sent.news() {
+			break
+		}
+	}
+	return status
+}
+
+// statusNews is the part of a status on which peers act at once.
+type statusNews struct {
+	entry, term  uint64
+	role, leader string
+	ready        bool
+}
+
+func (s Status) news() statusNews {
+	return statusNews{entry: s.Entry, term: s.Term, role: s.Role, leader: s.Leader, ready: len(s.NotReady) == 0}
 }

@@ -23,7 +23,7 @@ const (
 	pathCosignature = "/cosignature" // GET: this node's cosignature on a size; waits until there is one
 	pathCheckpoint  = "/checkpoint"  // PUT: a published checkpoint note
 	pathSubmit      = "/submit"      // POST: commands for the leader
-	pathStatus      = "/status"      // GET
+	pathStatus      = "/status"      // GET: this node's status; with every_ms, a stream of them
 	pathReadIndex   = "/readindex"   // GET: the entry that a read must wait for
 	pathLeaves      = "/leaves"      // GET: a range of leaves
 	pathOutcomes    = "/outcomes"    // GET: a range of outcome records

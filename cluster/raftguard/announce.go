@@ -19,7 +19,7 @@ type announcer struct {
 	mu   sync.Mutex
 	end  raft.AppendEntriesRequest // a message without entries that follows the last one sent
 	sent uint64                    // the commit index that the follower receives in any case
-	// own has the announcements that are not answered yet. Raft must not receive their answers.
+	// own has the announcements that are not answered yet. Raft receives only their failures, and then sends again.
 	own map[*raft.AppendEntriesRequest]struct{}
 }
 
@@ -45,7 +45,7 @@ func (a *announcer) wake() {
 	}
 }
 
-// announce sends commit indexes until the pipeline is closed. Raft's next message finds a broken connection too.
+// announce sends commit indexes until the pipeline is closed.
 func (p *pipeline) announce() {
 	for {
 		select {
@@ -74,6 +74,7 @@ func (p *pipeline) announceCommit() {
 		return // the entry is deleted here
 	}
 	p.sendsOwn(m)
+	p.last = lastMessageOf(m)
 	_, _ = p.AppendPipeline.AppendEntries(m, new(raft.AppendEntriesResponse))
 }
 

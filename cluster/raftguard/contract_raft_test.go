@@ -216,20 +216,6 @@ var leaderContract = []assumption{
 		}),
 	},
 	{
-		"a refused heartbeat ends a leadership during a linearizable read", "AppendEntries turns it into an error",
-		seated(differently(agree, func(_ string, m *raft.AppendEntriesRequest) any {
-			if isHeartbeat(m) {
-				return &raft.AppendEntriesResponse{Term: m.Term}
-			}
-			return nil
-		}), 0, func(s *seat) {
-			s.await(raft.Leader)
-			if err := s.VerifyLeader().Error(); err == nil || s.State() == raft.Leader {
-				s.t.Errorf("a is a %s: %v", s.State(), err)
-			}
-		}),
-	},
-	{
 		"after a refusal, the leader sends the entries after LastLog", "admit answers like this if the logs differ, and the leader sends earlier entries",
 		seated(differently(agree, func(_ string, m *raft.AppendEntriesRequest) any {
 			if m.PrevLogEntry > 1 && endsWith(m, "x") {

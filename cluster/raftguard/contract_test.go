@@ -13,7 +13,7 @@ type assumption struct {
 }
 
 func TestContractWithRaft(t *testing.T) {
-	for _, list := range [][]assumption{wireContract, followerContract, leaderContract} {
+	for _, list := range [][]assumption{wireContract, followerContract, leaderContract, timingContract} {
 		for _, a := range list {
 			t.Run(a.name, func(t *testing.T) {
 				a.check(t)

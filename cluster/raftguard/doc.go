@@ -34,6 +34,15 @@
 // With f = 0, as in a committee of three, k is a majority, and rules 7 to 9 do not apply. Members apply a change of f at
 // different times. So leaders always sign their entries, and pass on signatures once any f above 0 was decided.
 //
+// # Reads and idle traffic
+//
+// A linearizable read counts only answers to heartbeats that were sent after it began, and needs them from k members
+// ([Transport.ConfirmLeader]). Reads share these heartbeats. No read depends on a clock or on the library's lease.
+//
+// An idle leader sends each follower two heartbeats in an election timeout, without its proof. The guard drops the
+// messages with which the library repeats the commit index. After the loss of a leader, the followers request
+// pre-votes in turns.
+//
 // # Remaining gap
 //
 // Rule 8 is complete if n is at least 5f-1, so for five nodes of which one is hostile. In a committee of seven, two
@@ -74,6 +83,9 @@
 //	postpone.go   refusals that end by themselves
 //	snapshot.go   snapshots from the leader
 //	send.go       messages to them, and their answers
+//	heartbeat.go  heartbeats, on a connection of their own
+//	readindex.go  the confirmation of a linearizable read
+//	timing.go     when heartbeats and requests for votes are sent, and which messages are dropped
 //	pipeline.go   many messages at a time
 //	announce.go   commits, without waiting for the next message
 //	roundtrip.go  the distances of followers

@@ -100,6 +100,7 @@ type Guard struct {
 	terms      map[string]uint64    // the newest term that each member has named
 	exceptions map[string]exception
 	leaderless time.Time // when this node first requested votes since it followed a leader
+	yielded    time.Time // when it last gave a pre-vote to a candidate whose turn is before its own
 	permission proof     // the leader's signature that this node may request votes at once
 	successor  uint64    // the term for which it does so, until its next candidacy
 }

@@ -15,6 +15,7 @@ type leadership struct {
 	progress uint64    // of the committee
 	since    time.Time // when progress rose last, or the term began
 	checked  time.Time
+	heard    time.Time // when this node last passed a message of the leader to Raft
 }
 
 var errIdle = errors.New("the committee applied nothing while it led")
@@ -53,7 +54,11 @@ func (g *Guard) follow(from string, term uint64, p proof) error {
 	if err := g.adopt(from, term, tails, now); err != nil {
 		return err
 	}
-	return g.watchProgress(now)
+	if err := g.watchProgress(now); err != nil {
+		return err
+	}
+	g.leader.heard = now
+	return nil
 }
 
 // adopt records the proven leader of a term. The caller holds the lock.

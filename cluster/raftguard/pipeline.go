@@ -39,6 +39,7 @@ type pipeline struct {
 	answers   chan raft.AppendFuture
 	closed    chan struct{}
 	once      sync.Once
+	last      lastMessage // the turn protects it
 }
 
 // AppendEntriesPipeline implements raft.Transport.
@@ -81,6 +82,9 @@ func (p *pipeline) send(m *raft.AppendEntriesRequest, answer *raft.AppendEntries
 	}
 	defer p.endTurn()
 	p.transport.prepare(string(p.follower), m)
+	if p.transport.isRedundant(string(p.follower), m, &p.last) {
+		return nil, nil // Raft does not use the future
+	}
 	p.sends(m)
 	if len(m.Entries) > 0 {
 		bytes := 0
@@ -115,7 +119,7 @@ func (p *pipeline) take() {
 			if answer.Error() == nil {
 				p.transport.guard.roundTrips.record(string(p.follower), answer.Start())
 			}
-			if p.answersOwn(answer.Request()) {
+			if p.answersOwn(answer.Request()) && answer.Error() == nil && answer.Response().Success {
 				continue
 			}
 			if len(answer.Request().Entries) > 0 {

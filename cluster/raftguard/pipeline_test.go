@@ -36,7 +36,7 @@ func TestPipelineWithoutReader(t *testing.T) {
 		}
 	}()
 	defer close(ended)
-	leader := &Transport{NetworkTransport: newTCP(t), pipelines: map[*pipeline]struct{}{}, guard: New(Config{
+	leader := &Transport{NetworkTransport: newTCP(t), heartbeats: new(heartbeats), pipelines: map[*pipeline]struct{}{}, guard: New(Config{
 		Committee: func() Committee { return Committee{Members: []Member{{Name: "follower", Active: true}}, Needed: 2} },
 	})}
 	p, err := leader.AppendEntriesPipeline("follower", follower.LocalAddr())

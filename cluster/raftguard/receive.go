@@ -77,8 +77,8 @@ func (t *Transport) pause(refusals *rate.Limiter) {
 	}
 }
 
-// receiveHeartbeat passes a heartbeat on to Raft, which answers it at once, and adds this node's signature that
-// it follows the leader. It reports false if it refuses the heartbeat.
+// receiveHeartbeat passes a heartbeat on to Raft, which answers it at once. If it has a proof, the answer gets this
+// node's signature that it follows the leader. It reports false if it refuses the heartbeat.
 func (t *Transport) receiveHeartbeat(from string, m raft.RPC) bool {
 	handle := t.heartbeatHandler()
 	if handle == nil {
@@ -90,10 +90,11 @@ func (t *Transport) receiveHeartbeat(from string, m raft.RPC) bool {
 	}
 	answers, sender := make(chan raft.RPCResponse, 1), m.RespChan
 	m.RespChan = answers
+	p, _ := split(m.Command.(*raft.AppendEntriesRequest).Leader)
 	handle(m)
 	select {
 	case answer := <-answers:
-		if a, ok := answer.Response.(*raft.AppendEntriesResponse); ok && a.Success {
+		if a, ok := answer.Response.(*raft.AppendEntriesResponse); ok && a.Success && len(p) > 0 {
 			a.Addr = t.guard.confirm(a.Term, from)
 		}
 		sender <- answer
@@ -180,6 +181,7 @@ func (t *Transport) adapt(from string, message *raft.RPC) (err error) {
 		t.changeAnswer(message, func(answer *raft.RPCResponse) {
 			if vote, ok := answer.Response.(*raft.RequestPreVoteResponse); ok && vote.Granted {
 				vote.Addr = g.sign(kindPreVote, m.Term, from)
+				g.grantedPreVote(from, m.Term)
 			}
 		})
 	default:

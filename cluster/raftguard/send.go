@@ -43,6 +43,8 @@ func (t *Transport) RequestVote(id raft.ServerID, address raft.ServerAddress, re
 func (t *Transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, request *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) (err error) {
 	defer contain(&err)
 	g, votes := t.guard, t.preVotesOf(request)
+	t.awaitTurn(request.Term)
+	sent := time.Now()
 	if err := t.NetworkTransport.RequestPreVote(id, address, request, answer); err != nil {
 		if _, ours := errors.AsType[*peer.UnreachableError](err); ours {
 			return err
@@ -54,6 +56,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress,
 	answer.Granted = answer.Granted && answer.Term == request.Term && committee.active()[string(id)] &&
 		committee.signed(string(id), g.statement(kindPreVote, request.Term, g.Self), answer.Addr) &&
 		g.await(votes, string(id), answer.Addr, committee.Needed, t.stopping)
+	if answer.Granted {
+		t.yield(time.Since(sent))
+	}
 	return nil
 }
 
@@ -81,22 +86,19 @@ func (t *Transport) preVotesOf(request *raft.RequestPreVoteRequest) *count {
 func (t *Transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (err error) {
 	defer contain(&err)
 	heartbeat := isHeartbeat(m)
-	t.prepare(string(id), m)
 	answer.ID = nil // Raft uses an answer again
-	sent := time.Now()
-	if err := t.NetworkTransport.AppendEntries(id, address, m, answer); err != nil {
+	if err := t.sendEntries(id, address, m, answer); err != nil {
 		t.guard.loseFollower(string(id))
 		if isPostponed(answer) {
 			t.confirmAgain(id, m)
 		}
 		return err
 	}
-	t.guard.roundTrips.record(string(id), sent)
 	if heartbeat && answer.Success {
 		t.guard.addFollower(m.Term, string(id), answer.Addr)
 	}
 	if heartbeat && !answer.Success && answer.Term <= m.Term {
-		return errors.New("it refuses the heartbeat of its own leader") // Raft would step down
+		return errors.New("it refuses the heartbeat of its own leader") // Raft would count it as contact
 	}
 	if !heartbeat && t.guard.lonely(m.Term) {
 		answer.Term, answer.Success = m.Term+1, false // Raft steps down
@@ -112,6 +114,21 @@ func (t *Transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	if !t.guard.awaitStored(committee, m.Term, last, t.stopping) {
 		return errors.New("too few other members have stored these entries yet")
 	}
+	return nil
+}
+
+// sendEntries sends a message of Raft outside of a pipeline, and waits for the answer.
+func (t *Transport) sendEntries(id raft.ServerID, address raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
+	if isHeartbeat(m) {
+		t.awaitBeat(string(id), m.Term)
+		return t.sendHeartbeat(string(id), m, answer)
+	}
+	t.prepare(string(id), m)
+	sent := time.Now()
+	if err := t.NetworkTransport.AppendEntries(id, address, m, answer); err != nil {
+		return err
+	}
+	t.guard.roundTrips.record(string(id), sent)
 	return nil
 }
 
@@ -154,13 +171,13 @@ func isHeartbeat(m *raft.AppendEntriesRequest) bool {
 	return m.PrevLogEntry == 0 && m.PrevLogTerm == 0 && len(m.Entries) == 0 && m.LeaderCommitIndex == 0
 }
 
-// prepare adds the proof that this node leads, and the attachment with which followers check entries. Once a follower
-// has confirmed the proof, only heartbeats repeat it.
+// prepare adds the proof that this node leads, and the attachment with which followers check entries. A follower
+// gets the proof until it has confirmed it, and again after each failure.
 func (t *Transport) prepare(follower string, m *raft.AppendEntriesRequest) {
 	shorten(m)
 	var p proof
 	var attached []byte
-	if isHeartbeat(m) || !t.guard.followedBy(m.Term, follower) {
+	if !t.guard.followedBy(m.Term, follower) {
 		p = t.guard.prove(m.Term)
 	}
 	if !isHeartbeat(m) {

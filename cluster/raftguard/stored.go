@@ -3,6 +3,7 @@ package raftguard
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -184,7 +185,8 @@ func (g *Guard) attach(term, before, last uint64) []byte {
 	if g.stored.term != term {
 		return out
 	}
-	for member, list := range g.stored.members {
+	for _, member := range slices.Sorted(maps.Keys(g.stored.members)) { // isRedundant compares attachments
+		list := g.stored.members[member]
 		i, known := find(list, last)
 		if !known {
 			i = max(i-1, 0)

@@ -19,6 +19,7 @@ type Transport struct {
 	*raft.NetworkTransport // sends
 	guard                  *Guard
 	config                 raft.NetworkTransportConfig
+	heartbeats             *heartbeats
 	messages               chan raft.RPC
 	stopping               chan struct{} // closed before Raft stops
 	closed                 chan struct{} // closed after Raft has stopped
@@ -46,6 +47,7 @@ func (g *Guard) Transport(c raft.NetworkTransportConfig) *Transport {
 		guard: g, config: c, messages: make(chan raft.RPC), stopping: make(chan struct{}), closed: make(chan struct{}),
 		pipelines: map[*pipeline]struct{}{}, receivers: map[string]*raft.NetworkTransport{},
 	}
+	t.heartbeats = newHeartbeats(c)
 	sending := c
 	sending.Stream = newInbox(c.Stream)
 	sending.MaxRPCsInFlight = pipelineBuffer // each pipeline has a window of its own
@@ -129,7 +131,7 @@ func (t *Transport) Stop() { t.stopOnce.Do(func() { close(t.stopping) }) }
 func (t *Transport) Close() error {
 	t.Stop()
 	t.closeOnce.Do(func() { close(t.closed) })
-	err := errors.Join(t.config.Stream.Close(), t.NetworkTransport.Close())
+	err := errors.Join(t.config.Stream.Close(), t.NetworkTransport.Close(), t.heartbeats.sender.Close())
 	t.CloseStreams()
 	return err
 }

@@ -60,7 +60,7 @@ func (g *Guard) await(c *count, voter string, signature []byte, needed int, stop
 		close(c.enough)
 	}
 	g.mu.Unlock()
-	timer := time.NewTimer(2 * g.ElectionTimeout) // Raft's longest election
+	timer := time.NewTimer(2 * SilenceLimit(g.ElectionTimeout)) // Raft's longest election
 	defer timer.Stop()
 	select {
 	case <-c.enough:
