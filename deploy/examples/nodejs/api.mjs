@@ -99,7 +99,7 @@ export class ApiClient extends tv.Client {
   }
 
   /**
-   * Reads a response. Unlike in Client, the timeout also interrupts a request.
+   * Reads a response. Unlike in Client, the timeout also interrupts a request that stands still.
    * @param {string} target @param {Document} query
    */
   async getBytes(target, query = {}, timeoutMs = 30_000) {
@@ -283,13 +283,13 @@ export class ApiClient extends tv.Client {
     try {
       const requested = opened.then((socket) => requestStream(socket, new URL(target, node.url), token));
       const response = await before(deadline, new Error("timed out"), requested);
-      for await (const block of blocks(response)) {
+      for await (const block of blocks(node.bodyOf(response).setEncoding("utf8"))) {
         await node.followHint(response.headers); // for each block, because a request for the chain can fail
         node.checkMember(await opened);
         yield block;
       }
     } catch (error) {
-      throw error instanceof tv.TallyvaultError ? error : new tv.Unavailable(`${node.url}: ${error}`);
+      throw error instanceof tv.TallyvaultError ? error : node.failure(error);
     } finally {
       opened.then((socket) => socket.destroy(), () => {});
     }
@@ -544,12 +544,12 @@ function refusalsIn({ code, refused = [] }) {
  */
 async function requestStream(socket, url, token) {
   socket.setTimeout(MAX_SILENCE_MS, () => socket.destroy(new Error("the stream is silent")));
-  const headers = { Host: url.host, Authorization: `Bearer ${token}`, "Tallyvault-Follow": "committee" };
+  const headers = { Host: url.host, Authorization: `Bearer ${token}`, "Accept-Encoding": "gzip", "Tallyvault-Follow": "committee" };
   /** @type {http.IncomingMessage} */
   const response = await new Promise((resolve, reject) => {
     http.get({ createConnection: () => socket, path: url.pathname + url.search, headers }, resolve).on("error", reject);
   });
-  if (response.statusCode === 200) return response.setEncoding("utf8");
+  if (response.statusCode === 200) return response;
   const refused = new tv.Refused(/** @type {{code: string}} */ (await json(response)), response.statusCode);
   if (refused.status !== 429 && refused.status < 500) throw refused;
   throw new tv.Unavailable(refused.message, 1000 * (Number(response.headers["retry-after"]) || 0));

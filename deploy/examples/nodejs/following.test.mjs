@@ -55,6 +55,10 @@ class World {
     for (const member of this.all) member.hint = null;
   }
 
+  files() {
+    return fs.readdirSync(this.directory).filter((name) => !name.endsWith(".pins"));
+  }
+
   remembered() {
     return fs.readFileSync(this.chainFile, "utf8");
   }
@@ -307,7 +311,7 @@ scenario("an unusable file is set aside", async (world, { c, d }) => {
     const client = world.client({ chainFile: world.chainFile });
     assert.equal(client.committee.history.changes, 0);
     assert.equal(await answering(client), "a");
-    assert.deepEqual(fs.readdirSync(world.directory).sort(), ["chain", "chain.unusable"]);
+    assert.deepEqual(world.files().sort(), ["chain", "chain.unusable"]);
     assert.deepEqual([world.remembered(), fs.readFileSync(`${world.chainFile}.unusable`, "utf8")], [good, content]);
   }
 });
@@ -318,7 +322,7 @@ scenario("an unwritable file is no error", async (world, { c, d }) => {
   for (const chainFile of [world.chainFile, path.join(world.directory, "missing/chain")]) {
     assert.equal((await world.client({ chainFile }).history()).changes, 1);
   }
-  assert.deepEqual(fs.readdirSync(world.directory), ["chain"]);
+  assert.deepEqual(world.files(), ["chain"]);
 });
 
 scenario("programs share a file", async (world, { a, b, c, d, e, f }) => {

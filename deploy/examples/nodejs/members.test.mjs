@@ -3,6 +3,7 @@
 import crypto from "node:crypto";
 import { once } from "node:events";
 import https from "node:https";
+import { buffer } from "node:stream/consumers";
 
 import * as tv from "./tallyvault.mjs";
 
@@ -26,7 +27,7 @@ function der(tag, ...parts) {
 }
 
 /** A new key with a certificate and its pin. Clients read nothing but the key, so the signature is empty. */
-function newTlsKey() {
+export function newTlsKey() {
   const { publicKey, privateKey } = crypto.generateKeyPairSync("ed25519");
   const info = publicKey.export({ format: "der", type: "spki" });
   const ed25519 = info.subarray(2, 9);
@@ -44,19 +45,22 @@ export class Member {
   chain = HEADER;
   /** @type {unknown} null for a node of v1.1.1 */
   hint = 0;
-  /** @type {Record<string, () => [number, string | object]>} status and body, by path */
+  /** @type {Record<string, () => [number, string | object, object?]>} status, body and headers, by path */
   routes = {};
   /** @type {import("node:http").IncomingMessage[]} */
   requests = [];
+  /** @type {Promise<Buffer | null> | undefined} of the last request */
+  body;
   connections = 0;
   #isDown = false;
   #tls = newTlsKey();
   #server = https.createServer(this.#tls, (request, response) => {
     this.requests.push(request);
     const { hint } = this;
-    const [status, body] = this.#respond(request.url.split("?")[0]);
-    response.writeHead(status, hint === null ? {} : { "Tallyvault-Policy-Changes": String(hint) });
-    response.end(typeof body === "string" ? body : encode(body));
+    const [status, body, headers] = this.respond(request.url.split("?")[0]);
+    this.body = buffer(request).catch(() => null);
+    response.writeHead(status, { ...headers, ...(hint === null ? {} : { "Tallyvault-Policy-Changes": String(hint) }) });
+    response.end(typeof body === "string" || Buffer.isBuffer(body) ? body : encode(body));
   });
 
   /** @param {string} name */
@@ -73,7 +77,7 @@ export class Member {
   }
 
   /** @param {string} path */
-  #respond(path) {
+  respond(path) {
     if (this.routes[path]) return this.routes[path]();
     if (path === "/v1/policy") return [200, { chain: this.chain }];
     if (path !== "/v1/nodes") return [200, { node: this.name }];

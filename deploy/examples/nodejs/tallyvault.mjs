@@ -35,6 +35,7 @@
  *   gateway corrects its clock and signs the reading again.
  * - It trusts a server only if a node has signed its TLS key with its node key.
  *   The genesis, or a proven change of the committee, lists the node keys.
+ * - A request fails only if it stands still, or stays below 16 kbit/s. Bodies travel packed, and through the proxy in HTTPS_PROXY.
  * - Without given addresses it follows the committee: it uses the members of the
  *   newest policy chain that it has verified, and keeps that chain beside the outbox.
  * - After the loss of most of the committee's disks, new nodes continue in a new
@@ -56,11 +57,14 @@ import http from "node:http";
 import https from "node:https";
 import net from "node:net";
 import path from "node:path";
+import querystring from "node:querystring";
 import readline from "node:readline";
+import { Readable, pipeline } from "node:stream";
 import tls from "node:tls";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import zlib from "node:zlib";
 
 export const READING_TYPE = "application/vnd.tallyvault.submit_reading.v1+json";
 export const READINGS_TYPE = "application/vnd.tallyvault.submit_readings.v1+json";
@@ -1197,6 +1201,53 @@ export class History {
   }
 }
 
+const MAX_PINS_FILE = 1 << 20;
+
+/** The signed pins of the nodes, also in a file beside the chain file. They save a request, and are verified before each use. */
+class SavedPins {
+  /** @type {string | null} */
+  #file;
+  /** @type {Map<string, unknown>} node: its envelope */
+  #signed;
+
+  /** @param {string | null} chainFile */
+  constructor(chainFile) {
+    const isSpecial = chainFile && fs.existsSync(chainFile) && !fs.statSync(chainFile).isFile();
+    this.#file = chainFile && !isSpecial ? `${chainFile}.pins` : null;
+    this.#signed = new Map(this.#stored());
+  }
+
+  /** @returns {[string, unknown][]} */
+  #stored() {
+    try {
+      if (this.#file && fs.statSync(this.#file).isFile()) return Object.entries(JSON.parse(String(readLimited(this.#file, MAX_PINS_FILE))));
+    } catch { /* missing or damaged: the client requests the pins again */ }
+    return [];
+  }
+
+  /** @returns {string[]} */
+  texts() {
+    return [...this.#signed.values()].map((envelope) => JSON.stringify(envelope));
+  }
+
+  /**
+   * Replaces the pins of a node, and drops those of former members.
+   * @param {string} node @param {string} text @param {Map<string, Buffer>} members @returns {void}
+   */
+  put(node, text, members) {
+    const envelope = JSON.parse(text);
+    this.#signed.set(node, envelope);
+    if (!this.#file) return;
+    const stored = this.#stored().filter(([name]) => members.has(name));
+    try {
+      writeAtomically(this.#file, Buffer.from(JSON.stringify(Object.fromEntries([...stored, [node, envelope]]))));
+    } catch { /* the client also works without the file */ }
+  }
+}
+
+/** @type {WeakMap<Committee, SavedPins>} */
+const savedPins = new WeakMap();
+
 /** The newest committee that a client knows. All its connections share it, so no node can hide a change that another one has proven. */
 export class Committee {
   #genesis;
@@ -1213,6 +1264,7 @@ export class Committee {
     this.#genesis = genesis;
     this.#checkLeave = checkLeave;
     this.#file = chainFile ? path.resolve(chainFile) : null;
+    savedPins.set(this, new SavedPins(this.#file));
     this.history = new History(genesis);
     this.recall();
   }
@@ -1445,13 +1497,166 @@ export class Clock {
   }
 }
 
+const LEAST_RATE = 2; // bytes a millisecond, as in the nodes and the Go client
+const STEP = 16 << 10; // bytes of one write
+const MAX_UNSENT = 256 << 10; // of a request that may still be on their way when the last write ends
+const MAX_IDLE_MS = 80_000; // of a kept connection; a node closes it after 90 s
+const PROBE_MS = 15_000; // between the probes of an idle connection, which also keep it in the tables of NAT
+const MAX_CONNECTIONS = 6; // to one node
+const WORTH_PACKING = 1024; // bytes
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/**
+ * The time limit of one transfer. It begins with its patience. Each byte adds the time that it takes at the least rate,
+ * up to the patience. So a transfer fails only if it stands still, or stays below that rate.
+ */
+class TimeLimit {
+  #abort = new AbortController();
+  #patienceMs;
+  #graceMs = 0;
+  #ends = 0;
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+  #onMove;
+  signal = this.#abort.signal;
+
+  /** @param {number} patienceMs @param {(count: number) => void} onMove */
+  constructor(patienceMs, onMove = () => {}) {
+    this.#patienceMs = patienceMs;
+    this.#onMove = onMove;
+    this.begin();
+  }
+
+  /**
+   * Begins the next part of an exchange. The system hides the progress of the last bytes of an upload, so their time is granted in advance.
+   * @returns {void}
+   */
+  begin(upload = 0) {
+    this.#graceMs = Math.min(upload, MAX_UNSENT) / LEAST_RATE;
+    this.#endAt(Infinity);
+  }
+
+  /** @param {number} count @returns {void} */
+  moved(count) {
+    this.#endAt(this.#ends + count / LEAST_RATE);
+    this.#onMove(count);
+  }
+
+  /** @param {number} time @returns {void} */
+  #endAt(time) {
+    const now = performance.now();
+    this.#ends = Math.min(time, now + this.#patienceMs + this.#graceMs);
+    this.end();
+    this.#timer = setTimeout(() => this.#abort.abort(), Math.min(Math.max(this.#ends - now, 0), MAX_TIMER_MS)).unref();
+  }
+
+  /** @returns {void} */
+  end() {
+    clearTimeout(this.#timer);
+  }
+}
+
+/** @param {{host: string, port: number}} place @returns {string} */
+const authorityOf = ({ host, port }) => `${net.isIPv6(host) ? `[${host}]` : host}:${port}`;
+
+/** Whether a network such as 10.0.0.0/8, or a single address, contains a host. @param {string} network @param {string} host @returns {boolean} */
+function isWithin(network, host) {
+  const family = net.isIPv6(host) ? "ipv6" : "ipv4";
+  const [address, bits = family === "ipv6" ? 128 : 32] = network.split("/");
+  const list = new net.BlockList();
+  try {
+    list.addSubnet(address, Number(bits), family);
+    return list.check(host, family);
+  } catch {
+    return false; // a name, or the other family
+  }
+}
+
+/** Whether a host is this machine, or NO_PROXY lists it: by name, domain, address or network. @param {{host: string, port: number}} place @returns {boolean} */
+function isExempt({ host, port }) {
+  const listed = (process.env.NO_PROXY || process.env.no_proxy || "").toLowerCase().split(",");
+  const entries = listed.map((entry) => entry.trim().replace(new RegExp(`:${port}$`), "").replace(/^\[|\]$/g, "")).filter(Boolean);
+  const matches = (/** @type {string} */ entry) => ["*", host].includes(entry) || host.endsWith(`.${entry.replace(/^[*.]+/, "")}`) || isWithin(entry, host);
+  return host === "localhost" || ["127.0.0.0/8", "::1", ...entries].some(matches);
+}
+
+/**
+ * Waits for an event of a socket, and destroys the socket if the signal comes first.
+ * @template {net.Socket} S
+ * @param {S} socket @param {string} event @param {AbortSignal} signal @returns {Promise<S>}
+ */
+function opened(socket, event, signal) {
+  return new Promise((resolve, reject) => {
+    const timeOut = () => socket.destroy(new Error("no connection in time"));
+    signal.addEventListener("abort", timeOut, { once: true });
+    socket.on("error", reject).once(event, () => resolve(socket));
+    if (signal.aborted) timeOut();
+  });
+}
+
+/** The proxy that HTTPS_PROXY names. It only passes the node's TLS through. */
+class HttpProxy {
+  #url;
+  #place;
+
+  /** @param {{host: string, port: number}} place @returns {HttpProxy | null} */
+  static to(place) {
+    const setting = process.env.HTTPS_PROXY || process.env.https_proxy;
+    return setting && !isExempt(place) ? new HttpProxy(setting) : null;
+  }
+
+  /** @param {string} setting */
+  constructor(setting) {
+    try {
+      this.#url = new URL(setting.includes("://") ? setting : `http://${setting}`);
+    } catch { /* no URL: handled below */ }
+    const defaultPort = { "http:": 80, "https:": 443 }[this.#url?.protocol];
+    if (!defaultPort) throw new TallyvaultError("cannot be reached: HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY");
+    this.#place = { host: this.#url.hostname.replace(/^\[|\]$/g, ""), port: Number(this.#url.port || defaultPort) };
+    this.name = `the proxy ${this.#url.protocol}//${authorityOf(this.#place)}`; // without a password
+  }
+
+  /**
+   * Throws a TallyvaultError if only people can end the failure.
+   * @param {{host: string, port: number}} target @param {AbortSignal} signal @returns {Promise<net.Socket>}
+   */
+  async tunnel(target, signal) {
+    const socket = this.#url.protocol === "https:" ? await this.#withTls(signal) : await opened(net.connect(this.#place), "connect", signal);
+    const headers = { Host: authorityOf(target), Connection: "keep-alive" };
+    if (this.#url.username) {
+      headers["Proxy-Authorization"] = `Basic ${Buffer.from(querystring.unescape(`${this.#url.username}:${this.#url.password}`)).toString("base64")}`;
+    }
+    const status = await new Promise((resolve, reject) => {
+      const request = http.request({ createConnection: () => socket, method: "CONNECT", path: headers.Host, headers });
+      request.on("connect", (response) => resolve(response.statusCode)).on("error", reject).end();
+    });
+    if (status === 200) return socket;
+    socket.destroy();
+    if (![403, 405, 407].includes(status)) throw new Error(`it answered ${status}`);
+    const step = status === 407 ? "give user and password in HTTPS_PROXY" : "ask for access to this address";
+    throw new TallyvaultError(`cannot be reached: ${this.name} answered ${status}; ${step}, or add this host to NO_PROXY`);
+  }
+
+  /** @param {AbortSignal} signal @returns {Promise<tls.TLSSocket>} */
+  #withTls(signal) {
+    const socket = tls.connect({ ...this.#place, servername: serverNameOf(this.#place), rejectUnauthorized: true });
+    return opened(socket, "secureConnect", signal).catch((error) => {
+      if (!socket.authorizationError) throw error;
+      throw new TallyvaultError(`cannot be reached: the certificate of ${this.name} is not trusted (${error.message}); name its authority in NODE_EXTRA_CA_CERTS`);
+    });
+  }
+}
+
+/** @param {{host: string}} place @returns {string} */
+const serverNameOf = ({ host }) => (net.isIP(host) ? "" : host);
+
 /** An HTTPS agent that checks the TLS key of a server before it sends a request. */
 class PinnedAgent extends https.Agent {
   /** @type {() => Promise<tls.TLSSocket>} */
   #open;
 
   constructor(open) {
-    super({ keepAlive: true, maxSockets: 1 });
+    super({ keepAlive: true, keepAliveMsecs: PROBE_MS, timeout: MAX_IDLE_MS, maxSockets: MAX_CONNECTIONS });
     this.#open = open;
   }
 
@@ -1464,7 +1669,8 @@ class PinnedAgent extends https.Agent {
   }
 }
 
-const MAX_ANSWER = 64 << 20;
+const MAX_ANSWER = 64 << 20; // unpacked
+const MAX_PADDING = 256 << 10;
 const CHAIN_PAUSE_MS = 5_000; // between two requests for the chain of one address, unless a hint has proven true
 
 /**
@@ -1486,6 +1692,11 @@ class Node {
   /** @type {WeakMap<net.Socket, Signer | undefined>} of each connection's pin; a load balancer leads to several */
   #signers = new WeakMap();
   #hintPauseEnds = -Infinity;
+  /** @type {HttpProxy | null} of the newest connection */
+  #proxy = null;
+  #unpacks = false; // whether the node has announced that it accepts packed requests
+  /** @type {Set<TimeLimit>} of the requests that wait for a connection; the bytes of other transfers count for them */
+  #waiting = new Set();
   #agent = new PinnedAgent(() => this.open());
 
   /** @param {string} url @param {Genesis} genesis @param {Committee} committee @param {Clock} clock @param {number} timeoutMs */
@@ -1499,18 +1710,65 @@ class Node {
   }
 
   /**
-   * Makes one request, until a deadline of performance.now. Every failure of the connection is an Unavailable.
+   * Makes one request. After a deadline of performance.now it only goes on while it moves. Every failure of the connection is an Unavailable.
    * @param {string} method @param {string} target @param {RequestOptions} options
    * @returns {Promise<Answer>}
    */
   async request(method, target, { body, headers, deadline = Infinity } = {}) {
     this.#dropFormerMembers();
-    const signal = AbortSignal.timeout(this.#timeUntil(deadline));
-    const options = { ...this.#place, method, path: target, headers, agent: this.#agent, signal };
-    const answer = await this.asUnavailable(exchange(https.request, options, body, deadline));
+    const options = { ...this.#place, method, path: target, headers, agent: this.#agent };
+    const answer = await this.asUnavailable(this.#send(options, Buffer.from(body ?? ""), deadline));
     await this.followHint(answer.headers, deadline);
     this.checkMember(answer.socket);
     return answer;
+  }
+
+  /**
+   * Packs a long body if the node can unpack it. An older node at the same address cannot read it, and gets it again.
+   * @param {https.RequestOptions} options @param {Buffer} body @param {number} deadline @returns {Promise<Answer>}
+   */
+  async #send(options, body, deadline) {
+    const isPacked = this.#unpacks && body.length >= WORTH_PACKING;
+    const headers = isPacked ? { ...options.headers, "Content-Encoding": "gzip" } : options.headers;
+    const answer = await this.#exchange(https.request, { ...options, headers }, isPacked ? zlib.gzipSync(body) : body, deadline);
+    return isPacked && !this.#unpacks ? this.#send(options, body, deadline) : answer;
+  }
+
+  /**
+   * @param {typeof http.request} request @param {https.RequestOptions} options @param {Buffer} body @param {number} deadline
+   * @returns {Promise<Answer>}
+   */
+  async #exchange(request, options, body, deadline) {
+    const limit = new TimeLimit(this.#timeUntil(deadline), (count) => this.#shareProgress(limit, count));
+    const length = body.length ? { "Content-Length": body.length } : {};
+    const outgoing = request({ ...options, headers: { "Accept-Encoding": "gzip", ...length, ...options.headers }, signal: limit.signal });
+    this.#waiting.add(limit);
+    outgoing.once("socket", () => {
+      this.#waiting.delete(limit);
+      if (performance.now() < deadline) upload(outgoing, body, limit);
+      else outgoing.destroy(new Error("timed out"));
+    });
+    try {
+      const answer = await answerTo(outgoing, limit);
+      this.#unpacks = String(answer.headers["accept-encoding"]).includes("gzip");
+      return answer;
+    } finally {
+      this.#waiting.delete(limit);
+      limit.end();
+    }
+  }
+
+  /** @param {TimeLimit} moving @param {number} count @returns {void} */
+  #shareProgress(moving, count) {
+    if (!this.#waiting.has(moving)) this.#waiting.forEach((limit) => limit.moved(count));
+  }
+
+  /**
+   * The unpacked body of a response, as it arrives, for a stream of events.
+   * @param {http.IncomingMessage} response @returns {Readable}
+   */
+  bodyOf(response) {
+    return unpacked(response);
   }
 
   /**
@@ -1532,13 +1790,13 @@ class Node {
    * @param {number} deadline @returns {Promise<void>}
    */
   learnChain(deadline) {
-    return this.asUnavailable(this.#fetchChain(Math.min(deadline, performance.now() + this.#timeoutMs)));
+    return this.asUnavailable(this.#fetchChain(deadline));
   }
 
   /** @param {number} deadline @returns {Promise<void>} */
   async #fetchChain(deadline) {
     const { socket } = await this.#connect(deadline);
-    const document = await this.#fetch("/v1/policy?format=json", socket, deadline);
+    const document = await this.#fetch("/v1/policy?format=json", socket, deadline).finally(() => socket.destroy());
     if (!isString(document?.chain)) throw new TallyvaultError("has sent no policy chain");
     await this.#committee.learn(document.chain);
   }
@@ -1571,8 +1829,13 @@ class Node {
   asUnavailable(work) {
     return work.catch((error) => {
       if (error instanceof TallyvaultError) throw new Untrusted(`${this.url} ${error.message}`);
-      throw new Unavailable(`${this.url}: ${error.message || error.code}`);
+      throw this.failure(error);
     });
+  }
+
+  /** @param {any} error of a connection @returns {Unavailable} */
+  failure(error) {
+    return new Unavailable(`${this.url}${this.#proxy ? ` through ${this.#proxy.name}` : ""}: ${error.message || error.code}`);
   }
 
   /** @param {number} deadline @returns {number} the timeout of an operation */
@@ -1584,19 +1847,49 @@ class Node {
     this.#agent.destroy();
   }
 
-  /** Connects and checks that the TLS key is pinned. If not, requests the pins and connects again. */
+  /** Connects and checks that the TLS key is pinned. If not, it requests the pins first. */
   async open() {
     const first = await this.#connect();
-    if (this.#isPinned(first.pin)) return this.#withSigner(first.socket);
-    await this.#fetchPins(first); // closes the connection
-    const second = await this.#connect();
+    if (!this.#isPinned(first.pin)) {
+      await this.#fetchPins(first).catch((error) => {
+        first.socket.destroy();
+        throw error;
+      });
+    }
+    if (first.socket.writable) return this.#withSigner(first.socket);
+    const second = await this.#connect(); // a server may close after each response
     if (this.#isPinned(second.pin)) return this.#withSigner(second.socket);
     second.socket.destroy();
     throw new TallyvaultError("uses another TLS key for each connection");
   }
 
+  /** Whether this node's pins, or saved ones, contain a TLS key and are still valid. @param {string} pin @returns {boolean} */
   #isPinned(pin) {
-    return (this.#pins.get(pin) ?? 0) >= this.#clock.nowMs() && this.#isMember(this.#signer);
+    const now = this.#clock.nowMs();
+    if ((this.#pins.get(pin) ?? 0) >= now && this.#isMember(this.#signer)) return true;
+    for (const text of savedPins.get(this.#committee)?.texts() ?? []) {
+      try {
+        const pins = this.#verifyPins(text);
+        if (!pins.pins.includes(pin) || pins.expires_at < now) continue;
+        this.#adopt(pins);
+        return true;
+      } catch { /* of another node, or outdated */ }
+    }
+    return false;
+  }
+
+  /** @param {string} text */
+  #verifyPins(text) {
+    const { nodeKeys, terms } = this.#committee.history;
+    const pins = verifyPins(text, this.#genesis.cluster, nodeKeys, this.#clock.nowMs());
+    checkAddress(this.url, pins.node, terms.at(-1).policy);
+    return pins;
+  }
+
+  /** @param {{node: string, pins: string[], expires_at: number}} pins @returns {void} */
+  #adopt(pins) {
+    this.#pins = new Map(pins.pins.map((pin) => [pin, pins.expires_at]));
+    this.#signer = { era: this.#committee.history.era, node: pins.node };
   }
 
   /** @param {tls.TLSSocket} socket @returns {tls.TLSSocket} */
@@ -1605,58 +1898,54 @@ class Node {
     return socket;
   }
 
-  #connect(deadline = Infinity) {
-    return new Promise((resolve, reject) => {
-      const servername = net.isIP(this.#place.host) ? "" : this.#place.host;
+  /** @returns {Promise<{socket: tls.TLSSocket, pin: string}>} */
+  async #connect(deadline = Infinity) {
+    const proxy = (this.#proxy = HttpProxy.to(this.#place));
+    const limit = new TimeLimit(this.#timeUntil(deadline));
+    try {
+      const below = proxy ? await proxy.tunnel(this.#place, limit.signal) : await opened(net.connect(this.#place), "connect", limit.signal);
+      below.setNoDelay(true).setKeepAlive(true, PROBE_MS);
       // The pin replaces the certificate chain.
-      const socket = tls.connect({ ...this.#place, servername, rejectUnauthorized: false, minVersion: "TLSv1.2" });
-      const timer = setTimeout(() => socket.destroy(new Error("no connection in time")), this.#timeUntil(deadline));
-      socket.once("error", reject).once("close", () => clearTimeout(timer)).once("secureConnect", () => {
-        clearTimeout(timer);
-        resolve({ socket, pin: pinOf(socket) }); // read it now: Node.js 20 returns the certificate only once
-      });
-    });
+      const socket = tls.connect({ socket: below, servername: serverNameOf(this.#place), rejectUnauthorized: false, minVersion: "TLSv1.2" });
+      await opened(socket, "secureConnect", limit.signal);
+      return { socket, pin: pinOf(socket) }; // read it now: Node.js 20 returns the certificate only once
+    } finally {
+      limit.end();
+    }
   }
 
   /** Requests the signed pins over the same connection. They must contain its TLS key. */
   async #fetchPins({ socket, pin: shown }) {
-    const { nodes } = await this.#fetch("/v1/nodes", socket);
+    const suspect = this.#proxy ? `: ${this.#proxy.name} may open TLS, so ask for an exception for this address` : "";
+    const { nodes } = await this.#fetch("/v1/nodes", socket).catch((error) => {
+      throw error instanceof Refused ? new TallyvaultError(error.message + suspect) : error;
+    });
     const stated = nodes.find((n) => n.pins);
-    if (!stated) throw new TallyvaultError("has no signed pins for its TLS key");
+    if (!stated) throw new TallyvaultError(`has no signed pins for its TLS key${suspect}`);
     const text = JSON.stringify(stated.pins);
-    const now = this.#clock.nowMs();
-    const check = () => {
-      const { nodeKeys, terms } = this.#committee.history;
-      const pins = verifyPins(text, this.#genesis.cluster, nodeKeys, now);
-      checkAddress(this.url, pins.node, terms.at(-1).policy);
-      return pins;
-    };
     let pins;
     try {
-      pins = check();
+      pins = this.#verifyPins(text);
     } catch (error) {
       if (!(error instanceof UnknownNode)) throw error;
       // It joined or moved later: the policy chain proves that it is in the committee.
       await this.#fetchChain(Infinity);
-      pins = check();
+      pins = this.#verifyPins(text);
     }
-    if (!pins.pins.includes(shown)) throw new TallyvaultError(`uses a TLS key that node ${pins.node} has not signed`);
-    this.#pins = new Map(pins.pins.map((pin) => [pin, pins.expires_at]));
-    this.#signer = { era: this.#committee.history.era, node: pins.node };
+    if (!pins.pins.includes(shown)) throw new TallyvaultError(`uses a TLS key that node ${pins.node} has not signed${suspect}`);
+    this.#adopt(pins);
+    savedPins.get(this.#committee)?.put(pins.node, text, this.#committee.history.nodeKeys);
   }
 
-  /** @param {string} target @param {tls.TLSSocket} socket @param {number} deadline @returns {Promise<any>} */
+  /**
+   * Reads a document that proves itself, so the connection needs no pin. It stays open.
+   * @param {string} target @param {tls.TLSSocket} socket @param {number} deadline @returns {Promise<any>}
+   */
   async #fetch(target, socket, deadline = Infinity) {
-    const { host, port } = this.#place;
-    const headers = { Host: `${net.isIPv6(host) ? `[${host}]` : host}:${port}` };
-    const options = { createConnection: () => socket, path: target, headers, signal: AbortSignal.timeout(this.#timeUntil(deadline)) };
-    try {
-      const answer = await exchange(http.request, options);
-      if (answer.status !== 200) throw problemIn(answer);
-      return JSON.parse(answer.body);
-    } finally {
-      socket.destroy();
-    }
+    const headers = { Host: authorityOf(this.#place), Connection: "keep-alive" };
+    const answer = await this.#exchange(http.request, { createConnection: () => socket, path: target, headers }, Buffer.alloc(0), deadline);
+    if (answer.status !== 200) throw problemIn(answer);
+    return JSON.parse(answer.body);
   }
 }
 
@@ -1699,34 +1988,75 @@ function pinOf(socket) {
   return sha256(socket.getPeerX509Certificate().publicKey.export({ format: "der", type: "spki" })).toString("hex");
 }
 
-function exchange(request, options, body, deadline = Infinity) {
+/**
+ * Sends the body of a request step by step, so that its progress counts.
+ * @param {http.ClientRequest} outgoing @param {Buffer} body @param {TimeLimit} limit @returns {Promise<void>}
+ */
+async function upload(outgoing, body, limit) {
+  limit.begin(body.length);
+  let rest = body;
+  for (; rest.length > STEP && !outgoing.destroyed; rest = rest.subarray(STEP)) {
+    await new Promise((resolve) => outgoing.write(rest.subarray(0, STEP), resolve));
+    limit.moved(STEP);
+  }
+  outgoing.end(rest.length ? rest : undefined);
+}
+
+/**
+ * The unpacked body of a response. One that is cut off, damaged or padded ends with an error.
+ * @param {http.IncomingMessage} response @param {(count: number) => void} onPacked @returns {Readable}
+ */
+function unpacked(response, onPacked = () => {}) {
+  const coding = (response.headers["content-encoding"] ?? "identity").toLowerCase();
+  if (!["identity", "gzip"].includes(coding)) throw new Error(`an answer has the unknown coding ${JSON.stringify(coding.slice(0, 40))}`);
+  let idle = 0; // packed bytes without content
+  async function* count(/** @type {AsyncIterable<Buffer>} */ parts) {
+    for await (const part of parts) {
+      onPacked(part.length);
+      if (idle > MAX_PADDING) throw new Error("a packed answer is padded");
+      idle += part.length;
+      yield part;
+    }
+  }
+  async function* content(/** @type {AsyncIterable<Buffer>} */ parts) {
+    for await (const part of parts) {
+      idle = 0;
+      yield part;
+    }
+  }
+  const packed = count(response);
+  return Readable.from(content(coding === "gzip" ? pipeline(packed, zlib.createGunzip(), () => {}) : packed), { objectMode: false });
+}
+
+/** @param {http.ClientRequest} outgoing @param {TimeLimit} limit @returns {Promise<Answer>} */
+function answerTo(outgoing, limit) {
   return new Promise((resolve, reject) => {
-    const outgoing = request(options, (response) => {
-      const { headers, socket } = response;
-      /** @type {Buffer[]} */
-      const parts = [];
-      let length = 0;
-      response.on("data", (part) => {
-        parts.push(part);
-        if ((length += part.length) > MAX_ANSWER) response.destroy(new Error("an answer is too long"));
-      });
-      response.on("error", reject);
-      response.on("aborted", () => reject(new Error("the answer was cut off")));
-      response.on("end", () => resolve({
-        status: response.statusCode, body: Buffer.concat(parts), headers, socket,
-        retryAfterMs: (Number(response.headers["retry-after"]) || 0) * 1000, dateMs: Date.parse(response.headers.date ?? ""),
-      }));
-    });
-    outgoing.on("error", reject);
     // A request that still waits for its connection reports no abort by itself.
-    const timeOut = () => reject(new Error("timed out"));
-    options.signal.addEventListener("abort", timeOut, { once: true });
-    outgoing.once("close", () => options.signal.removeEventListener("abort", timeOut));
-    outgoing.once("socket", () => {
-      if (performance.now() < deadline) outgoing.end(body);
-      else outgoing.destroy(new Error("timed out"));
-    });
+    limit.signal.addEventListener("abort", () => reject(new Error("timed out")), { once: true });
+    outgoing.on("error", (error) => reject(limit.signal.aborted ? new Error("timed out") : error));
+    outgoing.once("response", (response) => readAnswer(response, limit).then(resolve, (error) => {
+      reject(error.code === "ECONNRESET" ? new Error("the answer was cut off") : error);
+      outgoing.destroy();
+    }));
   });
+}
+
+/** @param {http.IncomingMessage} response @param {TimeLimit} limit @returns {Promise<Answer>} */
+async function readAnswer(response, limit) {
+  const { headers, socket } = response;
+  limit.begin();
+  /** @type {Buffer[]} */
+  const parts = [];
+  let length = 0;
+  for await (const part of unpacked(response, (count) => limit.moved(count))) {
+    parts.push(part);
+    length += part.length;
+    if (length > MAX_ANSWER) throw new Error("an answer is too long");
+  }
+  return {
+    status: response.statusCode, body: Buffer.concat(parts), headers, socket,
+    retryAfterMs: (Number(headers["retry-after"]) || 0) * 1000, dateMs: Date.parse(headers.date ?? ""),
+  };
 }
 
 function problemIn(answer) {
@@ -1751,7 +2081,8 @@ export const pauseMs = (round, retryAfter = 0) => Math.max(retryAfter, Math.min(
  *
  * With urls it uses these addresses and no others. Without, it follows the committee: it uses the members of the newest
  * policy chain that it has verified. If they do not answer, it also requests the chain at the addresses in via, which it
- * trusts for nothing. chainFile keeps the chain for the next start.
+ * trusts for nothing. chainFile keeps the chain for the next start, and a file beside it keeps the nodes' pins.
+ * timeoutMs is how long a request may stand still.
  */
 export class Client {
   #key;
@@ -1955,7 +2286,7 @@ export class Client {
   }
 
   /**
-   * Begins no further round of the nodes after ends. The deadline also interrupts a round.
+   * Begins no further round of the nodes after ends. The deadline also interrupts a round, but not an answer that moves.
    * @protected @param {string} full @param {number} ends @returns {Promise<Buffer>}
    */
   async _read(full, ends, deadline = Infinity) {

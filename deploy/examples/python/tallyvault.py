@@ -36,6 +36,8 @@ Rules that it follows:
   gateway corrects its clock and signs the reading again.
 * It trusts a server only if a node has signed its TLS key with its node key.
   The genesis, or a proven change of the committee, lists the node keys.
+* A request fails only if it stands still, or stays below 16 kbit/s. Bodies travel
+  packed, and through the proxy in HTTPS_PROXY.
 * Without given addresses it follows the committee: it uses the members of the
   newest policy chain that it has verified, and keeps that chain beside the outbox.
 * After the loss of most of the committee's disks, new nodes continue in a new
@@ -58,14 +60,18 @@ import dataclasses
 import email.utils
 import fcntl
 import functools
+import gzip
 import hashlib
 import http.client
+import io
+import ipaddress
 import json
 import math
 import os
 import pathlib
 import random
 import re
+import selectors
 import socket
 import sqlite3
 import ssl
@@ -74,6 +80,7 @@ import tempfile
 import time
 import types
 import urllib.parse
+import zlib
 from typing import Any, Callable, Container, Iterable, Iterator, Mapping, Sequence, overload
 
 from cryptography import x509
@@ -1191,6 +1198,7 @@ class Committee:
         self._genesis = genesis
         self._check_leave = check_leave
         self._file = os.path.realpath(chain_file) if chain_file else None
+        self._saved_pins = _SavedPins(self._file)
         self.history: History = History(genesis)
         self.recall()
 
@@ -1265,6 +1273,35 @@ class Committee:
                     return  # a directory or a device
                 os.replace(self._file, self._file + ".unusable")  # it may be another file, named by mistake
             _write_atomically(self._file, self.history.chain)
+
+
+class _SavedPins:
+    """The signed pins of the nodes, also in a file beside the chain file. They save a request, and are verified before each use."""
+
+    _MAX_FILE = 1 << 20
+
+    def __init__(self, chain_file: str | None) -> None:
+        is_special = chain_file is not None and os.path.exists(chain_file) and not os.path.isfile(chain_file)
+        self._file = None if chain_file is None or is_special else chain_file + ".pins"
+        self._signed = self._stored()  # node: its envelope
+
+    def _stored(self) -> dict[str, Any]:
+        if self._file is not None and os.path.isfile(self._file):
+            with contextlib.suppress(Error, OSError, ValueError, TypeError):
+                return {**_json(_read_file(self._file, self._MAX_FILE))}
+        return {}
+
+    def texts(self) -> list[str]:
+        return [json.dumps(envelope) for envelope in self._signed.values()]
+
+    def put(self, node: str, text: str, members: Container[str]) -> None:
+        """Replaces the pins of a node, and drops those of former members. The client also works without the file."""
+        self._signed[node] = json.loads(text)
+        if self._file is None:
+            return
+        stored = {name: envelope for name, envelope in self._stored().items() if name in members}
+        with contextlib.suppress(OSError):
+            _write_atomically(self._file, _compact({**stored, node: self._signed[node]}).encode())
 
 
 def _length(history: History) -> tuple[int, int]:
@@ -1425,37 +1462,268 @@ class Answer:
             return Refused("Unavailable", f"status {self.status} without a problem document", status=self.status)
 
 
+_LEAST_RATE = 2_000  # bytes a second, as in the nodes and the Go client
+_STEP = 16 << 10  # bytes of one operation on a socket
+_MAX_UNSENT = 256 << 10  # of a request that may still be on their way when the last write returns
+_MAX_IDLE_S = 80.0  # of a kept connection; a node closes it after 90 s
+_PROBE_S = 15  # between the probes of an idle connection, which also keep it in the tables of NAT
+_WORTH_PACKING = 1024  # bytes
+
+
 class _TimeLimit:
-    """The time limits of a Node. Its socket must not refer to the Node itself, or it would stay open when the Node is dropped."""
+    """The time limits of a Node. Its socket must not refer to the Node itself, or it would stay open when the Node is dropped.
+
+    A transfer begins with its patience: the timeout, or less if the deadline is near. Each byte adds the time that it takes at
+    the least rate, up to the patience. So a transfer that moves can end after the deadline, but none begins after it.
+    """
 
     def __init__(self, timeout: float) -> None:
         self.timeout = timeout
-        self.deadline = math.inf  # of the current request
+        self.deadline = math.inf  # of the current call
+        self._patience = self._ends = self._grace = 0.0
+        self._rate: float = _LEAST_RATE
 
-    def left(self) -> float:
+    def begin(self, upload: int = 0) -> None:
+        """Begins a transfer. The system hides the progress of the last bytes of an upload, so their time is granted in advance."""
+        now = time.monotonic()
+        self._patience = min(self.timeout or math.inf, self.deadline - now)
+        if self._patience <= 0:
+            raise TimeoutError("timed out")
+        self._grace = min(upload, _MAX_UNSENT) / _LEAST_RATE
+        self._ends = now + self._patience + self._grace
+
+    def begin_answer(self) -> None:
+        self._grace = 0.0
+        self._ends = time.monotonic() + self._patience
+
+    def begin_stream(self) -> None:
+        """From now on only silence counts, and only while the caller waits for more."""
+        self._patience, self._rate = self.timeout, 0
+
+    def moved(self, count: int) -> None:
+        if self._rate:
+            self._ends = min(self._ends + count / self._rate, time.monotonic() + self._patience + self._grace)
+
+    def left(self) -> float | None:
         """The timeout of the next operation on the socket."""
-        left = self.deadline - time.monotonic()
+        left = self._ends - time.monotonic() if self._rate else self._patience
         if left <= 0:
             raise TimeoutError("timed out")
-        return self.timeout if left == math.inf else min(left, self.timeout or left)
+        return None if left == math.inf else left
 
 
-def _timed_socket(time_left: Callable[[], float]) -> type[ssl.SSLSocket]:
-    """A socket class that sets its timeout before each operation, so that many slow ones cannot pass a deadline."""
-    class TimedSocket(ssl.SSLSocket):
-        def do_handshake(self, block: bool = False) -> None:
-            self.settimeout(time_left())
-            super().do_handshake(block)
+class _TlsSocket:
+    """TLS over a socket, for http.client. It counts the bytes below TLS, and also works within the TLS of a proxy."""
 
-        def send(self, *args: Any, **named: Any) -> int:
-            self.settimeout(time_left())
-            return super().send(*args, **named)
+    def __init__(self, below: socket.socket, host: str, limit: _TimeLimit) -> None:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the pin replaces the certificate chain
+        self._below, self._limit = below, limit
+        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self._tls = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
+        self._users = 1  # a response reads on after its connection is closed
+        self._used = time.monotonic()
 
-        def recv_into(self, *args: Any, **named: Any) -> int:
-            self.settimeout(time_left())
-            return super().recv_into(*args, **named)
+    def handshake(self) -> None:
+        self._run(self._tls.do_handshake)
 
-    return TimedSocket
+    def pin(self) -> str:
+        return _pin(self._tls.getpeercert(binary_form=True))
+
+    def _run(self, operation: Callable[..., Any], *args: Any) -> Any:
+        """Repeats an operation of TLS until the bytes that it needs have arrived."""
+        while True:
+            try:
+                result = operation(*args)
+            except ssl.SSLWantReadError:
+                self._flush()
+                self._receive()
+            else:
+                self._flush()
+                return result
+
+    def _flush(self) -> None:
+        while data := self._outgoing.read(2 * _STEP):
+            self._below.settimeout(self._limit.left())
+            self._below.sendall(data)
+            self._limit.moved(len(data))
+
+    def _receive(self) -> None:
+        self._below.settimeout(self._limit.left())
+        data = self._below.recv(_STEP)
+        self._used = time.monotonic()
+        self._limit.moved(len(data))
+        if data:
+            self._incoming.write(data)
+        else:
+            self._incoming.write_eof()
+
+    def sendall(self, data: bytes) -> None:
+        for start in range(0, len(data), _STEP):
+            self._run(self._tls.write, data[start:start + _STEP])
+
+    def read(self, most: int) -> bytes:
+        try:
+            return bytes(self._run(self._tls.read, most))
+        except (ssl.SSLEOFError, ssl.SSLZeroReturnError):  # HTTP notices a cut body
+            return b""
+
+    def is_stale(self) -> bool:
+        """Whether an idle connection was closed, has failed its probes, or is about to be closed."""
+        with selectors.DefaultSelector() as selector:
+            selector.register(self._below, selectors.EVENT_READ)
+            return bool(selector.select(0)) or time.monotonic() - self._used > _MAX_IDLE_S
+
+    def makefile(self, _mode: str) -> io.BufferedReader:
+        self._users += 1
+        return io.BufferedReader(_Reader(self.read, self.close))
+
+    def close(self) -> None:
+        self._users -= 1
+        if not self._users:
+            self._below.close()
+
+
+class _Reader(io.RawIOBase):
+    """A file over a function that returns up to so many bytes, and none at the end."""
+
+    def __init__(self, read: Callable[[int], bytes], close: Callable[[], None]) -> None:
+        self._read, self._close = read, close
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        data = self._read(min(len(buffer), _STEP))
+        buffer[:len(data)] = data
+        return len(data)
+
+    def close(self) -> None:
+        if not self.closed:
+            self._close()
+        super().close()
+
+
+def _dial(host: str, port: int, limit: _TimeLimit) -> socket.socket:
+    """Opens a TCP connection whose probes find out if it dies while it is idle."""
+    below = socket.create_connection((host, port), limit.left())
+    options = {"TCP_NODELAY": 1, "TCP_KEEPIDLE": _PROBE_S, "TCP_KEEPINTVL": _PROBE_S, "TCP_KEEPCNT": 2, "TCP_NOTSENT_LOWAT": _STEP}
+    for name, value in options.items():
+        with contextlib.suppress(AttributeError, OSError):  # not every system has each one
+            below.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+    with contextlib.suppress(OSError):
+        below.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    return below
+
+
+def _authority(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def _is_exempt(host: str, port: int) -> bool:
+    """Whether a host is this machine, or NO_PROXY lists it: by name, domain, address or network."""
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        address = None
+    if host == "localhost" or address is not None and address.is_loopback:
+        return True
+    for entry in (os.environ.get("NO_PROXY") or os.environ.get("no_proxy", "")).lower().split(","):
+        entry = entry.strip().removesuffix(f":{port}").strip("[]")
+        with contextlib.suppress(ValueError):
+            if address is not None and address in ipaddress.ip_network(entry, strict=False):
+                return True
+        if entry in ("*", host) or entry and host.endswith("." + entry.lstrip("*.")):
+            return True
+    return False
+
+
+class _Proxy:
+    """The proxy that HTTPS_PROXY names. It only passes the node's TLS through."""
+
+    def __init__(self, setting: str) -> None:
+        try:
+            self._url = urllib.parse.urlsplit(setting if "://" in setting else "http://" + setting)
+            self._host = self._url.hostname or ""
+            self._port = self._url.port or {"http": 80, "https": 443}.get(self._url.scheme, 0)
+        except ValueError:
+            self._host = ""
+        if not self._host or self._url.scheme not in ("http", "https"):
+            raise Error("cannot be reached: HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY")
+        self.name = f"the proxy {self._url.scheme}://{_authority(self._host, self._port)}"  # without a password
+
+    @classmethod
+    def to(cls, host: str, port: int) -> _Proxy | None:
+        setting = os.environ.get("HTTPS_PROXY") or os.environ.get("https_proxy")
+        return cls(setting) if setting and not _is_exempt(host, port) else None
+
+    def tunnel(self, host: str, port: int, limit: _TimeLimit) -> socket.socket:
+        """Raises Error if only people can end the failure."""
+        with contextlib.ExitStack() as on_error:
+            below = on_error.enter_context(_dial(self._host, self._port, limit))
+            if self._url.scheme == "https":
+                below = on_error.enter_context(self._with_tls(below))
+            below.sendall(self._connect_request(_authority(host, port)))
+            status = self._status(below, limit)
+            if status in (403, 405, 407):
+                step = "give user and password in HTTPS_PROXY" if status == 407 else "ask for access to this address"
+                raise Error(f"cannot be reached: {self.name} answered {status}; {step}, or add this host to NO_PROXY")
+            if status != 200:
+                raise OSError(f"it answered {status}")
+            on_error.pop_all()
+        return below
+
+    def _with_tls(self, below: socket.socket) -> socket.socket:
+        try:
+            return ssl.create_default_context().wrap_socket(below, server_hostname=self._host)
+        except ssl.SSLCertVerificationError as error:
+            raise Error(f"cannot be reached: the certificate of {self.name} is not trusted ({error.verify_message}); "
+                        "name its authority in SSL_CERT_FILE") from error
+
+    def _connect_request(self, target: str) -> bytes:
+        lines = [f"CONNECT {target} HTTP/1.1", f"Host: {target}"]
+        if self._url.username is not None:
+            secret = urllib.parse.unquote_to_bytes(f"{self._url.username}:{self._url.password or ''}")
+            lines.append("Proxy-Authorization: Basic " + base64.b64encode(secret).decode())
+        return "\r\n".join([*lines, "", ""]).encode()
+
+    @staticmethod
+    def _status(below: socket.socket, limit: _TimeLimit) -> int:
+        """Reads the answer to CONNECT. Nothing follows it before the client begins with TLS."""
+        head = b""
+        while b"\r\n\r\n" not in head and len(head) < _STEP:
+            below.settimeout(limit.left())
+            if not (data := below.recv(_STEP)):
+                break
+            head += data
+        if not (line := re.match(rb"HTTP/1\.[01] ([0-9]{3})", head)):
+            raise OSError("it does not answer as a proxy")
+        return int(line[1])
+
+
+class _Connection(http.client.HTTPConnection):
+    """A connection with TLS. It never connects by itself, since the caller must check each new one."""
+
+    default_port = 443
+    auto_open = 0
+
+    def __init__(self, host: str, port: int, proxy: _Proxy | None, limit: _TimeLimit) -> None:
+        super().__init__(host, port)
+        self._proxy, self._limit = proxy, limit
+
+    def connect(self) -> None:
+        self._limit.begin()
+        below = (self._proxy.tunnel if self._proxy else _dial)(self.host, self.port, self._limit)
+        self.sock = _TlsSocket(below, self.host, self._limit)
+        self.sock.handshake()
+
+    def begin(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None) -> http.client.HTTPResponse:
+        """Sends a request, and reads the header of its answer."""
+        self._limit.begin(len(body or b""))
+        self.request(method, path, body, {"Accept-Encoding": "gzip", **(headers or {})})
+        response = self.getresponse()
+        self._limit.begin_answer()
+        return response
 
 
 class Node:
@@ -1475,19 +1743,32 @@ class Node:
         self._pins: dict[str, int] = {}  # pin: its expiry
         self._signer: tuple[str, str] | None = None  # the era and the name of the member that has signed the pins
         self._hint_pause_ends = -math.inf
-        self._connection: http.client.HTTPSConnection | None = None
+        self._connection: _Connection | None = None
+        self._proxy: _Proxy | None = None  # of the newest connection
+        self._unpacks = False  # whether the node has announced that it accepts packed requests
         self._limit = _TimeLimit(self._timeout)
 
     def request(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None, *,
                 deadline: float = math.inf) -> Answer:
-        """Makes one request, until a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
+        """Makes one request. After a deadline of time.monotonic it only goes on while it moves. Every failure of the connection is an Unavailable."""
         self._limit.deadline = deadline
         with self._as_unavailable():
-            connection = self._open()
-            connection.request(method, path, body, dict(headers or {}))
-            answer = _answer(connection.getresponse())
+            answer = self._exchange(method, path, body, dict(headers or {}))
         self.follow_hint(answer.policy_changes, deadline)
         self.check_member()
+        return answer
+
+    def _exchange(self, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> Answer:
+        """Packs a long body if the node can unpack it. An older node at the same address cannot read it, and gets it again."""
+        is_packed = self._unpacks and len(body or b"") >= _WORTH_PACKING
+        if is_packed:
+            response = self._open().begin(method, path, gzip.compress(body or b"", 6), {**headers, "Content-Encoding": "gzip"})
+        else:
+            response = self._open().begin(method, path, body, headers)
+        self._unpacks = "gzip" in response.headers.get("Accept-Encoding", "")
+        answer = _answer(response)
+        if is_packed and not self._unpacks:
+            return self._exchange(method, path, body, headers)
         return answer
 
     def follow_hint(self, changes: int, deadline: float = math.inf) -> None:
@@ -1502,7 +1783,7 @@ class Node:
     def learn_chain(self, deadline: float = math.inf) -> None:
         """Passes the server's policy chain to the committee. The chain proves itself, so the server needs no pin and gets no token."""
         limit = _TimeLimit(self._timeout)
-        limit.deadline = min(deadline, time.monotonic() + (self._timeout or math.inf))
+        limit.deadline = deadline
         with self._as_unavailable(), contextlib.closing(self._new_connection(limit)) as connection:
             self._committee.learn(_fetch_chain(connection))
 
@@ -1526,54 +1807,74 @@ class Node:
             yield
         except (OSError, http.client.HTTPException) as error:
             self.close()
-            raise Unavailable(f"{self.url}: {error or type(error).__name__}") from error
+            raise self._failure(error) from error
         except Error as error:
             self.close()
             raise Untrusted(f"{self.url} {error}") from error
+
+    def _failure(self, error: Exception) -> Unavailable:
+        way = f" through {self._proxy.name}" if self._proxy else ""
+        return Unavailable(f"{self.url}{way}: {error or type(error).__name__}")
 
     def close(self) -> None:
         if self._connection is not None:
             self._connection.close()
             self._connection = None
 
-    def _open(self) -> http.client.HTTPSConnection:
-        """Returns the kept connection, or a new one if the server has closed it."""
+    def _open(self) -> _Connection:
+        """Returns the kept connection, or a new one if that is closed or dead."""
         self._drop_former_member()
-        if self._connection is None or self._connection.sock is None:
+        if self._connection is None or self._connection.sock is None or self._connection.sock.is_stale():
+            self.close()
             self._connection = self._connect()
         return self._connection
 
-    def _new_connection(self, limit: _TimeLimit) -> http.client.HTTPSConnection:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the pin replaces the certificate chain
-        context.sslsocket_class = _timed_socket(limit.left)
-        return http.client.HTTPSConnection(self._host, self._port, timeout=limit.left(), context=context)
+    def _new_connection(self, limit: _TimeLimit) -> _Connection:
+        self._proxy = _Proxy.to(self._host, self._port)
+        return _Connection(self._host, self._port, self._proxy, limit)
 
-    def _connect(self) -> http.client.HTTPSConnection:
+    def _connect(self) -> _Connection:
         """Connects and checks the TLS key of the server before it sends a request."""
         connection = self._new_connection(self._limit)
         try:
             connection.connect()
-            shown = _pin(connection.sock.getpeercert(binary_form=True))
-            if self._pins.get(shown, 0) < self._clock.now_ms():
+            shown = connection.sock.pin()
+            if not self._is_pinned(shown):
                 self._fetch_pins(connection, shown)
-            # A server may close after each response. http.client would then connect again, and check nothing.
-            if connection.sock is None:
+            if connection.sock is None:  # a server may close after each response
                 connection.connect()
-            if _pin(connection.sock.getpeercert(binary_form=True)) not in self._pins:
+            if connection.sock.pin() not in self._pins:
                 raise Error("has changed to a TLS key that its node has not signed")
-            connection.auto_open = 0
         except BaseException:
             connection.close()
             raise
         return connection
 
-    def _fetch_pins(self, connection: http.client.HTTPSConnection, shown: str) -> None:
+    def _is_pinned(self, shown: str) -> bool:
+        """Whether this node's pins, or saved ones, contain a TLS key and are still valid."""
+        now = self._clock.now_ms()
+        if self._pins.get(shown, 0) >= now:
+            return True
+        for text in self._committee._saved_pins.texts():
+            with contextlib.suppress(Error):
+                pins = self._verify_pins(text)
+                if shown in pins["pins"] and pins["expires_at"] >= now:
+                    self._adopt(pins)
+                    return True
+        return False
+
+    def _adopt(self, pins: Mapping[str, Any]) -> None:
+        self._pins = {pin: pins["expires_at"] for pin in pins["pins"]}
+        self._signer = (self._committee.history.era, pins["node"])
+
+    def _fetch_pins(self, connection: _Connection, shown: str) -> None:
         """Requests the signed pins over the same connection. They must contain its TLS key."""
         try:
             text = next(json.dumps(n["pins"]) for n in _fetch(connection, "/v1/nodes")["nodes"] if n.get("pins"))
         except (StopIteration, KeyError, TypeError, AttributeError):  # another service may have the address of a former node
-            raise Error("has no signed pins for its TLS key") from None
+            raise Error("has no signed pins for its TLS key" + self._suspect()) from None
+        except Error as error:
+            raise Error(f"{error}{self._suspect()}") from error
         try:
             pins = self._verify_pins(text)
         except UnknownNode:
@@ -1581,9 +1882,13 @@ class Node:
             self._committee.learn(_fetch_chain(connection))
             pins = self._verify_pins(text)
         if shown not in pins["pins"]:
-            raise Error(f"uses a TLS key that node {pins['node']} has not signed")
-        self._pins = {pin: pins["expires_at"] for pin in pins["pins"]}
-        self._signer = (self._committee.history.era, pins["node"])
+            raise Error(f"uses a TLS key that node {pins['node']} has not signed{self._suspect()}")
+        self._adopt(pins)
+        self._committee._saved_pins.put(pins["node"], text, self._committee.history.node_keys)
+
+    def _suspect(self) -> str:
+        """The likely cause of a foreign TLS key."""
+        return f": {self._proxy.name} may open TLS, so ask for an exception for this address" if self._proxy else ""
 
     def _verify_pins(self, text: str) -> dict[str, Any]:
         known = self._committee.history
@@ -1638,12 +1943,15 @@ def _pin(certificate: bytes | None) -> str:
     return hashlib.sha256(info).hexdigest()
 
 
-_MAX_ANSWER = 64 << 20
+_MAX_ANSWER = 64 << 20  # unpacked
+_MAX_PADDING = 256 << 10
 
 
-def _fetch(connection: http.client.HTTPSConnection, path: str) -> dict[str, Any]:
-    connection.request("GET", path)
-    answer = _answer(connection.getresponse())
+def _fetch(connection: _Connection, path: str) -> dict[str, Any]:
+    """Reads a document that proves itself, so the connection needs no pin."""
+    if connection.sock is None:
+        connection.connect()
+    answer = _answer(connection.begin("GET", path))
     if answer.status != 200:
         raise answer.problem()
     try:
@@ -1652,15 +1960,50 @@ def _fetch(connection: http.client.HTTPSConnection, path: str) -> dict[str, Any]
         raise Error(f"{path}: {error}") from error
 
 
-def _fetch_chain(connection: http.client.HTTPSConnection) -> bytes:
+def _fetch_chain(connection: _Connection) -> bytes:
     try:
         return _string(_fetch(connection, "/v1/policy?format=json")["chain"]).encode()
     except (ValueError, KeyError, TypeError) as error:
         raise Error("has sent no policy chain") from error
 
 
+def _body(response: http.client.HTTPResponse) -> io.BufferedReader:
+    """The unpacked body of a response, as it arrives. One that is cut off or damaged raises an HTTPException."""
+    def read(most: int) -> bytes:
+        data = response.read1(most)
+        if not data and response.length:
+            raise http.client.HTTPException("the answer was cut off")
+        return data
+
+    coding = response.headers.get("Content-Encoding", "identity").lower()
+    if coding not in ("identity", "gzip"):
+        raise http.client.HTTPException(f"an answer has the unknown coding {coding[:40]!r}")
+    return io.BufferedReader(_Reader(_unpacking(read) if coding == "gzip" else read, response.close))
+
+
+def _unpacking(read_packed: Callable[[int], bytes]) -> Callable[[int], bytes]:
+    """Turns a function that reads gzip into one that reads its content, and never unpacks more than is requested."""
+    inflater = zlib.decompressobj(16 + zlib.MAX_WBITS)
+
+    def read(most: int) -> bytes:
+        idle = 0  # packed bytes without content
+        try:
+            data = inflater.decompress(inflater.unconsumed_tail, most)
+            while not data and idle < _MAX_PADDING and (packed := read_packed(_STEP)):
+                idle += len(packed)
+                data = inflater.decompress(packed, most)
+        except zlib.error as error:
+            raise http.client.HTTPException(f"a packed answer is damaged: {error}") from error
+        if inflater.unused_data or not data and not inflater.eof:
+            raise http.client.HTTPException("a packed answer is cut off or padded")
+        return data
+
+    return read
+
+
 def _answer(response: http.client.HTTPResponse) -> Answer:
-    body = response.read(_MAX_ANSWER + 1)
+    with _body(response) as file:
+        body = file.read(_MAX_ANSWER + 1)
     if len(body) > _MAX_ANSWER:
         raise http.client.HTTPException("an answer is too long")
     wait, date = response.headers.get("Retry-After", ""), response.headers.get("Date")
@@ -1703,7 +2046,8 @@ class Client:
 
     With urls it uses these addresses and no others. Without, it follows the committee: it uses the members of the newest
     policy chain that it has verified. If they do not answer, it also requests the chain at the addresses in via, which it
-    trusts for nothing. chain_file keeps the chain for the next start.
+    trusts for nothing. chain_file keeps the chain for the next start, and a file beside it keeps the nodes' pins.
+    timeout is how long a request may stand still.
     """
 
     def __init__(self, genesis: Genesis, key: Key | None = None, urls: Sequence[str] | None = None, *,
@@ -1853,7 +2197,7 @@ class Client:
         return self._read(_with_query(path, query), time.monotonic() + timeout)
 
     def _read(self, path: str, ends: float, deadline: float = math.inf) -> bytes:
-        """Begins no further round of the nodes after ends. The deadline also interrupts a round."""
+        """Begins no further round of the nodes after ends. The deadline also interrupts a round, but not an answer that moves."""
         for round_number in range(1 << 30):
             last = Unavailable("no node was tried")
             failures: dict[Node, Unavailable] = {}

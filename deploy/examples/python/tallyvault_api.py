@@ -13,9 +13,9 @@ from __future__ import annotations
 
 import contextlib
 import http.client
+import io
 import itertools
 import json
-import math
 import random
 import re
 import secrets
@@ -113,7 +113,7 @@ class ApiClient(tv.Client):
         self.close()
 
     def get_bytes(self, path: str, timeout: float = 30.0, **query: Any) -> bytes:
-        """Reads a response. Unlike in Client, the timeout also interrupts a request."""
+        """Reads a response. Unlike in Client, the timeout also interrupts a request that stands still."""
         deadline = _deadline(timeout)
         return self._read(_target(path, query), deadline, deadline)
 
@@ -202,18 +202,17 @@ class ApiClient(tv.Client):
             connection = node._connect()
         try:
             with contextlib.closing(connection):
-                connection.request("GET", target, headers={**self._headers(), "Tallyvault-Follow": "committee"})
-                response = connection.getresponse()
+                response = connection.begin("GET", target, headers={**self._headers(), "Tallyvault-Follow": "committee"})
                 if response.status != 200:
                     raise _stream_error(tv._answer(response))
-                node._limit.deadline = math.inf
+                node._limit.begin_stream()
                 changes = tv._hint(response)
-                for block in _blocks(response):
+                for block in _blocks(tv._body(response)):
                     listed.follow_hint(changes)  # for each block, because a request for the chain can fail
                     node.check_member()
                     yield block
         except (OSError, ValueError, http.client.HTTPException) as error:
-            raise Unavailable(f"{node.url}: {error}") from error
+            raise node._failure(error) from error
         raise Unavailable(f"{node.url}: the stream of events ended")
 
     def _schema(self, name: str, deadline: float) -> Document:
@@ -408,10 +407,10 @@ def _stream_error(response: tv.Answer) -> Error:
     return response.problem()
 
 
-def _blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, Document | None]]:
+def _blocks(body: io.BufferedReader) -> Iterator[tuple[str, Document | None]]:
     """Parses server-sent events. A block without data has only a position."""
     block: dict[str, str] = {}
-    while (line := response.readline(MAX_EVENT_LINE)).endswith(b"\n"):
+    while (line := body.readline(MAX_EVENT_LINE)).endswith(b"\n"):
         if line.strip():
             field, _, value = line.decode().strip().partition(": ")
             block[field] = value

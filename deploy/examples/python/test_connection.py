@@ -2,6 +2,7 @@
 
 import datetime
 import http.server
+import ipaddress
 import json
 import pathlib
 import ssl
@@ -20,14 +21,17 @@ from cryptography.hazmat.primitives.asymmetric import ec
 GENESIS = tv.Genesis.load(str(pathlib.Path(__file__).resolve().parent.parent / "vectors/genesis.json"))
 
 
-def new_tls_key():
-    """Returns the context of a server with a new key, and the pin of that key."""
+def new_tls_key(certificate_file=None):
+    """Returns the context of a server with a new key, and the pin of that key. The file gets its certificate."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "node")])
     now = datetime.datetime.now(datetime.timezone.utc)
     builder = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key()).serial_number(1)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]), critical=False)
     certificate = builder.not_valid_before(now).not_valid_after(now + datetime.timedelta(days=1)).sign(key, hashes.SHA256())
     pem = serialization.Encoding.PEM
+    if certificate_file:
+        certificate_file.write_bytes(certificate.public_bytes(pem))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     with tempfile.NamedTemporaryFile() as file:
         file.write(certificate.public_bytes(pem) + key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))

@@ -42,6 +42,9 @@ class WithMembers(unittest.TestCase):
     def wait(self, seconds: float) -> None:
         self.now += seconds
 
+    def files(self) -> list[pathlib.Path]:
+        return [file for file in self.directory.iterdir() if file.suffix != ".pins"]
+
     def client(self, *urls: str, **options: Any) -> ApiClient:
         return self.stack.enter_context(ApiClient(self.chain.genesis, KEY, urls, **options))
 
@@ -267,14 +270,14 @@ class Memory(WithMembers):
             client = self.client(chain_file=str(self.file))
             self.assertEqual(0, client.committee.history.changes)
             self.assertEqual("a", self.answering(client))
-            self.assertEqual({"chain": good, "chain.unusable": content}, {file.name: file.read_bytes() for file in self.directory.iterdir()})
+            self.assertEqual({"chain": good, "chain.unusable": content}, {file.name: file.read_bytes() for file in self.files()})
 
     def test_an_unwritable_file_is_no_error(self) -> None:
         self.replace(self.c, self.d)
         self.file.mkdir()
         for file in (self.file, self.directory / "missing/chain"):
             self.assertEqual(1, self.client(chain_file=str(file)).history().changes)
-        self.assertEqual([self.file], list(self.directory.iterdir()))
+        self.assertEqual([self.file], self.files())
 
     def test_programs_share_a_file(self) -> None:
         late = self.client(chain_file=str(self.file))

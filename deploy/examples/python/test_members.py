@@ -36,13 +36,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
     server: Member
 
     def do_GET(self) -> None:
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
         member = self.server
+        member.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         path = self.path.partition("?")[0]
         member.requests.append((self.path, dict(self.headers)))
-        status, body = member.respond(path)
+        status, body, *extra = member.respond(path)
         self.send_response_only(status)
-        self.send_header("Content-Length", str(len(body)))
+        for name, value in {"Content-Length": str(len(body)), **dict(*extra)}.items():
+            self.send_header(name, value)
         if member.hint is not None:
             self.send_header("Tallyvault-Policy-Changes", str(member.hint))
         self.end_headers()
@@ -63,7 +64,8 @@ class Member(http.server.ThreadingHTTPServer):
         self.hint: object = 0  # None for a node of v1.1.1
         self.has_leader = True
         self.is_down = False
-        self.routes: dict[str, Any] = {}  # path: a function that returns status and body
+        self.routes: dict[str, Any] = {}  # path: a function that returns status and body, and perhaps headers
+        self.body = b""  # of the last request
         self.requests: list[tuple[str, dict[str, str]]] = []
         self.sockets: list[ssl.SSLSocket] = []
         self.context, self.pin = new_tls_key()
@@ -80,7 +82,7 @@ class Member(http.server.ThreadingHTTPServer):
     def handle_error(self, *_: object) -> None:
         """Clients close connections at any time."""
 
-    def respond(self, path: str) -> tuple[int, bytes]:
+    def respond(self, path: str) -> tuple[Any, ...]:
         if path in self.routes:
             return self.routes[path]()
         if path == "/v1/policy":
