@@ -5,11 +5,15 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // unshared returns budgets without the common one of strangers.
@@ -216,4 +220,52 @@ func BenchmarkOneAddressMore(b *testing.B) {
 	for b.Loop() {
 		budgets.take(more, 0, now)
 	}
+}
+
+// slowReader takes an answer at the least rate, until its deadline.
+type slowReader struct {
+	*httptest.ResponseRecorder
+	deadline time.Time
+}
+
+func (s *slowReader) SetWriteDeadline(t time.Time) error {
+	s.deadline = t
+	return nil
+}
+
+func (s *slowReader) Write(p []byte) (int, error) {
+	<-time.After(time.Duration(len(p)) * time.Second / transfer.ClientRate)
+	if time.Now().After(s.deadline) {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return s.ResponseRecorder.Write(p)
+}
+
+// A long answer may take its time while there is room for it. Without room it is sent too, but not slowly.
+func TestMemoryForSlowAnswersIsLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		srv := closedServer(t, Limits{})
+		long := make([]byte, 3*shortAnswer)
+		srv.mux.HandleFunc("/long", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(long) })
+		srv.answers.ofEach = len(long)
+		readsWhole := func(address string) bool {
+			r := httptest.NewRequest(http.MethodGet, "/long", http.NoBody)
+			r.RemoteAddr = address
+			w := &slowReader{httptest.NewRecorder(), time.Now().Add(workTimeout)}
+			srv.ServeHTTP(w, r)
+			return w.Body.Len() == len(long)
+		}
+		first := make(chan bool)
+		go func() { first <- readsWhole("192.0.2.1:1") }()
+		synctest.Wait()
+		if w, _ := ask(srv, http.MethodGet, "/long", ""); w.Body.Len() != len(long) {
+			t.Errorf("a fast reader got %d bytes", w.Body.Len())
+		}
+		if readsWhole("192.0.2.1:2") {
+			t.Error("an address holds more than its room")
+		}
+		if !readsWhole("192.0.2.2:1") || !<-first || len(srv.answers.byAddress) != 0 {
+			t.Errorf("an answer with room was cut, or keeps its room: %v", srv.answers.byAddress)
+		}
+	})
 }

@@ -1507,11 +1507,12 @@ const WORTH_PACKING = 1024; // bytes
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * The time limit of one transfer. It begins with its patience. Each byte adds the time that it takes at the least rate,
- * up to the patience. So a transfer fails only if it stands still, or stays below that rate.
+ * The time limit of one transfer. It begins with its patience: the timeout, or less if the deadline is near. Each byte adds the time
+ * that it takes at the least rate, up to the patience. So a transfer fails only if it stands still, or stays below that rate.
  */
 class TimeLimit {
   #abort = new AbortController();
+  #timeoutMs;
   #patienceMs;
   #graceMs = 0;
   #ends = 0;
@@ -1520,9 +1521,10 @@ class TimeLimit {
   #onMove;
   signal = this.#abort.signal;
 
-  /** @param {number} patienceMs @param {(count: number) => void} onMove */
-  constructor(patienceMs, onMove = () => {}) {
-    this.#patienceMs = patienceMs;
+  /** @param {number} timeoutMs @param {number} deadline of the call @param {(count: number) => void} onMove */
+  constructor(timeoutMs, deadline, onMove = () => {}) {
+    this.#timeoutMs = timeoutMs;
+    this.#patienceMs = Math.min(timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
     this.#onMove = onMove;
     this.begin();
   }
@@ -1534,6 +1536,12 @@ class TimeLimit {
   begin(upload = 0) {
     this.#graceMs = Math.min(upload, MAX_UNSENT) / LEAST_RATE;
     this.#endAt(Infinity);
+  }
+
+  /** From now on the deadline no longer limits the time that bytes can earn. @returns {void} */
+  beginAnswer() {
+    this.begin();
+    this.#patienceMs = this.#timeoutMs;
   }
 
   /** @param {number} count @returns {void} */
@@ -1739,7 +1747,7 @@ class Node {
    * @returns {Promise<Answer>}
    */
   async #exchange(request, options, body, deadline) {
-    const limit = new TimeLimit(this.#timeUntil(deadline), (count) => this.#shareProgress(limit, count));
+    const limit = new TimeLimit(this.#timeoutMs, deadline, (count) => this.#shareProgress(limit, count));
     const length = body.length ? { "Content-Length": body.length } : {};
     const outgoing = request({ ...options, headers: { "Accept-Encoding": "gzip", ...length, ...options.headers }, signal: limit.signal });
     this.#waiting.add(limit);
@@ -1838,11 +1846,6 @@ class Node {
     return new Unavailable(`${this.url}${this.#proxy ? ` through ${this.#proxy.name}` : ""}: ${error.message || error.code}`);
   }
 
-  /** @param {number} deadline @returns {number} the timeout of an operation */
-  #timeUntil(deadline) {
-    return Math.min(this.#timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
-  }
-
   close() {
     this.#agent.destroy();
   }
@@ -1901,7 +1904,7 @@ class Node {
   /** @returns {Promise<{socket: tls.TLSSocket, pin: string}>} */
   async #connect(deadline = Infinity) {
     const proxy = (this.#proxy = HttpProxy.to(this.#place));
-    const limit = new TimeLimit(this.#timeUntil(deadline));
+    const limit = new TimeLimit(this.#timeoutMs, deadline);
     try {
       const below = proxy ? await proxy.tunnel(this.#place, limit.signal) : await opened(net.connect(this.#place), "connect", limit.signal);
       below.setNoDelay(true).setKeepAlive(true, PROBE_MS);
@@ -2044,7 +2047,7 @@ function answerTo(outgoing, limit) {
 /** @param {http.IncomingMessage} response @param {TimeLimit} limit @returns {Promise<Answer>} */
 async function readAnswer(response, limit) {
   const { headers, socket } = response;
-  limit.begin();
+  limit.beginAnswer();
   /** @type {Buffer[]} */
   const parts = [];
   let length = 0;

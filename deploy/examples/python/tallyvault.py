@@ -1493,12 +1493,14 @@ class _TimeLimit:
         self._ends = now + self._patience + self._grace
 
     def begin_answer(self) -> None:
-        self._grace = 0.0
+        """From now on the deadline no longer limits the time that bytes can earn."""
         self._ends = time.monotonic() + self._patience
+        self._patience = self.timeout or self._patience
+        self._grace = 0.0
 
     def begin_stream(self) -> None:
         """From now on only silence counts, and only while the caller waits for more."""
-        self._patience, self._rate = self.timeout, 0
+        self._rate = 0
 
     def moved(self, count: int) -> None:
         if self._rate:
