@@ -30,6 +30,7 @@
 //	limit.go      the contexts' common part, and the limit of a job
 //	watch.go      one transfer
 //	inorder.go    many fetches side by side
+//	portion.go    the size of the pieces of a long transfer
 //	conn.go       connections
 //	unsent_*.go   the kernel's queue
 package transfer
