@@ -128,14 +128,11 @@ var errApplied = errors.New("the leader's entries contradict entries that are ap
 // be dropped. Deleting from an empty log does nothing.
 func (g *guardedLog) DeleteRange(from, to uint64) error {
 	last, err := g.LastIndex()
-	if err != nil || last == 0 || g.diverged.Load() && to < last {
+	if err != nil || last == 0 {
 		return err
 	}
 	if to < last {
-		if err := g.chain.Shorten(to); err != nil {
-			return err
-		}
-		return g.recentLog.DeleteRange(from, to)
+		return g.deleteFront(from, g.lastUnneeded(to))
 	}
 	if g.floor != nil && from <= g.floor() {
 		return errApplied
@@ -144,6 +141,32 @@ func (g *guardedLog) DeleteRange(from, to uint64) error {
 		if err := g.chain.Cut(from, g.term()); err != nil {
 			return err
 		}
+	}
+	return g.recentLog.DeleteRange(from, to)
+}
+
+// maxKeptEntries limits the entries that are kept for a follower after a snapshot, beyond those that Raft keeps.
+const maxKeptEntries = 1 << 16
+
+// lastUnneeded returns the last entry, up to an index, that no follower needs to continue from its snapshot.
+func (g *guardedLog) lastUnneeded(index uint64) uint64 {
+	if g.guard == nil {
+		return index
+	}
+	first, needed := g.guard.FirstNeeded()
+	if !needed || first > index || index-first >= maxKeptEntries {
+		return index
+	}
+	return max(first, 1) - 1
+}
+
+// deleteFront deletes the first entries, except from a log that is about to be dropped.
+func (g *guardedLog) deleteFront(from, to uint64) error {
+	if to < from || g.diverged.Load() {
+		return nil
+	}
+	if err := g.chain.Shorten(to); err != nil {
+		return err
 	}
 	return g.recentLog.DeleteRange(from, to)
 }
@@ -163,7 +186,7 @@ func (g *guardedLog) trim(index uint64, bytes int) error {
 			return nil //nolint:nilerr // a gap after a snapshot of the leader, or the store has ended the node
 		}
 		if bytes -= len(l.Data); bytes < 0 {
-			return g.DeleteRange(first, at-1)
+			return g.deleteFront(first, at-1)
 		}
 	}
 	return nil

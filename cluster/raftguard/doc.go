@@ -61,6 +61,8 @@
 //	ID of a refusal of entries          the code of a postponement
 //	Addr of a pre-vote, Peers of a vote its signature
 //	Candidate of a request for votes    the pre-votes, or the signature of the leader that resigns
+//	Peers of a snapshot                 the place of a part
+//	ID of the answer to a part          how many bytes the follower has stored
 //	ID of the message to a successor    that leader's signature
 //
 // # Upgrades of the library
@@ -82,10 +84,13 @@
 //	crash.go      panics that a message causes
 //	postpone.go   refusals that end by themselves
 //	snapshot.go   snapshots from the leader
+//	parts.go      their parts, which outlast a connection
 //	send.go       messages to them, and their answers
 //	heartbeat.go  heartbeats, on a connection of their own
 //	readindex.go  the confirmation of a linearizable read
 //	timing.go     when heartbeats and requests for votes are sent, and which messages are dropped
+//	resume.go     snapshots to them, which continue after a broken connection
+//	catchup.go    the length of messages, and the entries that are kept for a follower
 //	pipeline.go   many messages at a time
 //	announce.go   commits, without waiting for the next message
 //	roundtrip.go  the distances of followers

@@ -6,8 +6,6 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
-
-	"github.com/tallyvault/tallyvault/cluster/peer"
 )
 
 // maxServerBytes is more than a server takes in a configuration.
@@ -137,12 +135,12 @@ func voters(c raft.Configuration) map[string]bool {
 }
 
 // shorten keeps the first entries of a message, and Raft sends the rest later. A message ends before a configuration,
-// because the others compare that with their applied state. It also ends before it is too long for them.
-func shorten(m *raft.AppendEntriesRequest) {
+// because the others compare that with their applied state. It also ends before it has more than some bytes.
+func shorten(m *raft.AppendEntriesRequest, bytes int) {
 	size := 0
 	for i := 1; i < len(m.Entries); i++ {
 		size += len(m.Entries[i-1].Data)
-		if l := m.Entries[i]; l.Type == raft.LogConfiguration || size+len(l.Data) > peer.MaxEntriesBytes {
+		if l := m.Entries[i]; l.Type == raft.LogConfiguration || size+len(l.Data) > bytes {
 			m.Entries = m.Entries[:i]
 			return
 		}

@@ -89,6 +89,7 @@ type Guard struct {
 	Config
 	chain      atomic.Pointer[Chain] // nil until the log is open
 	roundTrips roundTrips
+	deliveries deliveries
 
 	mu         sync.Mutex // taken after the chain's lock, never before
 	stored     stored

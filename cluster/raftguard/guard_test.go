@@ -298,7 +298,7 @@ func TestShorten(t *testing.T) {
 		{"a configuration comes first", []*raft.Log{configuration, command(1), configuration}, 2},
 	} {
 		m := &raft.AppendEntriesRequest{Entries: c.entries}
-		if shorten(m); len(m.Entries) != c.want {
+		if shorten(m, peer.MaxEntriesBytes); len(m.Entries) != c.want {
 			t.Errorf("%s: %d entries, want %d", c.name, len(m.Entries), c.want)
 		}
 	}

@@ -87,11 +87,7 @@ func (p *pipeline) send(m *raft.AppendEntriesRequest, answer *raft.AppendEntries
 	}
 	p.sends(m)
 	if len(m.Entries) > 0 {
-		bytes := 0
-		for _, l := range m.Entries {
-			bytes += len(l.Data)
-		}
-		p.window.Sent(bytes)
+		p.window.Sent(bytesOf(m))
 	}
 	return p.AppendPipeline.AppendEntries(m, answer)
 }
@@ -126,6 +122,8 @@ func (p *pipeline) take() {
 				p.window.Answered()
 			}
 			p.correct(answer)
+			stored := answer.Error() == nil && answer.Response().Success
+			p.transport.guard.deliveries.answered(string(p.follower), answer.Request(), answer.Start(), stored)
 			select {
 			case <-p.closed:
 				return

@@ -3,7 +3,6 @@ package raftguard
 import (
 	"errors"
 	"io"
-	"math"
 	"sync"
 	"time"
 
@@ -31,7 +30,7 @@ func (t *Transport) RequestVote(id raft.ServerID, address raft.ServerAddress, re
 	if len(sent.Candidate) == 0 {
 		return errLateCandidacy
 	}
-	if err := t.NetworkTransport.RequestVote(id, address, &sent, answer); err != nil {
+	if err := onLiveConnection(func() error { return t.NetworkTransport.RequestVote(id, address, &sent, answer) }); err != nil {
 		return err
 	}
 	answer.Term = g.termOfVoter(string(id), answer.Term, request.Term)
@@ -45,7 +44,7 @@ func (t *Transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress,
 	g, votes := t.guard, t.preVotesOf(request)
 	t.awaitTurn(request.Term)
 	sent := time.Now()
-	if err := t.NetworkTransport.RequestPreVote(id, address, request, answer); err != nil {
+	if err := onLiveConnection(func() error { return t.NetworkTransport.RequestPreVote(id, address, request, answer) }); err != nil {
 		if _, ours := errors.AsType[*peer.UnreachableError](err); ours {
 			return err
 		}
@@ -125,7 +124,9 @@ func (t *Transport) sendEntries(id raft.ServerID, address raft.ServerAddress, m 
 	}
 	t.prepare(string(id), m)
 	sent := time.Now()
-	if err := t.NetworkTransport.AppendEntries(id, address, m, answer); err != nil {
+	err := t.NetworkTransport.AppendEntries(id, address, m, answer)
+	t.guard.deliveries.answered(string(id), m, sent, err == nil && answer.Success)
+	if err != nil {
 		return err
 	}
 	t.guard.roundTrips.record(string(id), sent)
@@ -174,7 +175,7 @@ func isHeartbeat(m *raft.AppendEntriesRequest) bool {
 // prepare adds the proof that this node leads, and the attachment with which followers check entries. A follower
 // gets the proof until it has confirmed it, and again after each failure.
 func (t *Transport) prepare(follower string, m *raft.AppendEntriesRequest) {
-	shorten(m)
+	shorten(m, t.guard.deliveries.entriesBytes(follower))
 	var p proof
 	var attached []byte
 	if !t.guard.followedBy(m.Term, follower) {
@@ -195,55 +196,23 @@ func (t *Transport) weighTerm(id raft.ServerID, named, ours uint64) error {
 	return errors.New("it names a newer term, and no other member does")
 }
 
-// snapshotPause is how many times as long as the last snapshot for a member took, this node sends it no other one. A
-// hostile member could deny its log to receive one after the other. Waiting for a connection or an answer does not
-// count, so that an honest member gets its snapshot as soon as a broken link works again.
-const snapshotPause = 4
-
-// A timedReader measures the time from its first read to its last one.
-type timedReader struct {
-	source      io.Reader
-	first, last time.Time
-}
-
-// Read implements io.Reader.
-func (r *timedReader) Read(b []byte) (int, error) {
-	if r.first.IsZero() {
-		r.first = time.Now()
-	}
-	n, err := r.source.Read(b)
-	r.last = time.Now()
-	return n, err
-}
-
-func (g *Guard) maySendSnapshot(member string) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return !time.Now().Before(g.snapshots[member])
-}
-
-func (g *Guard) sentSnapshot(member string, data *timedReader) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.snapshots[member] = data.last.Add(snapshotPause * data.last.Sub(data.first))
-}
-
-// InstallSnapshot implements raft.Transport.
-func (t *Transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, m *raft.InstallSnapshotRequest, answer *raft.InstallSnapshotResponse, data io.Reader) error {
-	if !t.guard.maySendSnapshot(string(id)) {
-		return errors.New("it requests snapshots too often")
-	}
-	timed := &timedReader{source: data}
-	defer t.guard.sentSnapshot(string(id), timed)
-	m.Leader = join(t.guard.prove(m.Term), t.guard.attach(m.Term, m.LastLogIndex, math.MaxUint64))
-	if err := t.NetworkTransport.InstallSnapshot(id, address, m, answer, timed); err != nil {
-		return err
-	}
-	return t.weighTerm(id, answer.Term, m.Term)
-}
-
 // TimeoutNow implements raft.Transport: it lets a follower request votes at once.
 func (t *Transport) TimeoutNow(id raft.ServerID, address raft.ServerAddress, m *raft.TimeoutNowRequest, answer *raft.TimeoutNowResponse) error {
 	m.ID = t.guard.permit(string(id))
-	return t.NetworkTransport.TimeoutNow(id, address, m, answer)
+	return onLiveConnection(func() error { return t.NetworkTransport.TimeoutNow(id, address, m, answer) })
+}
+
+// closedConnections is how many closed connections to a member the library's pool may hold.
+const closedConnections = 3
+
+// onLiveConnection sends a message again if the library has taken a closed connection from its pool. Raft would repeat it
+// only in the next election.
+func onLiveConnection(send func() error) error {
+	err := send()
+	for range closedConnections {
+		if errors.Is(err, peer.ErrDropped) || errors.Is(err, io.EOF) {
+			err = send()
+		}
+	}
+	return err
 }

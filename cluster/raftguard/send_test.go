@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -43,9 +44,8 @@ func (f slowFile) Read([]byte) (int, error) {
 // The pause between two snapshots for a member depends on this node's work, and not on how long it waited.
 func TestPauseAfterSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network := raft.NewNetworkTransport(muteLink{make(chan struct{})}, 1, 5*time.Second, io.Discard)
-		defer network.Close()
-		leader := &Transport{NetworkTransport: network, guard: newGuards(t)[0]}
+		leader := newGuards(t)[0].Transport(raft.NetworkTransportConfig{Stream: muteLink{make(chan struct{})}, Timeout: 5 * time.Second, Logger: hclog.NewNullLogger()})
+		defer leader.Close()
 		leader.guard.begin(1)
 		for _, work := range []time.Duration{0, 2 * time.Second} {
 			if leader.InstallSnapshot("node-b", "node-b", &raft.InstallSnapshotRequest{Term: 1}, new(raft.InstallSnapshotResponse), slowFile(work)) == nil {

@@ -2,11 +2,12 @@ package raftguard
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
 // errKnownSnapshot skips a snapshot of entries that are applied here. The leader sends one if it was misled about
@@ -83,56 +84,57 @@ func (s storedSnapshot) Read(b []byte) (int, error) {
 }
 
 // receiveSnapshot stores a snapshot before it passes it on. Raft does nothing else while it reads one, so a slow leader
-// would stop this node.
-//
-// A heartbeat comes first. Raft would take the leader from the snapshot and stay a candidate, if it is one. It would then
-// refuse its vote to all others for ever, because it has a leader.
+// would stop this node. A leader of release 1.1.1 or earlier sends it whole, and not in parts.
 func (t *Transport) receiveSnapshot(from string, m raft.RPC) {
 	request := m.Command.(*raft.InstallSnapshotRequest)
-	file, err := t.store(request.Size, m.Reader)
-	if err != nil {
+	p, inParts := unmarked[part](request.Peers)
+	if !inParts {
+		p = newPart(request.Size)
+	}
+	a, err := t.arrivalOf(from, p)
+	var stored int64
+	if err == nil {
+		stored, err = a.store(p.Offset, request.Size, m.Reader)
+	}
+	switch {
+	case err != nil:
+		if !inParts || storagefault.OfFile(err) {
+			t.discard(a)
+		}
 		t.guard.OnRefused(from, err)
 		skipSnapshot(m, nil, err)
-		return
-	}
-	defer func() { _ = file.Close() }()
-	if !t.admit(from, &m) { // the leader or this node's log may have changed since
-		return
-	}
-	t.exchange(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}})
-	if answer, ok := t.exchange(raft.RPC{Command: request, Reader: storedSnapshot{file}}); ok {
-		m.RespChan <- answer
+	case stored == p.Length && (!inParts || p.Offset == p.Length):
+		defer t.discard(a)
+		t.install(a, m)
+	default:
+		m.Respond(&raft.InstallSnapshotResponse{RPCHeader: raft.RPCHeader{ID: marked(stored)}, Term: request.Term}, nil)
 	}
 }
 
-// store copies an arriving snapshot to a file. There is one at a time: the next one comes from a newer leader, or from the
-// same one after its connection has failed.
-func (t *Transport) store(length int64, source io.Reader) (*os.File, error) {
-	t.mu.Lock()
-	if t.arriving != nil {
-		_ = t.arriving.Close()
+// install passes a snapshot that has arrived on to Raft. If the leader has lost the connection meanwhile and repeats
+// its message, it gets the same answer.
+//
+// A heartbeat comes first. Raft would take the leader from the snapshot and stay a candidate, if it is one. It would then
+// refuse its vote to all others for ever, because it has a leader.
+func (t *Transport) install(a *arrival, m raft.RPC) {
+	if !t.admit(a.from, &m) { // the leader or this node's log may have changed since
+		return
 	}
-	file, err := t.guard.SnapshotFile(length)
-	t.arriving = file
-	t.mu.Unlock()
-	if err != nil {
-		return nil, err
+	if a.installing.CompareAndSwap(false, true) {
+		a.expiry.Stop()
+		request := *m.Command.(*raft.InstallSnapshotRequest)
+		request.Size = a.whole.Length
+		request.Peers = nil
+		t.exchange(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}})
+		if answer, ok := t.exchange(raft.RPC{Command: &request, Reader: storedSnapshot{a.file}}); ok {
+			a.answer = &answer
+		}
+		close(a.installed)
 	}
-	n, err := io.Copy(file, source)
-	if err == nil && n < length {
-		err = io.ErrUnexpectedEOF
+	<-a.installed
+	if a.answer != nil {
+		m.RespChan <- *a.answer
 	}
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
-	switch {
-	case err == nil:
-		return file, nil
-	case errors.Is(err, os.ErrClosed):
-		return nil, errors.New("a newer snapshot arrives")
-	}
-	_ = file.Close()
-	return nil, fmt.Errorf("receive a snapshot: %w", err)
 }
 
 // exchange passes a message on to Raft and returns the answer, unless the transport is closed first.

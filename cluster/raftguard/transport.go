@@ -3,7 +3,6 @@ package raftguard
 import (
 	"errors"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 
@@ -31,7 +30,7 @@ type Transport struct {
 	mu        sync.Mutex
 	heartbeat func(raft.RPC)
 	preVotes  preVotes
-	arriving  *os.File // the latest snapshot
+	arriving  *arrival // the latest snapshot
 	pipelines map[*pipeline]struct{}
 	receivers map[string]*raft.NetworkTransport // by member
 }
@@ -133,5 +132,9 @@ func (t *Transport) Close() error {
 	t.closeOnce.Do(func() { close(t.closed) })
 	err := errors.Join(t.config.Stream.Close(), t.NetworkTransport.Close(), t.heartbeats.sender.Close())
 	t.CloseStreams()
+	t.mu.Lock()
+	unfinished := t.arriving
+	t.mu.Unlock()
+	t.discard(unfinished)
 	return err
 }
