@@ -10,30 +10,39 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 const (
 	// backfillPause is the pause after all peers failed to send the missing records.
 	backfillPause = time.Second
-	// backfillAnswerTimeout limits one answer of a peer, which has at most maxRangeBytes
-	// and one record. A slower peer is skipped.
-	backfillAnswerTimeout = 30 * time.Second
+	// backfillPatience is how long an answer of a peer may stand still; see package transfer.
+	backfillPatience = 15 * time.Second
+	// backfillTurn is how long one peer sends records before the next one does. So a slow peer has only its share of the time.
+	backfillTurn = 2 * time.Minute
 )
+
+// backfillPortion is the number of records in one request. They are proven and kept together.
+var backfillPortion = transfer.Portion{Least: 256, Most: 1 << 20, Takes: 10 * time.Second}
+
+// errTurnOver ends the attempt with a peer that has made no fault.
+var errTurnOver = errors.New("it is the next peer's turn")
 
 // A backfill fills the journal of a node that restored a snapshot beyond the end of its
 // journal; see [missingRecords].
 //
 // It tries one peer after the other. A peer that is silent, or sends a few bytes now and
-// then, must not keep it from trying the next one. So each answer has a time limit, and
+// then, must not keep it from trying the next one. So each answer must keep moving, and
 // an answer that is neither full nor complete ends the attempt with that peer.
 type backfill struct {
-	replica       *replica
-	missing       missingRecords
-	peers         func() []string
-	calls         *peerClient
-	answerTimeout time.Duration
-	fail          func(error) // ends the node after a local error
-	log           *slog.Logger
+	replica  *replica
+	missing  missingRecords
+	peers    func() []string
+	calls    *peerClient
+	patience time.Duration
+	fail     func(error) // ends the node after a local error
+	log      *slog.Logger
+	next     int // counts the peers whose attempt has ended
 }
 
 // run fills gaps as they open, until ctx ends.
@@ -58,8 +67,10 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 		b.missing.checked = known
 	}
 	leaves, outcomes := j.Size(), j.OutcomeCount()
-	for _, peer := range b.peers() {
-		err, closed := b.missing.fetch(peerJournal{b, ctx, peer}, target), false
+	peers := b.peers()
+	for range peers {
+		peer := peers[b.next%len(peers)]
+		err, closed := b.missing.fetch(b.turnOf(ctx, peer), target), false
 		if err == nil {
 			closed, err = b.replica.closeGap(target)
 			err = own(err)
@@ -73,8 +84,10 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 			return false
 		case ctx.Err() != nil:
 			return false
+		case !errors.Is(err, errTurnOver):
+			b.log.Warn("could not fetch missing leaves from a peer", "peer", peer, "error", err)
 		}
-		b.log.Warn("could not fetch missing leaves from a peer", "peer", peer, "error", err)
+		b.next++
 	}
 	return false
 }
@@ -82,14 +95,30 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 // A peerJournal is the [recordSource] of one attempt.
 type peerJournal struct {
 	*backfill
-	ctx  context.Context
-	peer string
+	ctx     context.Context
+	peer    string
+	began   time.Time
+	kept    uint64 // records in the journal at that time
+	portion transfer.Portion
+	broken  error // of an answer whose first records were returned
 }
 
-func (p peerJournal) records(path string, from, to uint64) (records [][]byte, err error) {
-	ctx, cancel := context.WithTimeout(p.ctx, p.answerTimeout)
+func (b *backfill) turnOf(ctx context.Context, peer string) *peerJournal {
+	return &peerJournal{backfill: b, ctx: ctx, peer: peer, began: time.Now(), kept: b.missing.kept(), portion: backfillPortion}
+}
+
+// records also returns the records of an answer that breaks off, and its error from the next call.
+func (p *peerJournal) records(path string, from, to uint64) (records [][]byte, err error) {
+	if p.broken != nil {
+		return nil, p.broken
+	}
+	if time.Since(p.began) > backfillTurn && p.missing.kept() > p.kept {
+		return nil, errTurnOver
+	}
+	to = min(to, from+uint64(p.portion.Size()))
+	ctx, cancel := transfer.WithTimeout(p.ctx, p.patience)
 	defer cancel()
-	bytes := 0
+	began, bytes := time.Now(), 0
 	next, err := p.calls.records(ctx, p.peer, path, from, to, func(record []byte) error {
 		if bytes >= maxRangeBytes || len(record) == 0 {
 			return errors.New("it is empty, or the answer is too long")
@@ -97,14 +126,30 @@ func (p peerJournal) records(path string, from, to uint64) (records [][]byte, er
 		records, bytes = append(records, record), bytes+len(record)
 		return nil
 	})
-	if err == nil && (next == from || next < to && bytes < maxRangeBytes) {
-		err = fmt.Errorf("the peer's records end at %d, but %d are needed", next, to)
+	if err == nil && next < to && bytes < maxRangeBytes {
+		return nil, fmt.Errorf("the peer's records end at %d, but %d are needed", next, to)
 	}
-	return records, err
+	if len(records) == 0 {
+		return nil, err
+	}
+	p.portion.Done(len(records), time.Since(began))
+	p.broken = err
+	return records, nil
 }
 
-func (p peerJournal) continues(size, old uint64) (tlog.TreeProof, error) {
-	ctx, cancel := context.WithTimeout(p.ctx, p.answerTimeout)
-	defer cancel()
-	return p.calls.continues(ctx, p.peer, size, old)
+// continues asks the other peers too if this one has broken off. Any of them can prove its records.
+func (p *peerJournal) continues(size, old uint64) (path tlog.TreeProof, err error) {
+	asked := []string{p.peer}
+	if p.broken != nil {
+		asked = append(asked, p.peers()...)
+	}
+	for _, peer := range asked {
+		ctx, cancel := transfer.WithTimeout(p.ctx, p.patience)
+		path, err = p.calls.continues(ctx, peer, size, old)
+		cancel()
+		if err == nil {
+			break
+		}
+	}
+	return path, err
 }

@@ -155,13 +155,13 @@ func TestBackfillPassesOverSlowPeers(t *testing.T) {
 		defer j.Close()
 		var failed error
 		b := &backfill{
-			replica:       &replica{journal: j, gap: &journalGap{target: target}},
-			missing:       missingRecords{journal: j},
-			peers:         func() []string { return []string{"mute", "dripping", "good"} },
-			calls:         &peerClient{&http.Client{Transport: roundTrip(answer)}},
-			answerTimeout: 50 * time.Millisecond,
-			fail:          func(err error) { failed = errors.Join(failed, err) },
-			log:           slog.New(slog.DiscardHandler),
+			replica:  &replica{journal: j, gap: &journalGap{target: target}},
+			missing:  missingRecords{journal: j},
+			peers:    func() []string { return []string{"mute", "dripping", "good"} },
+			calls:    &peerClient{&http.Client{Transport: roundTrip(answer)}},
+			patience: 50 * time.Millisecond,
+			fail:     func(err error) { failed = errors.Join(failed, err) },
+			log:      slog.New(slog.DiscardHandler),
 		}
 		filled := make(chan bool, 1)
 		ctx, cancel := context.WithCancel(t.Context())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -14,6 +15,9 @@ import (
 
 // keptEvery is the number of fetched records after which the journal is synced. That of a segment lets it seal each one.
 const keptEvery = 1 << 14
+
+// keptAfter is the time after which it is synced on a slow link, where those records take minutes.
+const keptAfter = 5 * time.Second
 
 // A recordSource is the journal of a peer. Nothing that it returns is believed.
 type recordSource interface {
@@ -27,7 +31,11 @@ type recordSource interface {
 type missingRecords struct {
 	journal *journal.Journal
 	checked fsm.OutcomeCheck // stands behind outcomes that are in the journal
+	synced  time.Time
 }
+
+// kept returns the number of records in the journal.
+func (m *missingRecords) kept() uint64 { return m.journal.Size() + m.journal.OutcomeCount() }
 
 // An ownError is no fault of a peer.
 type ownError struct{ error }
@@ -85,11 +93,15 @@ func (m *missingRecords) fetchLeaves(from recordSource, target *fsm.View) error 
 	return own(m.keep(m.journal.Append(first, leaves, hashes), first, edge.Size()))
 }
 
-// keep syncs the journal if a write without an error has completed a segment.
+// keep syncs the journal if a write without an error has completed a segment, or the last sync was long ago.
 func (m *missingRecords) keep(err error, from, to uint64) error {
-	if err != nil || from/keptEvery == to/keptEvery {
+	if err != nil {
 		return err
 	}
+	if from/keptEvery == to/keptEvery && time.Since(m.synced) < keptAfter {
+		return nil
+	}
+	m.synced = time.Now()
 	return m.journal.Sync()
 }
 

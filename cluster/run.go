@@ -162,7 +162,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.watchRules)
 	begin(n.watchSnapshots)
 	fill := &backfill{
-		replica: n.replica, missing: missingRecords{journal: n.journal}, peers: n.members.peers, calls: n.calls, answerTimeout: backfillAnswerTimeout,
+		replica: n.replica, missing: missingRecords{journal: n.journal}, peers: n.members.peers, calls: n.calls, patience: backfillPatience,
 		fail: n.fail, log: n.config.Logger,
 	}
 	begin(fill.run)
