@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // entryApplied answers callers, updates metrics and announces cuts. It implements
@@ -119,9 +120,6 @@ func (n *Node) standing(o *fsm.Outcome) (*fsm.Outcome, error) {
 	return first, nil
 }
 
-// proveTimeout limits one request for a proof.
-const proveTimeout = 2 * time.Second
-
 var _ replicaHost = (*Node)(nil)
 
 // membersChanged implements replicaHost.
@@ -164,7 +162,7 @@ func (n *Node) fetchProof(size, old uint64, holds func(tlog.TreeProof) error) er
 	}
 	var failed []error
 	for _, peer := range n.members.peers() {
-		ctx, cancel := context.WithTimeout(context.Background(), proveTimeout)
+		ctx, cancel := transfer.WithTimeout(context.Background(), callTimeout)
 		path, err := n.calls.continues(ctx, peer, size, old)
 		cancel()
 		if err == nil {

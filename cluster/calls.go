@@ -23,6 +23,10 @@ import (
 	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
+// callTimeout is how long a short call to a peer may stand still. The first one takes three round trips, and five if the
+// peer runs release 1.1.1.
+const callTimeout = 5 * time.Second
+
 // A peerClient calls other nodes.
 type peerClient struct{ client *http.Client }
 
@@ -195,13 +199,13 @@ type peerReply[A any] struct {
 	err    error
 }
 
-// callAll calls all peers at once, and waits for each until it has been silent for the timeout.
-func callAll[A any](ctx context.Context, timeout time.Duration, peers []string, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
+// callAll calls all peers at once, and waits for each until it has been silent for callTimeout.
+func callAll[A any](ctx context.Context, peers []string, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
 	replies := make([]peerReply[A], len(peers))
 	var calls sync.WaitGroup
 	for i, peer := range peers {
 		calls.Go(func() {
-			ctx, cancel := transfer.WithTimeout(ctx, timeout)
+			ctx, cancel := transfer.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			answer, err := call(ctx, peer)
 			replies[i] = peerReply[A]{peer, answer, err}

@@ -16,9 +16,6 @@ import (
 )
 
 const (
-	// startTimeout limits one request to a peer. A leader commits an entry before it
-	// answers.
-	startTimeout = 2 * time.Second
 	// startPause is the pause between two rounds of requests.
 	startPause = 250 * time.Millisecond
 	// startReminder is how often a waiting node logs the reason again.
@@ -113,7 +110,7 @@ func (n *Node) requestFirstStart(ctx context.Context) (allowed bool, waiting []s
 	ask := func(ctx context.Context, peer string) (startAnswer, error) {
 		return n.calls.start(ctx, peer, startQuestion{n.self.Name})
 	}
-	return n.countStartAnswers(callAll(ctx, startTimeout, n.members.peers(), ask))
+	return n.countStartAnswers(callAll(ctx, n.members.peers(), ask))
 }
 
 // countStartAnswers counts the answers of one round. If they decide nothing, it returns the reasons.

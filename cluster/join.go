@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	// membersTimeout limits one request for the members.
-	membersTimeout = 2 * time.Second
 	// leaderlessLimit is how long a node is without a leader before it checks whether it
 	// was replaced.
 	leaderlessLimit = 3 * time.Second
@@ -111,5 +109,5 @@ func sameChange(a, b fsm.Change) bool {
 
 // requestMembers requests the member list from all peers at once.
 func (n *Node) requestMembers(ctx context.Context) []peerReply[membersFile] {
-	return callAll(ctx, membersTimeout, n.members.peers(), n.calls.members)
+	return callAll(ctx, n.members.peers(), n.calls.members)
 }

@@ -106,7 +106,7 @@ func TestJoiningNodeNamesPeerNode(t *testing.T) {
 			t.Errorf("without them: %q, %v", waitsFor, err)
 		}
 		m := c.start(fresh)
-		sleepInBubble(2 * membersTimeout)
+		sleepInBubble(2 * callTimeout)
 		if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "peer-node") {
 			t.Errorf("ready: %v", err)
 		}
@@ -115,7 +115,7 @@ func TestJoiningNodeNamesPeerNode(t *testing.T) {
 		mustSucceed(t, m.raftStore.SetUint64(raftTerm, bootstrapTerm+1))
 		c.stop(fresh)
 		m = c.start(fresh)
-		sleepInBubble(2 * membersTimeout)
+		sleepInBubble(2 * callTimeout)
 		if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "peer-node") {
 			t.Errorf("with a term: %v", err)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // saveSignaturesEvery limits how often the newest signatures are written. A crash of all nodes loses those of the
@@ -118,13 +119,27 @@ func (c *peerClient) signed(ctx context.Context, member string) (a cosignatureAn
 func (n *Node) confirmDirectory(ctx context.Context) {
 	text := "for its peers to confirm that its data directory is not an old copy"
 	n.waitingFor.Store(&text)
-	if e := n.findNewerEra(ctx); e != nil {
-		n.endInEra(e)
+	ctx, outdated := context.WithCancel(ctx)
+	defer outdated()
+	searched := make(chan struct{})
+	defer func() { <-searched }()
+	go func() {
+		defer close(searched)
+		if e := n.findNewerEra(ctx); e != nil {
+			outdated()
+			n.endInEra(e)
+		}
+	}()
+	select {
+	case <-searched:
+	case <-time.After(eraWait): // on a long link the search goes on
+	}
+	if ctx.Err() != nil {
 		return
 	}
 	n.members.runPerPeer(ctx, func(ctx context.Context, peer string) {
 		for {
-			calling, cancel := context.WithTimeout(ctx, startTimeout)
+			calling, cancel := transfer.WithTimeout(ctx, callTimeout)
 			a, err := n.calls.signed(calling, peer)
 			cancel()
 			if err == nil {

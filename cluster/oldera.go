@@ -16,10 +16,11 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
-// eraTimeout limits the search for a newer era. A silent peer delays the first vote by this time.
-const eraTimeout = time.Second
+// eraWait is how long a starting node waits for the search for a newer era. A silent peer delays the first vote by this time.
+const eraWait = time.Second
 
 // An OldNode is the directory of a node whose era ends.
 type OldNode struct {
@@ -103,7 +104,7 @@ func (n *Node) findNewerEra(ctx context.Context) *genesis.SignedEra {
 	if n.config.ChainAt == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, eraTimeout)
+	ctx, cancel := transfer.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	members := n.members.all()
 	found := make([]*genesis.SignedEra, len(members))

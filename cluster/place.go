@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // A snapshot proves its state, and Raft's index and term come with it only on the leader's word. With a false index, the
@@ -90,7 +92,7 @@ func (n *Node) checkPlace(x place) error {
 		if peer == leader {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), proveTimeout)
+		ctx, cancel := transfer.WithTimeout(context.Background(), callTimeout)
 		there, err := n.calls.place(ctx, peer, x.index)
 		cancel()
 		switch {
