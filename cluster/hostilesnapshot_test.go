@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -94,6 +95,14 @@ func (r slowReader) Read(b []byte) (int, error) {
 	}
 }
 
+// wholeSnapshots makes a transport send snapshots as release 1.1.1 does: in one message, while it reads them.
+type wholeSnapshots struct{ raft.StreamLayer }
+
+func (s wholeSnapshots) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	conn, err := s.StreamLayer.Dial(address, timeout)
+	return struct{ net.Conn }{conn}, err
+}
+
 // A hostile leader sends all others a snapshot that takes centuries. They elect another leader and go on meanwhile.
 func TestSlowSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -105,6 +114,8 @@ func TestSlowSnapshot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		_ = u.Transport.Close()
+		u.Transport = u.guard.Transport(*u.wire(wholeSnapshots{quietStream{u.port.Raft()}}))
 		stop := make(chan struct{})
 		defer close(stop)
 		for _, m := range c.members[:4] {
