@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 	"time"
 
@@ -317,4 +319,60 @@ func TestStartRemovesAStagedJournal(t *testing.T) {
 			t.Errorf("%v is left: %v", left, err)
 		}
 	})
+}
+
+// A trickle is the body of an answer that takes a time for each byte.
+type trickle struct {
+	ctx     context.Context
+	source  io.Reader
+	perByte time.Duration
+}
+
+func (b trickle) Read(p []byte) (int, error) {
+	n, err := b.source.Read(p[:min(len(p), 500)])
+	if !pause(b.ctx, time.Duration(n)*b.perByte) {
+		return 0, b.ctx.Err()
+	}
+	return n, err
+}
+
+// No peer completes an answer: one breaks its connection, and one drips.
+func TestBackfillKeepsTheRecordsOfBrokenAnswers(t *testing.T) {
+	synctest.Test(t, backfillBrokenAnswers)
+}
+
+func backfillBrokenAnswers(t *testing.T) {
+	h := historyWithCuts(t)
+	j := newTestReplica(t, h.c).journal
+	whole := &Node{journal: h.r.journal}
+	serve := map[string]func(http.ResponseWriter, *http.Request) error{
+		pathLeaves: whole.serveLeaves, pathOutcomes: whole.serveOutcomes, pathContinues: whole.serveContinues,
+	}
+	broken := 0
+	answer := func(r *http.Request) (*http.Response, error) {
+		out := httptest.NewRecorder()
+		err := serve[r.URL.Path](out, r)
+		response := out.Result()
+		switch {
+		case r.URL.Host == "dripping":
+			response.Body = io.NopCloser(trickle{r.Context(), out.Body, time.Hour})
+		case r.URL.Path != pathContinues && out.Body.Len() > 2_000:
+			broken++
+			response.Body = io.NopCloser(io.MultiReader(io.LimitReader(out.Body, 2_000), iotest.ErrReader(io.ErrClosedPipe)))
+		}
+		return response, err
+	}
+	b := &backfill{
+		replica: &replica{journal: j, gap: &journalGap{target: h.view()}}, missing: missingRecords{journal: j},
+		peers: func() []string { return []string{"dripping", "breaking"} }, calls: &peerClient{&http.Client{Transport: roundTrip(answer)}},
+		patience: time.Minute, fail: func(err error) { t.Error(err) }, log: slog.New(slog.DiscardHandler),
+	}
+	for rounds := 0; !b.fill(t.Context(), h.view()); rounds++ {
+		if rounds > 50 {
+			t.Fatalf("no progress at %d leaves and %d outcomes", j.Size(), j.OutcomeCount())
+		}
+	}
+	if broken < 5 || j.OutcomeCount() != 24 {
+		t.Errorf("%d outcomes after %d broken answers", j.OutcomeCount(), broken)
+	}
 }

@@ -62,6 +62,12 @@ func (f *farFollower) catchUp(every int64, fault func(*slowlink.Link)) (received
 	leader := f.members[f.leads]
 	term, began := leader.raftTerm(), time.Now()
 	m := f.start(f.node)
+	forwarded := spawn(func() error {
+		sleepInBubble(time.Second)
+		m.consensus.leaderChanged.until(f.t.Context(), func() bool { return m.leader() != "" })
+		_, err := m.Submit(f.t.Context(), f.deposits("from afar", 1))
+		return err
+	})
 	for next := every; m.Ready() != nil || m.View().Number()+5 < leader.View().Number(); {
 		if time.Since(began) > 5*time.Minute {
 			f.t.Fatalf("at entry %d of %d after %d bytes: %v", m.View().Number(), leader.View().Number(), received, m.Ready())
@@ -75,6 +81,9 @@ func (f *farFollower) catchUp(every int64, fault func(*slowlink.Link)) (received
 			next += every
 			fault(f.line)
 		}
+	}
+	if err := <-forwarded; err != nil || len(m.alarms.list()) > 0 {
+		f.t.Errorf("after a write at the far node: %v, alarms %v", err, m.alarms.list())
 	}
 	if received < every {
 		f.t.Errorf("%d bytes are too few for a fault", received)

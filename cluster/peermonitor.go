@@ -45,9 +45,10 @@ const (
 
 // A peerRecord holds the last status of a peer.
 type peerRecord struct {
-	status   Status
-	at       time.Time
-	advanced time.Time // when its entry number last grew
+	status    Status
+	at        time.Time
+	advanced  time.Time // when its entry number last grew
+	returning bool      // it was silent or stuck, and has not caught up since
 
 	// patienceUsed is the part of the leader's patience that is used up, and lastCheck
 	// the time of its last update.
@@ -185,7 +186,7 @@ func (m *peerMonitor) caughtUp(peer string, entry uint64) bool {
 
 // shouldWait reports whether the leader should wait for a peer that is alive, makes
 // progress and lags too far, as long as its patience lasts. Dead and stuck peers do not
-// slow the others; Raft sends them a snapshot when they come back. A joining peer that
+// slow the others; Raft sends them a snapshot when they come back. A joining or returning peer that
 // catches up does not slow them either. The slowest peers are ignored, dead ones first.
 func (m *peerMonitor) shouldWait(proposed uint64, now time.Time) bool {
 	m.mu.Lock()
@@ -200,7 +201,8 @@ func (m *peerMonitor) shouldWait(proposed uint64, now time.Time) bool {
 		if silent || behind {
 			slow++
 		}
-		trails := behind && !silent && !stuck
+		r.returning = silent || behind && (stuck || r.returning)
+		trails := behind && !r.returning
 		r.updatePatience(trails, most, now)
 		m.peers[name] = r
 		wait = wait || trails && r.patienceUsed < most

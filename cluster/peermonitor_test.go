@@ -29,3 +29,19 @@ func TestLeaderIgnoresSlowestFollower(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderDoesNotWaitForAReturningFollower(t *testing.T) {
+	const proposed = 100_000
+	now := time.Now()
+	m := newPeerMonitor(defaultRaftTimeout, func() int { return 0 }, func(string) bool { return true })
+	m.record("a", Status{Entry: 5}, now.Add(-time.Hour))
+	m.shouldWait(proposed, now)
+	if m.record("a", Status{Entry: 50}, now); m.shouldWait(proposed, now) {
+		t.Error("the leader waits while it catches up")
+	}
+	m.record("a", Status{Entry: proposed}, now)
+	m.shouldWait(proposed, now)
+	if !m.shouldWait(2*proposed, now) {
+		t.Error("the leader does not wait when it falls behind afterwards")
+	}
+}
