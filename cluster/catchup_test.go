@@ -1,10 +1,14 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -178,5 +182,44 @@ func TestACommitteeStartsOverSatelliteLinks(t *testing.T) {
 		c.eventuallyIn(time.Minute, "all are ready", func() error {
 			return errors.Join(c.members[0].Ready(), c.members[1].Ready(), c.members[2].Ready())
 		})
+	})
+}
+
+// The snapshot is noise, so the follower refuses it in the end, and keeps the file as it has arrived.
+func TestALongSnapshotContinuesAfterEachCut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 5)
+		link := c.net.between(4, 0, new(slowlink.Link))
+		c.startAll().must(0, c.deposit("before"))
+		c.awaitAgreement()
+		u, stop := c.hostileLeader(), make(chan struct{})
+		defer close(stop)
+		go u.beat(stop)
+		end, err := u.extend()
+		mustSucceed(t, err)
+		noise := make([]byte, 20<<20)
+		_, _ = rand.Read(noise)
+		link.Set(slowlink.Shape{BitsPerSecond: 80_000_000})
+		link.TakeCounts()
+		sent := spawn(func() error {
+			return u.sendSnapshot(c.members[0], end, u.elected, int64(len(noise)), bytes.NewReader(noise), nil)
+		})
+		for _, more := range []int64{5 << 20, 13 << 20} {
+			link.CutAfter(more)
+			sleepInBubble(800 * time.Millisecond)
+		}
+		if err := <-sent; err == nil || !strings.Contains(err.Error(), "does not begin with") {
+			t.Fatal(err)
+		}
+		kept, _ := filepath.Glob(filepath.Join(c.members[0].dir.refused(), "*.snapshot"))
+		if len(kept) != 1 {
+			t.Fatalf("refused snapshots: %v", kept)
+		}
+		if arrived, err := os.ReadFile(kept[0]); err != nil || !bytes.Equal(arrived, noise) {
+			t.Errorf("%d other bytes have arrived: %v", len(arrived), err)
+		}
+		if counts := link.TakeCounts(); counts.Up > int64(len(noise))*11/10 || counts.Connections < 8 {
+			t.Errorf("%+v for %d bytes and two cuts", counts, len(noise))
+		}
 	})
 }

@@ -1,14 +1,20 @@
 package raftguard
 
 import (
+	"errors"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // A muteLink leads to a member that reads everything and never answers.
@@ -61,3 +67,57 @@ func TestPauseAfterSnapshot(t *testing.T) {
 		}
 	})
 }
+
+// A follower cannot hold the sender of a snapshot with the numbers in its answers.
+func TestFalseAnswersToParts(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored, offset int64
+		size           int
+		after          time.Duration
+	}{
+		"less than before, as after a restart": {0, 0, 0, 0},
+		"more than was sent":                   {201, 100, 100, 0},
+		"less than a part that has arrived":    {199, 100, 100, 0},
+		"a number in place of the result":      {100, 1_000, 0, 0},
+		"a byte after each cut":                {101, 0, 0, resumeFor + time.Second},
+	} {
+		s := &snapshotSender{
+			data: new(timedReader), stored: 100, following: make([]byte, 100),
+			allowance: transfer.Pace{Patience: resumeFor, Rate: transfer.PeerRate}.Begin(time.Now().Add(-c.after)),
+		}
+		if s.confirm(c.stored, part{Offset: c.offset, Length: 1_000}, c.size) == nil {
+			t.Errorf("%s: the snapshot goes on", name)
+		}
+	}
+}
+
+// The connection of a part freezes, and wakes when a later part has arrived.
+func TestOnlyTheNewestPartIsWritten(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "snapshot"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := &arrival{whole: part{Length: 6}, file: file, expiry: time.NewTimer(time.Hour)}
+	defer a.close()
+	meanwhile := readerFunc(func(b []byte) (int, error) {
+		for offset, text := range []string{0: "early", 2: "toolong", 3: "late"} {
+			if stored, err := a.store(int64(offset), int64(len(text)), strings.NewReader(text)); stored != 2 || err != nil {
+				t.Errorf("after %q at %d: %d bytes, %v", text, offset, stored, err)
+			}
+		}
+		if stored, err := a.store(2, 3, strings.NewReader("cde")); stored != 5 || err != nil {
+			t.Errorf("the part that continues: %d bytes, %v", stored, err)
+		}
+		return copy(b, "cdef"), io.EOF
+	})
+	if _, err := a.store(0, 6, io.MultiReader(strings.NewReader("ab"), meanwhile)); !errors.Is(err, errSuperseded) {
+		t.Errorf("the frozen part: %v", err)
+	}
+	if content, err := os.ReadFile(file.Name()); err != nil || string(content) != "abcde" {
+		t.Errorf("%q, %v", content, err)
+	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
