@@ -18,6 +18,7 @@ type Conn struct {
 	raw      net.Conn
 	protocol string
 	lastRead atomic.Int64 // in Unix nanoseconds
+	calls    atomic.Int64 // under way, if the port shares connections
 }
 
 // Read implements net.Conn.

@@ -72,6 +72,7 @@ type farPair struct {
 	link      *slowlink.Link
 	near, far *Port
 	calls     *Client
+	server    *http.Server
 	raft      *raft.NetworkTransport
 }
 
@@ -119,6 +120,7 @@ func newFarPair(t *testing.T, shape slowlink.Shape, shares bool) *farPair {
 	p.near, p.raft = open("near", newQueue("near"))
 	p.far, answering = open("far", accepted)
 	server := &http.Server{Handler: http.HandlerFunc(serveSlowly), ConnContext: WithCaller, ReadTimeout: 30 * time.Second}
+	p.server = server
 	if shares {
 		p.far.Share(server)
 	}
@@ -319,6 +321,23 @@ func TestACallThatGivesUpLeavesTheConnection(t *testing.T) {
 			t.Errorf("%d connections", opened)
 		}
 	})
+}
+
+func TestShutdownWaitsOnlyForCalls(t *testing.T) {
+	for _, work := range []time.Duration{0, 3 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newFarPair(t, slowlink.Shape{RoundTrip: 2 * time.Second}, true)
+			answered := make(chan error)
+			go func() { answered <- p.call(time.Minute, "/?bytes=9&wait="+work.String(), nil) }()
+			<-time.After(5*time.Second + time.Millisecond) // the request has just arrived
+			if took, err := timed(func() error { return p.server.Shutdown(t.Context()) }); err != nil || took > work+700*time.Millisecond {
+				t.Errorf("%v after %v, with a call of %v", err, took, work)
+			}
+			if err := <-answered; err != nil {
+				t.Error(err)
+			}
+		})
+	}
 }
 
 // One timeout, of a call or of a message, ends all frozen connections.

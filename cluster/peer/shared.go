@@ -21,6 +21,8 @@ const (
 	// A shared connection with a call gets a probe after quietFor without a byte. It is dead after probeFor more.
 	quietFor = 2 * time.Second
 	probeFor = 4 * time.Second
+	// flushFor is the time in which the server writes the end of an answer.
+	flushFor = 20 * time.Millisecond
 )
 
 var errUnshared = errors.New("the member shares no connections")
@@ -34,12 +36,37 @@ func (p *Port) Share(server *http.Server) {
 	server.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxSharedCalls, MaxReadFrameSize: 16 << 10}
 	handler := server.Handler
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c := connOf(r.Context()); c != nil && r.ProtoMajor > 1 && c.protocol != protocolShared {
-			_ = c.Close() // it would evade maxSharedPerMember
-			return
+		if c := connOf(r.Context()); c != nil && r.ProtoMajor > 1 {
+			if c.protocol != protocolShared {
+				_ = c.Close() // it would evade maxSharedPerMember
+				return
+			}
+			c.calls.Add(1)
+			defer c.calls.Add(-1)
 		}
 		handler.ServeHTTP(w, r)
 	})
+	server.RegisterOnShutdown(func() {
+		for _, c := range p.connections() {
+			if c.protocol == protocolShared {
+				go c.closeAfterCalls()
+			}
+		}
+	})
+}
+
+// closeAfterCalls closes a shared connection once its last answer has left. Package http would wait a second more.
+func (c *Conn) closeAfterCalls() {
+	for idle := false; !idle; {
+		idle = c.calls.Load() == 0
+		select {
+		case <-c.port.lifetime.Done():
+			return
+		case <-time.After(flushFor):
+		}
+		idle = idle && c.calls.Load() == 0
+	}
+	_ = c.Close()
 }
 
 // mayShare reports whether a shared connection to a member is worth a try.
