@@ -136,6 +136,18 @@ func (l *Limit) Restart() {
 	l.deadline = l.excused.Add(l.timeout)
 }
 
+// Shorten lowers the job's time, from now on. It never moves the deadline to a later time.
+func (l *Limit) Shorten(timeout time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	l.timeout = min(l.timeout, timeout)
+	if soon := now.Add(timeout); soon.Before(l.deadline) && l.err == nil {
+		l.deadline = soon
+		l.timer.Reset(timeout)
+	}
+}
+
 // excuse takes a span out of the time that has passed.
 func (l *Limit) excuse(from, to time.Time) {
 	l.mu.Lock()

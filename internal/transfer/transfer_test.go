@@ -165,3 +165,16 @@ func TestSilenceBeginsWithTheLastByte(t *testing.T) {
 		}
 	})
 }
+
+func TestShortenOnlyBringsTheDeadlineForward(t *testing.T) {
+	for timeout, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			limit := NewLimit(t.Context(), time.Minute)
+			limit.Shorten(timeout)
+			if <-limit.Done(); time.Since(began) != want {
+				t.Errorf("shortened to %s, it ends after %s", timeout, time.Since(began))
+			}
+		})
+	}
+}
