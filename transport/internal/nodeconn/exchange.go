@@ -193,8 +193,13 @@ func (x *Exchange) send(conn *Conn, r Request, sent *atomic.Bool, closed func())
 	request.Header.Set("Accept-Encoding", coding.Accepted)
 	defer x.attachBody(request, conn, r.Body)()
 	x.progress.sending(conn, int(request.ContentLength), r.Delay, r.Quiet)
+	heard := conn.meter.reads.Load()
 	response, err := conn.http.RoundTrip(request)
 	if err != nil {
+		silent := r.Delay == 0 && conn.meter.reads.Load() == heard
+		if silent && errors.Is(ctx.Err(), context.DeadlineExceeded) { // the caller's limit may be shorter than a ping takes
+			x.pool.retire(conn)
+		}
 		return nil, x.failure(conn, err)
 	}
 	x.progress.answered()
