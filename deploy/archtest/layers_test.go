@@ -57,6 +57,7 @@ var layers = [][]layer{
 		{path: "transport/internal/packing", what: "packed answers and requests"},
 		{path: "transport/internal/pacing", what: "the time limits of requests and answers"},
 		{path: "transport/internal/feed", what: "the compact form of open readings"},
+		{path: "transport/internal/readahead", what: "reads of sequential code side by side"},
 		{path: "internal/values", what: "the values that a command replaces"},
 		{path: "internal/unit", what: "conversions between units"},
 		{path: "internal/e62c18a4", what: "the frozen types of an older release"},

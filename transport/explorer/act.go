@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -52,6 +53,23 @@ const shownReceipts = 10
 func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 	protect(w.Header())
 	v := p.visit(r)
+	var out actionView
+	v.run(func() { out = v.action(a) })
+	if v.err != nil {
+		v.lack("the state of the cluster", v.err)
+	}
+	if a.State == ActionRuns {
+		w.Header().Set("Refresh", "1; url="+out.Link(ActPath+"/"+a.ID))
+	}
+	status := http.StatusOK
+	if a.Repeated {
+		status = http.StatusConflict
+	}
+	p.write(w, status, "act", out)
+}
+
+// action reads the receipts of an action.
+func (v *visit) action(a Action) actionView {
 	out := actionView{frame: v.frame("", a.Title), Action: a}
 	var leaves []api.Uint64
 	var entry api.Uint64
@@ -63,25 +81,24 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 		leaves, entry = append(leaves, own...), o.Entry
 	}
 	if entry > 0 { // the route of receipts does not wait for a node that is behind
-		_, _ = try(v, api.GetMarkets, stale("limit", "1", "min_index", decimalText(entry)))
+		reached, err := v.text(string(api.GetMarkets), stale("limit", "1", "min_index", decimalText(entry)))
+		if reached == nil && err == nil {
+			return out // the answer is on its way
+		}
 	}
 	out.More = max(0, len(leaves)-shownReceipts)
 	for _, leaf := range leaves[:len(leaves)-out.More] {
 		row := api.ListedReceipt{Leaf: leaf, At: a.Outcomes[0].At, Happening: api.Happening{Headline: "Your command"}}
-		found, _ := try(v, api.GetReceipt.Of(leaf), nil) // the link is enough
+		found, err := try(v, api.GetReceipt.Of(leaf), nil)
+		if err != nil && v.err == nil && !lacksRight(err) {
+			v.lack("what the receipts say, and whether they are final", err)
+		}
 		if row.Final = found.Final; found.Happened != nil {
 			row.Happening = *found.Happened
 		}
 		out.Receipts = append(out.Receipts, row)
 	}
-	if a.State == ActionRuns {
-		w.Header().Set("Refresh", "1; url="+out.Link(ActPath+"/"+a.ID))
-	}
-	status := http.StatusOK
-	if a.Repeated {
-		status = http.StatusConflict
-	}
-	p.write(w, status, "act", out)
+	return out
 }
 
 // headerLine matches a line of the signed words that has a label and a value, such as the cluster or the nonce.
@@ -135,10 +152,21 @@ type Posted struct {
 
 // posted reads the commands that wait for signatures, oldest first.
 func (v *visit) posted(f frame) []Posted {
-	if list := v.pages.config.Posted; list != nil && f.Reader.Everything && v.err == nil {
-		return list(v.request.Context(), f.money)
+	list := v.pages.config.ReadPosted
+	if list == nil || !f.Reader.Everything {
+		return nil
 	}
-	return nil
+	if v.err != nil || f.provisional { // the words of the list have amounts
+		return nil
+	}
+	a, _ := v.reads.Get("posted", func(ctx context.Context) answer {
+		posted, err := list(ctx, f.money)
+		return answer{posted: posted, err: err}
+	})
+	if a.err != nil {
+		v.lack("all commands that wait for signatures", a.err)
+	}
+	return a.posted
 }
 
 // decisionOn returns the id of the posted command that decides a dispute, or "".

@@ -2,7 +2,6 @@ package explorer
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 
@@ -50,10 +49,11 @@ type agreementView struct {
 
 func agreementPage(v *visit) any {
 	out := agreementView{frame: v.frame("Providers", "")}
-	out.Agreement = read(v, api.GetAgreement.Of(v.request.PathValue(api.KindPayer), v.request.PathValue(api.KindProvider)), stale()).Agreement
+	payer, provider := v.request.PathValue(api.KindPayer), v.request.PathValue(api.KindProvider)
+	out.Agreement = read(v, api.GetAgreement.Of(payer, provider), stale()).Agreement
 	out.Title = out.Parties(out.Agreement)
-	out.Claims = newer(v, api.GetClaims, stale("payer", out.Agreement.Payer, "provider", out.Agreement.Provider, "limit", "12")).Claims
-	out.History = read(v, api.GetReceiptList, stale("about", api.KindAgreement+" "+out.Agreement.Name(), "limit", "20")).All()
+	out.Claims = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "limit", "12")).Claims
+	out.History = read(v, api.GetReceiptList, stale("about", api.KindAgreement+" "+payer+"/"+provider, "limit", "20")).All()
 	return out
 }
 
@@ -87,9 +87,9 @@ func claimsPage(v *visit) any {
 }
 
 // monthlyClaims returns the newest claims that people verify, for a part of another page.
-func (v *visit) monthlyClaims(filter ...string) []api.Claim {
-	list := allowed(v, api.GetClaims, stale(append(filter, "limit", "20")...), http.StatusNotFound, notComputed)
-	return slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly })
+func (v *visit) monthlyClaims(filter ...string) (claims []api.Claim, known bool) {
+	list, known := late(v, "the claims", api.GetClaims, stale(append(filter, "limit", "20")...))
+	return slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly }), known
 }
 
 // Lead counts the claims of this page that wait for somebody.

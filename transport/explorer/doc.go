@@ -5,7 +5,12 @@
 // a node it is the server itself, in "tallyvault open" the reader's own client.
 //
 // A page reads typed routes through its visit, which keeps the first error and then reads no more. So the code of
-// a page checks no errors, and its reader gets either the whole page or the reason why there is none.
+// a page checks no errors, and its reader gets either the page or the reason why there is none. A page can do without a
+// few reads. If one of them fails, the frame shows a gap with the cause and the next step, and the page does not say that
+// nothing waits. A part that the reader may not read is left out, and is no gap.
+//
+// In "tallyvault open" the visit makes independent reads side by side, by running the code of the page several times. So that
+// code has no effect besides its result. It takes names from the address where it can, and not from an earlier answer.
 //
 // Members choose names, titles and memos, and a node can lie to "tallyvault open". So every value is escaped
 // for its place in the page, also in charts. The tests draw all pages from invented answers that try to break

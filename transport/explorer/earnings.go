@@ -15,6 +15,8 @@ type earnings struct {
 	Leaving  string        // the sum of the withdrawals that are not paid yet
 	Disputes []api.Dispute // open ones
 	ByClaims bool          // available money belongs to monthly claims, so she should not withdraw it
+	// ClaimsUnknown is set if that may be so.
+	ClaimsUnknown bool
 }
 
 // due is money that becomes available.
@@ -29,8 +31,12 @@ func (v *visit) earnings(f frame, provider string) earnings {
 	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
 	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
-	out.ByClaims = out.Available() && slices.ContainsFunc(v.monthlyClaims("provider", provider), func(c api.Claim) bool { return c.Payable != "0" })
-	account := api.KindProvider + "/" + out.Position.Provider
+	if out.Available() {
+		claims, known := v.monthlyClaims("provider", provider)
+		out.ByClaims = slices.ContainsFunc(claims, func(c api.Claim) bool { return c.Payable != "0" })
+		out.ClaimsUnknown = !known
+	}
+	account := api.KindProvider + "/" + provider
 	for _, w := range allowed(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")).Withdrawals {
 		out.Leaving = total(out.Leaving, w.Amount)
 	}

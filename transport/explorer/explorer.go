@@ -37,7 +37,7 @@ const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect
 type Config struct {
 	// Read reads a document of the API, such as /v1/status, with the rights of the reader. The context is
 	// that of the request for the page. A refusal is an *api.Problem. If no node answers, the error is an
-	// [ErrNoAnswer].
+	// [ErrNoAnswer]. With Own, one page makes several calls at the same time.
 	Read func(ctx context.Context, path string, query url.Values) ([]byte, error)
 	// Genesis is the genesis that the reader trusts, or nil to believe the node's.
 	Genesis *genesis.Signed
@@ -54,7 +54,12 @@ type Config struct {
 	// FormToken returns the value that the forms of a page send to [ActPath], or "" if that browser cannot
 	// act. Without it, the pages only show.
 	FormToken func(*http.Request) string
-	// Posted, if set, lists the commands that wait for signatures.
+	// ReadPosted, if set, lists the commands that wait for signatures. With an error, the list may lack some, and the page
+	// says so. An *api.Problem has the cause and the next step for the reader.
+	ReadPosted func(context.Context, phrase.Money) ([]Posted, error)
+	// Posted is a ReadPosted that never fails.
+	//
+	// Deprecated: Use ReadPosted.
 	Posted func(context.Context, phrase.Money) []Posted
 	// Complete, if set, adds to a command the flags with which the reader names her key and cluster.
 	Complete func(command string) string
@@ -122,6 +127,9 @@ func Patterns() []string {
 
 // New returns the pages.
 func New(c Config) *Pages {
+	if list := c.Posted; c.ReadPosted == nil && list != nil {
+		c.ReadPosted = func(ctx context.Context, money phrase.Money) ([]Posted, error) { return list(ctx, money), nil }
+	}
 	p := &Pages{config: c, mux: http.NewServeMux(), templates: parsedTemplates()}
 	for _, row := range pages {
 		p.mux.HandleFunc("GET "+row.path, func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, row.name, row.read) })
@@ -197,7 +205,8 @@ func protect(h http.Header) {
 
 func (p *Pages) serve(w http.ResponseWriter, r *http.Request, name string, read page) {
 	v := p.visit(r)
-	data := read(v)
+	var data any
+	v.run(func() { data = read(v) })
 	if other, ok := errors.AsType[*elsewhere](v.err); ok {
 		http.Redirect(w, r, other.page, http.StatusSeeOther)
 	} else if v.err != nil {
@@ -232,6 +241,7 @@ func (p *Pages) refuse(w http.ResponseWriter, v *visit, err error) {
 		w.Header().Set("Refresh", refreshAfter(why.Fields["retry_after_s"])) // also without scripts
 	}
 	v.err = nil // the page has no figures, so it shows as much of its frame as can be read
+	v.gaps = nil
 	p.write(w, cmp.Or(why.Status, http.StatusBadGateway), "refused", refusedView{frame: v.frame("", why.Cause), Why: why})
 }
 

@@ -68,7 +68,13 @@
   const live = document.getElementById('live');
   const say = (text) => { if (live.textContent !== text) live.textContent = text; };
   let current = new Date(); // the last time at which the page was up to date
-  const stopped = () => say(`This page stopped at ${clock.format(current)}. It tries again by itself.`);
+  let changed = false;
+  // A change can be missed while the page is stopped. So only a refresh ends that state.
+  let stale = false;
+  const stopped = () => {
+    stale = true;
+    say(`This page stopped at ${clock.format(current)}. It tries again by itself.`);
+  };
 
   // A refresh could replace a form that the reader is filling in.
   const filling = () => document.querySelector('details[open] form, .do:focus-within') !== null ||
@@ -79,10 +85,10 @@
   const rest = 5000;
   const longestRest = 20000;
   const restFactor = 20;
-  let changed = false;
   let notBefore = 0;
+  const due = () => changed || stale || document.getElementById('gaps') !== null;
   const refresh = async () => {
-    if (!changed || Date.now() < notBefore || !getSelection().isCollapsed || filling()) return;
+    if (!due() || Date.now() < notBefore || !getSelection().isCollapsed || filling()) return;
     changed = false;
     notBefore = Infinity;
     const began = Date.now();
@@ -94,16 +100,18 @@
       prepare(content);
       merge(document.getElementById('content'), content);
       document.title = next.title;
+      stale = false;
+      current = new Date();
+      say('');
     } catch {
-      changed = true;
       stopped();
     }
     notBefore = Date.now() + Math.min(longestRest, Math.max(rest, restFactor * (Date.now() - began)));
   };
 
-  // The server sends an event every two seconds. A page in the background has no connection, since
+  // The server sends an event every few seconds. A page in the background has no connection, since
   // browsers open only six to one address.
-  const silence = 10000;
+  const silence = 15000;
   const pause = 3000;
   let events;
   let timer;
@@ -112,7 +120,11 @@
     events?.close();
     if (document.hidden) return;
     const again = (after) => { clearTimeout(timer); timer = setTimeout(() => { stopped(); connect(); }, after); };
-    const upToDate = () => { again(silence); current = new Date(); say(''); refresh(); };
+    const upToDate = () => {
+      again(silence);
+      if (!stale && !changed) current = new Date();
+      refresh();
+    };
     events = new EventSource(document.body.dataset.events);
     events.addEventListener('same', upToDate);
     events.addEventListener('change', () => { changed = true; upToDate(); });

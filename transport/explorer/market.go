@@ -1,7 +1,6 @@
 package explorer
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -53,7 +52,7 @@ func marketPage(v *visit) any {
 	}
 	out.readConditions(v)
 	idle, err := v.tryMeters("market", name, "idle", "true")
-	if out.Idle = out.meterList(idle); !refusedWith(err, http.StatusUnauthorized, http.StatusForbidden) {
+	if out.Idle = out.meterList(idle); !lacksRight(err) {
 		v.fail(err)
 	}
 	out.readOracles(v)

@@ -84,7 +84,7 @@ func (s steadiness) Word() string  { return cmp.Or(steadyStates[s.State].Word, "
 // steadiness reads the judgements of one market, or of all, by name. The one of all together has no name.
 func (v *visit) steadiness(market string) map[string]steadiness {
 	out := map[string]steadiness{}
-	g := allowed(v, api.GetGovernor, stale("market", market), notComputed)
+	g, _ := late(v, "whether the figures are steady", api.GetGovernor, stale("market", market))
 	if g.Economy != nil {
 		out[""] = steadiness{*g.Economy}
 	}

@@ -74,7 +74,7 @@ func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string
 // waits for its settlement, or is closed.
 func (m *meterRow) describe(f frame) {
 	m.fate = fate{"No reading yet", "wait", "The provider's gateway has sent none."}
-	if f.Behind() != "" {
+	if f.Behind() {
 		m.fate = fate{Word: "Not known yet"}
 	}
 	closed := m.Closed

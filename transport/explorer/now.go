@@ -41,6 +41,9 @@ type marketWeek struct {
 
 func nowPage(v *visit) any {
 	out := nowView{frame: v.frame("Now", "Now")}
+	if out.provisional {
+		return nil // the reads depend on the reader's role, and nodes count refused ones against her
+	}
 	found := read(v, api.GetConditions, nil)
 	critical := slices.IndexFunc(found.Conditions, func(c api.Condition) bool { return c.Severity != api.Critical })
 	if critical < 0 {
@@ -81,6 +84,9 @@ func (n *nowView) readOwn(v *visit) {
 
 // readMoney reads the treasury's part of the page.
 func (n *nowView) readMoney(v *visit) {
+	if !n.Reader.Treasury {
+		return
+	}
 	if n.Balance = part(v, api.GetTreasuryBalance, stale()); n.Balance == nil {
 		return
 	}
@@ -144,6 +150,8 @@ func (n nowView) Verdict() string {
 		return n.Amount(n.Payer.Balance) + " are left."
 	case len(n.Mine) > 0:
 		return n.waits()
+	case len(n.Gaps()) > 0:
+		return "This page is incomplete."
 	case len(n.Others) > 0:
 		return "Nothing is urgent."
 	}
@@ -165,6 +173,9 @@ func (n nowView) Lead() string {
 
 // waits counts what waits for the reader.
 func (n nowView) waits() string {
+	if len(n.Gaps()) > 0 {
+		return atLeast(n.Mine, "you")
+	}
 	if len(n.Mine) == 0 {
 		return "Nothing waits for you."
 	}
@@ -172,10 +183,22 @@ func (n nowView) waits() string {
 }
 
 func (n nowView) waitsForOthers() string {
+	if len(n.Gaps()) > 0 {
+		return atLeast(n.Others, "others")
+	}
 	if len(n.Others) == 0 {
 		return "Nobody else has to do anything."
 	}
 	return things(len(n.Others)) + " " + phrase.Verb(uint64(len(n.Others)), "waits", "wait") + " for others."
+}
+
+// atLeast counts what waits for somebody, on a page with gaps.
+func atLeast(known []concern, whom string) string {
+	if len(known) == 0 {
+		return "It is not known whether something waits for " + whom + "."
+	}
+	n := uint64(len(known))
+	return "At least " + phrase.Count(n, "thing") + " " + phrase.Verb(n, "waits", "wait") + " for " + whom + "."
 }
 
 // ending names the payer whose money ends within a day.

@@ -140,10 +140,17 @@ func (v *visit) knownOf(leaf string) Known {
 // paper serves a receipt as one HTML file.
 func (p *Pages) paper(w http.ResponseWriter, r *http.Request) {
 	v, leaf := p.visit(r), r.PathValue("leaf")
-	f, proof := v.frame("", "Receipt "+leaf), read(v, api.GetReceiptProof.Of(leaf), nil)
-	policies, err := v.policies()
-	v.fail(err)
-	paper := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: v.knownOf(leaf)}
+	var paper Paper
+	var proof []byte
+	var policies []policyFrom
+	v.run(func() {
+		f := v.frame("", "Receipt "+leaf)
+		proof = read(v, api.GetReceiptProof.Of(leaf), nil)
+		paper = Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: v.knownOf(leaf)}
+		var err error
+		policies, err = v.policies()
+		v.fail(err)
+	})
 	var file []byte
 	if v.err == nil {
 		paper.Policy = policyFor(policies, proof)

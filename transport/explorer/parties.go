@@ -29,7 +29,8 @@ func providersPage(v *visit) any {
 	list := read(v, api.GetProviders, query)
 	out.Providers, out.More = list.Providers, out.nextPage("/providers", "after", list.Next, nil)
 	out.service = map[string]api.ProviderService{}
-	for _, s := range allowed(v, api.GetProviderService, query, notComputed).Providers { // of the same providers
+	service, _ := late(v, "what the providers delivered in a day", api.GetProviderService, query) // of the same providers
+	for _, s := range service.Providers {
 		out.service[s.Provider] = s
 	}
 	return out

@@ -45,15 +45,16 @@ func payerPage(v *visit) any {
 	})
 	out.Chart = out.bars(out.Months, "Spent each month. The table below has the figures.")
 	out.Deposits = v.deposits(name, statement.Days)
-	out.readMeters(v)
+	out.readMeters(v, name)
 	return out
 }
 
 // deposits reads the newest deposits. The sums of the days say where they are.
 func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Movement) {
 	const most = 5
+	daysRead := 0 // each has at least one
 	for _, day := range slices.Backward(days) {
-		if len(out) >= most {
+		if len(out) >= most || daysRead == most {
 			break
 		}
 		if !slices.ContainsFunc(day.Sums, func(s api.StatementSum) bool { return s.Reason == "deposit" }) {
@@ -65,6 +66,7 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 			return nil
 		}
 		found := read(v, api.GetStatement.Of(payer), stale("reason", "deposit", "from", day.Period, "until", first.AddDate(0, 0, 1).Format(time.DateOnly), "limit", "50"))
+		daysRead++
 		slices.Reverse(found.Movements)
 		out = append(out, found.Movements...)
 	}
@@ -72,8 +74,8 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 }
 
 // readMeters reads a page of meters and what each cost in this month.
-func (p *payerView) readMeters(v *visit) {
-	name, after := p.Position.Payer, v.request.URL.Query().Get("after")
+func (p *payerView) readMeters(v *visit, name string) {
+	after := v.request.URL.Query().Get("after")
 	list, more := v.metersOf(p.frame, api.KindPayer, name)
 	p.Counts, p.MoreMeters = list.Counts, more
 	// The costs are by name too, without the meters that cost nothing.

@@ -2,9 +2,11 @@ package explorer
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	pathpkg "path"
@@ -13,7 +15,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/readahead"
 )
 
 // A visit is one request for a page. It keeps the first error of the page, and all later reads return zero values.
@@ -21,20 +25,63 @@ import (
 type visit struct {
 	pages   *Pages
 	request *http.Request
-	known   map[string]answer // what the page has read so far
-	silent  error             // set once no node answers; the page then waits for no other read
-	behind  error             // set once a node's index of statements is behind; parts that need it are left out
-	err     error             // why there is no page
+	reads   *readahead.Reads[answer]
+	outcome
+}
+
+// outcome is what the reads of a page have shown so far.
+type outcome struct {
+	silent error // set once no node answers; the page then waits for no other read
+	behind error // set once a node's index of statements is behind; parts that need it are left out
+	gaps   []gap
+	err    error // why there is no page
 }
 
 // answer is the answer to a read.
 type answer struct {
-	body []byte
-	err  error
+	body   []byte
+	posted []Posted // instead of a body
+	err    error
 }
 
 func (p *Pages) visit(r *http.Request) *visit {
-	return &visit{pages: p, request: r, known: map[string]answer{}}
+	return &visit{pages: p, request: r, reads: readahead.New[answer](r.Context())}
+}
+
+// run runs the code of a page. The reader's own program may be far from the nodes, so there the code runs several
+// times, and finds zero values for the answers that are still on their way. Only the last run counts.
+func (v *visit) run(code func()) {
+	if !v.pages.config.Own {
+		code()
+		return
+	}
+	v.reads.Run(func() {
+		v.outcome = outcome{}
+		code()
+	})
+}
+
+// A gap is a part of a page that could not be read. The frame shows it above the page.
+type gap struct{ Part, Cause, Next string }
+
+// lack records that a part of the page is unknown.
+func (v *visit) lack(part string, err error) {
+	g := gap{Part: part, Cause: sentence.Of(err.Error()), Next: "Load the page again. If this stays, tallyvault status shows why."}
+	if why, refused := errors.AsType[*api.Problem](err); refused {
+		g.Cause = why.Cause
+		g.Next = cmp.Or(why.Recovery, g.Next)
+	}
+	if !slices.ContainsFunc(v.gaps, func(known gap) bool { return known.Part == part }) {
+		v.gaps = append(v.gaps, g)
+	}
+}
+
+// Gaps lists the parts of the page that could not be read. While there is one, no page may say that nothing waits.
+func (f frame) Gaps() []gap {
+	if f.visit == nil {
+		return nil
+	}
+	return f.visit.gaps
 }
 
 // fail records why there is no page, unless there is an earlier reason.
@@ -44,6 +91,11 @@ func (v *visit) fail(err error) { v.err = cmp.Or(v.err, err) }
 func refusedWith(err error, statuses ...int) bool {
 	r, ok := errors.AsType[*api.Problem](err)
 	return ok && slices.Contains(statuses, r.Status)
+}
+
+// lacksRight reports whether a node has refused a read to this reader. That part of a page is not unknown: it is not for her.
+func lacksRight(err error) bool {
+	return refusedWith(err, http.StatusUnauthorized, http.StatusForbidden)
 }
 
 // explainName is the route that explains an object of a known kind.
@@ -64,7 +116,7 @@ func part[T any](v *visit, route api.Route[T], query url.Values, absent ...int) 
 	if err == nil {
 		return &out
 	}
-	if !isBehind(err) && !refusedWith(err, append(absent, http.StatusUnauthorized, http.StatusForbidden)...) {
+	if !isBehind(err) && !lacksRight(err) && !refusedWith(err, absent...) {
 		v.fail(err)
 	}
 	return nil
@@ -77,18 +129,32 @@ func isBehind(err error) bool {
 	return leaves > 0
 }
 
-// Behind says how far the node's index is, if the page lacks figures because of it.
-func (f frame) Behind() string {
-	if f.visit == nil || f.visit.behind == nil {
-		return ""
-	}
-	why, _ := errors.AsType[*api.Problem](f.visit.behind)
+// Behind reports whether the page lacks figures because the node's index is behind.
+func (f frame) Behind() bool { return f.visit != nil && f.visit.behind != nil }
+
+// lackIndex records that the figures from the node's index are unknown.
+func (v *visit) lackIndex(err error) {
+	v.behind = err
+	why, _ := errors.AsType[*api.Problem](err)
 	indexed, leaves := why.Indexing()
-	return phrase.Number(indexed) + " of " + phrase.Number(leaves)
+	v.lack("figures of the past, such as deliveries, claims and months", &api.Problem{
+		Cause:    "The node is still reading its journal for them, " + phrase.Number(indexed) + " of " + phrase.Number(leaves) + " records so far.",
+		Recovery: "Load the page again later.",
+	})
 }
 
-// notComputed is the status of figures that a node cannot compute yet. After its start, that can take minutes.
-const notComputed = http.StatusServiceUnavailable
+// late is like newer, for figures that a node may not have computed yet. After its start, that can take minutes. The page
+// then has a gap with this name.
+func late[T any](v *visit, name string, route api.Route[T], query url.Values) (out T, known bool) {
+	_, err := try(v, route, query)
+	if !refusedWith(err, http.StatusServiceUnavailable) {
+		return newer(v, route, query), true
+	}
+	if !isBehind(err) {
+		v.lack(name, err)
+	}
+	return out, false
+}
 
 // allowed is like part, but returns the zero value instead of nil.
 func allowed[T any](v *visit, route api.Route[T], query url.Values, absent ...int) T {
@@ -104,7 +170,7 @@ func newer[T any](v *visit, route api.Route[T], query url.Values) T {
 func try[T any](v *visit, route api.Route[T], query url.Values) (T, error) {
 	var out, none T
 	body, err := v.text(string(route), query)
-	if err != nil {
+	if err != nil || body == nil && v.reads.Missing() {
 		return none, err
 	}
 	if raw, ok := any(&out).(*[]byte); ok {
@@ -124,23 +190,23 @@ func (v *visit) text(path string, query url.Values) ([]byte, error) {
 		return nil, &api.Problem{Status: http.StatusNotFound, Cause: "There is nothing of this name."}
 	}
 	name := path + "?" + query.Encode()
-	if a, known := v.known[name]; known {
-		return a.body, a.err
-	}
-	if v.silent != nil {
+	if _, known := v.reads.Known(name); !known && v.silent != nil {
 		return nil, v.silent
 	}
-	body, err := v.pages.config.Read(v.request.Context(), path, query)
-	if err != nil {
-		err = fmt.Errorf("reading %s: %w", path, err)
-		if errors.Is(err, ErrNoAnswer) {
-			v.silent = err
-		} else if isBehind(err) {
-			v.behind = err
+	query = maps.Clone(query) // the caller may change it while the read runs
+	a, _ := v.reads.Get(name, func(ctx context.Context) answer {
+		body, err := v.pages.config.Read(ctx, path, query)
+		if err != nil {
+			return answer{err: fmt.Errorf("reading %s: %w", path, err)}
 		}
+		return answer{body: body}
+	})
+	if errors.Is(a.err, ErrNoAnswer) {
+		v.silent = a.err
+	} else if isBehind(a.err) {
+		v.lackIndex(a.err)
 	}
-	v.known[name] = answer{body, err}
-	return body, err
+	return a.body, a.err
 }
 
 // stale are the parameters of a read that any node can answer alone. More parameters follow as pairs.
@@ -170,6 +236,7 @@ func (v *visit) frame(here, title string) frame {
 	if g := c.Genesis; g != nil && g.Asset != (genesis.Asset{}) {
 		f.money.Decimals = g.Asset.Decimals // they never change, so no node needs to be believed
 	}
+	f.provisional = v.reads.Missing()
 	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
 		if c.Condition == "no_majority" {
@@ -197,6 +264,8 @@ type frame struct {
 	now      time.Time
 	blockMs  int64             // 0 if unknown
 	names    map[string]string // of people, by id
-	File     bool              // the page is a file of its own
-	Paying   bool              // settlements are shown as their payer sees them, with the fee
+	// provisional is set in a run that lacks the reader or the money. See [visit.run].
+	provisional bool
+	File        bool // the page is a file of its own
+	Paying      bool // settlements are shown as their payer sees them, with the fee
 }

@@ -102,7 +102,7 @@ func (n *nowView) readDisputes(v *visit, market string) {
 
 // readClaims reads the newest claims, and adds those that wait for somebody. Disputes and transfers have their own rows.
 func (n *nowView) readClaims(v *visit) {
-	n.Claims = v.monthlyClaims()
+	n.Claims, _ = v.monthlyClaims() // the page has the gap
 	for _, one := range n.Claims {
 		mine, waits := map[string]bool{
 			api.ClaimVerifying: n.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Reader.Principal == one.Provider, api.ClaimPayable: n.isAdmin(),
