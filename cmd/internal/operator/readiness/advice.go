@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // shownProviders bounds a list of names in an advice.
@@ -22,12 +23,28 @@ func lackedBy(rules uint32) string {
 	return ""
 }
 
+// unknownAdvice says which advice may be missing, because no node has answered its read.
+func unknownAdvice(s *Snapshot) (list []string) {
+	const next = " Next: tallyvault status"
+	if s.answering() == 0 {
+		return nil // every row says so
+	}
+	if known, missing := split(s, func(n *Node) Answer[api.AdminRules] { return n.Admins }); len(known) == 0 {
+		list = append(list, "It is not known whether the admins have a delay. "+missing+next)
+	}
+	if known, missing := split(s, func(n *Node) Answer[[]api.Account] { return n.Accounts }); len(known) == 0 {
+		list = append(list, "It is not known whether all providers have a registered account. "+missing+next)
+	}
+	return list
+}
+
 // advice names protections that the admins have not chosen. It changes no row. One node can hide a gap, so the
 // answer of any node counts.
 func advice(s *Snapshot) (list []string) {
 	var noDelay bool
 	var oldRules uint32 // the lowest active number of a node that knows a higher one
 	var without []string
+	list = unknownAdvice(s)
 	for _, n := range s.Nodes {
 		if n.Silent != "" {
 			continue

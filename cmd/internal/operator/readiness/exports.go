@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -51,7 +52,7 @@ func CompareExports(ctx context.Context, sources []ExportSource) Exports {
 	if len(sources) == 0 {
 		return Exports{Why: "No node answers."}
 	}
-	ctx, cancel := context.WithTimeout(ctx, exportsTime)
+	ctx, cancel := transfer.WithTimeout(ctx, exportsTime)
 	defer cancel()
 	next, why := uint64(0), ""
 	for round := range exportRounds {
@@ -106,7 +107,7 @@ type exportAnswer struct {
 }
 
 func readExports(ctx context.Context, sources []ExportSource, entry uint64) []exportAnswer {
-	ctx, cancel := context.WithTimeout(ctx, exportRound)
+	ctx, cancel := transfer.WithTimeout(ctx, exportRound)
 	defer cancel()
 	answers := make([]exportAnswer, len(sources))
 	var running sync.WaitGroup

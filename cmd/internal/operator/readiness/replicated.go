@@ -50,6 +50,9 @@ func noCritical(s *Snapshot) Verdict {
 	case wrong > 0:
 		return red(phrase.Count(uint64(wrong), "wrong list")+" of members", note)
 	}
+	if _, missing := split(s, func(*Node) Answer[struct{}] { return Answer[struct{}]{} }); missing != "" {
+		return grey(missing).withReason(note) // each node has conditions of its own
+	}
 	return green(figure, note)
 }
 

@@ -1,17 +1,20 @@
 package readiness
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -105,15 +108,16 @@ type Market struct {
 }
 
 const (
-	nodeTime = 10 * time.Second // for all answers of a node
-	maxPages = 50               // of a list; a lying node could send more pages for ever
+	nodeTime      = 10 * time.Second // for a node to give its next answer, not counting the time in which it sends
+	marketsAtOnce = 8
+	maxPages      = 50 // of a list; a lying node could send more pages for ever
 
 	dayMs = 24 * 60 * 60 * 1_000
 	// monthlyDays is the longest usual time between two verdicts: a month, and two weeks each for the claim and its verdict.
 	monthlyDays = 60
 )
 
-// Read reads the figures of all nodes that answer. It waits no longer for a node than [nodeTime].
+// Read reads the figures of all nodes that answer. It gives up on a node that is silent for [nodeTime].
 func (s *Snapshot) Read(ctx context.Context) {
 	var running sync.WaitGroup
 	for i := range s.Nodes {
@@ -124,26 +128,43 @@ func (s *Snapshot) Read(ctx context.Context) {
 	running.Wait()
 }
 
-func (n *Node) read(ctx context.Context, verifier *receipt.Verifier) {
-	ctx, cancel := context.WithTimeout(ctx, nodeTime)
+// read makes the independent reads of a node side by side.
+func (n *Node) read(outer context.Context, verifier *receipt.Verifier) {
+	limit := transfer.NewLimit(outer, nodeTime)
+	defer limit.End()
+	ctx := httptrace.WithClientTrace(limit, &httptrace.ClientTrace{GotFirstResponseByte: limit.Restart})
+	var running sync.WaitGroup
+	running.Go(func() { n.Cosigned = n.cosigned(ctx, verifier) })
+	running.Go(func() { n.Report.Value, n.Report.Err = client.Read(ctx, n.API, api.GetNodeReport, nil) })
+	running.Go(func() { n.Treasury = get(ctx, n, api.GetTreasurySummary) })
+	running.Go(func() { n.Timelocked = n.longTimelocked(ctx) })
+	running.Go(func() { n.readMarkets(ctx, verifier.Genesis) })
+	running.Go(func() { n.Services = pages(ctx, n, api.GetProviderService, "after", api.ProviderServices.Items) })
+	running.Go(func() { n.Admins = get(ctx, n, api.GetAdminRules) })
+	running.Go(func() { n.Accounts = pages(ctx, n, api.GetAccounts, "after", api.Accounts.Items, "limit", "1000") })
+	// The proof has a limit of its own, since it may wait for an outside witness until the time is over.
+	proving, cancel := transfer.WithTimeout(outer, nodeTime)
 	defer cancel()
-	n.Cosigned = n.cosigned(ctx, verifier)
-	n.Report.Value, n.Report.Err = client.Read(ctx, n.API, api.GetNodeReport, nil)
-	n.Treasury = get(ctx, n, api.GetTreasurySummary)
+	n.Proof = n.prove(proving, verifier)
+	running.Wait()
+}
+
+// longTimelocked reads the payments in their timelock that were proposed more than a week ago.
+func (n *Node) longTimelocked(ctx context.Context) Answer[[]api.Disbursement] {
 	weekAgo := strconv.FormatInt(n.Status.Now-longestTimelock.Milliseconds(), 10)
-	n.Timelocked = pages(ctx, n, api.GetDisbursements, "before", func(p api.Disbursements) ([]api.Disbursement, string) {
+	return pages(ctx, n, api.GetDisbursements, "before", func(p api.Disbursements) ([]api.Disbursement, string) {
 		return p.Disbursements, p.Next
 	}, "status", "timelocked", "until", weekAgo, "limit", "200")
+}
+
+// readMarkets reads the governor, the markets, and the claims if a market is monthly.
+func (n *Node) readMarkets(ctx context.Context, g *genesis.Signed) {
 	n.Governor = get(ctx, n, api.GetGovernor)
-	n.Markets = n.markets(ctx, verifier.Genesis)
+	n.Markets = n.markets(ctx, g)
 	if slices.ContainsFunc(n.Markets.Value, func(m Market) bool { return m.Monthly }) {
 		newest := get(ctx, n, api.GetClaims, "limit", "1000")
 		n.Claims = Answer[[]api.Claim]{slices.DeleteFunc(newest.Value.Claims, func(c api.Claim) bool { return !c.Monthly }), newest.Err}
 	}
-	n.Services = pages(ctx, n, api.GetProviderService, "after", api.ProviderServices.Items)
-	n.Admins = get(ctx, n, api.GetAdminRules)
-	n.Accounts = pages(ctx, n, api.GetAccounts, "after", api.Accounts.Items, "limit", "1000")
-	n.Proof = n.prove(ctx, verifier) // last, since it may wait for an outside witness until the time is over
 }
 
 // prove verifies the proof of the newest final receipt that the node shows. So the node has made at least one,
@@ -179,29 +200,48 @@ func (n *Node) cosigned(ctx context.Context, verifier *receipt.Verifier) Answer[
 // markets reads the figures of each market.
 func (n *Node) markets(ctx context.Context, g *genesis.Signed) Answer[[]Market] {
 	all := pages(ctx, n, api.GetMarkets, "after", api.Markets.Items)
-	out := Answer[[]Market]{Err: cmp.Or(all.Err, n.Governor.Err)}
-	for _, m := range all.Value {
-		meters := get(ctx, n, api.GetMeters, "market", m.Market, "limit", "1")
-		row := Market{
-			Name: m.Market, Epochs: m.DisputeEpochs, Meters: len(meters.Value.Meters) > 0, Rehearsed: m.LiveSince > 0, Days: monthlyDays, Connections: m.Unit == unit.Connection,
-			Monthly: slices.ContainsFunc(n.Governor.Value.Markets, func(k api.GovernorMarket) bool { return k.Market == m.Market && k.Monthly }),
-		}
-		if row.Meters && !row.Monthly { // a batch may take a day
-			waits := max(meters.Value.Meters[0].IntervalMs, 0) + int64(min(m.BatchIntervalBlocks, 1<<32))*int64(g.BlockMs)
-			row.Days = int(min(2+max(waits-1, 0)/dayMs, monthlyDays))
-		}
-		days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", strconv.Itoa(row.Days))
-		disputes := pages(ctx, n, api.GetDisputes, "after", api.Disputes.Items, "market", m.Market)
-		if err := cmp.Or(meters.Err, days.Err, disputes.Err); err != nil {
-			return Answer[[]Market]{Err: err}
-		}
-		row.Disputes = disputes.Value
-		for _, d := range days.Value.Days {
-			row.Receipts, row.Rejected = add(row.Receipts, add(uint64(d.Settlements), uint64(d.Rehearsed))), add(row.Rejected, uint64(d.Rejected))
-		}
-		out.Value = append(out.Value, row)
+	if all.Err != nil {
+		return Answer[[]Market]{Err: all.Err}
 	}
-	return out
+	rows := make([]Market, len(all.Value))
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(marketsAtOnce)
+	for i, m := range all.Value {
+		reads.Go(func() (err error) {
+			rows[i], err = n.market(ctx, g, m)
+			return err
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return Answer[[]Market]{Err: err}
+	}
+	return Answer[[]Market]{rows, n.Governor.Err}
+}
+
+// market reads the figures of one market.
+func (n *Node) market(ctx context.Context, g *genesis.Signed, m api.Market) (Market, error) {
+	meters := get(ctx, n, api.GetMeters, "market", m.Market, "limit", "1")
+	if meters.Err != nil {
+		return Market{}, meters.Err
+	}
+	row := Market{
+		Name: m.Market, Epochs: m.DisputeEpochs, Meters: len(meters.Value.Meters) > 0, Rehearsed: m.LiveSince > 0, Days: monthlyDays, Connections: m.Unit == unit.Connection,
+		Monthly: slices.ContainsFunc(n.Governor.Value.Markets, func(k api.GovernorMarket) bool { return k.Market == m.Market && k.Monthly }),
+	}
+	if row.Meters && !row.Monthly { // a batch may take a day
+		waits := max(meters.Value.Meters[0].IntervalMs, 0) + int64(min(m.BatchIntervalBlocks, 1<<32))*int64(g.BlockMs)
+		row.Days = int(min(2+max(waits-1, 0)/dayMs, monthlyDays))
+	}
+	days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", strconv.Itoa(row.Days))
+	if days.Err != nil {
+		return Market{}, days.Err
+	}
+	for _, d := range days.Value.Days {
+		row.Receipts, row.Rejected = add(row.Receipts, add(uint64(d.Settlements), uint64(d.Rehearsed))), add(row.Rejected, uint64(d.Rejected))
+	}
+	disputes := pages(ctx, n, api.GetDisputes, "after", api.Disputes.Items, "market", m.Market)
+	row.Disputes = disputes.Value
+	return row, disputes.Err
 }
 
 // add returns a sum, or the greatest number if it would be greater: nodes can answer any number.
