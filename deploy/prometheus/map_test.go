@@ -159,6 +159,7 @@ func observabilityMap(t *testing.T) string {
 		names = nil
 	}
 	b.WriteString(mapRow(conditions.NoAnswer, "only `up`, and the alert `NoNodeAnswers`", conditions.NoAnswer.Name))
+	b.WriteString(mapRow(conditions.NotRead, "no metric or alert", conditions.NotRead.Name))
 	b.WriteString(mapRow(conditions.ToApprove, "no metric or alert", conditions.ToApprove.Name))
 	b.WriteString("\n## Panels\n| question | dashboard | metrics | page |\n|---|---|---|---|\n")
 	for _, p := range all {

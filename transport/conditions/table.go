@@ -83,6 +83,12 @@ var NoAnswer = Row{
 	operators, doctorCommand, "node-down.md#no-node-answers", nil, quick,
 }
 
+// NotRead is raised by programs too, for a node that answers only some of their reads.
+var NotRead = Row{
+	"not_read", api.Warning, "Could everything be read?", "a node answers `tallyvault status` or `tallyvault watch`, but one of the reads fails",
+	operators, "tallyvault status --timeout 5m", "node-down.md#a-read-fails", nil, quick,
+}
+
 // ToApprove is raised by programs too, because each node has only a part of the signatures.
 var ToApprove = Row{
 	"approval_missing", api.Warning, "Does a command wait for my signature?", "an admin has posted a command, and you have not signed or declined it; only `tallyvault watch` reports it",

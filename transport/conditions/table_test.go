@@ -9,7 +9,7 @@ import (
 
 // The pages select the readers of a condition by its actor. A new actor needs a name in package waiting.
 func TestActorsAreKnown(t *testing.T) {
-	for _, row := range append(Rows(), NoAnswer, ToApprove) {
+	for _, row := range append(Rows(), NoAnswer, NotRead, ToApprove) {
 		if waiting.ForAdmins(row.Actor) != strings.Contains(row.Actor, "admin") || waiting.ForOperators(row.Actor) != strings.Contains(row.Actor, "operator") {
 			t.Errorf("%s: package waiting does not know %q", row.Name, row.Actor)
 		}

@@ -16,7 +16,10 @@ import (
 )
 
 // ShortID returns the beginning of a command's id, by which people name it.
-func ShortID(e envelope.Envelope) string { return e.Identity().String()[:12] }
+func ShortID(e envelope.Envelope) string { return ShortIdentity(e.Identity()) }
+
+// ShortIdentity is [ShortID] for a command of which only the id is known.
+func ShortIdentity(id envelope.Identity) string { return id.String()[:12] }
 
 // ReadAdminRules reads the threshold, the delay and the waiting commands. They are zero if the node is of a release
 // with only rules 1.

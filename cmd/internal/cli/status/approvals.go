@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/conditions"
@@ -14,7 +14,7 @@ import (
 
 // approval is a command that waits for signatures, as the owner of the key sees it.
 type approval struct {
-	client.Pending
+	client.Listed
 	maySign bool // she is an admin
 	done    bool // a node knows that she has signed or declined it
 }
@@ -24,9 +24,9 @@ func approvalsIn(nodes []*nodeStatus) []approval {
 	var all []approval
 	for _, n := range nodes {
 		for _, p := range n.inbox.Commands {
-			i := slices.IndexFunc(all, func(a approval) bool { return a.Command.Identity() == p.Command.Identity() })
+			i := slices.IndexFunc(all, func(a approval) bool { return a.ID == p.ID })
 			if i < 0 {
-				i, all = len(all), append(all, approval{Pending: p})
+				i, all = len(all), append(all, approval{Listed: p})
 			}
 			all[i].maySign = all[i].maySign || n.inbox.MaySign
 			all[i].done = all[i].done || !p.WaitsFor(n.inbox.Reader)
@@ -48,8 +48,8 @@ func (s clusterStatus) toReport() []api.Condition {
 		if a.maySign && a.done {
 			continue
 		}
-		sentence := fmt.Sprintf("%s waits for signatures. Signed by %s.", signing.CommandName(a.Command), strings.Join(a.Signers, ", "))
-		list = append(list, conditions.ToApprove.About(review.ShortID(a.Command), a.Issued.UnixMilli(), sentence))
+		sentence := fmt.Sprintf("%s waits for signatures. Signed by %s.", a.Name, words.Line(strings.Join(a.Signers, ", ")))
+		list = append(list, conditions.ToApprove.About(review.ShortIdentity(a.ID), a.Issued.UnixMilli(), sentence))
 	}
 	return list
 }

@@ -28,12 +28,13 @@ type committeeStatus struct {
 	Joining         []joiningNode   `json:"joining,omitempty"`
 
 	newest *api.Status // the answer of the node with the highest log entry
-	silent []string    // active nodes that are not alive
+	nodes  []*nodeStatus
+	silent []string // active nodes that are not alive
 }
 
 // committeeOf combines the answers.
 func committeeOf(nodes []*nodeStatus) committeeStatus {
-	out := committeeStatus{Conditions: []api.Condition{}, Worries: []string{}}
+	out := committeeStatus{Conditions: []api.Condition{}, Worries: []string{}, nodes: nodes}
 	heard := map[string]bool{}
 	for _, n := range answering(nodes) {
 		out.Answering++
@@ -45,7 +46,7 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 		}
 	}
 	if out.Answering == 0 {
-		out.Conditions = append(out.Conditions, noAnswer(nodes))
+		out.Conditions = append([]api.Condition{noAnswer(nodes)}, gapsOf(nodes)...)
 		for _, n := range nodes {
 			out.Worries = append(out.Worries, fmt.Sprintf("%s does not answer: %s", n.label(), n.Error))
 		}
@@ -67,9 +68,9 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	out.Majority = out.CosignersNeeded
 	led := slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && n.Status.Leader != "" })
 	out.Commits = led && out.Alive >= out.CosignersNeeded
-	out.Finalises = out.Commits && !onAll(nodes, (*nodeStatus).ledgerAlarm) && !onAll(nodes, (*nodeStatus).seesNotFinal)
+	out.Finalises = out.Commits && !onAll(nodes, (*nodeStatus).ledgerAlarm) && !onAll(knowing(nodes, readConditions), (*nodeStatus).seesNotFinal)
 	raised, early := out.counted(nodes)
-	out.Conditions = append(raised, conditionsOf(nodes)...)
+	out.Conditions = append(raised, slices.Concat(conditionsOf(nodes), gapsOf(nodes))...)
 	out.Worries = append(early, out.worries(nodes)...)
 	return out
 }
@@ -84,7 +85,7 @@ func countOnce(nodes []*nodeStatus) {
 		}
 		if url, repeated := first[n.Node]; repeated {
 			n.Error = fmt.Sprintf("it leads to %s, which has answered at %s", n.Node, url)
-			n.Node, n.Status, n.Conditions, n.ClockMs = "", nil, nil, nil
+			*n = nodeStatus{URL: n.URL, node: n.node, responded: true, Error: n.Error}
 			continue
 		}
 		first[n.Node] = n.URL
@@ -137,6 +138,7 @@ func (s committeeStatus) worries(nodes []*nodeStatus) []string {
 	for _, n := range nodes {
 		if n.Status == nil {
 			explained := n.joining || departure(nodes, n) != "" || s.has(n.label(), "node_silent")
+			explained = explained || len(n.Unknown) > 0
 			add(!explained, "%s does not answer: %s", n.label(), n.Error)
 			continue
 		}
@@ -185,13 +187,24 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 	if !s.Commits {
 		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running; %d nodes and a leader are needed.", s.Alive, s.Committee, s.CosignersNeeded)
 	}
-	if !s.Finalises && (s.Commits || onAll(nodes, (*nodeStatus).seesNotFinal)) {
+	if s.stopsFinality() {
 		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running.", s.CosignersNeeded, s.Alive)
 	}
 	if s.Finalises && s.Alive < s.Committee && s.Alive == s.CosignersNeeded {
 		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
 	}
 	return raised, worries
+}
+
+// lacksConditions reports whether no node has shown its conditions. Nobody knows then whether outcomes become final.
+func (s committeeStatus) lacksConditions() bool { return len(knowing(s.nodes, readConditions)) == 0 }
+
+// stopsFinality reports whether outcomes are known not to become final, and a stop of all commands does not explain it.
+func (s committeeStatus) stopsFinality() bool {
+	if s.Finalises || s.lacksConditions() {
+		return false
+	}
+	return s.Commits || onAll(knowing(s.nodes, readConditions), (*nodeStatus).seesNotFinal)
 }
 
 // firstRaised returns when the first node raised a condition, or 0 if none has.

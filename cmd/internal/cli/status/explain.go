@@ -1,9 +1,12 @@
 package status
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -11,9 +14,11 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func ExplainCommand() *cli.Command {
@@ -58,23 +63,42 @@ func explain(c *cli.Context) error {
 		return err
 	}
 	defer done()
-	e, err := node.Explain(ctx, id)
-	if encoded := payouts.Encode(id); err != nil && encoded != id { // the books have a reference of another alphabet in this form
-		if found, failed := node.Explain(ctx, encoded); failed == nil {
-			e, err = found, nil
-		}
-	}
-	if err != nil {
-		return err
-	}
 	if c.Bool("json") {
+		e, err := explainEither(ctx, node, id)
+		if err != nil {
+			return err
+		}
 		return shell.PrintJSON(c, e)
 	}
-	money, err := shell.ClusterMoney(ctx, c, node)
+	var money phrase.Money
+	var moneyErr error
+	var running sync.WaitGroup
+	running.Go(func() { money, moneyErr = shell.ClusterMoney(ctx, c, node) })
+	defer running.Wait()
+	e, err := explainEither(ctx, node, id)
 	if err != nil {
+		done()
 		return err
 	}
+	if running.Wait(); moneyErr != nil {
+		return moneyErr
+	}
 	return shell.Prosef(c, "%s", shell.Explanation(money, e, shell.OutputWidth(c)))
+}
+
+// explainEither explains an id. The books have a reference of another alphabet in an encoded form, so it tries that too.
+// The object is missing only if a node has refused both forms.
+func explainEither(ctx context.Context, node *client.Client, id string) (api.Explanation, error) {
+	e, err := node.Explain(ctx, id)
+	encoded := payouts.Encode(id)
+	if _, refused := errors.AsType[*client.Refused](err); !refused || encoded == id {
+		return e, err
+	}
+	e, second := node.Explain(ctx, encoded)
+	if _, refused := errors.AsType[*client.Refused](second); refused {
+		return e, err
+	}
+	return e, second
 }
 
 // maxExplained bounds the size of a file whose id is explained.

@@ -3,7 +3,6 @@ package status
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -33,14 +32,14 @@ func (p *statusPoller) whyNoMember(reason error) error {
 
 // askMembers queries the members of the committee, as far as any answer has proven them. If none responds, it looks for
 // a newer policy chain, as other commands do. Nodes that have left stay in the list, but nothing that they say counts.
-func (p *statusPoller) askMembers(ctx context.Context, within time.Duration) {
+func (p *statusPoller) askMembers(ctx context.Context) {
 	p.addMembers()
-	p.round(ctx, within, slices.DeleteFunc(slices.Clone(p.nodes), p.isVacated))
+	p.round(ctx, slices.DeleteFunc(slices.Clone(p.nodes), p.isVacated))
 	p.ignoreFormerMembers()
 	if !slices.ContainsFunc(p.nodes, func(n *nodeStatus) bool { return n.responded }) {
 		p.committee.FindMembers(ctx)
 	}
-	p.round(ctx, within, p.addMembers())
+	p.round(ctx, p.addMembers())
 	p.ignoreFormerMembers()
 }
 
@@ -77,13 +76,11 @@ func (p *statusPoller) addMembers() (added []*nodeStatus) {
 		if slices.ContainsFunc(p.nodes, func(n *nodeStatus) bool { return n.URL == m.URL }) {
 			continue
 		}
-		node, err := shell.DialWith(p.c, client.Config{URLs: []string{m.URL}, NoRetry: true}, p.key)
+		n, err := p.add(m.URL, m.Name)
 		if err != nil {
 			continue // a node has stated something that is no address
 		}
-		n := &nodeStatus{URL: m.URL, Node: m.Name, node: node}
 		added = append(added, n)
-		p.nodes = append(p.nodes, n)
 	}
 	return added
 }

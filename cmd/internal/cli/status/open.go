@@ -16,6 +16,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/desk"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -62,7 +64,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	defer stop()
 	c.Context = ctx
 	// A page says at once that no node answers, and then tries again by itself.
-	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
+	node, err := shell.DialReader(c, oneAttempt(c, c.StringSlice("api")...))
 	if err != nil {
 		return err
 	}
@@ -90,8 +92,10 @@ func open(c *cli.Context, nested shell.Nested) error {
 	if err != nil {
 		return fmt.Errorf("serving the pages: %w", err)
 	}
-	access := &access{node: node}
-	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: readThrough(node, access), Posted: postedThrough(node, g)}
+	node.Connect(ctx) // while the browser starts
+	access := &access{node: node, genesis: g, timeout: c.Duration("timeout")}
+	posted := &postedList{ctx: ctx, read: access.posted}
+	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: access.read, ReadPosted: posted.current}
 	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	site := "http://" + listener.Addr().String()
 	shown := site + prefix + "/"
@@ -141,13 +145,12 @@ func lead(c *cli.Context, entrance, pages string) (done func()) {
 	return done
 }
 
-// pageTimeout bounds a read for a page.
-const pageTimeout = 5 * time.Second
-
-// access renews the token of the pages. After a declined touch, only the reader requests the next one: an open
+// access reads for the pages, and renews their token. After a declined touch, only the reader requests the next one: an open
 // page reads every few seconds.
 type access struct {
 	node     *client.Client
+	genesis  *genesis.Signed
+	timeout  time.Duration
 	declined atomic.Pointer[api.Problem]
 }
 
@@ -174,23 +177,21 @@ func (a *access) watch(pages http.Handler) http.Handler {
 	})
 }
 
-// readThrough reads for the pages through a client.
-func readThrough(node *client.Client, access *access) func(context.Context, string, url.Values) ([]byte, error) {
-	return func(ctx context.Context, path string, query url.Values) ([]byte, error) {
-		if err := access.renew(); err != nil {
-			return nil, err
-		}
-		ctx, cancel := context.WithTimeout(ctx, pageTimeout)
-		defer cancel()
-		body, err := node.GetBytes(ctx, path, query)
-		if no, refused := errors.AsType[*client.Refused](err); refused {
-			return nil, shell.PageRefusal{Refused: no}
-		}
-		if _, busy := errors.AsType[*api.Problem](err); !busy && errors.Is(err, client.ErrUnavailable) {
-			err = fmt.Errorf("%w: %w", explorer.ErrNoAnswer, err)
-		}
-		return body, err
+// read is the Read of the pages.
+func (a *access) read(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	if err := a.renew(); err != nil {
+		return nil, err
 	}
+	ctx, cancel := transfer.WithTimeout(ctx, a.timeout)
+	defer cancel()
+	body, err := a.node.GetBytes(ctx, path, query)
+	if no, refused := errors.AsType[*client.Refused](err); refused {
+		return nil, shell.PageRefusal{Refused: no}
+	}
+	if _, busy := errors.AsType[*api.Problem](err); !busy && errors.Is(err, client.ErrUnavailable) {
+		err = fmt.Errorf("%w: %w", explorer.ErrNoAnswer, err)
+	}
+	return body, err
 }
 
 // openBrowser opens an address, if it finds a browser.

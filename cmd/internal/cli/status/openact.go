@@ -4,19 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/desk"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 func checkOpen(c *cli.Context) error {
@@ -54,23 +46,5 @@ func runner(c *cli.Context, nested shell.Nested) desk.Runner {
 			args = append(args, rows)
 		}
 		return nested(ctx, append(args, "--", line.Argument), a)
-	}
-}
-
-// inboxPatience bounds how long a silent node delays the first page.
-const inboxPatience = 2 * time.Second
-
-// postedThrough lists the commands that wait for signatures, in this program's words.
-func postedThrough(node *client.Client, g *genesis.Signed) func(context.Context, phrase.Money) []explorer.Posted {
-	return func(ctx context.Context, money phrase.Money) (list []explorer.Posted) {
-		ctx, cancel := context.WithTimeout(ctx, inboxPatience)
-		defer cancel()
-		in, _ := node.Inbox(ctx) // the page reports nodes that do not answer
-		for _, group := range signing.Groups(in, words.Describer{Genesis: g, Money: money, Now: time.Now()}) {
-			list = append(list, explorer.Posted{
-				ID: group.ID, Command: group.Command, Words: phrase.Escape(strings.Join(group.Does, "\n")), Standing: group.Standing, Waits: group.Waits, MayDecline: group.MayDecline, Disputes: group.Disputes,
-			})
-		}
-		return list
 	}
 }

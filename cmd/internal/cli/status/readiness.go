@@ -92,12 +92,13 @@ func readSnapshot(c *cli.Context) (*readiness.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+	poller.withInbox = false
 	poller.poll(c.Context)
-	if err := mayJudge(c, poller.nodes); err != nil {
+	if err := poller.mayJudge(c.Context); err != nil {
 		return nil, err
 	}
 	s := &readiness.Snapshot{Genesis: g, At: time.Now(), Gate: gate}
-	if err := addCommittee(c.Context, s, poller.nodes); err != nil {
+	if err := poller.addCommittee(c.Context, s); err != nil {
 		return nil, err
 	}
 	ctx, cancel := shell.TimeLimit(c.Context, c)
@@ -118,19 +119,19 @@ const documentTimeout = 15 * time.Second
 
 // mayJudge refuses a key without the right to read the figures for the rows. Each of its reads would count as a
 // violation. One node can lie about its rights, so it counts if any node grants them.
-func mayJudge(c *cli.Context, nodes []*nodeStatus) error {
-	ctx, cancel := context.WithTimeout(c.Context, nodeTimeout)
-	defer cancel()
+func (p *statusPoller) mayJudge(ctx context.Context) error {
 	var limited atomic.Int32
 	var entitled atomic.Bool
-	each(answering(nodes), func(n *nodeStatus) {
-		if reader, err := client.Read(ctx, n.node, api.GetReader, nil); err == nil && reader.Everything {
+	p.askEach(ctx, answering(p.nodes), false, func(ctx context.Context, n *nodeStatus) bool {
+		reader, err := client.Read(ctx, n.node, api.GetReader, nil)
+		if err == nil && reader.Everything {
 			entitled.Store(true)
 		} else if err == nil {
 			limited.Add(1)
 		}
+		return err == nil
 	})
-	refused := refusalOf(nodes)
+	refused := refusalOf(p.nodes)
 	switch {
 	case entitled.Load():
 		return nil

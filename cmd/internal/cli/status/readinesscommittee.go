@@ -13,15 +13,16 @@ import (
 )
 
 // addCommittee adds the members of the committee with their status, and the status of the whole.
-func addCommittee(ctx context.Context, s *readiness.Snapshot, nodes []*nodeStatus) (err error) {
-	if s.Verifier, err = newestCommittee(ctx, s.Genesis, nodes); err != nil {
+func (p *statusPoller) addCommittee(ctx context.Context, s *readiness.Snapshot) (err error) {
+	nodes := p.nodes
+	if s.Verifier, err = p.newestCommittee(ctx, s.Genesis); err != nil {
 		return err
 	}
 	members := membersBy(s.Verifier.History.Newest().Policy, nodes)
 	status := committeeOf(members)
 	s.Commits, s.Finalises, s.Conditions = status.Commits, status.Finalises, status.Conditions
 	for _, m := range members {
-		n := readiness.Node{Name: m.Node, URL: m.URL, API: m.node, Silent: m.Error, Conditions: m.Conditions}
+		n := readiness.Node{Name: m.Node, URL: m.URL, API: m.node, Silent: m.silence(), Conditions: m.Conditions}
 		if m.Status != nil {
 			n.Status = *m.Status
 		}
@@ -33,23 +34,31 @@ func addCommittee(ctx context.Context, s *readiness.Snapshot, nodes []*nodeStatu
 	return nil
 }
 
+// silence returns why the rows cannot use a node, or "".
+func (n *nodeStatus) silence() string {
+	if len(n.Unknown) == 0 {
+		return n.Error
+	}
+	return "reading " + readWords[n.Unknown[0].Read] + ": " + n.Unknown[0].Reason
+}
+
 // newestCommittee returns the newest committee that any node can prove. The nodes before a change sign it. So one node
-// can hide a change, and cannot invent one.
-func newestCommittee(ctx context.Context, g *genesis.Signed, nodes []*nodeStatus) (*receipt.Verifier, error) {
+// can hide a change, and cannot invent one. A node that shows no chain counts as silent.
+func (p *statusPoller) newestCommittee(ctx context.Context, g *genesis.Signed) (*receipt.Verifier, error) {
 	newest, err := receipt.TrustGenesis(g, "")
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
-	defer cancel()
 	var mu sync.Mutex
-	each(answering(nodes), func(n *nodeStatus) {
+	p.askEach(ctx, answering(p.nodes), false, func(ctx context.Context, n *nodeStatus) bool {
 		shown, err := n.node.Verifier(ctx)
+		n.lack(ctx, readChain, err)
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil && len(shown.History.Versions()) > len(newest.History.Versions()) {
 			newest = shown
 		}
+		return err == nil
 	})
 	return newest, nil
 }

@@ -57,14 +57,15 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 	for _, w := range s.Worries {
 		b.WriteString(width.Paragraph("! "+w, 110, "  "))
 	}
-	switch s.ToSign {
+	toSign := len(s.own())
+	switch toSign {
 	case 0:
 	case 1:
 		b.WriteString("! 1 command waits for your signature: tallyvault command pending\n")
 	default:
-		fmt.Fprintf(&b, "! %d commands wait for your signature: tallyvault command pending\n", s.ToSign)
+		fmt.Fprintf(&b, "! %d commands wait for your signature: tallyvault command pending\n", toSign)
 	}
-	if len(s.Conditions)+len(s.Worries)+s.ToSign > 0 {
+	if len(s.Conditions)+len(s.Worries)+toSign > 0 {
 		b.WriteString("\n")
 	}
 	if st := s.newest; st != nil {
@@ -75,7 +76,7 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 		fmt.Fprintf(&b, "cluster  "+gap+"%s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
 			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
 		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
-		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
+		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", s.finalises(), finalityText(s.committeeStatus, now))
 		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", s.reserve())
 		for _, j := range s.Joining {
 			fmt.Fprintf(&b, "joining  "+gap+"%s: %s\n", j.Node, j.Progress)
@@ -162,6 +163,14 @@ func (s clusterStatus) row(n *nodeStatus) []string {
 	return row
 }
 
+// finalises says whether outcomes become final.
+func (s committeeStatus) finalises() string {
+	if s.Commits && s.lacksConditions() {
+		return "unknown"
+	}
+	return shell.YesNo(s.Finalises)
+}
+
 // finalityText describes the newest checkpoint: its size, cosigners and age.
 func finalityText(s committeeStatus, now time.Time) string {
 	st := s.newest
@@ -197,6 +206,9 @@ func (s committeeStatus) reserve() string {
 	}
 	if len(lost) > 0 {
 		return "uncertain, because " + strings.Join(lost, " and ") + " may not start again."
+	}
+	if len(knowing(s.nodes, readConditions)) < s.Answering {
+		return "uncertain, because the conditions of a node are not known."
 	}
 	return conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded)
 }

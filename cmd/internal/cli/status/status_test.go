@@ -190,11 +190,11 @@ func checkNarrowScreen(t *testing.T, s clusterStatus, now time.Time) {
 
 // A command waits for an admin until one node knows that she has signed it.
 func TestApprovalsWait(t *testing.T) {
-	command := func(payload string, signers ...string) client.Pending {
-		return client.Pending{Command: envelope.Envelope{Payload: []byte(payload)}, Signers: signers}
+	command := func(payload string, signers ...string) client.Listed {
+		return client.Listed{ID: envelope.Envelope{Payload: []byte(payload)}.Identity(), Pending: client.Pending{Signers: signers}}
 	}
-	at := func(reader string, maySign bool, list ...client.Pending) *nodeStatus {
-		return &nodeStatus{inbox: client.Inbox{Reader: reader, MaySign: maySign, Commands: list}}
+	at := func(reader string, maySign bool, list ...client.Listed) *nodeStatus {
+		return &nodeStatus{inbox: client.InboxList{Reader: reader, MaySign: maySign, Commands: list}}
 	}
 	for _, tt := range []struct {
 		reader         string

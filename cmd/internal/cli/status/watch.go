@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/notify"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
 func WatchCommand() *cli.Command {
@@ -25,8 +26,9 @@ func WatchCommand() *cli.Command {
 		Name:  "watch",
 		Usage: "report when something needs somebody, or deliver events to another system",
 		Description: `Prints a line when a condition is raised or cleared. A condition stays raised while its state
-is unknown, for example because a node is silent. With --exec, it also runs a program of
-yours, for example to send a mail. The program gets the condition as JSON on standard input,
+is unknown, for example because a node is silent. A read that fails at a node that answers
+others raises not_read. With --exec, watch also runs a program of yours, for example to send
+a mail. The program gets the condition as JSON on standard input,
 and in these variables: CONDITION, EVENT (raised or cleared), SEVERITY, OBJECT, SENTENCE,
 COMMAND (the next step) and RUNBOOK. It may take a minute. If it fails, it runs again while the
 condition lasts, up to ten times in all. With the key of an admin, watch also
@@ -140,7 +142,7 @@ func followConditions(c *cli.Context, send func(subject string, m notify.Message
 		return err
 	}
 	seen := conditionSet{}
-	return poller.repeat(func(out clusterStatus, first bool) error {
+	return poller.repeat(c.Context, c.Duration("every"), func(out clusterStatus, first bool) error {
 		if r := refusalOf(out.Nodes); first && r != nil && out.Answering == 0 {
 			return r
 		}
@@ -152,7 +154,7 @@ func followConditions(c *cli.Context, send func(subject string, m notify.Message
 			if err != nil {
 				return err
 			}
-			send(e.Condition.Condition+" "+e.Object, e.message(line))
+			send(keyOf(e.Condition), e.message(line))
 		}
 		return nil
 	})
@@ -163,8 +165,10 @@ type conditionSet map[string]*seenCondition
 
 type seenCondition struct {
 	api.Condition
-	index  api.Uint64 // the log entry of the committee when it was seen last
-	absent int        // looks since then that would have shown it
+	index api.Uint64 // the log entry of the committee when it was seen last
+	// sources are the URLs of the nodes that have reported it. The others may never see it.
+	sources []string
+	absent  int // looks since then that would have shown it
 }
 
 // clearedAfter is the number of looks without a condition after which it counts as cleared, since a
@@ -183,15 +187,19 @@ func (set conditionSet) next(s committeeStatus) []conditionEvent {
 			known.absent++
 		}
 	}
+	reporting := s.sources()
 	for _, c := range s.Conditions {
-		key := c.Condition + " " + c.Object
-		if c.Since == 0 { // only for the condition that no node answers
+		key := keyOf(c)
+		if c.Since == 0 { // for the conditions of this program
 			c.Since = at
 		}
-		if set[key] == nil {
+		sources := reporting[key]
+		if known := set[key]; known != nil {
+			sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(sources, known.sources))))
+		} else {
 			events = append(events, conditionEvent{"raised", at, c})
 		}
-		set[key] = &seenCondition{Condition: c, index: index}
+		set[key] = &seenCondition{Condition: c, index: index, sources: sources}
 	}
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		if known := set[key]; known.absent >= clearedAfter {
@@ -210,9 +218,56 @@ var graver = map[string]string{"disk_low": "disk_full", "payer_low": "payer_with
 // while all nodes that answer are starting or have yet to catch up. A warning is not over because a graver
 // condition has replaced it.
 func (s committeeStatus) shows(c *seenCondition) bool {
+	if s.newest == nil || s.newest.Role == cluster.RoleStopped || s.newest.Index < c.index {
+		return false
+	}
 	worse := s.has(c.Object, graver[c.Condition.Condition]) || c.Condition.Condition == noSpareNode && !s.Finalises
-	return !worse && s.newest != nil && s.newest.Role != cluster.RoleStopped && s.newest.Index >= c.index && !slices.Contains(s.silent, c.Object)
+	// Beyond some objects with the same condition, a node only counts the others.
+	counted := c.Object != conditions.Committee && s.has(conditions.Committee, c.Condition.Condition)
+	if worse || counted || slices.Contains(s.silent, c.Object) {
+		return false
+	}
+	return s.hasRead(c)
 }
+
+// hasRead reports whether the read that would show a condition has succeeded at one of its sources. Nodes that have left
+// are no sources any more.
+func (s committeeStatus) hasRead(c *seenCondition) bool {
+	sources := slices.DeleteFunc(slices.Clone(s.nodes), func(n *nodeStatus) bool {
+		return !slices.Contains(c.sources, n.URL) || departure(s.nodes, n) != ""
+	})
+	if len(sources) == 0 {
+		sources = s.nodes
+	}
+	return len(knowing(sources, readOf(c.Condition))) > 0
+}
+
+// readOf returns the read that shows a condition.
+func readOf(c api.Condition) string {
+	switch c.Condition {
+	case conditions.ToApprove.Name:
+		return readInbox
+	case conditions.NoAnswer.Name, conditions.NotRead.Name:
+		return readStatus
+	}
+	return readConditions
+}
+
+// sources returns the URLs of the nodes that report each condition now.
+func (s committeeStatus) sources() map[string][]string {
+	urls := map[string][]string{}
+	for _, n := range s.nodes {
+		alone := []*nodeStatus{n}
+		posted := clusterStatus{approvals: approvalsIn(alone)}.toReport()
+		for _, c := range slices.Concat(n.Conditions, gapsOf(alone), posted) {
+			urls[keyOf(c)] = append(urls[keyOf(c)], n.URL)
+		}
+	}
+	return urls
+}
+
+// keyOf returns the name and the object of a condition.
+func keyOf(c api.Condition) string { return c.Condition + " " + c.Object }
 
 // printCondition prints an event and returns it as JSON.
 func printCondition(c *cli.Context, e conditionEvent) ([]byte, error) {

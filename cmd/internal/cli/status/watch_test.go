@@ -20,6 +20,7 @@ func TestConditionSet(t *testing.T) {
 	none := []*nodeStatus{silent("node-a"), silent("node-b"), silent("node-c")}
 	full := api.Condition{Condition: "disk_full", Object: "node-b", Since: 1, Sentence: "The disk of node-b has 3 % left."}
 	spare := api.Condition{Condition: noSpareNode, Object: "committee", Since: 1}
+	more := api.Condition{Condition: "payer_low", Object: "committee"}
 	set := conditionSet{}
 	for i, step := range []struct {
 		nodes []*nodeStatus
@@ -44,6 +45,11 @@ func TestConditionSet(t *testing.T) {
 		{committee(201, []api.Condition{full}, b, c), ""},
 		{committee(201, nil, b, c), ""},
 		{committee(201, nil, b, c), "cleared disk_full cleared disk_low "},
+		{committee(201, []api.Condition{payer}, b, c), "raised payer_low "},
+		{committee(201, []api.Condition{more}, b, c), "raised payer_low "}, // among those that the node only counts
+		{committee(201, []api.Condition{more}, b, c), ""},
+		{committee(201, nil, b, c), ""},
+		{committee(201, nil, b, c), "cleared payer_low cleared payer_low "},
 		{committee(201, []api.Condition{spare}, silent("node-b"), c), "raised one_more_failure_stops_us "},
 		{committee(201, nil, silent("node-b"), silent("node-c")), ""},
 		{committee(201, nil, silent("node-b"), silent("node-c")), ""},
