@@ -23,6 +23,7 @@ const (
 func (p *Pages) changes(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Accel-Buffering", "no") // proxies must not buffer the events
 	out := http.NewResponseController(w)
 	look := time.NewTicker(lookEvery)
 	defer look.Stop()
