@@ -33,7 +33,7 @@ func findPage(v *visit) any {
 	}
 	out.Title = query
 	if strings.Trim(query, "0123456789") == "" {
-		if _, err := try(v, api.GetReceipt.Of(query), nil); err == nil {
+		if part(v, api.GetReceipt.Of(query), nil, http.StatusNotFound, http.StatusBadRequest, http.StatusUnprocessableEntity) != nil {
 			v.fail(&elsewhere{out.Link("/journal/" + query)})
 		}
 	}

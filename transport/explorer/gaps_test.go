@@ -156,6 +156,15 @@ func faultOfGap(status int, text, whole, cause string) string {
 	return ""
 }
 
+// A number may be that of a receipt. Without the answer, the page cannot say what has this name.
+func TestASearchFailsWithItsReceipt(t *testing.T) {
+	a := newInventedAPI(t)
+	a.busy = "/v1/receipts/7"
+	if w := a.open("/find?q=7"); w.Code != http.StatusServiceUnavailable {
+		t.Errorf("status %d: %s", w.Code, visible(w.Body.String()))
+	}
+}
+
 // A part that the reader may not read is no gap.
 func TestARefusalIsNoGap(t *testing.T) {
 	invented := newInventedAPI(t)
