@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 // A list and then a read for each of its items: two round trips, and one more for the items beyond the limit.
@@ -18,9 +16,9 @@ func TestIndependentReadsOverlap(t *testing.T) {
 			var made atomic.Int32
 			reads := New[int](t.Context())
 			get := func(name string, value int) int {
-				answer, _ := reads.Get(name, func(ctx context.Context) int {
+				answer, _ := reads.Get(name, func(context.Context) int {
 					made.Add(1)
-					_ = wait.Sleep(ctx, time.Second)
+					<-time.After(time.Second)
 					return value
 				})
 				return answer
@@ -43,7 +41,13 @@ func TestIndependentReadsOverlap(t *testing.T) {
 func TestUnneededReadsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := New[error](t.Context())
-		slow := func(ctx context.Context) error { return wait.Sleep(ctx, time.Hour) }
+		slow := func(ctx context.Context) error {
+			select {
+			case <-time.After(time.Hour):
+			case <-ctx.Done():
+			}
+			return ctx.Err()
+		}
 		began := time.Now()
 		reads.Run(func() {
 			if _, known := reads.Get("quick", func(context.Context) error { return nil }); !known {
