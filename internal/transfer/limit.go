@@ -110,9 +110,15 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 // WithSilence is [WithTimeout] for a peer that may be absent: its time begins again with each byte. The job must end by
 // itself, so it must not poll or retry.
 func WithSilence(parent context.Context, silence time.Duration) (context.Context, context.CancelFunc) {
+	l := NewSilenceLimit(parent, silence)
+	return l, l.End
+}
+
+// NewSilenceLimit is [WithSilence] in the form of [NewLimit].
+func NewSilenceLimit(parent context.Context, silence time.Duration) *Limit {
 	l := NewLimit(parent, silence)
 	l.restarts = true
-	return l, l.End
+	return l
 }
 
 // Waiting returns a context whose transfers earn the jobs around it no time. It is for a stream that never ends by itself.

@@ -163,7 +163,7 @@ func (p *statusPoller) askEach(ctx context.Context, nodes []*nodeStatus, othersA
 	defer cancel(nil)
 	limits := map[*nodeStatus]*transfer.Limit{}
 	for _, n := range nodes {
-		limits[n] = transfer.NewLimit(ctx, p.timeout)
+		limits[n] = transfer.NewSilenceLimit(ctx, p.timeout)
 		defer limits[n].End()
 	}
 	hurry := sync.OnceFunc(func() {

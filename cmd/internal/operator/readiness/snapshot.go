@@ -3,7 +3,6 @@ package readiness
 import (
 	"context"
 	"fmt"
-	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"strconv"
@@ -108,7 +107,7 @@ type Market struct {
 }
 
 const (
-	nodeTime      = 10 * time.Second // for a node to give its next answer, not counting the time in which it sends
+	nodeTime      = 10 * time.Second // of silence
 	marketsAtOnce = 8
 	maxPages      = 50 // of a list; a lying node could send more pages for ever
 
@@ -130,9 +129,8 @@ func (s *Snapshot) Read(ctx context.Context) {
 
 // read makes the independent reads of a node side by side.
 func (n *Node) read(outer context.Context, verifier *receipt.Verifier) {
-	limit := transfer.NewLimit(outer, nodeTime)
-	defer limit.End()
-	ctx := httptrace.WithClientTrace(limit, &httptrace.ClientTrace{GotFirstResponseByte: limit.Restart})
+	ctx, end := transfer.WithSilence(outer, nodeTime)
+	defer end()
 	var running sync.WaitGroup
 	running.Go(func() { n.Cosigned = n.cosigned(ctx, verifier) })
 	running.Go(func() { n.Report.Value, n.Report.Err = client.Read(ctx, n.API, api.GetNodeReport, nil) })
