@@ -31,7 +31,7 @@ func (srv *Server) pendingRoutes() {
 		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: give it to every node, and submit the command yourself when no signature is missing. " +
 			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 4 MiB on a node.\n\nOnly admins can do this.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.Posting{})},
-		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PendingCommand{})),
+		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PostingAnswer{})),
 	}, srv.postPending)
 }
 
@@ -88,7 +88,7 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if err := json.Unmarshal(body, &in); err != nil {
 		return query.Malformed("body", err)
 	}
-	e, err := srv.postedCommand(in)
+	e, err := srv.postedCommand(api.FurtherPosting{Envelope: in.Envelope, ID: in.ID, Signatures: in.Signatures})
 	if err != nil {
 		return err
 	}
@@ -104,18 +104,36 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if err := srv.charge(addressOf(r.RemoteAddr), len(e.Signatures)+len(declined), time.Now()); err != nil {
 		return err
 	}
-	kept, err := srv.inbox.Post(srv.reachable(r.Context()).View, reader.Principal, e, declined)
+	view := srv.reachable(r.Context()).View
+	kept, err := srv.inbox.Post(view, reader.Principal, e, declined)
 	if err != nil {
 		return err
 	}
 	if in.Short {
 		kept.Payload = ""
 	}
-	return writeJSON(w, kept)
+	return writeJSON(w, api.PostingAnswer{PendingCommand: kept, Further: srv.postFurther(r, view, reader.Principal, in.Further)})
+}
+
+// postFurther keeps commands until one fails. The client learns the reason when it posts that one alone.
+func (srv *Server) postFurther(r *http.Request, view *fsm.View, poster string, list []api.FurtherPosting) (all []api.PendingCommand) {
+	for _, in := range list[:min(len(list), api.MaxFurtherPostings)] {
+		e, err := srv.postedCommand(in)
+		if err != nil || srv.charge(addressOf(r.RemoteAddr), len(e.Signatures), time.Now()) != nil {
+			break
+		}
+		kept, err := srv.inbox.Post(view, poster, e, nil)
+		if err != nil {
+			break
+		}
+		kept.Payload = ""
+		all = append(all, kept)
+	}
+	return all
 }
 
 // postedCommand returns the command of a posting, with the posting's signatures.
-func (srv *Server) postedCommand(in api.Posting) (envelope.Envelope, error) {
+func (srv *Server) postedCommand(in api.FurtherPosting) (envelope.Envelope, error) {
 	text := in.Envelope
 	if in.ID != "" {
 		kept, err := srv.keptCommand(in.ID)

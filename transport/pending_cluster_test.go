@@ -349,3 +349,27 @@ func TestSystemLongCommandGoesByItsID(t *testing.T) {
 		t.Errorf("posted %+v, %v", p, err)
 	}
 }
+
+// Several commands go in one request, up to the first that a node refuses.
+func TestSystemPostSeveral(t *testing.T) {
+	c := &threeNodes{}
+	c.found(t, nil)
+	list := []envelope.Envelope{
+		c.signedBy(bankDeposit("bank 1"), time.Hour, "alice"), c.signedBy(longRegistration(), time.Hour, "alice"),
+		c.signedBy(bankDeposit("bank 2"), time.Hour, "alice"), c.signedBy(bankDeposit("bank 3"), time.Hour, "alice"),
+	}
+	list[2].Signatures[0].Sig[0]++
+	posted, err := c.Client("alice").PostSeveral(c.Context(), list)
+	if err != nil || len(posted) != 2 || posted[1].Kept != 3 || posted[1].Missing != 1 || len(c.inbox("bob").Commands) != 2 {
+		t.Fatalf("posted %+v, %v", posted, err)
+	}
+	for i := range posted {
+		if list[i], err = c.Signer("bob").AddSignature(list[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	posted, err = c.Client("bob").PostSeveral(c.Context(), list[:2])
+	if err != nil || len(posted) != 2 || posted[1].Missing != 0 || posted[1].Command.Identity() != list[1].Identity() {
+		t.Errorf("approved %+v, %v", posted, err)
+	}
+}

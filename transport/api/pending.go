@@ -64,4 +64,22 @@ type Posting struct {
 	ID         string      `json:"id,omitempty" doc:"identity of a command that the node has, in place of envelope. The answer is NotFound if it lacks the command"`
 	Signatures []Signature `json:"signatures,omitempty" maxItems:"64" doc:"at least one signature on the command that id names"`
 	Short      bool        `json:"short,omitempty" doc:"leave the payload out of the answer"`
+
+	Further []FurtherPosting `json:"further,omitempty" maxItems:"99" doc:"more commands to keep, in order. The node stops at the first that it would refuse, and an older node ignores all"`
+}
+
+// MaxFurtherPostings bounds [Posting].Further.
+const MaxFurtherPostings = 99
+
+// FurtherPosting is a command that goes with a [Posting]. Its members are as there.
+type FurtherPosting struct {
+	Envelope   Envelope    `json:"envelope,omitzero" required:"false"`
+	ID         string      `json:"id,omitempty"`
+	Signatures []Signature `json:"signatures,omitempty" maxItems:"64"`
+}
+
+// PostingAnswer has the commands of a [Posting] as the node has them now.
+type PostingAnswer struct {
+	PendingCommand
+	Further []PendingCommand `json:"further,omitempty" doc:"the first of the further commands, as many as the node has kept, without payloads"`
 }

@@ -46,11 +46,7 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 		}
 	}
 	if len(kept) == 0 {
-		err := c.noneAnswered(all, p.Failed)
-		if errors.Is(err, ErrUnavailable) && slices.ContainsFunc(all, attempt.unanswered) {
-			err = fmt.Errorf("%w: %w", ErrUnknown, err)
-		}
-		return p, err
+		return p, c.noneKept(all, p.Failed)
 	}
 	for _, answer := range kept {
 		p.Missing = max(p.Missing, answer.missing)
@@ -68,6 +64,94 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 		return p, nil
 	}
 	return p, nil
+}
+
+// noneKept returns the error of a posting that no node has confirmed.
+func (c *Client) noneKept(all []attempt, failed NodeErrors) error {
+	err := c.noneAnswered(all, failed)
+	if errors.Is(err, ErrUnavailable) && slices.ContainsFunc(all, attempt.unanswered) {
+		return fmt.Errorf("%w: %w", ErrUnknown, err)
+	}
+	return err
+}
+
+// postedAtOnce bounds the payloads in one request of [Client.PostSeveral], so that their base64 fits a node's limit.
+const postedAtOnce = 120 << 10
+
+// PostSeveral gives the first commands of a list to all nodes in one request, and submits none. It returns the results of
+// those that all answering nodes keep with the same signatures. That is at most one with an older node, and may be none.
+// The caller submits those that miss no signature, and uses [Client.Post] for the next, which reports a refusal.
+// The only error is [ErrUnknown].
+func (c *Client) PostSeveral(ctx context.Context, list []envelope.Envelope) ([]Posted, error) {
+	list = list[:min(len(list), 1+api.MaxFurtherPostings)]
+	var parts []api.FurtherPosting
+	size := 0
+	for _, e := range list {
+		part := api.FurtherPosting{Envelope: api.EnvelopeOf(e)}
+		size += len(e.Signatures) * 128 // more than the JSON of a signature has, before base64
+		if isWorthAnID(e, 0) {
+			part = api.FurtherPosting{ID: e.Identity().String(), Signatures: part.Envelope.Signatures}
+		} else {
+			size += len(e.Payload) + len(e.PayloadType)
+		}
+		if size > postedAtOnce && len(parts) > 0 {
+			break
+		}
+		parts = append(parts, part)
+	}
+	first := parts[0]
+	all := c.requestAll(ctx, postingRequest(api.Posting{Envelope: first.Envelope, ID: first.ID, Signatures: first.Signatures, Short: true, Further: parts[1:]}))
+	failed := NodeErrors(nil).with(ctx, all)
+	if err := c.noneKept(all, failed); !slices.ContainsFunc(all, attempt.succeeded) && errors.Is(err, ErrUnknown) {
+		return nil, err
+	}
+	var agreed []kept
+	nodes := 0
+	for _, t := range all {
+		if t.err != nil {
+			continue
+		}
+		stated := severalIn(t, list)
+		if nodes++; nodes == 1 {
+			agreed = stated
+		}
+		agreed = agreed[:sameKept(agreed, stated)]
+	}
+	results := make([]Posted, len(agreed))
+	for i, one := range agreed {
+		results[i] = Posted{Kept: nodes, Failed: failed, Missing: one.missing, Command: one.command}
+	}
+	return results, nil
+}
+
+// severalIn returns the first commands of a list that a node keeps.
+func severalIn(t attempt, list []envelope.Envelope) (all []kept) {
+	var answer api.PostingAnswer
+	if !t.succeeded() || json.Unmarshal(t.answer.body, &answer) != nil {
+		return nil
+	}
+	rows := append([]api.PendingCommand{answer.PendingCommand}, answer.Further...)
+	for i := range min(len(rows), len(list)) {
+		one, err := keptOf(rows[i], list[i])
+		if err != nil {
+			break
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// sameKept returns how many of their first commands two nodes keep in the same form.
+func sameKept(a, b []kept) (n int) {
+	for n < min(len(a), len(b)) && a[n].missing == b[n].missing && slices.Equal(a[n].command.Signatures, b[n].command.Signatures) {
+		n++
+	}
+	return n
+}
+
+// isWorthAnID reports whether a command is long, and was probably posted before it got its last signature or decision.
+func isWorthAnID(e envelope.Envelope, decisions int) bool {
+	return len(e.Signatures)+decisions > 1 && len(e.Payload) > shortPayload
 }
 
 // Decline gives all nodes the decision of the client's key not to sign a command, or to take its signature
@@ -108,8 +192,7 @@ func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...enve
 		whole.Declined = append(whole.Declined, api.EnvelopeOf(d))
 	}
 	var forms []request
-	postedBefore := len(e.Signatures)+len(declined) > 1
-	if postedBefore && len(e.Payload) > shortPayload {
+	if isWorthAnID(e, len(declined)) {
 		forms = append(forms, postingRequest(api.Posting{ID: e.Identity().String(), Signatures: whole.Envelope.Signatures, Declined: whole.Declined, Short: true}))
 	}
 	all := c.requestAll(ctx, append(forms, postingRequest(whole))...)
@@ -118,8 +201,12 @@ func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...enve
 		if !all[i].succeeded() {
 			continue
 		}
+		var answer api.PendingCommand
+		if all[i].err = json.Unmarshal(all[i].answer.body, &answer); all[i].err != nil {
+			continue
+		}
 		var one kept
-		if one, all[i].err = keptIn(all[i].answer.body, whole.Envelope.Payload, e.Identity()); all[i].err == nil {
+		if one, all[i].err = keptOf(answer, e); all[i].err == nil {
 			list = append(list, one)
 		}
 	}
@@ -134,14 +221,11 @@ func postingRequest(posting api.Posting) request {
 	return request{method: http.MethodPost, path: string(api.GetPending), body: body, contentType: "application/json"}
 }
 
-// keptIn reads the answer to the posting of a payload.
-func keptIn(body []byte, payload string, id envelope.Identity) (kept, error) {
-	var answer api.PendingCommand
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return kept{}, err
-	}
+// keptOf checks the answer to the posting of a command.
+func keptOf(answer api.PendingCommand, e envelope.Envelope) (kept, error) {
+	id := e.Identity()
 	if answer.Payload == "" && answer.ID == id.String() {
-		answer.Payload = payload
+		answer.Payload = api.EnvelopeOf(e).Payload
 	}
 	has, err := answer.Command()
 	if err != nil {

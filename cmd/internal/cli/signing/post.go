@@ -89,3 +89,55 @@ func moreAdmins(n int) string {
 	}
 	return phrase.Number(uint64(n)) + " more admins"
 }
+
+// postTogether posts the first commands of the job in few requests, and submits those that have all signatures. It
+// stops where the nodes differ or refuse, and leaves the rest to be sent one by one. That includes commands with a turn.
+func (j *job) postTogether(nodes *client.Client) (results Results, err error) {
+	if !j.mode.Post || turnOf(j.list[0]) > 0 {
+		return nil, nil
+	}
+	for len(j.list)-len(results) > 1 {
+		part, err := j.postPart(nodes, j.list[len(results):])
+		results = append(results, part...)
+		if err != nil || len(part) <= 1 {
+			return results, err
+		}
+	}
+	return results, nil
+}
+
+// postPart is postTogether for one request. After a failure it still prints the end of each command that was sent.
+func (j *job) postPart(nodes *client.Client, list batch) (results Results, failure error) {
+	ctx, cancel := shell.TimeLimit(j.c.Context, j.c)
+	defer cancel()
+	posted, err := nodes.PostSeveral(ctx, list)
+	if err != nil {
+		shell.PrintMessage(j.c, "The commands after it may be posted too: tallyvault command pending\n")
+		return nil, j.unresolved(list[0], postAgain, err)
+	}
+	var complete []envelope.Envelope
+	for _, p := range posted {
+		if p.Missing == 0 {
+			complete = append(complete, p.Command)
+		}
+	}
+	submitted := nodes.SubmitBatch(ctx, complete)
+	for i, p := range posted {
+		var r Result
+		if p.Missing > 0 {
+			r, err = j.concludePosted(list[i], p)
+		} else {
+			r, err = j.conclude(ctx, nodes, p.Command, submitted[0].Outcome, submitted[0].Err)
+			submitted = submitted[1:]
+		}
+		switch {
+		case err == nil:
+			results = append(results, r)
+		case failure == nil:
+			failure = err
+		default:
+			shell.PrintMessage(j.c, "The end of %s is not known either: tallyvault explain %s\n", CommandName(p.Command), phrase.Quote(review.ShortID(p.Command)))
+		}
+	}
+	return results, failure
+}

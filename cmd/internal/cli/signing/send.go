@@ -73,7 +73,7 @@ func (j *job) sendSigned() (Results, error) {
 	return j.sendAll()
 }
 
-// sendAll posts or submits one signed command after the other. It stops at one whose end is not known.
+// sendAll posts or submits the signed commands in order. It stops at one whose end is not known.
 func (j *job) sendAll() (results Results, err error) {
 	defer shell.ForgetReads(j.c)
 	nodes, done, err := j.connect()
@@ -81,8 +81,11 @@ func (j *job) sendAll() (results Results, err error) {
 		return nil, err
 	}
 	defer done()
-	var waiting batch
-	for i, e := range j.list {
+	if results, err = j.postTogether(nodes); err != nil {
+		return results, err
+	}
+	for i := len(results); i < len(j.list); i++ {
+		e := j.list[i]
 		r, err := j.send(nodes, e)
 		if err != nil {
 			return results, err
@@ -92,12 +95,16 @@ func (j *job) sendAll() (results Results, err error) {
 			break
 		}
 		results = append(results, r)
-		if r.Waits {
-			waiting = append(waiting, e)
-		} else if !r.Failed && i+1 < len(j.list) {
+		if !r.Waits && !r.Failed && i+1 < len(j.list) {
 			if err := awaitTurn(j.c, nodes, e, j.list[i+1]); err != nil {
 				return results, err
 			}
+		}
+	}
+	var waiting batch
+	for _, r := range results {
+		if r.Waits {
+			waiting = append(waiting, r.Command)
 		}
 	}
 	if len(waiting) > 1 {
@@ -146,6 +153,11 @@ func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
 	case posted.Submitted:
 		return j.conclude(ctx, nodes, posted.Command, posted.Outcome, posted.Err)
 	}
+	return j.concludePosted(e, posted)
+}
+
+// concludePosted prints that a command waits for more signatures.
+func (j *job) concludePosted(e envelope.Envelope, posted client.Posted) (Result, error) {
 	j.noteSent(e, "is posted")
 	ReportFailed(j.c, posted.Failed)
 	return Result{Command: e, Waits: true}, printWaiting(j.c, e, posted)
