@@ -2,6 +2,7 @@ package signing
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -192,12 +193,69 @@ type Group struct {
 	Disputes    []string // that it decides, such as energy/5
 }
 
+// describedBytes is the size of a batch up to which a list describes it.
+const describedBytes = 16 << 10
+
+// ReadGroups reads and describes the commands that wait for signatures. It leaves long payloads at the nodes, except for
+// decisions about disputes. failed has the nodes whose commands may be missing.
+func ReadGroups(ctx context.Context, node *client.Client, describer words.Describer) (groups []Group, failed client.NodeErrors, err error) {
+	list, err := node.ListInbox(ctx)
+	if err != nil {
+		return nil, list.Failed, err
+	}
+	var long []Group
+	wanted := map[envelope.Identity]bool{}
+	for _, group := range listedBatches(list) {
+		size := 0
+		for _, one := range group {
+			size += one.Size
+		}
+		isWhole := !slices.ContainsFunc(group, func(one client.Listed) bool { return !one.Whole })
+		if size > describedBytes && !isWhole && group[0].Name != fsm.TypeResolve.String() {
+			long = append(long, longGroup(list, group, size))
+			continue
+		}
+		for _, one := range group {
+			wanted[one.ID] = true
+		}
+	}
+	list, err = node.FetchListed(ctx, list, func(one client.Listed) bool { return wanted[one.ID] })
+	list.Commands = slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !wanted[one.ID] })
+	return append(Groups(list.Inbox(), describer), long...), list.Failed, err
+}
+
+// longGroup describes a batch without its payloads.
+func longGroup(list client.InboxList, group []client.Listed, size int) Group {
+	g := Group{ID: group[0].ID.String(), Command: group[0].Name}
+	if len(group) > 1 {
+		g.ID = idOfListed(group)
+	}
+	g.Does = []string{fmt.Sprintf("%s with %s kB, which you see before you sign.", phrase.Count(uint64(len(group)), "command"), phrase.Number(uint64(size/1000)))}
+	g.setStanding(words.Each(group, func(one client.Listed) client.Pending { return one.Pending }), list.Reader, list.MaySign)
+	return g
+}
+
+// setStanding describes the signatures and decisions, and what the reader can do.
+func (g *Group) setStanding(group []client.Pending, reader string, maySign bool) {
+	g.Standing = standingOf(group[0])
+	for _, d := range group[0].Declined {
+		g.Standing += fmt.Sprintf(" Declined by %s: %q.", d.Principal, d.Reason)
+	}
+	for _, p := range group {
+		if maySign && !p.DeclinedBy(reader) {
+			g.MayDecline = true
+			g.Waits = g.Waits || p.Missing() == 0 || p.WaitsFor(reader)
+		}
+	}
+}
+
 // Groups describes the commands of an inbox for a list.
 func Groups(in client.Inbox, describer words.Describer) (list []Group) {
 	const shownLines = 12
 	for _, group := range batchesOf(in.Commands) {
 		first := group[0]
-		g := Group{ID: first.Command.Identity().String(), Command: CommandName(first.Command), Standing: standingOf(first)}
+		g := Group{ID: first.Command.Identity().String(), Command: CommandName(first.Command)}
+		g.setStanding(group, in.Reader, in.MaySign)
 		if len(group) > 1 {
 			g.ID = batchOf(group).id()
 		}
@@ -212,15 +270,9 @@ func Groups(in client.Inbox, describer words.Describer) (list []Group) {
 					g.Disputes = append(g.Disputes, words.Each(b.Resolutions, func(r fsm.Resolution) string { return fsm.NumberKey(b.Market, r.Dispute) })...)
 				}
 			}
-			if in.MaySign && !p.DeclinedBy(in.Reader) {
-				g.MayDecline, g.Waits = true, g.Waits || p.Missing() == 0 || p.WaitsFor(in.Reader)
-			}
 		}
 		if more := len(g.Does) - shownLines; more > 0 {
 			g.Does = append(g.Does[:shownLines], fmt.Sprintf("(and %s, which you see before you sign)", phrase.Count(uint64(more), "more line")))
-		}
-		for _, d := range first.Declined {
-			g.Standing += fmt.Sprintf(" Declined by %s: %q.", d.Principal, d.Reason)
 		}
 		list = append(list, g)
 	}
