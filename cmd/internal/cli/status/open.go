@@ -94,7 +94,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	}
 	node.Connect(ctx) // while the browser starts
 	access := &access{node: node, genesis: g, timeout: c.Duration("timeout")}
-	posted := &postedList{ctx: ctx, read: access.posted}
+	posted := &postedList{ctx: ctx, read: (&postedMemory{access: access}).posted}
 	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: access.read, ReadPosted: posted.current}
 	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	site := "http://" + listener.Addr().String()

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -85,6 +87,39 @@ func (a *access) posted(ctx context.Context, money phrase.Money) (list []explore
 		})
 	}
 	return list, postedGap(in.Failed, err)
+}
+
+// A postedMemory keeps the words for the posted commands. An open page looks at the nodes' lists every few seconds, and must
+// not read the payloads each time. It is not safe for concurrent use.
+type postedMemory struct {
+	access *access
+	listed string // what the lists and the money were for the words
+	words  []explorer.Posted
+}
+
+// posted is [access.posted], but reads only the lists while they stay the same.
+func (m *postedMemory) posted(ctx context.Context, money phrase.Money) ([]explorer.Posted, error) {
+	if err := m.access.renew(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := transfer.WithTimeout(readonce.Ensure(ctx), m.access.timeout)
+	defer cancel()
+	list, err := m.access.node.ListInbox(ctx)
+	if err != nil {
+		return nil, postedGap(list.Failed, err)
+	}
+	listed := fmt.Sprint(money, list.Reader, list.MaySign, words.Each(list.Commands, func(one client.Listed) string {
+		return fmt.Sprint(one.ID, one.Required, one.Signers, one.Declined)
+	}))
+	if listed == m.listed {
+		return m.words, postedGap(list.Failed, nil)
+	}
+	m.words, err = m.access.posted(ctx, money)
+	m.listed = listed
+	if err != nil { // a payload may be missing
+		m.listed = ""
+	}
+	return m.words, err
 }
 
 // postedGap returns why a page may lack commands, or nil.

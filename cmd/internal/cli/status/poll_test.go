@@ -333,6 +333,25 @@ func TestWatchConnectsAgain(t *testing.T) {
 	}
 }
 
+// An open page reads the payload of a posted command once, and again after a change of its row.
+func TestAnOpenPageReadsOnlyTheList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, nodes := farCommittee(t, slowlink.Shape{})
+		n, command := nodes[0], longCommand
+		command.Size = 2_000
+		memory := &postedMemory{access: &access{node: p.nodes[0].node, timeout: time.Minute}}
+		for i, want := range []int{2, 1, 2} {
+			if i == 2 {
+				command.Required++
+			}
+			n.change(func() { n.posted, n.requests = []api.PendingCommand{command}, nil })
+			if _, err := memory.posted(t.Context(), phrase.Money{}); err != nil || len(n.requests) != want {
+				t.Errorf("look %d: %d requests, %v", i, len(n.requests), err)
+			}
+		}
+	})
+}
+
 // A page waits briefly for a slow list, says so, and finds the list at a later visit.
 func TestASlowListOfPostedCommandsArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
