@@ -3,6 +3,10 @@ package peer
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/internal/slowlink"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Probe returns the reason why a member's port cannot be used.
@@ -33,5 +37,25 @@ func TestProbe(t *testing.T) {
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
+	}
+}
+
+// The round trip does not include the handshakes, and a refusal is noticed although it takes long to arrive.
+func TestMeasureAtADistance(t *testing.T) {
+	t.Parallel()
+	const roundTrip = 600 * time.Millisecond
+	r := newRig(t, "north", "south", "stranger")
+	r.port("north", cluster, r.members[:2])
+	far := r.members[0]
+	go slowlink.New(slowlink.Shape{RoundTrip: roundTrip}).Relay(t.Context(), r.listens["south"], slowlink.To(far.Address))
+	far.Address = r.members[1].Address
+	refused := make(chan error, 1)
+	go func() { refused <- Probe(t.Context(), cluster, "stranger", r.keys["stranger"], far) }()
+	took, err := Measure(t.Context(), cluster, "south", r.keys["south"], far)
+	if err != nil || took < roundTrip || testrun.TooSlow(took, roundTrip*3/2) {
+		t.Errorf("the round trip is %s: %v", took, err)
+	}
+	if err := <-refused; err == nil || !strings.Contains(err.Error(), "refuses this node") {
+		t.Errorf("a stranger: %v", err)
 	}
 }

@@ -29,9 +29,10 @@ func nodeDoctorCommand() *cli.Command {
 		Description: `Runs the node's own start without changing anything: settings, keys, genesis, Raft's log,
 snapshots, the journal, and the replay of the log. A failure has the words of serve. It
 also checks the rights to all files, the disk and its sync times, the ports, the
-certificates, the other nodes and their clocks. With --key it compares versions and asks
-the other nodes when they last reached this one. While the node runs, it leaves out the
-replay and the older journal, and reports the node's readiness and conditions.
+certificates, the other nodes and their clocks, and whether the round trips to them suit
+--raft-timeout. With --key it compares versions and asks the other nodes when they last
+reached this one. While the node runs, it leaves out the replay and the older journal, and
+reports the node's readiness and conditions.
 
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml --key auditor.key
@@ -78,7 +79,8 @@ func nodeDoctor(c *cli.Context) error {
 	}
 	config := doctor.Config{
 		Dir: c.String("dir"), User: user, Reads: readByNode(c), Version: format.Build(), MovedPeers: moved, OpsAddress: c.String("ops-addr"),
-		Open: func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
+		RaftTimeout: c.Duration("raft-timeout"),
+		Open:        func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
 	}
 	key, err := shell.OptionalKey(c)
 	if err != nil {

@@ -128,3 +128,24 @@ func TestWorst(t *testing.T) {
 		}
 	}
 }
+
+func TestDistance(t *testing.T) {
+	for _, c := range []struct {
+		roundTrip, timeout time.Duration
+		advised            string // "" if all is well
+	}{
+		{time.Microsecond, 50 * time.Millisecond, ""},
+		{400 * time.Millisecond, time.Second, ""},
+		{410 * time.Millisecond, time.Second, "--raft-timeout 2s"},
+		{600 * time.Millisecond, 2 * time.Second, ""},
+		{900 * time.Millisecond, 2 * time.Second, "--raft-timeout 3s"},
+		{100 * time.Millisecond, 200 * time.Millisecond, "--raft-timeout 1s"},
+	} {
+		e := &examination{Report: &Report{}, config: Config{RaftTimeout: c.timeout}}
+		e.distance("node-b", c.roundTrip)
+		f := e.Findings[0]
+		if f.State == Fail || (f.State == OK) != (c.advised == "") || !strings.Contains(f.Do, c.advised) {
+			t.Errorf("%s with a timeout of %s: %+v", c.roundTrip, c.timeout, f)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/peer"
@@ -32,6 +33,8 @@ type Config struct {
 	// MovedPeers contains new peer addresses of other nodes by name; see cluster.Config.
 	MovedPeers map[string]string
 	Version    string
+	// RaftTimeout is the node's setting, with which the round trips to the others are compared.
+	RaftTimeout time.Duration
 	// OpsAddress is where the node listens for health checks, or "" if that is unknown.
 	OpsAddress string
 	// Status requests the status of a node. It is nil without a key that may read it.

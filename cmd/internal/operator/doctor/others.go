@@ -7,22 +7,27 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
+	"net/http/httptrace"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/peer"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/proxy"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
 // Limits for healthy connections between nodes.
 const (
-	visitWithin  = 5 * time.Second
+	patience     = 5 * time.Second // for the handshake, and then for each part of an answer
 	maxNodesBody = 256 << 10
 	clockWarn    = 2 * time.Second
 	clockFail    = 12 * time.Second // more than the committee allows
@@ -40,6 +45,7 @@ type visitor struct {
 	certificate *x509.Certificate
 	date        time.Time // date header of the answer, in whole seconds
 	asked       time.Time // arrival of the answer, by this machine's clock
+	route       *proxy.Route
 }
 
 // visit reads the public information of a node. The caller checks the certificate, against
@@ -50,7 +56,8 @@ func visit(ctx context.Context, url string) (visitor, error) {
 	if err != nil {
 		return v, err
 	}
-	v.asked = time.Now()
+	v.asked = r.arrived
+	v.route = r.route
 	v.certificate = r.tls.PeerCertificates[0]
 	if v.date, err = http.ParseTime(r.header.Get("Date")); err != nil {
 		return v, fmt.Errorf("%s sends no valid date: %w", url, err)
@@ -60,7 +67,7 @@ func visit(ctx context.Context, url string) (visitor, error) {
 
 // getJSON reads a public route of a node's API.
 func getJSON(ctx context.Context, url, path string, into any) (response, error) {
-	r, err := get(ctx, url+path, http.ProxyFromEnvironment)
+	r, err := get(ctx, url+path)
 	if err != nil {
 		return r, err
 	}
@@ -72,29 +79,40 @@ func getJSON(ctx context.Context, url, path string, into any) (response, error) 
 
 // A response is an HTTP response with its whole body.
 type response struct {
-	code   int
-	header http.Header
-	tls    *tls.ConnectionState
-	body   []byte
+	code    int
+	header  http.Header
+	tls     *tls.ConnectionState
+	body    []byte
+	arrived time.Time // its header
+	route   *proxy.Route
 }
 
-// get sends one request. proxy may be nil.
-func get(ctx context.Context, address string, proxy func(*http.Request) (*url.URL, error)) (response, error) {
-	ctx, cancel := context.WithTimeout(ctx, visitWithin)
-	defer cancel()
-	transport := &http.Transport{Proxy: proxy, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}} // the pins are checked instead of a chain
-	defer transport.CloseIdleConnections()
+// get sends one request. With https it takes the proxy that clients take.
+func get(ctx context.Context, address string) (response, error) {
+	watch := transfer.Pace{Patience: patience, Rate: transfer.ClientRate}.Watch(ctx)
+	defer watch.End()
+	ctx = httptrace.WithClientTrace(watch, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { watch.Resume() }})
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return response{}, err
 	}
-	r, err := (&http.Client{Transport: transport}).Do(request)
+	route := new(proxy.Route)
+	if request.URL.Scheme == "https" {
+		if route, err = proxy.To(request.URL); err != nil {
+			return response{}, err
+		}
+	}
+	// The pins are checked instead of a chain.
+	transport := &http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}}
+	defer transport.CloseIdleConnections()
+	r, err := (&http.Client{Transport: transport}).Do(request.WithContext(route.Apply(ctx, transport)))
 	if err != nil {
-		return response{}, err
+		return response{}, route.Explain(err)
 	}
 	defer func() { _ = r.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxNodesBody))
-	return response{r.StatusCode, r.Header, r.TLS, body}, err
+	out := response{code: r.StatusCode, header: r.Header, tls: r.TLS, arrived: time.Now(), route: route}
+	out.body, err = io.ReadAll(io.LimitReader(watch.Reader(r.Body), maxNodesBody))
+	return out, err
 }
 
 // this returns the row of the node that has answered.
@@ -121,6 +139,10 @@ func (e *examination) certificate(name string, v visitor) {
 		e.bad(Fail, check, "clients will reject it: check the clocks of both machines, and restart that node", "its pins are not valid: %v", err)
 	case pins.Node != name:
 		e.bad(Fail, check, "check DNS, routes and proxies to that node", "it sends the pins of %s", pins.Node)
+	case !pins.Holds(api.PinOf(v.certificate)) && v.route != nil && v.route.Proxy != nil:
+		blamed := v.route.Blame(errors.New("the node has not signed the key of this certificate"))
+		_, next := words.Cause(blamed)
+		e.bad(Fail, check, next, "%v", blamed)
 	case !pins.Holds(api.PinOf(v.certificate)):
 		e.bad(Fail, check, "find the proxy that terminates TLS, or another program at that address", "the node has not signed the key of this certificate")
 	case left < 0:
@@ -157,14 +179,16 @@ func keyText(key [32]byte) string { return hex.EncodeToString(key[:]) }
 func (e *examination) other(ctx context.Context, m api.Node) {
 	key, _ := e.keyOf(m.Node)
 	member := peer.Member{Name: m.Node, Address: cmp.Or(e.config.MovedPeers[m.Node], m.PeerAddress), Key: key}
-	if err := peer.Probe(ctx, e.cluster, e.self.Name, e.dir.Node.Ed25519(), member); err != nil {
-		e.bad(Fail, "peer port of "+m.Node, "ask its operator whether the node is running; if it is, check DNS, routes and firewalls between the two nodes", "%s cannot be reached: %s", member.Address, why(err, member.Address))
+	roundTrip, err := peer.Measure(ctx, e.cluster, e.self.Name, e.dir.Node.Ed25519(), member)
+	if err != nil {
+		e.bad(Fail, "peer port of "+m.Node, unreachedAdvice(err), "%s cannot be reached: %s", member.Address, why(err, member.Address))
 	} else {
 		e.ok("peer port of "+m.Node, "%s has the right key and accepts this node", member.Address)
+		e.distance(m.Node, roundTrip)
 	}
 	v, err := visit(ctx, m.APIAddress)
 	if err != nil {
-		e.bad(Fail, "api of "+m.Node, "ask its operator whether the node is running; if it is, check DNS, routes and firewalls between the two nodes", "%s cannot be reached: %s", m.APIAddress, why(err, m.APIAddress))
+		e.bad(Fail, "api of "+m.Node, unreachedAdvice(err), "%s cannot be reached: %s", m.APIAddress, why(err, m.APIAddress))
 		return
 	}
 	if v.this().Node != m.Node {
@@ -173,8 +197,32 @@ func (e *examination) other(ctx context.Context, m api.Node) {
 	}
 	e.ok("api of "+m.Node, "%s answers", m.APIAddress)
 	e.certificate(m.Node, v)
-	e.clock(m.Node, v.asked.Sub(v.date.Add(500*time.Millisecond)), 600*time.Millisecond)
+	// The date is cut to whole seconds, and has travelled for half a round trip.
+	e.clock(m.Node, v.asked.Sub(v.date.Add(500*time.Millisecond+roundTrip/2)), 600*time.Millisecond+roundTrip/2)
 	e.status(ctx, m)
+}
+
+// unreachedAdvice is the next step for another node that cannot be reached.
+func unreachedAdvice(err error) string {
+	if _, through := errors.AsType[*proxy.Error](err); through {
+		if _, next := words.Cause(err); next != "" {
+			return next
+		}
+	}
+	return "ask its operator whether the node is running; if it is, check DNS, routes and firewalls between the two nodes"
+}
+
+// distance compares the round trip to another node with Raft's timeout.
+func (e *examination) distance(name string, roundTrip time.Duration) {
+	check, needed := "round trip to "+name, cluster.RaftTimeoutFor(roundTrip)
+	seen := fmt.Sprintf("%d ms", max(roundTrip.Milliseconds(), 1))
+	if needed <= e.config.RaftTimeout {
+		e.ok(check, "%s, which suits --raft-timeout %s", seen, e.config.RaftTimeout)
+		return
+	}
+	advised := needed.Truncate(time.Second) + time.Second
+	do := fmt.Sprintf("run all nodes with --raft-timeout %s or more; if they do, give the doctor the same flag. See docs/links.md", advised)
+	e.bad(Warn, check, do, "%s, which is too long for --raft-timeout %s: a short stall can cause an election, and elections take long", seen, e.config.RaftTimeout)
 }
 
 // clock compares this machine's clock with that of another node.

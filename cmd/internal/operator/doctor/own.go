@@ -84,7 +84,7 @@ func (e *examination) readiness(ctx context.Context) {
 		return
 	}
 	const do = "give the --ops-addr with which the node runs"
-	r, err := get(ctx, "http://"+address+"/readyz", nil)
+	r, err := get(ctx, "http://"+address+"/readyz")
 	text := strings.TrimSpace(string(r.body))
 	switch reasons, refuses := strings.CutPrefix(text, "not ready: "); {
 	case err != nil:
