@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 	"github.com/tallyvault/tallyvault/transport/inbox"
+	"github.com/tallyvault/tallyvault/transport/internal/missed"
 	"github.com/tallyvault/tallyvault/transport/internal/pacing"
 	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -103,6 +104,7 @@ type Server struct {
 	patience    time.Duration                  // of an answer
 	packer      *packing.Packer
 	conditions  *conditions.Watcher
+	missed      missed.Views
 	inbox       *inbox.Inbox // commands that wait for signatures
 	violations  *violations
 	times       eventTimes
@@ -252,6 +254,7 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 	var helpers sync.WaitGroup
 	helpers.Go(func() { srv.identity.watch(watching, srv.config.Node.Time) })
 	helpers.Go(func() { srv.conditions.Run(watching) })
+	helpers.Go(func() { srv.missed.Run(watching, srv.config.Node) })
 	helpers.Go(func() { programSum() }) // before the first report needs it
 	served := make(chan error, 1)
 	helpers.Go(func() {

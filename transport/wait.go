@@ -165,7 +165,7 @@ func (srv *Server) feedRoute() {
 	huma.Register(srv.api, srv.declare(who, op), func(ctx context.Context, in *query.FeedInput) (*feedAnswer, error) {
 		var page feed.Page
 		index, err := srv.awaitReadings(ctx, op.OperationID, in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (found bool, err error) {
-			page, err = query.Feed(s, r, in)
+			page, err = srv.feedPage(s, r, *in)
 			return len(page.Readings) > 0, err
 		})
 		if err != nil {
@@ -173,4 +173,19 @@ func (srv *Server) feedRoute() {
 		}
 		return &feedAnswer{index, binary, page.Encode()}, nil
 	})
+}
+
+// feedPage returns the open readings. If there are none, an oracle that waits gets the newest reading if it has missed it.
+func (srv *Server) feedPage(s query.State, r rights.Reader, in query.FeedInput) (feed.Page, error) {
+	page, err := query.Feed(s, r, &in)
+	if err != nil || len(page.Readings) > 0 || in.Wait == 0 {
+		return page, err
+	}
+	view, number := srv.missed.Newest(s.View, in.Market, r.Principal, in.After)
+	if view == nil {
+		return page, nil
+	}
+	s.View = view
+	in.After = number - 1
+	return query.Feed(s, r, &in)
 }

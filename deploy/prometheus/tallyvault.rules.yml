@@ -151,7 +151,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do all oracles vote? Readings were decided without the oracle for 3 s."
+          summary: "Do all oracles vote? Readings were decided without the oracle for 5 s."
           who_can_act: "the oracle"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#an-oracle-is-silent"

@@ -98,6 +98,7 @@ func (a *Agent) now() time.Time { return a.config.Client.Now() }
 // means a problem on this machine, a key that does not belong to an oracle, or a policy that needs newer rules.
 func (a *Agent) Run(ctx context.Context) error {
 	a.config.Client.BeginAnywhere()
+	a.config.Client.Connect(ctx) // each page of readings needs two nodes
 	if err := a.references.Load(ctx); err != nil {
 		a.config.Logger.Warn("some references cannot be read", "error", err)
 	}
@@ -280,7 +281,7 @@ func (w *marketVoter) step(ctx context.Context) (err error) {
 		w.cursor = max(w.cursor, uint64(list.Last))
 		return w.sendDue(ctx, nil)
 	}
-	if err := w.fetchFacts(ctx, page); err != nil {
+	if err := w.prepare(ctx, page); err != nil {
 		return err
 	}
 	w.evaluator.references = w.agent.references.Current()
@@ -298,6 +299,16 @@ func (w *marketVoter) step(ctx context.Context) (err error) {
 	}
 	w.finishPage(readings, page, waiting)
 	return nil
+}
+
+// prepare requests, side by side, all that the votes on a page need.
+func (w *marketVoter) prepare(ctx context.Context, page []api.Reading) error {
+	var nonce sync.WaitGroup
+	defer nonce.Wait()
+	if w.nonce == 0 {
+		nonce.Go(func() { _ = w.needNonce(ctx) }) // after a failure, submit requests it again
+	}
+	return w.fetchFacts(ctx, page)
 }
 
 // writeDecisions writes new decisions to disk. It runs before the votes are sent.

@@ -19,6 +19,8 @@
 // votes on this answer have an outcome, so the busier the market, the more readings an attestation
 // covers. Only if there are more readings than one answer can have, it requests the next ones during
 // the vote. After an empty answer the next request goes to another node: the first one may be cut off.
+// If the other oracles have decided the newest reading between two requests, the node still returns it,
+// and the agent votes late. So a far agent does not count as silent.
 //
 // # Gathered votes
 //

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -27,15 +28,38 @@ type Facts struct {
 
 // FactsOf returns the facts about a meter of a market.
 func FactsOf(market api.MarketRow, m api.Meter) Facts {
-	f := Facts{Capacity: uint64(m.Capacity), Unit: 1, IntervalMs: m.IntervalMs, SkewMs: market.SkewMs, MaxGapMs: market.MaxGapMs}
+	terms := termsOf(m)
+	return *terms.facts(market)
+}
+
+// meterTerms are the facts that a meter's own row has.
+type meterTerms struct {
+	capacity              uint64
+	decimals              int
+	intervalMs, startedAt int64
+}
+
+func termsOf(m api.Meter) meterTerms {
+	terms := meterTerms{capacity: uint64(m.Capacity), decimals: int(m.Decimals), intervalMs: m.IntervalMs}
+	if m.Fresh && m.Base != nil && m.Base.MeasuredAt == m.CountsFrom {
+		terms.startedAt = m.CountsFrom
+	}
+	return terms
+}
+
+// facts adds the parameters of the market. It returns nil for a meter without terms, which is not registered.
+func (t *meterTerms) facts(market api.MarketRow) *Facts {
+	if t == nil {
+		return nil
+	}
+	f := Facts{
+		Capacity: t.capacity, Unit: 1, IntervalMs: t.intervalMs, StartedAt: t.startedAt, SkewMs: market.SkewMs, MaxGapMs: market.MaxGapMs,
+	}
 	size, _ := unit.Power(unit.KWh, market.Unit)
-	for range int(m.Decimals) + min(size, 0) {
+	for range t.decimals + min(size, 0) {
 		f.Unit *= 10
 	}
-	if m.Fresh && m.Base != nil && m.Base.MeasuredAt == m.CountsFrom {
-		f.StartedAt = m.CountsFrom
-	}
-	return f
+	return &f
 }
 
 // maxRowAge is the greatest age of the market's parameters when the agent votes. They can change with
@@ -50,19 +74,34 @@ const maxFactsAge = 10 * time.Minute
 // wrong facts, so two nodes must agree on them. With one URL, that node is trusted. The facts of
 // unregistered meters are nil.
 func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error {
-	if now := time.Now(); now.Sub(w.rowAt) >= maxRowAge {
-		if err := requestTwice(ctx, []string{w.market}, w.rowFrom, w.useRow); err != nil {
-			return fmt.Errorf("requesting the parameters of market %s: %w", w.market, err)
-		}
-		w.rowAt = now
-	}
-	if now := time.Now(); now.Sub(w.factsAt) >= maxFactsAge {
+	now := time.Now()
+	if now.Sub(w.factsAt) >= maxFactsAge {
 		clear(w.facts)
 		w.factsAt = now
 	}
-	missing := w.uncertainMeters(page)
-	store := func(id string, facts *Facts) { w.facts[id] = facts }
-	if err := requestTwice(ctx, slices.Sorted(maps.Keys(missing)), w.metersFrom, store); err != nil {
+	var row *api.MarketRow
+	var rowErr error
+	var beside sync.WaitGroup
+	if now.Sub(w.rowAt) >= maxRowAge {
+		beside.Go(func() {
+			rowErr = requestTwice(ctx, []string{w.market}, w.rowFrom, func(_ string, found *api.MarketRow) { row = found })
+		})
+	}
+	meters := map[string]*meterTerms{}
+	store := func(id string, terms *meterTerms) { meters[id] = terms }
+	err := requestTwice(ctx, slices.Sorted(maps.Keys(w.uncertainMeters(page))), w.metersFrom, store)
+	beside.Wait()
+	if rowErr != nil {
+		return fmt.Errorf("requesting the parameters of market %s: %w", w.market, rowErr)
+	}
+	if row != nil {
+		w.useRow(*row)
+		w.rowAt = now
+	}
+	for id, terms := range meters {
+		w.facts[id] = terms.facts(w.row)
+	}
+	if err != nil {
 		return fmt.Errorf("requesting the registration of meters: %w", err)
 	}
 	return nil
@@ -105,8 +144,8 @@ func (e *Evaluator) registerBefore(r api.Reading) (before Register, known bool) 
 }
 
 // useRow applies the market's parameters to all meters.
-func (w *marketVoter) useRow(_ string, row *api.MarketRow) {
-	w.row = *row
+func (w *marketVoter) useRow(row api.MarketRow) {
+	w.row = row
 	for _, facts := range w.facts {
 		if facts != nil {
 			facts.SkewMs, facts.MaxGapMs = row.SkewMs, row.MaxGapMs
@@ -187,8 +226,8 @@ func (w *marketVoter) rowFrom(ctx context.Context, _, except []string) (found ma
 }
 
 // metersFrom requests the facts about meters, and about those between them in the list.
-func (w *marketVoter) metersFrom(ctx context.Context, ids, except []string) (found map[string]Facts, nodes []string, err error) {
-	found = map[string]Facts{}
+func (w *marketVoter) metersFrom(ctx context.Context, ids, except []string) (found map[string]meterTerms, nodes []string, err error) {
+	found = map[string]meterTerms{}
 	first, last := ids[0], ids[len(ids)-1]
 	query := url.Values{"market": {w.market}, "limit": {strconv.Itoa(pageSize)}, "after": {first[:len(first)-1]}}
 	for {
@@ -197,7 +236,7 @@ func (w *marketVoter) metersFrom(ctx context.Context, ids, except []string) (fou
 			return nil, nodes, err
 		}
 		for _, m := range list.Meters {
-			found[m.Meter] = FactsOf(w.row, m)
+			found[m.Meter] = termsOf(m)
 		}
 		if list.Next == "" || list.Next >= last {
 			return found, nodes, nil

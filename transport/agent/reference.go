@@ -18,7 +18,7 @@ type Source struct {
 	URL      string   `json:"url,omitempty" doc:"used instead of file; an https URL, or an http URL of this machine"`
 	Meters   string   `json:"meters,omitempty" doc:"used instead of file: a pattern of meters of the market. The series of a meter is then the median growth of the others, each in proportion to its registered capacity"`
 	Format   string   `json:"format,omitempty" enum:"csv,json" doc:"csv (when absent): a header with meter, measured_at and register; json: a list of objects with these members. Times are RFC 3339 with an offset, or unix milliseconds"`
-	Timeout  Duration `json:"timeout,omitempty" doc:"longest time for one request (10s when absent)"`
+	Timeout  Duration `json:"timeout,omitempty" doc:"longest time in which a request may receive nothing (10s when absent)"`
 	Refresh  Duration `json:"refresh,omitempty" doc:"time between two reads (5m when absent)"`
 	MaxAge   Duration `json:"max_age,omitempty" doc:"how long the last successful read stays valid while new ones fail (24h when absent)"`
 	MaxBytes int64    `json:"max_bytes,omitempty" minimum:"1" maximum:"268435456" doc:"greatest accepted size in bytes (16777216 when absent)"`

@@ -171,7 +171,7 @@ func TestSeriesFromServers(t *testing.T) {
 	}
 	s.wait = time.Minute
 	l.entries["r"].source.Timeout = Duration(50 * time.Millisecond)
-	must("deadline exceeded")
+	must("stood still")
 }
 
 func TestSeriesLimits(t *testing.T) {

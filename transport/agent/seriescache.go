@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/proxy"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // Defaults of a source.
@@ -126,8 +127,6 @@ func (l *SeriesCache) Current() map[string]*Series {
 
 // read reads one reference. If that fails, the previous series stays.
 func (l *SeriesCache) read(ctx context.Context, s *cachedSeries) error {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(time.Duration(s.source.Timeout), defaultSourceTimeout))
-	defer cancel()
 	data, found, err := s.fetch(ctx, l.client)
 	var series *Series
 	if err == nil && data != nil {
@@ -175,7 +174,10 @@ func (s *cachedSeries) fetch(ctx context.Context, client *http.Client) ([]byte, 
 
 // get is fetch for a URL.
 func (s *cachedSeries) get(ctx context.Context, client *http.Client) ([]byte, version, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.source.URL, nil)
+	pace := transfer.Pace{Patience: cmp.Or(time.Duration(s.source.Timeout), defaultSourceTimeout), Rate: transfer.ClientRate}
+	watch := pace.Watch(ctx)
+	defer watch.End()
+	request, err := http.NewRequestWithContext(watch, http.MethodGet, s.source.URL, nil)
 	if err != nil {
 		return nil, version{}, err
 	}
@@ -196,7 +198,7 @@ func (s *cachedSeries) get(ctx context.Context, client *http.Client) ([]byte, ve
 	if response.StatusCode != http.StatusOK {
 		return nil, version{}, fmt.Errorf("%s answered %s", request.URL.Host, response.Status)
 	}
-	data, err := s.readAll(response.Body)
+	data, err := s.readAll(watch.Reader(response.Body))
 	return data, version{response.Header.Get("ETag"), response.Header.Get("Last-Modified")}, err
 }
 

@@ -23,7 +23,9 @@ const (
 	// look, and missing the number of expected readings that did not come.
 	fruitless, missing = 3, 4
 
-	oracleSilence  = 3 * time.Second
+	// oracleSilence is the time for a late vote. A far agent needs up to eight round trips for one.
+	oracleSilence = 5 * time.Second
+
 	minOutvoted    = 5
 	outvotedShare  = 10 // one tenth
 	stalledQuarter = 4

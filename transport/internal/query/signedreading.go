@@ -127,7 +127,7 @@ type FeedInput struct {
 	After  uint64 `query:"after" doc:"only readings with a higher number"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"1024" default:"1024"`
 	Signed bool   `query:"signed" doc:"add the commands that submitted the readings; the page ends early if they are too long together"`
-	Wait   int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none"`
+	Wait   int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none. An oracle that waits also gets the newest reading if that was closed in the last minute without its vote"`
 }
 
 // Feed returns a page of open readings to a reader of the whole market.
