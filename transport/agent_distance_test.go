@@ -12,37 +12,11 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/testrun"
+	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
-
-// A queuedConn never blocks in Write, like a socket with a large buffer. The HTTP/2 client writes with a lock, and a
-// bubble's time stops while anybody waits for one.
-type queuedConn struct {
-	net.Conn
-	queue chan []byte
-}
-
-func newQueuedConn(ctx context.Context, conn net.Conn) queuedConn {
-	c := queuedConn{conn, make(chan []byte, 4_096)}
-	go func() {
-		for {
-			select {
-			case b := <-c.queue:
-				_, _ = conn.Write(b) // the reader sees a failure too
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return c
-}
-
-func (c queuedConn) Write(b []byte) (int, error) {
-	c.queue <- slices.Clone(b)
-	return len(b), nil
-}
 
 // putBehind makes a principal's client in a bubble use a link.
 func (c *threeNodes) putBehind(t *testing.T, who string, shape slowlink.Shape) {
@@ -52,7 +26,7 @@ func (c *threeNodes) putBehind(t *testing.T, who string, shape slowlink.Shape) {
 		if err != nil {
 			return nil, err
 		}
-		return newQueuedConn(t.Context(), conn), nil
+		return memnet.WithSendQueue(conn), nil
 	}
 	config := client.Config{Genesis: c.Genesis, Key: c.people[who], Connections: &client.Connections{DialContext: dial}}
 	for _, n := range c.Nodes {
