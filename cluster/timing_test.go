@@ -138,3 +138,48 @@ func TestTimeOfAnElection(t *testing.T) {
 		})
 	}
 }
+
+// A node takes a peer for dead if their link fails in either direction, and for alive once it works again.
+func TestSilentPeerIsNoticed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := startApart(t, 3, 300*time.Millisecond)
+		leader := c.leader()
+		a, b := (leader+1)%3, (leader+2)%3
+		reaches := func(from, to int) bool { return c.members[from].monitor.alive(c.members[to].Name()) }
+		c.net.cut(a, b)
+		if sleepInBubble(FreshStatus); reaches(b, a) {
+			t.Error("a peer whose status does not arrive is alive")
+		}
+		if sleepInBubble(statusTimeout + time.Second); reaches(a, b) {
+			t.Error("a peer that receives nothing is alive")
+		}
+		c.net.heal()
+		if sleepInBubble(10 * time.Second); !reaches(a, b) || !reaches(b, a) {
+			t.Error("the peers stay dead")
+		}
+	})
+}
+
+// A far committee works again after all its connections were closed, or have become silent for ever.
+func TestCommitteeOutlivesItsConnections(t *testing.T) {
+	for name, fault := range map[string]func(*slowlink.Link){"cut": (*slowlink.Link).Cut, "frozen": (*slowlink.Link).Freeze} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, links := startApart(t, 3, 300*time.Millisecond)
+				before := c.members[c.leader()].Status().Term
+				for _, link := range links {
+					fault(link)
+				}
+				sleepInBubble(25 * time.Second)
+				leader := c.members[c.leader()].Status()
+				if name == "cut" && leader.Term != before {
+					t.Error("new connections take so long that there is an election")
+				}
+				c.staysHealthy(5*time.Second, leader.Node, leader.Term)
+				if _, err := c.members[c.other(c.leader())].ReadIndex(t.Context(), true); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}

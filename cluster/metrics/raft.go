@@ -17,6 +17,7 @@ import (
 // value that was written last. Metrics of a single node are in [Node].
 func InstallRaft(registry prometheus.Registerer) error {
 	config := &gometrics.Config{TimerGranularity: time.Millisecond, FilterDefault: true}
+	config.BlockedPrefixes = []string{"raft.replication.heartbeat"} // package raftguard measures it without its pauses
 	sink := newRaftSink(registry)
 	sink.begin()
 	if _, err := gometrics.NewGlobal(config, sink); err != nil {

@@ -54,7 +54,7 @@ var timingContract = []assumption{
 	},
 	{
 		"an idle leader repeats the commit index, and pauses a tenth to a fifth of the timeout between heartbeats",
-		"isRedundant decides about each repetition, which must come between two heartbeats, and awaitBeat can only delay heartbeats",
+		"isRedundant decides about each repetition, and awaitBeat can only delay heartbeats",
 		seated(agree, 0, func(s *seat) {
 			s.await(raft.Leader)
 			pass(10 * time.Second)

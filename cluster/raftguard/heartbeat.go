@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	gometrics "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/raft"
 )
 
@@ -38,6 +39,7 @@ type heartbeatLine struct {
 	follower string
 	header   raft.RPCHeader
 	term     uint64
+	opened   time.Time
 	due      chan struct{} // holds one request, so that several share a heartbeat
 	open     chan uint64   // the numbers of the unanswered heartbeats, in order
 	closed   chan struct{}
@@ -79,14 +81,27 @@ func (h *heartbeats) line(follower string, term uint64) *heartbeatLine {
 
 // sendHeartbeat sends a heartbeat of Raft, and waits for the answer. Only Raft's heartbeats open connections, so reads
 // cause no attempts to reach a dead follower.
-func (t *Transport) sendHeartbeat(follower string, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (err error) {
-	h := t.heartbeats
-	l := h.line(follower, m.Term)
-	if l == nil {
-		if l, err = t.openLine(follower, m); err != nil {
+//
+// If an open connection fails, a new one is tried at once. On a long link, Raft's pause before the next heartbeat and the
+// handshake together would exceed the silence limit.
+func (t *Transport) sendHeartbeat(follower string, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
+	if l := t.heartbeats.line(follower, m.Term); l != nil {
+		err := t.exchangeOn(l, answer)
+		if err == nil || errors.Is(err, raft.ErrTransportShutdown) {
 			return err
 		}
 	}
+	t.guard.loseFollower(follower) // it may have started again, and then needs the proof
+	l, err := t.openLine(follower, m)
+	if err != nil {
+		return err
+	}
+	return t.exchangeOn(l, answer)
+}
+
+// exchangeOn requests a heartbeat on a connection, and waits for the answer.
+func (t *Transport) exchangeOn(l *heartbeatLine, answer *raft.AppendEntriesResponse) error {
+	h := t.heartbeats
 	h.mu.Lock()
 	h.requested++
 	number := h.requested
@@ -99,6 +114,7 @@ func (t *Transport) sendHeartbeat(follower string, m *raft.AppendEntriesRequest,
 		h.mu.Unlock()
 		if newest.number >= number {
 			*answer = newest.AppendEntriesResponse
+			measureHeartbeat(l.follower, newest.roundTrip)
 			return nil
 		}
 		select {
@@ -111,6 +127,13 @@ func (t *Transport) sendHeartbeat(follower string, m *raft.AppendEntriesRequest,
 	}
 }
 
+// measureHeartbeat replaces the library's measurement, which includes the wait in awaitBeat. Package metrics drops that
+// one, and exports this one under its name.
+func measureHeartbeat(follower string, roundTrip time.Duration) {
+	ms := float32(roundTrip) / float32(time.Millisecond)
+	gometrics.AddSampleWithLabels([]string{"raft_replication_heartbeat"}, ms, []gometrics.Label{{Name: "peer_id", Value: follower}})
+}
+
 // openLine connects to a follower, and closes the connection of an earlier term.
 func (t *Transport) openLine(follower string, m *raft.AppendEntriesRequest) (*heartbeatLine, error) {
 	h := t.heartbeats
@@ -119,7 +142,7 @@ func (t *Transport) openLine(follower string, m *raft.AppendEntriesRequest) (*he
 		return nil, err
 	}
 	l := &heartbeatLine{
-		pipeline: inner, follower: follower, header: m.RPCHeader, term: m.Term,
+		pipeline: inner, follower: follower, header: m.RPCHeader, term: m.Term, opened: time.Now(),
 		due: make(chan struct{}, 1), open: make(chan uint64, maxOpenHeartbeats), closed: make(chan struct{}),
 	}
 	h.mu.Lock()

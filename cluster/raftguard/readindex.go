@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	gometrics "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/raft"
 )
 
@@ -19,7 +20,9 @@ var errUnconfirmed = errors.New("too few members confirm the leader")
 // Enough members must have been in the term at some time after the call began. They are this node, the followers that
 // accept a heartbeat which is sent after that, and the members in known, for which the caller has such a proof.
 func (t *Transport) ConfirmLeader(ctx context.Context, term uint64, known ...string) error {
-	g, number := t.guard, uint64(0)
+	gometrics.IncrCounter([]string{"raft", "verify_leader"}, 1) // the library counts its own checks under this name
+	g := t.guard
+	var number uint64 // of the request for heartbeats
 	timer := time.NewTimer(confirmWithin * g.ElectionTimeout)
 	defer timer.Stop()
 	for {

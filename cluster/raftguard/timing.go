@@ -119,9 +119,9 @@ func lastMessageOf(m *raft.AppendEntriesRequest) lastMessage {
 // isRedundant reports whether a prepared message has nothing that the one before it had not, and records it otherwise.
 // Raft sends the commit index many times in a second, for ever.
 //
-// A follower gets all messages while its heartbeats fail or are late. It may have started again, it may be in a newer
-// term, which Raft reads only in these answers, or one connection may be dead. With f > 0 a follower may be unable to use
-// a message yet, so it gets one with each heartbeat.
+// A follower gets all messages while its heartbeats fail or are late, and one after each new connection. It may have
+// started again, it may be in a newer term, which Raft reads only in these answers, or one connection may be dead. With
+// f > 0 a follower may be unable to use a message yet, so it gets one with each heartbeat.
 func (t *Transport) isRedundant(follower string, m *raft.AppendEntriesRequest, last *lastMessage) bool {
 	next := lastMessageOf(m)
 	same := next.end == last.end && next.commit <= last.commit && bytes.Equal(next.added, last.added)
@@ -136,7 +136,7 @@ func (t *Transport) isRedundant(follower string, m *raft.AppendEntriesRequest, l
 func (t *Transport) mayRest(follower string, term uint64, since time.Time) bool {
 	g, h := t.guard, t.heartbeats
 	l := h.line(follower, term)
-	if l == nil {
+	if l == nil || !since.After(l.opened) {
 		return false
 	}
 	h.mu.Lock()
