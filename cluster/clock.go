@@ -15,10 +15,8 @@ import (
 )
 
 const (
-	// statementTimeout limits how long the leader waits for the clocks of a majority. A far node may need a
-	// new connection first.
-	statementTimeout = 5 * time.Second
-	// neededStatementDelay is how long the leader then waits for the other live nodes, if it needs their statements.
+	// neededStatementDelay is how long the leader waits for the other live nodes once it has the statements of a
+	// majority, if it needs theirs too.
 	neededStatementDelay = 2 * time.Second
 	// extraStatementDelay is how long the leader waits for the other nodes once it has
 	// the statements of a majority and these agree. While they disagree it waits for all
@@ -79,7 +77,7 @@ func (c *committeeClock) answerRequest(view *fsm.View, q statementRequest) (stat
 // answered. Each statement is verified first: one bad signature would make all nodes
 // refuse the entry and raise an alarm.
 func (c *committeeClock) collect(ctx context.Context, view *fsm.View) ([]fsm.ClockStatement, error) {
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	tick := view.Tick() + 1
 	own := c.signOwn(view, tick)

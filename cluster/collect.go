@@ -24,8 +24,6 @@ const (
 	collectMore = 300 * time.Millisecond
 	// callPause is the pause after a failed call to a peer.
 	callPause = 200 * time.Millisecond
-	// pushTimeout limits pushing a note to a peer.
-	pushTimeout = 5 * time.Second
 	// pushAgain is the interval after which a peer gets the same note again, if its status lacks it. It may have lost the
 	// note since it acknowledged it: its program may have been replaced by an honest one.
 	pushAgain = 10 * time.Second

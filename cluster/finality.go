@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // finality is the part of every node in making cuts final: it signs the cuts that it has
@@ -335,7 +336,7 @@ func (c *cosignatureCollector) push(ctx context.Context, peer string) {
 
 // pushNote sends a note once. After a failure it returns when the next attempt is due.
 func (c *cosignatureCollector) pushNote(ctx context.Context, peer string, note []byte) error {
-	pushing, cancel := context.WithTimeout(ctx, pushTimeout)
+	pushing, cancel := transfer.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	err := c.calls.pushCheckpoint(pushing, peer, note)
 	if err != nil {
