@@ -218,7 +218,7 @@ func TestALongSnapshotContinuesAfterEachCut(t *testing.T) {
 		if arrived, err := os.ReadFile(kept[0]); err != nil || !bytes.Equal(arrived, noise) {
 			t.Errorf("%d other bytes have arrived: %v", len(arrived), err)
 		}
-		if counts := link.TakeCounts(); counts.Up > int64(len(noise))*11/10 || counts.Connections < 8 {
+		if counts := link.TakeCounts(); counts.Up > int64(len(noise))+4<<20 || counts.Connections < 8 {
 			t.Errorf("%+v for %d bytes and two cuts", counts, len(noise))
 		}
 	})

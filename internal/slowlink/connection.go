@@ -148,7 +148,7 @@ func (c *connection) take(way direction, from net.Conn, flying chan<- piece) {
 	buffer := make([]byte, largestPiece)
 	for {
 		n, err := from.Read(buffer[:c.link.pieceBytes()])
-		if n > 0 && !c.frozen.Load() {
+		if n > 0 && !c.frozen.Load() && c.ctx.Err() == nil {
 			leaves, arrives := c.link.send(way, n)
 			flying <- piece{bytes.Clone(buffer[:n]), arrives}
 			sleepUntil(c.ctx, leaves.Add(-readAhead))
