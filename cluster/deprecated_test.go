@@ -17,9 +17,8 @@ func TestDeprecatedNames(t *testing.T) {
 	c := startOnLoopback(t)
 	i := c.leader()
 	deposit := c.deposit("first")
-	c.must(i, deposit)
+	size := c.must(i, deposit)[0].Outcome.Receipts[0] + 1 // the tree may have later leaves, which no cut covers yet
 	n := c.members[i]
-	size := n.View().TreeSize()
 	c.awaitFinal(i, size)
 	if n.CheckpointAt() == 0 || n.Scannable() < size {
 		t.Errorf("the checkpoint is from %d, and %d of %d leaves can be scanned", n.CheckpointAt(), n.Scannable(), size)

@@ -14,17 +14,18 @@ func (u *usurper) logLargeEntries(t *testing.T, to *member) {
 	if err := to.raftStore.GetLog(to.raft.Load().LastIndex(), &last); err != nil {
 		t.Fatal(err)
 	}
-	for range 64 / each {
+	data, end := make([]byte, 1<<20), last.Index+64
+	for last.Index < end {
 		if err := u.learn(to); err != nil {
 			t.Fatal(err)
 		}
 		m := &raft.AppendEntriesRequest{RPCHeader: u.header(), Term: u.elected, PrevLogEntry: last.Index, PrevLogTerm: last.Term}
 		for i := range uint64(each) {
-			m.Entries = append(m.Entries, &raft.Log{Index: last.Index + 1 + i, Term: u.elected, Type: raft.LogNoop, Data: make([]byte, 1<<20)})
+			m.Entries = append(m.Entries, &raft.Log{Index: last.Index + 1 + i, Term: u.elected, Type: raft.LogNoop, Data: data})
 		}
 		id := raft.ServerID(to.Name())
 		err := u.Transport.AppendEntries(id, raft.ServerAddress(id), m, new(raft.AppendEntriesResponse))
 		t.Logf("%s: %v", id, err)
-		last = *m.Entries[each-1]
+		last = *m.Entries[len(m.Entries)-1] // the transport has shortened the message
 	}
 }
