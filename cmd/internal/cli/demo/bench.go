@@ -47,7 +47,7 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
 --rtt puts a link with this round trip between each two nodes, and --bandwidth limits it. The
 bench then measures the traffic of an idle committee, and at the leader and at a follower a
-write, a final receipt and the writes of many clients. This takes about two minutes. With
+write, a final receipt and the writes of many clients. This takes two to three minutes. With
 --failovers it measures those instead. "make bench-distance" in the sources adds etcd.
 
    tallyvault bench --dir /var/tmp/bench --rtt 250ms --bandwidth 10Mbit

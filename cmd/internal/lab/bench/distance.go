@@ -22,8 +22,9 @@ const (
 const (
 	farTurns       = 3
 	singlesPerTurn = 4
-	// idleBlocks is the time for which idle traffic is counted, in blocks. One more passes before.
-	idleBlocks = 8
+	// idleBlocks is the time for which idle traffic is counted, in blocks. One more passes before. By default it is
+	// a minute, which includes one epoch and the renewal of each stream between the nodes.
+	idleBlocks = 15
 )
 
 // FarEtcd is an etcd cluster with links between its members.
