@@ -71,6 +71,7 @@ var ignored = claim{name: "ignored", funds: 100_000, meters: 1, payerLeft: 90_00
 // With -full the leader is killed at each step. Everybody sends the same bytes again, and
 // nothing happens twice.
 func TestDisputes(t *testing.T) {
+	parallelIfShort(t)
 	c := newCourt(t)
 	c.disputeTillRelease()
 	c.hear("normal")

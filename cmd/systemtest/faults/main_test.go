@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 var full = flag.Bool("full", false, "run every fault, which takes some minutes")
@@ -34,6 +35,10 @@ func programOf(t *testing.T) string {
 }
 
 func TestMain(m *testing.M) {
+	// The parallel tests mostly wait. A flag on the command line replaces this number.
+	if err := flag.Set("test.parallel", "3"); err != nil {
+		panic(err)
+	}
 	flag.Parse()
 	if os.Getenv(insideVariable) == "" {
 		code, err := buildAndRun(m)
@@ -124,6 +129,14 @@ func requireFull(t *testing.T) {
 	t.Helper()
 	if !*full {
 		t.Skip("only with -full: go test -tags system ./cmd/systemtest/faults -full")
+	}
+}
+
+// parallelIfShort lets a test that mostly waits run beside others of its kind, unless the run checks times.
+func parallelIfShort(t *testing.T) {
+	t.Helper()
+	if !*full && !testrun.Full() {
+		t.Parallel()
 	}
 }
 

@@ -33,6 +33,7 @@ type rotation struct {
 // Every admin, oracle, provider, payer, auditor and gateway gets a new key, and every founding node is replaced at
 // a new address, while gateways deliver readings. No program is told any address. Nothing is lost.
 func TestEveryKeyIsRotatedUnderLoad(t *testing.T) {
+	parallelIfShort(t)
 	r := newRotation(t)
 	r.awaitProgress()
 	r.must("tallyvault receipt get " + r.settlements()[0].Data.Leaf + " --out before.tlog-proof")

@@ -13,6 +13,7 @@ import (
 
 // The short example beside each client library delivers a reading, and reports a refused one.
 func TestLibraryExamples(t *testing.T) {
+	parallelIfShort(t)
 	d := newDrill(t, 1)
 	for _, c := range []struct {
 		name, register, want string
