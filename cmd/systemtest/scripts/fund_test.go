@@ -383,6 +383,7 @@ func largeFund(t testing.TB, rows int) *fund {
 
 // BenchmarkClaim measures the four verbs of one claim. Run it with -benchtime 1x.
 func BenchmarkClaim(b *testing.B) {
+	b.Setenv("GOGC", "") // as for users
 	for _, rows := range []int{1_000, 10_000} {
 		b.Run(fmt.Sprint(rows), func(b *testing.B) {
 			f, name := largeFund(b, rows), "grant/sola/"+monthAgo(1)

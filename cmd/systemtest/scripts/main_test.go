@@ -19,9 +19,16 @@ import (
 // repository is the path from this package to the root of the clone.
 const repository = "../../.."
 
+// rareCollections is the GOGC of all processes here. With the default, the garbage collector takes a third of the
+// processor time of a short command. The other system tests keep the program's own pace.
+const rareCollections = "400"
+
 func TestMain(m *testing.M) {
 	// The scripts mostly wait for elections and settlements.
 	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
+	if err := os.Setenv("GOGC", rareCollections); err != nil {
 		panic(err)
 	}
 	rig.Main(m)
@@ -45,7 +52,7 @@ func TestScripts(t *testing.T) {
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Values[runKey{}] = &scriptRun{TB: e.T().(testing.TB), nodes: map[string]*rig.Process{}}
-			e.Vars = append(e.Vars, rig.AmpleSpace)
+			e.Vars = append(e.Vars, rig.AmpleSpace, "GOGC="+rareCollections)
 			e.Defer(func() { checkSchemas(t, e.WorkDir) })
 			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
 			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there

@@ -48,7 +48,7 @@ func (r *scriptRun) node(name string) *rig.Process {
 func scriptProcess(ts *testscript.TestScript, program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Dir, cmd.Env = ts.MkAbs("."), []string{rig.AmpleSpace}
-	for _, name := range []string{"PATH", "XDG_CONFIG_HOME", "HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY", "TALLYVAULT_API"} {
+	for _, name := range []string{"PATH", "GOGC", "XDG_CONFIG_HOME", "HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY", "TALLYVAULT_API"} {
 		if value := ts.Getenv(name); value != "" {
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}
