@@ -167,6 +167,10 @@ compat-stored: build $(APIDIFF) ## run the guards that need only the stored file
 compat-built: build $(APIDIFF) ## run the other guards, which build releases from the history
 	$(COMPAT) -run '$(HISTORIC)' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
 
+.PHONY: compat-month
+compat-month: build bin/tallyvault-65fe5e51 ## run a fund's month and a replacement in which clients and nodes of v1.1.1 meet today's
+	$(BUILT) go test -tags system ./cmd/systemtest/scripts -run MonthWithARelease -count 1 -timeout 30m -released-program '$(CURDIR)/bin/tallyvault-65fe5e51'
+
 .PHONY: compat-add
 compat-add: build $(APIDIFF) ## add the commit RELEASE to the guards of "make compat"; needs jq, curl and zstd
 	@[[ -n '$(RELEASE)' ]] || { echo "name the release: make compat-add RELEASE=COMMIT"; exit 1; }

@@ -37,11 +37,19 @@ type cost struct {
 	byNode []nodeTraffic
 }
 
+// A farSetup describes a far fund. Empty programs are the one under test.
+type farSetup struct {
+	betweenNodes slowlink.Shape
+	founders     string            // the program that creates the nodes and the genesis
+	nodes        map[string]string // programs by node
+}
+
 // newFarFund founds a fund, and creates the node "spare" for a replacement.
-func newFarFund(t testing.TB, betweenNodes slowlink.Shape) *farFund {
-	f := &fund{TB: t, dir: t.TempDir()}
+func newFarFund(t testing.TB, setup farSetup) *farFund {
+	f := &fund{TB: t, dir: t.TempDir(), program: setup.founders}
 	f.env = []string{settings.DirVariable + "=" + f.path("settings")}
-	f.useLinks(betweenNodes)
+	f.useLinks(setup.betweenNodes)
+	f.links.programs = setup.nodes
 	f.links.initNode("spare", "")
 	f.found("", "--dispute-window 1s")
 	f.run("key new --principal sola --role provider --out sola.key")
@@ -111,7 +119,8 @@ func (f *farFund) month() {
 	f.verb("claim show", "claim show --key sola.key "+claim)
 	f.verb("claim pay", "claim pay --out transfers.csv "+claim+desk)
 	f.writeBankStatement("transfers.csv")
-	f.verb("record-payout", "treasury record-payout --statement bank.csv --wait-final"+desk)
+	f.verb("record-payout", "treasury record-payout --statement bank.csv"+desk)
+	f.links.awaitFinal() // or the proof would poll
 	f.verb("claim proof", "claim proof --out proof --key ann.key "+claim)
 	f.expect(0, "receipt verify proof.html", ": verified", "Struck out: not found")
 	f.verb("statement", "statement --format csv --out statement.csv --key sola.key")
@@ -119,6 +128,32 @@ func (f *farFund) month() {
 	f.verb("backup save", "backup save backup --key ann.key")
 	f.measure("status", f.showStatus)
 	f.measure("first page", f.openFirstPage)
+}
+
+// replaceNode stops the verifier's node, and puts the spare one in its place, behind links of its own shape.
+// It returns the traffic of these links, and the time in which they carried it.
+func (f *farFund) replaceNode(shape slowlink.Shape) (bytes int64, took time.Duration) {
+	spare := f.links.number("spare")
+	for other := range f.links.nodes {
+		f.links.peers.Between(spare, other).Set(shape)
+	}
+	f.run("node replace spare/node.json --old verifier --dir fund --out replace.json")
+	f.postAndApprove("replacement", "command post replace.json", "--out signed.json")
+	rig.Stop(f, f.links.nodes[f.links.number("verifier")].process)
+	began := time.Now()
+	f.links.serve("spare", "--join signed.json")
+	f.await(`(?m)^verifier +replaced`, "status --key ann.key")
+	for other := range f.links.nodes {
+		counts := f.links.peers.Between(spare, other).TakeCounts()
+		bytes += counts.Up + counts.Down
+	}
+	took = time.Since(began)
+
+	// The new node has the whole past, and the committee needs its cosignature.
+	rig.Stop(f, f.links.nodes[f.links.number("agency")].process)
+	f.run("deposit --account payer/grant --amount 1.00 --reference tranche-2 --wait-final --timeout 3m" + desk)
+	f.await(`"stage": "paid"`, "claim show --json --key ann.key --api https://"+f.links.nodes[spare].published+" grant/sola/"+monthAgo(1))
+	return bytes, took
 }
 
 // showStatus accepts any exit status, because conditions change it.
@@ -166,7 +201,8 @@ func (c cost) requests() (byRoute map[string]int, sum int) {
 // BenchmarkFarClient measures each verb of a month through a mobile link. Run it with -benchtime 1x; -v adds the routes.
 // Verbs that the pattern of -bench leaves out, or that fail, run without delay.
 func BenchmarkFarClient(b *testing.B) {
-	f := newFarFund(b, slowlink.Shape{})
+	b.Setenv("GOGC", "") // as for users
+	f := newFarFund(b, farSetup{})
 	f.measure = func(verb string, run func() error) {
 		done := false
 		b.Run(verb, func(b *testing.B) {

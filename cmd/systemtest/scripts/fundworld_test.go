@@ -27,11 +27,12 @@ const desk = " --key ann.key --key ben.key --submit --yes"
 // A fund is a committee with the preset fund. It counts the commands that its people type.
 type fund struct {
 	testing.TB
-	dir   string
-	env   []string // further variables
-	typed int
-	nodes []*rig.Process
-	links *links // nil if everybody reaches the nodes directly
+	dir     string
+	env     []string // further variables
+	typed   int
+	nodes   []*rig.Process
+	program string // of the people; empty for the program under test
+	links   *links // nil if everybody reaches the nodes directly
 }
 
 // thisMonth stays the same if a month ends while the tests run.
@@ -108,7 +109,7 @@ func (f *fund) shell() rig.Shell {
 	if _, err := os.Stat(f.path("genesis.json")); err == nil {
 		env = append(env, "TALLYVAULT_GENESIS=genesis.json")
 	}
-	return rig.Shell{TB: f.TB, Dir: f.dir, Env: env}
+	return rig.Shell{TB: f.TB, Dir: f.dir, Program: f.program, Env: env}
 }
 
 func (f *fund) command(ctx context.Context, line string) *exec.Cmd {

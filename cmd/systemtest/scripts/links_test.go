@@ -16,13 +16,17 @@ import (
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 )
 
+// shortLog makes a node that joins need a snapshot, and the journal from before it.
+const shortLog = "--snapshot-threshold 8 --snapshot-interval 2s --trailing-logs 8"
+
 // links are the network of a fund: one link from all clients to all APIs, and one between each two nodes.
 // The client's link has no delay until a test sets one.
 type links struct {
-	shell  func() rig.Shell
-	client *slowlink.Link
-	peers  *slowlink.Mesh
-	nodes  []*linkedNode
+	shell    func() rig.Shell
+	client   *slowlink.Link
+	peers    *slowlink.Mesh
+	nodes    []*linkedNode
+	programs map[string]string // by node; the others run the program under test
 
 	ctx    context.Context
 	relays sync.WaitGroup
@@ -32,6 +36,7 @@ type links struct {
 type linkedNode struct {
 	name        string
 	listens     trial.NodeAddresses
+	published   string // address of the API
 	process     *rig.Process
 	clientBytes atomic.Int64 // in both directions
 }
@@ -57,8 +62,8 @@ func (l *links) initNode(name, flags string) trial.NodeAddresses {
 	l.nodes = append(l.nodes, n)
 	listener := l.listen()
 	l.relays.Go(func() { l.client.Relay(l.ctx, listener, n.dialAPI) })
-	published := n.listens
-	published.API = listener.Addr().String()
+	n.published = listener.Addr().String()
+	published := trial.NodeAddresses{Peer: n.listens.Peer, API: n.published}
 	s.Expect(0, fmt.Sprintf("node init --name %s --dir %[1]s --peer-address %s --api-address https://%s %s", name, published.Peer, published.API, flags))
 	return published
 }
@@ -74,7 +79,9 @@ func (l *links) serve(name, flags string) *rig.Process {
 		}
 	}
 	n := l.nodes[from]
-	n.process = l.shell().Start(fmt.Sprintf("serve --dir %s --api-listen %s --ops-addr %s %s", name, n.listens.API, n.listens.Ops, flags))
+	s := l.shell()
+	s.Program = l.programs[name]
+	n.process = s.Start(fmt.Sprintf("serve --dir %s --api-listen %s --ops-addr %s %s %s", name, n.listens.API, n.listens.Ops, shortLog, flags))
 	return n.process
 }
 
@@ -129,13 +136,43 @@ type nodeTraffic struct {
 
 var requestsMetric = regexp.MustCompile(`^tallyvault_http_requests_total\{route="(.*)",status=`)
 
+func (l *links) running() (nodes []*linkedNode) {
+	for _, n := range l.nodes {
+		if n.process != nil && n.process.Running() {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// awaitFinal waits until each running node has a checkpoint over all that any of them has applied.
+func (l *links) awaitFinal() {
+	t, applied := l.shell().TB, 0.0
+	for _, n := range l.running() {
+		metrics, err := readMetrics(n.listens.Ops)
+		if err != nil {
+			t.Fatal(err)
+		}
+		applied = max(applied, metrics["tallyvault_tree_size"])
+	}
+	for _, n := range l.running() {
+		rig.Await(t, "a checkpoint at "+n.name, func() error {
+			metrics, err := readMetrics(n.listens.Ops)
+			if err != nil {
+				return err
+			}
+			if size, lag := metrics["tallyvault_tree_size"], metrics["tallyvault_final_lag_leaves"]; size < applied || lag > 0 {
+				return fmt.Errorf("it has %v of %v leaves, and %v are not final", size, applied, lag)
+			}
+			return nil
+		})
+	}
+}
+
 // traffic waits until the running nodes have no request under way, and returns their totals by name.
 func (l *links) traffic() map[string]nodeTraffic {
 	t, all := l.shell().TB, map[string]nodeTraffic{}
-	for _, n := range l.nodes {
-		if n.process == nil || !n.process.Running() {
-			continue
-		}
+	for _, n := range l.running() {
 		var metrics map[string]float64
 		rig.Await(t, "the end of all requests at "+n.name, func() (err error) {
 			metrics, err = readMetrics(n.listens.Ops)
