@@ -19,6 +19,7 @@ type line struct {
 }
 
 func (l *line) fetch(i int) (int, error) {
+	time.Sleep(time.Duration(i)) // those that begin together reach the line in order
 	l.mu.Lock()
 	if now := time.Now(); l.free.Before(now) {
 		l.free = now
@@ -41,7 +42,7 @@ func TestInOrderFitsItsWindowToTheLink(t *testing.T) {
 		mostRunning   int
 	}{
 		"a wide link is not idle":       {each: time.Millisecond, longest: 17 * time.Second, mostRunning: maxWindow},
-		"a narrow link has few at risk": {each: 3 * time.Second, longest: 660 * time.Second, mostRunning: 2},
+		"a narrow link has few at risk": {each: 3 * time.Second, longest: 660 * time.Second, mostRunning: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -2,6 +2,7 @@ package narrow
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -76,9 +77,11 @@ func (d *disputes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func TestSpansReadNothingOfAWideGap(t *testing.T) {
 	served := &disputes{}
-	server := httptest.NewServer(served)
+	server := httptest.NewTLSServer(served)
 	defer server.Close()
-	node, err := client.Dial(client.Config{URLs: []string{server.URL}})
+	authority := x509.NewCertPool()
+	authority.AddCert(server.Certificate())
+	node, err := client.Dial(client.Config{URLs: []string{server.URL}, CA: authority})
 	if err != nil {
 		t.Fatal(err)
 	}
