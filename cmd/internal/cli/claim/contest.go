@@ -34,7 +34,7 @@ money of the claim is held.
 func contest(r *run) error {
 	var sheet fund.Sheet
 	var a fund.Answers
-	_, err := r.signer(genesis.RoleProvider, "contests a verdict", func() (err error) {
+	_, err := r.sender(genesis.RoleProvider, "contests a verdict", func() (err error) {
 		sheet, a, err = r.readFilled(fund.ContestColumns)
 		return err
 	})

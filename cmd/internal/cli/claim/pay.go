@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -89,7 +90,8 @@ func pay(r *run) (err error) {
 	if p.order, err = orderOf(r.c); err != nil {
 		return err
 	}
-	if p.claims, err = r.claims(); err != nil {
+	books := r.early(func(ctx context.Context) { _, _ = payouts.ReadBooks(ctx, r.node, phrase.Money{}, nil) })
+	if err := together(func() (err error) { p.claims, err = r.claims(); return err }, books); err != nil {
 		return err
 	}
 	if signing.ModeOf(r.c).ToFile() {
@@ -116,7 +118,7 @@ func (p *paying) owns(reference string) bool {
 func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
 	ctx, cancel := p.step()
 	defer cancel()
-	bank, err := clitreasury.ReadBank(ctx, p.c, p.node)
+	bank, err := clitreasury.ReadBank(shell.ShareReads(ctx, p.c), p.c, p.node)
 	if err != nil {
 		return nil, err
 	}

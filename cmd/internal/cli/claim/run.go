@@ -9,7 +9,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -51,20 +54,12 @@ func (r *run) step() (context.Context, context.CancelFunc) {
 	return shell.TimeLimit(r.c.Context, r.c)
 }
 
-// together runs some steps side by side, and returns the first error in their order.
+// together is [narrow.All] for steps that have their own time limits.
 func together(steps ...func() error) error {
-	failures := make([]error, len(steps))
-	var running sync.WaitGroup
-	for i, step := range steps {
-		running.Go(func() { failures[i] = step() })
-	}
-	running.Wait()
-	for _, err := range failures {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	reads := words.Each(steps, func(step func() error) func(context.Context) error {
+		return func(context.Context) error { return step() }
+	})
+	return narrow.All(context.Background(), reads...)
 }
 
 // fetch calls a function that makes requests, within the time limit.
@@ -109,4 +104,25 @@ func (r *run) signer(role, task string, reads ...func() error) (principal string
 	}
 	err = together(append([]func() error{check}, reads...)...)
 	return principal, err
+}
+
+// sender is signer for a verb that sends a sequence. It also reads what that will need, which then costs no round trip.
+func (r *run) sender(role, task string, reads ...func() error) (principal string, err error) {
+	key, err := shell.ReadKey(r.c, r.c.String("key"))
+	if err != nil {
+		return "", err
+	}
+	nonce := signing.NonceAhead(r.c, r.node, key.ID(), "")
+	rules := func(ctx context.Context) { _, _ = review.ReadAdminRules(ctx, r.node) }
+	return r.signer(role, task, append(reads, r.early(nonce), r.early(rules))...)
+}
+
+// early returns a step that only fills the run's memory of reads. The read that needs the result reports a failure.
+func (r *run) early(read func(context.Context)) func() error {
+	return func() error {
+		ctx, cancel := r.step()
+		defer cancel()
+		read(shell.ShareReads(ctx, r.c))
+		return nil
+	}
 }

@@ -50,7 +50,7 @@ verdicts of the verifier. To strike out more, write the sheet, which has them, a
 func sign(r *run) error {
 	var sheet fund.Sheet
 	var a fund.Answers
-	voter, err := r.signer(genesis.RoleOracle, "signs verdicts", func() (err error) {
+	voter, err := r.sender(genesis.RoleOracle, "signs verdicts", func() (err error) {
 		sheet, a, err = r.readFilled(fund.VerdictColumns)
 		return err
 	})
@@ -67,7 +67,7 @@ func sign(r *run) error {
 func approve(r *run) error {
 	var names []claim.Name
 	var a fund.Answers
-	voter, err := r.signer(genesis.RoleOracle, "signs verdicts", func() (err error) {
+	voter, err := r.sender(genesis.RoleOracle, "signs verdicts", func() (err error) {
 		names, a, err = r.namedRows()
 		return err
 	})

@@ -66,7 +66,7 @@ func submit(r *run) error {
 	month, _ := claim.ParseMonth(r.c.String("month")) // checkMonth has accepted it
 	a := fund.Answers{}
 	var agreements []api.Agreement // a provider reads only her own
-	provider, err := r.signer(genesis.RoleProvider, "submits a claim",
+	provider, err := r.sender(genesis.RoleProvider, "submits a claim",
 		func() (err error) { agreements, err = readAll(r, api.GetAgreements, nil); return err },
 		func() (err error) { a.Markets, err = readAll(r, api.GetMarkets, nil); return err },
 	)
