@@ -134,7 +134,11 @@ type nodeTraffic struct {
 	bytes    int64
 }
 
-var requestsMetric = regexp.MustCompile(`^tallyvault_http_requests_total\{route="(.*)",status=`)
+var requestsMetric = regexp.MustCompile(`^tallyvault_http_requests_total\{route="(.*)",status="(.*)"`)
+
+// tryAgain is the status of a node that is not ready to answer, as when its index of claims is behind. A client repeats
+// such a request, on a busy machine more often, so it is not counted.
+const tryAgain = "503"
 
 func (l *links) running() (nodes []*linkedNode) {
 	for _, n := range l.nodes {
@@ -183,8 +187,8 @@ func (l *links) traffic() map[string]nodeTraffic {
 		})
 		total := nodeTraffic{requests: map[string]int{}, bytes: n.clientBytes.Load()}
 		for name, value := range metrics {
-			if route := requestsMetric.FindStringSubmatch(name); route != nil {
-				total.requests[route[1]] += int(value)
+			if labels := requestsMetric.FindStringSubmatch(name); labels != nil && labels[2] != tryAgain {
+				total.requests[labels[1]] += int(value)
 			}
 		}
 		all[n.name] = total
