@@ -465,7 +465,7 @@ func TestTwoNodesAreReadSideBySide(t *testing.T) {
 		time.Sleep(3 * farTrip)
 		began := time.Now()
 		both, err := client.ReadFromTwo(t.Context(), c, api.Route[int]("/doc"), nil)
-		if took := time.Since(began); err != nil || fmt.Sprint(both) != "[0 1]" || took != farTrip {
+		if took := time.Since(began); err != nil || fmt.Sprint(both) != "[0 2]" || took != farTrip {
 			t.Errorf("%v after %v: %v", both, took, err)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -83,7 +84,10 @@ func (c *Client) readTwiceAnew(ctx context.Context, r request) ([]*attempt, erro
 		beside, cancel := context.WithCancel(ctx)
 		defer cancel()
 		go func() {
-			won, _ := c.raceAt(beside, nodes[1:], r, attempt.succeeded, nil)
+			// A late first read goes on with the next node, so this one begins at the other end.
+			others := slices.Clone(nodes[1:])
+			slices.Reverse(others)
+			won, _ := c.raceAt(beside, others, r, attempt.succeeded, nil)
 			early <- won
 		}()
 	} else {
