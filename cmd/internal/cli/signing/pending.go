@@ -221,7 +221,7 @@ func ReadGroups(ctx context.Context, node *client.Client, describer words.Descri
 	}
 	list, err = node.FetchListed(ctx, list, func(one client.Listed) bool { return wanted[one.ID] })
 	list.Commands = slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !wanted[one.ID] })
-	return append(Groups(list.Inbox(), describer), long...), list.Failed, err
+	return append(groupsOf(list.Inbox(), describer), long...), list.Failed, err
 }
 
 // longGroup describes a batch without its payloads.
@@ -249,8 +249,8 @@ func (g *Group) setStanding(group []client.Pending, reader string, maySign bool)
 	}
 }
 
-// Groups describes the commands of an inbox for a list.
-func Groups(in client.Inbox, describer words.Describer) (list []Group) {
+// groupsOf describes the commands of an inbox for a list.
+func groupsOf(in client.Inbox, describer words.Describer) (list []Group) {
 	const shownLines = 12
 	for _, group := range batchesOf(in.Commands) {
 		first := group[0]

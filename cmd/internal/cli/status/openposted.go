@@ -79,14 +79,14 @@ func (a *access) posted(ctx context.Context, money phrase.Money) (list []explore
 	}
 	ctx, cancel := transfer.WithTimeout(ctx, a.timeout)
 	defer cancel()
-	in, err := a.node.Inbox(ctx)
-	for _, group := range signing.Groups(in, words.Describer{Genesis: a.genesis, Money: money, Now: time.Now()}) {
+	groups, failed, err := signing.ReadGroups(ctx, a.node, words.Describer{Genesis: a.genesis, Money: money, Now: time.Now()})
+	for _, group := range groups {
 		list = append(list, explorer.Posted{
 			ID: group.ID, Command: group.Command, Words: phrase.Escape(strings.Join(group.Does, "\n")), Standing: group.Standing,
 			Waits: group.Waits, MayDecline: group.MayDecline, Disputes: group.Disputes,
 		})
 	}
-	return list, postedGap(in.Failed, err)
+	return list, postedGap(failed, err)
 }
 
 // A postedMemory keeps the words for the posted commands. An open page looks at the nodes' lists every few seconds, and must
