@@ -81,6 +81,9 @@ func (j *job) sendAll() (results Results, err error) {
 		return nil, err
 	}
 	defer done()
+	if j.submitsDecisions() {
+		return j.submitTogether(nodes)
+	}
 	if results, err = j.postTogether(nodes); err != nil {
 		return results, err
 	}

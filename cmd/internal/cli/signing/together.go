@@ -3,6 +3,7 @@ package signing
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -127,4 +128,30 @@ func (r *sequenceRun) record(ctx context.Context, node *client.Client, m member)
 		return nil
 	}
 	return r.Accepted(m.place, m.Outcome)
+}
+
+// submitsDecisions reports whether a job submits several decisions of disputes, and nothing else. None of those waits for
+// another, and a claim can have many.
+func (j *job) submitsDecisions() bool {
+	isOther := func(e envelope.Envelope) bool { return CommandName(e) != fsm.TypeResolve.String() }
+	return !j.mode.Post && len(j.list) > 1 && !slices.ContainsFunc(j.list, isOther)
+}
+
+// submitTogether submits all commands of a job in one request, and prints their ends. Its error is about the first one
+// whose end is not known.
+func (j *job) submitTogether(nodes *client.Client) (results Results, failure error) {
+	ctx, cancel := shell.TimeLimit(j.c.Context, j.c)
+	defer cancel()
+	for i, answer := range nodes.SubmitBatch(ctx, j.list) {
+		if failure != nil && !answer.Outcome.Accepted {
+			continue
+		}
+		result, err := j.conclude(ctx, nodes, j.list[i], answer.Outcome, answer.Err)
+		if err == nil {
+			results = append(results, result)
+		} else if failure == nil {
+			failure = err
+		}
+	}
+	return results, failure
 }
