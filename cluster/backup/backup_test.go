@@ -251,7 +251,8 @@ func TestASlowBackupKeepsItsLeaves(t *testing.T) {
 	n.grow(9_000)
 	lost := errors.New("connection lost")
 	n.alter = func(i uint64, leaf []byte) ([]byte, error) {
-		if time.Sleep(5 * time.Millisecond); i == 8_000 {
+		time.Sleep(5 * time.Millisecond) //nolint:forbidigo // a delay in the virtual time of a bubble
+		if i == 8_000 {
 			return nil, lost
 		}
 		return leaf, nil

@@ -19,7 +19,8 @@ type line struct {
 }
 
 func (l *line) fetch(i int) (int, error) {
-	time.Sleep(time.Duration(i)) // those that begin together reach the line in order
+	// Those that begin together reach the line in order.
+	time.Sleep(time.Duration(i)) //nolint:forbidigo // a delay in the virtual time of a bubble
 	l.mu.Lock()
 	if now := time.Now(); l.free.Before(now) {
 		l.free = now
@@ -28,7 +29,7 @@ func (l *line) fetch(i int) (int, error) {
 	arrival := l.free.Add(l.delay)
 	l.running++
 	l.mu.Unlock()
-	time.Sleep(time.Until(arrival))
+	time.Sleep(time.Until(arrival)) //nolint:forbidigo // a delay in the virtual time of a bubble
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.running--
@@ -75,12 +76,12 @@ func TestInOrderEndsAtTheFirstErrorInOrder(t *testing.T) {
 			defer running.Add(-1)
 			switch i {
 			case 5:
-				time.Sleep(time.Second)
+				time.Sleep(time.Second) //nolint:forbidigo // a delay in the virtual time of a bubble
 				return 0, late
 			case 6:
 				return 0, early
 			case 7:
-				time.Sleep(time.Minute)
+				time.Sleep(time.Minute) //nolint:forbidigo // a delay in the virtual time of a bubble
 			}
 			return i, nil
 		}

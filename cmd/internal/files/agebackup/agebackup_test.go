@@ -257,7 +257,8 @@ func TestASlowRunKeepsItsParts(t *testing.T) {
 	r := newRig(t)
 	r.add(3_000)
 	r.alter = func(i uint64, leaf []byte) ([]byte, error) {
-		if time.Sleep(5 * time.Millisecond); i == 2_500 {
+		time.Sleep(5 * time.Millisecond) //nolint:forbidigo // a delay in the virtual time of a bubble
+		if i == 2_500 {
 			return nil, errors.New("the network is down")
 		}
 		return leaf, nil

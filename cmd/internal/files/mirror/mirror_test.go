@@ -64,7 +64,7 @@ func (j *journal) Tile(t tlog.Tile) (data []byte, err error) {
 		leaf := j.leaf(t.N*full + int64(i))
 		data = append(binary.BigEndian.AppendUint16(data, uint16(len(leaf))), leaf...)
 	}
-	time.Sleep(j.delay)
+	time.Sleep(j.delay) //nolint:forbidigo // a delay in the virtual time of a bubble
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.fetched = append(j.fetched, client.TilePath(t))
