@@ -90,13 +90,13 @@ func TestJobThatPollsEnds(t *testing.T) {
 			w := pace.Watch(job)
 			w.Moved(1 << 20)
 			w.End()
-			time.Sleep(time.Second)
+			<-time.After(time.Second)
 		},
 		"long polls": func(job context.Context) {
 			w := pace.Watch(job)
 			defer w.End()
 			w.Hold(30 * time.Second)
-			time.Sleep(30 * time.Second)
+			<-time.After(30 * time.Second)
 			w.Resume()
 			w.Moved(1 << 20)
 		},
@@ -134,7 +134,7 @@ func TestConnKeepsADeadlineAheadOfItsBytes(t *testing.T) {
 		const size = 64 * Step
 		go func() {
 			for range size / Step {
-				time.Sleep(5 * time.Second)
+				<-time.After(5 * time.Second)
 				_, _ = io.CopyN(io.Discard, far, Step)
 			}
 		}()

@@ -57,7 +57,7 @@ func farAway(t *testing.T, shape slowlink.Shape, handle farHandler, test func(*t
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &farNodes{Link: slowlink.New(shape), t: t}
-		t.Cleanup(func() { time.Sleep(time.Minute) }) // until the last bytes have arrived
+		t.Cleanup(func() { <-time.After(time.Minute) }) // until the last bytes have arrived
 		t.Cleanup(f.Cut)
 		for node := range 3 {
 			f.serve(node, handle)
@@ -145,7 +145,7 @@ func drip(w http.ResponseWriter, r *http.Request) {
 	for r.Context().Err() == nil {
 		_, _ = w.Write(noise(100))
 		_ = http.NewResponseController(w).Flush()
-		time.Sleep(time.Second)
+		<-time.After(time.Second)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestRoundTripsOfTheFirstRequests(t *testing.T) {
 				})
 			}
 			reads.Wait()
-			time.Sleep(time.Second * 5)
+			<-time.After(time.Second * 5)
 			// A handshake of more than a second starts one at the next node.
 			if counts := f.TakeCounts(); counts.Connections > 2 || f.requests.Load() != 12 {
 				t.Errorf("%s: %d connections, %d requests", run.name, counts.Connections, f.requests.Load())
@@ -192,7 +192,7 @@ func TestSavedPinsAreVerified(t *testing.T) {
 			{"the same certificate", func() {}, 0},
 			{"a new certificate", func() { f.renewCertificate(0) }, 1},
 			{"a damaged file", func() { _ = os.WriteFile(file, []byte(`{"node-a":[`), 0o600) }, 1},
-			{"expired pins", func() { time.Sleep(api.PinsLife + time.Hour) }, 1},
+			{"expired pins", func() { <-time.After(api.PinsLife + time.Hour) }, 1},
 			{"the renewed file", func() {}, 0},
 		} {
 			step.change()
@@ -451,7 +451,7 @@ func TestAStreamWaitsForItsReader(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer stream.Close()
-		time.Sleep(5 * time.Minute)
+		<-time.After(5 * time.Minute)
 		if body, err := io.ReadAll(stream); err != nil || !bytes.Equal(body, document) {
 			t.Errorf("%d bytes: %v", len(body), err)
 		}
@@ -462,7 +462,7 @@ func TestTwoNodesAreReadSideBySide(t *testing.T) {
 	farAway(t, satellite, namesItself, func(t *testing.T, f *farNodes) {
 		c := f.client(client.Config{})
 		c.Connect(t.Context())
-		time.Sleep(3 * farTrip)
+		<-time.After(3 * farTrip)
 		began := time.Now()
 		both, err := client.ReadFromTwo(t.Context(), c, api.Route[int]("/doc"), nil)
 		if took := time.Since(began); err != nil || fmt.Sprint(both) != "[0 2]" || took != farTrip {
