@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/slowlink"
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 type noProgress struct{}
@@ -22,8 +23,8 @@ func TestFiguresOfAKnownCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const trip = 300 * time.Millisecond
 		write := func(context.Context, int) (func() error, error) {
-			time.Sleep(2 * trip)
-			return func() error { time.Sleep(3 * trip); return nil }, nil
+			<-time.After(2 * trip)
+			return func() error { return wait.Sleep(t.Context(), 3*trip) }, nil
 		}
 		config := Config{Clients: 30, For: DefaultBlock, Link: slowlink.Shape{RoundTrip: trip}, Progress: noProgress{}}
 		var got PlaceFigures
