@@ -378,6 +378,37 @@ func TestOnlyOneOfTwoLateAnswersIsReceived(t *testing.T) {
 	})
 }
 
+// The first node answers every request without end, a little above the least rate.
+func TestAnEndlessAnswerKeepsNoCommandFromTheOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		packed bool
+		within time.Duration
+	}{"as it travels": {false, 20 * time.Second}, "only when it is unpacked": {true, 5 * time.Second}} {
+		handle := func(node int, w http.ResponseWriter, r *http.Request) {
+			if node > 0 {
+				accepting(node, w, r)
+				return
+			}
+			piece := bytes.Repeat([]byte{' '}, 2500)
+			if c.packed {
+				w.Header().Set("Content-Encoding", coding.Gzip)
+				piece = coding.Pack(coding.Gzip, piece)
+			}
+			for r.Context().Err() == nil {
+				_, _ = w.Write(piece)
+				_ = http.NewResponseController(w).Flush()
+				<-time.After(time.Second)
+			}
+		}
+		farAway(t, slowlink.Shape{}, handle, func(t *testing.T, f *farNodes) {
+			began := time.Now()
+			if _, err := f.client(client.Config{}).Submit(t.Context(), oneReading(t)); err != nil || time.Since(began) > c.within {
+				t.Errorf("%s: after %v: %v", name, time.Since(began), err)
+			}
+		})
+	}
+}
+
 func TestAHostileNodeCannotHoldARequest(t *testing.T) {
 	bomb := coding.Pack(coding.Zstd, make([]byte, 65<<20))
 	handle := func(_ int, w http.ResponseWriter, r *http.Request) {

@@ -48,7 +48,8 @@
 //
 // A request fails when nothing has moved for [Config].Timeout, or when it stays below 16 kbit/s. A deadline of ctx holds
 // anyway, so give a large transfer none. A node is late if it has not begun to answer after [Config].Patience and two
-// round trips, or while it is below that rate. Only then does a second node get the request.
+// round trips, while it is below that rate, or when its answer is far longer than any honest one. Only then does a second node
+// get the request.
 //
 // Requests to one node share a connection, which is tested after 10 s of silence. Several clients can share
 // [Connections]. Bodies are compressed if the node can do that; the limit of an answer counts its unpacked bytes.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/keysign"
@@ -41,6 +42,32 @@ type request struct {
 	awaitsIndex  bool          // repeat it in spite of except, while a node is reading its journal
 	follows      bool          // a stream that ends when the committee changes
 	except       []string      // nodes whose answer does not count, as URLs or names
+}
+
+// Upper estimates of packed answers. A node that sends more counts as late, so it cannot keep a request from the others
+// for hours at the least rate. An honest one that does costs only a second transfer.
+const (
+	shortAnswer = 32 << 10
+	longAnswer  = 4 << 20
+)
+
+// shortReads are the routes with short answers that a client needs in order to send a command.
+var shortReads = []string{
+	string(api.GetStatus), string(api.GetLanes), string(api.GetOutcome.Of("")), string(api.GetFinalCheckpoint),
+	string(api.GetAsset), string(api.GetReader), string(api.GetAdminRules),
+}
+
+// usualBytes returns the estimate for the answer, or 0 if there is none.
+func (r request) usualBytes() int64 {
+	switch {
+	case strings.HasPrefix(r.path, "/tile/"):
+		return 0
+	case r.method == http.MethodPost && strings.HasPrefix(r.path, "/v1/commands"):
+		return shortAnswer + int64(len(r.body))
+	case slices.ContainsFunc(shortReads, func(route string) bool { return strings.HasPrefix(r.path, route) }):
+		return shortAnswer
+	}
+	return longAnswer
 }
 
 // answer is the complete answer of one node.
@@ -150,7 +177,7 @@ func (k *call) start(answerBytes int64) (response *http.Response, by string, err
 		return nil, "", err
 	}
 	response, err = x.Do(nodeconn.Request{
-		Method: r.method, Path: r.path, Header: header, Body: r.body, AnswerBytes: answerBytes,
+		Method: r.method, Path: r.path, Header: header, Body: r.body, AnswerBytes: answerBytes, UsualBytes: r.usualBytes(),
 		Delay: r.delay, Quiet: r.holds, Endless: r.endless, Admit: k.node.admission(x, &by), Turn: k.awaitTurn,
 	})
 	k.node.noteAttempt(x.Context(), err)

@@ -55,6 +55,19 @@ func (u *upload) Read(p []byte) (int, error) {
 // Close implements io.Closer.
 func (u *upload) Close() error { return nil }
 
+// arriving counts the packed bytes of an answer. The unpacked ones would cost a hostile server nothing.
+type arriving struct {
+	packed   io.Reader
+	progress *progress
+}
+
+// Read implements io.Reader.
+func (a arriving) Read(p []byte) (int, error) {
+	n, err := a.packed.Read(p)
+	a.progress.own.Add(int64(n))
+	return n, err
+}
+
 // An answerBody is the unpacked body of a response. Only the time in Read counts against the server.
 type answerBody struct {
 	exchange *Exchange
@@ -67,7 +80,7 @@ type answerBody struct {
 }
 
 func (x *Exchange) newAnswerBody(conn *Conn, r Request, response *http.Response, closed func()) (*answerBody, error) {
-	unpacked, err := coding.NewReader(response.Header.Get("Content-Encoding"), response.Body, r.AnswerBytes)
+	unpacked, err := coding.NewReader(response.Header.Get("Content-Encoding"), arriving{response.Body, x.progress}, r.AnswerBytes)
 	if err != nil {
 		return nil, errors.Join(err, response.Body.Close())
 	}
@@ -97,7 +110,6 @@ func (b *answerBody) Read(p []byte) (n int, err error) {
 	progress.paused.Store(false)
 	defer progress.paused.Store(true)
 	n, err = b.unpacked.Read(p)
-	progress.own.Add(int64(n))
 	switch {
 	case err == io.EOF: //nolint:errorlint // only the bare one is the end
 		b.complete.Store(true)

@@ -16,7 +16,7 @@
 //
 // Each request is watched by the rule of package transfer. Its progress is the larger of two counts:
 //
-//   - its own bytes. HTTP/2 confirms each piece of an upload, so its end counts too, which waits in buffers.
+//   - its own bytes, as they travel. HTTP/2 confirms each piece of an upload, so its end counts too, which waits in buffers.
 //   - the bytes of its connection while any body moves there, since answers take turns. These count only as far as
 //     a fair share explains, so a server cannot hold one request by serving others.
 //

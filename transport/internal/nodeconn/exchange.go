@@ -35,6 +35,9 @@ type Request struct {
 	Body   []byte
 	// AnswerBytes is the limit of the unpacked answer.
 	AnswerBytes int64
+	// UsualBytes, if set, is more than the packed answer of an honest server has. Further bytes do not keep the request
+	// from being late.
+	UsualBytes int64
 	// Delay is how long the server may hold the request. If Quiet, it may have nothing to say, so that does not make it late.
 	Delay time.Duration
 	Quiet bool
@@ -192,7 +195,7 @@ func (x *Exchange) send(conn *Conn, r Request, sent *atomic.Bool, closed func())
 	}
 	request.Header.Set("Accept-Encoding", coding.Accepted)
 	defer x.attachBody(request, conn, r.Body)()
-	x.progress.sending(conn, int(request.ContentLength), r.Delay, r.Quiet)
+	x.progress.sending(conn, r, request.ContentLength)
 	heard := conn.meter.reads.Load()
 	response, err := conn.http.RoundTrip(request)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 const (
 	// sampleEvery is the time between two looks at the counts. A look at each packet would cost more than the packet.
 	sampleEvery = 200 * time.Millisecond
-	// turnBytes of the connection count for a request before its own first byte, for each request that shares the connection.
-	// After that, fairShare times its own bytes count too.
+	// unseenBytes may have arrived for a request that has seen none yet: TLS and HTTP/2 pass on only whole records and frames.
+	unseenBytes = 2 * transfer.Step
+	// turnBytes is how far each other request on the connection may be ahead.
 	turnBytes = 256 << 10
-	fairShare = 16
 	// signsPerPiece bounds the arrivals that count as confirmations of an upload. HTTP/2 sends one for the request and one
 	// for the connection.
 	signsPerPiece = 3
@@ -28,13 +28,14 @@ type progress struct {
 	watch    *transfer.Watch
 	patience time.Duration // before the request is late, without round trips
 	timer    *time.Timer
-	own      atomic.Int64 // bytes that were given to the connection, or taken from the answer
+	own      atomic.Int64 // packed bytes that were given to the connection, or taken from the answer
 	paused   atomic.Bool  // the request waits for its caller, not for the server
 
 	mu       sync.Mutex
 	meter    *meter
 	before   counts // of the meter, when this part of the request began
 	upload   int64  // bytes that the server has to confirm
+	usual    int64  // own bytes beyond which the request is late anyway; 0 means no limit
 	sharers  int64  // the most requests that have had the connection together
 	credited int64
 	late     transfer.Allowance
@@ -90,23 +91,27 @@ func (p *progress) restart(m *meter) {
 	p.sharers = 1
 	p.credited = 0
 	p.upload = 0
+	p.usual = 0
 	p.moving = false
 }
 
-// sending begins a request on a connection. The server may hold it for delay. If quiet, that does not make it late.
-func (p *progress) sending(c *Conn, upload int, delay time.Duration, quiet bool) {
+// sending begins a request on a connection, with a body of upload bytes.
+func (p *progress) sending(c *Conn, r Request, upload int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.restart(c.meter)
-	p.upload = int64(upload)
+	p.upload = upload
+	if r.UsualBytes > 0 {
+		p.usual = upload + r.UsualBytes
+	}
 	p.allowed = p.patience + 2*c.roundTrip
-	if quiet {
-		p.lateAfter(p.allowed + delay + hiccup)
+	if r.Quiet {
+		p.lateAfter(p.allowed + r.Delay + hiccup)
 	} else {
 		p.lateAfter(p.allowed)
 	}
-	if delay > 0 {
-		p.watch.Hold(delay)
+	if r.Delay > 0 {
+		p.watch.Hold(r.Delay)
 	}
 }
 
@@ -135,11 +140,13 @@ func (p *progress) sample() {
 	}
 	own := p.own.Load() - p.before.own + confirmed
 	p.sharers = max(p.sharers, p.meter.users.Load())
-	shared := min(p.meter.bytes.Load()-p.before.bytes, p.sharers*turnBytes+fairShare*own)
+	shared := min(p.meter.bytes.Load()-p.before.bytes, unseenBytes+p.sharers*own+(p.sharers-1)*turnBytes)
 	if more := int(max(own, shared) - p.credited); more > 0 {
 		p.credited += int64(more)
 		p.watch.Moved(more)
-		p.late.Moved(more, time.Now())
+		if p.usual == 0 || own-confirmed <= p.usual {
+			p.late.Moved(more, time.Now())
+		}
 	}
 }
 
