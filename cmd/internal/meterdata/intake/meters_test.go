@@ -2,13 +2,16 @@ package intake
 
 import (
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -74,5 +77,72 @@ func TestMarketTakesTwoNodes(t *testing.T) {
 			t.Errorf("%s: %+v, %v, %v", name, m, known, err)
 		}
 		c.Close()
+	}
+}
+
+// listing returns a node that has the meters m0 to m9 with 3 decimals, and may change its answer.
+func listing(change func(query url.Values, answer *api.Meters)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		var answer api.Meters
+		for n := range 10 {
+			id := fmt.Sprint("m", n)
+			if id == query.Get("meter") || !query.Has("meter") && id > query.Get("after") {
+				answer.Meters = append(answer.Meters, api.Meter{Meter: id, Decimals: 3})
+			}
+		}
+		change(query, &answer)
+		_ = json.NewEncoder(w).Encode(answer)
+	}
+}
+
+func TestNoRowOfAMeterEscapesTheComparison(t *testing.T) {
+	all := strings.Fields("m0 m1 m2 m3 m4 m5 m6 m7 m8 m9")
+	tenfold := api.Meter{Meter: "m1", Decimals: 4}
+	honest := func(url.Values, *api.Meters) {}
+	shortPage := func(q url.Values, a *api.Meters) {
+		if !q.Has("meter") {
+			a.Meters = a.Meters[:1]
+		}
+	}
+	for name, tt := range map[string]struct {
+		ids           []string
+		first, second func(url.Values, *api.Meters)
+		wrong         bool
+	}{
+		"a shorter page": {all, honest, shortPage, false},
+		"again on a later page": {all, func(q url.Values, a *api.Meters) {
+			if q.Get("after") == "m8" {
+				a.Meters = append(a.Meters, tenfold)
+			} else {
+				a.Next = "m8"
+			}
+		}, honest, true},
+		"beside another meter": {all[:2], func(q url.Values, a *api.Meters) {
+			if q.Get("meter") == "m0" {
+				a.Meters = append(a.Meters, tenfold)
+			}
+		}, honest, true},
+		"twice":               {all, func(_ url.Values, a *api.Meters) { a.Meters = append(a.Meters, a.Meters[0]) }, honest, true},
+		"beyond a short page": {all, func(_ url.Values, a *api.Meters) { a.Meters[len(a.Meters)-1].Decimals = 4 }, shortPage, true},
+		"hidden":              {all, func(_ url.Values, a *api.Meters) { a.Meters = nil }, honest, true},
+		"endless pages":       {all, func(_ url.Values, a *api.Meters) { a.Next = "m0" }, honest, true},
+	} {
+		config := client.Config{CA: x509.NewCertPool()}
+		for _, handler := range []http.HandlerFunc{listing(tt.first), listing(tt.second)} {
+			node := httptest.NewTLSServer(handler)
+			t.Cleanup(node.Close)
+			config.CA.AddCert(node.Certificate())
+			config.URLs = append(config.URLs, node.URL)
+		}
+		c, err := client.Dial(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		meters, err := Meters(t.Context(), c, tt.ids)
+		c.Close()
+		if errors.Is(err, client.ErrFalseAnswer) != tt.wrong || !tt.wrong && len(meters) != len(tt.ids) {
+			t.Errorf("%s: %d meters, %v", name, len(meters), err)
+		}
 	}
 }
