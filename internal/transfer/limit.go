@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
 )
@@ -107,8 +108,11 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	return l, l.End
 }
 
-// WithSilence is [WithTimeout] for a peer that may be absent: its time begins again with each byte. The job must end by
-// itself, so it must not poll or retry.
+// silencesInAJob bounds a job under [WithSilence] whose peer sends a few bytes again and again.
+const silencesInAJob = 6
+
+// WithSilence is [WithTimeout] for a peer that may be absent: its time begins again with each byte. A job that polls or
+// retries ends after six times the silence, counted as by [WithTimeout].
 func WithSilence(parent context.Context, silence time.Duration) (context.Context, context.CancelFunc) {
 	l := NewSilenceLimit(parent, silence)
 	return l, l.End
@@ -116,8 +120,10 @@ func WithSilence(parent context.Context, silence time.Duration) (context.Context
 
 // NewSilenceLimit is [WithSilence] in the form of [NewLimit].
 func NewSilenceLimit(parent context.Context, silence time.Duration) *Limit {
-	l := NewLimit(parent, silence)
+	whole := NewLimit(parent, min(silence, math.MaxInt64/silencesInAJob)*silencesInAJob)
+	l := NewLimit(whole, silence)
 	l.restarts = true
+	context.AfterFunc(l, whole.End)
 	return l
 }
 

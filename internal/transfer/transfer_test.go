@@ -166,6 +166,23 @@ func TestSilenceBeginsWithTheLastByte(t *testing.T) {
 	})
 }
 
+func TestShortAnswersDoNotProlongASilenceForEver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		ctx, cancel := WithSilence(t.Context(), 2*time.Second)
+		defer cancel()
+		for ctx.Err() == nil && time.Since(began) < time.Hour {
+			watch := pace.Watch(ctx)
+			watch.Moved(20)
+			watch.End()
+			time.Sleep(700 * time.Millisecond)
+		}
+		if took := time.Since(began); took.Truncate(time.Second) != 12*time.Second || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			t.Errorf("it ends after %v with %v", took, ctx.Err())
+		}
+	})
+}
+
 func TestShortenOnlyBringsTheDeadlineForward(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: time.Minute} {
 		synctest.Test(t, func(t *testing.T) {

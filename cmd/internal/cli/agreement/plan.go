@@ -68,7 +68,7 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := signing.Checking(c)
+		ctx, cancel := readingLimit(c)
 		defer cancel()
 		node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !signing.ModeOf(c).Addressed()})
 		if err != nil {
@@ -94,6 +94,14 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		}
 		return p.sign()
 	}
+}
+
+// readingLimit is [signing.Checking], but a preview of --post or --submit needs the nodes too, and retries until --timeout.
+func readingLimit(c *cli.Context) (context.Context, context.CancelFunc) {
+	if signing.ModeOf(c).Addressed() {
+		return shell.TimeLimit(shell.ShareReads(c.Context, c), c)
+	}
+	return signing.Checking(c)
 }
 
 func newPlan(c *cli.Context) (*plan, error) {
