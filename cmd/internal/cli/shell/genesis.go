@@ -63,7 +63,10 @@ func (e *OlderGenesisError) Unwrap() error { return &e62c18a4.DataError{Name: e.
 // ReadGenesisOnce returns the genesis in a file. A command reads and parses each file once,
 // so it cannot check one genesis and use another.
 func ReadGenesisOnce(c *cli.Context, path string) (*genesis.Signed, error) {
-	known := stateOf(c).genesis
+	state := stateOf(c)
+	state.genesisLock.Lock()
+	defer state.genesisLock.Unlock()
+	known := state.genesis
 	if known[path] == nil {
 		g, err := ReadGenesisFile(path)
 		if err != nil {

@@ -5,6 +5,8 @@ package shell
 import (
 	"context"
 	"maps"
+	"sync"
+	"sync/atomic"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,15 +20,17 @@ import (
 // invocation is the state of one command while it runs: the files that it has read, and
 // the flags that it took from the saved values.
 type invocation struct {
-	genesis map[string]*genesis.Signed
-	keys    map[string]keyfile.Signer
-	tokens  map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
-	saved   []string
-	typed   []string      // the flags on the command line
-	money   *phrase.Money // as a node answered
-	id      string        // the whole id of the first argument
-	noted   map[any]bool
-	sent    string // the advice for a failure, once a command of this run counts
+	genesisLock sync.Mutex // reads side by side may need the genesis, a key or the money
+	genesis     map[string]*genesis.Signed
+	keysLock    sync.Mutex
+	keys        map[string]keyfile.Signer
+	tokens      map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
+	saved       []string
+	typed       []string                     // the flags on the command line
+	money       atomic.Pointer[phrase.Money] // as a node answered
+	id          string                       // the whole id of the first argument
+	noted       map[any]bool
+	sent        string // the advice for a failure, once a command of this run counts
 	// connections serve all clients of the command, and of the commands that it runs.
 	connections *client.Connections
 	reads       readonce.Memory // of the checks before the next question or command

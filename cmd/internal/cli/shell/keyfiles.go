@@ -39,7 +39,10 @@ func SigningKey(c *cli.Context) (keyfile.Signer, error) {
 // ReadKey opens a signing key. A command reads each file once and therefore
 // asks for each passphrase once.
 func ReadKey(c *cli.Context, path string) (keyfile.Signer, error) {
-	known := stateOf(c).keys
+	state := stateOf(c)
+	state.keysLock.Lock()
+	defer state.keysLock.Unlock()
+	known := state.keys
 	if key, ok := known[path]; ok {
 		return key, nil
 	}

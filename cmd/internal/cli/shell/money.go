@@ -22,8 +22,8 @@ import (
 // the point are those of the genesis if that names an asset, since a node could lie about them.
 func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phrase.Money, error) {
 	state := stateOf(c)
-	if state.money != nil {
-		return *state.money, nil
+	if known := state.money.Load(); known != nil {
+		return *known, nil
 	}
 	g, err := OptionalGenesis(c)
 	if err != nil {
@@ -45,14 +45,14 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	default:
 		money = phrase.Money{Symbol: a.Symbol, Decimals: a.Decimals}
 	}
-	state.money = &money
+	state.money.Store(&money)
 	return money, nil
 }
 
 // KnownMoney returns how to write amounts in the text of an outcome. It asks no node, since the outcome must
 // be printed in any case: without a genesis, the text has minor units and says so.
 func KnownMoney(c *cli.Context) phrase.Money {
-	if money := stateOf(c).money; money != nil {
+	if money := stateOf(c).money.Load(); money != nil {
 		return *money
 	}
 	if g, err := OptionalGenesis(c); err == nil && namesAsset(g) {
@@ -123,7 +123,7 @@ func AmountText(c *cli.Context, money phrase.Money, name string) string {
 // amountColumns returns the columns of a table that hold amounts. They are easier to compare if they are
 // aligned on the right.
 func amountColumns(c *cli.Context, rows [][]string) (right []int) {
-	money := stateOf(c).money
+	money := stateOf(c).money.Load()
 	if money == nil || len(rows) < 2 {
 		return nil
 	}

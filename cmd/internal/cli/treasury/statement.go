@@ -121,12 +121,15 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 	if err := period.CheckBegun(time.UnixMilli(d.Now).UTC()); err != nil {
 		return d, err
 	}
+	whole := d.Statement // the reads write to d, so none may copy it
 	reads := []func(context.Context) error{
 		narrow.Into(&d.Meters, func(ctx context.Context) ([]api.StatementMeter, error) {
-			return fetchMeterSums(ctx, node, name, d.Statement)
+			return fetchMeterSums(ctx, node, name, whole)
 		}),
-		func(ctx context.Context) error { return fetchNow(ctx, node, &d) },
 		func(ctx context.Context) error { return fetchOfRules2(ctx, node, periodQuery(period), &d) },
+	}
+	if d.Current() {
+		reads = append(reads, func(ctx context.Context) error { return fetchNow(ctx, node, &d) })
 	}
 	if c.Bool("readings") {
 		reads = append(reads, func(ctx context.Context) error { return fetchClosedReadings(ctx, node, name, periodQuery(period), &d) })
@@ -233,11 +236,8 @@ func fetchMeterSums(ctx context.Context, node *client.Client, name string, s api
 	return client.ReadAll(ctx, node, api.GetStatementMeters.Of(name), query)
 }
 
-// fetchNow adds where the money is now, if the period has not ended.
+// fetchNow adds where the money is now.
 func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error {
-	if !d.Current() {
-		return nil
-	}
 	var waiting, owed []api.Withdrawal
 	err := narrow.All(ctx,
 		narrow.Into(&waiting, func(ctx context.Context) ([]api.Withdrawal, error) {
