@@ -83,6 +83,9 @@ const postedAtOnce = 120 << 10
 // The caller submits those that miss no signature, and uses [Client.Post] for the next, which reports a refusal.
 // The only error is [ErrUnknown].
 func (c *Client) PostSeveral(ctx context.Context, list []envelope.Envelope) ([]Posted, error) {
+	if len(list) == 0 {
+		return nil, nil
+	}
 	list = list[:min(len(list), 1+api.MaxFurtherPostings)]
 	var parts []api.FurtherPosting
 	size := 0
