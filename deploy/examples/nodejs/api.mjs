@@ -99,10 +99,10 @@ export class ApiClient extends tv.Client {
   }
 
   /**
-   * Reads a response. Unlike in Client, the timeout also interrupts a request that stands still.
+   * Reads a response. Unlike in Client, the timeout also interrupts a request; the default only one that stands still.
    * @param {string} target @param {Document} query
    */
-  async getBytes(target, query = {}, timeoutMs = 30_000) {
+  async getBytes(target, query = {}, timeoutMs = tv._asDefault(30_000)) {
     const deadline = deadlineIn(timeoutMs);
     return this._read(this.#target(target, query), deadline, deadline);
   }
@@ -132,7 +132,7 @@ export class ApiClient extends tv.Client {
    * @param {string} name @param {Document} fields
    * @returns {Promise<Document>}
    */
-  async submit(name, fields = {}, timeoutMs = 60_000) {
+  async submit(name, fields = {}, timeoutMs = tv._asDefault(60_000)) {
     const deadline = deadlineIn(timeoutMs);
     const copied = copy(fields);
     return this.#inTurn(deadline, notSigned(name), () => this.#submit(name, copied, deadline));
@@ -157,7 +157,7 @@ export class ApiClient extends tv.Client {
       try {
         return await this.#send(envelope, deadline);
       } catch (error) {
-        if (hasCode(error, "WrongEra")) await this.history(left(deadline)); // the next command is for the new era
+        if (hasCode(error, "WrongEra")) await this.history(timeoutUntil(deadline)); // the next command is for the new era
         if (!hasCode(error, "NonceReplay") || !left(deadline)) throw error;
       }
       // Another command has used the nonce, so these bytes can never take effect.
@@ -169,7 +169,7 @@ export class ApiClient extends tv.Client {
    * Signs a command with the lane's next nonce, for a caller who stores it before send. Send several in the order of signing.
    * @param {string} name @param {Document} fields
    */
-  async sign(name, fields = {}, timeoutMs = 60_000) {
+  async sign(name, fields = {}, timeoutMs = tv._asDefault(60_000)) {
     const deadline = deadlineIn(timeoutMs);
     const copied = copy(fields);
     return this.#inTurn(deadline, notSigned(name), async () => this.#sign(name, await this.#body(name, copied, deadline), deadline));
@@ -179,7 +179,7 @@ export class ApiClient extends tv.Client {
    * Sends a signed command until it is accepted, or throws Refused or OutcomeUnknown. It never signs a command.
    * @param {tv.Envelope | string | Buffer} signed
    */
-  async send(signed, timeoutMs = 60_000) {
+  async send(signed, timeoutMs = tv._asDefault(60_000)) {
     const deadline = deadlineIn(timeoutMs);
     this.genesis.checkCurrent();
     const envelope = envelopeOf(signed);
@@ -224,11 +224,11 @@ export class ApiClient extends tv.Client {
    * Waits until a journal leaf is final. Returns its proof file and the verified content.
    * @param {number | string} leaf
    */
-  async receipt(leaf, timeoutMs = 60_000) {
+  async receipt(leaf, timeoutMs = tv._asDefault(60_000)) {
     const deadline = deadlineIn(timeoutMs);
     await this.#laneState(deadline); // a follower of an older release has a new leaf only after such a read
-    const file = await this.getBytes(`/v1/receipts/${leaf}.tlog-proof`, { wait: "final" }, left(deadline));
-    const receipt = tv.verifyProof(await this.history(left(deadline)), file);
+    const file = await this.getBytes(`/v1/receipts/${leaf}.tlog-proof`, { wait: "final" }, timeoutUntil(deadline));
+    const receipt = tv.verifyProof(await this.history(timeoutUntil(deadline)), file);
     if (receipt.index !== Number(leaf)) throw new tv.EvidenceError(tv.PART.index, `the node sent leaf ${receipt.index} instead of ${leaf}`);
     return { file, receipt };
   }
@@ -238,7 +238,7 @@ export class ApiClient extends tv.Client {
    * @param {Document} query
    * @returns {AsyncGenerator<Document>}
    */
-  events(query = {}, timeoutMs = 60_000) {
+  events(query = {}, timeoutMs = tv._asDefault(60_000)) {
     return this.#events(copy(query), timeoutMs);
   }
 
@@ -273,7 +273,7 @@ export class ApiClient extends tv.Client {
    * @param {string} era @param {string} target @param {number} deadline
    */
   async *#stream(era, target, deadline) {
-    await this.get("/v1/reader", {}, left(deadline)); // finds a working node, and corrects the clock for the token
+    await this.get("/v1/reader", {}, timeoutUntil(deadline)); // finds a working node, and corrects the clock for the token
     if (this.era !== era) {
       throw new tv.TallyvaultError("the cluster has entered a new era, which uses the numbers of lost leaves again: choose a new position");
     }
@@ -302,7 +302,7 @@ export class ApiClient extends tv.Client {
     if (!/^[a-z]+(_[a-z]+)*$/.test(name)) throw unknown;
     const title = name.replace(/(?:^|_)(.)/g, (_, letter) => letter.toUpperCase());
     try {
-      const schema = this.#schemas.get(name) ?? (await this.get(`/v1/schemas/${title}Payload`, {}, left(deadline)));
+      const schema = this.#schemas.get(name) ?? (await this.get(`/v1/schemas/${title}Payload`, {}, timeoutUntil(deadline)));
       this.#schemas.set(name, schema);
       return schema;
     } catch (error) {
@@ -339,7 +339,7 @@ export class ApiClient extends tv.Client {
    * @param {tv.Key} key @param {number} deadline
    */
   async #possession(key, deadline) {
-    const { principal, role } = await this.get("/v1/reader", {}, left(deadline));
+    const { principal, role } = await this.get("/v1/reader", {}, timeoutUntil(deadline));
     const claim = { cluster: this.genesis.cluster, principal, role, key: key.public.toString("hex") };
     const proof = key.sign(tv.pae(payloadType("possession"), Buffer.from(JSON.stringify(claim))));
     return { public_key: claim.key, proof: proof.toString("hex") };
@@ -347,7 +347,7 @@ export class ApiClient extends tv.Client {
 
   /** @param {number} deadline @returns {Promise<Document>} */
   #laneState(deadline) {
-    return this.get("/v1/lanes", { key: this.key.id, lane: this.lane, consistency: "linearizable" }, left(deadline));
+    return this.get("/v1/lanes", { key: this.key.id, lane: this.lane, consistency: "linearizable" }, timeoutUntil(deadline));
   }
 
   /**
@@ -446,7 +446,7 @@ export class ApiClient extends tv.Client {
   async #logged(envelope, deadline) {
     const { index } = await this.#laneState(deadline);
     try {
-      return await this.get(`/v1/commands/${envelope.identity}`, { min_index: index }, left(deadline));
+      return await this.get(`/v1/commands/${envelope.identity}`, { min_index: index }, timeoutUntil(deadline));
     } catch (error) {
       if (hasCode(error, "NotFound")) return null;
       throw error;
@@ -457,8 +457,12 @@ export class ApiClient extends tv.Client {
 /** @param {number} deadline */
 const left = (deadline) => Math.max(0, deadline - performance.now());
 
+/** The timeout of a call within another one. @param {number} deadline */
+const timeoutUntil = (deadline) => tv._asDefault(left(deadline), deadline);
+
 /** @param {number} timeoutMs */
 function deadlineIn(timeoutMs) {
+  if (tv._isDefault(timeoutMs)) return tv._asDefault(performance.now() + timeoutMs);
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) throw wrongArgument("the timeout", timeoutMs, "give a number of milliseconds");
   return performance.now() + timeoutMs;
 }

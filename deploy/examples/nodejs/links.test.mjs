@@ -19,7 +19,7 @@ const NODES = "/v1/nodes";
 const BATCH = "/v1/commands:batch";
 const PACKED = { "Content-Encoding": "gzip" };
 const LONG = Buffer.alloc(2_000_000); // 1,000 s at the least rate
-const PATIENT = { timeoutMs: 300_000 };
+const PATIENT = { timeoutMs: tv._asDefault(300_000) };
 
 let bytesPerMs = Infinity;
 let trustsProxy = false;
@@ -30,6 +30,17 @@ tls.connect = (options) => {
   sockets.push(connect(trustsProxy ? { ...options, rejectUnauthorized: false } : options));
   return sockets.at(-1);
 };
+let isReachable = false; // a node without a proxy
+let dialled = [];
+let directPort = 0;
+const { connect: dial } = net;
+net.connect = (place, ...rest) => {
+  if (typeof place === "number") return dial(place, ...rest);
+  dialled.push(place.host);
+  if (place.host === "127.0.0.1") return dial(place);
+  if (!isReachable) throw new Error("no route");
+  return dial(directPort, "127.0.0.1");
+};
 performance.now = () => sockets.reduce((sum, socket) => sum + socket.bytesRead, 0) / bytesPerMs;
 
 /** Runs a test with the members a, b and c, and a function that makes clients. */
@@ -37,11 +48,13 @@ function scenario(name, body) {
   test(name, { timeout: 120_000 }, async (t) => {
     bytesPerMs = Infinity;
     trustsProxy = false;
+    isReachable = false;
     sockets = [];
     for (const variable of ["HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"]) delete process.env[variable];
     const [a, b, c] = await Promise.all([..."abc"].map(Member.start));
     const chain = new Chain([a, b, c]);
     chain.publish();
+    directPort = Number(new URL(a.url).port);
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), "links"));
     const open = [a, b, c, { close: () => fs.rmSync(directory, { recursive: true }) }];
     t.after(() => open.forEach((thing) => thing.close()));
@@ -57,6 +70,20 @@ scenario("an answer at the least rate outlasts all timeouts", async ({ a, b, cli
   assert.ok(LONG.equals(await client(PATIENT).getBytes("/long")));
   assert.ok(performance.now() > 3 * PATIENT.timeoutMs);
   assert.equal(b.requests.length, 0);
+});
+
+scenario("a timeout that the caller gives ends an answer that moves", async ({ a, client }) => {
+  a.routes["/long"] = () => [200, LONG, { "Content-Length": LONG.length + 1 }];
+  bytesPerMs = 2;
+  a.routes[BATCH] = a.routes["/long"];
+  const urls = [a.url];
+  for (const call of [
+    () => client({ urls, timeoutMs: 300_000 }).getBytes("/long"),
+    () => client({ urls, ...PATIENT }).getBytes("/long", {}, 1000),
+    () => client({ urls, ...PATIENT }).postBatch(["x"], { deadline: performance.now() + 300_000 }),
+  ]) {
+    await assert.rejects(call(), { name: "Unavailable", message: /timed out/ }); // a limit that went on would take minutes
+  }
 });
 
 scenario("a slower answer comes from the next node", async ({ a, client }) => {
@@ -138,6 +165,7 @@ async function startProxy(prefix, member) {
   const proxy = { member, status: 200, heads: [], address: "", close: () => server.close() };
   const serve = (near) => near.on("error", () => {}).once("data", (head) => {
     proxy.heads.push(String(head));
+    if (!proxy.status) return undefined; // silent
     near.write(`HTTP/1.1 ${proxy.status} Proxy\r\n\r\n`);
     if (proxy.status !== 200) return near.end();
     const far = net.connect(Number(new URL(proxy.member.url).port), "127.0.0.1").on("error", () => near.destroy());
@@ -165,6 +193,7 @@ scenario("both kinds of proxy pass TLS through", async ({ a, client, keep }) => 
 scenario("failures name the proxy, and lasting ones end the call at once", async ({ a, c, client, keep }) => {
   const fails = (name, text, timeoutMs = 30_000) => assert.rejects(client(FAR).get("/v1/reader", {}, timeoutMs), (error) => {
     assert.match(`${error.name} ${error.message}`, new RegExp(`^${name} .*${text}`));
+    assert.match(error.message, /directly: no route/);
     return !error.message.includes("secret");
   });
   keep(await startProxy("socks5://ann:secret@", a));
@@ -181,15 +210,30 @@ scenario("failures name the proxy, and lasting ones end the call at once", async
   await fails("Unavailable", `through the proxy http://${proxy.address}: it answered 502`, 0);
 });
 
+scenario("an unusable proxy is left out", async ({ a, c, client, keep }) => {
+  isReachable = true;
+  c.routes[NODES] = () => a.respond(NODES);
+  for (const [prefix, status, member] of [["socks5://", 200, a], ["https://", 200, a], ["", 403, a], ["", 502, a], ["", 0, a], ["", 200, c]]) {
+    keep(await startProxy(prefix, member)).status = status;
+    const one = client({ ...FAR, timeoutMs: status ? 10_000 : 1000 });
+    assert.deepEqual(await one.get("/v1/reader"), { node: "a" });
+    one.close();
+    dialled = [];
+    assert.deepEqual(await one.get("/v1/reader"), { node: "a" });
+    assert.deepEqual([...new Set(dialled)], ["node.test"]);
+  }
+});
+
 scenario("this machine and the hosts in NO_PROXY need no proxy", async ({ a, client, keep }) => {
   const proxy = keep(await startProxy("", a));
   await client().get("/v1/reader");
   assert.equal(proxy.heads.length, 0);
   process.env.NO_PROXY = "fund.test, .inner.test,other.test:8443,10.1.0.0/16,[2001:db8::1]";
-  const { connect: dial } = net;
-  net.connect = () => dial(Number(new URL(proxy.member.url).port), "127.0.0.1"); // every host is the member
-  keep({ close: () => (net.connect = dial) });
-  const isDirect = (place) => client({ urls: [`https://${place}`] }).get("/v1/reader", {}, 0).then(() => true, (error) => !error.message.includes("proxy"));
+  const isDirect = async (place) => {
+    dialled = [];
+    await client({ urls: [`https://${place}`] }).get("/v1/reader", {}, 0).catch(() => {});
+    return dialled[0] !== "127.0.0.1";
+  };
   for (const place of ["fund.test", "a.fund.test", "a.inner.test", "other.test:8443", "10.1.2.3", "[2001:db8::1]"]) assert.ok(await isDirect(place), place);
   for (const place of ["refund.test", "other.test", "10.2.0.1"]) assert.ok(!(await isDirect(place)), place);
 });

@@ -35,7 +35,7 @@
  *   gateway corrects its clock and signs the reading again.
  * - It trusts a server only if a node has signed its TLS key with its node key.
  *   The genesis, or a proven change of the committee, lists the node keys.
- * - A request fails only if it stands still, or stays below 16 kbit/s. Bodies travel packed, and through the proxy in HTTPS_PROXY.
+ * - A request fails only if it stands still, or stays below 16 kbit/s. Bodies travel packed, and through the proxy in HTTPS_PROXY if that works.
  * - Without given addresses it follows the committee: it uses the members of the
  *   newest policy chain that it has verified, and keeps that chain beside the outbox.
  * - After the loss of most of the committee's disks, new nodes continue in a new
@@ -1506,9 +1506,24 @@ const MAX_CONNECTIONS = 6; // to one node
 const WORTH_PACKING = 1024; // bytes
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/** A timeout or deadline that the caller has not given. A transfer that moves can outlast it. */
+class DefaultTime extends Number {}
+
+/**
+ * For this library only: marks a time as a default. With an origin, it does so only if that is a default.
+ * @param {number} ms @param {number} [origin] the time from which it is computed @returns {number}
+ */
+export function _asDefault(ms, origin) {
+  return origin === undefined || _isDefault(origin) ? /** @type {any} */ (new DefaultTime(ms)) : ms;
+}
+
+/** For this library only. @param {unknown} time @returns {boolean} */
+export const _isDefault = (time) => time instanceof DefaultTime;
+
 /**
  * The time limit of one transfer. It begins with its patience: the timeout, or less if the deadline is near. Each byte adds the time
  * that it takes at the least rate, up to the patience. So a transfer fails only if it stands still, or stays below that rate.
+ * But it never outlasts a timeout or deadline that the caller has given.
  */
 class TimeLimit {
   #abort = new AbortController();
@@ -1516,6 +1531,7 @@ class TimeLimit {
   #patienceMs;
   #graceMs = 0;
   #ends = 0;
+  #latest;
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
   #onMove;
@@ -1525,6 +1541,7 @@ class TimeLimit {
   constructor(timeoutMs, deadline, onMove = () => {}) {
     this.#timeoutMs = timeoutMs;
     this.#patienceMs = Math.min(timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
+    this.#latest = Math.min(...[_asDefault(performance.now() + timeoutMs, timeoutMs), deadline].filter((time) => !_isDefault(time)));
     this.#onMove = onMove;
     this.begin();
   }
@@ -1538,7 +1555,7 @@ class TimeLimit {
     this.#endAt(Infinity);
   }
 
-  /** From now on the deadline no longer limits the time that bytes can earn. @returns {void} */
+  /** From now on a default deadline no longer limits the time that bytes can earn. @returns {void} */
   beginAnswer() {
     this.begin();
     this.#patienceMs = this.#timeoutMs;
@@ -1553,7 +1570,7 @@ class TimeLimit {
   /** @param {number} time @returns {void} */
   #endAt(time) {
     const now = performance.now();
-    this.#ends = Math.min(time, now + this.#patienceMs + this.#graceMs);
+    this.#ends = Math.min(time, now + this.#patienceMs + this.#graceMs, this.#latest);
     this.end();
     this.#timer = setTimeout(() => this.#abort.abort(), Math.min(Math.max(this.#ends - now, 0), MAX_TIMER_MS)).unref();
   }
@@ -1607,10 +1624,10 @@ class HttpProxy {
   #url;
   #place;
 
-  /** @param {{host: string, port: number}} place @returns {HttpProxy | null} */
-  static to(place) {
+  /** @param {{host: string, port: number}} place @returns {string | null} */
+  static settingFor(place) {
     const setting = process.env.HTTPS_PROXY || process.env.https_proxy;
-    return setting && !isExempt(place) ? new HttpProxy(setting) : null;
+    return setting && !isExempt(place) ? setting : null;
   }
 
   /** @param {string} setting */
@@ -1619,7 +1636,7 @@ class HttpProxy {
       this.#url = new URL(setting.includes("://") ? setting : `http://${setting}`);
     } catch { /* no URL: handled below */ }
     const defaultPort = { "http:": 80, "https:": 443 }[this.#url?.protocol];
-    if (!defaultPort) throw new TallyvaultError("cannot be reached: HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY");
+    if (!defaultPort) throw new TallyvaultError("HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY");
     this.#place = { host: this.#url.hostname.replace(/^\[|\]$/g, ""), port: Number(this.#url.port || defaultPort) };
     this.name = `the proxy ${this.#url.protocol}//${authorityOf(this.#place)}`; // without a password
   }
@@ -1642,7 +1659,7 @@ class HttpProxy {
     socket.destroy();
     if (![403, 405, 407].includes(status)) throw new Error(`it answered ${status}`);
     const step = status === 407 ? "give user and password in HTTPS_PROXY" : "ask for access to this address";
-    throw new TallyvaultError(`cannot be reached: ${this.name} answered ${status}; ${step}, or add this host to NO_PROXY`);
+    throw new TallyvaultError(`${this.name} answered ${status}; ${step}, or add this host to NO_PROXY`);
   }
 
   /** @param {AbortSignal} signal @returns {Promise<tls.TLSSocket>} */
@@ -1650,7 +1667,7 @@ class HttpProxy {
     const socket = tls.connect({ ...this.#place, servername: serverNameOf(this.#place), rejectUnauthorized: true });
     return opened(socket, "secureConnect", signal).catch((error) => {
       if (!socket.authorizationError) throw error;
-      throw new TallyvaultError(`cannot be reached: the certificate of ${this.name} is not trusted (${error.message}); name its authority in NODE_EXTRA_CA_CERTS`);
+      throw new TallyvaultError(`the certificate of ${this.name} is not trusted (${error.message}); name its authority in NODE_EXTRA_CA_CERTS`);
     });
   }
 }
@@ -1684,6 +1701,7 @@ const CHAIN_PAUSE_MS = 5_000; // between two requests for the chain of one addre
 /**
  * @typedef {{status: number, body: Buffer, retryAfterMs: number, dateMs: number, headers: http.IncomingHttpHeaders, socket: net.Socket}} Answer
  * @typedef {{body?: string, headers?: Record<string, string>, deadline?: number}} RequestOptions
+ * @typedef {{proxy: HttpProxy | null, share: number}} Way to a node, with the share of the time that connecting may take
  * @typedef {{era: string, node: string}} Signer a member that has signed pins
  */
 
@@ -1702,6 +1720,8 @@ class Node {
   #hintPauseEnds = -Infinity;
   /** @type {HttpProxy | null} of the newest connection */
   #proxy = null;
+  #isDirectFirst = false; // although HTTPS_PROXY names a proxy
+  #wasDirect = false; // whether the last connection that worked went without that proxy
   #unpacks = false; // whether the node has announced that it accepts packed requests
   /** @type {Set<TimeLimit>} of the requests that wait for a connection; the bytes of other transfers count for them */
   #waiting = new Set();
@@ -1718,7 +1738,7 @@ class Node {
   }
 
   /**
-   * Makes one request. After a deadline of performance.now it only goes on while it moves. Every failure of the connection is an Unavailable.
+   * Makes one request. It ends at a deadline of performance.now. Every failure of the connection is an Unavailable.
    * @param {string} method @param {string} target @param {RequestOptions} options
    * @returns {Promise<Answer>}
    */
@@ -1798,12 +1818,12 @@ class Node {
    * @param {number} deadline @returns {Promise<void>}
    */
   learnChain(deadline) {
-    return this.asUnavailable(this.#fetchChain(deadline));
+    return this.asUnavailable(this.#onEitherWay((way) => this.#fetchChain(way, deadline)));
   }
 
-  /** @param {number} deadline @returns {Promise<void>} */
-  async #fetchChain(deadline) {
-    const { socket } = await this.#connect(deadline);
+  /** @param {Way} way @param {number} deadline @returns {Promise<void>} */
+  async #fetchChain(way, deadline) {
+    const { socket } = await this.#connect(way, deadline);
     const document = await this.#fetch("/v1/policy?format=json", socket, deadline).finally(() => socket.destroy());
     if (!isString(document?.chain)) throw new TallyvaultError("has sent no policy chain");
     await this.#committee.learn(document.chain);
@@ -1850,17 +1870,53 @@ class Node {
     this.#agent.destroy();
   }
 
-  /** Connects and checks that the TLS key is pinned. If not, it requests the pins first. */
-  async open() {
-    const first = await this.#connect();
+  /** Returns a connection whose TLS key is pinned. */
+  open() {
+    return this.#onEitherWay((way) => this.#open(way));
+  }
+
+  /**
+   * Connects through the proxy or directly, first in the way that worked last.
+   * @template T
+   * @param {(way: Way) => Promise<T>} connect @returns {Promise<T>}
+   */
+  async #onEitherWay(connect) {
+    const setting = HttpProxy.settingFor(this.#place);
+    this.#proxy = null;
+    if (!setting) return connect({ proxy: null, share: 1 });
+    const first = this.#isDirectFirst;
+    const reasons = [];
+    let isLasting = false;
+    for (const isDirect of [first, !first]) {
+      let proxy = null;
+      try {
+        proxy = isDirect ? null : new HttpProxy(setting);
+        const result = await connect({ proxy, share: isDirect === first ? 0.5 : 1 });
+        this.#proxy = proxy;
+        this.#isDirectFirst = isDirect;
+        this.#wasDirect = isDirect;
+        return result;
+      } catch (error) {
+        const way = isDirect ? "directly" : `through ${proxy?.name ?? "a proxy"}`;
+        reasons.push(`${way}: ${error.message || error.code}`);
+        if (isDirect === this.#wasDirect) isLasting = error instanceof TallyvaultError;
+      }
+    }
+    this.#isDirectFirst = !first; // the other way gets the whole time next
+    throw isLasting ? new TallyvaultError(`cannot be reached ${reasons.join("; ")}`) : new Error(reasons.join("; "));
+  }
+
+  /** Connects and checks that the TLS key is pinned. If not, it requests the pins first. @param {Way} way */
+  async #open(way) {
+    const first = await this.#connect(way);
     if (!this.#isPinned(first.pin)) {
-      await this.#fetchPins(first).catch((error) => {
+      await this.#fetchPins(way, first).catch((error) => {
         first.socket.destroy();
         throw error;
       });
     }
     if (first.socket.writable) return this.#withSigner(first.socket);
-    const second = await this.#connect(); // a server may close after each response
+    const second = await this.#connect(way); // a server may close after each response
     if (this.#isPinned(second.pin)) return this.#withSigner(second.socket);
     second.socket.destroy();
     throw new TallyvaultError("uses another TLS key for each connection");
@@ -1901,10 +1957,9 @@ class Node {
     return socket;
   }
 
-  /** @returns {Promise<{socket: tls.TLSSocket, pin: string}>} */
-  async #connect(deadline = Infinity) {
-    const proxy = (this.#proxy = HttpProxy.to(this.#place));
-    const limit = new TimeLimit(this.#timeoutMs, deadline);
+  /** @param {Way} way @returns {Promise<{socket: tls.TLSSocket, pin: string}>} */
+  async #connect({ proxy, share }, deadline = Infinity) {
+    const limit = new TimeLimit(share * Math.min(this.#timeoutMs, deadline - performance.now()), deadline);
     try {
       const below = proxy ? await proxy.tunnel(this.#place, limit.signal) : await opened(net.connect(this.#place), "connect", limit.signal);
       below.setNoDelay(true).setKeepAlive(true, PROBE_MS);
@@ -1918,8 +1973,8 @@ class Node {
   }
 
   /** Requests the signed pins over the same connection. They must contain its TLS key. */
-  async #fetchPins({ socket, pin: shown }) {
-    const suspect = this.#proxy ? `: ${this.#proxy.name} may open TLS, so ask for an exception for this address` : "";
+  async #fetchPins(way, { socket, pin: shown }) {
+    const suspect = way.proxy ? `: ${way.proxy.name} may open TLS, so ask for an exception for this address` : "";
     const { nodes } = await this.#fetch("/v1/nodes", socket).catch((error) => {
       throw error instanceof Refused ? new TallyvaultError(error.message + suspect) : error;
     });
@@ -1932,7 +1987,7 @@ class Node {
     } catch (error) {
       if (!(error instanceof UnknownNode)) throw error;
       // It joined or moved later: the policy chain proves that it is in the committee.
-      await this.#fetchChain(Infinity);
+      await this.#fetchChain(way, Infinity);
       pins = this.#verifyPins(text);
     }
     if (!pins.pins.includes(shown)) throw new TallyvaultError(`uses a TLS key that node ${pins.node} has not signed${suspect}`);
@@ -2111,7 +2166,7 @@ export class Client {
    * @param {Key | null} key signs the tokens for reads that are not public
    * @param {{urls?: string[], clock?: Clock, timeoutMs?: number, via?: string[], chainFile?: string}} options
    */
-  constructor(genesis, key = null, { urls, clock = new Clock(), timeoutMs = 10_000, via, chainFile } = {}) {
+  constructor(genesis, key = null, { urls, clock = new Clock(), timeoutMs = _asDefault(10_000), via, chainFile } = {}) {
     if (!Array.isArray(via ?? [])) throw new TallyvaultError(`via is ${via}: give a list of URLs`);
     this.genesis = genesis;
     this.clock = clock;
@@ -2189,7 +2244,7 @@ export class Client {
       if (now >= deadline || this.committee.history !== known) return;
       if (!isDue(url)) continue; // a concurrent call has taken it
       this.#searched.set(url, Infinity);
-      const learned = this.#newNode(url).learnChain(now + (deadline - now) / (due.length - position + 1));
+      const learned = this.#newNode(url).learnChain(_asDefault(now + (deadline - now) / (due.length - position + 1), deadline));
       const failure = await learned.then(() => `${url} has no newer policy chain`, (error) => error.message);
       this.#searched.set(url, performance.now());
       if (this.#via.includes(url)) this.#viaFailure = failure;
@@ -2267,14 +2322,17 @@ export class Client {
     for (const node of this.#nodes) node.close();
   }
 
-  /** Reads a document. Raises Refused for a refusal and Unavailable without an answer in time. */
-  async get(target, query = {}, timeoutMs = 30_000) {
+  /**
+   * Reads a document. Raises Refused for a refusal and Unavailable without an answer in time.
+   * @param {string} target @param {Record<string, any>} query @param {number} [timeoutMs] by default that of getBytes
+   */
+  async get(target, query = {}, timeoutMs = undefined) {
     return JSON.parse(await this.getBytes(target, query, timeoutMs));
   }
 
   /** @returns {Promise<Buffer>} */
-  async getBytes(target, query = {}, timeoutMs = 30_000) {
-    return this._read(this._withQuery(target, query), performance.now() + timeoutMs);
+  async getBytes(target, query = {}, timeoutMs = _asDefault(30_000)) {
+    return this._read(this._withQuery(target, query), _asDefault(performance.now() + timeoutMs, timeoutMs));
   }
 
   /**
@@ -2289,7 +2347,8 @@ export class Client {
   }
 
   /**
-   * Begins no further round of the nodes after ends. The deadline also interrupts a round, but not an answer that moves.
+   * Begins no further round of the nodes after ends. The deadline also interrupts a round. Without one, a request
+   * outlasts an end that the caller has given by at most the client's timeout.
    * @protected @param {string} full @param {number} ends @returns {Promise<Buffer>}
    */
   async _read(full, ends, deadline = Infinity) {
@@ -2299,7 +2358,9 @@ export class Client {
       const failures = new Map();
       for (let node; (node = await this.#untriedNode(failures, deadline));) {
         if (performance.now() + TIMER_ERROR_MS >= deadline) throw this.#withAdvice(new Unavailable(`no response within the timeout (${last.message})`));
-        const answer = await this.#authorised(node, full, deadline).catch((error) => error);
+        const isBounded = deadline === Infinity && !_isDefault(ends);
+        const latest = isBounded ? Math.max(ends, performance.now() + this.#timeoutMs) : deadline;
+        const answer = await this.#authorised(node, full, latest).catch((error) => error);
         if (answer instanceof Unavailable) {
           last = answer;
         } else if (answer instanceof Error) {

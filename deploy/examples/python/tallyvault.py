@@ -37,7 +37,7 @@ Rules that it follows:
 * It trusts a server only if a node has signed its TLS key with its node key.
   The genesis, or a proven change of the committee, lists the node keys.
 * A request fails only if it stands still, or stays below 16 kbit/s. Bodies travel
-  packed, and through the proxy in HTTPS_PROXY.
+  packed, and through the proxy in HTTPS_PROXY if that works.
 * Without given addresses it follows the committee: it uses the members of the
   newest policy chain that it has verified, and keeps that chain beside the outbox.
 * After the loss of most of the committee's disks, new nodes continue in a new
@@ -1470,11 +1470,20 @@ _PROBE_S = 15  # between the probes of an idle connection, which also keep it in
 _WORTH_PACKING = 1024  # bytes
 
 
+class _Default(float):
+    """A timeout or deadline that the caller has not given. A transfer that moves can outlast it."""
+
+
+def _like(origin: float, derived: float) -> float:
+    """A time that is computed from another one, and is a default if that one is."""
+    return _Default(derived) if isinstance(origin, _Default) else derived
+
+
 class _TimeLimit:
     """The time limits of a Node. Its socket must not refer to the Node itself, or it would stay open when the Node is dropped.
 
     A transfer begins with its patience: the timeout, or less if the deadline is near. Each byte adds the time that it takes at
-    the least rate, up to the patience. So a transfer that moves can end after the deadline, but none begins after it.
+    the least rate, up to the patience. So a transfer that moves can end after a default deadline, but none begins after it.
     """
 
     def __init__(self, timeout: float) -> None:
@@ -1483,17 +1492,20 @@ class _TimeLimit:
         self._patience = self._ends = self._grace = 0.0
         self._rate: float = _LEAST_RATE
 
-    def begin(self, upload: int = 0) -> None:
-        """Begins a transfer. The system hides the progress of the last bytes of an upload, so their time is granted in advance."""
+    def begin(self, upload: int = 0, share: float = 1) -> None:
+        """Begins a transfer with a share of the patience.
+
+        The system hides the progress of the last bytes of an upload, so a default timeout grants their time in advance.
+        """
         now = time.monotonic()
-        self._patience = min(self.timeout or math.inf, self.deadline - now)
+        self._patience = share * min(self.timeout or math.inf, self.deadline - now)
         if self._patience <= 0:
             raise TimeoutError("timed out")
-        self._grace = min(upload, _MAX_UNSENT) / _LEAST_RATE
+        self._grace = min(upload, _MAX_UNSENT) / _LEAST_RATE if isinstance(self.timeout, _Default) else 0.0
         self._ends = now + self._patience + self._grace
 
     def begin_answer(self) -> None:
-        """From now on the deadline no longer limits the time that bytes can earn."""
+        """From now on a default deadline no longer limits the time that bytes can earn."""
         self._ends = time.monotonic() + self._patience
         self._patience = self.timeout or self._patience
         self._grace = 0.0
@@ -1508,7 +1520,8 @@ class _TimeLimit:
 
     def left(self) -> float | None:
         """The timeout of the next operation on the socket."""
-        left = self._ends - time.monotonic() if self._rate else self._patience
+        ends = self._ends if isinstance(self.deadline, _Default) else min(self._ends, self.deadline)
+        left = ends - time.monotonic() if self._rate else self._patience
         if left <= 0:
             raise TimeoutError("timed out")
         return None if left == math.inf else left
@@ -1651,13 +1664,13 @@ class _Proxy:
         except ValueError:
             self._host = ""
         if not self._host or self._url.scheme not in ("http", "https"):
-            raise Error("cannot be reached: HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY")
+            raise Error("HTTPS_PROXY must be an http:// or https:// URL. Correct it, or add this host to NO_PROXY")
         self.name = f"the proxy {self._url.scheme}://{_authority(self._host, self._port)}"  # without a password
 
-    @classmethod
-    def to(cls, host: str, port: int) -> _Proxy | None:
+    @staticmethod
+    def setting_for(host: str, port: int) -> str | None:
         setting = os.environ.get("HTTPS_PROXY") or os.environ.get("https_proxy")
-        return cls(setting) if setting and not _is_exempt(host, port) else None
+        return setting if setting and not _is_exempt(host, port) else None
 
     def tunnel(self, host: str, port: int, limit: _TimeLimit) -> socket.socket:
         """Raises Error if only people can end the failure."""
@@ -1669,7 +1682,7 @@ class _Proxy:
             status = self._status(below, limit)
             if status in (403, 405, 407):
                 step = "give user and password in HTTPS_PROXY" if status == 407 else "ask for access to this address"
-                raise Error(f"cannot be reached: {self.name} answered {status}; {step}, or add this host to NO_PROXY")
+                raise Error(f"{self.name} answered {status}; {step}, or add this host to NO_PROXY")
             if status != 200:
                 raise OSError(f"it answered {status}")
             on_error.pop_all()
@@ -1679,7 +1692,7 @@ class _Proxy:
         try:
             return ssl.create_default_context().wrap_socket(below, server_hostname=self._host)
         except ssl.SSLCertVerificationError as error:
-            raise Error(f"cannot be reached: the certificate of {self.name} is not trusted ({error.verify_message}); "
+            raise Error(f"the certificate of {self.name} is not trusted ({error.verify_message}); "
                         "name its authority in SSL_CERT_FILE") from error
 
     def _connect_request(self, target: str) -> bytes:
@@ -1713,8 +1726,8 @@ class _Connection(http.client.HTTPConnection):
         super().__init__(host, port)
         self._proxy, self._limit = proxy, limit
 
-    def connect(self) -> None:
-        self._limit.begin()
+    def connect(self, share: float = 1) -> None:
+        self._limit.begin(share=share)
         below = (self._proxy.tunnel if self._proxy else _dial)(self.host, self.port, self._limit)
         self.sock = _TlsSocket(below, self.host, self._limit)
         self.sock.handshake()
@@ -1747,12 +1760,14 @@ class Node:
         self._hint_pause_ends = -math.inf
         self._connection: _Connection | None = None
         self._proxy: _Proxy | None = None  # of the newest connection
+        self._is_direct_first = False  # although HTTPS_PROXY names a proxy
+        self._was_direct = False  # whether the last connection that worked went without that proxy
         self._unpacks = False  # whether the node has announced that it accepts packed requests
         self._limit = _TimeLimit(self._timeout)
 
     def request(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None, *,
                 deadline: float = math.inf) -> Answer:
-        """Makes one request. After a deadline of time.monotonic it only goes on while it moves. Every failure of the connection is an Unavailable."""
+        """Makes one request. It ends at a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
         self._limit.deadline = deadline
         with self._as_unavailable():
             answer = self._exchange(method, path, body, dict(headers or {}))
@@ -1786,7 +1801,7 @@ class Node:
         """Passes the server's policy chain to the committee. The chain proves itself, so the server needs no pin and gets no token."""
         limit = _TimeLimit(self._timeout)
         limit.deadline = deadline
-        with self._as_unavailable(), contextlib.closing(self._new_connection(limit)) as connection:
+        with self._as_unavailable(), contextlib.closing(self._connect_either_way(limit, lambda _: None)) as connection:
             self._committee.learn(_fetch_chain(connection))
 
     def check_member(self) -> None:
@@ -1831,26 +1846,54 @@ class Node:
             self._connection = self._connect()
         return self._connection
 
-    def _new_connection(self, limit: _TimeLimit) -> _Connection:
-        self._proxy = _Proxy.to(self._host, self._port)
-        return _Connection(self._host, self._port, self._proxy, limit)
-
     def _connect(self) -> _Connection:
-        """Connects and checks the TLS key of the server before it sends a request."""
-        connection = self._new_connection(self._limit)
+        return self._connect_either_way(self._limit, self._check_key)
+
+    def _connect_either_way(self, limit: _TimeLimit, check: Callable[[_Connection], None]) -> _Connection:
+        """Returns a connection that has passed a check: through the proxy or directly, first in the way that worked last."""
+        setting = _Proxy.setting_for(self._host, self._port)
+        if setting is None:
+            return self._connect_by(None, limit, check)
+        failures: dict[bool, Exception] = {}
+        reasons = []
+        for is_direct, share in ((self._is_direct_first, 0.5), (not self._is_direct_first, 1)):
+            try:
+                connection = self._connect_by(None if is_direct else setting, limit, check, share)
+            except (OSError, http.client.HTTPException, Error) as error:
+                failures[is_direct] = error
+                way = f"through {self._proxy.name}" if self._proxy else "directly" if is_direct else "through a proxy"
+                reasons.append(f"{way}: {error or type(error).__name__}")
+            else:
+                self._is_direct_first = self._was_direct = is_direct
+                return connection
+        self._proxy = None
+        self._is_direct_first = not self._is_direct_first  # the other way gets the whole time next
+        if isinstance(failures[self._was_direct], Error):
+            raise Error("cannot be reached " + "; ".join(reasons))
+        raise OSError("; ".join(reasons))
+
+    def _connect_by(self, setting: str | None, limit: _TimeLimit, check: Callable[[_Connection], None], share: float = 1) -> _Connection:
+        self._proxy = None  # a setting may be unusable
+        if setting:
+            self._proxy = _Proxy(setting)
+        connection = _Connection(self._host, self._port, self._proxy, limit)
         try:
-            connection.connect()
-            shown = connection.sock.pin()
-            if not self._is_pinned(shown):
-                self._fetch_pins(connection, shown)
-            if connection.sock is None:  # a server may close after each response
-                connection.connect()
-            if connection.sock.pin() not in self._pins:
-                raise Error("has changed to a TLS key that its node has not signed")
+            connection.connect(share)
+            check(connection)
         except BaseException:
             connection.close()
             raise
         return connection
+
+    def _check_key(self, connection: _Connection) -> None:
+        """Checks the TLS key of the server before a request is sent."""
+        shown = connection.sock.pin()
+        if not self._is_pinned(shown):
+            self._fetch_pins(connection, shown)
+        if connection.sock is None:  # a server may close after each response
+            connection.connect()
+        if connection.sock.pin() not in self._pins:
+            raise Error("has changed to a TLS key that its node has not signed")
 
     def _is_pinned(self, shown: str) -> bool:
         """Whether this node's pins, or saved ones, contain a TLS key and are still valid."""
@@ -2053,7 +2096,8 @@ class Client:
     """
 
     def __init__(self, genesis: Genesis, key: Key | None = None, urls: Sequence[str] | None = None, *,
-                 clock: Clock | None = None, timeout: float = 10.0, via: Sequence[str] | None = None, chain_file: str | None = None):
+                 clock: Clock | None = None, timeout: float = _Default(10), via: Sequence[str] | None = None,
+                 chain_file: str | None = None):
         if isinstance(via, str):
             raise Error(f"via is {via!r}: give a list of URLs")
         self.genesis, self._key, self.clock = genesis, key, clock or Clock()
@@ -2121,7 +2165,7 @@ class Client:
                 return
             failure = ""
             try:
-                self._new_node(url).learn_chain(now + (deadline - now) / (len(due) - position + 1))
+                self._new_node(url).learn_chain(_like(deadline, now + (deadline - now) / (len(due) - position + 1)))
             except Unavailable as error:
                 failure = str(error)
             self._searched[url] = time.monotonic()
@@ -2191,15 +2235,15 @@ class Client:
         for node in self._nodes:
             node.close()
 
-    def get(self, path: str, timeout: float = 30.0, **query: Any) -> dict[str, Any]:
+    def get(self, path: str, timeout: float = _Default(30), **query: Any) -> dict[str, Any]:
         """Reads a document. Raises Refused for a refusal and Unavailable without an answer in time."""
         return _json(self.get_bytes(path, timeout, **query))
 
-    def get_bytes(self, path: str, timeout: float = 30.0, **query: Any) -> bytes:
+    def get_bytes(self, path: str, timeout: float = _Default(30), **query: Any) -> bytes:
         return self._read(_with_query(path, query), time.monotonic() + timeout)
 
     def _read(self, path: str, ends: float, deadline: float = math.inf) -> bytes:
-        """Begins no further round of the nodes after ends. The deadline also interrupts a round, but not an answer that moves."""
+        """Begins no further round of the nodes after ends. The deadline also interrupts a round."""
         for round_number in range(1 << 30):
             last = Unavailable("no node was tried")
             failures: dict[Node, Unavailable] = {}
@@ -2316,7 +2360,7 @@ class Client:
                 return None
             raise
 
-    def last_nonces(self, timeout: float = 30.0) -> dict[str, int]:
+    def last_nonces(self, timeout: float = _Default(30)) -> dict[str, int]:
         """The last nonce of each lane that the key has used, from the leader's state."""
         found, query = {}, {"key": self._key.id if self._key else "", "limit": 1000, "consistency": "linearizable"}
         while True:
@@ -2326,10 +2370,10 @@ class Client:
                 return found
             query["after"] = page["next"]
 
-    def history(self, timeout: float = 30.0) -> History:
+    def history(self, timeout: float = _Default(30)) -> History:
         """The policies of the committee since the genesis, verified."""
         if self._is_following and (later := self.committee.recall()):  # an old node may still answer, and not know of that era
-            self._request_chains(later.urls + self._via, time.monotonic() + timeout)
+            self._request_chains(later.urls + self._via, _like(timeout, time.monotonic() + timeout))
         self.committee.learn(self.get("/v1/policy", timeout, format="json")["chain"].encode())
         return self.committee.history
 
@@ -2709,7 +2753,7 @@ class Gateway:
     """Connects the outbox of one key to the cluster."""
 
     def __init__(self, outbox: str, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *,
-                 clock: Clock | None = None, timeout: float = 10.0, era: str | None = None, via: Sequence[str] | None = None):
+                 clock: Clock | None = None, timeout: float = _Default(10), era: str | None = None, via: Sequence[str] | None = None):
         """Client describes urls and via. The file beside the outbox whose name ends in .chain keeps the policy chain.
 
         era is deprecated and has no effect: the gateway follows the eras that the cluster proves.

@@ -38,6 +38,9 @@ _FILLED_IN = ("cluster", "era", "lane", "nonce", "issued_at", "expires_at", "sig
 _DECIMAL_BITS = {"#/$defs/Uint64": 64, "#/$defs/Amount": 128}
 _TYPES: dict[str, type | tuple[type, ...]] = {"string": str, "integer": int, "boolean": bool, "array": (list, tuple), "object": Mapping}
 
+_READ_TIMEOUT: float = tv._Default(30)
+_TIMEOUT: float = tv._Default(60)
+
 
 class InvalidCommand(Error):
     """A command that does not match its schema. Nothing was signed."""
@@ -112,12 +115,12 @@ class ApiClient(tv.Client):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def get_bytes(self, path: str, timeout: float = 30.0, **query: Any) -> bytes:
-        """Reads a response. Unlike in Client, the timeout also interrupts a request that stands still."""
+    def get_bytes(self, path: str, timeout: float = _READ_TIMEOUT, **query: Any) -> bytes:
+        """Reads a response. Unlike in Client, the timeout also interrupts a request; the default only one that stands still."""
         deadline = _deadline(timeout)
         return self._read(_target(path, query), deadline, deadline)
 
-    def submit(self, name: str, /, *, timeout: float = 60.0, **fields: Any) -> Document:
+    def submit(self, name: str, /, *, timeout: float = _TIMEOUT, **fields: Any) -> Document:
         """Signs a command, sends it, and returns its accepted outcome.
 
         It raises InvalidCommand, Refused, OutcomeUnknown, or Unavailable if nothing can take effect.
@@ -137,12 +140,12 @@ class ApiClient(tv.Client):
             # Another command has used the nonce, so these bytes can never take effect.
             time.sleep(min(tv.pause_s(0), _left(deadline)))
 
-    def sign(self, name: str, /, *, timeout: float = 60.0, **fields: Any) -> Envelope:
+    def sign(self, name: str, /, *, timeout: float = _TIMEOUT, **fields: Any) -> Envelope:
         """Signs a command with the lane's next nonce, for a caller who stores it before send. Send several in the order of signing."""
         deadline = _deadline(timeout)
         return self._sign(name, self._body(name, fields, deadline), deadline)
 
-    def send(self, envelope: Envelope | str | bytes, timeout: float = 60.0) -> Document:
+    def send(self, envelope: Envelope | str | bytes, timeout: float = _TIMEOUT) -> Document:
         """Sends a signed command until it is accepted, or raises Refused or OutcomeUnknown. It never signs a command."""
         deadline = _deadline(timeout)
         self.genesis.check_current()
@@ -155,7 +158,7 @@ class ApiClient(tv.Client):
             raise self._refusal(envelope, result)
         return result
 
-    def receipt(self, leaf: int | str, timeout: float = 60.0) -> tuple[bytes, tv.Receipt]:
+    def receipt(self, leaf: int | str, timeout: float = _TIMEOUT) -> tuple[bytes, tv.Receipt]:
         """Waits until a journal leaf is final. Returns its proof file and the verified content."""
         deadline = _deadline(timeout)
         self._lane_state(deadline)  # a follower of an older release has a new leaf only after such a read
@@ -165,7 +168,7 @@ class ApiClient(tv.Client):
             raise tv.EvidenceError(tv.INDEX, f"the node sent leaf {receipt.index} instead of {leaf}")
         return file, receipt
 
-    def events(self, timeout: float = 60.0, **query: Any) -> Iterator[Document]:
+    def events(self, timeout: float = _TIMEOUT, **query: Any) -> Iterator[Document]:
         """Yields the events of /v1/events. After a break it continues at another node, for up to timeout seconds."""
         deadline = _deadline(timeout)
         era = self.history(timeout).era
@@ -358,11 +361,11 @@ class ApiClient(tv.Client):
 def _deadline(timeout: float) -> float:
     if not isinstance(timeout, (int, float)) or not timeout >= 0:
         raise Error(f"the timeout is {timeout!r}: give a number of seconds")
-    return time.monotonic() + timeout
+    return tv._like(timeout, time.monotonic() + timeout)
 
 
 def _left(deadline: float) -> float:
-    return max(0.0, deadline - time.monotonic())
+    return tv._like(deadline, max(0.0, deadline - time.monotonic()))
 
 
 def _target(path: str, query: Document) -> str:

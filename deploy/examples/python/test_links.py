@@ -16,6 +16,7 @@ from typing import Any
 from unittest import mock
 
 import tallyvault as tv
+import tallyvault_api
 from test_connection import new_tls_key
 from test_following import BATCH, KEY, WithMembers
 from test_members import Member
@@ -45,8 +46,24 @@ class SlowLinks(WithMembers):
 
     def test_an_upload_at_the_least_rate_arrives(self) -> None:
         self.set_rate(2000)
-        self.client().post_batch(["x" * len(LONG)], deadline=30)
+        self.client().post_batch(["x" * len(LONG)])
         self.assertEqual(len(LONG) + 1, len(self.a.body))
+
+    def test_only_the_default_timeout_of_a_call_waits_for_an_answer_that_moves(self) -> None:
+        self.a.routes["/long"] = lambda: (200, LONG)
+        self.set_rate(2000)
+        client = self.stack.enter_context(tallyvault_api.ApiClient(self.chain.genesis, KEY))
+        with self.assertRaises(tv.Unavailable):
+            client.get_bytes("/long", 30)
+        self.assertLess(self.now, 40)  # time passes in steps of 8 s
+        self.b.routes["/long"] = self.a.routes["/long"]
+        self.assertEqual(LONG, client.get_bytes("/long"))
+
+    def test_a_given_deadline_ends_an_upload(self) -> None:
+        self.set_rate(2000)
+        with self.assertRaises(tv.Unavailable):
+            self.client().post_batch(["x" * len(LONG)], deadline=30)
+        self.assertLess(self.now, 40)
 
     def test_a_slower_answer_comes_from_the_next_node(self) -> None:
         self.a.routes["/long"] = lambda: (200, LONG)
@@ -132,6 +149,10 @@ class Tunnel(socketserver.BaseRequestHandler):
 
     def handle(self) -> None:
         proxy = self.server
+        if not proxy.status:  # silent
+            while self.request.recv(4096):
+                pass
+            return
         near = proxy.context.wrap_socket(self.request, server_side=True) if proxy.context else self.request
         with near, socket.create_connection(proxy.member.server_address) as far, selectors.DefaultSelector() as selector:
             proxy.heads.append(near.recv(4096).decode())
@@ -162,6 +183,37 @@ class Proxy(socketserver.ThreadingTCPServer):
 
 
 class Proxies(WithMembers):
+    def setUp(self) -> None:
+        super().setUp()
+        self.is_reachable = False  # node.test without a proxy
+        self.dialled: list[str] = []
+        dial = tv._dial
+
+        def on_this_machine(host: str, port: int, limit: tv._TimeLimit) -> socket.socket:
+            self.dialled.append(host)
+            if host != "node.test":
+                return dial(host, port, limit)
+            if not self.is_reachable:
+                raise OSError("no route")
+            return dial(*self.a.server_address, limit)
+
+        self.stack.enter_context(mock.patch.object(tv, "_dial", on_this_machine))
+
+    def test_an_unusable_proxy_is_left_out(self) -> None:
+        self.is_reachable = True
+        self.d.routes[NODES] = lambda: self.a.respond(NODES)
+        for prefix, status, member in (("socks5://", 200, self.a), ("https://", 200, self.a), ("", 403, self.a), ("", 502, self.a),
+                                       ("", 0, self.a), ("", 200, self.d)):
+            proxy = self.proxy(prefix)
+            proxy.status, proxy.member = status, member
+            client = tv.Client(self.chain.genesis, KEY, ["https://node.test:8443"], timeout=10 if status else 1)
+            self.assertEqual({"node": "a"}, client.get("/v1/reader"))
+            client.close()
+            self.dialled.clear()
+            self.assertEqual({"node": "a"}, client.get("/v1/reader"))
+            client.close()
+            self.assertEqual(["node.test"], self.dialled)
+
     def proxy(self, prefix: str, **environment: str) -> Proxy:
         context = new_tls_key(self.directory / "proxy.pem")[0] if prefix.startswith("https") else None
         proxy = self.stack.enter_context(Proxy(self.a, context))
@@ -184,6 +236,7 @@ class Proxies(WithMembers):
         def refused(error: str) -> None:
             with self.assertRaisesRegex(tv.Untrusted, error) as caught:
                 self.read()
+            self.assertIn("directly: no route", str(caught.exception))
             self.assertNotIn("secret", str(caught.exception))
             self.assertEqual(0, self.now)
 
@@ -208,6 +261,6 @@ class Proxies(WithMembers):
     def test_exempt_hosts(self) -> None:
         self.proxy("", NO_PROXY="fund.test, .inner.test,other.test:8443,10.1.0.0/16,[2001:db8::1]")
         for host in ("localhost", "127.0.0.2", "::1", "fund.test", "a.fund.test", "a.inner.test", "other.test", "10.1.2.3", "2001:db8::1"):
-            self.assertIsNone(tv._Proxy.to(host, 8443), host)
+            self.assertIsNone(tv._Proxy.setting_for(host, 8443), host)
         for host, port in (("refund.test", 8443), ("other.test", 443), ("10.2.0.1", 8443)):
-            self.assertIsNotNone(tv._Proxy.to(host, port), host)
+            self.assertIsNotNone(tv._Proxy.setting_for(host, port), host)
