@@ -40,8 +40,8 @@ const (
 
 var callPace = transfer.Pace{Patience: 15 * time.Second, Rate: transfer.PeerRate}
 
-// A Client is an HTTP transport for calls to members, with the URLs of [Port.Transport]. Each call is a transfer that
-// extends the limits of package transfer in its context.
+// A Client is an HTTP transport for calls to members. The host of a URL is the member's name. The scheme is http, since
+// the connection is encrypted already. Each call is a transfer that extends the limits of package transfer in its context.
 type Client struct {
 	port      *Port
 	trafficOf func(*http.Request) Traffic

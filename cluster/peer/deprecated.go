@@ -1,4 +1,11 @@
 package peer
 
+import "net/http"
+
 // Deprecated: use [RefusalReasons].
 func Reasons() []string { return RefusalReasons() }
+
+// Transport returns an HTTP transport with the URLs of a [Client], in which each call takes a connection of its own.
+//
+// Deprecated: use [Port.Client].
+func (p *Port) Transport() *http.Transport { return p.pool(MaxPerMember / 2) }

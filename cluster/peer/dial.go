@@ -149,11 +149,6 @@ func (p *Port) Raft() raft.StreamLayer {
 // Calls returns the listener for the HTTP server of calls between nodes.
 func (p *Port) Calls() net.Listener { return p.calls }
 
-// Transport returns an HTTP transport for calls to members. The host of a URL is the
-// member's name. The scheme is http, since the dialled connection is encrypted already.
-// Each call takes a connection of its own; a [Client] shares them.
-func (p *Port) Transport() *http.Transport { return p.pool(MaxPerMember / 2) }
-
 // pool returns a transport with at most so many connections to a member.
 func (p *Port) pool(connections int) *http.Transport {
 	dialling := make(chan struct{}, dialsAtOnce)

@@ -60,7 +60,7 @@ func (r *testbed) replaceByImpostor(n *node) *impostor {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	transport := port.Transport()
+	transport := port.Transport() //nolint:staticcheck // a Client would keep to the limit of connections
 	transport.MaxConnsPerHost = 0
 	i := &impostor{
 		testbed: r, seat: n, port: port, calls: &http.Client{Transport: transport}, ended: make(chan struct{}),
