@@ -40,6 +40,8 @@ type consensus struct {
 	leaderChanged signal                // fires when this node begins to follow another leader, or none
 	replayed      atomic.Uint64         // last index of the log when Raft was opened
 
+	reloading sync.Mutex // held while Raft's settings are read, changed and written
+
 	mu      sync.Mutex // held while Raft is opened or stopped
 	closed  bool
 	current atomic.Pointer[raftRun] // nil before Raft is first opened
@@ -122,6 +124,15 @@ func (c *consensus) openStores() (*snapshotStore, error) {
 		c.guard.UseChain(logs.chain)
 	}
 	return store, nil
+}
+
+// reload changes some settings of a running Raft. The library can only replace them all.
+func (c *consensus) reload(r *raft.Raft, change func(*raft.ReloadableConfig)) error {
+	c.reloading.Lock()
+	defer c.reloading.Unlock()
+	settings := r.ReloadableConfig()
+	change(&settings)
+	return r.ReloadConfig(settings)
 }
 
 // watchLeader announces changes of the leader. It uses the observer's filter, which sees

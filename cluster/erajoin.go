@@ -24,7 +24,7 @@ func (n *Node) compactForJoining(ctx context.Context) {
 		changed := n.members.changed.next()
 		var again <-chan time.Time
 		if first, err := n.raftStore.FirstIndex(); err == nil && first == 1 && len(n.members.joining()) > 0 {
-			if err := dropFirstEntries(n.raft.Load()); err != nil {
+			if err := n.consensus.dropFirstEntries(n.raft.Load()); err != nil {
 				n.config.Logger.Debug("could not take a snapshot for a joining node yet", "error", err)
 			}
 			again = time.After(compactPause)
@@ -39,12 +39,13 @@ func (n *Node) compactForJoining(ctx context.Context) {
 }
 
 // dropFirstEntries takes a snapshot, and keeps all but the first entry of the log, unless Raft keeps fewer anyway.
-func dropFirstEntries(r *raft.Raft) error {
-	usual := r.ReloadableConfig()
-	shorter := usual
-	shorter.TrailingLogs = min(usual.TrailingLogs, r.LastIndex()-1)
-	if err := r.ReloadConfig(shorter); err != nil {
+func (c *consensus) dropFirstEntries(r *raft.Raft) error {
+	keep := func(entries uint64) error {
+		return c.reload(r, func(s *raft.ReloadableConfig) { s.TrailingLogs = entries })
+	}
+	usual := r.ReloadableConfig().TrailingLogs
+	if err := keep(min(usual, r.LastIndex()-1)); err != nil {
 		return err
 	}
-	return errors.Join(within(stopRestFor, "the snapshot", func() error { return r.Snapshot().Error() }), r.ReloadConfig(usual))
+	return errors.Join(within(stopRestFor, "the snapshot", func() error { return r.Snapshot().Error() }), keep(usual))
 }

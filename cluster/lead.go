@@ -55,19 +55,24 @@ func (n *Node) watchSilence(ctx context.Context, r *raft.Raft) {
 		if r.State() != raft.Follower {
 			continue
 		}
-		if err := checkContact(r); err != nil {
+		if err := n.consensus.checkContact(r); err != nil {
 			n.config.Logger.Warn("could not make Raft check its leader", "error", err)
 		}
 	}
 }
 
 // checkContact makes a follower check at once when it last heard its leader. The library does so when its timeout is lowered.
-func checkContact(r *raft.Raft) error {
-	usual := r.ReloadableConfig()
-	longer := usual
-	longer.HeartbeatTimeout++
-	longer.ElectionTimeout++
-	return errors.Join(r.ReloadConfig(longer), r.ReloadConfig(usual))
+func (c *consensus) checkContact(r *raft.Raft) error {
+	lengthen := func(by time.Duration) error {
+		return c.reload(r, func(s *raft.ReloadableConfig) {
+			s.HeartbeatTimeout += by
+			s.ElectionTimeout += by
+		})
+	}
+	if err := lengthen(time.Nanosecond); err != nil {
+		return err
+	}
+	return lengthen(-time.Nanosecond)
 }
 
 // leadWhenElected runs a leadership whenever this node leads, until ctx ends. If a

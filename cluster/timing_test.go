@@ -1,10 +1,13 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/testrun"
@@ -182,4 +185,27 @@ func TestCommitteeOutlivesItsConnections(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Changes of different settings at the same time all take effect.
+func TestReloadsKeepEachOthersSettings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3, calmRaft).startAll()
+		m := c.members[c.leader()]
+		r := m.raft.Load()
+		want := r.ReloadableConfig()
+		want.TrailingLogs++
+		var checked <-chan error
+		err := m.consensus.reload(r, func(s *raft.ReloadableConfig) {
+			checked = spawn(func() error { return m.consensus.checkContact(r) })
+			if m.consensus.reloading.TryLock() {
+				t.Error("another change can begin")
+				m.consensus.reloading.Unlock()
+			}
+			s.TrailingLogs++
+		})
+		if err := errors.Join(err, <-checked); err != nil || r.ReloadableConfig() != want {
+			t.Errorf("the settings are %+v, want %+v: %v", r.ReloadableConfig(), want, err)
+		}
+	})
 }
