@@ -12,7 +12,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -199,19 +198,30 @@ type peerReply[A any] struct {
 	err    error
 }
 
-// callAll calls all peers at once, and waits for each until it has been silent for callTimeout.
-func callAll[A any](ctx context.Context, peers []string, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
+// callAll calls all peers at once, and waits for each until it has been silent for callTimeout. The last few may be faulty
+// and send slowly on purpose. They get as much time again as the others took, and callTimeout more.
+func callAll[A any](ctx context.Context, peers []string, faulty int, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	began := time.Now()
 	replies := make([]peerReply[A], len(peers))
-	var calls sync.WaitGroup
+	ended := make(chan struct{}, len(peers))
 	for i, peer := range peers {
-		calls.Go(func() {
+		go func() {
 			ctx, cancel := transfer.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			answer, err := call(ctx, peer)
 			replies[i] = peerReply[A]{peer, answer, err}
-		})
+			ended <- struct{}{}
+		}()
 	}
-	calls.Wait()
+	for open := len(peers); open > 0; open-- {
+		if open == faulty {
+			stragglers := time.AfterFunc(time.Since(began)+callTimeout, giveUp)
+			defer stragglers.Stop()
+		}
+		<-ended
+	}
 	return replies
 }
 

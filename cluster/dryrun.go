@@ -191,7 +191,7 @@ func (n *Node) AskPeers(ctx context.Context) (waitsFor string, err error) {
 		return "permission to start, from " + strings.Join(waiting, ", "), nil
 	}
 	confirmed := 0
-	for _, r := range callAll(ctx, n.members.peers(), n.calls.signed) {
+	for _, r := range callAll(ctx, n.members.peers(), n.members.faulty(), n.calls.signed) {
 		if r.err != nil {
 			continue
 		}

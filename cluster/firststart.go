@@ -110,7 +110,7 @@ func (n *Node) requestFirstStart(ctx context.Context) (allowed bool, waiting []s
 	ask := func(ctx context.Context, peer string) (startAnswer, error) {
 		return n.calls.start(ctx, peer, startQuestion{n.self.Name})
 	}
-	return n.countStartAnswers(callAll(ctx, n.members.peers(), ask))
+	return n.countStartAnswers(callAll(ctx, n.members.peers(), n.members.faulty(), ask))
 }
 
 // countStartAnswers counts the answers of one round. If they decide nothing, it returns the reasons.

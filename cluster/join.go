@@ -109,5 +109,5 @@ func sameChange(a, b fsm.Change) bool {
 
 // requestMembers requests the member list from all peers at once.
 func (n *Node) requestMembers(ctx context.Context) []peerReply[membersFile] {
-	return callAll(ctx, n.members.peers(), n.calls.members)
+	return callAll(ctx, n.members.peers(), n.members.faulty(), n.calls.members)
 }

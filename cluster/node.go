@@ -58,8 +58,7 @@ type Node struct {
 	monitor         *peerMonitor
 	pending         *pendingCommands
 	forwards        forwardedCommands
-	receiving       sync.Map // room for calls with commands, by member; see reserve
-	callRates       sync.Map // a *callRate for each member; see awaitTurn
+	shares          sync.Map // a *memberShare for each member
 	verifier        verifier
 	limiter         *ratelimit.Limiter
 	nodeMetrics     *metrics.Node

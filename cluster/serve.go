@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -46,9 +48,11 @@ func (n *Node) peerHandler() http.Handler {
 				http.Error(w, "this node does not take part yet", http.StatusServiceUnavailable)
 				return
 			}
-			if err := n.awaitTurn(r, path); err != nil {
+			done, err := n.shareOf(r).awaitTurn(r.Context(), path)
+			if err != nil {
 				return // the caller has given up
 			}
+			defer done()
 			r.Body = http.MaxBytesReader(w, r.Body, limit)
 			if err := serve(w, r); err != nil && r.Context().Err() == nil { // otherwise the caller has gone
 				status, text := http.StatusBadRequest, err.Error()
@@ -149,7 +153,7 @@ func (n *Node) serveSubmit(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	defer release()
-	commands, err := readCommands(bufio.NewReader(r.Body))
+	commands, err := receiveCommands(r.Body)
 	if err != nil {
 		return &callError{statusUnreadable, err.Error()}
 	}
@@ -167,12 +171,21 @@ func (n *Node) reserve(r *http.Request) (release func(), err error) {
 	if length < 0 || length > maxReceiving/4 {
 		length = maxReceiving / 4 // the longest that is read
 	}
-	value, _ := n.receiving.LoadOrStore(peer.Caller(r.Context()), semaphore.NewWeighted(maxReceiving))
-	room := value.(*semaphore.Weighted)
+	room := n.shareOf(r).receiving
 	if err := room.Acquire(r.Context(), length); err != nil {
 		return nil, err
 	}
 	return func() { room.Release(length) }, nil
+}
+
+// receiveCommands reads a whole call first. Otherwise a call that announces a long command and then waits would hold more
+// memory than it has reserved.
+func receiveCommands(body io.Reader) ([]*fsm.Command, error) {
+	call, err := io.ReadAll(body)
+	if err != nil {
+		return nil, fmt.Errorf("read the commands: %w", err)
+	}
+	return readCommands(bytes.NewReader(call))
 }
 
 func readCommands(in io.Reader) ([]*fsm.Command, error) {
@@ -281,22 +294,43 @@ const (
 	otherCallsPerSecond = 50
 )
 
-// callRate limits the calls of a member.
-type callRate struct{ commands, others *rate.Limiter }
+// maxOtherCalls limits the other calls of a member that are served at a time. Each may hold a record, a document or a
+// packer until the member reads it. An honest member has about twenty.
+const maxOtherCalls = 64
 
-// awaitTurn waits until a member may make a call.
-func (n *Node) awaitTurn(r *http.Request, path string) error {
+// A memberShare is what the calls of one member may use.
+type memberShare struct {
+	commands, others *rate.Limiter
+	receiving        *semaphore.Weighted                // bytes of calls with commands
+	serving          *semaphore.Weighted                // other calls
+	endStream        atomic.Pointer[context.CancelFunc] // of its newest stream of statuses
+}
+
+// shareOf returns the share of the member that has made a call.
+func (n *Node) shareOf(r *http.Request) *memberShare {
 	member := peer.Caller(r.Context())
-	value, known := n.callRates.Load(member)
+	value, known := n.shares.Load(member)
 	if !known {
-		value, _ = n.callRates.LoadOrStore(member, &callRate{
-			commands: rate.NewLimiter(commandCallsPerSecond, commandCallsPerSecond),
-			others:   rate.NewLimiter(otherCallsPerSecond, 4*otherCallsPerSecond),
+		value, _ = n.shares.LoadOrStore(member, &memberShare{
+			commands:  rate.NewLimiter(commandCallsPerSecond, commandCallsPerSecond),
+			others:    rate.NewLimiter(otherCallsPerSecond, 4*otherCallsPerSecond),
+			receiving: semaphore.NewWeighted(maxReceiving),
+			serving:   semaphore.NewWeighted(maxOtherCalls),
 		})
 	}
-	limits := value.(*callRate)
+	return value.(*memberShare)
+}
+
+// awaitTurn waits until the member may make a call. The caller calls done when it has served it.
+func (s *memberShare) awaitTurn(ctx context.Context, path string) (done func(), err error) {
 	if path == pathSubmit || path == pathReadIndex {
-		return limits.commands.Wait(r.Context())
+		return func() {}, s.commands.Wait(ctx)
 	}
-	return limits.others.Wait(r.Context())
+	if err := s.others.Wait(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.serving.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	return func() { s.serving.Release(1) }, nil
 }

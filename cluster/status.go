@@ -190,6 +190,10 @@ func (n *Node) serveStatus(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(n.monitor.serving, cancel)()
+	// Each stream holds a packer of almost a megabyte, and a member needs only its newest.
+	if earlier := n.shareOf(r).endStream.Swap(&cancel); earlier != nil {
+		(*earlier)()
+	}
 	// After an error the answer has begun, and the caller notices that it is cut short.
 	_ = n.streamStatus(ctx, w, max(time.Duration(ms)*time.Millisecond, statusEvery))
 	return nil
