@@ -115,7 +115,7 @@
 // With f > 0 each follower also checks the rest of the leader's work (leaderwatch.go). It
 // raises [AlarmLeader] and does not follow a leader that refuses commands without a reason,
 // holds the committee's time back, or lets no cut become final. A follower blames no leader
-// while its peers confirm that it is behind.
+// while it is behind and that leader sends at the least rate; see lagWatch for the limit.
 //
 // A follower cannot detect a leader that prefers some commands, delays reads, or hides entries
 // that no peer has reported yet. Only a receipt under a cosigned checkpoint proves an
@@ -288,7 +288,7 @@
 //	                                    its 30 s by lagging most of the time. The f slowest
 //	                                    followers, at least one, do not count
 //	one call between nodes              1,024 commands and 8 MiB, 4 MiB of leaves
-//	forwarded and not applied           alarm after 30 s and the time for its call's bytes
+//	forwarded and not applied           alarm 30 s after its call
 //	Submit looks for a leader           3 s
 //	Submit looks for an outcome         15 s, or until the leader is silent for 6 s
 //

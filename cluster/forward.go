@@ -48,6 +48,7 @@ func (n *Node) forwardPart(ctx context.Context, leader string, commands []*fsm.C
 	to, view := n.termOf(leader), n.View()
 	n.forwards.add(commands, to, time.Now().Add(longestTransfer(commands)))
 	answers, err := n.calls.submit(ctx, leader, commands)
+	n.forwards.callEnded(commands, to, time.Now())
 	if err != nil {
 		for _, c := range commands {
 			n.config.Logger.Debug("could not forward a command", "identity", c.Identity().String(), "method", c.Name(), "leader", leader, "error", err)

@@ -10,6 +10,27 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
+// The time for the bytes of a long call is over when the call has ended.
+func TestLongCallGivesTheLeaderNoTimeAfterItsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3)
+		c.prepare = makeCallsChangeable
+		leader := c.startAll().leader()
+		other := c.other(leader)
+		follower := &liar{c.members[other], c, other}
+		follower.answerOwnCalls("", pathSubmit, func(*http.Request) []byte { return nil })
+		commands := c.deposits("withheld", 300)
+		if long := longestTransfer(commands); long < 5*forwardCheckInterval {
+			t.Fatalf("the call may take only %s", long)
+		}
+		follower.forward(t.Context(), c.members[leader].Name(), commands)
+		sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
+		if alarms := follower.Status().LocalAlarms; !slices.Contains(alarms, AlarmForward) {
+			t.Errorf("the follower's alarms are %v", alarms)
+		}
+	})
+}
+
 // A follower that gets no answer blames its leader only for a command that the leader had to log.
 func TestForwardWithoutAnswer(t *testing.T) {
 	const valid, forged = true, false

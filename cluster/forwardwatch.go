@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// forwardTimeout is how soon the node that forwarded a command must have applied it, besides the
-	// time for the bytes of its call at the least rate. This detects a leader that withholds commands.
+	// forwardTimeout is how soon the node that forwarded a command must have applied it, after its call has ended
+	// or would have arrived at the least rate. This detects a leader that withholds commands.
 	forwardTimeout = 30 * time.Second
 	// maxForwarded limits the commands that are watched. Under a higher load the others
 	// go unwatched.
@@ -121,6 +121,18 @@ func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, arrival 
 	f.added.fire()
 }
 
+// callEnded records that commands are no longer on their way, with or without an answer.
+func (f *forwardedCommands) callEnded(commands []*fsm.Command, to leaderTerm, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, c := range commands {
+		if s, known := f.sent[c.Identity()]; known && s.to == to && s.at.After(now) {
+			s.at = now
+			f.sent[c.Identity()] = s
+		}
+	}
+}
+
 // excuse takes back one sending of a command, and ends the watch with the last. The others may have been valid: an
 // identity covers no signature, and a command can expire while it is withheld.
 func (f *forwardedCommands) excuse(id fsm.Identity, to leaderTerm) {
@@ -212,15 +224,19 @@ func (n *Node) unapplied(late []overdueCommand) []overdueCommand {
 // watchForwards raises an alarm while forwarded commands are not applied in time.
 func (n *Node) watchForwards(ctx context.Context) {
 	var last time.Time
+	var lag lagWatch
 	for {
 		added := n.forwards.added.next()
-		if n.forwards.len() == 0 && last.IsZero() && !await(ctx, added) {
-			return
+		if n.forwards.len() == 0 && last.IsZero() {
+			if !await(ctx, added) {
+				return
+			}
+			lag = lagWatch{}
 		}
 		if !pause(ctx, forwardCheckInterval) {
 			return
 		}
-		if n.trailsCommittee() {
+		if lag.excuses(n.observeLag(), time.Now()) {
 			continue // the entries with the commands may be on their way
 		}
 		now, leader := time.Now(), n.leader()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // A hostile leader can log entries and neglect the rest of its work. With f > 0 each follower therefore checks the
@@ -56,6 +57,7 @@ func (n *Node) watchLeader(ctx context.Context) {
 	}
 	w := leaderWatch{leniency: 1, checked: time.Now()}
 	var blamed time.Time
+	var lag lagWatch
 	interval := dutyCheck * n.config.timeScale()
 	for n.members.awaitFaulty(ctx) && pause(ctx, interval) {
 		now, leader := time.Now(), n.leader()
@@ -64,11 +66,15 @@ func (n *Node) watchLeader(ctx context.Context) {
 		if now.Sub(blamed) > distrustFor*n.config.timeScale() {
 			n.alarms.clear(AlarmLeader)
 		}
+		catchesUp := lag.excuses(n.observeLag(), now) || !n.replica.journalComplete()
 		if !follows {
 			continue
 		}
 		w.observe(leader, n.View(), n.finality.newest().Size, passed)
 		w.observeMembers(n, passed)
+		if catchesUp {
+			continue // this node cannot judge
+		}
 		limit := w.leniency * n.config.dutyLimit()
 		if fault := n.neglected(ctx, &w, collector, limit); fault != "" {
 			n.blameLeader(leader, fault, limit)
@@ -124,9 +130,6 @@ func (w *leaderWatch) observeMembers(n *Node, passed time.Duration) {
 // neglected returns the duty that the leader has neglected for longer than the limit, or "".
 func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosignatureCollector, limit time.Duration) string {
 	view := n.View()
-	if n.trailsCommittee() || !n.replica.journalComplete() {
-		return "" // this node is behind, so it cannot judge
-	}
 	allowance := time.Duration(view.Genesis().AllowanceMs) * time.Millisecond
 	switch {
 	// If the clocks of the committee were set back, its time waits for them. Then this node's clock shows no delay.
@@ -152,14 +155,6 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 	return ""
 }
 
-// trailsCommittee reports whether the peers confirm that this node is behind, as on a slow link. Its state then says
-// nothing about the leader's work. The leader's word alone is not enough.
-func (n *Node) trailsCommittee() bool {
-	view := n.View()
-	own := Status{Entry: view.Number(), Now: view.Now()}
-	return confirmedDistance(own, n.activePeers(), n.members.faulty(), false).exceeds(false, n.config.idleTick)
-}
-
 // completesChange reports whether the collected cosignatures can bring the pending change of the committee into effect.
 func (c *cosignatureCollector) completesChange(view *fsm.View) bool {
 	signed := c.signaturesOf(view.Cut().Number)
@@ -171,4 +166,69 @@ func (n *Node) blameLeader(leader, fault string, limit time.Duration) {
 	n.alarms.raise(AlarmLeader)
 	n.guard.Distrust(leader, distrustFor*n.config.timeScale())
 	n.config.Logger.Error("the leader neglects its work, so this node does not follow it for a while", "leader", leader, "reason", fault, "within", limit)
+}
+
+// The state of a node that catches up says nothing about the leader's work. But the leader decides who is behind. So a lag
+// excuses it only while it sends at the least rate. It could send useless bytes, so the excuse also ends after maxExcusedLag,
+// unless all other members are ahead: they can judge the leader, and replace it without this node.
+
+// maxExcusedLag is how long a lag that other members share excuses a leader.
+const maxExcusedLag = 5 * time.Minute
+
+var catchUpPace = transfer.Pace{Patience: forwardTimeout, Rate: transfer.PeerRate}
+
+// A lagSample is what a node knows about its lag at one time.
+type lagSample struct {
+	leader   string
+	received int64 // bytes of entries and snapshots that the leader has ever sent here
+	trails   bool  // the peers confirm a lag; the leader's word alone is not enough
+	alone    bool  // all peers that answer are ahead
+	busy     bool  // many committed entries are here already, and wait to be applied
+}
+
+func (n *Node) observeLag() lagSample {
+	view, leader := n.View(), n.leader()
+	own := Status{Entry: view.Number(), Now: view.Now()}
+	peers := n.activePeers()
+	s := lagSample{leader: leader, received: n.port.RaftBytesFrom(leader), alone: true}
+	s.trails = confirmedDistance(own, peers, n.members.faulty(), false).exceeds(false, n.config.idleTick)
+	for _, p := range peers {
+		if p.Reached && !own.distanceTo(p.Status).exceeds(false, n.config.idleTick) {
+			s.alone = false
+		}
+	}
+	if r := n.raft.Load(); r != nil {
+		s.busy = r.CommitIndex() > n.replica.index.Load()+nearEntries
+	}
+	return s
+}
+
+// A lagWatch decides whether this node's lag excuses its leader.
+type lagWatch struct {
+	last      lagSample
+	checked   time.Time
+	allowance transfer.Allowance // for the leader's bytes
+	leader    string             // the last one that was known
+	since     time.Time          // when the lag under that leader began
+}
+
+// excuses takes the next sample, and reports whether the leader must not be judged now.
+func (w *lagWatch) excuses(s lagSample, now time.Time) bool {
+	if w.checked.IsZero() || s.leader != w.last.leader || s.busy {
+		w.allowance = catchUpPace.Begin(now)
+	} else {
+		if w.allowance.Deadline().Before(w.checked) { // an earlier pause leaves no debt
+			w.allowance = catchUpPace.Begin(w.checked.Add(-catchUpPace.Patience))
+		}
+		w.allowance.Moved(int(s.received-w.last.received), now)
+	}
+	if !w.last.trails {
+		w.since = now
+	}
+	if s.leader != "" && s.leader != w.leader {
+		w.leader, w.since = s.leader, now
+	}
+	w.last, w.checked = s, now
+	receives := now.Before(w.allowance.Deadline())
+	return s.trails && receives && (s.alone || now.Sub(w.since) < maxExcusedLag)
 }

@@ -21,9 +21,22 @@ const (
 	readAhead = 16 << 10
 	// maxAnswerBytes is more than the answers to all messages that one connection can have under way.
 	maxAnswerBytes = 64 << 10
+	// shortMessageBytes is more than a message without entries takes.
+	shortMessageBytes = 2 << 10
 	// messagePatience is how long a message that has begun may stand still. Its sender gives up earlier.
 	messagePatience = 30 * time.Second
 )
+
+// RaftBytesFrom returns how many bytes of long messages and snapshots a member has sent to Raft on this port. Short
+// messages do not count: a leader sends many that bring a follower nothing.
+func (p *Port) RaftBytesFrom(member string) int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if count := p.received[member]; count != nil {
+		return count.Load()
+	}
+	return 0
+}
 
 // A messageReader is a connection on which a member sends messages to Raft. It limits the bytes that this node reads
 // before it answers. Those of a snapshot do not count, because they go to the disk.
@@ -33,6 +46,7 @@ type messageReader struct {
 	values     values
 	unanswered atomic.Int64
 	total      *atomic.Int64 // unanswered bytes of the member, on all its connections
+	received   *atomic.Int64 // see [Port.RaftBytesFrom]
 	ended      bool          // after a snapshot, the library does not use the connection again
 	timed      bool          // a message has begun, so reads have a deadline
 	refused    func(member string, reason error, misconduct bool)
@@ -48,9 +62,12 @@ func (r *messageReader) Read(b []byte) (int, error) {
 	}
 	n, err := r.Conn.Read(b[:min(len(b), readAhead)])
 	if r.values.inSnapshot() {
+		r.received.Add(int64(n))
 		return n, err
 	}
-	r.unanswered.Add(int64(n))
+	if r.unanswered.Add(int64(n)) > shortMessageBytes {
+		r.received.Add(int64(n))
+	}
 	if r.total.Add(int64(n)) > maxUnansweredBytes {
 		return 0, r.refuse(fmt.Errorf("%s sends more than %d bytes to Raft without waiting for an answer", r.member, maxUnansweredBytes), false)
 	}

@@ -97,6 +97,7 @@ type Port struct {
 	handshaking []*tls.Conn              // connections that have not proven a key yet, oldest first
 	dialled     map[*outgoing]struct{}   // connections that this node opened
 	unanswered  map[string]*atomic.Int64 // bytes of each member's messages to Raft; see messageReader
+	received    map[string]*atomic.Int64 // by member; see RaftBytesFrom
 	opened      map[string]*rate.Limiter // connections that each member may open now
 	unshared    map[string]time.Time     // until when a member counts as one that shares no connections
 	closed      bool
@@ -120,7 +121,8 @@ func New(c Config) (*Port, error) {
 		cluster: c.Cluster, certificate: cert, packer: packer, unshared: map[string]time.Time{},
 		listener: c.Listener, dialAddress: c.Dial, refused: c.OnRefused, log: c.Logger,
 		raft: newQueue(c.Self), calls: newQueue(c.Self),
-		open: map[*Conn]struct{}{}, dialled: map[*outgoing]struct{}{}, unanswered: map[string]*atomic.Int64{},
+		open: map[*Conn]struct{}{}, dialled: map[*outgoing]struct{}{},
+		unanswered: map[string]*atomic.Int64{}, received: map[string]*atomic.Int64{},
 		opened: map[string]*rate.Limiter{}, excess: c.OnMessageRefused, slots: make(chan struct{}, MaxHandshakes),
 	}
 	if p.refused == nil {
@@ -352,8 +354,9 @@ func (p *Port) add(conn *tls.Conn, member, protocol string) *Conn {
 	if isRaft(protocol) {
 		if p.unanswered[member] == nil {
 			p.unanswered[member] = new(atomic.Int64)
+			p.received[member] = new(atomic.Int64)
 		}
-		c.Conn = &messageReader{Conn: c.Conn, member: member, total: p.unanswered[member], refused: p.excess}
+		c.Conn = &messageReader{Conn: c.Conn, member: member, total: p.unanswered[member], received: p.received[member], refused: p.excess}
 	}
 	if protocol == protocolShared {
 		delete(p.unshared, member) // it runs a newer release now

@@ -27,7 +27,7 @@ var internalLimits = []internalGroup{
 	{"defences against hostile members and damaged files; honest nodes and whole files stay below them", `cluster/raftguard/... cluster/logstore/...
 		cluster.maxClock cluster.maxLeniency cluster.maxMembersBytes cluster.maxNoteBytes cluster.maxPoll cluster.maxReceiving cluster.maxSmallBytes
 		cluster.maxTickDistance cluster.uselessBurst cluster.uselessPerSecond peer.MaxEntriesBytes peer.maxAnswerBytes peer.maxUnansweredBytes
-		peer.maxFrameBytes peer.packedPerSecond peer.maxSharedCalls peer.maxSharedPerMember peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
+		peer.maxFrameBytes peer.packedPerSecond peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
 		journal.maxTileLevel fsm.maxMagic fsm.maxSnapshotHeader fsm.maxSnapshotRow genesis.maxSignatureText proof.maxPath format.MaxHeader
 		format.maxJSON nodedir.maxStatement keyfile.maxPlain inbox.maxFile client.maxChainBody client.maxEventLine client.maxNodesBody
 		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition accounting.maxPart`},
