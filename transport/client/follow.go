@@ -119,7 +119,7 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 	if err != nil {
 		return err
 	}
-	defer d.Close()
+	defer d.Close() //nolint:errcheck // a stream that is only read
 	if err := s.enterEra(); err != nil {
 		return err
 	}

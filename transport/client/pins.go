@@ -30,6 +30,9 @@ var ErrTLSOpened = errors.New("pins other keys")
 // errNotANode is the reason for an answer that no node gives to a request for a public document.
 var errNotANode = errors.New("it is not the API of a node")
 
+// errWebPage is an errNotANode that looks like the answer of a filter: a refusal, a redirect or a page.
+var errWebPage = fmt.Errorf("%w", errNotANode)
+
 // A pinStore has the last signed pins of each node. They are verified whenever they are taken, so the file needs no trust,
 // and no failure to read or write it is an error. Several programs may share it.
 type pinStore struct {
@@ -103,13 +106,15 @@ func (e *endpoint) nodeAt(x *nodeconn.Exchange, conn *nodeconn.Conn) (string, er
 	if node, known := e.knownNode(shown); known {
 		return node, nil
 	}
-	pins, signed, err := e.verifiedPins(e.committee.pins.all(), shown)
-	if err != nil {
-		if pins, signed, err = e.requestPins(x, conn); err != nil {
-			return "", blame(conn, err)
-		}
-		e.committee.pins.put(pins.Node, signed, e.committee.hasLeft)
+	if saved, _, err := e.verifiedPins(e.committee.pins.all(), shown); err == nil {
+		e.keep(saved)
+		return saved.Node, nil
 	}
+	pins, signed, err := e.requestPins(x, conn)
+	if err != nil {
+		return "", blame(conn, err)
+	}
+	e.committee.pins.put(pins.Node, signed, e.committee.hasLeft)
 	e.keep(pins)
 	return pins.Node, nil
 }
@@ -130,6 +135,8 @@ func blame(conn *nodeconn.Conn, err error) error {
 	switch {
 	case errors.Is(err, ErrTLSOpened):
 		return &nodeconn.DoubtError{Err: conn.Route.Blame(err)}
+	case errors.Is(err, errWebPage):
+		return conn.Route.Blame(err)
 	case errors.Is(err, errNotANode):
 		return conn.Route.Explain(err)
 	}
@@ -229,10 +236,15 @@ func decodePublic(response *http.Response, into any) error {
 	if err != nil {
 		return err
 	}
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("it answered %s, so %w", response.Status, errNotANode)
+	switch status := response.StatusCode; {
+	case status == http.StatusOK && !json.Valid(body):
+		return fmt.Errorf("its answer is not JSON, so %w", errWebPage)
+	case status == http.StatusOK:
+		return json.Unmarshal(body, into)
+	case status/100 == 3, status == http.StatusForbidden, status == http.StatusUnavailableForLegalReasons:
+		return fmt.Errorf("it answered %s, so %w", response.Status, errWebPage)
 	}
-	return json.Unmarshal(body, into)
+	return fmt.Errorf("it answered %s, so %w", response.Status, errNotANode)
 }
 
 // wrongNodeError means that a node answers at the address of another one.

@@ -29,7 +29,10 @@ func proxyText(e *proxy.Error) (text, next string) {
 	case proxy.Tunnelling:
 		return proxyRefusal(e)
 	case proxy.OpensTLS:
-		return name + " seems to open TLS: the certificate is not the one that the node has signed", nextInspect
+		return name + " seems to open TLS: the node has not signed the certificate that arrives", nextInspect
+	}
+	if as[tls.RecordHeaderError](e.Err) {
+		return name + " has sent something other than TLS: a page of its own, or the answer of a server that is no node", nextAllow + " " + nextAddress
 	}
 	reason, next, known := reasonFor(e.Err)
 	if !known {

@@ -28,6 +28,7 @@ func TestFaultsOnTheWayNameTheirCause(t *testing.T) {
 		{&proxy.Error{Proxy: at, Stage: proxy.Tunnelling, Status: 502}, at + " cannot reach this address", "node is running", true},
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: syscall.ECONNRESET}, "complete (through the proxy " + at, "again", true},
 		{&proxy.Error{Proxy: at, Stage: proxy.OpensTLS, Err: client.ErrTLSOpened}, at + " seems to open TLS", "exempt", false},
+		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: tls.RecordHeaderError{}}, "a page of its own", "administrator", true},
 		{client.ErrTLSOpened, "a proxy or a scanner", "pass TLS through", false},
 		{&transfer.StallError{}, "below the least rate of 16 kbit/s", "faster link", true},
 	} {
