@@ -501,3 +501,11 @@ func TestTwoNodesAreReadSideBySide(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEmptyListIsNotPosted(t *testing.T) {
+	farAway(t, satellite, namesItself, func(t *testing.T, f *farNodes) {
+		if posted, err := f.client(client.Config{}).PostSeveral(t.Context(), nil); len(posted) > 0 || err != nil {
+			t.Errorf("%v, %v", posted, err)
+		}
+	})
+}
