@@ -98,3 +98,17 @@ func inCommands[Row any](byMarket map[string][]Row, most int, number func(Row) u
 		}
 	}
 }
+
+// DisputedMeters returns the meters of the settlements that a command disputes.
+func (a Answers) DisputedMeters(b *fsm.Dispute) (meters []string) {
+	disputed := map[uint64]bool{}
+	for _, d := range b.Disputes {
+		disputed[d.Settlement] = true
+	}
+	for _, s := range a.Settlements {
+		if s.Market == b.Market && disputed[uint64(s.Number)] {
+			meters = append(meters, s.Meter)
+		}
+	}
+	return meters
+}

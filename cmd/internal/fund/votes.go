@@ -77,3 +77,14 @@ func RejectedInPart(a Answers, votes []*fsm.Attest) (meters []api.Meter) {
 	}
 	return meters
 }
+
+// VotedMeters returns the meters of the open readings that a command votes on.
+func (a Answers) VotedMeters(b *fsm.Attest) (meters []string) {
+	for _, r := range a.Open {
+		covers := func(one fsm.AttestedRange) bool { return one.From <= uint64(r.Number) && uint64(r.Number) <= one.To }
+		if r.Market == b.Market && slices.ContainsFunc(b.Ranges, covers) {
+			meters = append(meters, r.Meter)
+		}
+	}
+	return meters
+}

@@ -101,12 +101,7 @@ func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
 	return append(own, shell.ClusterFlags()...)
 }
 
-// sendAll gives the commands of a plan to the sender. accepted may be nil.
-func (r *run) sendAll(commands []signing.Single, accepted func(i int, o api.Outcome) error) error {
-	return r.send(signing.Sequence{Commands: commands, Accepted: accepted})
-}
-
-// send runs a sequence in the manner of all verbs of a claim.
+// send runs a sequence in the manner of all verbs of a claim. A second run completes any part of it.
 func (r *run) send(s signing.Sequence) error {
 	again := "The same command line continues with the others."
 	if shell.InPage(r.c) {
@@ -114,7 +109,6 @@ func (r *run) send(s signing.Sequence) error {
 	}
 	s.Node = r.node
 	s.Summary, s.Quiet = true, true
-	s.Together = true // a second run completes any part of a plan
 	s.Resume = func(int) string { return again }
 	err := s.Run(r.c)
 	if err == nil && len(s.Commands) > 1 && signing.ModeOf(r.c).Sends() {

@@ -48,10 +48,12 @@ func contest(r *run) error {
 	if err := r.show(plan.Findings); err != nil {
 		return err
 	}
-	err = r.sendAll(signing.Singles("dispute", len(plan.Payloads), func(i int, h fsm.Header) any {
+	commands := signing.Singles("dispute", len(plan.Payloads), func(i int, h fsm.Header) any {
 		plan.Payloads[i].Header = h
 		return plan.Payloads[i]
-	}), nil)
+	})
+	meters := func(i int) []string { return a.DisputedMeters(plan.Payloads[i]) }
+	err = r.send(signing.Sequence{Commands: commands, Subjects: meters})
 	if err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}

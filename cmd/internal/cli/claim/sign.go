@@ -119,7 +119,7 @@ func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.
 		r.say("Left out, and named at the end: %s.\n", count(len(plan.Left), "row"))
 		failures = append(failures, fmt.Errorf("no vote is cast on %s:\n%s", count(len(plan.Left), "row"), listed(plan.Left)))
 	}
-	uncounted, err := r.sendVotes(plan.Payloads)
+	uncounted, err := r.sendVotes(plan.Payloads, before)
 	if err != nil {
 		return err
 	}
@@ -134,12 +134,14 @@ func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.
 }
 
 // sendVotes returns the number of votes that the cluster did not count.
-func (r *run) sendVotes(payloads []*fsm.Attest) (uncounted int, err error) {
+func (r *run) sendVotes(payloads []*fsm.Attest, a fund.Answers) (uncounted int, err error) {
 	commands := signing.Singles("attest", len(payloads), func(i int, h fsm.Header) any {
 		payloads[i].Header = h
 		return payloads[i]
 	})
-	err = r.send(signing.Sequence{Commands: commands, Planned: true, Accepted: func(_ int, o api.Outcome) error {
+	// The excluded total of a meter's month assumes the verdicts on its earlier ones.
+	meters := func(i int) []string { return a.VotedMeters(payloads[i]) }
+	err = r.send(signing.Sequence{Commands: commands, Subjects: meters, Planned: true, Accepted: func(_ int, o api.Outcome) error {
 		for _, cause := range []string{"late", "not_in_electorate", "equivocations"} {
 			n, _ := strconv.Atoi(o.Result[cause]) // the outcome of every attest has them
 			uncounted += n

@@ -211,7 +211,13 @@ func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 		_, _ = rand.Read(parts[i].Salt[:]) // never fails
 		return parts[i]
 	})
-	err := r.sendAll(commands, func(i int, o api.Outcome) error {
+	meters := func(i int) (ids []string) {
+		for _, one := range parts[i].Readings {
+			ids = append(ids, one.Meter)
+		}
+		return ids
+	}
+	err := r.send(signing.Sequence{Commands: commands, Subjects: meters, Accepted: func(i int, o api.Outcome) error {
 		readings := parts[i].Readings
 		sent += len(readings)
 		for _, why := range o.Refused {
@@ -220,7 +226,7 @@ func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 			}
 		}
 		return nil
-	})
+	}})
 	if err == nil && len(refused) > 0 {
 		return fmt.Errorf("the cluster refused %d of %s, and has the others:\n%s", len(refused), count(sent, "reading"), listed(refused))
 	}

@@ -66,8 +66,9 @@ type Sequence struct {
 	Planned bool
 	// Advisory means that the guard only warns.
 	Advisory bool
-	// Together means that a command may take effect although an earlier one has failed, so several go in one request.
-	Together bool
+	// Subjects, if set, returns what a command concerns, such as its meters. Neighbours without a common subject go in one
+	// request, so one may take effect although the other has failed.
+	Subjects func(i int) []string
 
 	// Confirmed, if set, runs once after the person's confirmation, before the first signature.
 	Confirmed func() error
@@ -161,6 +162,11 @@ func (r *sequenceRun) attempt() error {
 	if err := r.ask(); err != nil {
 		return err
 	}
+	return r.sendList(node)
+}
+
+// sendList signs and sends the commands in groups, until one has a failure.
+func (r *sequenceRun) sendList(node *client.Client) error {
 	bar := &shell.Progress{}
 	if r.Quiet {
 		bar = shell.NewProgressOf(r.c, "commands")

@@ -48,3 +48,22 @@ func TestOnlyAnOldCommandIsMadeAnew(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsWithACommonSubjectGoInOrder(t *testing.T) {
+	meters := [][]string{{"roof", "roof"}, {"barn"}, {"shed", "roof"}, {"barn"}}
+	subjects := func(place int) []string { return meters[place] }
+	for _, tt := range []struct {
+		places   []int
+		subjects func(int) []string
+		want     int
+	}{
+		{[]int{0, 1, 2, 3}, subjects, 2},
+		{[]int{2, 3}, subjects, 2},
+		{[]int{1, 3}, subjects, 1},
+		{[]int{0, 1}, nil, 1},
+	} {
+		if got := independent(tt.places, tt.subjects); got != tt.want {
+			t.Errorf("of %v, %d go together, want %d", tt.places, got, tt.want)
+		}
+	}
+}

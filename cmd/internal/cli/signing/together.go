@@ -32,7 +32,8 @@ type member struct {
 func (r *sequenceRun) signGroup(first int) (group []member, err error) {
 	began := time.Now()
 	size := 0
-	for i := first; i < len(r.list); i++ {
+	end := first + independent(r.places[first:], r.Subjects)
+	for i := first; i < end; i++ {
 		e, err := command.SignWith(r.list[i], r.key)
 		if err != nil {
 			return nil, err
@@ -42,11 +43,29 @@ func (r *sequenceRun) signGroup(first int) (group []member, err error) {
 		}
 		group = append(group, member{place: r.places[i], signed: e})
 		size += len(e.Payload)
-		if !r.Together || size >= maxGroupBytes || time.Since(began) >= longestSigning {
+		if size >= maxGroupBytes || time.Since(began) >= longestSigning {
 			break
 		}
 	}
 	return group, nil
+}
+
+// independent returns how many of the first commands have no subject in common. That is at least one.
+func independent(places []int, subjects func(place int) []string) int {
+	if subjects == nil {
+		return 1
+	}
+	taken := map[string]bool{}
+	for n, place := range places {
+		own := subjects(place)
+		if slices.ContainsFunc(own, func(subject string) bool { return taken[subject] }) {
+			return n
+		}
+		for _, subject := range own {
+			taken[subject] = true
+		}
+	}
+	return len(places)
 }
 
 // sendGroup sends commands in one request, and records those that are accepted. It returns the gravest failure.
