@@ -20,17 +20,18 @@ import (
 // A Stage is the part of the way on which a connection has failed.
 type Stage int
 
-// The stages, in their order.
+// The stages.
 const (
 	Reaching   Stage = iota // the proxy itself, with its TLS and its protocol
 	Tunnelling              // the proxy has answered, and has not opened the tunnel
 	Behind                  // the tunnel is open, so the target may be the cause too
 	OpensTLS                // the target's certificate was replaced
+	Malformed               // the environment has no valid URL, so no connection was tried
 )
 
 // An Error is a failure of a connection through a proxy.
 type Error struct {
-	Proxy  string // its URL without a password
+	Proxy  string // its URL without a password; in the stage Malformed, the name of the variable
 	Stage  Stage
 	Status int // of its answer, in the stage Tunnelling
 	Err    error
@@ -42,6 +43,8 @@ func (e *Error) Error() string {
 		return fmt.Sprintf("connecting to the proxy %s: %v", e.Proxy, e.Err)
 	case Tunnelling:
 		return fmt.Sprintf("the proxy %s answered %d %s", e.Proxy, e.Status, http.StatusText(e.Status))
+	case Malformed:
+		return e.Proxy + " is not a valid URL of a proxy: percent-encode the signs in its name and password"
 	case OpensTLS:
 		return fmt.Sprintf("the proxy %s seems to open TLS, so ask for an exception for this address: %v", e.Proxy, e.Err)
 	}
@@ -61,7 +64,7 @@ func (e *Error) Lasting() bool {
 	case Tunnelling:
 		return e.Status == http.StatusForbidden || e.Status == http.StatusProxyAuthRequired || e.Status == http.StatusMethodNotAllowed
 	}
-	return e.Stage == OpensTLS
+	return e.Stage == OpensTLS || e.Stage == Malformed
 }
 
 // CheckAnswer is the OnProxyConnectResponse of an http.Transport. It returns an [*Error] unless the tunnel is open.
@@ -75,6 +78,7 @@ func CheckAnswer(_ context.Context, proxy *url.URL, _ *http.Request, answer *htt
 // Web returns a transport for other servers than nodes. It is that of package net/http, and names a proxy that refuses.
 var Web = sync.OnceValue(func() *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.Proxy = FromEnvironment
 	t.OnProxyConnectResponse = CheckAnswer
 	return t
 })
@@ -92,9 +96,9 @@ type Route struct {
 
 // To returns the route that the environment names: HTTPS_PROXY, unless NO_PROXY has the host or it is this machine.
 func To(target *url.URL) (*Route, error) {
-	proxy, err := http.ProxyFromEnvironment(&http.Request{URL: target})
+	proxy, err := FromEnvironment(&http.Request{URL: target})
 	if err != nil {
-		return nil, fmt.Errorf("reading HTTPS_PROXY: %w", err)
+		return nil, err
 	}
 	return &Route{Proxy: proxy}, nil
 }

@@ -225,7 +225,7 @@ func noMemberText(e *client.NoMemberError) (text, next string) {
 		return text, nextOldSeats
 	case errors.Is(e, client.ErrOtherCommittee), errors.Is(e, client.ErrTwoEras):
 		return text, "Only people can decide this. Follow the runbook that the message names."
-	case isOnTheWay(e):
+	case IsOnTheWay(e):
 		return text, next
 	case e.Via:
 		return text, "Check that --via is the API address of a current node of this cluster."

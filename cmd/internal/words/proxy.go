@@ -14,6 +14,7 @@ import (
 const (
 	nextProxy   = "Check HTTPS_PROXY. To connect without the proxy, name the host in NO_PROXY."
 	nextLogin   = "Put your name and password into HTTPS_PROXY, as in http://NAME:PASSWORD@HOST:PORT."
+	nextEncode  = "Write it as http://NAME:PASSWORD@HOST:PORT, and percent-encode the signs in name and password: %40 for @, %23 for #, %2F for /, %25 for %."
 	nextAllow   = "Ask the proxy's administrator to allow this host and port. Many proxies allow only port 443."
 	nextTrust   = "Get the certificate of the proxy's authority from its administrator. Add it to this machine's, or name it in SSL_CERT_FILE."
 	nextInspect = "Ask the proxy's administrator to exempt this address from TLS inspection, or use another network."
@@ -26,6 +27,8 @@ func proxyText(e *proxy.Error) (text, next string) {
 	case proxy.Reaching:
 		reason, next := proxyUnreached(e.Err)
 		return name + " in HTTPS_PROXY " + reason, next
+	case proxy.Malformed:
+		return e.Proxy + " is not a valid URL of a proxy", nextEncode
 	case proxy.Tunnelling:
 		return proxyRefusal(e)
 	case proxy.OpensTLS:
@@ -69,8 +72,8 @@ func proxyRefusal(e *proxy.Error) (text, next string) {
 	return "the proxy " + e.Proxy + " refuses to connect to this address" + answer, nextAllow
 }
 
-// isOnTheWay reports whether something between this program and the nodes is at fault, so that another address is of no help.
-func isOnTheWay(err error) bool {
+// IsOnTheWay reports whether something between this program and the nodes is at fault, so that another address is of no help.
+func IsOnTheWay(err error) bool {
 	through, ok := errors.AsType[*proxy.Error](err)
 	return ok && (through.Lasting() || through.Stage == proxy.Reaching) || errors.Is(err, client.ErrTLSOpened)
 }

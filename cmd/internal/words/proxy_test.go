@@ -29,6 +29,7 @@ func TestFaultsOnTheWayNameTheirCause(t *testing.T) {
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: syscall.ECONNRESET}, "complete (through the proxy " + at, "again", true},
 		{&proxy.Error{Proxy: at, Stage: proxy.OpensTLS, Err: client.ErrTLSOpened}, at + " seems to open TLS", "exempt", false},
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: tls.RecordHeaderError{}}, "a page of its own", "administrator", true},
+		{&proxy.Error{Proxy: "HTTPS_PROXY", Stage: proxy.Malformed}, "HTTPS_PROXY is not a valid URL", "percent-encode", false},
 		{client.ErrTLSOpened, "a proxy or a scanner", "pass TLS through", false},
 		{&transfer.StallError{}, "below the least rate of 16 kbit/s", "faster link", true},
 	} {
