@@ -44,6 +44,11 @@ const (
 // OfNode reports whether the condition is one of a single node, whose operator can act.
 func (r Row) OfNode() bool { return r.Actor == operator }
 
+// OfState reports whether the condition follows from the replicated state, and not from what a node notices of nodes and witnesses.
+func (r Row) OfState() bool {
+	return r.Actor != operator && r.Actor != operators && r.Command != witnessCommand
+}
+
 // About returns the condition of one object, for readers of the API.
 func (r Row) About(object string, since int64, sentence string) api.Condition {
 	return api.Condition{

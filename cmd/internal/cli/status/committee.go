@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -18,9 +19,10 @@ type committeeStatus struct {
 	Cluster         string          `json:"cluster,omitempty"`
 	Committee       int             `json:"committee"` // active nodes
 	Answering       int             `json:"answering"`
-	Alive           int             `json:"alive"`            // nodes that answer here or answered another node recently
-	CosignersNeeded int             `json:"cosigners_needed"` // as many must run for commands to be accepted
-	Majority        int             `json:"majority"`         // the same, for programs that read the output
+	Alive           int             `json:"alive"`               // nodes that answer here or answered another node recently
+	Unreached       []string        `json:"unreached,omitempty"` // alive nodes that take no part, because no other node reaches them
+	CosignersNeeded int             `json:"cosigners_needed"`    // as many must run for commands to be accepted
+	Majority        int             `json:"majority"`            // the same, for programs that read the output
 	Commits         bool            `json:"commits"`
 	Finalises       bool            `json:"finalises"`
 	Conditions      []api.Condition `json:"conditions"` // as the nodes see them
@@ -35,16 +37,7 @@ type committeeStatus struct {
 // committeeOf combines the answers.
 func committeeOf(nodes []*nodeStatus) committeeStatus {
 	out := committeeStatus{Conditions: []api.Condition{}, Worries: []string{}, nodes: nodes}
-	heard := map[string]bool{}
-	for _, n := range answering(nodes) {
-		out.Answering++
-		heard[n.Status.Node] = true
-		for _, p := range n.Status.Peers {
-			if p.Reached {
-				heard[p.Node] = true
-			}
-		}
-	}
+	out.Answering = len(answering(nodes))
 	if out.Answering == 0 {
 		out.Conditions = append([]api.Condition{noAnswer(nodes)}, gapsOf(nodes)...)
 		for _, n := range nodes {
@@ -55,11 +48,15 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	newest := newestOf(nodes)
 	out.newest = newest.Status
 	out.Joining = explainJoining(nodes)
+	heard := heardOf(nodes)
 	for _, m := range newest.members {
 		switch {
 		case m.Standing != "active":
 		case heard[m.Node]:
 			out.Alive++
+			if isUnreached(nodes, m.Node) {
+				out.Unreached = append(out.Unreached, m.Node)
+			}
 		default:
 			out.silent = append(out.silent, m.Node)
 		}
@@ -67,9 +64,9 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	out.Cluster, out.Committee, out.CosignersNeeded = out.newest.Cluster, out.newest.Nodes, out.newest.CosignersNeeded
 	out.Majority = out.CosignersNeeded
 	led := slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && n.Status.Leader != "" })
-	out.Commits = led && out.Alive >= out.CosignersNeeded
+	out.Commits = led && out.takingPart() >= out.CosignersNeeded
 	out.Finalises = out.Commits && !onAll(nodes, (*nodeStatus).ledgerAlarm) && !onAll(knowing(nodes, readConditions), (*nodeStatus).seesNotFinal)
-	raised, early := out.counted(nodes)
+	raised, early := out.counted(upToDate(nodes))
 	out.Conditions = append(raised, slices.Concat(conditionsOf(nodes), gapsOf(nodes))...)
 	out.Worries = append(early, out.worries(nodes)...)
 	return out
@@ -97,8 +94,23 @@ func noAnswer(nodes []*nodeStatus) api.Condition {
 	sentence := "No node answers this machine."
 	if r := refusalOf(nodes); r != nil {
 		sentence = "No node shows its state to this key: " + r.Cause
+	} else if fault := faultOnTheWay(nodes); fault != nil {
+		_, next := words.Cause(fault)
+		row := conditions.NoAnswer
+		row.Actor = "the user of this machine"
+		row.Command = "tallyvault status"
+		row.Runbook = "node-down.md#a-proxy-is-in-the-way"
+		return row.About(conditions.Committee, 0, fmt.Sprintf("No node answers this machine: %s. %s", words.Line(words.Reason(fault)), next))
 	}
 	return conditions.NoAnswer.About(conditions.Committee, 0, sentence)
+}
+
+// faultOnTheWay returns the error of the first node if a proxy or the like has kept the queries from all nodes, or else nil.
+func faultOnTheWay(nodes []*nodeStatus) error {
+	if len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return !words.IsOnTheWay(n.failure) }) {
+		return nil
+	}
+	return nodes[0].failure
 }
 
 // refusalOf returns the first refusal of the key, or nil.
@@ -185,12 +197,13 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 		raised = append(raised, rowOf(api.Condition{Condition: name}).About(conditions.Committee, since, sentence))
 	}
 	if !s.Commits {
-		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running; %d nodes and a leader are needed.", s.Alive, s.Committee, s.CosignersNeeded)
+		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running%s; %d nodes and a leader are needed.",
+			s.Alive, s.Committee, s.butUnreached(), s.CosignersNeeded)
 	}
 	if s.stopsFinality() {
-		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running.", s.CosignersNeeded, s.Alive)
+		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running%s.", s.CosignersNeeded, s.Alive, s.butUnreached())
 	}
-	if s.Finalises && s.Alive < s.Committee && s.Alive == s.CosignersNeeded {
+	if s.Finalises && s.takingPart() < s.Committee && s.takingPart() == s.CosignersNeeded {
 		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
 	}
 	return raised, worries
@@ -219,11 +232,15 @@ func firstRaised(nodes []*nodeStatus, name string) (since int64) {
 	return since
 }
 
-// conditionsOf merges the conditions that the nodes see.
+// conditionsOf merges the conditions that the nodes see. Those from an outdated state may have ended long ago.
 func conditionsOf(nodes []*nodeStatus) []api.Condition {
 	all := []api.Condition{}
 	for _, n := range nodes {
+		outdated := isOutdated(nodes, n)
 		for _, c := range n.Conditions {
+			if outdated && rowOf(c).OfState() {
+				continue
+			}
 			known := slices.ContainsFunc(all, func(k api.Condition) bool { return k.Condition == c.Condition && k.Object == c.Object })
 			if !known && !slices.Contains([]string{shell.NoMajority, notFinal, noSpareNode}, c.Condition) {
 				all = append(all, c)

@@ -27,6 +27,9 @@ func (p *statusPoller) whyNoMember(reason error) error {
 			return &client.NoMemberError{Err: &client.NodeError{URL: n.URL, Err: client.ErrOldSeats}}
 		}
 	}
+	if fault := faultOnTheWay(p.nodes); fault != nil {
+		return fault
+	}
 	return reason
 }
 

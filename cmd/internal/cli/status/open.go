@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os/exec"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/desk"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -189,9 +191,20 @@ func (a *access) read(ctx context.Context, path string, query url.Values) ([]byt
 		return nil, shell.PageRefusal{Refused: no}
 	}
 	if _, busy := errors.AsType[*api.Problem](err); !busy && errors.Is(err, client.ErrUnavailable) {
-		err = fmt.Errorf("%w: %w", explorer.ErrNoAnswer, err)
+		err = noAnswerOnPage(err)
 	}
 	return body, err
+}
+
+// noAnswerOnPage returns the failure of all nodes with the words and the next step that commands print.
+func noAnswerOnPage(err error) error {
+	text, next := words.Cause(err)
+	return fmt.Errorf("%w: %w", explorer.ErrNoAnswer, &api.Problem{
+		Status:   http.StatusBadGateway,
+		Cause:    "No node answers.",
+		Detail:   strings.TrimPrefix(text, client.ErrUnavailable.Error()+": "),
+		Recovery: strings.TrimSpace(next + " This page tries again by itself."),
+	})
 }
 
 // openBrowser opens an address, if it finds a browser.

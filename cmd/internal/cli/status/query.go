@@ -35,6 +35,7 @@ type nodeStatus struct {
 	node      *client.Client
 	members   []api.Node       // the committee according to this node
 	responded bool             // to the last query
+	failure   error            // why it has not responded
 	inbox     client.InboxList // commands that wait for signatures; empty without a key that reads them
 	refused   *client.Refused  // the node answered, but refused the key
 
@@ -96,7 +97,8 @@ func (n *nodeStatus) query(ctx context.Context, withInbox bool) {
 	case n.unproven != "":
 		n.Error = unprovenError(n.unproven)
 	case !n.responded:
-		n.Error = reasonOf(ctx, cmp.Or(r.members.err, r.status.err))
+		n.failure = cmp.Or(r.members.err, r.status.err)
+		n.Error = reasonOf(ctx, n.failure)
 	case errors.As(r.status.err, &n.refused):
 		n.Error = words.Reason(r.status.err)
 	default:

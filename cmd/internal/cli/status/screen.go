@@ -75,7 +75,8 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 		}
 		fmt.Fprintf(&b, "cluster  "+gap+"%s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
 			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
-		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
+		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed%s\n",
+			shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded, s.obstacle())
 		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", s.finalises(), finalityText(s.committeeStatus, now))
 		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", s.reserve())
 		for _, j := range s.Joining {
@@ -210,5 +211,5 @@ func (s committeeStatus) reserve() string {
 	if len(knowing(s.nodes, readConditions)) < s.Answering {
 		return "uncertain, because the conditions of a node are not known."
 	}
-	return conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded)
+	return conditions.Reserve(s.Committee, s.takingPart(), s.CosignersNeeded)
 }

@@ -1,15 +1,21 @@
 package status
 
 import (
+	"context"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 // answered returns the answer of a healthy node in a committee of n.
@@ -40,6 +46,37 @@ func noneLies(n *nodeStatus) { n.Status.CosignersNeeded = 3 }
 
 func silent(name string) *nodeStatus {
 	return &nodeStatus{URL: "https://" + name, Node: name, Error: "connect: connection refused"}
+}
+
+func missesC(n *nodeStatus) { n.Status.Peers = []api.Peer{{Node: "node-c", Seen: true}} }
+
+// cutOff makes an answer that of a node which has started, and which no leader reaches.
+func cutOff(n *nodeStatus) {
+	n.Status.Index = 0
+	n.Status.Leader = ""
+	n.Status.Ready = false
+	n.Status.Peers = []api.Peer{{Node: "node-a", Reached: true}}
+	n.Conditions = []api.Condition{
+		{Condition: "no_majority", Object: "committee", Since: 1000},
+		{Condition: "rules_inactive", Object: "committee", Sentence: "The committee follows rules 1."},
+		{Condition: "disk_low", Object: "node-c", Sentence: "Its disk is low."},
+	}
+}
+
+var wantsLogin = fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{{
+	URL: "https://node-a", Err: &proxy.Error{Proxy: "http://proxy.test", Stage: proxy.Tunnelling, Status: 407},
+}})
+
+func TestPageNamesTheProxyAndTheNextStep(t *testing.T) {
+	read := func(context.Context, string, url.Values) ([]byte, error) { return nil, noAnswerOnPage(wantsLogin) }
+	page := httptest.NewRecorder()
+	explorer.New(explorer.Config{Clock: time.Now, Read: read}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/", nil))
+	text := page.Body.String()
+	for _, want := range []string{"<h1>No node answers.", "wants a login", "NAME:PASSWORD"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "no node answer") {
+			t.Errorf("want %q, and no raw error, in %s", want, text)
+		}
+	}
 }
 
 func TestStatusScreen(t *testing.T) {
@@ -94,6 +131,40 @@ func TestStatusScreen(t *testing.T) {
 			})},
 			[]string{"commits   NO", "! Nothing is committed", "! node-a is not ready: there is no leader"},
 			nil,
+		},
+		{
+			"a node whose peer port is silent",
+			[]*nodeStatus{answered("node-a", 3, missesC), answered("node-b", 3, missesC), answered("node-c", 3, cutOff)},
+			[]string{
+				"commits   yes: 3 of 3 nodes are running, 2 are needed, but no other node reaches node-c\n",
+				"reserve   No further node may fail", "If one more node fails", "Its disk is low.",
+			},
+			[]string{"rules 1"},
+		},
+		{
+			"a silent peer port, and a node that is down",
+			[]*nodeStatus{answered("node-a", 3, func(n *nodeStatus) {
+				missesC(n)
+				n.Status.Leader = ""
+				n.Conditions = []api.Condition{{Condition: "no_majority", Since: 900_000}}
+			}), silent("node-b"), answered("node-c", 3, cutOff)},
+			[]string{"commits   NO: 2 of 3 nodes are running, 2 are needed, but no other node reaches node-c\n", "00:15:00 UTC"},
+			[]string{"rules 1"},
+		},
+		{
+			"an election",
+			[]*nodeStatus{answered("node-a", 3, func(n *nodeStatus) {
+				n.Status.Leader = ""
+				n.Status.Peers = []api.Peer{{Node: "node-b", Reached: true}}
+			})},
+			[]string{"commits   NO: 2 of 3 nodes are running, 2 are needed, but they have no leader\n"},
+			nil,
+		},
+		{
+			"a proxy that refuses",
+			[]*nodeStatus{{URL: "https://node-a", Error: "refused", failure: wantsLogin}},
+			[]string{"! No node answers this machine: the proxy http://proxy.test wants a login", "NAME:PASSWORD"},
+			[]string{"operators", "doctor"},
 		},
 		{
 			"every warning",
