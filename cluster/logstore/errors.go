@@ -8,7 +8,7 @@ import (
 )
 
 // ErrLocked is returned by Open while another process has the log open.
-var ErrLocked = errors.New("raft log is open in another process")
+var ErrLocked = errors.New("raft log is open in another process, so this node is running already: use that process, or stop it first")
 
 // ErrClosed is returned by the use of a closed store.
 var ErrClosed = errors.New("raft log is closed")

@@ -132,23 +132,27 @@ func (e *examination) heard(ctx context.Context) {
 	case reached:
 		e.ok("peer port", "the others reach the node, although this machine cannot reach it at %s", address)
 	default:
-		e.bad(Fail, "peer port", silentAdvice(err, "start the node with a --peer-listen that fits, or "+movedAdvice(e.self.Name)),
+		e.bad(Fail, "peer port", silentAdvice(err, "start the node with a --peer-listen that fits; "+movedAdvice(e.self.Name)),
 			"the node runs, but does not answer the others at %s, where they expect it: %s", address, why(err, address))
 	}
 }
 
+// forwardAdvice is the next step for a port that the node has opened, and that nobody reaches.
+const forwardAdvice = "behind NAT or a firewall, forward the port to this machine (docs/links.md#nat)"
+
 // silentAdvice is the next step for a running node that has not answered. After a timeout, its process may hang.
 func silentAdvice(err error, otherwise string) string {
 	if failed, ok := errors.AsType[net.Error](err); !ok || !failed.Timeout() {
-		return otherwise
+		return forwardAdvice + ". Otherwise: " + otherwise
 	}
-	return "the process may hang or be paused: read its log, and its state in ps (T is paused, D waits for a disk). If it works: " + otherwise
+	return forwardAdvice + ". Otherwise the process may hang or be paused: read its log, and its state in ps (T is paused, D waits for a disk). " +
+		"If it works: " + otherwise
 }
 
 // movedAdvice is the next step for a node that listens at another address than the others
 // believe.
 func movedAdvice(name string) string {
-	return "if this machine has moved, point its host name to it or forward the port; otherwise the other operators add --peer " + name + "=HOST:PORT to tallyvault serve"
+	return "if this machine has moved, point its host name to it, or the other operators add --peer " + name + "=HOST:PORT to tallyvault serve"
 }
 
 // free checks whether a node that is down could listen at all its addresses together.

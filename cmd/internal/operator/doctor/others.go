@@ -268,7 +268,8 @@ func (e *examination) status(ctx context.Context, m api.Node) {
 			continue
 		}
 		if ago := time.Duration(p.AgoMs) * time.Millisecond; !p.Seen || ago > heardWarn {
-			e.bad(Fail, seenBy+m.Node, "check from there whether "+e.self.PeerAddress+" is reachable, then --peer-listen and this machine's firewall", "it has not reached this node for %s", ago.Round(time.Second))
+			e.bad(Fail, seenBy+m.Node, forwardAdvice+"; check --peer-listen, and from there whether "+e.self.PeerAddress+" is reachable",
+				"it has not reached this node for %s", ago.Round(time.Second))
 		} else if e.ownStatus != nil && ago > time.Since(time.UnixMilli(e.ownStatus.StartedAt)) {
 			e.bad(Warn, seenBy+m.Node, "run the doctor again in a few seconds", "it has not reached this node since the start of the node")
 		} else {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -33,6 +34,8 @@ func (e *examination) own(ctx context.Context, sockets []Socket) {
 		return
 	case answers:
 		e.ok("api port", "%s answers as %s", address, e.self.Name)
+	case words.IsOnTheWay(err):
+		e.bad(Fail, "api port", unreachedAdvice(err), "the node is running, but this machine cannot ask it at %s: %s", address, why(err, address))
 	default:
 		e.bad(Fail, "api port", silentAdvice(err, movedAdvice(e.self.Name)+"; clients can use --api"),
 			"the node is running, but does not answer at %s, where clients expect it", address)

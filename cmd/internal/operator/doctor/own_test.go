@@ -100,8 +100,26 @@ func TestChangingErrorsAreUnknown(t *testing.T) {
 func TestTimeoutSuggestsAHungProcess(t *testing.T) {
 	for cause, hangs := range map[error]bool{context.DeadlineExceeded: true, os.ErrDeadlineExceeded: true, syscall.ECONNREFUSED: false} {
 		advice := silentAdvice(fmt.Errorf("connect: %w", cause), "check the address")
+		if !strings.HasPrefix(advice, "behind NAT") {
+			t.Errorf("the forward does not come first: %s", advice)
+		}
 		if strings.Contains(advice, "may hang") != hangs || !strings.HasSuffix(advice, "check the address") {
 			t.Errorf("%v: %s", cause, advice)
 		}
+	}
+}
+
+func TestARefusingProxyIsNamed(t *testing.T) {
+	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer refusing.Close()
+	for name, value := range map[string]string{"HTTPS_PROXY": refusing.URL, "NO_PROXY": ""} {
+		t.Setenv(name, value)
+		t.Setenv(strings.ToLower(name), value)
+	}
+	e := &examination{Report: &Report{Running: true}, self: genesis.Node{Name: "north", APIAddress: "https://north.test:7200"}}
+	e.own(t.Context(), nil)
+	f := e.Findings[0]
+	if f.Check != "api port" || !strings.Contains(f.Seen, refusing.URL+" refuses") || !strings.Contains(f.Do, "proxy's administrator") {
+		t.Errorf("%+v", f)
 	}
 }
