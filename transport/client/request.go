@@ -123,6 +123,12 @@ func hopeless(all []attempt) bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(t attempt) bool { return !isLasting(t.err) })
 }
 
+// IsHopeless reports whether a request has failed at every node for a reason that only people can end, such as a proxy's refusal.
+func IsHopeless(err error) bool {
+	nodes, _ := errors.AsType[NodeErrors](err)
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n *NodeError) bool { return !isLasting(n) })
+}
+
 func isLasting(err error) bool {
 	refusal, byProxy := errors.AsType[*proxy.Error](err)
 	return byProxy && refusal.Lasting() || errors.Is(err, ErrTLSOpened)

@@ -112,10 +112,14 @@ func newReviewer(q Request) (*reviewer, error) {
 	return r, nil
 }
 
-// readAdmins reads the rules of the admins. Without an answer, the review goes on without a node.
+// readAdmins reads the rules of the admins. Without an answer, the review goes on without a node, unless the
+// signature would be of no use.
 func (r *reviewer) readAdmins(ctx context.Context) error {
 	if r.Node != nil {
 		admins, err := ReadAdminRules(ctx, r.Node)
+		if r.signsAndSends() && client.IsHopeless(err) {
+			return fmt.Errorf("nothing was signed, because it could not be sent: %w", err)
+		}
 		if err != nil && r.mustGuard() {
 			return r.guardFailed(err)
 		}
@@ -137,8 +141,10 @@ func (r *reviewer) hasEnoughSignatures() bool {
 // mustGuard reports whether the run signs and sends commands that have a guard. It must not go on if its nodes
 // fail to state the books. Without a genesis it has no nodes to ask, and only gets a note.
 func (r *reviewer) mustGuard() bool {
-	return r.row.guard != nil && !r.Advisory && len(r.Keys) > 0 && r.Goal >= ToPost
+	return r.row.guard != nil && !r.Advisory && r.signsAndSends()
 }
+
+func (r *reviewer) signsAndSends() bool { return len(r.Keys) > 0 && r.Goal >= ToPost }
 
 // Check reviews commands before a signature. Its error is a [*Doomed] if nobody should sign them; the report then has
 // the other findings.
