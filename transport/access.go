@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -107,7 +108,10 @@ func (srv *Server) fullReader(operation string, c *Credentials) (rights.Reader, 
 // authenticate checks the token of a request and the limit for reads of its owner.
 func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader, error) {
 	r, err := srv.checkToken(c)
-	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == string(fsm.UnknownKey) && srv.catchUp() {
+	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == string(fsm.UnknownKey) {
+		if !srv.catchUp() {
+			return rights.Reader{}, errKeyUnchecked
+		}
 		r, err = srv.checkToken(c)
 	}
 	if err != nil {
@@ -117,6 +121,12 @@ func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader
 		return r, nil // a page counts as one read, and tiles count by their bytes, in the budget of the address
 	}
 	return r, srv.countRead(operation, r.Key)
+}
+
+// errKeyUnchecked is the answer of a node that lacks a key, and may lack its registration too. Clients then ask another node.
+var errKeyUnchecked = &cluster.Unavailable{
+	Reason:     "this node does not know the key, and cannot ask a leader whether it is registered",
+	RetryAfter: time.Second,
 }
 
 // keyPatience bounds the wait for a registration that this node has not applied yet.

@@ -8,6 +8,9 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -234,6 +237,16 @@ func TestSystemPagesWithoutMajority(t *testing.T) {
 	for path, text := range ada.crawl(t, http.StatusOK) {
 		if strings.Contains(text, `class="asof all"`) && !strings.Contains(text, "Out of date.") {
 			t.Errorf("%s does not say that it is out of date", path)
+		}
+	}
+	// A key that the node lacks may have been registered without it.
+	newcomer, err := api.SignToken(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), s.Genesis.ClusterID(), time.Now(), time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for token, want := range map[string]int{s.token(t, "ada"): http.StatusOK, newcomer: http.StatusServiceUnavailable} {
+		if answer, body := s.do(t, http.MethodGet, s.Nodes[0].URL+"/v1/status", token, nil); answer.StatusCode != want {
+			t.Errorf("status %d, want %d: %s", answer.StatusCode, want, body)
 		}
 	}
 }

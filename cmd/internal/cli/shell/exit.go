@@ -210,6 +210,7 @@ func ExplainError(c *cli.Context, err error) error {
 	if err == nil {
 		return nil
 	}
+	noteUnknownKey(c, err)
 	failed := &commandError{err: afterSending(c, err), command: c.Command.HelpName, money: KnownMoney(c)}
 	failed.complete = func(text string) string { return WithOwnFlags(c, text) }
 	if !errors.Is(err, ErrDeclined) {

@@ -71,6 +71,13 @@ func (p Printed) needsOtherKey(c *cli.Context) bool {
 	return err == nil && !slices.Contains(scopes, scopeOf(name))
 }
 
+// noteUnknownKey keeps a refusal of the reader's key for the advice. A second request might get no answer in time.
+func noteUnknownKey(c *cli.Context, err error) {
+	if c.Context.Value(invocationKey{}) != nil && client.IsCode(err, string(fsm.UnknownKey)) {
+		stateOf(c).scopes = func() ([]string, error) { return nil, err }
+	}
+}
+
 // scopesWithin is the silence after which advice goes without the scopes of a key.
 const scopesWithin = 2 * time.Second
 
