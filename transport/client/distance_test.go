@@ -509,3 +509,26 @@ func TestAnEmptyListIsNotPosted(t *testing.T) {
 		}
 	})
 }
+
+// The first node is behind, and holds a read that needs the leader's state.
+func TestCatchUpAtADistance(t *testing.T) {
+	handle := func(node int, w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path != string(api.GetMarkets):
+			namesItself(node, w, r)
+		case node == 0:
+			<-r.Context().Done()
+		default:
+			fmt.Fprint(w, "{}")
+		}
+	}
+	for _, roundTrip := range []time.Duration{0, farTrip, 2 * farTrip} {
+		farAway(t, slowlink.Shape{RoundTrip: roundTrip}, handle, func(t *testing.T, f *farNodes) {
+			c := f.client(client.Config{URLs: f.urls})
+			c.CatchUp(t.Context())
+			if by, _ := f.read(c, "/doc"); string(by) == "0" {
+				t.Errorf("at %v, the next read went to the node that is behind", roundTrip)
+			}
+		})
+	}
+}

@@ -33,10 +33,11 @@ type Config struct {
 type Pool struct {
 	config Config
 
-	mu       sync.Mutex
-	conns    []*Conn
-	openings []*opening
-	capacity int // of the newest connection
+	mu        sync.Mutex
+	conns     []*Conn
+	roundTrip time.Duration // of the last opening
+	openings  []*opening
+	capacity  int // of the newest connection
 }
 
 // An opening is a connection that is being made.
@@ -62,14 +63,11 @@ func NewPool(c Config) *Pool {
 	return &Pool{config: c, capacity: sharedBy}
 }
 
-// RoundTrip returns the longest round trip that the opening of a connection in the pool has shown, or 0.
-func (p *Pool) RoundTrip() (longest time.Duration) {
+// RoundTrip returns the round trip that the last opening has shown, or 0. It outlasts that connection.
+func (p *Pool) RoundTrip() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, c := range p.conns {
-		longest = max(longest, c.roundTrip)
-	}
-	return longest
+	return p.roundTrip
 }
 
 // take returns a connection for one request, which must release it. It passes the meter of an opening to watch.
@@ -133,6 +131,7 @@ func (p *Pool) beginOpening(route *proxy.Route) *opening {
 			_ = conn.http.Close()
 		default:
 			p.conns = append(p.conns, conn)
+			p.roundTrip = conn.roundTrip
 			p.capacity = conn.capacity
 		}
 	}()
