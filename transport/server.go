@@ -254,7 +254,9 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 	var helpers sync.WaitGroup
 	helpers.Go(func() { srv.identity.watch(watching, srv.config.Node.Time) })
 	helpers.Go(func() { srv.conditions.Run(watching) })
-	helpers.Go(func() { srv.missed.Run(watching, srv.config.Node) })
+	if srv.config.Node != nil {
+		helpers.Go(func() { srv.missed.Run(watching, srv.config.Node) })
+	}
 	helpers.Go(func() { programSum() }) // before the first report needs it
 	served := make(chan error, 1)
 	helpers.Go(func() {
