@@ -14,11 +14,16 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/readonce"
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 const (
 	// silentNodePatience bounds how long a node that is down delays the others.
 	silentNodePatience = 5 * time.Second
+	// farHandshake is enough for the handshake with a node at a round trip of 800 ms.
+	farHandshake = 2 * time.Second
+	// unlimited is the time of a node until another one has answered. Its request has limits of its own.
+	unlimited = 365 * 24 * time.Hour
 	// slowNodeGrace bounds how long a node that answers slowly delays the others. Once most nodes have answered, the rest
 	// gets as much time again as they took, and this.
 	slowNodeGrace = 30 * time.Second
@@ -94,9 +99,17 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
 	var succeeded atomic.Int64
+	answered := make(chan struct{})
+	noteAnswer := sync.OnceFunc(func() { close(answered) })
 	send := func(i int) {
 		running.Go(func() {
-			all[i] = c.requestInForms(ctx, nodes[i], forms, patience)
+			limit := transfer.NewLimit(ctx, unlimited)
+			defer limit.End()
+			go nodes[i].limitAfter(answered, limit)
+			all[i] = c.requestInForms(limit, nodes[i], forms, patience)
+			if all[i].err == nil {
+				noteAnswer()
+			}
 			if all[i].err != nil && errors.Is(context.Cause(ctx), errSlowNode) {
 				all[i].err = errSlowNode
 			}
@@ -119,6 +132,31 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 	}
 	running.Wait()
 	return all
+}
+
+// limitAfter limits a request to this node once another node has answered. It leaves the caller half of its time for the
+// next steps. The wait for a handshake counts from its beginning, so all requests together wait once for a silent node.
+func (e *endpoint) limitAfter(answered <-chan struct{}, limit *transfer.Limit) {
+	select {
+	case <-answered:
+	case <-limit.Done():
+		return
+	}
+	deadline, _ := transfer.Deadline(limit)
+	half := time.Until(deadline) / 2
+	limit.Shorten(half)
+	since, silent := e.pool.SilentSince()
+	if !silent {
+		return
+	}
+	patience := min(max(half, farHandshake), silentNodePatience)
+	select {
+	case <-time.After(time.Until(since.Add(patience))):
+		if still, silent := e.pool.SilentSince(); silent && still.Equal(since) {
+			limit.Shorten(0)
+		}
+	case <-limit.Done():
+	}
 }
 
 // requestInForms sends a node one form of a request after the other, until it knows one.

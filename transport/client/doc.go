@@ -51,6 +51,9 @@
 // round trips, while it is below that rate, or when its answer is far longer than any honest one. Only then does a second node
 // get the request.
 //
+// A request to all nodes, such as [Client.Post], waits 5 s for a silent one, or half of the time that ctx has left. Later
+// requests do not wait for that handshake again.
+//
 // Requests to one node share a connection, which is tested after 10 s of silence. Several clients can share
 // [Connections]. Bodies are compressed if the node can do that; the limit of an answer counts its unpacked bytes.
 //

@@ -5,6 +5,7 @@
 //
 // A [Pool] has the connections to one address. Requests that begin together wait for one handshake, and then share an
 // HTTP/2 connection. A handshake goes on when its requests have ended, so the next one finds the connection open.
+// [Pool.SilentSince] tells how long the address has left its handshakes unanswered, so that not each request waits anew.
 //
 // The pool of net/http cannot be used, because a request cannot choose its connection there. Here a request sees the
 // server's key first, and may fetch the proof for that key over the same connection. That saves two round trips.

@@ -16,6 +16,9 @@ import (
 // keptIdle is how many unused connections stay open. Only HTTP/1.1 needs so many.
 const keptIdle = 16
 
+// silenceRemembered is how long after an opening without an answer the next one continues its silence.
+const silenceRemembered = time.Minute
+
 // Config says how a pool reaches its server.
 type Config struct {
 	URL *url.URL
@@ -38,6 +41,8 @@ type Pool struct {
 	roundTrip time.Duration // of the last opening
 	openings  []*opening
 	capacity  int // of the newest connection
+
+	unanswered *opening // the last one that has ended, if its time ran out
 }
 
 // An opening is a connection that is being made.
@@ -46,6 +51,9 @@ type opening struct {
 	route   *proxy.Route
 	cancel  context.CancelFunc
 	waiting int // requests; belongs to the pool's lock
+
+	silentSince time.Time // its beginning, or that of the unanswered ones before it
+	ended       time.Time
 
 	done chan struct{}
 	conn *Conn
@@ -68,6 +76,16 @@ func (p *Pool) RoundTrip() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.roundTrip
+}
+
+// SilentSince returns since when the pool has been waiting for a handshake. It returns false if it waits for none.
+func (p *Pool) SilentSince() (since time.Time, silent bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.openings) == 0 {
+		return time.Time{}, false
+	}
+	return p.openings[0].silentSince, true
 }
 
 // take returns a connection for one request, which must release it. It passes the meter of an opening to watch.
@@ -116,7 +134,10 @@ func (p *Pool) free() (*Conn, *opening, error) {
 
 func (p *Pool) beginOpening(route *proxy.Route) *opening {
 	ctx, cancel := context.WithCancel(context.Background())
-	o := &opening{meter: new(meter), route: route, cancel: cancel, done: make(chan struct{})}
+	o := &opening{meter: new(meter), route: route, cancel: cancel, silentSince: time.Now(), done: make(chan struct{})}
+	if last := p.unanswered; last != nil && time.Since(last.ended) < silenceRemembered {
+		o.silentSince = last.silentSince
+	}
 	go func() {
 		defer close(o.done)
 		defer cancel()
@@ -125,7 +146,11 @@ func (p *Pool) beginOpening(route *proxy.Route) *opening {
 		defer p.mu.Unlock()
 		p.openings = slices.DeleteFunc(p.openings, func(other *opening) bool { return other == o })
 		o.conn, o.err = conn, err
+		o.ended = time.Now()
+		p.unanswered = nil
 		switch {
+		case errors.Is(err, context.DeadlineExceeded):
+			p.unanswered = o
 		case err != nil:
 		case ctx.Err() != nil:
 			_ = conn.http.Close()
