@@ -204,6 +204,10 @@ const (
 	clockAlarmDelay = 2 * time.Second
 	// clockCheck is the interval between two comparisons. Ticks are too rare for them.
 	clockCheck = time.Second
+	// usualTickAge is how old a tick may be when it arrives over a long link.
+	usualTickAge = 2 * time.Second
+	// tickJitter is how much the ages of two ticks differ at a node that is not catching up.
+	tickJitter = time.Second
 )
 
 // tickTime is the committee's time at the newest tick, with the moment when this node
@@ -212,6 +216,9 @@ type tickTime struct {
 	median int64 // unix ms
 	at     time.Time
 }
+
+// now returns the committee's time according to this tick.
+func (t *tickTime) now() time.Time { return time.UnixMilli(t.median).Add(time.Since(t.at)) }
 
 // keepTime remembers the committee's time at a tick. It ignores ticks that were in Raft's
 // log at the start and ticks that arrive while this node catches up, because they are old.
@@ -225,8 +232,27 @@ func (n *Node) keepTime(a *appliedEntry) {
 	if n.distance(at).exceeds(false, n.config.idleTick) {
 		return
 	}
-	n.committeeTime.Store(&tickTime{median: a.view.Median(), at: time.Now()})
+	n.noteTick(a.view.Median())
 	n.nodeMetrics.ClockAhead(n.ClockError())
+}
+
+// noteTick takes over the time of a tick. A late tick looks like a clock that is ahead, and a node that returns may not
+// know yet that it is behind. So such a tick counts only if it agrees with one that arrived a while before: the ticks
+// of a node that catches up become younger.
+func (n *Node) noteTick(median int64) {
+	tick := &tickTime{median: median, at: time.Now()}
+	if ahead := n.config.Clock().Sub(tick.now()); ahead > max(n.ClockError(), usualTickAge) {
+		first := n.doubtedTick
+		if first == nil || first.now().Sub(tick.now()).Abs() > tickJitter {
+			n.doubtedTick = tick
+			return
+		}
+		if time.Since(first.at) < n.config.idleTick/2 {
+			return
+		}
+	}
+	n.doubtedTick = nil
+	n.committeeTime.Store(tick)
 }
 
 // watchClock compares this node's clock with the committee's time until ctx ends.
@@ -267,7 +293,7 @@ func (n *Node) ClockError() time.Duration {
 	if t == nil {
 		return 0
 	}
-	return n.config.Clock().Sub(time.UnixMilli(t.median).Add(time.Since(t.at)))
+	return n.config.Clock().Sub(t.now())
 }
 
 // Time returns this node's clock, kept within the committee's bounds: at least the time
@@ -278,7 +304,7 @@ func (n *Node) Time() time.Time {
 	if t == nil {
 		return own
 	}
-	least := time.UnixMilli(t.median).Add(time.Since(t.at))
+	least := t.now()
 	most := least.Add(time.Duration(n.config.Genesis.AllowanceMs) * time.Millisecond)
 	switch {
 	case own.Before(least):

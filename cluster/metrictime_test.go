@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -23,5 +24,31 @@ func TestMetricsUseTheCommitteesTime(t *testing.T) {
 				t.Errorf("own clock wrong by %s, entry %s old: counted %v, want %v", wrong, age, got, want)
 			}
 		}
+	}
+}
+
+// The old ticks of a node that returns say nothing about its clock. Those that arrive in time still show a wrong one.
+func TestLateTicksBlameNoClock(t *testing.T) {
+	for _, wrong := range []time.Duration{0, 8 * time.Second, -8 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			n := &Node{config: Config{Clock: func() time.Time { return time.Now().Add(wrong) }, idleTick: defaultIdleTick}}
+			for _, when := range []string{"after its start", "after a silence"} {
+				for age := 40 * time.Second; age > 0; age -= 700 * time.Millisecond {
+					n.noteTick(time.Now().Add(-age).UnixMilli())
+					if got := n.ClockError(); got > max(wrong, usualTickAge) {
+						t.Fatalf("%s, a tick of age %s shows an error of %s, and it is %s", when, age, got, wrong)
+					}
+					sleepInBubble(100 * time.Millisecond)
+				}
+				for range 2 {
+					sleepInBubble(defaultIdleTick)
+					n.noteTick(time.Now().UnixMilli())
+				}
+				if got := n.ClockError(); got != wrong {
+					t.Errorf("%s, the error is %s, want %s", when, got, wrong)
+				}
+				sleepInBubble(45 * time.Second)
+			}
+		})
 	}
 }

@@ -75,6 +75,7 @@ type Node struct {
 	backupAt        atomic.Int64 // time of the last backup, unix ms; 0 if unknown
 	lastTick        atomic.Int64 // time when the last tick was applied, unix ns
 	committeeTime   atomic.Pointer[tickTime]
+	doubtedTick     *tickTime // see noteTick; belongs to Raft's goroutine
 	space           atomic.Pointer[diskspace.Space]
 	snapshotBacklog storagewatch.Backlog
 	wasReady        atomic.Bool // at the last check
