@@ -136,7 +136,10 @@ func TestDistance(t *testing.T) {
 	}{
 		{time.Microsecond, 50 * time.Millisecond, ""},
 		{400 * time.Millisecond, time.Second, ""},
-		{410 * time.Millisecond, time.Second, "--raft-timeout 2s"},
+		{412 * time.Millisecond, time.Second, ""},
+		{425 * time.Millisecond, time.Second, "--raft-timeout 2s"},
+		{815 * time.Millisecond, time.Second, "--raft-timeout 2s"},
+		{815 * time.Millisecond, 2 * time.Second, ""},
 		{600 * time.Millisecond, 2 * time.Second, ""},
 		{900 * time.Millisecond, 2 * time.Second, "--raft-timeout 3s"},
 		{100 * time.Millisecond, 200 * time.Millisecond, "--raft-timeout 1s"},

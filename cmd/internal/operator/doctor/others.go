@@ -214,7 +214,9 @@ func unreachedAdvice(err error) string {
 
 // distance compares the round trip to another node with Raft's timeout.
 func (e *examination) distance(name string, roundTrip time.Duration) {
-	check, needed := "round trip to "+name, cluster.RaftTimeoutFor(roundTrip)
+	const marginPercent = 5 // the measurement includes the work of both machines
+	check := "round trip to " + name
+	needed := cluster.RaftTimeoutFor(roundTrip * 100 / (100 + marginPercent))
 	seen := fmt.Sprintf("%d ms", max(roundTrip.Milliseconds(), 1))
 	if needed <= e.config.RaftTimeout {
 		e.ok(check, "%s, which suits --raft-timeout %s", seen, e.config.RaftTimeout)
