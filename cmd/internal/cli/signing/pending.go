@@ -1,8 +1,8 @@
 package signing
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,8 +31,14 @@ from the bytes that are signed, not from a node. A command can have all signatur
 wait, because two admins approved it at the same time on different nodes. Any admin can then
 submit it with approve. The text also lists the commands that wait for the admins' delay.
 
+A node that does not answer is named, and the commands that only it has are missing. With
+--complete, the exit status is then 1.
+
    tallyvault command pending --key ben.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags: append([]cli.Flag{
+			shell.KeyFlag("an admin or an auditor"), shell.JSONFlag(),
+			&cli.BoolFlag{Name: "complete", Usage: "end with status 1 unless all nodes have answered"},
+		}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis"),
 		Action: commandPending,
 	}
@@ -105,6 +111,29 @@ func commandPending(c *cli.Context) error {
 		return err
 	}
 	ReportFailed(c, in.Failed)
+	if err := printPending(ctx, c, nodes, in); err != nil {
+		return err
+	}
+	if len(in.Failed) > 0 && c.Bool("complete") {
+		return shell.WithAdvice(errors.New("the list may be incomplete, because not all nodes have answered"), "See what is wrong: tallyvault status")
+	}
+	return nil
+}
+
+// listEnd returns the sentence after a list of commands, which says if it is empty or may be incomplete.
+func listEnd(in client.Inbox) string {
+	switch {
+	case len(in.Failed) > 0 && len(in.Commands) > 0:
+		return "More commands may wait at the nodes that took no part.\n"
+	case len(in.Failed) > 0:
+		return "No command waits at the nodes that answered. Some may wait at the others.\n"
+	case len(in.Commands) == 0:
+		return "No command waits for signatures.\n"
+	}
+	return ""
+}
+
+func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in client.Inbox) error {
 	describer, err := shell.DescriberFrom(ctx, c, nodes)
 	if err != nil {
 		return err
@@ -138,7 +167,7 @@ func commandPending(c *cli.Context) error {
 	if err != nil {
 		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
 	}
-	return shell.Prosef(c, "%s%s", cmp.Or(text+together, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
+	return shell.Prosef(c, "%s%s", text+together+listEnd(in), describer.WaitingList(admins.Waiting))
 }
 
 func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {

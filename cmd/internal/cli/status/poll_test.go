@@ -376,3 +376,19 @@ func TestASlowListOfPostedCommandsArrives(t *testing.T) {
 		}
 	})
 }
+
+// A node that is down may have commands that the others lack.
+func TestToSignIsIncompleteWithoutANode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := farCommittee(t, slowlink.Shape{})
+		all := p.poll(t.Context())
+		if all.ToSignIncomplete {
+			t.Error("incomplete with all nodes")
+		}
+		all.Nodes[2] = &nodeStatus{URL: all.Nodes[2].URL, Error: "no answer"}
+		text, _ := json.Marshal(clusterOf(all.Nodes, true))
+		if !strings.Contains(string(text), `"to_sign":0,"to_sign_incomplete":true`) {
+			t.Errorf("%s", text)
+		}
+	})
+}

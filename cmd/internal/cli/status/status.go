@@ -47,9 +47,10 @@ the states of all nodes equal.`,
 // compared after the same log entry.
 type clusterStatus struct {
 	committeeStatus
-	Nodes        []*nodeStatus `json:"nodes"`
-	ToSign       *int          `json:"to_sign"` // commands that wait for the signature of the key's owner; null if unknown
-	DigestsEqual *bool         `json:"digests_equal,omitempty"`
+	Nodes            []*nodeStatus `json:"nodes"`
+	ToSign           *int          `json:"to_sign"`                      // commands that wait for the signature of the key's owner; null if unknown
+	ToSignIncomplete bool          `json:"to_sign_incomplete,omitempty"` // more may wait at a node whose inbox was not read
+	DigestsEqual     *bool         `json:"digests_equal,omitempty"`
 
 	approvals []approval
 }
@@ -61,6 +62,7 @@ func clusterOf(nodes []*nodeStatus, withInbox bool) clusterStatus {
 	if own := len(out.own()); own > 0 || allRead || !withInbox {
 		out.ToSign = &own
 	}
+	out.ToSignIncomplete = withInbox && len(knowing(nodes, readInbox)) < len(nodes)
 	return out
 }
 
