@@ -21,7 +21,7 @@ func (f *fund) capped(line, says string) {
 	cmd := f.command(f.Context(), line)
 	sh, err := exec.LookPath("sh")
 	f.must(err)
-	cmd.Path, cmd.Args = sh, append([]string{"sh", "-c", fmt.Sprint("ulimit -d ", memoryCap, `; exec "$@"`), "sh"}, cmd.Args...)
+	cmd.Path, cmd.Args = sh, append([]string{"sh", "-c", fmt.Sprint("unset GOGC; ulimit -d ", memoryCap, `; exec "$@"`), "sh"}, cmd.Args...)
 	out, _ := cmd.CombinedOutput()
 	if status := cmd.ProcessState.ExitCode(); status < 1 || status > 2 || !strings.Contains(string(out), says) || len(out) > 1_500 {
 		f.Errorf("%s: exit status %d, want a short refusal with %q\n%.2000s", line, status, says, out)

@@ -31,6 +31,7 @@ func TestTutorialRuns(t *testing.T) {
 var values = map[string]string{
 	"ORIGIN":      strings.Repeat("0", 64),
 	"SETTLEMENTS": "1",
+	"LEAVES":      "0",
 	"NAME":        "SubmitReadingPayload", "DAY": "2026-11-01", "LEAF": "0", "TILE": "0/000", "MARKET": "energy", "NUMBER": "1", "PROVIDER": "sunny", "PAYER": "city", "ACCOUNT": "sunny", "ORACLE": "olga",
 	"DISBURSEMENT": strings.Repeat("00", 32), "REFERENCE": "bank", "METER": "roof-1", "TEXT": "sunny", "MONTH": "2026-11",
 }
