@@ -12,24 +12,35 @@ import (
 // schemes are the protocols of proxies that package net/http speaks.
 var schemes = []string{"http", "https", "socks5", "socks5h"}
 
-// FromEnvironment is like [http.ProxyFromEnvironment], but returns an [*Error] for a malformed value. Package net/http
-// ignores such a value, or takes a part of its password for the host.
+// FromEnvironment is like [http.ProxyFromEnvironment], but returns an [*Error] for a malformed value that package net/http
+// would use: it takes a part of the password for the host. A value that it ignores means no proxy here too; see [IsIgnored].
 func FromEnvironment(request *http.Request) (*url.URL, error) {
-	config := httpproxy.FromEnvironment()
-	variable, value := "HTTPS_PROXY", config.HTTPSProxy
-	if request.URL.Scheme == "http" {
-		variable, value = "HTTP_PROXY", config.HTTPProxy
+	variable, value := settingFor(request.URL)
+	proxy, err := httpproxy.FromEnvironment().ProxyFunc()(request.URL)
+	if proxy != nil && !isWellFormed(value) {
+		return nil, &Error{Proxy: variable, Stage: Malformed}
 	}
-	if value == "" || isWellFormed(value) {
-		return config.ProxyFunc()(request.URL)
-	}
-	// A target that is exempt from every proxy does not need the value.
+	return proxy, err
+}
+
+// IsIgnored reports whether a target is reached directly only because the proxy's URL cannot be read.
+func IsIgnored(target *url.URL) bool {
 	const anyProxy = "http://proxy.invalid"
+	config := httpproxy.FromEnvironment()
 	exemptions := httpproxy.Config{HTTPProxy: anyProxy, HTTPSProxy: anyProxy, NoProxy: config.NoProxy}
-	if needed, err := exemptions.ProxyFunc()(request.URL); needed == nil {
-		return nil, err
+	needed, _ := exemptions.ProxyFunc()(target)
+	used, _ := config.ProxyFunc()(target)
+	_, value := settingFor(target)
+	return value != "" && needed != nil && used == nil
+}
+
+// settingFor returns the variable that names the proxy for a target, and its value.
+func settingFor(target *url.URL) (variable, value string) {
+	config := httpproxy.FromEnvironment()
+	if target.Scheme == "http" {
+		return "HTTP_PROXY", config.HTTPProxy
 	}
-	return nil, &Error{Proxy: variable, Stage: Malformed}
+	return "HTTPS_PROXY", config.HTTPSProxy
 }
 
 // isWellFormed reports whether a value is the URL of a proxy, with its whole login before the host.

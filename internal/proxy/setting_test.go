@@ -3,6 +3,7 @@ package proxy
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -15,19 +16,25 @@ func routeWith(t *testing.T, value, host string) (*Route, error) {
 	return To(&url.URL{Scheme: "https", Host: host})
 }
 
+// Earlier releases connected directly with a value that cannot be read at all, so that goes on.
 func TestMalformedValuesAreRefusedAndNotPrinted(t *testing.T) {
+	unreadable := []string{"http://ann:secret%zz@proxy.test"}
 	for _, value := range []string{
 		"http://ann:p@secret#1@proxy.test:3128", "http://ann:p@secret/1@proxy.test", "http://ann:p@secret?1@proxy.test",
 		"http://ann:12#secret@proxy.test", "http://ann:secret/1@proxy.test", "http://ann:secret%zz@proxy.test",
 		"ann:p@secret#1@proxy.test", "http://ann:my secret@proxy.test", "http://ann:secret", "socks4://ann:secret@proxy.test", "http://",
 	} {
-		_, err := routeWith(t, value, "far.test:7200")
+		route, err := routeWith(t, value, "far.test:7200")
+		ignored := IsIgnored(&url.URL{Scheme: "https", Host: "far.test:7200"})
+		if ignored != slices.Contains(unreadable, value) || ignored && (err != nil || route.Proxy != nil) {
+			t.Errorf("%s: ignored %v, %v", value, ignored, err)
+		}
 		refusal, ok := errors.AsType[*Error](err)
-		if !ok || !refusal.Lasting() || strings.Contains(err.Error(), "secret") {
+		if !ignored && (!ok || !refusal.Lasting() || strings.Contains(err.Error(), "secret")) {
 			t.Errorf("%s: %v", value, err)
 		}
 		for _, exempt := range []string{"near.test:7200", "127.0.0.1:7200"} {
-			if route, err := routeWith(t, value, exempt); err != nil || route.Proxy != nil {
+			if route, err := routeWith(t, value, exempt); err != nil || route.Proxy != nil || IsIgnored(&url.URL{Scheme: "https", Host: exempt}) {
 				t.Errorf("%s to %s: %v", value, exempt, err)
 			}
 		}

@@ -2,6 +2,8 @@ package shell
 
 import (
 	"context"
+	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,6 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -54,6 +58,7 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 	if err != nil {
 		return nil, Usage("%v", err)
 	}
+	warnOfIgnoredProxy(c, config)
 	if own := stateOf(c); c.Bool("post") && !own.connected { // the first reads go to one node, and the command to all
 		own.connected = true
 		api.Connect(c.Context)
@@ -65,6 +70,23 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 		own.scopes = lazyScopes(c.Context, config, key.ID())
 	}
 	return api, nil
+}
+
+// warnOfIgnoredProxy says once in a run that the nodes are reached directly although HTTPS_PROXY is set.
+func warnOfIgnoredProxy(c *cli.Context, config client.Config) {
+	addresses := config.URLs
+	if len(addresses) == 0 {
+		addresses = words.Each(config.Genesis.Nodes, func(n genesis.Node) string { return n.APIAddress })
+	}
+	ignored := slices.ContainsFunc(addresses, func(address string) bool {
+		target, err := url.Parse(address)
+		return err == nil && proxy.IsIgnored(target)
+	})
+	if ignored {
+		stateOf(c).proxyWarning.Do(func() {
+			PrintMessage(c, "Warning: HTTPS_PROXY is no valid URL, so this command connects directly. Percent-encode the signs in its name and password.\n")
+		})
+	}
 }
 
 // TrustsOneNode reports whether --api names a single node, so that no other node confirms its answers.

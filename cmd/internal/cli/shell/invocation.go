@@ -32,9 +32,10 @@ type invocation struct {
 	noted       map[any]bool
 	sent        string // the advice for a failure, once a command of this run counts
 	// connections serve all clients of the command, and of the commands that it runs.
-	connections *client.Connections
-	reads       readonce.Memory // of the checks before the next question or command
-	connected   bool            // to all nodes
+	connections  *client.Connections
+	reads        readonce.Memory // of the checks before the next question or command
+	connected    bool            // to all nodes
+	proxyWarning sync.Once
 	// scopes reads those of the first key with which the command has connected. It is nil before.
 	scopes func() ([]string, error)
 }
