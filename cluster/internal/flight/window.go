@@ -6,7 +6,7 @@
 // next batch. Items that only travel keep nobody busy. So a [Window] allows its few items, and as many more as the
 // receiver finishes in a round trip. Without a distance it allows only the few.
 //
-// With 4 items, 5 ms of work and a round trip of 250 ms, 54 items are under way, at equal intervals.
+// With 4 items, 10 ms of work and a round trip of 250 ms, 29 items are under way, at equal intervals.
 package flight
 
 import (
@@ -20,8 +20,9 @@ const (
 	// maxTravellingBytes is the size of all items under way from which a distance adds none. On a narrow link more
 	// would only wait, and urgent items behind them.
 	maxTravellingBytes = 1 << 20
-	// leastWork is the part of a round trip for which a distance adds one item at most.
-	leastWork = 4 * time.Millisecond
+	// leastWork is the part of a round trip for which a distance adds one item at most. With less, the nodes sync more
+	// often and no client waits less.
+	leastWork = 8 * time.Millisecond
 )
 
 // A Window decides when the next item may be sent. One goroutine waits and sends; any may report answers.

@@ -19,7 +19,7 @@ func TestWindowFollowsDistanceAndWork(t *testing.T) {
 		slowest         time.Duration // answer
 	}{
 		"near":              {0, 10 * ms, 100, working, 100, working * 10 * ms},
-		"far":               {250 * ms, ms, 100, working + 62, 240, 255 * ms},
+		"far":               {250 * ms, ms, 100, working + 31, 130, 255 * ms},
 		"very far":          {2000 * ms, ms, 100, working + MaxTravelling, 31, 2005 * ms},
 		"far, a slow disk":  {250 * ms, 20 * ms, 100, working + 13, 49, 350 * ms},
 		"far, large pieces": {250 * ms, ms, maxTravellingBytes / 8, 8, 30, 255 * ms},
