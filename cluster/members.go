@@ -267,11 +267,6 @@ func (l *memberList) policyAt(size uint64) proof.Policy {
 // faulty returns f: how many of the active members may lie.
 func (l *memberList) faulty() int { return int(fsm.FaultyAt(l.genesis, l.file().Changes, fsm.NoEnd)) }
 
-// changePending reports whether a change of the committee waits for cosignatures.
-func (l *memberList) changePending() bool {
-	return slices.ContainsFunc(l.file().Changes, func(c fsm.Change) bool { return c.Standing == proof.PolicyPending })
-}
-
 // awaitFaulty waits until members may lie, and reports whether ctx is still active.
 func (l *memberList) awaitFaulty(ctx context.Context) bool {
 	return l.changed.until(ctx, func() bool { return l.faulty() > 0 })

@@ -47,8 +47,9 @@ func (e *Error) Error() string {
 		return e.Proxy + " is not a valid URL of a proxy: percent-encode the signs in its name and password"
 	case OpensTLS:
 		return fmt.Sprintf("the proxy %s seems to open TLS, so ask for an exception for this address: %v", e.Proxy, e.Err)
+	default:
+		return fmt.Sprintf("through the proxy %s: %v", e.Proxy, e.Err)
 	}
-	return fmt.Sprintf("through the proxy %s: %v", e.Proxy, e.Err)
 }
 
 // Unwrap returns the cause.
@@ -63,8 +64,9 @@ func (e *Error) Lasting() bool {
 		return untrusted || withoutTLS
 	case Tunnelling:
 		return e.Status == http.StatusForbidden || e.Status == http.StatusProxyAuthRequired || e.Status == http.StatusMethodNotAllowed
+	default:
+		return e.Stage == OpensTLS || e.Stage == Malformed
 	}
-	return e.Stage == OpensTLS || e.Stage == Malformed
 }
 
 // CheckAnswer is the OnProxyConnectResponse of an http.Transport. It returns an [*Error] unless the tunnel is open.

@@ -175,7 +175,7 @@ func TestShortAnswersDoNotProlongASilenceForEver(t *testing.T) {
 			watch := pace.Watch(ctx)
 			watch.Moved(20)
 			watch.End()
-			time.Sleep(700 * time.Millisecond)
+			<-time.After(700 * time.Millisecond)
 		}
 		if took := time.Since(began); took.Truncate(time.Second) != 12*time.Second || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			t.Errorf("it ends after %v with %v", took, ctx.Err())

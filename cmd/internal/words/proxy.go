@@ -33,7 +33,13 @@ func proxyText(e *proxy.Error) (text, next string) {
 		return proxyRefusal(e)
 	case proxy.OpensTLS:
 		return name + " seems to open TLS: the node has not signed the certificate that arrives", nextInspect
+	default:
+		return behindProxy(e, name)
 	}
+}
+
+// behindProxy returns the reason for a failure in an open tunnel, whose cause may be the proxy or the node.
+func behindProxy(e *proxy.Error, name string) (text, next string) {
 	if as[tls.RecordHeaderError](e.Err) {
 		return name + " has sent something other than TLS: a page of its own, or the answer of a server that is no node", nextAllow + " " + nextAddress
 	}

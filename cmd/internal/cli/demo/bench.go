@@ -16,12 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 )
 
-// BenchCommand measures a cluster.
-func BenchCommand() *cli.Command {
-	return &cli.Command{
-		Name:  "bench",
-		Usage: "measure how many readings per second a cluster accepts and settles",
-		Description: `Creates a cluster in --dir, runs its nodes as separate processes, and sends readings that
+const benchDescription = `Creates a cluster in --dir, runs its nodes as separate processes, and sends readings that
 were signed in advance: first without oracles, then with three oracle agents that vote.
 The directory must be empty and on a disk, not in memory. At the end all processes are
 stopped and the directory remains.
@@ -64,7 +59,14 @@ only if the target has oracles that vote. Nodes limit the requests of one addres
 readings of one meter (serve --checks-per-second, --rate-limit); if that limits a result,
 "resent" contains RateLimited. The bench's own cluster has no such limits.
 
-The exit status is 1 if readings were lost or refused.`,
+The exit status is 1 if readings were lost or refused.`
+
+// BenchCommand measures a cluster.
+func BenchCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "bench",
+		Usage:       "measure how many readings per second a cluster accepts and settles",
+		Description: benchDescription,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` for the cluster, empty or new, on a disk"},
 			&cli.IntFlag{Name: "nodes", Value: 3, Usage: "number of nodes: 3, 5 or 7"},
