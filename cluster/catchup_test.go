@@ -15,7 +15,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/testrun"
@@ -149,7 +148,7 @@ func TestACommitteeRecoversFromFrozenConnections(t *testing.T) {
 		links := c.net.spread(3, slowlink.Shape{RoundTrip: 300 * time.Millisecond})
 		c.startAll()
 		for round := range 3 {
-			sleepInBubble(peer.HandshakeTimeout) // a handshake that froze has ended
+			sleepInBubble(10 * time.Second) // a handshake that froze has ended
 			c.must(c.other(c.leader()), c.deposit(fmt.Sprint("before ", round)))
 			for _, link := range links {
 				link.Freeze()

@@ -1,6 +1,9 @@
 package peer
 
-import "net/http"
+import (
+	"net/http"
+	"time"
+)
 
 // Deprecated: use [RefusalReasons].
 func Reasons() []string { return RefusalReasons() }
@@ -9,3 +12,8 @@ func Reasons() []string { return RefusalReasons() }
 //
 // Deprecated: use [Port.Client].
 func (p *Port) Transport() *http.Transport { return p.pool(MaxPerMember / 2) }
+
+// HandshakeTimeout is the time that earlier releases gave a handshake.
+//
+// Deprecated: the port allows twice as much, and does not use this constant.
+const HandshakeTimeout = 5 * time.Second

@@ -82,7 +82,7 @@ func (p *Port) connect(ctx context.Context, member string, protocols ...string) 
 	if p.isClosed() {
 		return nil, net.ErrClosed
 	}
-	ctx, cancel := context.WithTimeout(ctx, HandshakeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, handshakeWithin)
 	defer cancel()
 	raw, err := p.dialAddress(ctx, m.Address)
 	if err != nil {

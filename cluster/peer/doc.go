@@ -42,7 +42,7 @@
 //
 // # Limits
 //
-// A connection has [HandshakeTimeout] to prove its key. At most [MaxHandshakes]
+// A connection has 10 s to prove its key. At most [MaxHandshakes]
 // handshakes run at once; one more ends the oldest of the host that has the most. There
 // are at most [MaxConnections] admitted connections, and at most [MaxPerMember] of one
 // member, which may open only so many in a second. A refused connection is closed and counted by reason.

@@ -22,10 +22,10 @@ import (
 
 // Limits of the port; see the package documentation.
 const (
-	HandshakeTimeout = 10 * time.Second
-	MaxHandshakes    = 32
-	MaxConnections   = 512
-	MaxPerMember     = 128
+	handshakeWithin = 10 * time.Second
+	MaxHandshakes   = 32
+	MaxConnections  = 512
+	MaxPerMember    = 128
 
 	// openedPerSecond limits the new connections of a member. Each takes a buffer of 256 kB for Raft.
 	openedPerSecond = 50
@@ -247,7 +247,7 @@ func isTemporary(err error) bool {
 // protocol.
 func (p *Port) admit(conn *tls.Conn) {
 	defer func() { <-p.slots }()
-	ctx, cancel := context.WithTimeout(context.Background(), HandshakeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), handshakeWithin)
 	defer cancel()
 	err := conn.HandshakeContext(ctx)
 	if !p.endHandshake(conn) {

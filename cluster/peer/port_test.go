@@ -353,7 +353,7 @@ func TestCloseEndsDialledConnections(t *testing.T) {
 	a, _ := r.port("a", cluster, r.members)
 	b, _ := r.port("b", cluster, r.members)
 	b.Raft()
-	conn, err := a.Raft().Dial("b", HandshakeTimeout)
+	conn, err := a.Raft().Dial("b", handshakeWithin)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -361,7 +361,7 @@ func TestCloseEndsDialledConnections(t *testing.T) {
 	if _, err := conn.Write([]byte("heartbeat")); err == nil {
 		t.Error("the connection is still open")
 	}
-	if conn, err := a.Raft().Dial("b", HandshakeTimeout); err == nil {
+	if conn, err := a.Raft().Dial("b", handshakeWithin); err == nil {
 		t.Error("a closed port dials", conn.Close())
 	}
 }

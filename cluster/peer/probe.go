@@ -39,7 +39,7 @@ func Measure(ctx context.Context, cluster [16]byte, self string, key ed25519.Pri
 	if err != nil {
 		return 0, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, HandshakeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, handshakeWithin)
 	defer cancel()
 	raw, err := dialTCP(ctx, to.Address)
 	if err != nil {
