@@ -239,6 +239,9 @@ func (n *Node) watchForwards(ctx context.Context) {
 		if lag.excuses(n.observeLag(), time.Now()) {
 			continue // the entries with the commands may be on their way
 		}
+		if n.replica.gapTarget() != nil {
+			continue // their outcomes may be among those that this node is still fetching
+		}
 		now, leader := time.Now(), n.leader()
 		if overdue := n.unapplied(n.forwards.overdue(n.termOf(leader), now)); len(overdue) > 0 {
 			last = now
