@@ -96,8 +96,8 @@ func TestDryRunOfAnOldCopy(t *testing.T) {
 		c.start(old)
 		c.stop(third) // so the next checkpoint needs the signature of the node
 		c.awaitReady(old)
-		c.must(old, c.deposit("forgotten"))
-		c.awaitAllFinal(old)
+		forgotten := c.must(old, c.deposit("forgotten"))[0].Outcome // the follower may not have applied it yet
+		c.awaitFinal(old, forgotten.Leaf+1)
 		c.stop(old)
 		restore()
 		if _, _, err := c.dryRun(old); !errors.As(err, new(*OldCopyError)) {
