@@ -143,7 +143,7 @@ const forwardAdvice = "behind NAT or a firewall, forward the port to this machin
 // silentAdvice is the next step for a running node that has not answered. After a timeout, its process may hang.
 func silentAdvice(err error, otherwise string) string {
 	if failed, ok := errors.AsType[net.Error](err); !ok || !failed.Timeout() {
-		return forwardAdvice + ". Otherwise: " + otherwise
+		return otherwise + ". Or, " + forwardAdvice
 	}
 	return forwardAdvice + ". Otherwise the process may hang or be paused: read its log, and its state in ps (T is paused, D waits for a disk). " +
 		"If it works: " + otherwise
