@@ -138,7 +138,14 @@ func checkEvents(t *testing.T, f *fund) {
 	}
 	checkStory(t, f, got)
 	f.until("the company's own events", func() bool { return bytes.Contains(f.file("own.txt"), []byte("claim.paid")) })
-	if own, name := string(f.file("own.txt")), "grant/sola/"+monthAgo(1); own != strings.ReplaceAll("claim.settled N\nclaim.settled N\nclaim.sent N\nwithdrawal.paid N\nclaim.paid N\n", "N", name) {
+	// Each log entry with votes causes one event, and votes that are sent together may share an entry.
+	name, settled := "grant/sola/"+monthAgo(1), ""
+	for line := range strings.Lines(string(f.file("calm.jsonl"))) {
+		if strings.Contains(line, `"claim.settled"`) && strings.Contains(line, name) {
+			settled += "claim.settled N\n"
+		}
+	}
+	if own := string(f.file("own.txt")); settled == "" || own != strings.ReplaceAll(settled+"claim.sent N\nwithdrawal.paid N\nclaim.paid N\n", "N", name) {
 		t.Errorf("sola got:\n%s", own)
 	}
 }

@@ -31,7 +31,6 @@ func TestTutorialRuns(t *testing.T) {
 var values = map[string]string{
 	"ORIGIN":      strings.Repeat("0", 64),
 	"SETTLEMENTS": "1",
-	"LEAVES":      "0",
 	"NAME":        "SubmitReadingPayload", "DAY": "2026-11-01", "LEAF": "0", "TILE": "0/000", "MARKET": "energy", "NUMBER": "1", "PROVIDER": "sunny", "PAYER": "city", "ACCOUNT": "sunny", "ORACLE": "olga",
 	"DISBURSEMENT": strings.Repeat("00", 32), "REFERENCE": "bank", "METER": "roof-1", "TEXT": "sunny", "MONTH": "2026-11",
 }
@@ -99,5 +98,6 @@ func (r *reader) keep() {
 	r.must("cp command.json commands.ndjson")
 	out := r.must("tallyvault submit command.json --json")
 	values["ID"] = regexp.MustCompile(`[0-9a-f]{64}`).FindString(out)
+	values["LEAVES"] = regexp.MustCompile(`"receipts":\s*\[\s*"(\d+)"`).FindStringSubmatch(out)[1]
 	values["KEY"] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(r.must("tallyvault key show ann.key"))
 }
