@@ -100,10 +100,11 @@ func TestChangingErrorsAreUnknown(t *testing.T) {
 func TestTimeoutSuggestsAHungProcess(t *testing.T) {
 	for cause, hangs := range map[error]bool{context.DeadlineExceeded: true, os.ErrDeadlineExceeded: true, syscall.ECONNREFUSED: false} {
 		advice := silentAdvice(fmt.Errorf("connect: %w", cause), "check the address")
-		if !strings.HasPrefix(advice, "behind NAT") {
-			t.Errorf("the forward does not come first: %s", advice)
+		first, last := "check the address", forwardAdvice
+		if hangs {
+			first, last = last, first
 		}
-		if strings.Contains(advice, "may hang") != hangs || !strings.HasSuffix(advice, "check the address") {
+		if !strings.HasPrefix(advice, first) || !strings.HasSuffix(advice, last) || strings.Contains(advice, "may hang") != hangs {
 			t.Errorf("%v: %s", cause, advice)
 		}
 	}
