@@ -52,6 +52,8 @@ func (r *reader) reference() {
 	r.must(`printf '%s\n' silent show-error fail-with-body 'max-time = 20' > .curlrc`)
 	r.must("cp node-a/api.crt api.crt && echo old 0 > request.txt")
 	r.must("tallyvault treasury unpause --scope all --out multisig.json")
+	// Only receipts have a proof in common, and the tutorial has saved one.
+	values["LEAVES"] = strings.TrimSpace(r.must("sed -n 's/^index //p' reading-2.tlog-proof"))
 	// The meter of the page was read moments ago, so the examples read another one.
 	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes")
 	for _, b := range blocks {
@@ -98,6 +100,5 @@ func (r *reader) keep() {
 	r.must("cp command.json commands.ndjson")
 	out := r.must("tallyvault submit command.json --json")
 	values["ID"] = regexp.MustCompile(`[0-9a-f]{64}`).FindString(out)
-	values["LEAVES"] = regexp.MustCompile(`"receipts":\s*\[\s*"(\d+)"`).FindStringSubmatch(out)[1]
 	values["KEY"] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(r.must("tallyvault key show ann.key"))
 }
