@@ -24,8 +24,8 @@ const (
 	farHandshake = 2 * time.Second
 	// unlimited is the time of a node until another one has answered. Its request has limits of its own.
 	unlimited = 365 * 24 * time.Hour
-	// slowNodeGrace bounds how long a node that answers slowly delays the others. Once most nodes have answered, the rest
-	// gets as much time again as they took, and this.
+	// slowNodeGrace bounds how long a node that answers slowly delays the others. Once most requests have ended, and
+	// one with an answer, the rest gets as much time again as they took, and this.
 	slowNodeGrace = 30 * time.Second
 )
 
@@ -98,7 +98,8 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 	began := time.Now()
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
-	var succeeded atomic.Int64
+	var ended, answers atomic.Int64
+	beginGrace := sync.OnceFunc(func() { grace.Reset(time.Since(began) + slowNodeGrace) })
 	answered := make(chan struct{})
 	noteAnswer := sync.OnceFunc(func() { close(answered) })
 	send := func(i int) {
@@ -108,13 +109,14 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 			go nodes[i].limitAfter(answered, limit)
 			all[i] = c.requestInForms(limit, nodes[i], forms, patience)
 			if all[i].err == nil {
+				answers.Add(1)
 				noteAnswer()
 			}
 			if all[i].err != nil && errors.Is(context.Cause(ctx), errSlowNode) {
 				all[i].err = errSlowNode
 			}
-			if all[i].succeeded() && int(succeeded.Add(1)) == len(nodes)/2+1 {
-				grace.Reset(time.Since(began) + slowNodeGrace)
+			if int(ended.Add(1)) > len(nodes)/2 && answers.Load() > 0 {
+				beginGrace()
 			}
 		})
 	}

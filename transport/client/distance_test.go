@@ -47,7 +47,8 @@ type farNodes struct {
 	urls    []string
 	// shown are the certificates of the servers, and pinned those that their nodes have signed.
 	shown, pinned [3]atomic.Pointer[tls.Certificate]
-	requests      atomic.Int32 // other than for pins
+	names         [3]atomic.Value // in which the servers sign their pins
+	requests      atomic.Int32    // other than for pins
 	pinRequests   atomic.Int32
 }
 
@@ -75,7 +76,7 @@ func (f *farNodes) renewCertificate(node int) {
 
 func (f *farNodes) serve(node int, handle farHandler) {
 	f.renewCertificate(node)
-	name := fmt.Sprintf("node-%c", 'a'+node)
+	f.names[node].Store(fmt.Sprintf("node-%c", 'a'+node))
 	server := &http.Server{
 		ErrorLog:  log.New(io.Discard, "", 0),
 		TLSConfig: &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return f.shown[node].Load(), nil }},
@@ -87,6 +88,7 @@ func (f *farNodes) serve(node int, handle farHandler) {
 				return
 			}
 			f.pinRequests.Add(1)
+			name := f.names[node].Load().(string)
 			pins := api.NewPins(f.genesis.Cluster, name, []api.Pin{api.PinOf(f.pinned[node].Load().Leaf)}, time.Now())
 			fmt.Fprintf(w, `{"nodes":[{"node":%q,"pins":%s}]}`, name, pins.Sign(nodeKey(name)).JSON())
 		}),

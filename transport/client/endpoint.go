@@ -23,6 +23,10 @@ const (
 	maxChainBody = 8 << 20
 )
 
+// longestPublicFetch bounds a request for such an answer, although its bytes move. Searches wait for all addresses, so any
+// server could otherwise hold them for hours. The least link carries nearly 2 MB in this time.
+const longestPublicFetch = time.Minute
+
 // endpoint is the URL of one node, with its connections and pins.
 type endpoint struct {
 	base      string // without a trailing slash
@@ -84,6 +88,8 @@ func (e *endpoint) isOneOf(nodes []string) bool {
 
 // fetchChecked reads a public document from the member at the endpoint.
 func (e *endpoint) fetchChecked(ctx context.Context, path string, limit int64, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, longestPublicFetch)
+	defer cancel()
 	x := e.pool.Begin(ctx, nodeconn.Limits{Patience: defaultTimeout})
 	defer x.End()
 	return fetch(x, nodeconn.Request{Path: path, AnswerBytes: limit, Admit: e.admission(x, new(string))}, into)
@@ -109,6 +115,8 @@ func (s *Connections) fetchChain(ctx context.Context, address string) (api.Polic
 
 // fetchChain checks no certificate, since a chain proves itself.
 func fetchChain(ctx context.Context, pool *nodeconn.Pool) (chain api.PolicyChain, err error) {
+	ctx, cancel := context.WithTimeout(ctx, longestPublicFetch)
+	defer cancel()
 	x := pool.Begin(ctx, nodeconn.Limits{Patience: defaultTimeout})
 	defer x.End()
 	err = fetch(x, nodeconn.Request{Path: policyAsJSON, AnswerBytes: maxChainBody}, &chain)

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // tryNodes makes a request to one node after the other until usable accepts an answer. It
@@ -54,6 +56,9 @@ func (c *Client) raceAt(ctx context.Context, nodes []*endpoint, r request, usabl
 // its end; one for a checkpoint is, since the node may be behind.
 //
 // A handshake that is late starts the next one. But a request leaves only when it has its turn, so a slow link carries it once.
+//
+// The caller repeats a race that has no winner. An overlong answer could delay that for hours, so beside one the race
+// itself repeats the attempts that have failed.
 type race struct {
 	client  *Client
 	request request
@@ -61,6 +66,9 @@ type race struct {
 	runners []*runner
 	news    chan news
 	over    chan struct{}
+
+	failed  []*endpoint // where another attempt may succeed
+	retryAt time.Time   // of those
 }
 
 // A stage is how far an attempt has come.
@@ -124,7 +132,13 @@ func (r *race) advance(ctx context.Context) time.Time {
 			continue
 		}
 		if len(r.waiting) == 0 {
-			return time.Time{}
+			if len(r.failed) == 0 {
+				return time.Time{}
+			}
+			if now.Before(r.retryAt) || !r.anyOverlong() {
+				return now.Add(longestPause)
+			}
+			r.waiting, r.failed = r.failed, nil
 		}
 		if at := r.lateAt(connecting); at.After(now) {
 			return at
@@ -186,10 +200,26 @@ func (r *race) record(n news) bool {
 	switch {
 	case n.stage == ended:
 		r.runners = slices.DeleteFunc(r.runners, func(other *runner) bool { return other == n.runner })
+		r.recordFailure(n.attempt)
 	case n.stage == answering && r.request.method == http.MethodGet:
 		r.putBackUnanswered()
 	}
 	return n.stage == ended
+}
+
+// recordFailure keeps the node of a failed attempt for a retry, unless only people can end the cause.
+func (r *race) recordFailure(t attempt) {
+	if t.succeeded() || isLasting(t.err) || keysign.Failed(t.err) {
+		return
+	}
+	r.failed = append(r.failed, t.node)
+	if at := time.Now().Add(max(longestPause, t.answer.retryAfter)); at.After(r.retryAt) {
+		r.retryAt = at
+	}
+}
+
+func (r *race) anyOverlong() bool {
+	return slices.ContainsFunc(r.runners, func(other *runner) bool { return other.call.exchange.Overlong() })
 }
 
 // putBackUnanswered cancels the reads that wait for their first byte, since their answers would share the link with the one

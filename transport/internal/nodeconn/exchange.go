@@ -19,6 +19,9 @@ import (
 // may lead to another node.
 const connectionsTried = 9
 
+// usualDocument is Request.UsualBytes for the documents with which a server proves its key.
+const usualDocument = 32 << 10
+
 // Limits are the times of an exchange.
 type Limits struct {
 	// Patience is the longest time in which nothing moves.
@@ -85,6 +88,9 @@ func (x *Exchange) Heard() { x.progress.answered() }
 // LateAt returns the time from which another server should get the request too: this one has not begun to answer, or
 // moves below the least rate. The time moves with the bytes. It may be called from any goroutine.
 func (x *Exchange) LateAt() time.Time { return x.progress.lateAt() }
+
+// Overlong reports whether the answer has exceeded Request.UsualBytes. It may be called from any goroutine.
+func (x *Exchange) Overlong() bool { return x.progress.isOverlong() }
 
 // Aside runs other work of the caller in the middle of an exchange. That time does not count.
 func (x *Exchange) Aside(work func()) {
@@ -176,7 +182,8 @@ func (x *Exchange) Get(conn *Conn, path string, limit int64) (*http.Response, er
 	if conn.answered.Load() && !x.pool.isOpen(conn) {
 		return nil, ErrClosedEarly
 	}
-	return x.send(conn, Request{Method: http.MethodGet, Path: path, AnswerBytes: limit}, new(atomic.Bool), func() {})
+	r := Request{Method: http.MethodGet, Path: path, AnswerBytes: limit, UsualBytes: usualDocument}
+	return x.send(conn, r, new(atomic.Bool), func() {})
 }
 
 func (p *Pool) urlOf(r Request) string {

@@ -40,8 +40,9 @@ type progress struct {
 	credited int64
 	late     transfer.Allowance
 	// allowed is the time after which the request is late if nothing moves, with round trips.
-	allowed time.Duration
-	moving  bool // whether the server has sent anything for this request
+	allowed  time.Duration
+	moving   bool // whether the server has sent anything for this request
+	overlong bool // whether the answer has exceeded usual
 }
 
 type counts struct{ own, bytes, reads int64 }
@@ -93,6 +94,7 @@ func (p *progress) restart(m *meter) {
 	p.upload = 0
 	p.usual = 0
 	p.moving = false
+	p.overlong = false
 }
 
 // sending begins a request on a connection, with a body of upload bytes.
@@ -139,15 +141,22 @@ func (p *progress) sample() {
 		p.lateAfter(p.allowed + hiccup)
 	}
 	own := p.own.Load() - p.before.own + confirmed
+	p.overlong = p.usual > 0 && own-confirmed > p.usual
 	p.sharers = max(p.sharers, p.meter.users.Load())
 	shared := min(p.meter.bytes.Load()-p.before.bytes, unseenBytes+p.sharers*own+(p.sharers-1)*turnBytes)
 	if more := int(max(own, shared) - p.credited); more > 0 {
 		p.credited += int64(more)
 		p.watch.Moved(more)
-		if p.usual == 0 || own-confirmed <= p.usual {
+		if !p.overlong {
 			p.late.Moved(more, time.Now())
 		}
 	}
+}
+
+func (p *progress) isOverlong() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.overlong
 }
 
 func (p *progress) lateAt() time.Time {
