@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // recover begins a new era with three new nodes, from the directory of one survivor. The recovery keys of two old seats
@@ -150,6 +152,39 @@ func TestStartHasWholeLog(t *testing.T) {
 		c.awaitReady(3)
 		if got := c.balance(3); got != 2_000 {
 			t.Errorf("the payer has %d", got)
+		}
+	})
+}
+
+// An old node that starts ends at the first proof of a newer era. If it waited for silent addresses, it would vote meanwhile.
+func TestSearchForAnEraEndsAtTheFirstProof(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3).startAll()
+		c.must(0, c.deposit("before"))
+		c.awaitFinal(0, 1)
+		old := c.members[1].Node
+		for i := range 3 {
+			c.stop(i)
+		}
+		c.recover(0)
+		for i := 3; i < 6; i++ {
+			c.start(i)
+		}
+		c.awaitReady(3)
+		c.awaitFinal(3, c.must(3, c.deposit("after"))[0].Outcome.Leaf+1)
+
+		var calls atomic.Int32
+		old.config.ChainAt = func(ctx context.Context, _ string) ([]proof.Step, error) {
+			if calls.Add(1) > 1 {
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			steps, _, err := c.members[3].PolicyChain()
+			return steps, err
+		}
+		began := time.Now()
+		if e := old.findNewerEra(t.Context()); e == nil || time.Since(began) >= eraWait {
+			t.Errorf("after %v, the era is found: %t", time.Since(began), e != nil)
 		}
 	})
 }

@@ -115,6 +115,9 @@ func (n *Node) findNewerEra(ctx context.Context) *genesis.SignedEra {
 				if steps, err := n.config.ChainAt(ctx, m.APIAddress); err == nil {
 					found[i] = successorIn(steps, n.config.Genesis, members)
 				}
+				if found[i] != nil {
+					cancel() // a starting node would begin to vote while a silent address is awaited
+				}
 			})
 		}
 	}
