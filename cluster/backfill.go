@@ -78,6 +78,9 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 		switch _, here := errors.AsType[ownError](err); {
 		case err == nil:
 			b.log.Info("fetched missing leaves", "first", leaves, "leaves", j.Size()-leaves, "outcomes", j.OutcomeCount()-outcomes, "complete", closed)
+			if !closed {
+				b.next++ // or a leader could keep the gap open with slow answers and new snapshots
+			}
 			return true
 		case here:
 			b.fail(fmt.Errorf("write fetched leaves to the journal: %w", err))

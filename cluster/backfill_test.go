@@ -344,14 +344,9 @@ func TestBackfillKeepsTheRecordsOfBrokenAnswers(t *testing.T) {
 func backfillBrokenAnswers(t *testing.T) {
 	h := historyWithCuts(t)
 	j := newTestReplica(t, h.c).journal
-	whole := &Node{journal: h.r.journal}
-	serve := map[string]func(http.ResponseWriter, *http.Request) error{
-		pathLeaves: whole.serveLeaves, pathOutcomes: whole.serveOutcomes, pathContinues: whole.serveContinues,
-	}
 	broken := 0
 	answer := func(r *http.Request) (*http.Response, error) {
-		out := httptest.NewRecorder()
-		err := serve[r.URL.Path](out, r)
+		out, err := h.serveRecords(r)
 		response := out.Result()
 		switch {
 		case r.URL.Host == "dripping":
@@ -375,4 +370,38 @@ func backfillBrokenAnswers(t *testing.T) {
 	if broken < 5 || j.OutcomeCount() != 24 {
 		t.Errorf("%d outcomes after %d broken answers", j.OutcomeCount(), broken)
 	}
+}
+
+// A leader could keep a gap open with slow answers and new snapshots, and a node with a gap does not judge it.
+func TestBackfillLeavesAPeerThatASnapshotOvertakes(t *testing.T) {
+	h := historyWithCuts(t)
+	overtaken := h.view()
+	h.commands(h.c.deposit("meanwhile"))
+	j := newTestReplica(t, h.c).journal
+	var asked []string
+	answer := func(r *http.Request) (*http.Response, error) {
+		asked = append(asked, r.URL.Host)
+		out, err := h.serveRecords(r)
+		return out.Result(), err
+	}
+	b := &backfill{
+		replica: &replica{journal: j, gap: &journalGap{target: h.view()}}, missing: missingRecords{journal: j},
+		peers: func() []string { return []string{"leader", "other"} }, calls: &peerClient{&http.Client{Transport: roundTrip(answer)}},
+		patience: time.Minute, fail: func(err error) { t.Error(err) }, log: slog.New(slog.DiscardHandler),
+	}
+	b.fill(t.Context(), overtaken)
+	b.fill(t.Context(), h.view())
+	if asked = slices.Compact(asked); !slices.Equal(asked, b.peers()) || !b.replica.journalComplete() {
+		t.Errorf("after calls to %v, the journal is complete: %t", asked, b.replica.journalComplete())
+	}
+}
+
+// serveRecords answers a call of a backfill from the history's journal.
+func (h *history) serveRecords(r *http.Request) (*httptest.ResponseRecorder, error) {
+	whole := &Node{journal: h.r.journal}
+	serve := map[string]func(http.ResponseWriter, *http.Request) error{
+		pathLeaves: whole.serveLeaves, pathOutcomes: whole.serveOutcomes, pathContinues: whole.serveContinues,
+	}
+	out := httptest.NewRecorder()
+	return out, serve[r.URL.Path](out, r)
 }

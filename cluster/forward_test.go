@@ -100,3 +100,32 @@ func TestForwardThatExpires(t *testing.T) {
 		}
 	})
 }
+
+// A gap in the journal may have the outcome of a forwarded command, so the follower judges only when it is closed.
+func TestForwardIsJudgedAfterTheBackfill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3)
+		c.prepare = makeCallsChangeable
+		leader := c.startAll().leader()
+		other := c.other(leader)
+		follower := &liar{c.members[other], c, other}
+		follower.answerOwnCalls("", pathSubmit, func(*http.Request) []byte { return nil })
+		follower.forward(t.Context(), c.members[leader].Name(), []*fsm.Command{c.deposit("withheld")})
+		blames := func() bool { return slices.Contains(follower.Status().LocalAlarms, AlarmForward) }
+
+		r := follower.replica
+		r.mu.Lock()
+		r.setGap(&journalGap{target: r.view.Load()})
+		r.mu.Unlock()
+		sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
+		if blames() {
+			t.Error("the follower blames its leader before it has all outcomes")
+		}
+
+		r.gapChanged.fire() // starts the backfill
+		sleepInBubble(3 * forwardCheckInterval)
+		if !blames() {
+			t.Error("the follower has forgotten the withheld command")
+		}
+	})
+}
