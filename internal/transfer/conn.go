@@ -12,7 +12,7 @@ const Step = 16 << 10
 
 // A Conn is a connection whose deadlines move with its bytes. The time up to a deadline that is set becomes the patience
 // of an [Allowance]. Bytes in either direction count for both deadlines, since an answer cannot come before its request
-// has left. Put it below TLS, which passes on only whole records.
+// has left. Above TLS it sees only whole records, so the patience must be enough for one at the least rate.
 type Conn struct {
 	net.Conn
 	rate int
