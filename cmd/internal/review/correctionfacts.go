@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -32,19 +34,25 @@ type correctedPair struct {
 // readPair reads an agreement, its meters, and the cosigned receipts of the settlements that the commands name.
 func (r *reviewer) readPair(ctx context.Context, payer, provider string) (*correctedPair, error) {
 	pair := &correctedPair{meters: map[string]api.Meter{}, settlements: map[string]*claim.History{}}
+	var meters []api.Meter
+	var reads errgroup.Group
+	reads.Go(func() (err error) {
+		meters, err = client.ReadAll(ctx, r.Node, api.GetMeters, url.Values{"payer": {payer}, "provider": {provider}})
+		return err
+	})
 	found, err := client.Read(ctx, r.Node, api.GetAgreement.Of(payer, provider), nil)
+	metersErr := reads.Wait()
 	if client.IsCode(err, string(fsm.NotFound)) {
 		return pair, nil
 	}
 	if err != nil {
 		return nil, err
 	}
+	if metersErr != nil {
+		return nil, metersErr
+	}
 	pair.agreement = found.Agreement
 	pair.next = uint64(found.Corrections) + 1
-	meters, err := client.ReadAll(ctx, r.Node, api.GetMeters, url.Values{"payer": {payer}, "provider": {provider}})
-	if err != nil {
-		return nil, err
-	}
 	for _, m := range meters {
 		pair.meters[m.Meter] = m
 	}
