@@ -38,6 +38,15 @@ var bounds = map[string]bound{
 	"first page":          {24, 30},
 	"replacement post":    {7, 30},
 	"replacement approve": {13, 32},
+	"sample request":      {8, 100},
+	"sample answer":       {8, 100},
+	"claim approve":       {21, 225},
+	"claim contest":       {15, 58},
+	"decide post":         {18, 78},
+	"decide approve":      {20, 56},
+	"correct post":        {30, 345},
+	"correct approve":     {25, 102},
+	"claim list":          {4, 14},
 }
 
 // The bound of a new node's links has a part for its snapshot and journal, and one for the time that it runs.
@@ -49,11 +58,28 @@ const (
 // A fund's month and the replacement of a node work through slow links, and each verb stays within its bound.
 func TestMonthThroughSlowLinks(t *testing.T) {
 	t.Parallel()
-	toClients := testrun.Size(slowlink.Shape{RoundTrip: 20 * time.Millisecond, BitsPerSecond: 20e6}, mobileLink)
 	betweenNodes := slowlink.Shape{RoundTrip: testrun.Size[time.Duration](10, 250) * time.Millisecond, BitsPerSecond: 10e6}
 	toNewNode := slowlink.Shape{RoundTrip: testrun.Size[time.Duration](100, 300) * time.Millisecond, BitsPerSecond: testrun.Size[int64](10e6, 1e6)}
 
-	f := newFarFund(t, farSetup{betweenNodes: betweenNodes})
+	f := newBoundedFund(t, farSetup{betweenNodes: betweenNodes})
+	f.month()
+	bytes, took := f.replaceNode(toNewNode)
+	t.Logf("the new node: %d kB in %.0f s", bytes/1000, took.Seconds())
+	if most := newNodeKB + int64(newNodeKBPerSecond*took.Seconds()); bytes/1000 > most {
+		t.Errorf("the new node has exchanged %d kB, want at most %d", bytes/1000, most)
+	}
+}
+
+// A sample, a second oracle, a contest and a correction need no request for each row.
+func TestContestThroughSlowLinks(t *testing.T) {
+	t.Parallel()
+	newBoundedFund(t, contestSetup).contestedMonth()
+}
+
+// newBoundedFund returns a fund that compares each verb with its bound.
+func newBoundedFund(t *testing.T, setup farSetup) *farFund {
+	toClients := testrun.Size(slowlink.Shape{RoundTrip: 20 * time.Millisecond, BitsPerSecond: 20e6}, mobileLink)
+	f := newFarFund(t, setup)
 	f.measure = func(verb string, run func() error) {
 		c, err := f.costOf(toClients, run)
 		if err != nil {
@@ -61,12 +87,7 @@ func TestMonthThroughSlowLinks(t *testing.T) {
 		}
 		checkBound(t, verb, c)
 	}
-	f.month()
-	bytes, took := f.replaceNode(toNewNode)
-	t.Logf("the new node: %d kB in %.0f s", bytes/1000, took.Seconds())
-	if most := newNodeKB + int64(newNodeKBPerSecond*took.Seconds()); bytes/1000 > most {
-		t.Errorf("the new node has exchanged %d kB, want at most %d", bytes/1000, most)
-	}
+	return f
 }
 
 // checkBound compares a verb's traffic with its bound. Only the full run counts all of it, because on a busy machine

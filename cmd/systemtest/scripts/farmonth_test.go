@@ -3,6 +3,7 @@
 package scripts
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -42,6 +43,9 @@ type farSetup struct {
 	betweenNodes slowlink.Shape
 	founders     string            // the program that creates the nodes and the genesis
 	nodes        map[string]string // programs by node
+
+	people        string // further flags for the fund's node
+	disputeWindow string // a second if empty
 }
 
 // newFarFund founds a fund, and creates the node "spare" for a replacement.
@@ -51,18 +55,20 @@ func newFarFund(t testing.TB, setup farSetup) *farFund {
 	f.useLinks(setup.betweenNodes)
 	f.links.programs = setup.nodes
 	f.links.initNode("spare", "")
-	f.found("", "--dispute-window 1s")
+	f.found(setup.people, "--dispute-window "+cmp.Or(setup.disputeWindow, "1s"))
 	f.run("key new --principal sola --role provider --out sola.key")
 	f.writeSheets()
 	return &farFund{fund: f}
 }
+
+func farMeter(row int) string { return fmt.Sprintf("sola-%06d", row) }
 
 // writeSheets writes one company's agreement, meters and claim. The amounts differ, so that they compress like real ones.
 func (f *fund) writeSheets() {
 	from, random := monthAgo(1)+"-01", rand.New(rand.NewPCG(1, 1))
 	meters, results := []string{meterTitles}, []string{"Meter|kWh"}
 	for i := range claimRows {
-		id := fmt.Sprintf("sola-%06d", i)
+		id := farMeter(i)
 		meters = append(meters, energyMeter(id, "sola", from))
 		results = append(results, fmt.Sprintf("%s|%d.%d", id, 10+random.IntN(60), random.IntN(10)))
 	}
@@ -97,12 +103,13 @@ func (f *farFund) verb(name, line string, patterns ...string) (out string) {
 	return out
 }
 
-var approveLine = regexp.MustCompile(`approve ([0-9a-f]+)`)
+var approveLine = regexp.MustCompile(`approve\s+([0-9a-f]{8,})`)
 
 // postAndApprove lets one admin post a command, and another approve it with further flags.
 func (f *farFund) postAndApprove(name, line, flags string) {
 	posted := f.verb(name+" post", line+" --key ann.key --yes", approveLine.String())
-	f.verb(name+" approve", "command approve "+approveLine.FindStringSubmatch(posted)[1]+" --key ben.key --yes "+flags)
+	ids := approveLine.FindAllStringSubmatch(posted, -1) // that of a batch comes last
+	f.verb(name+" approve", "command approve "+ids[len(ids)-1][1]+" --key ben.key --yes "+flags)
 }
 
 // month runs the verbs of one month, from the agreement to the backup.
@@ -201,8 +208,18 @@ func (c cost) requests() (byRoute map[string]int, sum int) {
 // BenchmarkFarClient measures each verb of a month through a mobile link. Run it with -benchtime 1x; -v adds the routes.
 // Verbs that the pattern of -bench leaves out, or that fail, run without delay.
 func BenchmarkFarClient(b *testing.B) {
+	newTimedFund(b, farSetup{}).month()
+}
+
+// BenchmarkFarClientInAContest is [BenchmarkFarClient] for the other verbs of a claim.
+func BenchmarkFarClientInAContest(b *testing.B) {
+	newTimedFund(b, contestSetup).contestedMonth()
+}
+
+// newTimedFund returns a fund that reports each verb as a benchmark.
+func newTimedFund(b *testing.B, setup farSetup) *farFund {
 	b.Setenv("GOGC", "") // as for users
-	f := newFarFund(b, farSetup{})
+	f := newFarFund(b, setup)
 	f.measure = func(verb string, run func() error) {
 		done := false
 		b.Run(verb, func(b *testing.B) {
@@ -229,5 +246,5 @@ func BenchmarkFarClient(b *testing.B) {
 			f.must(run())
 		}
 	}
-	f.month()
+	return f
 }
