@@ -269,12 +269,16 @@ func (e *examination) status(ctx context.Context, m api.Node) {
 		if p.Node != e.self.Name {
 			continue
 		}
-		if ago := time.Duration(p.AgoMs) * time.Millisecond; !p.Seen || ago > heardWarn {
-			e.bad(Fail, seenBy+m.Node, forwardAdvice+"; check --peer-listen, and from there whether "+e.self.PeerAddress+" is reachable",
-				"it has not reached this node for %s", ago.Round(time.Second))
-		} else if e.ownStatus != nil && ago > time.Since(time.UnixMilli(e.ownStatus.StartedAt)) {
+		ago := time.Duration(p.AgoMs) * time.Millisecond
+		advice := forwardAdvice + "; check --peer-listen, and from there whether " + e.self.PeerAddress + " is reachable"
+		switch {
+		case !p.Seen:
+			e.bad(Fail, seenBy+m.Node, advice, "it has not reached this node for as long as it has tried")
+		case ago > heardWarn:
+			e.bad(Fail, seenBy+m.Node, advice, "it has not reached this node for %s", ago.Round(time.Second))
+		case e.ownStatus != nil && ago > time.Since(time.UnixMilli(e.ownStatus.StartedAt)):
 			e.bad(Warn, seenBy+m.Node, "run the doctor again in a few seconds", "it has not reached this node since the start of the node")
-		} else {
+		default:
 			e.ok(seenBy+m.Node, "it reached this node %s ago", ago)
 		}
 	}

@@ -124,3 +124,15 @@ func TestARefusingProxyIsNamed(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+// A peer that has never reached this node states no time, which must not read as a moment ago.
+func TestANodeThatWasNeverReached(t *testing.T) {
+	e := &examination{Report: &Report{Running: true}, self: genesis.Node{Name: "north"}}
+	e.config.Status = func(context.Context, *genesis.Signed, string) (api.Status, error) {
+		return api.Status{Peers: []api.Peer{{Node: "north"}}}, nil
+	}
+	e.status(t.Context(), api.Node{Node: "south"})
+	if f := e.Findings[len(e.Findings)-1]; e.Worst() != Fail || strings.Contains(f.Seen, "0s") || !strings.HasPrefix(f.Do, forwardAdvice) {
+		t.Errorf("%+v", f)
+	}
+}
