@@ -63,9 +63,19 @@ func (e *Error) Lasting() bool {
 		_, withoutTLS := errors.AsType[tls.RecordHeaderError](e.Err)
 		return untrusted || withoutTLS
 	case Tunnelling:
-		return e.Status == http.StatusForbidden || e.Status == http.StatusProxyAuthRequired || e.Status == http.StatusMethodNotAllowed
+		return isRefusal(e.Status)
 	default:
 		return e.Stage == OpensTLS || e.Stage == Malformed
+	}
+}
+
+// isRefusal reports whether a status is a decision of the proxy. Filters redirect to their page.
+func isRefusal(status int) bool {
+	switch status {
+	case http.StatusForbidden, http.StatusProxyAuthRequired, http.StatusMethodNotAllowed, http.StatusUnavailableForLegalReasons:
+		return true
+	default:
+		return status/100 == 3
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"syscall"
 
 	"github.com/tallyvault/tallyvault/internal/proxy"
@@ -16,6 +17,7 @@ const (
 	nextLogin   = "Put your name and password into HTTPS_PROXY, as in http://NAME:PASSWORD@HOST:PORT."
 	nextEncode  = "Write it as http://NAME:PASSWORD@HOST:PORT, and percent-encode the signs in name and password: %40 for @, %23 for #, %2F for /, %25 for %."
 	nextAllow   = "Ask the proxy's administrator to allow this host and port. Many proxies allow only port 443."
+	nextFilter  = "If it works without the proxy, ask the proxy's administrator whether a filter blocks or inspects this address."
 	nextTrust   = "Get the certificate of the proxy's authority from its administrator. Add it to this machine's, or name it in SSL_CERT_FILE."
 	nextInspect = "Ask the proxy's administrator to exempt this address from TLS inspection, or use another network."
 )
@@ -47,7 +49,7 @@ func behindProxy(e *proxy.Error, name string) (text, next string) {
 	if !known {
 		reason, next = Cause(e.Err)
 	}
-	return reason + " (through " + name + ")", next
+	return reason + " (through " + name + ")", strings.TrimSpace(next + " " + nextFilter)
 }
 
 // proxyUnreached returns what is wrong with the proxy itself, as the rest of a sentence about it.

@@ -2,6 +2,7 @@ package words
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -27,6 +28,7 @@ func TestFaultsOnTheWayNameTheirCause(t *testing.T) {
 		{&proxy.Error{Proxy: at, Stage: proxy.Tunnelling, Status: 403}, at + " refuses", "port 443", false},
 		{&proxy.Error{Proxy: at, Stage: proxy.Tunnelling, Status: 502}, at + " cannot reach this address", "node is running", true},
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: syscall.ECONNRESET}, "complete (through the proxy " + at, "again", true},
+		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: errors.New("it answered 503")}, "503 (through the proxy " + at, "a filter blocks", true},
 		{&proxy.Error{Proxy: at, Stage: proxy.OpensTLS, Err: client.ErrTLSOpened}, at + " seems to open TLS", "exempt", false},
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: tls.RecordHeaderError{}}, "a page of its own", "administrator", true},
 		{&proxy.Error{Proxy: "HTTPS_PROXY", Stage: proxy.Malformed}, "HTTPS_PROXY is not a valid URL", "percent-encode", false},

@@ -97,6 +97,7 @@ func TestProxies(t *testing.T) {
 		"it hangs up":              {hangsUp.URL, "secret", trusted, proxy.Reaching, false},
 		"a wrong password":         {secure.URL, "secret2", trusted, proxy.Tunnelling, true},
 		"a forbidden port":         {answers(http.StatusForbidden), "secret", trusted, proxy.Tunnelling, true},
+		"a redirect to a page":     {answers(http.StatusFound), "secret", trusted, proxy.Tunnelling, true},
 		"a node that is down":      {answers(http.StatusBadGateway), "secret", trusted, proxy.Tunnelling, false},
 		"no node behind it":        {started(t, false, tunnelTo(other.Listener.Addr().String())).URL, "secret", trusted, proxy.Behind, false},
 	} {
