@@ -4,6 +4,7 @@ package scripts
 
 import (
 	"flag"
+	"regexp"
 	"testing"
 	"time"
 
@@ -67,6 +68,15 @@ func TestMonthThroughSlowLinks(t *testing.T) {
 	t.Logf("the new node: %d kB in %.0f s", bytes/1000, took.Seconds())
 	if most := newNodeKB + int64(newNodeKBPerSecond*took.Seconds()); bytes/1000 > most {
 		t.Errorf("the new node has exchanged %d kB, want at most %d", bytes/1000, most)
+	}
+	f.followAdviceOfProof()
+}
+
+// followAdviceOfProof checks a proof that needs the new node's cosignature, with the commands that its verb prints.
+func (f *farFund) followAdviceOfProof() {
+	out := f.expect(0, "claim proof --out later --key ann.key grant/sola/"+monthAgo(1), "receipt verify later.json")
+	for _, advised := range regexp.MustCompile(`: tallyvault (.*)`).FindAllStringSubmatch(out, -1) {
+		f.expect(0, advised[1])
 	}
 }
 

@@ -53,7 +53,11 @@ func writeProof(r *run) error {
 	if err != nil {
 		return err
 	}
-	report, page, err := r.prove(c, file)
+	verifier, policy, err := r.committee() // after the evidence, so that it covers all of its checkpoints
+	if err != nil {
+		return err
+	}
+	report, page, err := r.prove(c, file, verifier, policy)
 	if err != nil {
 		return err
 	}
@@ -61,25 +65,34 @@ func writeProof(r *run) error {
 	if err := saveProof(name, c, file, page); err != nil {
 		return err
 	}
-	r.say("Wrote %s.html and %[1]s.json: %s.\nAnybody can check them: tallyvault receipt verify %s --genesis genesis.json\n",
-		name, report.Summary(r.money), phrase.Quote(name+".json"))
+	r.say("Wrote %s.html and %[1]s.json: %s.\n%s\n", name, report.Summary(r.money), howToCheck(name+".json", verifier))
 	if c.Stage != api.ClaimPaid && c.Stage != api.ClaimClosed {
 		r.say("warning: the claim is not complete, so write the proof again later. %s\n", c.Sentence)
 	}
 	return nil
 }
 
-// prove verifies the evidence of a claim, and returns its facts and its page.
-func (r *run) prove(c api.Claim, file []byte) (report claimproof.Report, page []byte, err error) {
-	var verifier *receipt.Verifier
-	var policy []byte
-	err = together( // after the evidence, so that they know the committee of its checkpoints
+// howToCheck returns the commands that check a proof offline. The genesis alone knows only the founding nodes.
+func howToCheck(path string, verifier *receipt.Verifier) string {
+	check := "Anybody can check them: tallyvault receipt verify " + phrase.Quote(path) + " --genesis genesis.json"
+	if len(verifier.History.Versions()) == 1 {
+		return check
+	}
+	return "The committee has changed, so pass its chain on with them: tallyvault policy get --chain --out chain.json\n" +
+		check + " --policy-chain chain.json"
+}
+
+// committee reads the keys that cosign, as a verifier and as the trust policy for a page.
+func (r *run) committee() (verifier *receipt.Verifier, policy []byte, err error) {
+	err = together(
 		func() (err error) { verifier, err = fetch(r, r.node.Verifier); return err },
 		func() (err error) { policy, err = fetch(r, r.node.Policy); return err },
 	)
-	if err != nil {
-		return report, nil, err
-	}
+	return verifier, policy, err
+}
+
+// prove verifies the evidence of a claim, and returns its facts and its page.
+func (r *run) prove(c api.Claim, file []byte, verifier *receipt.Verifier, policy []byte) (report claimproof.Report, page []byte, err error) {
 	if report, err = claimproof.Verify(verifier, file); err != nil {
 		advice := "Download it from another node with --api URL, and report this one to its operator."
 		return report, nil, shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "%s", advice)
