@@ -52,7 +52,10 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 		if HasFlag(c.Command, "stale") {
 			next += " With --stale, this command shows the last state that one node knows."
 		}
-		return false, WithAdvice(fmt.Errorf("no node can answer this now: %s", text), "%s", next)
+		if c.IsSet("api") {
+			next += " The node in --api may be cut off from the others, so try without that flag."
+		}
+		return false, WithAdvice(fmt.Errorf("no node can answer this now: %s, as far as one node knows", text), "%s", next)
 	}
 }
 
