@@ -109,6 +109,7 @@ func (r *run) send(s signing.Sequence) error {
 	}
 	s.Node = r.node
 	s.Summary, s.Quiet = true, true
+	s.Repeatable = true
 	s.Resume = func(int) string { return again }
 	err := s.Run(r.c)
 	if err == nil && len(s.Commands) > 1 && signing.ModeOf(r.c).Sends() {

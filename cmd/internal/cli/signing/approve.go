@@ -53,6 +53,9 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 			return !strings.HasPrefix(p.Command.Identity().String(), strings.ToLower(id))
 		})
 		switch {
+		case len(found) == 0 && len(in.Failed) > 0:
+			err := fmt.Errorf("no command %s waits for signatures at the nodes that answered", id)
+			return nil, shell.WithAdvice(err, "It may wait at another one, so try again when that answers. It may also have taken effect: tallyvault explain %s", phrase.Quote(id))
 		case len(found) == 0:
 			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
 		case len(found) > 1:
@@ -133,6 +136,10 @@ func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.In
 		ReportFailed(c, in.Failed) // one of them may have the command
 		return err
 	}
+	if c.Bool("all") && len(in.Failed) > 0 {
+		ReportFailed(c, in.Failed)
+		shell.PrintMessage(c, "%s", mayWaitElsewhere)
+	}
 	return f(ctx, nodes, in, named)
 }
 
@@ -159,6 +166,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
 		return err
 	}
 	j.mode.Post = true
+	j.onward = "approve those that still wait: tallyvault command pending"
 	if err := j.signUnlessSigned(group); err != nil {
 		return err
 	}

@@ -27,6 +27,7 @@ type job struct {
 	reads   bool  // the person only reads them
 	signed  bool  // they have the signatures of this person already
 	earlier batch // the commands of the steps before
+	later   int   // the number of commands in the steps after it
 
 	out            string // the file for the commands, or ""
 	keep           func(signed []envelope.Envelope) (resume string, err error)
@@ -37,6 +38,7 @@ type job struct {
 	shown  map[string]bool   // the texts of the findings that the person has seen
 	files  map[string]string // the file that has a signed command, by its text
 	resume string            // the advice of a verb that has kept the commands
+	onward string            // the step that completes a run which has broken off, or "" if the verb names it
 }
 
 // newJob returns a job that writes to --out.

@@ -115,16 +115,22 @@ func commandPending(c *cli.Context) error {
 		return err
 	}
 	if len(in.Failed) > 0 && c.Bool("complete") {
-		return shell.WithAdvice(errors.New("the list may be incomplete, because not all nodes have answered"), "See what is wrong: tallyvault status")
+		return incomplete("not all nodes have answered")
 	}
 	return nil
 }
+
+func incomplete(reason string) error {
+	return shell.WithAdvice(errors.New("the list may be incomplete, because "+reason), "See what is wrong: tallyvault status")
+}
+
+const mayWaitElsewhere = "More commands may wait at the nodes that took no part.\n"
 
 // listEnd returns the sentence after a list of commands, which says if it is empty or may be incomplete.
 func listEnd(in client.Inbox) string {
 	switch {
 	case len(in.Failed) > 0 && len(in.Commands) > 0:
-		return "More commands may wait at the nodes that took no part.\n"
+		return mayWaitElsewhere
 	case len(in.Failed) > 0:
 		return "No command waits at the nodes that answered. Some may wait at the others.\n"
 	case len(in.Commands) == 0:
@@ -163,11 +169,23 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
 	}
-	admins, err := review.ReadAdminRules(ctx, nodes)
-	if err != nil {
-		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
+	if err := shell.Prosef(c, "%s", text+together+listEnd(in)); err != nil {
+		return err
 	}
-	return shell.Prosef(c, "%s%s", text+together+listEnd(in), describer.WaitingList(admins.Waiting))
+	return printDelayed(ctx, c, nodes, describer)
+}
+
+// printDelayed lists the commands that wait for the admins' delay.
+func printDelayed(ctx context.Context, c *cli.Context, nodes *client.Client, describer words.Describer) error {
+	admins, err := review.ReadAdminRules(ctx, nodes)
+	if err == nil {
+		return shell.Prosef(c, "%s", describer.WaitingList(admins.Waiting))
+	}
+	shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
+	if c.Bool("complete") {
+		return incomplete("a read has failed")
+	}
+	return nil
 }
 
 func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {

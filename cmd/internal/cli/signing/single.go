@@ -76,6 +76,8 @@ type Sequence struct {
 	Accepted func(i int, o api.Outcome) error
 	// Resume, if set, returns the advice for a run that has ended after so many accepted commands.
 	Resume func(done int) string
+	// Repeatable means that a second run of the verb sends only what is missing.
+	Repeatable bool
 }
 
 const (
@@ -113,6 +115,9 @@ func (s Sequence) Run(c *cli.Context) error {
 	}
 	r.summary, r.quiet = s.Summary, s.Quiet
 	r.planned, r.advisory = s.Planned, s.Advisory
+	if s.Repeatable {
+		r.onward = repeatRun
+	}
 	for attempts := 0; ; attempts++ {
 		err = r.attempt()
 		if !errors.Is(err, errNonceUsed) && !errors.Is(err, errAged) || attempts == maxRenumberings {

@@ -21,7 +21,7 @@ type Multisig struct {
 	// Out is the file for the commands, or "". Several get a file each: meters-1.json and so on for meters.json.
 	Out string
 	// Keep, if set, saves the signed commands before they are sent. It returns the advice for a run that breaks off,
-	// which must lead to [Resend].
+	// which must lead to [Resend]. Without it the advice is a second run, so the cluster must count no row twice.
 	Keep func(signed []envelope.Envelope) (resume string, err error)
 }
 
@@ -57,6 +57,7 @@ func (m Multisig) job(c *cli.Context) (*job, error) {
 	}
 	j, err := newJob(c, list...)
 	j.author, j.out, j.keep = true, m.Out, m.Keep
+	j.onward = repeatRun
 	return j, err
 }
 
@@ -108,6 +109,9 @@ func RunSteps(c *cli.Context, steps []Step) error {
 			return err
 		}
 		j.earlier = earlier
+		for _, later := range steps[n+1:] {
+			j.later += later.N
+		}
 		if err := j.finish(j.run()); err != nil {
 			return err
 		}
