@@ -103,6 +103,7 @@ type History struct {
 	Disputes               int    // the open ones, without corrections
 	Disputed               uint64 // the paid units in them
 	Refunded, Corrected    fsm.Amount
+	CorrectedAt            int64 // when the last correction took effect, in unix ms; 0 if there is none
 	// Mistakes has the contradiction of each correction that does not count, by the number of its dispute.
 	Mistakes map[uint64]string
 }
@@ -156,6 +157,7 @@ func (h *History) addCorrection(d *fsm.DisputeReceipt) (counts bool) {
 	switch d.Status {
 	case fsm.DisputeOpen:
 		h.Corrected = h.Corrected.Add(d.Gross)
+		h.CorrectedAt = d.At
 	case fsm.DisputeDismissed:
 		h.Corrected = h.Corrected.Sub(least(d.Gross, h.Corrected))
 	}

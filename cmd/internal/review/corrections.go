@@ -132,6 +132,10 @@ func rowObjection(b *fsm.Correct, row fsm.CorrectionRow, meter api.Meter, histor
 	if amount := rest.Amount(row.Units); amount != row.Amount {
 		return fmt.Sprintf("its units cost %s, and the row takes %s.%s", money.Amount(amount.String()), money.Amount(row.Amount.String()), next)
 	}
+	// Its number protects only the first command of a batch: a rival that replaces that one makes the second the next.
+	if history.CorrectedAt > b.IssuedAt {
+		return "it was corrected after this command was planned, so the row may take the same units again." + next
+	}
 	return ""
 }
 

@@ -205,3 +205,30 @@ func TestCorrectionsThatWait(t *testing.T) {
 	f.approve(post(struck[houses-1]), "Corrects 2 released settlements")
 	f.expect(0, "explain agreement/grant/sola --key grant.key", `owes\s+700\.00\s+USD\s+back`)
 }
+
+// A sheet is posted as two commands, and then takes effect as one. The second posted command now has the next number.
+func TestASheetThatIsSplitTwiceCountsOnce(t *testing.T) {
+	t.Parallel()
+	f, month := smallFund(t, "", "--dispute-window 1s", "none"), monthAgo(3)
+	name := "grant/sola/" + month
+	f.activateCorrections()
+	f.write("in.csv", "Meter|kWh", "roof|30", "m-000123|30")
+	f.run("claim submit in.csv --key sola.key --yes --month %s", month)
+	f.run("claim sheet %s --out check.csv --key vera.key", name)
+	f.run("claim sign check.csv --key vera.key --yes")
+	f.await("payable", "claim list --key ann.key")
+
+	f.fill("check.csv", "visits.csv", "roof Eligible=20", "m-000123 Eligible=20")
+	posted := f.run("claim correct visits.csv --rows-per-command 1 --post --yes --key ann.key")
+	ids := postedID.FindAllStringSubmatch(posted, -1) // of two commands, and of both together
+	f.run("claim correct visits.csv --wait-final" + desk)
+	for _, id := range []string{ids[2][1], ids[1][1]} {
+		f.expect(1, "command approve --key ben.key --yes "+id, "corrected after this command was planned")
+	}
+	f.expect(0, "agreement show grant/sola --key ann.key", `corrected +2\.00`)
+
+	// A new plan knows the first correction.
+	f.fill("check.csv", "visits.csv", "roof Eligible=10")
+	f.run("claim correct visits.csv" + desk)
+	f.expect(0, "agreement show grant/sola --key ann.key", `corrected +3\.00`)
+}
