@@ -24,7 +24,7 @@ const (
 )
 
 // longestPublicFetch bounds a request for such an answer, although its bytes move. Searches wait for all addresses, so any
-// server could otherwise hold them for hours. The least link carries nearly 2 MB in this time.
+// server could otherwise hold them for hours. A link of 256 kbit/s carries nearly 2 MB in this time.
 const longestPublicFetch = time.Minute
 
 // endpoint is the URL of one node, with its connections and pins.

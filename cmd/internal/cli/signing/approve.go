@@ -95,8 +95,10 @@ func checkApprove(c *cli.Context) error {
 func commandApprove(c *cli.Context) error {
 	return withNamed(c, func(_ context.Context, _ *client.Client, in client.Inbox, named []client.Pending) error {
 		var status error
+		later := len(named)
 		for _, group := range batchesOf(named) {
-			err := approve(c, in, group)
+			later -= len(group)
+			err := approve(c, in, group, later)
 			doomed, isDoomed := errors.AsType[*review.Doomed](err)
 			switch {
 			case isDoomed:
@@ -143,8 +145,8 @@ func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.In
 	return f(ctx, nodes, in, named)
 }
 
-// approve signs the commands of one batch.
-func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
+// approve signs the commands of one batch. later counts those of the run's further batches.
+func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int) error {
 	if !in.MaySign {
 		return shell.WithAdvice(fmt.Errorf("%s is not an admin, so the signature would not count", in.Reader), "Use the key of an admin.")
 	}
@@ -166,6 +168,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
 		return err
 	}
 	j.mode.Post = true
+	j.later = later
 	j.onward = "approve those that still wait: tallyvault command pending"
 	if err := j.signUnlessSigned(group); err != nil {
 		return err

@@ -43,7 +43,10 @@ func TestAnUnknownOutcomeNamesTheRestOfItsRun(t *testing.T) {
 		"the last of all":      {2, 0, "both could take effect."},
 	} {
 		e := list[c.place]
-		j := &job{list: list, later: c.later, onward: repeatRun, files: map[string]string{textOf(e): "saved.json"}}
+		j := &job{later: c.later, onward: repeatRun, files: map[string]string{}}
+		for _, one := range list {
+			j.addFromFile(one, "saved.json")
+		}
 		sent, _ := errors.AsType[*shell.SentError](j.unresolved(e, submitAgain, client.ErrUnknown))
 		if !strings.Contains(sent.Advice, "tallyvault submit saved.json") || !strings.HasSuffix(sent.Advice, c.want) {
 			t.Errorf("%s: %s", name, sent.Advice)

@@ -63,8 +63,19 @@ func jobOfFile(c *cli.Context) (*job, error) {
 		return nil, err
 	}
 	e, err := ReadCommand(c, c.Args().First())
-	j.list = batch{e}
-	return j, err
+	if err != nil {
+		return nil, err
+	}
+	j.addFromFile(e, c.Args().First())
+	return j, nil
+}
+
+// addFromFile adds a command that was read from a file, or from standard input.
+func (j *job) addFromFile(e envelope.Envelope, path string) {
+	j.list = append(j.list, e)
+	if path != "-" {
+		j.files[textOf(e)] = path
+	}
 }
 
 // ReadCommand reads a command, signed or not, from a file or from standard input.

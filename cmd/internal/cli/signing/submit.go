@@ -43,10 +43,8 @@ func submit(c *cli.Context) error {
 		if err := checkCluster(e, j.g); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		j.list = append(j.list, e)
-		if path != "-" {
-			j.files[textOf(e)] = path
-		}
+		j.addFromFile(e, path)
 	}
+	j.onward = repeatRun
 	return j.finish(j.sendSigned())
 }
