@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -217,7 +219,9 @@ func TestAuditorReportsItsLag(t *testing.T) {
 		if s := after(time.Hour); s.AuditLateMs != 0 || s.AuditLag != 0 || s.AuditStopped {
 			t.Errorf("working: %+v", s)
 		}
+		h.r.mu.Lock() // the auditor takes it before it reads the view, which only this test changes
 		h.view().Ledger().Post([]treasury.Leg{{From: treasury.External("BLOCK"), To: "payer/city", Amount: fsm.Amount{Lo: 1}}})
+		h.r.mu.Unlock()
 		if s := after(time.Hour); !s.AuditStopped {
 			t.Errorf("after an error: %+v", s)
 		}
@@ -268,10 +272,19 @@ func TestLostFilesAreReported(t *testing.T) {
 			}
 			c.awaitFault(i, part, false)
 		}
+		// Ticks cause snapshots too, and a new one would replace the lost one before the next check.
+		snapshotAfter := func(entries uint64) {
+			if err := m.consensus.reload(m.raft.Load(), func(r *raft.ReloadableConfig) { r.SnapshotThreshold = entries }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		snapshotAfter(1 << 30)
+		sleepInBubble(storageCheck) // for one that has begun
 		if err := os.Remove(m.consensus.snapshots.needed()[0].Path); err != nil {
 			t.Fatal(err)
 		}
 		c.awaitFault(i, storagefault.NeededFile, true)
+		snapshotAfter(m.config.SnapshotThreshold)
 		c.awaitSnapshot(i, "a new one")
 		c.awaitFault(i, storagefault.NeededFile, false)
 	})
