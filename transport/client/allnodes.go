@@ -128,7 +128,7 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 
 	// Once two nodes have corrected the clock, those that refused the first token get a new one.
 	for i := range nodes {
-		if c.ahead.Load() != ahead && (errors.Is(all[i].err, errClock) || all[i].answer.status == http.StatusUnauthorized) {
+		if c.correctedSince(ahead) && (errors.Is(all[i].err, errClock) || all[i].answer.status == http.StatusUnauthorized) {
 			send(i)
 		}
 	}

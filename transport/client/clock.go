@@ -61,6 +61,12 @@ func (c *Client) adjustClock(node string, p *api.Problem) (adjusted bool, err er
 	return true, nil
 }
 
+// correctedSince reports whether the clock's correction differs from an earlier one by a second or more.
+// Requests that leave together are all refused for their tokens, and only the first refusal changes the clock.
+func (c *Client) correctedSince(ahead int64) bool {
+	return time.Duration(c.ahead.Load()-ahead).Abs() >= time.Second
+}
+
 // confirmTime reports whether the client may believe a node that the cluster's time is so far
 // ahead of the local clock. Otherwise it keeps the statement for comparison with other nodes.
 func (c *Client) confirmTime(node string, ahead time.Duration) bool {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -531,6 +532,32 @@ func TestCatchUpAtADistance(t *testing.T) {
 			if by, _ := f.read(c, "/doc"); string(by) == "0" {
 				t.Errorf("at %v, the next read went to the node that is behind", roundTrip)
 			}
+		})
+	}
+}
+
+// All reads leave with a token for the wrong time. The first refusal corrects the clock, and each read needs a new token.
+func TestReadsSideBySideWithAWrongClock(t *testing.T) {
+	var stale atomic.Value
+	handle := func(node int, w http.ResponseWriter, r *http.Request) {
+		stale.CompareAndSwap(nil, r.Header.Get("Authorization"))
+		if stale.Load() != r.Header.Get("Authorization") {
+			namesItself(node, w, r)
+			return
+		}
+		w.WriteHeader(http.StatusUnauthorized)
+		_ = json.NewEncoder(w).Encode(api.Problem{Code: "Expired", Fields: map[string]string{"now": fmt.Sprint(time.Now().UnixMilli())}})
+	}
+	for _, nodes := range []int{1, 3} {
+		stale = atomic.Value{}
+		farAway(t, satellite, handle, func(t *testing.T, f *farNodes) {
+			behind := func() time.Time { return time.Now().Add(-time.Hour) }
+			c := f.client(client.Config{URLs: f.urls[:nodes], Key: adminKey(1), Clock: behind, NoRetry: true})
+			var reads sync.WaitGroup
+			for range 8 {
+				reads.Go(func() { f.read(c, "/doc") })
+			}
+			reads.Wait()
 		})
 	}
 }

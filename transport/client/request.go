@@ -159,6 +159,7 @@ func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) attemp
 // finish makes the request and reads the whole answer.
 func (k *call) finish() attempt {
 	defer k.exchange.End()
+	ahead := k.client.ahead.Load()
 	t := k.roundTrip()
 	if t.err != nil || t.answer.problem == nil {
 		return t
@@ -166,7 +167,7 @@ func (k *call) finish() attempt {
 	adjusted, doubt := k.client.adjustClock(t.answer.by, t.answer.problem)
 	switch {
 	case t.answer.status != http.StatusUnauthorized:
-	case adjusted:
+	case adjusted || k.client.correctedSince(ahead):
 		return k.roundTrip() // with a token for the corrected time
 	case doubt != nil:
 		return attempt{node: k.node, sent: true, err: doubt}

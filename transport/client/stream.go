@@ -99,6 +99,7 @@ var errNewToken = errors.New("the node requires a new token")
 // openStream requests a streamed document from one node. Every answer other than 200 is an
 // error.
 func (k *call) openStream() (response *http.Response, by string, err error) {
+	ahead := k.client.ahead.Load()
 	response, by, err = k.start(math.MaxInt64)
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, by, err
@@ -113,7 +114,7 @@ func (k *call) openStream() (response *http.Response, by string, err error) {
 		return nil, "", err
 	}
 	adjusted, doubt := k.client.adjustClock(by, p)
-	if adjusted {
+	if adjusted || p.Status == http.StatusUnauthorized && k.client.correctedSince(ahead) {
 		return nil, "", errNewToken
 	}
 	if doubt != nil {
