@@ -250,6 +250,10 @@ func (n *Node) Receipt(i uint64) (Receipt, error) {
 	if err == nil {
 		err = n.journal.CheckRoot(checkpoint.Size, checkpoint.Root)
 	}
+	// The journal checks only its hashes, and a leaf that was changed together with its checksum passes the read.
+	if err == nil && tlog.CheckRecord(path, int64(checkpoint.Size), checkpoint.Root, int64(i), tlog.RecordHash(leaf)) != nil {
+		err = &journal.DamagedError{File: "leaves", Problem: "a leaf differs from its hash", Index: i}
+	}
 	if err != nil {
 		n.marketMetrics.ReceiptInvalid(leaf, metrics.DamagedProof)
 		return Receipt{}, err
