@@ -14,9 +14,10 @@ var plainObject = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 
 // ownAdvice has the commands with which a finding replaces the advice of its row, by their runbooks.
 var ownAdvice = map[string]string{
-	"recover-committee.md#compare-the-bank-statement": "tallyvault treasury withdrawals",
-	"recover-committee.md#a-lost-payout-is-owed":      "tallyvault explain OBJECT",
-	"meter-exchange.md":                               "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
+	"recover-committee.md#compare-the-bank-statement":    "tallyvault treasury withdrawals",
+	"recover-committee.md#a-lost-payout-is-owed":         "tallyvault explain OBJECT",
+	"energy-stalled.md#a-meter-sends-and-nothing-counts": "tallyvault explain meter/OBJECT",
+	"meter-exchange.md": "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
 }
 
 // reported returns the conditions that a node reports, each with a command and a runbook that this

@@ -38,7 +38,11 @@ func TestAFindingKeepsItsOwnAdvice(t *testing.T) {
 		Condition: "meter_silent", Severity: api.Warning, Object: "roof-1", Actor: "the admins",
 		Command: "tallyvault meter exchange --meter roof-1 --register FIRST_VALUE --measured-at TIME --post", Runbook: "runbooks/meter-exchange.md",
 	}
-	for _, c := range []api.Condition{owed, fell} {
+	excluded := api.Condition{
+		Condition: "meter_not_counting", Severity: api.Warning, Object: "roof-1", Actor: "the provider",
+		Command: "tallyvault explain meter/roof-1", Runbook: "runbooks/energy-stalled.md#a-meter-sends-and-nothing-counts",
+	}
+	for _, c := range []api.Condition{owed, fell, excluded} {
 		if got := reported([]api.Condition{c})[0]; got.Actor != c.Actor || got.Command != c.Command || got.Runbook != c.Runbook {
 			t.Errorf("got %+v, want %+v", got, c)
 		}
