@@ -27,7 +27,7 @@ type town struct {
 var asWritten = strings.NewReplacer()
 
 const (
-	voteEpochs = 80 // of the vote that lapses, while other drills run
+	voteEpochs = 80 // of the vote that lapses, while one other drill runs
 	usualVote  = 30
 )
 
@@ -107,14 +107,14 @@ func TestDrillsMoney(t *testing.T) {
 	requireFull(t)
 	t.Parallel() // with TestDrillsNodes
 	w := newTown(t)
-	lapsing := w.propose(fmt.Sprintf(`{"title": "Bench", "destination": "provider/sunny", "amount": "10", "vote_window_epochs": "%d"}`, voteEpochs), "ann")
-	opened := time.Now()
 	w.drill("payer emptied", emptyPayer)
 	w.drill("dispute left to its deadline", leaveDispute)
 	w.drill("meter overloaded", overloadMeter)
 	w.drill("capacity too small", enlargePlant)
 	w.drill("treasury drained", drainTreasury)
 	w.drill("disbursement overdue", payStranger)
+	lapsing := w.propose(fmt.Sprintf(`{"title": "Bench", "destination": "provider/sunny", "amount": "10", "vote_window_epochs": "%d"}`, voteEpochs), "ann")
+	opened := time.Now()
 	w.drill("oracle stopped", w.stopOracle)
 	w.drill("vote left to lapse", func(l *lookout) {
 		sleep(time.Until(opened.Add(voteEpochs * time.Second * 3 / 4)))
