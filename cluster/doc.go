@@ -36,7 +36,7 @@
 //	lead.go leadership.go logentry.go        elections; numbering and proposing entries
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
-//	finality.go collect.go policychain.go    cosignatures and checkpoints
+//	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
 //	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go ready.go      reads, status, readiness
 //	gauges.go namedgauges.go                 metrics of the state,

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/mod/sumdb/tlog"
-
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
@@ -220,76 +218,6 @@ func (n *Node) Leaf(i uint64) ([]byte, error) {
 		return nil, ErrIncomplete
 	}
 	return nil, ErrNoLeaf
-}
-
-// A Receipt is a leaf with its proof.
-type Receipt struct {
-	Index uint64
-	Leaf  []byte
-	Size  uint64 // of the checkpoint that the proof is for
-	File  []byte // the tlog-proof file: leaf, path and signed note
-}
-
-// Receipt returns a leaf with its proof under the checkpoint of [Node.Witnessed].
-func (n *Node) Receipt(i uint64) (Receipt, error) {
-	if i >= max(n.FinalSize(), n.View().TreeSize()) {
-		return Receipt{}, ErrNoLeaf
-	}
-	checkpoint, err := n.Witnessed(i + 1)
-	if err != nil {
-		return Receipt{}, err
-	}
-	leaf, err := n.Leaf(i)
-	if err != nil {
-		return Receipt{}, err
-	}
-	if n.journal.Size() < checkpoint.Size {
-		return Receipt{}, ErrIncomplete
-	}
-	path, err := n.journal.ProveRecord(checkpoint.Size, i)
-	if err == nil {
-		err = n.journal.CheckRoot(checkpoint.Size, checkpoint.Root)
-	}
-	// The journal checks only its hashes, and a leaf that was changed together with its checksum passes the read.
-	if err == nil && tlog.CheckRecord(path, int64(checkpoint.Size), checkpoint.Root, int64(i), tlog.RecordHash(leaf)) != nil {
-		err = &journal.DamagedError{File: "leaves", Problem: "a leaf differs from its hash", Index: i}
-	}
-	if err != nil {
-		n.marketMetrics.ReceiptInvalid(leaf, metrics.DamagedProof)
-		return Receipt{}, err
-	}
-	n.marketMetrics.ReceiptProved()
-	return Receipt{Index: i, Leaf: leaf, Size: checkpoint.Size, File: proof.FormatProof(leaf, i, path, checkpoint.Note)}, nil
-}
-
-// Bundle proves many leaves with one checkpoint; see [proof.RootAround].
-type Bundle struct {
-	Anchor []byte // the tlog-proof file of the last leaf
-	Leaves [][]byte
-	Hashes []tlog.Hash
-}
-
-// bundleWait is the time for which a bundle waits for a checkpoint.
-const bundleWait = 5 * time.Second
-
-// Bundle returns ascending leaves with their proof.
-func (n *Node) Bundle(ctx context.Context, leaves []uint64) (Bundle, error) {
-	last := leaves[len(leaves)-1]
-	ctx, cancel := context.WithTimeout(ctx, bundleWait)
-	defer cancel()
-	_ = n.WaitWitnessed(ctx, last+1) // Receipt returns the reason
-	anchor, err := n.Receipt(last)
-	if err != nil {
-		return Bundle{}, err
-	}
-	b := Bundle{Anchor: anchor.File, Leaves: make([][]byte, len(leaves))}
-	for i, leaf := range leaves {
-		if b.Leaves[i], err = n.Leaf(leaf); err != nil {
-			return Bundle{}, err
-		}
-	}
-	b.Hashes, err = n.journal.ProveRecords(anchor.Size, leaves)
-	return b, err
 }
 
 // Checkpoint returns the newest published checkpoint note, or nil before the first.
