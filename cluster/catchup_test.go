@@ -28,7 +28,8 @@ type farFollower struct {
 	*committee
 	node, leads int
 	line        *slowlink.Link
-	installed   atomic.Int64 // snapshots
+	installed   atomic.Int64 // snapshots since its return
+	backfilled  atomic.Bool  // it has fetched leaves that its snapshot lacked
 }
 
 func newFarFollower(t *testing.T, nodes int, change func(*Config)) *farFollower {
@@ -36,7 +37,6 @@ func newFarFollower(t *testing.T, nodes int, change func(*Config)) *farFollower 
 	f.committee = newCommitteeOfSlowBlocks(t, nodes, func(c *Config) {
 		defaultRaft(c)
 		change(c)
-		c.Logger = slog.New(slog.NewMultiHandler(c.Logger.Handler(), slog.NewTextHandler(f, nil)))
 	})
 	f.line = f.net.line(f.node, slowlink.Shape{})
 	f.startAll().stop(f.node)
@@ -50,10 +50,13 @@ func newFarFollower(t *testing.T, nodes int, change func(*Config)) *farFollower 
 	return f
 }
 
-// Write receives the nodes' logs.
+// Write receives the node's log after its return.
 func (f *farFollower) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "Installed remote snapshot") {
 		f.installed.Add(1)
+	}
+	if strings.Contains(string(line), "fetched missing leaves") {
+		f.backfilled.Store(true)
 	}
 	return len(line), nil
 }
@@ -64,6 +67,11 @@ func (f *farFollower) catchUp(every int64, fault func(*slowlink.Link)) (received
 	f.t.Helper()
 	leader := f.members[f.leads]
 	term, began := leader.raftTerm(), time.Now()
+	change := f.change
+	f.change = func(c *Config) {
+		change(c)
+		c.Logger = slog.New(slog.NewMultiHandler(c.Logger.Handler(), slog.NewTextHandler(f, nil)))
+	}
 	m := f.start(f.node)
 	forwarded := spawn(func() error {
 		sleepInBubble(time.Second)
@@ -114,6 +122,10 @@ func TestAFollowerCatchesUpWithEntriesOverABreakingLine(t *testing.T) {
 	}
 }
 
+func snapshotEverySecond(c *Config) {
+	c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 4, 2, time.Second
+}
+
 // The leader takes many snapshots while one is under way, and the line breaks before it could carry that one.
 func TestOneSnapshotIsEnoughOverABreakingLine(t *testing.T) {
 	for nodes, fault := range map[int]string{3: "frozen", 5: "cut"} {
@@ -122,7 +134,7 @@ func TestOneSnapshotIsEnoughOverABreakingLine(t *testing.T) {
 				testrun.FullOnly(t)
 			}
 			synctest.Test(t, func(t *testing.T) {
-				f := newFarFollower(t, nodes, func(c *Config) { c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 4, 2, time.Second })
+				f := newFarFollower(t, nodes, snapshotEverySecond)
 				if f.catchUp(thinLine.BitsPerSecond/2, lineFaults[fault]); f.installed.Load() != 1 {
 					t.Errorf("%d snapshots were installed", f.installed.Load())
 				}
@@ -139,6 +151,22 @@ func TestOneSnapshotIsEnoughOverABreakingLine(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The snapshot begins after the missed entries, so it is short. The node soon has all entries, and its line goes on
+// breaking while it fetches the journal.
+func TestOneSnapshotIsEnoughWhileTheJournalArrives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFarFollower(t, 3, snapshotEverySecond)
+		for i := range 20 {
+			f.must(f.leads, f.deposit(fmt.Sprint("later ", i)))
+			sleepInBubble(time.Second)
+		}
+		f.catchUp(thinLine.BitsPerSecond/2, lineFaults["frozen"])
+		if f.installed.Load() != 1 || !f.backfilled.Load() {
+			t.Errorf("%d snapshots were installed; the journal followed: %t", f.installed.Load(), f.backfilled.Load())
+		}
+	})
 }
 
 // All connections freeze, also the idle ones that an election needs.

@@ -31,12 +31,12 @@ type delivery struct {
 }
 
 // A keptLog is the part of the log that a follower needs after a snapshot. Without it, a follower whose snapshot takes longer
-// than the leader needs for the next one would receive snapshots for ever.
+// than the leader needs for the next one would receive snapshots for ever. It lasts when the follower has all entries, because
+// its line then carries the journal, and may break again.
 type keptLog struct {
-	term    uint64
-	from    uint64    // the last entry that the follower has
-	until   time.Time // zero while the snapshot is under way
-	current bool      // the follower has all committed entries
+	term  uint64
+	from  uint64    // the last entry that the follower has
+	until time.Time // zero while the snapshot is under way
 }
 
 // update calls f with the state of a follower, under the lock.
@@ -62,12 +62,12 @@ func (d *deliveries) entriesBytes(follower string) (bytes int) {
 func (d *deliveries) answered(follower string, m *raft.AppendEntriesRequest, sent time.Time, stored bool) {
 	d.update(follower, func(x *delivery) {
 		if !stored {
-			x.refused()
+			x.portion.Failed()
 			return
 		}
 		x.portion.Done(bytesOf(m), time.Since(sent))
 		if last := m.PrevLogEntry + uint64(len(m.Entries)); x.kept != nil && last > x.kept.from {
-			x.kept = &keptLog{term: m.Term, from: last, until: time.Now().Add(keepLogFor), current: last >= m.LeaderCommitIndex}
+			x.kept = &keptLog{term: m.Term, from: last, until: time.Now().Add(keepLogFor)}
 		}
 	})
 }
@@ -78,14 +78,6 @@ func bytesOf(m *raft.AppendEntriesRequest) (bytes int) {
 		bytes += len(l.Data)
 	}
 	return bytes
-}
-
-// refused follows a message that failed. A follower that had caught up is like any other from then on.
-func (x *delivery) refused() {
-	x.portion.Failed()
-	if x.kept != nil && x.kept.current {
-		x.kept = nil
-	}
 }
 
 // keepLog keeps the entries after a snapshot. The caller reports the end of the snapshot to the returned function.
