@@ -116,6 +116,9 @@ func TestSystemStatementOfARealMonth(t *testing.T) {
 func (s *story) sendDay(t *testing.T, day time.Time, rows []fsm.ReadingRow) {
 	t.Helper()
 	view := s.Nodes[0].Cluster.View
+	for _, node := range s.Nodes {
+		node.Cluster.Tick() // an idle leader would notice the new day only after seconds
+	}
 	s.Until("the clock of "+day.Format(time.DateOnly), func() bool { return view().Now() > day.Add(23*time.Hour).UnixMilli() })
 	last := view().Oracle().LastNumber(energy)
 	submit := func(who, lane string, body any) {
