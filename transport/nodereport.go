@@ -10,11 +10,13 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
@@ -109,6 +111,13 @@ func labelled(registry *prometheus.Registry) map[string]bool {
 		}
 	}
 	return names
+}
+
+// prepareProgramSum computes the sum before a report needs it, but leaves the node's first minute to its start.
+func prepareProgramSum(ctx context.Context) {
+	if wait.Sleep(ctx, time.Minute) == nil {
+		programSum()
+	}
 }
 
 // programSum returns the SHA-256 of the running program's file in hex, or "" if it cannot be read. The first call

@@ -257,7 +257,7 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 	if srv.config.Node != nil {
 		helpers.Go(func() { srv.missed.Run(watching, srv.config.Node) })
 	}
-	helpers.Go(func() { programSum() }) // before the first report needs it
+	helpers.Go(func() { prepareProgramSum(watching) })
 	served := make(chan error, 1)
 	helpers.Go(func() {
 		served <- server.ServeTLS(srv.limitConnections(listener), "", "")
