@@ -72,6 +72,7 @@ var layers = [][]layer{
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},
 	{{path: "transport/internal/reads", what: "the routes of the reads"}},
 	{{path: "transport", what: "the API server"}},
+	{{path: "cmd/internal/lazyregexp", what: "regular expressions that are compiled at their first use"}},
 	{{path: "cmd/internal/doubt", what: "the questions of readers"}},
 	{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},

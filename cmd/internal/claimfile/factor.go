@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"math"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // A meter behind a current transformer shows a fraction of the energy. A sheet then has a factor, and its energy may
@@ -21,7 +21,7 @@ var (
 	ratioFillers = listOf("meter billing reading scale scaling transformer current pt vt de")
 
 	// factorCell matches 40, 2.5, x40 and 200/5.
-	factorCell = regexp.MustCompile(`^[x×]?(\d{1,9}(?:\.\d{1,9})?)(?: ?[/:] ?([1-9]\d{0,8}))?$`)
+	factorCell = lazyregexp.New(`^[x×]?(\d{1,9}(?:\.\d{1,9})?)(?: ?[/:] ?([1-9]\d{0,8}))?$`)
 )
 
 func (c *column) isFactorTitle() bool {

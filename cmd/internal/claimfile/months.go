@@ -1,12 +1,12 @@
 package claimfile
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -17,16 +17,16 @@ var (
 	// monthQualifiers may stand beside them in the title of a column of months.
 	monthQualifiers = listOf("billing bill billed invoice report- claim delivery service reading consumption accounting of de year name no number yyyy mm")
 
-	yearThenMonth = regexp.MustCompile(`^(20\d\d)[-/. _年년]? ?[mM]?(\d{1,2})[月월]?$`)
-	monthThenYear = regexp.MustCompile(`^(\d{1,2})[-/. _]?(20\d\d)$`)
-	shortMonth    = regexp.MustCompile(`^[mM]?(\d{1,2})(?:[-/.](\d\d))?$`)
+	yearThenMonth = lazyregexp.New(`^(20\d\d)[-/. _年년]? ?[mM]?(\d{1,2})[月월]?$`)
+	monthThenYear = lazyregexp.New(`^(\d{1,2})[-/. _]?(20\d\d)$`)
+	shortMonth    = lazyregexp.New(`^[mM]?(\d{1,2})(?:[-/.](\d\d))?$`)
 
-	dayInText   = regexp.MustCompile(`\d{1,4}[-./]\d{1,2}[-./]\d{2,4}|\d{1,2}[-. ]+\pL{3,}[-., ]+\d{4}|\pL{3,}\.? \d{1,2}, \d{4}`)
-	monthInText = regexp.MustCompile(`\b(20\d\d[-/]\d{1,2}|20\d\d[01]\d|\d{1,2}[-/.]20\d\d)\b`)
-	shortYear   = regexp.MustCompile(`\b(\pL{3,4})(?:-| ?')([23]\d)\b`)
+	dayInText   = lazyregexp.New(`\d{1,4}[-./]\d{1,2}[-./]\d{2,4}|\d{1,2}[-. ]+\pL{3,}[-., ]+\d{4}|\pL{3,}\.? \d{1,2}, \d{4}`)
+	monthInText = lazyregexp.New(`\b(20\d\d[-/]\d{1,2}|20\d\d[01]\d|\d{1,2}[-/.]20\d\d)\b`)
+	shortYear   = lazyregexp.New(`\b(\pL{3,4})(?:-| ?')([23]\d)\b`)
 	// shortBeginning matches the first day of a period that has no year, as in 1-30 Nov 2026.
-	shortBeginning = regexp.MustCompile(`\b\d{1,2}\.?(?: \pL{3,9})? ?(?:-|–|to) ?$`)
-	letterDigit    = regexp.MustCompile(`(\pL)(\d)|(\d)(\pL)`)
+	shortBeginning = lazyregexp.New(`\b\d{1,2}\.?(?: \pL{3,9})? ?(?:-|–|to) ?$`)
+	letterDigit    = lazyregexp.New(`(\pL)(\d)|(\d)(\pL)`)
 )
 
 // A calendar reads the ways in which people write months. If a text can mean several, the expected one wins.

@@ -1,11 +1,11 @@
 package claimfile
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -14,8 +14,8 @@ import (
 const shortestMonth = 28
 
 var (
-	timeOfDay = regexp.MustCompile(`\d:\d\d`)
-	dayNumber = regexp.MustCompile(`(?i)^(?:\pL{1,5}[ _]?)?(\d{1,2})(?:st|nd|rd|th)?$`)
+	timeOfDay = lazyregexp.New(`\d:\d\d`)
+	dayNumber = lazyregexp.New(`(?i)^(?:\pL{1,5}[ _]?)?(\d{1,2})(?:st|nd|rd|th)?$`)
 	timeWords = listOf("time- date- datum fecha- data day hour- hora- heure- stunde- zeit- uhrzeit interval- slot ts epoch unix-")
 )
 

@@ -1,12 +1,12 @@
 package claimfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/text/currency"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -95,7 +95,7 @@ var (
 )
 
 // capitals matches three capitals at the end of a title.
-var capitals = regexp.MustCompile(`(?:^|[( _])([A-Z]{3})\)?$`)
+var capitals = lazyregexp.New(`(?:^|[( _])([A-Z]{3})\)?$`)
 
 // currencyIn returns the code of a currency at the end of a title in lower case, such as kes, or "".
 func currencyIn(title string) string {
@@ -201,7 +201,7 @@ func counterKind(title portalcsv.Meaning, words []string) kind {
 }
 
 // bracketed matches the remark of a title.
-var bracketed = regexp.MustCompile(`[(\[](?:in )?([^()\[\]]+)[)\]]`)
+var bracketed = lazyregexp.New(`[(\[](?:in )?([^()\[\]]+)[)\]]`)
 
 // unitIn returns the unit of energy that a text names, or "".
 func unitIn(text string) string { return spelledUnit(text, portalcsv.MeaningOf(text).Unit) }

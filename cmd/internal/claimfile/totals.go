@@ -2,17 +2,17 @@ package claimfile
 
 import (
 	"math"
-	"regexp"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // totalLabel matches a text that is unlike the id of a meter, such as "All villages" or "12 meters".
-var totalLabel = regexp.MustCompile(`^(\d+ )?\D*$`)
+var totalLabel = lazyregexp.New(`^(\d+ )?\D*$`)
 
 // checkTotals compares the rows of totals with the columns that count. A row under a label of any language is a total
 // too, if it has no meter and its numbers are sums. It returns the lines of such rows.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/xml"
 	"io"
-	"regexp"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -107,10 +107,10 @@ func isNEM(text string) bool {
 	return false
 }
 
-var wholeNumber = regexp.MustCompile(`^[0-9]{1,4}$`)
+var wholeNumber = lazyregexp.New(`^[0-9]{1,4}$`)
 
 // obisLine matches a line of a P1 telegram with the value of a register.
-var obisLine = regexp.MustCompile(`(?m)^[0-9]-[0-9]{1,2}:[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}(\*[0-9]{1,3})?\(`)
+var obisLine = lazyregexp.New(`(?m)^[0-9]-[0-9]{1,2}:[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}(\*[0-9]{1,3})?\(`)
 
 // findTable looks for rows with a date and a number.
 func findTable(text string) certainty {
@@ -151,6 +151,6 @@ func checkRow(fields []string) (found certainty, date bool) {
 }
 
 var (
-	calendarDate = regexp.MustCompile(`^([0-9]{1,4}[-/.][0-9]{1,2}[-/.][0-9]{1,4}|[0-9]{8}([T ]|$)|1[0-9]{9}([0-9]{3})?$|[0-9]{1,2}[- ]?[A-Za-z]{3,9}\.?[- ]?,?[0-9]{2,4}|[A-Za-z]{3,9}\.? [0-9]{1,2},? [0-9]{4})`)
-	plainNumber  = regexp.MustCompile(`^[-+]?[0-9.,']*[0-9]([eE][-+]?[0-9]+)?( ?[kM]?Wh?)?$`)
+	calendarDate = lazyregexp.New(`^([0-9]{1,4}[-/.][0-9]{1,2}[-/.][0-9]{1,4}|[0-9]{8}([T ]|$)|1[0-9]{9}([0-9]{3})?$|[0-9]{1,2}[- ]?[A-Za-z]{3,9}\.?[- ]?,?[0-9]{2,4}|[A-Za-z]{3,9}\.? [0-9]{1,2},? [0-9]{4})`)
+	plainNumber  = lazyregexp.New(`^[-+]?[0-9.,']*[0-9]([eE][-+]?[0-9]+)?( ?[kM]?Wh?)?$`)
 )

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // The size of a sheet in a spreadsheet.
@@ -225,7 +226,7 @@ func readValue(tokens *tokenReader) (value string, isFormula bool, err error) {
 }
 
 // escaped matches characters that XML cannot have, as a workbook writes them.
-var escaped = regexp.MustCompile(`(?:_x[0-9a-fA-F]{4}_)+`)
+var escaped = lazyregexp.New(`(?:_x[0-9a-fA-F]{4}_)+`)
 
 // cleanText returns the text of a cell on one line.
 func cleanText(text string) string {

@@ -1,17 +1,18 @@
 package table
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 var (
-	dayNumbers = regexp.MustCompile(`^(\d{1,4})[-./ ]+(\d{1,2})[-./ ]+(\d{1,4})(?:[ T,].*)?$`)
-	dayPacked  = regexp.MustCompile(`^((?:19|20)\d\d)(\d{2})(\d{2})$`)
-	dayName    = regexp.MustCompile(`^(\d{1,2})[-. /]*(\pL{3,})[-. /]*(\d{2,4})(?:[ T,].*)?$`)
-	nameDay    = regexp.MustCompile(`^(\pL{3,})[-. ]*(\d{1,2})[-., ]+(\d{4})$`)
+	dayNumbers = lazyregexp.New(`^(\d{1,4})[-./ ]+(\d{1,2})[-./ ]+(\d{1,4})(?:[ T,].*)?$`)
+	dayPacked  = lazyregexp.New(`^((?:19|20)\d\d)(\d{2})(\d{2})$`)
+	dayName    = lazyregexp.New(`^(\d{1,2})[-. /]*(\pL{3,})[-. /]*(\d{2,4})(?:[ T,].*)?$`)
+	nameDay    = lazyregexp.New(`^(\pL{3,})[-. ]*(\d{1,2})[-., ]+(\d{4})$`)
 )
 
 // ParseDay reads a day as people, banks and spreadsheets write it, and ignores a time behind it. Numbers as in 7/12/2026 need the order.

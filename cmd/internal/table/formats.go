@@ -3,11 +3,12 @@ package table
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // keptDigits is the precision of a number in a spreadsheet.
@@ -85,12 +86,12 @@ func builtIn(id int) format {
 
 var (
 	// literals matches the parts of a format's code that say nothing about its kind.
-	literals = regexp.MustCompile(`"[^"]*"|[\\_*].|(?i:general|standard|am/pm|\[[^hms\]][^\]]*\]|\[magenta\])`)
+	literals = lazyregexp.New(`"[^"]*"|[\\_*].|(?i:general|standard|am/pm|\[[^hms\]][^\]]*\]|\[magenta\])`)
 	// shown matches the parts of a code, with a group for those that the cell shows as text: in quotes, as a currency in
 	// brackets, behind a backslash, or as a sign of its own.
-	shown = regexp.MustCompile(`"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|\\(.)|[_*].|\[[^\]]*\]|([\p{Sc}%])|(;)`)
+	shown = lazyregexp.New(`"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|\\(.)|[_*].|\[[^\]]*\]|([\p{Sc}%])|(;)`)
 	// scaled matches commas behind the digits.
-	scaled = regexp.MustCompile(`^[^;]*[0#](,+)([^0#,;]*)(;|$)`)
+	scaled = lazyregexp.New(`^[^;]*[0#](,+)([^0#,;]*)(;|$)`)
 )
 
 // unitIn returns the text that the code of a format writes beside a number above zero.
@@ -239,8 +240,8 @@ func numberText(number string, value float64, digits int) string {
 }
 
 var (
-	typedDecimal = regexp.MustCompile(`^-?[0-9]+,[0-9]+$`)
-	typedOpen    = regexp.MustCompile(`^-?[1-9][0-9]{0,2}[.,][0-9]{3}$`)
+	typedDecimal = lazyregexp.New(`^-?[0-9]+,[0-9]+$`)
+	typedOpen    = lazyregexp.New(`^-?[1-9][0-9]{0,2}[.,][0-9]{3}$`)
 )
 
 // asText marks a number whose decimal mark is open, although the numbers around it have a point.

@@ -3,9 +3,10 @@ package table
 import (
 	"archive/zip"
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // Names of kinds that callers tell apart.
@@ -44,16 +45,16 @@ var signatures = []struct{ magic, name string }{
 // textForms are the beginnings of texts that are no tables.
 var textForms = []struct {
 	name string
-	form *regexp.Regexp
+	form *lazyregexp.Regexp
 }{
-	{"a JSON file", regexp.MustCompile(`^(\{\s*["}]|\[\s*([{\[\]]|("[^"]*"|-?[0-9.]+)\s*[,\]]))`)},
-	{"a web page", regexp.MustCompile(`(?is)^(<[?!][^>]*>\s*)*<(!doctype html|html|head|body|div|table|title)\b`)},
-	{"a spreadsheet in XML of Excel 2003", regexp.MustCompile(`(?s)^(<\?[^>]*>\s*)*<(\w+:)?Workbook\b`)},
-	{"an EDIFACT message, such as MSCONS", regexp.MustCompile(`^(UNA.{6}\s*)?UNB\+`)},
-	{"an OFX or QFX file", regexp.MustCompile(`(?i)OFXHEADER|<OFX>`)},
-	{"a QIF file", regexp.MustCompile(`(?i)^!(type:|account)`)},
-	{"a BAI2 file", regexp.MustCompile(`^01,.*/\n02,`)},
-	{"a CODA file", regexp.MustCompile(`^00000\d{9}05[ D].{111}\n`)},
+	{"a JSON file", lazyregexp.New(`^(\{\s*["}]|\[\s*([{\[\]]|("[^"]*"|-?[0-9.]+)\s*[,\]]))`)},
+	{"a web page", lazyregexp.New(`(?is)^(<[?!][^>]*>\s*)*<(!doctype html|html|head|body|div|table|title)\b`)},
+	{"a spreadsheet in XML of Excel 2003", lazyregexp.New(`(?s)^(<\?[^>]*>\s*)*<(\w+:)?Workbook\b`)},
+	{"an EDIFACT message, such as MSCONS", lazyregexp.New(`^(UNA.{6}\s*)?UNB\+`)},
+	{"an OFX or QFX file", lazyregexp.New(`(?i)OFXHEADER|<OFX>`)},
+	{"a QIF file", lazyregexp.New(`(?i)^!(type:|account)`)},
+	{"a BAI2 file", lazyregexp.New(`^01,.*/\n02,`)},
+	{"a CODA file", lazyregexp.New(`^00000\d{9}05[ D].{111}\n`)},
 }
 
 // Kind names a file that is no text with rows, by its first bytes: "a PDF document". It returns "" for other files,

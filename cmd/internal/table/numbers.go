@@ -3,12 +3,12 @@ package table
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 const decimalFlag = "decimal"
@@ -22,13 +22,13 @@ var usualMarks = map[rune]rune{',': '.', ';': ','}
 var (
 	// withPoint and withComma match numbers by their decimal mark. The other one, spaces or apostrophes may separate
 	// thousands.
-	withPoint = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
-	withComma = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
+	withPoint = lazyregexp.New(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
+	withComma = lazyregexp.New(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
 
-	power = regexp.MustCompile(`^-?[0-9]([.,][0-9]{1,17})?[eE][-+]?[0-9]{1,2}$`) // of ten
+	power = lazyregexp.New(`^-?[0-9]([.,][0-9]{1,17})?[eE][-+]?[0-9]{1,2}$`) // of ten
 
 	// withUnit matches a number and the unit after it.
-	withUnit = regexp.MustCompile(`^([-+0-9](?:[0-9.,'’ \x{a0}\x{202f}]*[0-9])?(?:[eE][-+]?[0-9]+)?(?: \(as text\))?)[\s\x{a0}\x{202f}]*([\pL\p{Sc}/].*)?$`)
+	withUnit = lazyregexp.New(`^([-+0-9](?:[0-9.,'’ \x{a0}\x{202f}]*[0-9])?(?:[eE][-+]?[0-9]+)?(?: \(as text\))?)[\s\x{a0}\x{202f}]*([\pL\p{Sc}/].*)?$`)
 
 	errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
 )

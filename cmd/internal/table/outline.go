@@ -5,14 +5,15 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // mergedDown matches the tag of cells that are merged, behind its first character.
-var mergedDown = regexp.MustCompile(`^(?:\w+:)?mergeCell\s[^>]*ref=["']([A-Z]+)([0-9]+):[A-Z]+([0-9]+)`)
+var mergedDown = lazyregexp.New(`^(?:\w+:)?mergeCell\s[^>]*ref=["']([A-Z]+)([0-9]+):[A-Z]+([0-9]+)`)
 
 const (
 	// leastMerged rows share a day or a meter. Titles are often merged over two.

@@ -8,11 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // Row is one record of a file, with the number of its first line.
@@ -234,7 +235,7 @@ func sum(rows []Row, score func(Row) int) (total int) {
 }
 
 // separatorLine matches the first line with which a file tells Excel its separator.
-var separatorLine = regexp.MustCompile(`^"?sep=."?\n`)
+var separatorLine = lazyregexp.New(`^"?sep=."?\n`)
 
 var errEnough = errors.New("enough rows")
 

@@ -2,12 +2,13 @@ package table
 
 import (
 	"math/big"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/width"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // ticks has the cells of a ticked box and of an empty one: TRUE and FALSE as spreadsheets save them in their languages,
@@ -36,7 +37,7 @@ func Tick(cell string) (ticked, isBox bool) {
 }
 
 // percentage matches 80%, 12,5 % and %80. A share has no thousands, so either mark is the decimal one.
-var percentage = regexp.MustCompile(`(?i)^(?:` + shareDigits + `[\s\p{Zs}]*(?:[%٪]|per ?cent)|% ?` + shareDigits + `)$`)
+var percentage = lazyregexp.New(`(?i)^(?:` + shareDigits + `[\s\p{Zs}]*(?:[%٪]|per ?cent)|% ?` + shareDigits + `)$`)
 
 const shareDigits = `([0-9]{1,20}(?:[.,][0-9]{1,40})?)`
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -27,7 +27,7 @@ type Sheet struct {
 
 const byteOrderMark = "\ufeff"
 
-var plainNumber = regexp.MustCompile(`^-?[0-9]+(\.[0-9]+)?$`)
+var plainNumber = lazyregexp.New(`^-?[0-9]+(\.[0-9]+)?$`)
 
 func (s Sheet) isNumber(column int, cell string) bool {
 	return slices.Contains(s.Numbers, s.Rows[0][column]) && plainNumber.MatchString(cell)

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -21,10 +21,10 @@ type Calendar struct {
 }
 
 var (
-	dayAndClock = regexp.MustCompile(`^(.+?)[ T,]+(\d{1,2})(:\d\d.*)$`)
+	dayAndClock = lazyregexp.New(`^(.+?)[ T,]+(\d{1,2})(:\d\d.*)$`)
 	// dayAlone has no room for a time, which table.ParseDay would ignore. It also excludes 26-11-01, whose year is open.
-	dayAlone = regexp.MustCompile(`^(\d{8}|\d{4}[-./ ]+\d\d?[-./ ]+\d\d?|\d\d?[-./ ]+\d\d?([-./ ]+\d{4}|[./]\d\d)|\d\d?[-. /]*\pL+[-. /]*(\d\d){1,2}|\pL+[-. ]*\d\d?[-., ]+\d{4})$`)
-	midnight = regexp.MustCompile(`^00:00(:00(\.0+)?)?$`)
+	dayAlone = lazyregexp.New(`^(\d{8}|\d{4}[-./ ]+\d\d?[-./ ]+\d\d?|\d\d?[-./ ]+\d\d?([-./ ]+\d{4}|[./]\d\d)|\d\d?[-. /]*\pL+[-. /]*(\d\d){1,2}|\pL+[-. ]*\d\d?[-., ]+\d{4})$`)
+	midnight = lazyregexp.New(`^00:00(:00(\.0+)?)?$`)
 	offsets  = strings.NewReplacer(" UTC", "Z", " +", "+", " -", "-")
 
 	errDate = errors.New("want a day such as 2026-12-31, a month such as 2026-12, or a time such as 2026-12-31T18:00:00Z")

@@ -12,13 +12,13 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/proxy"
@@ -283,9 +283,9 @@ func nodesText(nodes client.NodeErrors) (text, next string, ok bool) {
 
 // Forms of texts from parsers, which other errors contain.
 var (
-	jsonAt    = regexp.MustCompile(`(?:not valid JSON: )?jsontext: [^\n]*? after offset (\d+)`)
-	jsonType  = regexp.MustCompile(`(?:cannot|unable to) unmarshal (?:JSON )?(?:\w+ )?into Go \S+ `)
-	libraries = regexp.MustCompile(`(^|\s)(?:jsontext|json|encoding/hex|strconv\.\w+|x509|tls|http|net/http): `)
+	jsonAt    = lazyregexp.New(`(?:not valid JSON: )?jsontext: [^\n]*? after offset (\d+)`)
+	jsonType  = lazyregexp.New(`(?:cannot|unable to) unmarshal (?:JSON )?(?:\w+ )?into Go \S+ `)
+	libraries = lazyregexp.New(`(^|\s)(?:jsontext|json|encoding/hex|strconv\.\w+|x509|tls|http|net/http): `)
 )
 
 func withoutParserWords(text string) string {

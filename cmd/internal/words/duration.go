@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -15,8 +15,8 @@ import (
 const day = 24 * time.Hour
 
 var (
-	durationShape = regexp.MustCompile(`^\+?((\d+\.?\d*|\.\d+)([nuµμm]?s|[mhdw]))+$`)
-	daysOrWeeks   = regexp.MustCompile(`[0-9.]+[dw]`)
+	durationShape = lazyregexp.New(`^\+?((\d+\.?\d*|\.\d+)([nuµμm]?s|[mhdw]))+$`)
+	daysOrWeeks   = lazyregexp.New(`[0-9.]+[dw]`)
 )
 
 // ParseDuration reads a duration that is not negative. It has the units of [time.ParseDuration], and

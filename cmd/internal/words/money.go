@@ -2,9 +2,9 @@ package words
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -35,7 +35,7 @@ func (d Describer) amountOf(asset string, a fsm.Amount) string {
 }
 
 // thousands matches a number whose point many countries read as a separator of thousands.
-var thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{3}$`)
+var thousands = lazyregexp.New(`^[1-9][0-9]{0,2}\.[0-9]{3}$`)
 
 // CheckThousands refuses a typed amount such as 50.000, unless the money has that many digits behind the point.
 func CheckThousands(number string, money phrase.Money) error {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -16,12 +16,12 @@ import (
 
 var (
 	// typedNumber matches a number that people type, and the unit after it.
-	typedNumber = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
+	typedNumber = lazyregexp.New(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
 
 	// divisor matches the end of a price or a rate, such as "/kWh" or "per hour".
-	divisor = regexp.MustCompile(`(?i)\s*(?:/|\bper\b)\s*(.*)$`)
-	hourly  = regexp.MustCompile(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
-	watts   = regexp.MustCompile(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
+	divisor = lazyregexp.New(`(?i)\s*(?:/|\bper\b)\s*(.*)$`)
+	hourly  = lazyregexp.New(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
+	watts   = lazyregexp.New(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
 
 	errNumber = errors.New("want digits with at most one decimal point, like 1234.5")
 )

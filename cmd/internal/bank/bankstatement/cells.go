@@ -4,17 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"strings"
 
 	"golang.org/x/text/currency"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // decimal matches an amount of XML, whose point is never anything else.
-var decimal = regexp.MustCompile(`^\+?(\d{1,40}\.?\d{0,40}|\.\d{1,40})$`)
+var decimal = lazyregexp.New(`^\+?(\d{1,40}\.?\d{0,40}|\.\d{1,40})$`)
 
 var (
 	errNoAmount = errors.New("its amount cannot be read")
@@ -30,12 +30,12 @@ func (e otherCurrencyError) Error() string {
 }
 
 // currencySigns match the codes of the currencies for which a sign can stand.
-var currencySigns = map[string]*regexp.Regexp{
-	"€": regexp.MustCompile(`^EURO?$`), "EURO": regexp.MustCompile(`^EUR$`), "£": regexp.MustCompile(`^(GB|GI|EG)P$`),
-	"$": regexp.MustCompile(`^([A-Z]{2}D|MXN|ARS|CLP|COP|BRL)$`), "¥": regexp.MustCompile(`^(JPY|CNY)$`), "₹": regexp.MustCompile(`^INR$`), "₦": regexp.MustCompile(`^NGN$`),
-	"₽": regexp.MustCompile(`^RU[BR]$`), "₴": regexp.MustCompile(`^UAH$`), "₪": regexp.MustCompile(`^ILS$`), "₺": regexp.MustCompile(`^TRY$`),
-	"₩": regexp.MustCompile(`^KRW$`), "฿": regexp.MustCompile(`^THB$`), "₸": regexp.MustCompile(`^KZT$`),
-	table.AnyCurrency: regexp.MustCompile(`.`),
+var currencySigns = map[string]*lazyregexp.Regexp{
+	"€": lazyregexp.New(`^EURO?$`), "EURO": lazyregexp.New(`^EUR$`), "£": lazyregexp.New(`^(GB|GI|EG)P$`),
+	"$": lazyregexp.New(`^([A-Z]{2}D|MXN|ARS|CLP|COP|BRL)$`), "¥": lazyregexp.New(`^(JPY|CNY)$`), "₹": lazyregexp.New(`^INR$`), "₦": lazyregexp.New(`^NGN$`),
+	"₽": lazyregexp.New(`^RU[BR]$`), "₴": lazyregexp.New(`^UAH$`), "₪": lazyregexp.New(`^ILS$`), "₺": lazyregexp.New(`^TRY$`),
+	"₩": lazyregexp.New(`^KRW$`), "฿": lazyregexp.New(`^THB$`), "₸": lazyregexp.New(`^KZT$`),
+	table.AnyCurrency: lazyregexp.New(`.`),
 }
 
 // checkCurrency returns an error unless a code or a sign means the money of the cluster. "" does.
@@ -59,7 +59,7 @@ func checkCurrency(currency string, money phrase.Money) error {
 	return otherCurrencyError{found, money.Symbol}
 }
 
-var currencyCode = regexp.MustCompile(`^([A-Z]{3}|\p{Sc})$`)
+var currencyCode = lazyregexp.New(`^([A-Z]{3}|\p{Sc})$`)
 
 // parseDecimal returns the minor units of an amount in a format with rules: 8.850 is 8.85, and .50 is 0.50.
 func parseDecimal(text, currency string, money phrase.Money) (*big.Int, error) {

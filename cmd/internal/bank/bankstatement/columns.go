@@ -2,10 +2,11 @@ package bankstatement
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // none stands for a column that a table lacks.
@@ -100,7 +101,7 @@ func (t *sheet) name(column int) string {
 }
 
 // titled returns the columns with such a title.
-func (t *sheet) titled(title *regexp.Regexp) (list []int) {
+func (t *sheet) titled(title *lazyregexp.Regexp) (list []int) {
 	for column, text := range t.titles.Cells {
 		if title.MatchString(text) && !t.ignored[column] {
 			list = append(list, column)
@@ -110,9 +111,9 @@ func (t *sheet) titled(title *regexp.Regexp) (list []int) {
 }
 
 // one returns the first column with such a title, or none.
-func (t *sheet) one(title *regexp.Regexp) int { return append(t.titled(title), none)[0] }
+func (t *sheet) one(title *lazyregexp.Regexp) int { return append(t.titled(title), none)[0] }
 
-func (t *sheet) hasTitle(column int, title *regexp.Regexp) bool {
+func (t *sheet) hasTitle(column int, title *lazyregexp.Regexp) bool {
 	return title.MatchString(t.titles.Cell(column))
 }
 
@@ -210,7 +211,7 @@ func hasWord(list []string, word string) bool {
 }
 
 // rounded matches a long number that a spreadsheet has written as a power of ten.
-var rounded = regexp.MustCompile(`^[1-9]([.,][0-9]+)?E\+[0-9]{2}$`)
+var rounded = lazyregexp.New(`^[1-9]([.,][0-9]+)?E\+[0-9]{2}$`)
 
 func (t *sheet) checkReferences() error {
 	for _, r := range t.rows {

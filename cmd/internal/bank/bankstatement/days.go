@@ -1,29 +1,29 @@
 package bankstatement
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // otherSpellings turn a day into one that [table.ParseDay] reads.
 var otherSpellings = []struct {
-	form *regexp.Regexp
+	form *lazyregexp.Regexp
 	as   string
 }{
-	{regexp.MustCompile(`^(\d{4}) ?[年년] ?(\d\d?) ?[月월] ?(\d\d?) ?[日일].*`), "$1-$2-$3"},
-	{regexp.MustCompile(`^(\d{1,4}\. ?\d\d?\. ?\d{1,4}) ?\pL?\.(?: .*)?$`), "$1"},
-	{regexp.MustCompile(`^(20\d{6})[ T]?[0-2]\d:?[0-5]\d:?[0-5]\d$`), "$1"},
-	{regexp.MustCompile(`^(\d{4})[-. /](\pL{3,})[-. /]+(\d\d?)(?: .*)?$`), "$3 $2 $1"},
-	{regexp.MustCompile(`^(\pL{3,}\.? \d\d?)(?:st|nd|rd|th)?,? (\d{4})\b.*`), "$1 $2"},
-	{regexp.MustCompile(`^(\d\d?)(?:st|nd|rd|th| de) (\pL{3,}),? (?:de )?(\d{4})\b.*`), "$1 $2 $3"},
-	{regexp.MustCompile(`^\d\d?:\d\d(?::\d\d)?,? (.*)`), "$1"},
+	{lazyregexp.New(`^(\d{4}) ?[年년] ?(\d\d?) ?[月월] ?(\d\d?) ?[日일].*`), "$1-$2-$3"},
+	{lazyregexp.New(`^(\d{1,4}\. ?\d\d?\. ?\d{1,4}) ?\pL?\.(?: .*)?$`), "$1"},
+	{lazyregexp.New(`^(20\d{6})[ T]?[0-2]\d:?[0-5]\d:?[0-5]\d$`), "$1"},
+	{lazyregexp.New(`^(\d{4})[-. /](\pL{3,})[-. /]+(\d\d?)(?: .*)?$`), "$3 $2 $1"},
+	{lazyregexp.New(`^(\pL{3,}\.? \d\d?)(?:st|nd|rd|th)?,? (\d{4})\b.*`), "$1 $2"},
+	{lazyregexp.New(`^(\d\d?)(?:st|nd|rd|th| de) (\pL{3,}),? (?:de )?(\d{4})\b.*`), "$1 $2 $3"},
+	{lazyregexp.New(`^\d\d?:\d\d(?::\d\d)?,? (.*)`), "$1"},
 }
 
-var weekday = regexp.MustCompile(`^(?i:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? `)
+var weekday = lazyregexp.New(`^(?i:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? `)
 
 // parseDay reads a day, also in other digits, or marked as a text for a spreadsheet.
 func parseDay(cell string, monthFirst bool) (time.Time, bool) {

@@ -1,10 +1,11 @@
 package bankstatement
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // classes are the different cells of a column in the rows that may be movements. An empty cell is [emptyWord].
@@ -104,8 +105,8 @@ func (t *sheet) hasHarmlessTitle(column int) bool {
 	if t.hasTitle(column, titleKind) || t.hasTitle(column, titleGroup) {
 		return false
 	}
-	titles := []*regexp.Regexp{titleAside, titleOtherSide, titleNumber, titleMoney, titleBalance}
-	if slices.ContainsFunc(titles, func(title *regexp.Regexp) bool { return t.hasTitle(column, title) }) {
+	titles := []*lazyregexp.Regexp{titleAside, titleOtherSide, titleNumber, titleMoney, titleBalance}
+	if slices.ContainsFunc(titles, func(title *lazyregexp.Regexp) bool { return t.hasTitle(column, title) }) {
 		return true
 	}
 	isMoney := t.isTitledMoney(column) || t.hasTitle(column, titleFee) || t.hasTitle(column, titleNet)
@@ -132,7 +133,7 @@ func countDigits(word string) (count int) {
 }
 
 // code matches a cell such as 2, 495, D01 or INV-17.
-var code = regexp.MustCompile(`^[\pL-]*\d[\pL\d'-]*$`)
+var code = lazyregexp.New(`^[\pL-]*\d[\pL\d'-]*$`)
 
 func isCode(word string) bool { return code.MatchString(word) }
 
@@ -163,7 +164,7 @@ func (t *sheet) hasTwoDigits(c classes) bool {
 }
 
 // numbered matches a text such as "invoice 12".
-var numbered = regexp.MustCompile(`\pL \d+$`)
+var numbered = lazyregexp.New(`\pL \d+$`)
 
 // hasTexts reports whether a column has what people write: an account, a number, or the only phrases of the table.
 func (t *sheet) hasTexts(c classes) bool {

@@ -5,12 +5,12 @@ import (
 	"encoding/base32"
 	"maps"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -65,20 +65,20 @@ const (
 )
 
 var (
-	clockForm = regexp.MustCompile(`^\d\d:\d\d(:\d\d)?$`)
+	clockForm = lazyregexp.New(`^\d\d:\d\d(:\d\d)?$`)
 	// fraction matches a number with decimals. That may be money or the number of a receipt, so it is a word and no code.
-	fraction = regexp.MustCompile(`\d[\d.,']*[.,]\d{1,3}\b`)
+	fraction = lazyregexp.New(`\d[\d.,']*[.,]\d{1,3}\b`)
 	// smallNumber matches a number that may count rows, pages or statements.
-	smallNumber = regexp.MustCompile(`^\d{1,4}$`)
-	nonDigit    = regexp.MustCompile(`\P{Nd}`)
+	smallNumber = lazyregexp.New(`^\d{1,4}$`)
+	nonDigit    = lazyregexp.New(`\P{Nd}`)
 	// noCode matches the placeholder for a code, such as PROV-0000.
-	noCode = regexp.MustCompile(`^(0|\D*000+\D*)$`)
+	noCode = lazyregexp.New(`^(0|\D*000+\D*)$`)
 	// noClock matches the times that banks write if they have none.
-	noClock = regexp.MustCompile(`^((00|12):00(:00)?|23:59(:00|:59)?)$`)
+	noClock = lazyregexp.New(`^((00|12):00(:00)?|23:59(:00|:59)?)$`)
 	// roundClock matches those of their scheduled runs.
-	roundClock = regexp.MustCompile(`^\d\d:[03]0(:00)?$`)
+	roundClock = lazyregexp.New(`^\d\d:[03]0(:00)?$`)
 	// identityForm matches the result of [Identity.String].
-	identityForm = regexp.MustCompile(`^~([a-z2-7]{4}(?:\.[a-z2-7]{4})+)(?: (\d\d:\d\d(?::\d\d)?))?$`)
+	identityForm = lazyregexp.New(`^~([a-z2-7]{4}(?:\.[a-z2-7]{4})+)(?: (\d\d:\d\d(?::\d\d)?))?$`)
 )
 
 // Identity returns the identity of the movement.

@@ -3,11 +3,11 @@ package bankstatement
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -35,10 +35,10 @@ const (
 func (l *line) mayMove() bool { return l.kind == dated && l.problem == nil && l.label == "" }
 
 var (
-	balanceWord    = regexp.MustCompile(`(?i)balance|saldo|solde|kontostand`)
-	pendingHeading = regexp.MustCompile(`^(pending|reserved|vorgemerkte?|nicht gebuchte|opérations à venir)( \pL+)?:?$`)
+	balanceWord    = lazyregexp.New(`(?i)balance|saldo|solde|kontostand`)
+	pendingHeading = lazyregexp.New(`^(pending|reserved|vorgemerkte?|nicht gebuchte|opérations à venir)( \pL+)?:?$`)
 	// balanceRow matches the whole text of a row with a balance, which may end with its day.
-	balanceRow = regexp.MustCompile(`^((opening|starting|start|beginning|initial|previous|old|anfangs|start|eröffnungs|alter|vorheriger|begin|ancien)|` +
+	balanceRow = lazyregexp.New(`^((opening|starting|start|beginning|initial|previous|old|anfangs|start|eröffnungs|alter|vorheriger|begin|ancien)|` +
 		`(closing|ending|end|final|new|schluss|abschluss|neuer|eind|nouveau)|daily|tages|tagesend|current)? ?(balance|saldo|solde|kontostand|bestand)` +
 		`(?: ?(brought forward|forward|b/(?:f|fwd|d)|initial|inicial|iniziale|anterior|précédent|d'ouverture|at start|vortrag)| (carried forward|c/(?:f|fwd|d)|finale?|de clôture|at end))?` +
 		`(?: (?:as of|as at|at|on|per|am|vom|au|al))?[-\d./: ]*$`)

@@ -2,11 +2,12 @@ package bankstatement
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // markRole is what the cells of a column say about which row they belong to.
@@ -20,7 +21,7 @@ const (
 )
 
 // titleReceipt matches the titles of numbers that belong to one payment.
-var titleReceipt = regexp.MustCompile(`receipt|recibo|ricevuta|\bre[cç]u\b|quittung|beleg|kvitt`)
+var titleReceipt = lazyregexp.New(`receipt|recibo|ricevuta|\bre[cç]u\b|quittung|beleg|kvitt`)
 
 // marker reads [Movement.Marks] and [Movement.Weak].
 type marker struct {
@@ -140,7 +141,7 @@ func (k marker) clockOf(l *line) (at string, column int) {
 }
 
 // clock matches a time of day: alone, or before or behind a day.
-var clock = regexp.MustCompile(`(?i)(?:^|[ T])([012]?\d)(:[0-5]\d(?::[0-5]\d)?)(?:\.\d+)? ?([AP]M)?`)
+var clock = lazyregexp.New(`(?i)(?:^|[ T])([012]?\d)(:[0-5]\d(?::[0-5]\d)?)(?:\.\d+)? ?([AP]M)?`)
 
 // clockIn returns the time of day in a cell as 15:04 or 15:04:05, or "".
 func clockIn(cell string) string {

@@ -5,25 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 var (
-	swiftMessage = regexp.MustCompile(`(?m)^[ \x01]*(\{.*\{4:)?:20:(?s:.*)^ *:25P?:`)
-	swiftTag     = regexp.MustCompile(`^[ \x01]*(?:\{.*\{4:)?:(\d\d[A-Z]?|NS):(.*)`)
+	swiftMessage = lazyregexp.New(`(?m)^[ \x01]*(\{.*\{4:)?:20:(?s:.*)^ *:25P?:`)
+	swiftTag     = lazyregexp.New(`^[ \x01]*(?:\{.*\{4:)?:(\d\d[A-Z]?|NS):(.*)`)
 	// timeOfDay matches a line of a text that only looks like the first tag.
-	timeOfDay = regexp.MustCompile(`^:20:\d\d \pL`)
+	timeOfDay = lazyregexp.New(`^:20:\d\d \pL`)
 	// swiftBalance matches sign, day, currency and amount.
-	swiftBalance = regexp.MustCompile(`^([CD])(\d{6})([A-Z]{3})(\d+,?\d*)$`)
+	swiftBalance = lazyregexp.New(`^([CD])(\d{6})([A-Z]{3})(\d+,?\d*)$`)
 	// swiftEntry matches value date, booking date, sign, amount, kind, the references of the one who pays and of the
 	// bank, and details. Some banks leave out the kind and the first reference.
-	swiftEntry = regexp.MustCompile(`^(\d{6})(\d{4}| {4})?(R?[CD])[A-Z]?(\d+,\d*)(?:([NFS].{3}| {4})(.*?)| *)(?://(.*))?(?:\n((?s).*))?$`)
+	swiftEntry = lazyregexp.New(`^(\d{6})(\d{4}| {4})?(R?[CD])[A-Z]?(\d+,\d*)(?:([NFS].{3}| {4})(.*?)| *)(?://(.*))?(?:\n((?s).*))?$`)
 )
 
 // field is a tag of MT940 with its lines.
@@ -166,10 +166,10 @@ func swiftMovement(entry, text, currency string, money phrase.Money) (m Movement
 
 var (
 	// germanDetails matches a text with numbered parts, which begins with the code of the transaction.
-	germanDetails = regexp.MustCompile(`^\d{3}\?\d\d`)
-	germanPart    = regexp.MustCompile(`\?(\d\d)`)
-	germanKeyword = regexp.MustCompile(`(EREF|KREF|MREF|CRED|DEBT|SVWZ|ABWA|ABWE|COAM|OAMT)\+`)
-	swiftKeyword  = regexp.MustCompile(`/(EREF|PREF|REMI|NAME|RTRN|TRTP|IBAN|BIC|MARF|CSID|CNTP|ORDP|BENM|ADDR|PURP|ULTC|ULTD|NRTX)/`)
+	germanDetails = lazyregexp.New(`^\d{3}\?\d\d`)
+	germanPart    = lazyregexp.New(`\?(\d\d)`)
+	germanKeyword = lazyregexp.New(`(EREF|KREF|MREF|CRED|DEBT|SVWZ|ABWA|ABWE|COAM|OAMT)\+`)
+	swiftKeyword  = lazyregexp.New(`/(EREF|PREF|REMI|NAME|RTRN|TRTP|IBAN|BIC|MARF|CSID|CNTP|ORDP|BENM|ADDR|PURP|ULTC|ULTD|NRTX)/`)
 )
 
 // germanReturns are the codes of German banks for a transfer or a direct debit that came back.
@@ -208,7 +208,7 @@ func (m *Movement) takeDetails(text string) (kind string) {
 }
 
 // takeKeywords reads the parts of a text that begin with a keyword.
-func (m *Movement) takeKeywords(text string, keyword *regexp.Regexp) {
+func (m *Movement) takeKeywords(text string, keyword *lazyregexp.Regexp) {
 	for key, value := range partsOf(text, keyword) {
 		switch value = strings.Trim(value, "/ "); key {
 		case "EREF":
@@ -229,7 +229,7 @@ func (m *Movement) takeKeywords(text string, keyword *regexp.Regexp) {
 }
 
 // partsOf yields the parts of a text, each with the first group of the mark before it.
-func partsOf(text string, mark *regexp.Regexp) func(yield func(key, value string) bool) {
+func partsOf(text string, mark *lazyregexp.Regexp) func(yield func(key, value string) bool) {
 	return func(yield func(key, value string) bool) {
 		marks := mark.FindAllStringSubmatchIndex(text, -1)
 		for i, at := range marks {

@@ -2,20 +2,20 @@ package bankstatement
 
 import (
 	"math/big"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 var (
 	// written matches an amount without spaces, in upper case: sign, currency, digits, currency, sign.
-	written = regexp.MustCompile(`^'?(\(?[-+]?)([A-Z]{3}|\p{Sc}|)([-+]?)(\d[\d.,']*|[.,]\d\d?\d?)([A-Z]{3}|\p{Sc}|)([-+]?)(DR\.?|CR\.?|DB|D|C|S|H|)\)?$`)
+	written = lazyregexp.New(`^'?(\(?[-+]?)([A-Z]{3}|\p{Sc}|)([-+]?)(\d[\d.,']*|[.,]\d\d?\d?)([A-Z]{3}|\p{Sc}|)([-+]?)(DR\.?|CR\.?|DB|D|C|S|H|)\)?$`)
 	// grouped matches the digits before the point.
-	grouped = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}([.,']\d{2,3})*[.,']\d{3})$`)
+	grouped = lazyregexp.New(`^(\d*|[1-9]\d{0,2}([.,']\d{2,3})*[.,']\d{3})$`)
 	digits  = strings.NewReplacer(".", "", ",", "", "'", "")
 )
 

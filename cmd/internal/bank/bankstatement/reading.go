@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"iter"
 	"math/big"
-	"regexp"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // reading is one way to get movements from the lines of a sheet.
@@ -203,7 +204,7 @@ func (lr lineReader) statesBalance(e entry) bool {
 }
 
 // accountName matches a text such as payer/city.
-var accountName = regexp.MustCompile(`\pL{2,}/\pL{2,}`)
+var accountName = lazyregexp.New(`\pL{2,}/\pL{2,}`)
 
 // mayLackAmount reports whether a line with only a balance could be a payment whose amount is lost, or unreadable in
 // the next column. The balance before it would show that, but the oldest line has none.

@@ -3,12 +3,12 @@ package bankstatement
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // rival is a column that may have the amounts after a charge.
@@ -242,7 +242,7 @@ func (t *sheet) askForFailures(column int, unproven []entry) error {
 const mayHaveFailed = "line %s has %.40q in the column %q, and no balance shows that it moved money"
 
 // remarkEnd matches what follows a status in a remark such as "Failed - invalid account".
-var remarkEnd = regexp.MustCompile(` ?[-:;,(].*`)
+var remarkEnd = lazyregexp.New(` ?[-:;,(].*`)
 
 // askForRemarks returns a question if a cell begins with a status of rows that moved no money. The main text of a row
 // counts only if the row lacks its balance, because a transfer that comes back has such a text too.

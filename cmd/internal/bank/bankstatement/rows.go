@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -256,12 +256,12 @@ func titleScore(r table.Row) (score int) {
 }
 
 // numberedTitle matches a title that looks like an amount behind its currency, such as VWZ1.
-var numberedTitle = regexp.MustCompile(`^\pL{3} ?\d\d?$`)
+var numberedTitle = lazyregexp.New(`^\pL{3} ?\d\d?$`)
 
 func isNoTitle(cell string) bool { return isAmount(cell) && !numberedTitle.MatchString(cell) }
 
 // headCurrency matches a cell above the titles that may name the account's currency.
-var headCurrency = regexp.MustCompile(`(?:^|: *|\d )([A-Z]{3})$`)
+var headCurrency = lazyregexp.New(`(?:^|: *|\d )([A-Z]{3})$`)
 
 // ibanIn returns the one IBAN in a cell, or "".
 func ibanIn(cell string) string {

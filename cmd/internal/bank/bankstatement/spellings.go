@@ -2,7 +2,6 @@ package bankstatement
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/text/currency"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -48,7 +48,7 @@ func (s spelling) usual(r table.Row) table.Row {
 	return r
 }
 
-var packedDay = regexp.MustCompile(`^([0-3]\d)([0-3]\d)(20\d\d)$`)
+var packedDay = lazyregexp.New(`^([0-3]\d)([0-3]\d)(20\d\d)$`)
 
 func (s spelling) usualCell(cell string) string {
 	text := strings.ToLower(plain(cell))
@@ -81,7 +81,7 @@ func withoutWord(text, word string) (amount string, found bool) {
 }
 
 // amountWithWord matches an amount behind or before one word.
-var amountWithWord = regexp.MustCompile(`^[-+(]?([\pL\pM.$/]{0,8}) ?[-+]?\d[\d.,' ]*?(?: ?(\pL[\pL\pM.]{0,7}))?[-)]?$`)
+var amountWithWord = lazyregexp.New(`^[-+(]?([\pL\pM.$/]{0,8}) ?[-+]?\d[\d.,' ]*?(?: ?(\pL[\pL\pM.]{0,7}))?[-)]?$`)
 
 // askForCurrency returns a question if a row has a day and an amount with an unknown word, or else errNoMovement.
 func askForCurrency(rows []table.Row, o Options) error {

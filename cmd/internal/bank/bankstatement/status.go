@@ -2,10 +2,11 @@ package bankstatement
 
 import (
 	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // The elements of pain.002. A status can belong to the file, to a payment instruction in it, or to one transfer.
@@ -86,7 +87,7 @@ var holds = map[string]Hold{
 var duplicates = []string{"AM05", "DU01", "DU02", "DU03", "DU04", "DU05", "DUPL", "RF01"}
 
 // duplicate matches the same in words.
-var duplicate = regexp.MustCompile(`(?i)dupli|dopp|dubbel|doubl|already|bereits|déjà`)
+var duplicate = lazyregexp.New(`(?i)dupli|dopp|dubbel|doubl|already|bereits|déjà`)
 
 // page returns the transfers and files that a report rejects or holds.
 func (r statusReport) page() page {

@@ -3,15 +3,15 @@ package bankstatement
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // totalOf matches what may follow the label of a total that must be that of the movements. "Total fees" need not be.
-var totalOf = regexp.MustCompile(` (amount|debits?|credits?|withdrawals?|deposits?):?$`)
+var totalOf = lazyregexp.New(` (amount|debits?|credits?|withdrawals?|deposits?):?$`)
 
 func (t *sheet) isNamedTotal(l *line) bool {
 	return slices.ContainsFunc(l.Cells, func(cell string) bool {
@@ -36,7 +36,7 @@ func (t *sheet) maySummarise(i, side int) bool {
 }
 
 // balanceName matches some words, which may end with a day. The text of a payment has a number or an account.
-var balanceName = regexp.MustCompile(`^(?i:[bc]/f|[\pL\pM .:'-])+( \d\d[\d./-]{6,8})?$`)
+var balanceName = lazyregexp.New(`^(?i:[bc]/f|[\pL\pM .:'-])+( \d\d[\d./-]{6,8})?$`)
 
 // findDatedTotal takes the last line for a total although it has a day, if it has the sums of two columns, or the name
 // of a total and one sum.

@@ -2,17 +2,18 @@ package matching
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // accountNamed matches an account in the text of a transfer, with everything that an ID can have.
-var accountNamed = regexp.MustCompile(`(?i)\b(payer|provider)/([a-z0-9._-]+)`)
+var accountNamed = lazyregexp.New(`(?i)\b(payer|provider)/([a-z0-9._-]+)`)
 
 // accounts are those that can receive a deposit.
 type accounts struct {
@@ -105,8 +106,8 @@ func squeeze(text string) string {
 
 var (
 	// invisible matches direction marks, joiners and the like.
-	invisible   = regexp.MustCompile(`\p{Cf}`)
-	aroundSlash = regexp.MustCompile(`\p{Cf}*/\p{Cf}*`)
+	invisible   = lazyregexp.New(`\p{Cf}`)
+	aroundSlash = lazyregexp.New(`\p{Cf}*/\p{Cf}*`)
 	// plainForms replaces the capitals of Turkish, and other forms of the slash and the dash.
 	plainForms = strings.NewReplacer("İ", "I", "ı", "i", "∕", "/", "⁄", "/", "‐", "-", "−", "-")
 	// lookalikes replaces Cyrillic and Greek letters whose capitals look like Latin ones, and Arabic digits.

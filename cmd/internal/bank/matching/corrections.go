@@ -4,16 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // partOfCorrection matches the end of the reference of a second part.
-var partOfCorrection = regexp.MustCompile(`, part \d+$`)
+var partOfCorrection = lazyregexp.New(`, part \d+$`)
 
 // isDebit reports whether the command debit has made a record, so that the committee has ordered no transfer for it.
 func (r *Record) isDebit() bool { return r.Withdrawal == fsm.DebitID(r.Reference).String() }

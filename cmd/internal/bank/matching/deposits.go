@@ -3,23 +3,23 @@ package matching
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 var (
-	ordinal = regexp.MustCompile(` #\d+$`)
-	partOf  = regexp.MustCompile(`/\d+$`)
+	ordinal = lazyregexp.New(` #\d+$`)
+	partOf  = lazyregexp.New(`/\d+$`)
 	// collective matches the words of banks for the sum of several payments.
-	collective = regexp.MustCompile(`(?i)\b(sammel|sammler|collective|batch|verzamel)`)
+	collective = lazyregexp.New(`(?i)\b(sammel|sammler|collective|batch|verzamel)`)
 	// derivedForm matches the reference of a payment for which the bank gives none.
-	derivedForm = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [\d.]+( treasury| (payer|provider)/\S+)?( ~[\w.]+( [\d:]+)?)?( #\d+)?$`)
+	derivedForm = lazyregexp.New(`^(\d{4}-\d\d-\d\d) [\d.]+( treasury| (payer|provider)/\S+)?( ~[\w.]+( [\d:]+)?)?( #\d+)?$`)
 )
 
 // familiesOf returns the names under which a deposit is looked up: its reference without an ordinal, and for the part

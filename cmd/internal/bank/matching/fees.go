@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // feeForm matches the reference of a debit for a fee. It is the same in every format of the bank.
-var feeForm = regexp.MustCompile(`^debit (\d{4}-\d\d-\d\d) `)
+var feeForm = lazyregexp.New(`^debit (\d{4}-\d\d-\d\d) `)
 
 // fee returns the amount of a movement that only a debit can record, or nil.
 func (r *Result) fee() *big.Int {

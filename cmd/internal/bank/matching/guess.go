@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -92,7 +92,7 @@ func (m *matcher) perhapsRecorded(r *Result, p *Record) {
 }
 
 // claimText matches the name of a claim in the text of its transfer. That of v1.1.1 has nothing else.
-var claimText = regexp.MustCompile(`\bClaim ([a-z][\w.-]*/[a-z][\w.-]*/\d{4}-\d\d)\b`)
+var claimText = lazyregexp.New(`\bClaim ([a-z][\w.-]*/[a-z][\w.-]*/\d{4}-\d\d)\b`)
 
 // mayPayClaim reports whether a payout can belong to a claim: it does not have the reference of another one.
 func mayPayClaim(p *Record, text string) bool {

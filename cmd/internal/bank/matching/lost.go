@@ -3,12 +3,12 @@ package matching
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -18,7 +18,7 @@ import (
 const noRecord = "this program made the reference, but the cluster has no record of it"
 
 // payoutOf matches the words of this program before the owner of an account, in the text for a recipient.
-var payoutOf = regexp.MustCompile(`(?i)\bpayout of `)
+var payoutOf = lazyregexp.New(`(?i)\bpayout of `)
 
 // namedOwner returns the account that the text of a payout or the reference of a claim names, or "".
 func (m *matcher) namedOwner(r *Result) string {

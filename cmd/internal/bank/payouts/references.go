@@ -3,13 +3,13 @@ package payouts
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -85,11 +85,11 @@ const (
 )
 
 var (
-	validID        = regexp.MustCompile(`^` + fileForm + `$`)
-	validList      = regexp.MustCompile(`^` + listForm + `$`)
-	validClaimFile = regexp.MustCompile(`^` + claimFileForm + `$`)
-	validClaim     = regexp.MustCompile(`^` + claimForm + `$`)
-	anyName        = regexp.MustCompile(`\b((` + fileForm + `|` + listForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + claimForm + `|` + cutForms + `)\b`)
+	validID        = lazyregexp.New(`^` + fileForm + `$`)
+	validList      = lazyregexp.New(`^` + listForm + `$`)
+	validClaimFile = lazyregexp.New(`^` + claimFileForm + `$`)
+	validClaim     = lazyregexp.New(`^` + claimForm + `$`)
+	anyName        = lazyregexp.New(`\b((` + fileForm + `|` + listForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + claimForm + `|` + cutForms + `)\b`)
 )
 
 // NewID returns the ID of a file of transfers.

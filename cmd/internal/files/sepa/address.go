@@ -2,11 +2,12 @@ package sepa
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/text/language"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // outsideEEA are the countries of SEPA outside the European Economic Area. Jersey, Guernsey and the Isle of Man
@@ -33,8 +34,8 @@ const (
 )
 
 var (
-	postcodeFirst = regexp.MustCompile(`^((?:[A-Z]{1,2}-)?\d{4} ?[A-Z]{2}|(?:[A-Z]{1,2}-)?\d{3,5}(?:-\d{3})?|\d{2,3}[- ]\d{2,3}) (\pL.*)$`)
-	postcodeLast  = regexp.MustCompile(`^(\pL.*?) ([A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2})$`)
+	postcodeFirst = lazyregexp.New(`^((?:[A-Z]{1,2}-)?\d{4} ?[A-Z]{2}|(?:[A-Z]{1,2}-)?\d{3,5}(?:-\d{3})?|\d{2,3}[- ]\d{2,3}) (\pL.*)$`)
+	postcodeLast  = lazyregexp.New(`^(\pL.*?) ([A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2})$`)
 )
 
 // cutAddress returns the address in the last parts of a text, and the parts before its town. Without a country it

@@ -2,10 +2,10 @@ package sepa
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -17,13 +17,13 @@ type Recipient struct {
 
 var (
 	// bankCode matches a BIC with its name, which SEPA does not need.
-	bankCode = regexp.MustCompile(`(?i)\b(bic|swift)\b[ :.-]*[a-z0-9]{8}([a-z0-9]{3})?\b`)
-	iban     = regexp.MustCompile(`(?i)\biban\b`)
+	bankCode = lazyregexp.New(`(?i)\b(bic|swift)\b[ :.-]*[a-z0-9]{8}([a-z0-9]{3})?\b`)
+	iban     = lazyregexp.New(`(?i)\biban\b`)
 	// postcode matches a British one, which can begin like an IBAN.
-	postcode = regexp.MustCompile(`^[A-Z]{2}\d\d ?\d[A-Z]{2}\b`)
+	postcode = lazyregexp.New(`^[A-Z]{2}\d\d ?\d[A-Z]{2}\b`)
 	// leftovers matches the signs that stood around an IBAN. A name keeps its own full stop and brackets.
-	leftovers = regexp.MustCompile(`^[ ,;:/.)-]+|(?: \.|[ ,;:/(-])+$|\([ ,;:.]*\)`)
-	bracketed = regexp.MustCompile(`^\(([^()]*)\)$`)
+	leftovers = lazyregexp.New(`^[ ,;:/.)-]+|(?: \.|[ ,;:/(-])+$|\([ ,;:.]*\)`)
+	bracketed = lazyregexp.New(`^\(([^()]*)\)$`)
 )
 
 // maxOtherDigits bounds the digits beside the IBAN, such as those of a street. With more of them there

@@ -5,9 +5,10 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // Limits of the scheme.
@@ -29,7 +30,7 @@ type Account struct {
 	Address *Address // may be nil
 }
 
-var validBIC = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}([A-Z0-9]{3})?$`)
+var validBIC = lazyregexp.New(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}([A-Z0-9]{3})?$`)
 
 // NewAccount checks the data of an account that a person typed.
 func NewAccount(holder, iban, bic, address string) (Account, error) {
@@ -184,7 +185,7 @@ func optional(text string) *string {
 
 func decimal(cents uint64) string { return fmt.Sprintf("%d.%02d", cents/100, cents%100) }
 
-var messageID = regexp.MustCompile(`<MsgId>([^<]*)</MsgId>`)
+var messageID = lazyregexp.New(`<MsgId>([^<]*)</MsgId>`)
 
 // ID returns the identity of a file that XML has written, or "".
 func ID(file []byte) string {

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // Indexes of the directions of energy.
@@ -28,7 +29,7 @@ func (t totals) total() int64 { return max(t.all, t.tariffs) }
 
 // object matches a line with a value: a code and one or more values in parentheses. The medium
 // 1 is electricity; the channels 1 to 4 of medium 0 are other meters.
-var object = regexp.MustCompile(`^([0-9])-([0-9]{1,2}):([0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3})(?:\*[0-9]{1,3})?((?:\([^()]*\))+)$`)
+var object = lazyregexp.New(`^([0-9])-([0-9]{1,2}):([0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3})(?:\*[0-9]{1,3})?((?:\([^()]*\))+)$`)
 
 // readObject reads one line of a telegram. It passes over everything but times, ids and
 // registers.
@@ -87,7 +88,7 @@ func decodeID(text string) string {
 	return text
 }
 
-var plainID = regexp.MustCompile(`^[0-9A-Za-z_-]+$`)
+var plainID = lazyregexp.New(`^[0-9A-Za-z_-]+$`)
 
 // readOther remembers the unit of another meter's value, such as 00981.443*m3 or m3.
 func (t *telegram) readOther(channel, value string) {

@@ -3,12 +3,12 @@ package nem12
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -76,10 +76,10 @@ func (d *day) parse(fields []string, minutes int) error {
 }
 
 // qualityMethod matches a quality flag, with the method of an estimate or substitute.
-var qualityMethod = regexp.MustCompile(`^([ANV]|[EFS][0-9]{0,2})$`)
+var qualityMethod = lazyregexp.New(`^([ANV]|[EFS][0-9]{0,2})$`)
 
 // dateTime matches a time with or without its seconds.
-var dateTime = regexp.MustCompile(`^[0-9]{12}([0-9]{2})?$`)
+var dateTime = lazyregexp.New(`^[0-9]{12}([0-9]{2})?$`)
 
 // qualityOf returns the quality mark for the fields that begin with a method and an optional
 // reason, or "" if the value does not exist (quality N).

@@ -2,12 +2,13 @@ package portalcsv
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // identifier matches the number of a meter, connection or account: at least eight digits.
-var identifier = regexp.MustCompile(`^[A-Z-]*([0-9][A-Z-]*){8,}$`)
+var identifier = lazyregexp.New(`^[A-Z-]*([0-9][A-Z-]*){8,}$`)
 
 // meterAbove returns the number of the meter that the lines above the header name, else that of
 // the account, or "". Without it, the files of all customers of a portal would have the same

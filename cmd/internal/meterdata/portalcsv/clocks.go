@@ -1,11 +1,12 @@
 package portalcsv
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // clockOfDigits reads a time of day without a colon, such as 45 for 00:45, 0100 or 013000.
@@ -62,7 +63,7 @@ func parseClock(text string) (start, end moment, isSpan, ok bool) {
 
 // numbered matches the number of an interval within its day, such as 1, H01 or "3. Stunde", and the
 // hours 0-1. A letter after it marks the hour that clocks repeat in autumn: 2A and 2B.
-var numbered = regexp.MustCompile(`^(?i:h|he|hour|hora|heure|stunde|std|uur|sp)?[ .]*([0-9]{1,3})( ?- ?[0-9]{1,2})?[ .]*(?i:a|b|\*|h|uhr|stunde|std)?$`)
+var numbered = lazyregexp.New(`^(?i:h|he|hour|hora|heure|stunde|std|uur|sp)?[ .]*([0-9]{1,3})( ?- ?[0-9]{1,2})?[ .]*(?i:a|b|\*|h|uhr|stunde|std)?$`)
 
 // periodOf returns the number, and whether the cell has the end too.
 func periodOf(text string) (number int, isRange, ok bool) {

@@ -4,18 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // ordinal matches names such as 1, H01, Hour 24 or V96.
-var ordinal = regexp.MustCompile(`^([^0-9]*)([0-9]{1,3})$`)
+var ordinal = lazyregexp.New(`^([^0-9]*)([0-9]{1,3})$`)
 
 // dayCounts are the numbers of columns that files with one day per row have, with the length of
 // an interval. One hour more is for the day when clocks go back.

@@ -1,22 +1,22 @@
 package portalcsv
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // The codes of registers of active energy: OBIS numbers, and the Spanish AE and AS.
 var (
-	importCode = regexp.MustCompile(`(^|[^0-9.])1\.(8|9|29)\.|^ae($|[^a-z])`)
-	exportCode = regexp.MustCompile(`(^|[^0-9.])2\.(8|9|29)\.|^as($|[^a-z])`)
+	importCode = lazyregexp.New(`(^|[^0-9.])1\.(8|9|29)\.|^ae($|[^a-z])`)
+	exportCode = lazyregexp.New(`(^|[^0-9.])2\.(8|9|29)\.|^as($|[^a-z])`)
 )
 
 // signAfter and signBefore match the signs of names such as A+, Active- and +P.
 var (
-	signAfter  = regexp.MustCompile(`([A-Za-z0-9]) ?([+-])($| *[(\[]| *$|[ _]?[kMkm]?[Ww][Hh]?$)`)
-	signBefore = regexp.MustCompile(`^([+-]) ?([A-Za-z])`)
+	signAfter  = lazyregexp.New(`([A-Za-z0-9]) ?([+-])($| *[(\[]| *$|[ _]?[kMkm]?[Ww][Hh]?$)`)
+	signBefore = lazyregexp.New(`^([+-]) ?([A-Za-z])`)
 )
 
 // spellSigns replaces the signs in the name of a register, which an id cannot have.
@@ -35,8 +35,8 @@ func spellSigns(name string) string {
 const theGrid = ` (the |das |het |la |le |il )?(grid|netz|net|nett|nettet|natet|reseau|red|rede|rete|sieci|site)\b`
 
 var (
-	intoGrid  = regexp.MustCompile(`\b(to|into|til|till|ins|in das|ans|naar|do|vers|alla|a)` + theGrid)
-	outOfGrid = regexp.MustCompile(`\b(from|aus dem|vom|fra|fran|van|z|ze|du|de|da|dalla|della)` + theGrid)
+	intoGrid  = lazyregexp.New(`\b(to|into|til|till|ins|in das|ans|naar|do|vers|alla|a)` + theGrid)
+	outOfGrid = lazyregexp.New(`\b(from|aus dem|vom|fra|fran|van|z|ze|du|de|da|dalla|della)` + theGrid)
 )
 
 // afterBalance is a part of Polish names: import and export of an hour have been subtracted.

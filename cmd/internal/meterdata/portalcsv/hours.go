@@ -3,13 +3,14 @@ package portalcsv
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // compact matches times such as 20260914T013000+0200.
-var compact = regexp.MustCompile(`^((?:19|20)[0-9]{2})([0-9]{2})([0-9]{2})[t ]([0-9]{2}):?([0-9]{2})(?::?([0-9]{2}))?($|[^0-9].*)`)
+var compact = lazyregexp.New(`^((?:19|20)[0-9]{2})([0-9]{2})([0-9]{2})[t ]([0-9]{2}):?([0-9]{2})(?::?([0-9]{2}))?($|[^0-9].*)`)
 
 // separated writes the parts of a compact time apart.
 func separated(text string) string {
@@ -26,7 +27,7 @@ func separated(text string) string {
 }
 
 // halfDay matches hours such as 12-1 PM, where the half of the day belongs to the end.
-var halfDay = regexp.MustCompile(`^(.*[ ,])?([0-9]{1,2})(?::([0-9]{2}))? ?(?:-|to) ?([0-9]{1,2})(?::([0-9]{2}))? ?([ap])[.]? ?m[.]?$`)
+var halfDay = lazyregexp.New(`^(.*[ ,])?([0-9]{1,2})(?::([0-9]{2}))? ?(?:-|to) ?([0-9]{1,2})(?::([0-9]{2}))? ?([ap])[.]? ?m[.]?$`)
 
 // fullHours converts such hours to those of 24 hours.
 func fullHours(text string) string {

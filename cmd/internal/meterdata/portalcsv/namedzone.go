@@ -2,9 +2,10 @@ package portalcsv
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 )
 
 // unchanged are parts of texts that say that clocks do not change in summer.
@@ -19,7 +20,7 @@ var aboutTimes = []string{"zeiten", "zeitangabe", "zeitstempel", "zeitzone", "ti
 
 // utcOffset matches UTC or GMT with an offset. Places after it, as in "(UTC+01:00) Amsterdam, Berlin",
 // show that it only names a zone whose clocks change.
-var utcOffset = regexp.MustCompile(`(?:^|[^a-z])(?:utc|gmt)[ ]*([+-][0-9:]+)?([^a-z/]*)([a-z/]*)`)
+var utcOffset = lazyregexp.New(`(?:^|[^a-z])(?:utc|gmt)[ ]*([+-][0-9:]+)?([^a-z/]*)([a-z/]*)`)
 
 // fixedZone returns the zone that a text gives to all times of the file: UTC, or the winter time of
 // the given zone.
@@ -107,4 +108,4 @@ func (c *collector) noteZone() {
 func (l *layout) clocks() *time.Location { return cmp.Or(l.fixed, l.zone) }
 
 // clockTime matches a time of day that is no UTC offset.
-var clockTime = regexp.MustCompile(`(?:^|[^+\-0-9])[0-9]{1,2}:[0-9]{2}`)
+var clockTime = lazyregexp.New(`(?:^|[^+\-0-9])[0-9]{1,2}:[0-9]{2}`)

@@ -3,11 +3,11 @@ package portalcsv
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
@@ -67,7 +67,7 @@ func (c *collector) isSum(r record) bool {
 }
 
 // period matches a year, and a week, month or quarter with its year.
-var period = regexp.MustCompile(`^(?:[0-9]{1,2}[./])?20[0-9]{2}(?:[-/ ]?[QWqw][0-9]{1,2})?$`)
+var period = lazyregexp.New(`^(?:[0-9]{1,2}[./])?20[0-9]{2}(?:[-/ ]?[QWqw][0-9]{1,2})?$`)
 
 // hasBrokenTime reports whether a row has digits in the place of its time that name no period.
 func (c *collector) hasBrokenTime(r record) bool {
@@ -187,7 +187,7 @@ func (s sums) judge(e *entry) (total bool, err error) {
 // namesTotal reports whether a title is that of a total by a word, or by an OBIS number such as 1.8.0.
 func (l label) namesTotal() bool { return l.is(topicTotal) || totalCode.MatchString(l.text) }
 
-var totalCode = regexp.MustCompile(`[12]\.(8|9|29)\.0($|[^0-9.])`)
+var totalCode = lazyregexp.New(`[12]\.(8|9|29)\.0($|[^0-9.])`)
 
 // asTotals explains the groups that are the sum of the others: of those with the same flow, or of all. It compares the
 // energy of columns of one kind, and then the plain values, since the readings of registers add up too.

@@ -3,11 +3,11 @@ package portalcsv
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -52,9 +52,9 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 
 var (
 	// unitPlace matches a short text without digits at the end of a title, in brackets or after a comma.
-	unitPlace = regexp.MustCompile(`[(\[,] ?([^()\[\],0-9]{1,12})[)\]]?$`)
+	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],0-9]{1,12})[)\]]?$`)
 	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
-	unitLike = regexp.MustCompile(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
+	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
 )
 
 // hasUnknownUnit reports whether a title without a known unit has something like one in its usual place.
@@ -144,9 +144,9 @@ func unitAbove(before []record) (titles []unit) {
 
 var (
 	// codes matches dates, years and the numbers of registers, such as 1-1:1.29.0.
-	codes = regexp.MustCompile(`[0-9]+([.:/*-][0-9]+){2,}|\b(19|20)[0-9]{2}\b`)
+	codes = lazyregexp.New(`[0-9]+([.:/*-][0-9]+){2,}|\b(19|20)[0-9]{2}\b`)
 	// amounts matches 5 kW, and the week KW 37.
-	amounts = regexp.MustCompile(`[0-9] ?[kmg]?wh?\b|\bkw ?[0-9]`)
+	amounts = lazyregexp.New(`[0-9] ?[kmg]?wh?\b|\bkw ?[0-9]`)
 )
 
 // statedUnit returns the unit that a text gives to values elsewhere, as in "Active Import (kW)". An

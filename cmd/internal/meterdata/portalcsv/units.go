@@ -1,9 +1,9 @@
 package portalcsv
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -84,12 +84,12 @@ func shortUnits(text string) string {
 
 // cyrillicHours matches Wh in Russian and Ukrainian. otherScripts converts its prefixes, and the Chinese names.
 var (
-	cyrillicHours = regexp.MustCompile(`вт ?[·⋅∙*./-]? ?(?:час|ч|год)`)
+	cyrillicHours = lazyregexp.New(`вт ?[·⋅∙*./-]? ?(?:час|ч|год)`)
 	otherScripts  = strings.NewReplacer("кwh", "kwh", "мwh", "mwh", "千瓦时", "kwh", "兆瓦时", "mwh", "瓦时", "wh")
 )
 
 // eachHour matches kWh/h, which is kW.
-var eachHour = regexp.MustCompile(`\b([kmg]?)wh ?(?:/|per|pro|par|por|al) ?(?:h|hr|hour|std|stunde|heure|hora|ora|uur)\b`)
+var eachHour = lazyregexp.New(`\b([kmg]?)wh ?(?:/|per|pro|par|por|al) ?(?:h|hr|hour|std|stunde|heure|hora|ora|uur)\b`)
 
 // withoutIn removes the preposition from "in kWh".
 func withoutIn(text string) string {
@@ -105,12 +105,12 @@ var spelledOut = strings.NewReplacer(
 )
 
 var (
-	splitUnit = regexp.MustCompile(`\b(?:([km])[ -]?)?w[ -]?h\b`)
-	ofEnergy  = regexp.MustCompile(`\b[km]?wh?\b`)
-	bracketed = regexp.MustCompile(`[(\[{]([^()\[\]{}]*)[)\]}]`)
+	splitUnit = lazyregexp.New(`\b(?:([km])[ -]?)?w[ -]?h\b`)
+	ofEnergy  = lazyregexp.New(`\b[km]?wh?\b`)
+	bracketed = lazyregexp.New(`[(\[{]([^()\[\]{}]*)[)\]}]`)
 	// price matches amounts of money or emissions for each unit of energy.
-	price    = regexp.MustCompile(`(/| per | pro | je | par | por | al )k?m?wh\b`)
-	specific = regexp.MustCompile(`\bk?wh? ?/ ?(m2|kwp?|kva|km)\b`)
+	price    = lazyregexp.New(`(/| per | pro | je | par | por | al )k?m?wh\b`)
+	specific = lazyregexp.New(`\bk?wh? ?/ ?(m2|kwp?|kva|km)\b`)
 )
 
 // headerUnit returns the unit in the name of a column: in brackets, as a word of its own, or
