@@ -197,8 +197,8 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 		raised = append(raised, rowOf(api.Condition{Condition: name}).About(conditions.Committee, since, sentence))
 	}
 	if !s.Commits {
-		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running%s; %d nodes and a leader are needed.",
-			s.Alive, s.Committee, s.butUnreached(), s.CosignersNeeded)
+		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running%s; %d nodes and a leader are needed.%s",
+			s.Alive, s.Committee, s.butUnreached(), s.CosignersNeeded, s.whoseView())
 	}
 	if s.stopsFinality() {
 		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running%s.", s.CosignersNeeded, s.Alive, s.butUnreached())
@@ -207,6 +207,15 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
 	}
 	return raised, worries
+}
+
+// whoseView returns a further sentence about a stop, if the nodes that have not answered are enough to go on unseen.
+func (s committeeStatus) whoseView() string {
+	if s.Committee-s.Answering < s.CosignersNeeded {
+		return ""
+	}
+	names := words.Each(answering(s.nodes), (*nodeStatus).label)
+	return fmt.Sprintf(" That is only the view of %s, which may be cut off while the others go on.", phrase.List(names, "and"))
 }
 
 // lacksConditions reports whether no node has shown its conditions. Nobody knows then whether outcomes become final.

@@ -178,7 +178,8 @@ func finalityText(s committeeStatus, now time.Time) string {
 	if st.FinalSize == 0 {
 		return fmt.Sprintf("no checkpoint yet; %d of %d nodes must cosign one", s.CosignersNeeded, s.Committee)
 	}
-	text := fmt.Sprintf("%s of %s leaves, cosigned by %d of %d nodes, %d are needed", phrase.Number(uint64(st.FinalSize)), phrase.Number(uint64(st.TreeSize)),
+	leaves := max(st.TreeSize, st.FinalSize) // after a start, a node has its checkpoint before it applies entries
+	text := fmt.Sprintf("%s of %s leaves, cosigned by %d of %d nodes, %d are needed", phrase.Number(uint64(st.FinalSize)), phrase.Number(uint64(leaves)),
 		len(st.Cosigners), s.Committee, s.CosignersNeeded)
 	if st.CheckpointAt > 0 {
 		age := max(now.Sub(time.UnixMilli(st.CheckpointAt)), 0)

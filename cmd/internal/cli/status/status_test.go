@@ -100,6 +100,15 @@ func TestStatusScreen(t *testing.T) {
 			"three of five are too few if one may lie",
 			[]*nodeStatus{answered("node-a", 5, nil), answered("node-b", 5, nil), answered("node-c", 5, nil), silent("node-d"), silent("node-e")},
 			[]string{"commits   NO: 3 of 5 nodes are running, 4 are needed", "finalises NO", "! Nothing is committed: 3 of the 5 nodes are running; 4 nodes and a leader are needed.", "! node-e does not answer: connect: connection refused"},
+			[]string{"only the view"},
+		},
+		{
+			"the only node that answers has started, and is cut off",
+			[]*nodeStatus{answered("node-c", 3, func(n *nodeStatus) {
+				cutOff(n)
+				n.Status.Peers, n.Status.TreeSize = nil, 0
+			})},
+			[]string{"only the view", "of node-c, which may be cut off", "1,990 of 1,990 leaves"},
 			nil,
 		},
 		{
