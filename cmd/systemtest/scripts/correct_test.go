@@ -221,11 +221,14 @@ func TestASheetThatIsSplitTwiceCountsOnce(t *testing.T) {
 	f.fill("check.csv", "visits.csv", "roof Eligible=20", "m-000123 Eligible=20")
 	posted := f.run("claim correct visits.csv --rows-per-command 1 --post --yes --key ann.key")
 	ids := postedID.FindAllStringSubmatch(posted, -1) // of two commands, and of both together
+	f.expect(0, "command pending --key ben.key", "(?ms)^"+ids[0][1]+".*^"+ids[1][1])
 	f.run("claim correct visits.csv --wait-final" + desk)
 	for _, id := range []string{ids[2][1], ids[1][1]} {
 		f.expect(1, "command approve --key ben.key --yes "+id, "corrected after this command was planned")
 	}
 	f.expect(0, "agreement show grant/sola --key ann.key", `corrected +2\.00`)
+	f.run("command decline %s --reason done --key ann.key", ids[0][1])
+	f.expect(1, "command approve --key ben.key --yes "+ids[2][1], "the rest may wait under a new one")
 
 	// A new plan knows the first correction.
 	f.fill("check.csv", "visits.csv", "roof Eligible=10")

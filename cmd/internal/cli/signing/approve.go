@@ -57,7 +57,9 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 			err := fmt.Errorf("no command %s waits for signatures at the nodes that answered", id)
 			return nil, shell.WithAdvice(err, "It may wait at another one, so try again when that answers. It may also have taken effect: tallyvault explain %s", phrase.Quote(id))
 		case len(found) == 0:
-			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
+			advice := "It may have taken effect or expired: tallyvault explain %s. " +
+				"If the id stood for several commands, the rest may wait under a new one. All that wait are in tallyvault command pending."
+			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), advice, phrase.Quote(id))
 		case len(found) > 1:
 			list := words.Each(found, func(p client.Pending) string {
 				return fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command))
@@ -102,8 +104,8 @@ func commandApprove(c *cli.Context) error {
 			doomed, isDoomed := errors.AsType[*review.Doomed](err)
 			switch {
 			case isDoomed:
-				id := review.ShortID(group[doomed.Reasons[0].Command].Command)
-				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: tallyvault command decline %s --reason TEXT\n", id, doomed, phrase.Quote(id))
+				ids := doomedIDs(group, doomed)
+				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: %s\n", strings.Join(ids, ", "), doomed, howToDecline(ids))
 				status = shell.ExitStatus(shell.ExitRefused)
 			case c.Bool("all") && errors.Is(err, shell.ErrDeclined):
 				for _, p := range group {
@@ -115,6 +117,24 @@ func commandApprove(c *cli.Context) error {
 		}
 		return status
 	})
+}
+
+// doomedIDs returns the ids of those commands of a batch against which the review has a reason.
+func doomedIDs(group []client.Pending, doomed *review.Doomed) (ids []string) {
+	for i, p := range group {
+		if slices.ContainsFunc(doomed.Reasons, func(f review.Finding) bool { return f.Command == i }) {
+			ids = append(ids, review.ShortID(p.Command))
+		}
+	}
+	return ids
+}
+
+func howToDecline(ids []string) string {
+	line := "tallyvault command decline"
+	for _, id := range ids {
+		line += " " + phrase.Quote(id)
+	}
+	return line + " --reason TEXT"
 }
 
 // withNamed calls f with the commands that wait and that the arguments name.

@@ -7,14 +7,17 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -51,6 +54,29 @@ func TestAnUnknownOutcomeNamesTheRestOfItsRun(t *testing.T) {
 		if !strings.Contains(sent.Advice, "tallyvault submit saved.json") || !strings.HasSuffix(sent.Advice, c.want) {
 			t.Errorf("%s: %s", name, sent.Advice)
 		}
+	}
+}
+
+func TestAnUnknownOutcomeIsSaidOnce(t *testing.T) {
+	var out strings.Builder
+	err := inVerb(func(c *cli.Context) error {
+		c.App.Writer = &out
+		result, _ := submitResultOf(envelope.Envelope{}, api.Outcome{}, fmt.Errorf("%w: the line broke", client.ErrUnknown))
+		return printOutcome(c, result)
+	})
+	if err != nil || strings.Count(out.String(), "not known") != 1 || !strings.Contains(out.String(), "the line broke") {
+		t.Errorf("%s, %v", &out, err)
+	}
+}
+
+func TestTheAdviceToDeclineNamesEachHeldCommandOnce(t *testing.T) {
+	var group []client.Pending
+	for i := range 3 {
+		group = append(group, client.Pending{Command: envelope.Envelope{Payload: fmt.Append(nil, i)}})
+	}
+	ids := doomedIDs(group, &review.Doomed{Reasons: []review.Finding{{Command: 2}, {Command: 1}, {Command: 2}}})
+	if want := []string{review.ShortID(group[1].Command), review.ShortID(group[2].Command)}; !slices.Equal(ids, want) {
+		t.Errorf("%v, want %v", ids, want)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -60,7 +61,8 @@ func printOutcome(c *cli.Context, s submitResult) error {
 	waits := words.Describer{Genesis: g}.Delay(s.Outcome)
 	switch {
 	case s.Unknown:
-		return shell.Prosef(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, s.Error)
+		cause := strings.TrimPrefix(s.Error, client.ErrUnknown.Error()+": ")
+		return shell.Prosef(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, cause)
 	case !s.Logged:
 		proof := ": no nonce was used"
 		if shell.TrustsOneNode(c) {

@@ -146,7 +146,8 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 	}
 	const shownLines = 20 // of a command in a batch
 	rows, text, together, batched := []pendingRow{}, "", "", map[envelope.Identity]bool{}
-	for _, group := range batchesOf(in.Commands) {
+	batches := batchesOf(in.Commands)
+	for _, group := range batches {
 		for _, p := range group {
 			batched[p.Command.Identity()] = len(group) > 1
 		}
@@ -155,7 +156,7 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 				review.ShortID(group[0].Command), review.ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
 		}
 	}
-	for _, p := range in.Commands {
+	for _, p := range slices.Concat(batches...) { // in the order in which they can be approved
 		row, err := pendingRowOf(p, describer)
 		if err != nil {
 			return err
