@@ -4,6 +4,8 @@ package scripts
 
 import (
 	"flag"
+	"os"
+	"path/filepath"
 	"regexp"
 	"testing"
 	"time"
@@ -72,12 +74,18 @@ func TestMonthThroughSlowLinks(t *testing.T) {
 	f.followAdviceOfProof()
 }
 
-// followAdviceOfProof checks a proof that needs the new node's cosignature, with the commands that its verb prints.
+// followAdviceOfProof checks a proof that needs the new node's cosignature, with the commands that its verb and its page name.
 func (f *farFund) followAdviceOfProof() {
 	out := f.expect(0, "claim proof --out later --key ann.key grant/sola/"+monthAgo(1), "receipt verify later.json")
 	for _, advised := range regexp.MustCompile(`: tallyvault (.*)`).FindAllStringSubmatch(out, -1) {
 		f.expect(0, advised[1])
 	}
+	page, err := os.ReadFile(filepath.Join(f.dir, "later.html"))
+	advised := regexp.MustCompile(`<code>tallyvault receipt verify FILE (.*?)</code>.*? add <code>(.*?)</code>`).FindSubmatch(page)
+	if advised == nil {
+		f.Fatalf("the page names no command with the chain: %v", err)
+	}
+	f.run("receipt verify later.html %s %s", advised[1], advised[2])
 }
 
 // A sample, a second oracle, a contest and a correction need no request for each row.
