@@ -113,7 +113,7 @@ func labelled(registry *prometheus.Registry) map[string]bool {
 	return names
 }
 
-// prepareProgramSum computes the sum before a report needs it, but leaves the node's first minute to its start.
+// prepareProgramSum computes the sum before a report needs it. It waits a minute, so that it does not slow the start.
 func prepareProgramSum(ctx context.Context) {
 	if wait.Sleep(ctx, time.Minute) == nil {
 		programSum()

@@ -31,8 +31,8 @@ type delivery struct {
 }
 
 // A keptLog is the part of the log that a follower needs after a snapshot. Without it, a follower whose snapshot takes longer
-// than the leader needs for the next one would receive snapshots for ever. It lasts when the follower has all entries, because
-// its line then carries the journal, and may break again.
+// than the leader needs for the next one would receive snapshots for ever. Within the term, each stored entry
+// renews it, also once the follower has all entries: its line may still carry the journal, and break again.
 type keptLog struct {
 	term  uint64
 	from  uint64    // the last entry that the follower has
