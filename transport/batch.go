@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/lane"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
@@ -52,7 +53,7 @@ func (srv *Server) submitBatch(w http.ResponseWriter, r *http.Request) error {
 	}
 	maps.Copy(w.Header(), left.headers())
 	w.Header().Set("Content-Type", "application/x-ndjson")
-	srv.submitLines(r, w, lines)
+	submitLines(w, lines, func(part []line) []api.BatchLine { return srv.submitPart(r, part) })
 	return nil
 }
 
@@ -93,21 +94,20 @@ const batchPart = 256
 //
 // Behind a command that has to wait, the later ones of its lane wait too, since they would
 // use up its nonce. The leader sees to this within a part.
-func (srv *Server) submitLines(r *http.Request, w http.ResponseWriter, lines []line) {
+func submitLines(w http.ResponseWriter, lines []line, submit func(part []line) []api.BatchLine) {
 	control := http.NewResponseController(w)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
 	deferred := map[string]*api.Problem{}
 	for part := range slices.Chunk(lines, batchPart) {
 		for i, l := range part {
-			if p := deferred[laneOf(l.command)]; p != nil {
+			if p := deferred[lane.Of(l.command)]; p != nil {
 				part[i].command, part[i].problem = nil, p
 			}
 		}
-		for i, answered := range srv.submitPart(r, part) {
-			lane, p := laneOf(part[i].command), answered.Problem
-			if lane != "" && p != nil && (p.Status == http.StatusTooManyRequests || p.Status == http.StatusServiceUnavailable) {
-				deferred[lane] = p
+		for i, answered := range submit(part) {
+			if name, p := lane.Of(part[i].command), problemBehind(answered.Problem); name != "" && p != nil {
+				deferred[name] = p
 			}
 			if encoder.Encode(answered) != nil {
 				return // the client has disconnected; the status is already sent
@@ -119,12 +119,17 @@ func (srv *Server) submitLines(r *http.Request, w http.ResponseWriter, lines []l
 	}
 }
 
-// laneOf returns the key and lane of a single-signature command, or "".
-func laneOf(c *fsm.Command) string {
-	if c == nil || c.Header() == nil {
-		return ""
+// problemBehind returns the answer to the later commands of a lane if its sender has to repeat one, or else nil.
+func problemBehind(p *api.Problem) *api.Problem {
+	switch {
+	case p == nil:
+		return nil
+	case p.Unknown():
+		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "an earlier command of its lane has no outcome yet"})
+	case p.Status == http.StatusTooManyRequests, p.Status == http.StatusServiceUnavailable:
+		return p
 	}
-	return string(c.KeyIDs[0][:]) + c.Header().Lane
+	return nil
 }
 
 // submitPart submits some lines. An error that concerns all of them is repeated on each

@@ -56,6 +56,7 @@ var layers = [][]layer{
 		{path: "internal/claim", what: "the sums and samples of claims"},
 		{path: "transport/internal/packing", what: "packed answers and requests"},
 		{path: "transport/internal/pacing", what: "the time limits of requests and answers"},
+		{path: "transport/internal/lane", what: "the order of commands in a batch"},
 		{path: "transport/internal/feed", what: "the compact form of open readings"},
 		{path: "transport/internal/readahead", what: "reads of sequential code side by side"},
 		{path: "internal/values", what: "the values that a command replaces"},

@@ -14,6 +14,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/internal/lane"
 )
 
 // MaxBatch is the largest number of commands in one request.
@@ -35,8 +37,9 @@ type Result struct {
 // A submission is a command with its result so far.
 type submission struct {
 	Result
-	line []byte // its envelope as JSON
-	id   envelope.Identity
+	envelope envelope.Envelope
+	line     []byte // its envelope as JSON
+	id       envelope.Identity
 	// pending is set while the command must be sent again. Its error then gives the reason.
 	pending bool
 }
@@ -46,7 +49,7 @@ type submission struct {
 func (c *Client) SubmitBatch(ctx context.Context, envelopes []envelope.Envelope) []Result {
 	all := make([]*submission, len(envelopes))
 	for i, e := range envelopes {
-		all[i] = &submission{Result: Result{Err: ErrUnavailable}, line: e.JSON(), id: e.Identity(), pending: true}
+		all[i] = &submission{Result: Result{Err: ErrUnavailable}, envelope: e, line: e.JSON(), id: e.Identity(), pending: true}
 	}
 	for round, pending := 0, slices.Clone(all); len(pending) > 0; round++ {
 		wait, stuck := c.sendBatch(ctx, pending)
@@ -97,9 +100,40 @@ func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait tim
 			c.leaveNode(won.node) // it may have lost its seat or its leader
 		}
 		c.confirmRefusals(ctx, *won, sent)
-		pending = pending[len(sent):]
+		pending = mayFollow(sent, pending[len(sent):])
 	}
 	return wait, false
+}
+
+// mayFollow returns the commands that may be sent after a request. Those behind a pending one of their lane wait for the next
+// round. Commands without a lane keep their order too, since one may depend on another.
+func mayFollow(sent, rest []*submission) (free []*submission) {
+	if len(rest) == 0 {
+		return nil
+	}
+	waiting := map[string]*submission{}
+	for _, s := range sent {
+		if s.pending {
+			waiting[s.lane()] = s
+		}
+	}
+	if len(waiting) == 0 {
+		return rest
+	}
+	for _, s := range rest {
+		before := waiting[s.lane()]
+		if before == nil {
+			free = append(free, s)
+		} else if problem, ok := errors.AsType[*api.Problem](before.Err); ok && !problem.Unknown() {
+			s.keepPending(false, problem)
+		}
+	}
+	return free
+}
+
+func (s *submission) lane() string {
+	c, _ := command.Parse(s.envelope) // a malformed command has no lane
+	return lane.Of(c)
 }
 
 // batchBytes returns the size of the next request with commands.
