@@ -140,7 +140,7 @@ func TestOneSnapshotIsEnoughOverABreakingLine(t *testing.T) {
 				}
 				f.stop(f.node)
 				missed := f.members[f.leads].lastApplied()
-				f.eventuallyIn(2*time.Minute, "the leader trims its log again", func() error {
+				f.eventuallyIn(30*time.Second, "the leader trims its log again", func() error {
 					f.must(f.leads, f.deposit(time.Now().String()))
 					sleepInBubble(time.Second)
 					if first, _ := f.members[f.leads].raftStore.FirstIndex(); first <= missed {

@@ -31,12 +31,13 @@ type delivery struct {
 }
 
 // A keptLog is the part of the log that a follower needs after a snapshot. Without it, a follower whose snapshot takes longer
-// than the leader needs for the next one would receive snapshots for ever. Within the term, each stored entry
-// renews it, also once the follower has all entries: its line may still carry the journal, and break again.
+// than the leader needs for the next one would receive snapshots for ever. It remains after the follower has all entries,
+// because its line may still carry the journal, and break again. Each stored entry renews it.
 type keptLog struct {
-	term  uint64
-	from  uint64    // the last entry that the follower has
-	until time.Time // zero while the snapshot is under way
+	term    uint64
+	from    uint64    // the last entry that the follower has
+	until   time.Time // zero while the snapshot is under way
+	current bool      // the follower has all committed entries
 }
 
 // update calls f with the state of a follower, under the lock.
@@ -67,7 +68,7 @@ func (d *deliveries) answered(follower string, m *raft.AppendEntriesRequest, sen
 		}
 		x.portion.Done(bytesOf(m), time.Since(sent))
 		if last := m.PrevLogEntry + uint64(len(m.Entries)); x.kept != nil && last > x.kept.from {
-			x.kept = &keptLog{term: m.Term, from: last, until: time.Now().Add(keepLogFor)}
+			x.kept = &keptLog{term: m.Term, from: last, until: time.Now().Add(keepLogFor), current: last >= m.LeaderCommitIndex}
 		}
 	})
 }
@@ -78,6 +79,15 @@ func bytesOf(m *raft.AppendEntriesRequest) (bytes int) {
 		bytes += len(l.Data)
 	}
 	return bytes
+}
+
+// stopped records that a follower does not run. If it had all entries, it is like any other stopped node from then on.
+func (d *deliveries) stopped(follower string) {
+	d.update(follower, func(x *delivery) {
+		if x.kept != nil && x.kept.current {
+			x.kept = nil
+		}
+	})
 }
 
 // keepLog keeps the entries after a snapshot. The caller reports the end of the snapshot to the returned function.

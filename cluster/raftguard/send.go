@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -88,6 +89,9 @@ func (t *Transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	answer.ID = nil // Raft uses an answer again
 	if err := t.sendEntries(id, address, m, answer); err != nil {
 		t.guard.loseFollower(string(id))
+		if errors.Is(err, syscall.ECONNREFUSED) { // a line that breaks resets connections, or is silent
+			t.guard.deliveries.stopped(string(id))
+		}
 		if isPostponed(answer) {
 			t.confirmAgain(id, m)
 		}
