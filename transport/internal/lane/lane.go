@@ -1,7 +1,7 @@
 // Package lane tells which commands of a batch must keep their order.
 //
-// A command uses up all lower nonces of its lane. So whoever sends a batch in parts must hold back the commands behind
-// one that has no outcome yet.
+// A command uses up all lower nonces of its lane. If a batch is sent in parts and a command has no outcome yet,
+// the later commands of its lane must wait.
 package lane
 
 import "github.com/tallyvault/tallyvault/fsm"
