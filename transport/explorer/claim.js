@@ -10,12 +10,11 @@ const claimProof = (verifyReceipt) => {
   /** @typedef {{market: string, lines: Line[], accepted: bigint, corrected: bigint}} Table */
   /** @typedef {{body: Body, isMore: boolean}} Receipt a receipt in the member more can be of another month */
 
-  const { sha256, hex, equal, signedBy, check } = verifyReceipt;
+  const { sha256, hex, equal, check } = verifyReceipt;
   /** @type {() => {add: (b: Body) => void, tables: (month: string) => Table[], monthOf: (ms: number) => string}} */
   const claimUnits = /** @type {any} */ (globalThis).claimUnits;
+  const sampling = /** @type {any} */ (globalThis).claimSamples(verifyReceipt);
   const STEP = 10n ** 9n;
-  /** @param {string} digits */
-  const bytes = (digits) => Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16));
 
   /** @param {Bundle} bundle @param {unknown} policies */
   const verifyBundle = async ({ anchor, leaves, hashes }, policies) => {
@@ -37,25 +36,6 @@ const claimProof = (verifyReceipt) => {
     const root = await subtree(0, signed.size);
     check(equal(root, signed.root) && leaf === leaves.length, 'inclusion', 'its receipts do not lead to the root that the committee signed');
     return signed;
-  };
-
-  /** @param {Body} s a sample @returns {Promise<string[]>} its meters */
-  const draw = async (s) => {
-    /** @param {string} part @param {string} text */
-    const message = (part, text) => {
-      const type = `text/vnd.tallyvault.sample-${part}.v1`;
-      return new TextEncoder().encode(`DSSEv1 ${type.length} ${type} ${text.length} ${text}`);
-    };
-    const meters = Object.keys(s.readings).sort();
-    check(meters.every((m) => /^[a-z][a-z0-9._-]*$/.test(m) && /^([0-9a-f]{64},)+$/.test(`${s.readings[m].join()},`)), 'sample', 'its readings are malformed');
-    const readings = hex(await sha256(meters.flatMap((m) => s.readings[m].map((/** @type {string} */ id) => `${m} ${id}\n`)).join('')));
-    const request = message('request', `${s.claim}\n${readings}\n${s.count}\n${s.commitment}\n`);
-    const id = await sha256(request);
-    check(await signedBy(bytes(s.verifier.key), request, bytes(s.verifier.signature)) && s.payer.key !== s.verifier.key
-      && await signedBy(bytes(s.payer.key), message('answer', `${hex(id)}\n${s.number}\n${s.earlier ?? 0}\n`), bytes(s.payer.signature))
-      && hex(await sha256(bytes(s.secret))) === s.commitment, 'sample', 'its three parts do not fit together');
-    const ranks = await Promise.all(meters.map(async (m) => `${hex(await sha256(id, bytes(s.secret), bytes(s.number), m))}${m}`));
-    return ranks.sort().slice(0, s.count).map((rank) => rank.slice(64));
   };
 
   /** @param {Body} b @returns {Record<string, string>} */
@@ -136,8 +116,7 @@ const claimProof = (verifyReceipt) => {
   /** @param {Bundle[]} bundles @param {boolean} isMore */
   const leavesOf = (bundles, isMore) => bundles.flatMap((b) => b.leaves.map((l) => ({ leaf: Number(l.leaf), body: JSON.parse(l.text), isMore })));
 
-  /** @typedef {{readings: Record<string, string[]>, earlier: number, meters: string[]}} Drawn */
-  /** @typedef {ReturnType<typeof addUp> & {samples: Drawn[], unitOf: Record<string, string>}} Verified */
+  /** @typedef {ReturnType<typeof addUp> & {samples: Body[], receipts: Receipt[], unitOf: Record<string, string>}} Verified */
 
   /** @param {string} file @param {unknown} policies @returns {Promise<Verified>} with the members of its last checkpoint */
   const verify = async (file, policies) => {
@@ -152,9 +131,8 @@ const claimProof = (verifyReceipt) => {
     const reference = `tvc${month.slice(2).replace('-', '')}${hex(await sha256(`${payer}/${provider}`)).slice(0, 8)}-`;
     const ids = await Promise.all(['payout', 'lost withdrawal'].flatMap((kind) =>
       Array.from({ length: 20 }, async (_, i) => hex(await sha256(`${kind} ${reference}${String(i + 1).padStart(2, '0')}`)))));
-    check(proof.samples.every((/** @type {Body} */ s) => s.claim === proof.claim), 'sample', 'it belongs to another claim');
-    const samples = await Promise.all(proof.samples.map(async (/** @type {Body} */ s) => ({ readings: s.readings, earlier: Number(s.earlier ?? 0), meters: await draw(s) })));
-    return { ...signed, ...addUp(proof.claim, leaves, new Set(ids)), samples, unitOf: proof.units };
+    const samples = await sampling.verify(proof);
+    return { ...signed, ...addUp(proof.claim, leaves, new Set(ids)), samples, receipts: leaves, unitOf: proof.units };
   };
 
   /** @param {Verified} r */
@@ -162,13 +140,10 @@ const claimProof = (verifyReceipt) => {
     const cited = r.settlements.flatMap((s) => (s.readings.list ?? []).map((/** @type {Body} */ reading) => ({ ...reading, s })));
     const struck = new Set(cited.filter((c) => c.reason).map((c) => c.s.meter));
     const oracles = new Set(cited.flatMap((c) => c.s.oracles.filter((/** @type {string} */ _, /** @type {number} */ i) => BigInt(c.accepted) >> BigInt(i) & 1n)));
-    const later = cited.filter((c) => !r.samples.some((s) => s.readings[c.s.meter]?.includes(c.identity))).length;
     const ends = [...new Set(r.disputes)].sort().map((end) => `${r.disputes.filter((d) => d === end).length} ${end}`);
     return [
       ['Readings', `The company signed ${new Set(cited.map((c) => c.identity)).size} readings of ${new Set(cited.map((c) => c.s.meter)).size} meters.`],
-      ['Sample', r.samples.map((s) => `${s.meters.length} of ${Object.keys(s.readings).length} meters were drawn with two keys, and again by this page. `
-        + (s.earlier ? `This was draw ${s.earlier + 1} for the claim, so ask for the earlier ones. ` : '')
-        + `Units were struck out on ${s.meters.filter((m) => struck.has(m)).length} of them.`).join(' ') + (r.samples.length && later ? ` ${later} later readings took part in no draw.` : '') || 'None is in this proof.'],
+      ['Sample', sampling.describe(r)],
       ['Verdict', `Signed by ${[...oracles].join(' and ')}. Meters with struck units: ${struck.size}.`],
       ['Disputes', ends.length ? `${ends.join(', ')}.` : 'None.'],
     ];

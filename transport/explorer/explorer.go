@@ -166,7 +166,7 @@ func (p *Pages) addAssets() {
 	for _, a := range []struct{ name, text string }{
 		{"explorer.css", style},
 		{"explorer.js", pageScript},
-		{"check.js", verifier + claimUnitsScript + claimScript + paperScript + checkScript},
+		{"check.js", receiptScripts() + checkScript},
 	} {
 		sum.Write([]byte(a.text))
 		p.mux.HandleFunc("GET /"+a.name, asset(a.name, []byte(a.text)))

@@ -28,8 +28,16 @@ var paperScript string
 //go:embed claimunits.js
 var claimUnitsScript string
 
+//go:embed claimsamples.js
+var claimSamplesScript string
+
 //go:embed claim.js
 var claimScript string
+
+// receiptScripts returns all scripts that check and show a receipt or the proof of a claim.
+func receiptScripts() string {
+	return verifier + claimUnitsScript + claimSamplesScript + claimScript + paperScript
+}
 
 // startPaper shows the receipt that is in the same file.
 const startPaper = `
@@ -78,7 +86,7 @@ var paperPage = template.Must(template.ParseFS(files, "pages/paper.html"))
 func (p Paper) HTML() ([]byte, error) {
 	data := paperData{Proof: p.Proof, Policy: p.Policy, Known: p.Known}
 	data.Asset.Symbol, data.Asset.Decimals = p.Symbol, p.Digits
-	script := verifier + claimUnitsScript + claimScript + paperScript + startPaper
+	script := receiptScripts() + startPaper
 	title := "Receipt " + p.Leaf
 	if p.Claim != "" {
 		title = "Claim " + p.Claim

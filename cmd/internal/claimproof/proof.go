@@ -8,10 +8,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -61,18 +59,6 @@ type Report struct {
 
 	walked    receipt.Walked
 	agreement *fsm.ThresholdReceipt // its version at the last settlement
-}
-
-// Drawn is a sample that was drawn again.
-type Drawn struct {
-	Meters   []string `json:"meters"`
-	Of       int      `json:"of"`
-	Struck   int      `json:"struck"`   // of the drawn meters, those with struck units
-	Replaced int      `json:"replaced"` // readings of the draw that no settlement in the proof has
-	// Known means that the genesis names the two keys, as those of an oracle and of the payer.
-	Known bool `json:"known"`
-
-	sample *claim.Sample
 }
 
 // checker adds the receipts of a proof, in the order of their leaves.
@@ -220,68 +206,4 @@ func (c *checker) addPayment(b *fsm.WithdrawalReceipt) bool {
 		}
 	}
 	return false
-}
-
-// addSamples counts the readings, and draws each sample again.
-func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
-	settled, sampled := map[string]bool{}, map[string]bool{}
-	for _, s := range c.walked.Settlements {
-		for i, r := range s.Evidence {
-			id := s.Meter + " " + s.Readings.List[i].Identity.String()
-			if !settled[id] && r.Signer != nil {
-				c.Signed++
-			}
-			settled[id], c.Oracles = true, append(c.Oracles, r.AcceptedBy...)
-		}
-	}
-	c.Readings, c.Oracles, c.Samples = len(settled), slices.Compact(slices.Sorted(slices.Values(c.Oracles))), []Drawn{}
-	for _, s := range samples {
-		if s == nil || s.Claim != c.name.String() {
-			return errors.New("a sample belongs to another claim")
-		}
-		d, err := Draw(g, s)
-		if err != nil {
-			return fmt.Errorf("the sample: %w", err)
-		}
-		for meter, ids := range s.Readings {
-			for _, id := range ids {
-				if settled[meter+" "+id] {
-					sampled[meter+" "+id] = true
-				} else {
-					d.Replaced++
-				}
-			}
-		}
-		for _, meter := range d.Meters {
-			if r := claimview.Results("", "", c.books.Sums(c.name, "", meter)); r.Struck.Units+r.Restored.Units != "" {
-				d.Struck++
-			}
-		}
-		c.Samples = append(c.Samples, d)
-	}
-	c.Unsampled = len(settled) - len(sampled)
-	return nil
-}
-
-// Draw draws a sample again. It refuses one whose keys the genesis gives to others than an oracle and the payer.
-func Draw(g *genesis.Signed, s *claim.Sample) (d Drawn, err error) {
-	d = Drawn{Of: len(s.Readings), sample: s}
-	if d.Meters, err = s.Draw(); err != nil {
-		return d, err
-	}
-	owner := func(by claim.Signed) genesis.Principal {
-		i := slices.IndexFunc(g.Principals, func(p genesis.Principal) bool {
-			return slices.ContainsFunc(p.Keys(), func(key [32]byte) bool { return fmt.Sprintf("%x", key) == by.Key })
-		})
-		if i < 0 {
-			return genesis.Principal{}
-		}
-		return g.Principals[i]
-	}
-	verifier, payer := owner(s.Verifier), owner(s.Payer)
-	if verifier.Principal != "" && verifier.Role != genesis.RoleOracle || payer.Principal != "" && !strings.HasPrefix(s.Claim, payer.Principal+"/") {
-		return d, errors.New("its two keys are not those of an oracle and of the claim's payer")
-	}
-	d.Known = verifier.Principal != "" && payer.Principal != ""
-	return d, nil
 }

@@ -42,18 +42,7 @@ func (r Report) Words(d words.Describer, money phrase.Money) string {
 	}
 	fmt.Fprintf(&b, "Readings: %s, accepted by %s. The provider's signature was verified for %s.\n",
 		phrase.Number(uint64(r.Readings)), phrase.List(r.Oracles, "and"), phrase.Number(uint64(r.Signed)))
-	for _, s := range r.Samples {
-		fmt.Fprintf(&b, "Sample: %s Units were struck out on %d of them.\n", s.Words(d), s.Struck)
-		if s.Replaced > 0 {
-			fmt.Fprintf(&b, "  %s of the draw were replaced or rejected later, or are still open.\n", phrase.Count(uint64(s.Replaced), "reading"))
-		}
-	}
-	switch {
-	case len(r.Samples) == 0:
-		b.WriteString("Sample: none is in this proof.\n")
-	case r.Unsampled > 0:
-		fmt.Fprintf(&b, "  %s came later, and took part in no draw.\n", phrase.Count(uint64(r.Unsampled), "reading"))
-	}
+	b.WriteString(r.sampleWords(d))
 	b.WriteString(words.WalkedDisputes(r.walked))
 	for _, p := range r.walked.Unknown {
 		fmt.Fprintf(&b, "Only the known parts of the receipt in leaf %d were checked: a newer release wrote it.\n", p.Leaf)
@@ -62,16 +51,4 @@ func (r Report) Words(d words.Describer, money phrase.Money) string {
 		fmt.Fprintf(&b, "NOT EXPLAINED: %s of the payments. Releases are missing in this proof.\n", money.Amount(r.Unexplained))
 	}
 	return b.String() + "\n" + limits
-}
-
-// Words describes a draw in one or two sentences.
-func (s Drawn) Words(d words.Describer) string {
-	text := fmt.Sprintf("%d of %s, drawn by %s and %s.", len(s.Meters), phrase.Count(uint64(s.Of), "meter"), d.Signer(s.sample.Verifier.KeyID()), d.Signer(s.sample.Payer.KeyID()))
-	if s.sample.Earlier > 0 {
-		text += fmt.Sprintf(" This was draw %d for the claim, so ask for the earlier ones.", s.sample.Earlier+1)
-	}
-	if !s.Known {
-		text += " The genesis does not name both keys, so ask the committee whose they are."
-	}
-	return text
 }
