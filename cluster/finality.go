@@ -84,7 +84,7 @@ func (f *finality) run(ctx context.Context) {
 func (f *finality) sign() error {
 	view := f.replica.view.Load()
 	cut := view.Cut()
-	if cut.Size == 0 || len(view.Alarms()) > 0 || f.alarms.ledgerBroken() || !f.replica.journalComplete() {
+	if cut.Size == 0 || f.hasStopped(view) || !f.replica.journalComplete() {
 		return nil
 	}
 	cp := f.checkpoint(cut)
@@ -107,6 +107,11 @@ func (f *finality) sign() error {
 	f.mu.Unlock()
 	f.cosignatureAdded.fire()
 	return nil
+}
+
+// hasStopped reports whether an alarm keeps this node from using its cosigning key.
+func (f *finality) hasStopped(view *fsm.View) bool {
+	return len(view.Alarms()) > 0 || f.alarms.ledgerBroken()
 }
 
 // signingTime returns this node's clock in unix seconds, kept between the time of the

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
@@ -67,12 +69,18 @@ type Bundle struct {
 // bundleWait is the time for which a bundle waits for a checkpoint.
 const bundleWait = 5 * time.Second
 
+// SoonWitnessed is [Node.Witnessed], and waits some seconds for such a checkpoint.
+func (n *Node) SoonWitnessed(ctx context.Context, size uint64) (Published, error) {
+	ctx, cancel := context.WithTimeout(ctx, bundleWait)
+	defer cancel()
+	_ = n.WaitWitnessed(ctx, size) // Witnessed returns the reason
+	return n.Witnessed(size)
+}
+
 // Bundle returns ascending leaves with their proof.
 func (n *Node) Bundle(ctx context.Context, leaves []uint64) (Bundle, error) {
 	last := leaves[len(leaves)-1]
-	ctx, cancel := context.WithTimeout(ctx, bundleWait)
-	defer cancel()
-	_ = n.WaitWitnessed(ctx, last+1) // Receipt returns the reason
+	_, _ = n.SoonWitnessed(ctx, last+1) // Receipt returns the reason
 	anchor, err := n.Receipt(last)
 	if err != nil {
 		return Bundle{}, err
@@ -85,6 +93,64 @@ func (n *Node) Bundle(ctx context.Context, leaves []uint64) (Bundle, error) {
 	}
 	b.Hashes, err = n.journal.ProveRecords(anchor.Size, leaves)
 	return b, err
+}
+
+// ErrOtherCheckpoint reports that a size and a root are no cut of this node's journal.
+var ErrOtherCheckpoint = errors.New("this node's journal has no checkpoint of that size and root")
+
+// SealClaim signs that a claim had exactly some leaves at a checkpoint, and returns the time that the seal states.
+// The caller takes the leaves from an index that covers the size.
+func (n *Node) SealClaim(size uint64, root tlog.Hash, name claim.Name, leaves claim.LeafSum) (at int64, by claim.Signed, err error) {
+	view := n.View()
+	switch {
+	case n.finality.hasStopped(view):
+		return 0, by, unavailable("this node has an alarm, and has stopped cosigning")
+	case !n.replica.journalComplete():
+		return 0, by, ErrIncomplete
+	case size > view.Cut().Size:
+		return 0, by, ErrOtherCheckpoint
+	}
+	own, err := n.journal.Root(size)
+	if err != nil {
+		return 0, by, err
+	}
+	if own != root {
+		return 0, by, ErrOtherCheckpoint
+	}
+	if at, err = n.timeOfCut(size); err != nil {
+		return 0, by, err
+	}
+	checkpoint := n.finality.checkpoint(fsm.Cut{Size: size, Root: root})
+	by, err = n.finality.signer.Seal(claim.Seal{Checkpoint: checkpoint, At: at, Claim: name, Leaves: leaves})
+	return at, by, err
+}
+
+// timeOfCut returns the replicated time of the entry that has cut the journal at a size. That entry begins there. Its
+// header has only the leader's clock, but it always has a receipt, behind its commands.
+func (n *Node) timeOfCut(size uint64) (int64, error) {
+	header, err := n.Leaf(size)
+	if err != nil {
+		return 0, err
+	}
+	if header[0] != fsm.LeafHeader {
+		return 0, ErrOtherCheckpoint
+	}
+	entry, commands, err := fsm.DecodeHeader(header[1:])
+	if err != nil {
+		return 0, err
+	}
+	if !entry.Cut {
+		return 0, ErrOtherCheckpoint
+	}
+	first, err := n.Leaf(size + 1 + uint64(commands))
+	if err != nil {
+		return 0, err
+	}
+	var head struct {
+		At int64 `json:"at"`
+	}
+	err = json.Unmarshal(first, &head)
+	return head.At, err
 }
 
 // PolicyChain proves every change of the committee from genesis on, as far as this node

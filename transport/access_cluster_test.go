@@ -152,6 +152,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"accounts":         {"/v1/accounts", "/v1/accounts?limit=1"}, "provider-position": both("/v1/providers/%s/position", "sunny", "windy"),
 		"agreements": {"/v1/agreements", "/v1/agreements?limit=1", "/v1/agreements?payer=town"}, "agreement": both("/v1/agreements/%s", "city/sunny", "town/windy"),
 		"claims": {"/v1/claims", "/v1/claims?limit=1", "/v1/claims?provider=windy"}, "claim": s.claims(""), "claim-rows": s.claims("/rows"), "claim-evidence": s.claims("/evidence"),
+		"claim-seal":       s.seals(),
 		"settled-evidence": {"/v1/markets/energy/evidence?settlements=1", "/v1/markets/energy/evidence?settlements=1,2,3"},
 		"settled-together": {"/v1/markets/energy/settled?settlements=1,2", "/v1/markets/energy/settled?settlements=2,1"},
 		"proofs":           nil, // leavesByRole
@@ -203,6 +204,15 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 				if who == nobody && response.StatusCode != 401 && !slices.Contains(public, get.OperationID) && !strings.HasPrefix(path, "/tile/0") {
 					t.Errorf("%s without a token: %d", path, response.StatusCode)
 				}
+			}
+		}
+	}
+	// A seal names nobody, so only its status shows who gets it.
+	for i, seal := range s.seals() {
+		for _, who := range readers {
+			ofSeal, _ := s.as(t, who, seal)
+			if ofClaim, _ := s.as(t, who, s.claims("")[i]); ofSeal.StatusCode != ofClaim.StatusCode {
+				t.Errorf("%s as %s: %d, and %d for the claim", seal, who, ofSeal.StatusCode, ofClaim.StatusCode)
 			}
 		}
 	}

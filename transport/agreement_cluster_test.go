@@ -85,6 +85,7 @@ func (s *story) rules2(t *testing.T) {
 	expectText(t, "claimed", own.Results[0].Claimed.Units, "0.2")
 	s.get(t, s.claims("/rows")[0], nil, new(api.ClaimRows))
 	s.get(t, s.claims("/evidence")[0], nil, new(api.ClaimEvidence))
+	s.get(t, s.claims("/seal")[0], s.lastCut(), new(api.ClaimSeal))
 	var evidence api.SettledEvidence
 	s.get(t, "/v1/markets/energy/evidence", url.Values{"settlements": {"1,2"}}, &evidence)
 	s.get(t, "/v1/proofs", url.Values{"leaves": {fmt.Sprint(uint64(evidence.Bundle.Leaves[0].Leaf))}}, new(api.Bundle))
@@ -115,6 +116,14 @@ func (s *story) claims(ending string) (paths []string) {
 	}
 	return paths
 }
+
+// lastCut returns the parameters of a seal.
+func (s *story) lastCut() url.Values {
+	cut := s.Nodes[0].Cluster.View().Cut()
+	return url.Values{"size": {fmt.Sprint(cut.Size)}, "root": {cut.Root.String()}}
+}
+
+func (s *story) seals() []string { return s.claims("/seal?" + s.lastCut().Encode()) }
 
 // privateRules2 gives both households of TestSystemWhoMayRead everything that rules 2 add.
 func (s *story) privateRules2(t *testing.T) {

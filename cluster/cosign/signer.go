@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
@@ -147,6 +148,9 @@ func (s *Signer) Sign(cp proof.Checkpoint, unixSeconds, applied uint64, tree Tre
 	}
 	return proof.Cosign(s.name, s.key, unixSeconds, cp), nil
 }
+
+// Seal signs the seal of a claim. Its bytes can never be those of a cosignature, so it needs no record.
+func (s *Signer) Seal(seal claim.Seal) (claim.Signed, error) { return seal.Sign(s.key) }
 
 // Check returns the error that Sign would return for a checkpoint's content. It signs and writes nothing.
 func (s *Signer) Check(cp proof.Checkpoint, tree Tree) error {

@@ -19,7 +19,7 @@ const (
 
 // addToClaimMoney assigns the transfers of a receipt that concern a provider's available money.
 func (w *Writer) addToClaimMoney(leaf uint64, body any, legs []fsm.ReceiptLeg) error {
-	b := &claimBooks{Writer: w}
+	b := &claimBooks{Writer: w, leaf: leaf}
 	err := claim.Fold(b, b, leaf, body, legs)
 	return errors.Join(b.err, err)
 }
@@ -81,14 +81,15 @@ func (m *storedMoney) encode() []byte {
 	out = appendList(out, m.SetOffs, appendSetOff)
 	out = appendList(out, m.Payments, appendPayment)
 	out = appendAmount(out, m.Correcting)
-	return appendList(out, m.Borrowed, appendShare)
+	out = appendList(out, m.Borrowed, appendShare)
+	return appendUints(out, m.LastTransfer)
 }
 
 func decodeClaimMoney(_, value []byte) (storedMoney, error) {
 	d := decoderOf(value)
 	m := storedMoney{
 		Payable: d.amount(), SetOffs: decodeList(d, d.setOff), Payments: decodeList(d, d.payment),
-		Correcting: d.amount(), Borrowed: decodeList(d, d.share),
+		Correcting: d.amount(), Borrowed: decodeList(d, d.share), LastTransfer: d.uint(),
 	}
 	return m, d.err
 }
@@ -166,13 +167,14 @@ func appendPayment(to []byte, p claim.Payment) []byte {
 	to = append(binary.AppendUvarint(to, uint64(p.Part)), p.Withdrawal[:]...)
 	to = appendText(appendText(appendAmount(to, p.Amount), p.Reference), p.State)
 	to = appendList(to, p.Failed, appendText)
-	return appendList(to, p.Deposits, appendReturn)
+	to = appendList(to, p.Deposits, appendReturn)
+	return appendList(to, p.Reversals, appendReversal)
 }
 
 func (d *decoder) payment() claim.Payment {
 	return claim.Payment{
 		Part: int(d.uint()), Withdrawal: d.identity(), Amount: d.amount(), Reference: d.text(), State: d.text(),
-		Failed: decodeList(d, d.text), Deposits: decodeList(d, d.returnDeposit),
+		Failed: decodeList(d, d.text), Deposits: decodeList(d, d.returnDeposit), Reversals: decodeList(d, d.reversal),
 	}
 }
 
@@ -183,3 +185,7 @@ func appendReturn(to []byte, r claim.ReturnDeposit) []byte {
 func (d *decoder) returnDeposit() claim.ReturnDeposit {
 	return claim.ReturnDeposit{Leaf: d.uint(), Reference: d.text(), Amount: d.amount()}
 }
+
+func appendReversal(to []byte, r claim.Reversal) []byte { return appendUints(to, r.Deposit, r.By) }
+
+func (d *decoder) reversal() claim.Reversal { return claim.Reversal{Deposit: d.uint(), By: d.uint()} }

@@ -1,7 +1,6 @@
 package statements
 
 import (
-	"bytes"
 	"cmp"
 	"strings"
 
@@ -30,12 +29,13 @@ func claimKey(kind byte, n claim.Name, rest ...byte) []byte {
 // claimBooks keeps the claims of a Writer, and its first error.
 type claimBooks struct {
 	*Writer
-	err error
+	leaf uint64 // that is being added
+	err  error
 }
 
 // addToClaim adds a receipt about a pair that has an agreement. Earlier settlements belong to no claim.
 func (w *Writer) addToClaim(leaf uint64, body any) error {
-	b := &claimBooks{Writer: w}
+	b := &claimBooks{Writer: w, leaf: leaf}
 	switch r := body.(type) {
 	case *fsm.ThresholdReceipt:
 		if r.Command == fsm.TypeSetAgreement.String() {
@@ -122,14 +122,6 @@ func (b *claimBooks) Mistake(market string, dispute uint64) *claim.Mistake {
 	return (*claim.Mistake)(keptClaim(b, order.AppendUint64(pairKey(claimMistake, market), dispute), decodeMistake))
 }
 
-func (b *claimBooks) CiteMore(n claim.Name, leaf uint64) {
-	b.put(bucketClaims, order.AppendUint64(claimKey(claimMore, n), leaf), nil)
-}
-
-func (b *claimBooks) Cite(n claim.Name, leaf uint64) {
-	b.put(bucketClaims, order.AppendUint64(claimKey(claimLeaves, n), leaf), nil)
-}
-
 // Claims calls yield for the sums of each month and market of an agreement, such as grant/sola.
 func (r *Reader) Claims(pair string, yield func(month claim.Month, market string, s *claim.Sums)) error {
 	prefix := pairKey(claimTotals, pair)
@@ -161,30 +153,6 @@ func (r *Reader) ClaimMeters(n claim.Name, after string, most int) (meters []str
 		return len(meters) < most, nil
 	})
 	return meters, err
-}
-
-// ClaimLeaves returns the first leaves from one on that the proof of a claim needs. Month 0 has those of the agreement.
-func (r *Reader) ClaimLeaves(n claim.Name, from uint64, most int) (leaves []uint64, err error) {
-	prefix := claimKey(claimLeaves, n)
-	err = r.scan(bucketClaims, order.AppendUint64(bytes.Clone(prefix), from), prefix, func(key, _ []byte) (bool, error) {
-		leaves = append(leaves, order.Uint64(key[len(prefix):]))
-		return len(leaves) < most, nil
-	})
-	return leaves, err
-}
-
-// ClaimMoreLeaves is [Reader.ClaimLeaves] for the further leaves that only newer verifiers may get. No leaf is in both lists.
-func (r *Reader) ClaimMoreLeaves(n claim.Name, from uint64, most int) (leaves []uint64, err error) {
-	prefix := claimKey(claimMore, n)
-	err = r.scan(bucketClaims, order.AppendUint64(bytes.Clone(prefix), from), prefix, func(key, _ []byte) (bool, error) {
-		leaf := key[len(prefix):]
-		cited, err := r.get(bucketClaims, claimKey(claimLeaves, n, leaf...))
-		if cited == nil {
-			leaves = append(leaves, order.Uint64(leaf))
-		}
-		return len(leaves) < most, err
-	})
-	return leaves, err
 }
 
 // Contradicted calls yield for the rows of corrections that are in no claim, unless they were dropped, until it returns

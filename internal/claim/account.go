@@ -43,6 +43,7 @@ type purse struct {
 	*Account
 	provider string
 	books    Accounts
+	leaf     uint64 // of the receipt that is being assigned
 }
 
 func oldestFirst(a, b Name) int {

@@ -17,7 +17,7 @@ func providerOf(account string) (provider string, is bool) {
 // Fold assigns the transfers of a receipt that enter or leave a provider's available money. legs are all its transfers.
 // It must get all receipts in the order of their leaves, each after [Add]. The error is for a receipt that overdraws an account.
 func Fold(b Books, a Accounts, leaf uint64, body any, legs []fsm.ReceiptLeg) error {
-	open := func(provider string) purse { return purse{a.Account(provider), provider, a} }
+	open := func(provider string) purse { return purse{a.Account(provider), provider, a, leaf} }
 	switch r := body.(type) {
 	case *fsm.WithdrawalReceipt:
 		if provider, is := providerOf(r.Account); is {
@@ -76,7 +76,9 @@ func (p purse) withdrawalStep(r *fsm.WithdrawalReceipt) error {
 		}
 	}
 	if t.Part > 0 {
-		p.books.Money(t.Pays).Payments.Record(t.Part, r)
+		m := p.books.Money(t.Pays)
+		m.Payments.Record(t.Part, r)
+		m.LastTransfer = p.leaf
 	}
 	switch r.State {
 	case treasury.Recalled.String():

@@ -36,7 +36,8 @@ type foldRig struct {
 	transfers map[string]*Transfer
 	leaf      uint64
 	balance   int64
-	net       map[Name]int64 // released, less corrected
+	net       map[Name]int64      // released, less corrected
+	deposits  map[uint64][]uint64 // leaves of the returns that counted, by size of the journal
 }
 
 func (r *foldRig) Account(string) *Account          { return &r.account }
@@ -50,7 +51,7 @@ func leg(from, to string, n int64) []fsm.ReceiptLeg {
 }
 
 func newFoldRig(t fataler) *foldRig {
-	r := &foldRig{t: t, net: map[Name]int64{}}
+	r := &foldRig{t: t, net: map[Name]int64{}, deposits: map[uint64][]uint64{}}
 	for i, n := range three {
 		*r.books.Terms("mwh", uint64(i)) = Terms{Name: n, Meter: "m"}
 		facts := []fsm.Field{{Name: "payer", Value: n.Payer}, {Name: "provider", Value: "sola"}}
@@ -74,6 +75,31 @@ func (r *foldRig) add(body any, legs []fsm.ReceiptLeg) {
 		}
 	}
 	r.check()
+	r.checkPastDeposits()
+}
+
+// checkPastDeposits checks that later receipts do not change the returns that a seal of an earlier size has.
+func (r *foldRig) checkPastDeposits() {
+	var payments Payments
+	for _, n := range three {
+		payments = append(payments, r.Money(n).Payments...)
+	}
+	var now []uint64
+	for _, p := range payments {
+		for _, d := range p.Deposits {
+			now = append(now, d.Leaf)
+		}
+	}
+	r.deposits[r.leaf+1] = slices.Sorted(slices.Values(now))
+	for size, want := range r.deposits {
+		var got []uint64
+		for _, p := range payments {
+			got = append(got, p.DepositsAt(size)...)
+		}
+		if slices.Sort(got); !slices.Equal(got, want) {
+			r.t.Fatalf("at size %d the returns were %v, and are now given as %v", size, want, got)
+		}
+	}
 }
 
 func (r *foldRig) check() {

@@ -47,6 +47,8 @@ type Money struct {
 	Payments   Payments
 	Correcting fsm.Amount // corrections that are not collected yet
 	Borrowed   []Share    // taken elsewhere for its payments and corrections; empty while something is payable
+	// LastTransfer is the leaf of the newest receipt that has changed Payments.
+	LastTransfer uint64
 }
 
 // SetOff returns the sum of the set-offs.
@@ -99,6 +101,7 @@ type Payment struct {
 	State      string          // of the withdrawal
 	Failed     []string        // references
 	Deposits   []ReturnDeposit // that have brought it back, without the reversed ones
+	Reversals  []Reversal
 }
 
 // Payments are those of one claim, ascending by part.

@@ -33,6 +33,9 @@ type ReturnDeposit struct {
 	Amount    fsm.Amount
 }
 
+// A Reversal has the leaves of a [ReturnDeposit] that was recorded by mistake, and of the receipt that took it back.
+type Reversal struct{ Deposit, By uint64 }
+
 // ReturnIn returns the deposit in a receipt and its account, if it names a transfer that came back.
 func ReturnIn(leaf uint64, r *fsm.ThresholdReceipt) (d ReturnDeposit, account string, returns bool) {
 	_, names := TakenBack(r.Fact("reference"))
@@ -49,6 +52,21 @@ func (d ReturnDeposit) Names(reference string) bool {
 
 // IsReturned reports whether the payment came back after it was recorded as paid.
 func (p Payment) IsReturned() bool { return len(p.Deposits) > 0 }
+
+// DepositsAt returns the leaves of the deposits that counted at a size of the journal.
+func (p Payment) DepositsAt(size uint64) (leaves []uint64) {
+	for _, d := range p.Deposits {
+		if d.Leaf < size {
+			leaves = append(leaves, d.Leaf)
+		}
+	}
+	for _, r := range p.Reversals {
+		if r.Deposit < size && size <= r.By {
+			leaves = append(leaves, r.Deposit)
+		}
+	}
+	return leaves
+}
 
 // Returned returns the money that came back.
 func (p Payment) Returned() (sum fsm.Amount) {
@@ -87,8 +105,14 @@ func (list Payments) namedBy(d ReturnDeposit) *Payment {
 	return nil
 }
 
-// setDeposits changes the deposits of a payment, and with them the claim's shortfall.
-func (m *Money) setDeposits(p *Payment, deposits []ReturnDeposit) {
+// setDeposits changes the deposits of a payment, and with them the claim's shortfall. The cause is in a leaf.
+func (m *Money) setDeposits(p *Payment, deposits []ReturnDeposit, leaf uint64) {
+	m.LastTransfer = leaf
+	for _, d := range p.Deposits {
+		if !slices.Contains(deposits, d) {
+			p.Reversals = append(p.Reversals, Reversal{Deposit: d.Leaf, By: leaf})
+		}
+	}
 	cause := Cause{Kind: ByShortfall}
 	if old := p.shortfall(); !old.IsZero() {
 		m.undoSetOff(cause, old)
@@ -113,7 +137,7 @@ func (p purse) returned(d ReturnDeposit) {
 		m := p.books.Money(t.Pays)
 		if payment := m.Payments.namedBy(d); payment != nil {
 			before := payment.back()
-			m.setDeposits(payment, append(payment.Deposits, d))
+			m.setDeposits(payment, append(payment.Deposits, d), p.leaf)
 			gained := payment.back().Sub(before)
 			p.credit(t.Pays, gained)
 			excess = d.Amount.Sub(gained)
@@ -154,7 +178,7 @@ func (p purse) reversePayment(reversal *Transfer, n Name, d ReturnDeposit) (reve
 	}
 	p.giveBack(&reversal.Shares, d.Amount)
 	before := payment.back()
-	m.setDeposits(payment, slices.DeleteFunc(slices.Clone(payment.Deposits), isReversed))
+	m.setDeposits(payment, slices.DeleteFunc(slices.Clone(payment.Deposits), isReversed), p.leaf)
 	lost := before.Sub(payment.back())
 	if err := p.charge(n, lost, ByOverpayment); err != nil {
 		return true, err

@@ -141,6 +141,12 @@ func (c Claim) OwedLines() []ClaimReason {
 	return lines
 }
 
+// HasVerdict reports whether a row of a claim is settled, so that the claim has a proof.
+func (c Claim) HasVerdict() bool {
+	allOpen := c.Amounts.Open == c.Amounts.Claimed && c.Stage == ClaimVerifying
+	return !allOpen && c.Returned != c.Rows
+}
+
 // ClaimPayment is a bank transfer for a claim.
 type ClaimPayment struct {
 	Part       int    `json:"part" doc:"from 1"`
@@ -258,4 +264,15 @@ type ClaimEvidence struct {
 	Commands []SignedCommand `json:"commands"`
 	Readings []Reading       `json:"readings" doc:"with their text, if their command also has readings of others"`
 	More     *Bundle         `json:"more,omitempty" doc:"only on request: receipts that verifiers of v1.1.1 would refuse or misread. The other bundle may then be empty"`
+	// Checkpoint is the one for which the nodes can seal these receipts.
+	Checkpoint string `json:"checkpoint,omitempty" doc:"only on request: a signed note. Give its size for the further pages"`
+}
+
+// ClaimSeal is one node's statement that a claim had exactly some receipts at a checkpoint.
+type ClaimSeal struct {
+	At        int64  `json:"at" doc:"unix ms at which the checkpoint was cut"`
+	Count     Uint64 `json:"count" doc:"of the receipts"`
+	Leaves    string `json:"leaves" doc:"hex of the SHA-256 of their leaf numbers, ascending and each on a line"`
+	Key       string `json:"key" doc:"hex of the node's cosigning key"`
+	Signature string `json:"signature" doc:"hex"`
 }

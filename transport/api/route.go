@@ -59,6 +59,7 @@ const (
 	GetClaim             Route[OneClaim]          = "/v1/claims/{payer}/{provider}/{month}"
 	GetClaimRows         Route[ClaimRows]         = "/v1/claims/{payer}/{provider}/{month}/rows"
 	GetClaimEvidence     Route[ClaimEvidence]     = "/v1/claims/{payer}/{provider}/{month}/evidence"
+	GetClaimSeal         Route[ClaimSeal]         = "/v1/claims/{payer}/{provider}/{month}/seal"
 	GetAccounts          Route[Accounts]          = "/v1/accounts"
 	GetDisputes          Route[Disputes]          = "/v1/disputes"
 	GetDispute           Route[OneDispute]        = "/v1/disputes/{market}/{number}"

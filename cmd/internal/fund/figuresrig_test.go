@@ -116,12 +116,11 @@ func (f rawFund) sums() map[claim.Month]map[string]*claim.Sums {
 // cited returns the leaves of a claim's proof that all verifiers get, and the further ones.
 func (f rawFund) cited(month claim.Month) (plain, more []uint64) {
 	n := claim.Name{Payer: "grant", Provider: "sola", Month: month}
-	f.read(func(r *statements.Reader) error {
-		plain = must(r.ClaimLeaves(n, 0, unlimited))
-		more = must(r.ClaimMoreLeaves(n, 0, unlimited))
-		return nil
+	f.read(func(r *statements.Reader) (err error) {
+		plain, more, err = r.ClaimLeavesAt(n, unlimited, 0, unlimited)
+		return err
 	})
-	return plain, more
+	return plain, slices.DeleteFunc(more, func(leaf uint64) bool { return slices.Contains(plain, leaf) })
 }
 
 // proof returns all leaves of a claim's proof, in order.

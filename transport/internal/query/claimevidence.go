@@ -1,14 +1,20 @@
 package query
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"math"
 	"slices"
 
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/claimleaves"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -19,23 +25,79 @@ type claimEvidenceInput struct {
 	ClaimInput
 	After uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 	More  bool   `query:"more" doc:"also the receipts that verifiers of v1.1.1 would refuse or misread"`
+	// A seal is for the receipts at a checkpoint. The first page chooses one, and the others name its size.
+	Checkpoint bool   `query:"checkpoint" doc:"without size: the receipts as of the newest checkpoint, which the answer then has"`
+	Size       uint64 `query:"size" doc:"the receipts as of this size of the journal"`
 }
 
-// evidence has the leaves that the proof of a claim needs, from one on.
-type evidence struct {
-	leaves []uint64 // for all verifiers
-	more   []uint64
-}
-
+// ClaimEvidence returns a page of the receipts of a claim.
 func ClaimEvidence(ctx context.Context, s State, r rights.Reader, in *claimEvidenceInput) (out api.ClaimEvidence, err error) {
 	n, err := in.name(s, r)
 	if err != nil {
 		return out, err
 	}
-	var e evidence
+	size := cmp.Or(in.Size, s.TreeSize())
+	if in.Checkpoint && in.Size == 0 {
+		newest, err := checkpointFor(ctx, s, n)
+		if err != nil {
+			return out, err
+		}
+		size, out.Checkpoint = newest.Size, string(newest.Note)
+		s.View = s.Node.View() // the checkpoint can be newer than the request
+	}
+	found, err := readClaimLeaves(ctx, s, n, size, in.After+1, evidenceLeaves+1)
+	if err != nil {
+		return out, err
+	}
+	page := found.decisions
+	if r.Is(n.Provider) {
+		page.Add(found.transfers)
+	}
+	if !in.More {
+		page.More = nil
+	}
+	out.Facts = found.facts
+	if last, continues := page.KeepPage(in.After, evidenceLeaves); continues {
+		out.Next = Decimal(last)
+	}
+	if page.IsEmpty() {
+		return out, Missing(api.KindClaim, n.String())
+	}
+	if err := addBundles(ctx, s, page, &out); err != nil {
+		return out, err
+	}
+	return out, addReadings(s, n, &out)
+}
+
+// checkpointFor returns the newest checkpoint, once that covers all that has happened to a claim.
+func checkpointFor(ctx context.Context, s State, n claim.Name) (cluster.Published, error) {
+	var last uint64
+	var rows int
+	_, err := readStatements(ctx, s, func(index *statements.Reader) (err error) {
+		last, rows, err = claimleaves.LastChange(index, n)
+		return err
+	})
+	s.OweRows(rows)
+	if err != nil {
+		return cluster.Published{}, err
+	}
+	return s.Node.SoonWitnessed(ctx, last+1)
+}
+
+// claimLeaves are those of a claim at one size of the journal.
+type claimLeaves struct {
+	facts                api.Facts
+	decisions, transfers claimleaves.Lists
+}
+
+// readClaimLeaves waits for an index that covers the size. The last two arguments bound only the decisions.
+func readClaimLeaves(ctx context.Context, s State, n claim.Name, size, from uint64, most int) (out claimLeaves, err error) {
+	if size > s.TreeSize() {
+		return out, Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "the journal of this node has not reached that size"})
+	}
 	var money *claim.Money
-	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
-		if e, err = citedLeaves(index, n, in.After+1); err != nil {
+	out.facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
+		if out.decisions, err = claimleaves.Decisions(index, n, size, from, most); err != nil {
 			return err
 		}
 		money, err = index.ClaimMoney(n)
@@ -44,78 +106,55 @@ func ClaimEvidence(ctx context.Context, s State, r rights.Reader, in *claimEvide
 	if err != nil {
 		return out, err
 	}
-	if r.Is(n.Provider) { // the steps show her bank account
-		if err := e.addPayments(s, money.Payments); err != nil {
-			return out, err
-		}
-	}
-	if !in.More {
-		e.more = nil
-	}
-	out.Next = e.keepPage(in.After)
-	if len(e.leaves)+len(e.more) == 0 {
-		return out, Missing(api.KindClaim, n.String())
-	}
-	if len(e.more) > 0 {
-		more, err := BundleOf(ctx, s, e.more)
-		if err != nil {
-			return out, err
-		}
-		out.More = &more
-	}
-	if out.Bundle, err = BundleOf(ctx, s, e.leaves); err != nil {
-		return out, err
-	}
-	return out, addReadings(s, n, &out)
+	out.transfers, err = claimleaves.Transfers(money.Payments, size, s.Node.Refs)
+	return out, err
 }
 
-// citedLeaves returns enough leaves for a page that the index has for a claim and its agreement.
-func citedLeaves(index *statements.Reader, n claim.Name, from uint64) (e evidence, err error) {
-	for _, name := range []claim.Name{n, {Payer: n.Payer, Provider: n.Provider}} {
-		leaves, err := index.ClaimLeaves(name, from, evidenceLeaves+1)
-		if err != nil {
-			return e, err
-		}
-		e.leaves = append(e.leaves, leaves...)
-	}
-	e.more, err = index.ClaimMoreLeaves(n, from, evidenceLeaves+1)
-	return e, err
-}
-
-// addPayments adds the steps of payments. A released verifier would count one that came back as paid.
-func (e *evidence) addPayments(s State, payments claim.Payments) error {
-	for _, p := range payments {
-		steps, err := leavesAbout(s, fsm.RefWithdrawal, p.Withdrawal.String())
+func addBundles(ctx context.Context, s State, page claimleaves.Lists, out *api.ClaimEvidence) (err error) {
+	if len(page.More) > 0 {
+		more, err := BundleOf(ctx, s, page.More)
 		if err != nil {
 			return err
 		}
-		if p.IsReturned() {
-			e.more = append(e.more, steps...)
-			for _, d := range p.Deposits {
-				e.more = append(e.more, d.Leaf)
-			}
-		} else {
-			e.leaves = append(e.leaves, steps...)
-		}
+		out.More = &more
 	}
-	return nil
+	out.Bundle, err = BundleOf(ctx, s, page.Leaves)
+	return err
 }
 
-// keepPage keeps the leaves of the page after a leaf, in order and each once. It returns where the next page begins, or "".
-func (e *evidence) keepPage(after uint64) (next string) {
-	within := func(leaves []uint64, last uint64) []uint64 {
-		leaves = slices.DeleteFunc(leaves, func(leaf uint64) bool { return leaf <= after || leaf > last })
-		slices.Sort(leaves)
-		return slices.Compact(leaves)
+type claimSealInput struct {
+	ClaimInput
+	Size uint64 `query:"size" required:"true" minimum:"1" doc:"of a checkpoint: its second line"`
+	Root string `query:"root" required:"true" maxLength:"44" doc:"of that checkpoint: its third line"`
+}
+
+// ClaimSeal returns this node's seal of all leaves of a claim. A reader who may not read each of them gets none.
+func ClaimSeal(ctx context.Context, s State, r rights.Reader, in *claimSealInput) (out api.ClaimSeal, err error) {
+	n, err := in.name(s, r)
+	if err != nil {
+		return out, err
 	}
-	last := uint64(math.MaxUint64)
-	if all := within(slices.Concat(e.leaves, e.more), last); len(all) > evidenceLeaves {
-		last = all[evidenceLeaves-1]
-		next = Decimal(last)
+	root, err := tlog.ParseHash(in.Root)
+	if err != nil {
+		return out, Malformed("root", err)
 	}
-	e.leaves = within(e.leaves, last)
-	e.more = slices.DeleteFunc(within(e.more, last), func(leaf uint64) bool { return slices.Contains(e.leaves, leaf) })
-	return next
+	found, err := readClaimLeaves(ctx, s, n, in.Size, 0, math.MaxInt)
+	if err != nil {
+		return out, err
+	}
+	whole := found.decisions
+	whole.Add(found.transfers)
+	leaves := whole.All()
+	s.OweRows(len(leaves))
+	if !found.transfers.IsEmpty() && !r.Is(n.Provider) {
+		return out, Missing("seal", n.String())
+	}
+	sum := claim.SumOfLeaves(leaves)
+	at, by, err := s.Node.SealClaim(in.Size, root, n, sum)
+	if errors.Is(err, cluster.ErrOtherCheckpoint) {
+		return out, Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: err.Error()})
+	}
+	return api.ClaimSeal{At: at, Count: api.Uint64(sum.Count), Leaves: sum.Hash, Key: by.Key, Signature: by.Signature}, err
 }
 
 // BundleOf returns the receipts at some leaves with their proof.

@@ -20,7 +20,7 @@
 //	closedreadings.go, rejected.go   the closed readings of a meter or provider
 //	settlements.go, disputes.go, accounts.go   money between payers and providers
 //	claims.go claimrows.go           results by month of delivery with their money, and their rows
-//	claimevidence.go                 the receipts for the proof of a claim
+//	claimevidence.go                 the receipts for the proof of a claim, and their seal
 //	agreements.go                    agreements, and the units that they cut
 //	position.go, payers.go           where the money of a provider or payer is now
 //	statement.go                     how that money changed in a period

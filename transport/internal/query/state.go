@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -21,6 +23,8 @@ type Node interface {
 	rights.Node
 	FinalSize() uint64
 	Bundle(ctx context.Context, leaves []uint64) (cluster.Bundle, error)
+	SoonWitnessed(ctx context.Context, size uint64) (cluster.Published, error)
+	SealClaim(size uint64, root tlog.Hash, n claim.Name, leaves claim.LeafSum) (at int64, by claim.Signed, err error)
 	ReadingCommand(market string, number uint64, previous *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error)
 	ReadingFrames(market string, numbers []uint64, yield func(first int, frame []byte) bool) error
 	Economy(ctx context.Context, view *fsm.View) (*cluster.Economy, error)

@@ -67,6 +67,9 @@ func moneyReads(g Group) {
 	readWaiting(g, "claim-rows", api.GetClaimRows, query.ClaimRows, rights.OfAgreements, "The meters of a claim, by name")
 	readWaiting(g, "claim-evidence", api.GetClaimEvidence, query.ClaimEvidence, rights.OfAgreements, "The receipts of a claim with their proof, and its signed readings",
 		"Only the provider, admins and auditors get the receipts of its bank transfers.")
+	readWaiting(g, "claim-seal", api.GetClaimSeal, query.ClaimSeal, rights.OfAgreements, "This node's signature on the list of a claim's receipts at a checkpoint",
+		"A proof is complete with the seals of as many nodes as must cosign, so read it from every node.",
+		"If the claim has a bank transfer, only the provider, admins and auditors get it.")
 	Read(g, "disputes", api.GetDisputes, query.Disputes, rights.OfMeters,
 		"The open disputes of a market, by number, or those that have ended, the newest first",
 		"Every page of ended disputes reads their receipts and draws on the address's budget accordingly.")

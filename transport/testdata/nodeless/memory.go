@@ -3,6 +3,7 @@ package nodeless
 import (
 	"bytes"
 	"context"
+	"crypto"
 	"crypto/rand"
 	"errors"
 	"log/slog"
@@ -25,8 +26,10 @@ type Memory struct {
 	Machine *fsm.Machine
 	Inbox   *inbox.Inbox
 	Leaves  [][]byte
-	// Checkpoint returns the cosigned note of the whole journal. Only [Memory.Bundle] calls it.
+	// Checkpoint returns the cosigned note of the whole journal.
 	Checkpoint func() []byte
+	Cosigner   crypto.Signer // of the next seal
+	Awaited    uint64        // the size of the last checkpoint that a read has waited for
 
 	founding *genesis.Signed
 	view     *fsm.View

@@ -26,7 +26,11 @@ var (
 	Claims      = query.Claims
 	ClaimRows   = query.ClaimRows
 	Evidence    = query.ClaimEvidence
+	Seal        = query.ClaimSeal
 )
+
+// BundleOf returns the receipts at some leaves with their proof.
+var BundleOf = query.BundleOf
 
 func waits[I, B any](f func(query.State, rights.Reader, *I) (B, error)) func(context.Context, query.State, rights.Reader, *I) (B, error) {
 	return func(_ context.Context, s query.State, r rights.Reader, in *I) (B, error) { return f(s, r, in) }
