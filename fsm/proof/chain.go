@@ -291,6 +291,11 @@ func (h *History) VerifyProof(data []byte) (Verified, error) {
 	return v, h.checkKept(v)
 }
 
+// Keeps reports whether all leaves of a checkpoint are known to have survived the recoveries since.
+func (h *History) Keeps(cp Checkpoint) bool {
+	return h.checkKept(Verified{Index: cp.Size - 1, Checkpoint: cp}) == nil
+}
+
 // A StaleError reports signatures of nodes that are not in the newest policy of the policy
 // chain. The committee may have changed since that chain was written.
 type StaleError struct {

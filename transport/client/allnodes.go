@@ -55,7 +55,7 @@ func (c *Client) requestAll(ctx context.Context, forms ...request) []attempt {
 	for round := 0; ; round++ {
 		all, limited, others, wait := c.requestEach(ctx, forms), false, false, time.Duration(0)
 		for _, t := range all {
-			if p := t.answer.problem; t.err == nil && p != nil && p.Code == codeRateLimited {
+			if t.isLimited() {
 				limited, wait = true, max(wait, t.answer.retryAfter)
 			} else if t.err == nil {
 				others = true
@@ -65,6 +65,11 @@ func (c *Client) requestAll(ctx context.Context, forms ...request) []attempt {
 			return all
 		}
 	}
+}
+
+// isLimited reports whether the node has refused the request for its rate.
+func (t attempt) isLimited() bool {
+	return t.err == nil && t.answer.problem != nil && t.answer.problem.Code == codeRateLimited
 }
 
 // requestEach makes a request to all nodes, once. If the client learns of a change meanwhile, the new members get

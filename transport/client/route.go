@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 
@@ -61,6 +62,44 @@ func ReadToCompare[T any](ctx context.Context, c *Client, route api.Route[T], qu
 		all = append(all, one)
 	}
 	return all, got.err
+}
+
+// unavailableRounds bounds the repetitions for a node that is unavailable without progress, as in an election or after an alarm.
+const unavailableRounds = 5
+
+// ReadFromAll returns the answers of all nodes to a route, and why the others gave none. Until the answers are enough
+// or ctx ends, it asks again while a node limits the rate or is still reading its journal, and a few times
+// while one is unavailable for another reason.
+func ReadFromAll[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values, enough func([]T) bool) (answers []T, failed NodeErrors) {
+	answered := map[string]bool{}
+	for round := 0; ; round++ {
+		var open []attempt
+		for _, t := range c.requestAll(ctx, getRequest(string(route), query)) {
+			var answer T
+			if t.succeeded() {
+				t.err = decode(t.answer.body, &answer)
+			}
+			switch {
+			case answered[t.node.base]:
+			case t.succeeded():
+				answered[t.node.base] = true
+				answers = append(answers, answer)
+			default:
+				open = append(open, t)
+			}
+		}
+		failed = slices.DeleteFunc(failed.with(ctx, open), func(e *NodeError) bool { return answered[e.URL] })
+		if enough(answers) || c.config.NoRetry {
+			return answers, failed
+		}
+		willAnswer := c.reportIndexing(open) || slices.ContainsFunc(open, attempt.isLimited)
+		if !willAnswer && round < unavailableRounds {
+			willAnswer = slices.ContainsFunc(open, func(t attempt) bool { return t.answer.status == http.StatusServiceUnavailable })
+		}
+		if !willAnswer || !pause(ctx, round, requestedPause(open)) {
+			return answers, failed
+		}
+	}
 }
 
 // twoAnswers are those of different nodes. There are fewer after an error, or for a client with one URL.

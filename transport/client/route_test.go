@@ -1,10 +1,13 @@
 package client_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"reflect"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -66,5 +69,39 @@ func TestReadAll(t *testing.T) {
 	}
 	if got, err := client.ReadAll(t.Context(), c, api.GetMeters, nil); err != nil || len(got) != 1 {
 		t.Errorf("without a query: %+v, %v", got, err)
+	}
+}
+
+// A node that reads its journal is asked again, but only while its answer is needed. One without the route is not.
+func TestReadFromAll(t *testing.T) {
+	refuse := func(w http.ResponseWriter, status int, members string) {
+		w.Header().Set("Content-Type", api.ProblemContentType)
+		w.WriteHeader(status)
+		_, _ = fmt.Fprintf(w, `{"status":%d,%s}`, status, members)
+	}
+	ready := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"key":"ready"}`) }
+	older := func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusNotFound, `"code":"NotFound"`) }
+	for needed, want := range map[int]string{1: "ready", 2: "ready lagging", 3: "ready lagging"} {
+		var calls atomic.Int64
+		lagging := func(w http.ResponseWriter, _ *http.Request) {
+			switch calls.Add(1) {
+			case 1:
+				refuse(w, http.StatusServiceUnavailable, `"code":"Unavailable"`)
+			case 2:
+				refuse(w, http.StatusServiceUnavailable, `"code":"Unavailable","fields":{"indexed":"7","leaves":"90"}`)
+			default:
+				_, _ = io.WriteString(w, `{"key":"lagging"}`)
+			}
+		}
+		c := clientOfAll(t, client.Config{}, lagging, ready, older)
+		enough := func(seals []api.ClaimSeal) bool { return len(seals) >= needed }
+		seals, failed := client.ReadFromAll(t.Context(), c, api.GetClaimSeal.Of("grant", "sola", "2026-11"), nil, enough)
+		var keys []string
+		for _, seal := range seals {
+			keys = append(keys, seal.Key)
+		}
+		if strings.Join(keys, " ") != want || len(seals)+len(failed) != 3 {
+			t.Errorf("%d needed: %q, and the failures %v", needed, keys, failed)
+		}
 	}
 }

@@ -68,6 +68,19 @@ func (v *Verifier) Verify(file []byte) (Proven, error) {
 	}, lost
 }
 
+// VerifyCheckpoint checks a signed note as [Verifier.Verify] checks that of a receipt.
+func (v *Verifier) VerifyCheckpoint(note []byte) (cp proof.Checkpoint, err error) {
+	if v.policy == nil {
+		cp, _, err = v.History.VerifyCheckpoint(note)
+	} else {
+		cp, _, err = v.policy.VerifyCheckpoint(note)
+	}
+	if err == nil && v.witnesses != nil {
+		_, _, err = v.witnesses.VerifyCheckpoint(note)
+	}
+	return cp, err
+}
+
 func (v *Verifier) verifyProof(file []byte) (proof.Verified, error) {
 	if v.policy == nil {
 		return v.History.VerifyProof(file)

@@ -2,10 +2,12 @@ package receipt
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -47,6 +49,8 @@ type Walked struct {
 	// Unknown are the receipts with parts that this program does not understand. The checks of the
 	// walk cover only their known parts.
 	Unknown []Proven
+	// Uncited are the readings of the walk that none of its settlements cites, by meter and time.
+	Uncited []fsm.ReadingRow
 }
 
 // WalkedSettlement is a settlement with the readings that it pays for.
@@ -138,8 +142,24 @@ func (w Walk) Follow(receipts []Proven) (Walked, error) {
 		}
 	}
 	walked, err := l.follow()
-	walked.Unknown = unknown
+	walked.Unknown, walked.Uncited = unknown, l.takeUncited()
 	return walked, err
+}
+
+// takeUncited deletes the readings that a settlement cites, and returns the others.
+func (l *links) takeUncited() (rows []fsm.ReadingRow) {
+	for _, s := range l.settlements {
+		for _, cited := range s.Readings.List {
+			delete(l.readings, cited.Identity)
+		}
+	}
+	for _, sent := range l.readings {
+		rows = append(rows, sent.ReadingRow)
+	}
+	slices.SortFunc(rows, func(a, b fsm.ReadingRow) int {
+		return cmp.Or(cmp.Compare(a.Meter, b.Meter), cmp.Compare(a.MeasuredAt, b.MeasuredAt), cmp.Compare(a.Register, b.Register))
+	})
+	return rows
 }
 
 func parseWalk(file []byte) (Walk, error) {
