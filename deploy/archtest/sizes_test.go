@@ -22,7 +22,7 @@ var large = map[string]int{
 	"treasury":                         34,
 	"transport":                        41,
 	"transport/api":                    42,
-	"transport/explorer":               40,
+	"transport/explorer":               41,
 	"cmd/internal/meterdata/portalcsv": 46,
 }
 

@@ -134,5 +134,10 @@ func claimPage(v *visit) any {
 	return out
 }
 
+// MayProve reports whether "claim proof" works for the reader. A proof has the provider's bank transfers.
+func (c claimView) MayProve() bool {
+	return c.Claim.HasVerdict() && (c.Reader.Everything || c.Reader.Principal == c.Claim.Provider)
+}
+
 // Quantity writes units of a market as people count them.
 func (c claimView) Quantity(units, of string) string { return unit.ForPeople(units, of) }

@@ -70,3 +70,17 @@ func TestConnectionsAreCounted(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOnlyThoseWhoMayProveAreOfferedIt(t *testing.T) {
+	paid := api.Claim{Payer: "grant", Provider: "sola", Rows: 1, Stage: api.ClaimPaid}
+	open := api.Claim{Payer: "grant", Provider: "sola", Rows: 1, Stage: api.ClaimVerifying}
+	for reader, want := range map[api.Reader]bool{
+		{Principal: "ann", Everything: true}: true, {Everything: true}: true, {Principal: "sola"}: true,
+		{Principal: "grant"}: false, {Principal: "vera"}: false, {}: false,
+	} {
+		f := frame{Reader: reader}
+		if (claimView{f, paid}).MayProve() != want || (claimView{f, open}).MayProve() {
+			t.Errorf("%+v: want %v for a paid claim, and no offer before the verdict", reader, want)
+		}
+	}
+}

@@ -14,6 +14,7 @@ const claimProof = (verifyReceipt) => {
   /** @type {() => {add: (b: Body) => void, tables: (month: string) => Table[], monthOf: (ms: number) => string}} */
   const claimUnits = /** @type {any} */ (globalThis).claimUnits;
   const sampling = /** @type {any} */ (globalThis).claimSamples(verifyReceipt);
+  const sealing = /** @type {any} */ (globalThis).claimSeals(verifyReceipt);
   const STEP = 10n ** 9n;
 
   /** @param {Bundle} bundle @param {unknown} policies */
@@ -93,7 +94,8 @@ const claimProof = (verifyReceipt) => {
         if (isOwn && !settlements.has(key)) settlements.set(key, b);
       } else if (b.kind === 'notice') {
         check(factsOf(b).agreement === `${payer}/${provider}`, 'claim', 'a notice belongs to another one');
-      } else if ((b.kind === 'release' || b.kind === 'dispute') && !isMore) {
+      } else if ((b.kind === 'release' || b.kind === 'dispute') && (!isMore || settlements.has(key))) {
+        // A seal does not say in which member a receipt is, so moving it there must hide nothing.
         check(settlements.has(key), 'claim', 'a receipt lacks its settlement');
         released += releasedBy(b, account);
         if (b.kind === 'dispute' && b.opener !== 'a correction') disputes.set(`${b.market}/${b.dispute}`, endOf(b));
@@ -116,7 +118,19 @@ const claimProof = (verifyReceipt) => {
   /** @param {Bundle[]} bundles @param {boolean} isMore */
   const leavesOf = (bundles, isMore) => bundles.flatMap((b) => b.leaves.map((l) => ({ leaf: Number(l.leaf), body: JSON.parse(l.text), isMore })));
 
-  /** @typedef {ReturnType<typeof addUp> & {samples: Body[], receipts: Receipt[], unitOf: Record<string, string>}} Verified */
+  /** @typedef {ReturnType<typeof addUp> & {samples: Body[], receipts: Receipt[], unitOf: Record<string, string>, completeness: Body}} Verified */
+
+  /**
+   * Nobody has signed the units in a proof. The committee's own page gets those of the genesis with its first policy.
+   * @param {Body} proof @param {any} policies @returns {Record<string, string>}
+   */
+  const unitsOf = (proof, policies) => {
+    const known = policies[0].units ?? {};
+    for (const [market, unit] of Object.entries(proof.units)) {
+      check(!Object.hasOwn(known, market) || known[market] === unit, 'unit', `market ${market} counts in ${known[market]}, and the file says otherwise`);
+    }
+    return { ...proof.units, ...known };
+  };
 
   /** @param {string} file @param {unknown} policies @returns {Promise<Verified>} with the members of its last checkpoint */
   const verify = async (file, policies) => {
@@ -127,12 +141,15 @@ const claimProof = (verifyReceipt) => {
     for (const bundle of proof.more ?? []) await verifyBundle(bundle, policies);
     const leaves = [...leavesOf(proof.bundles, false), ...leavesOf(proof.more ?? [], true)].sort((a, b) => a.leaf - b.leaf);
     check(leaves.every((l, i) => i === 0 || l.leaf > leaves[i - 1].leaf), 'index', 'a receipt is there twice');
+    const seals = await sealing.verify(proof, leaves.map((l) => l.leaf), policies);
     const [payer, provider, month] = proof.claim.split('/');
     const reference = `tvc${month.slice(2).replace('-', '')}${hex(await sha256(`${payer}/${provider}`)).slice(0, 8)}-`;
     const ids = await Promise.all(['payout', 'lost withdrawal'].flatMap((kind) =>
       Array.from({ length: 20 }, async (_, i) => hex(await sha256(`${kind} ${reference}${String(i + 1).padStart(2, '0')}`)))));
     const samples = await sampling.verify(proof);
-    return { ...signed, ...addUp(proof.claim, leaves, new Set(ids)), samples, receipts: leaves, unitOf: proof.units };
+    const sums = addUp(proof.claim, leaves, new Set(ids));
+    const completeness = sealing.describe(seals, sealing.gaps(proof, sums.settlements, leaves.map((l) => l.body)));
+    return { ...signed, ...sums, samples, receipts: leaves, unitOf: unitsOf(proof, policies), completeness };
   };
 
   /** @param {Verified} r */
@@ -194,8 +211,10 @@ const claimProof = (verifyReceipt) => {
         section('What this does not prove', element('ul', [
           'That the meters exist and show these values. The verifier vouches for that.',
           'That the money arrived. The admins have recorded the answer of the bank.',
-          'That the claim has no further rows, that no money went another way, or that nothing happened after this page was made.',
-          'Whose keys drew the sample, and the signature of each reading. The program below checks these too.',
+          r.completeness.isComplete
+            ? 'That no row waits for a verdict, that no other sample was drawn, that no money went another way, or that nothing happened after the seals.'
+            : 'That the claim has no further rows, that no money went another way, or that nothing happened after this page was made.',
+          'The names of the units, whose keys drew the sample, and the signature of each reading. The program below checks these too.',
         ].map((text) => element('li', text))))],
     };
   };

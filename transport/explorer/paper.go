@@ -31,12 +31,15 @@ var claimUnitsScript string
 //go:embed claimsamples.js
 var claimSamplesScript string
 
+//go:embed claimseals.js
+var claimSealsScript string
+
 //go:embed claim.js
 var claimScript string
 
 // receiptScripts returns all scripts that check and show a receipt or the proof of a claim.
 func receiptScripts() string {
-	return verifier + claimUnitsScript + claimSamplesScript + claimScript + paperScript
+	return verifier + claimUnitsScript + claimSamplesScript + claimSealsScript + claimScript + paperScript
 }
 
 // startPaper shows the receipt that is in the same file.
@@ -103,22 +106,30 @@ func (p Paper) HTML() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// head and tail surround the data in the file.
-const (
-	head = `<script type="application/json" id="receipt">`
-	tail = `</script>`
-)
+// dataIn decodes the JSON element of a saved page, and reports whether there is one.
+func dataIn(file []byte, id string, data any) bool {
+	_, rest, found := bytes.Cut(file, []byte(`<script type="application/json" id="`+id+`">`))
+	text, _, ended := bytes.Cut(rest, []byte(`</script>`))
+	return found && ended && json.Unmarshal(text, data) == nil
+}
 
-// ProofIn returns the receipt file in a file that [Paper.HTML] wrote, or false for other files. The policy
-// beside it is not returned, since everybody can write such a file.
-func ProofIn(file []byte) ([]byte, bool) {
-	_, rest, found := bytes.Cut(file, []byte(head))
-	text, _, ended := bytes.Cut(rest, []byte(tail))
+// PaperIn returns the proof in a file that [Paper.HTML] wrote, with its money and its known texts, or false for other
+// files. The policy beside it is not returned, since everybody can write such a file.
+func PaperIn(file []byte) (Paper, bool) {
 	var data paperData
-	if !found || !ended || json.Unmarshal(text, &data) != nil || data.Proof == "" {
+	if !dataIn(file, "receipt", &data) || data.Proof == "" {
+		return Paper{}, false
+	}
+	return Paper{Proof: data.Proof, Symbol: data.Asset.Symbol, Digits: data.Asset.Decimals, Known: data.Known}, true
+}
+
+// ProofIn returns only the proof of [PaperIn].
+func ProofIn(file []byte) ([]byte, bool) {
+	p, saved := PaperIn(file)
+	if !saved {
 		return nil, false
 	}
-	return []byte(data.Proof), true
+	return []byte(p.Proof), true
 }
 
 func sourceHash(text string) string {
@@ -135,14 +146,25 @@ func (v *visit) knownOf(leaf string) Known {
 	}
 	content, err := receipt.Parse(r.Body)
 	v.fail(err)
-	switch b := content.Body.(type) {
-	case *fsm.SettlementReceipt:
-		return Known{Unit: v.unit(b.Market), Names: v.namesOf(b.Meter)}
-	case *fsm.NoticeReceipt:
-		market, _, _ := strings.Cut(b.Fact("settlement"), "/")
-		return Known{Unit: v.unit(market)}
+	var known Known
+	if market := MarketOf(content.Body); market != "" {
+		known.Unit = v.unit(market)
 	}
-	return Known{}
+	if b, is := content.Body.(*fsm.SettlementReceipt); is {
+		known.Names = v.namesOf(b.Meter)
+	}
+	return known
+}
+
+// MarketOf returns the market whose unit the [Paper] of a receipt shows, or "".
+func MarketOf(body any) (market string) {
+	switch b := body.(type) {
+	case *fsm.SettlementReceipt:
+		market = b.Market
+	case *fsm.NoticeReceipt:
+		market, _, _ = strings.Cut(b.Fact("settlement"), "/")
+	}
+	return market
 }
 
 // paper serves a receipt as one HTML file.

@@ -134,7 +134,7 @@ const showReceipt = (() => {
     return [...new Uint8Array(sum, 0, 8)].map((b) => b.toString(16).padStart(2, '0')).join('').match(/.{4}/g).join(' ');
   };
 
-  const verdict = (picture, title, text, bad) => element('div', [picture, element('div', [element('h2', title), element('p', text)])], bad ? 'proof bad' : 'proof');
+  const verdict = (picture, title, text, mood = '') => element('div', [picture, element('div', [element('h2', title), element('p', text)])], `proof ${mood}`.trim());
 
   return async (sheet, file, policies, asset, known = {}) => {
     const money = (minor) => `${point(minor, asset.decimals)} ${asset.symbol}`;
@@ -145,16 +145,18 @@ const showReceipt = (() => {
       const nodes = r.cosigners.filter((name) => r.nodes.includes(name));
       const outside = r.cosigners.filter((name) => !nodes.includes(name)).map((name) => name.replace(/^witness:/, ''));
       const witnessed = outside.length > 0 ? ` Witnessed outside the committee by ${outside.join(', ')}.` : '';
+      const signed = `Signed by ${nodes.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.${witnessed}`;
+      const { heading, text, isComplete } = r.completeness ?? { heading: 'Verified: this receipt is genuine.', text: '', isComplete: true };
       sheet.replaceChildren(
         element('h1', title), element('p', lead, 'lead'),
-        verdict(tally(nodes.length, r.nodes.length), `Verified: this ${isClaim ? 'proof' : 'receipt'} is genuine.`, `Signed by ${nodes.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.${witnessed}`),
+        verdict(tally(nodes.length, r.nodes.length), heading, `${signed} ${text}`.trim(), isComplete ? '' : 'open'),
         ...parts);
       return groups(r.policy, asset);
     } catch (error) {
       sheet.replaceChildren(
         element('h1', 'Do not trust this receipt.'),
         element('p', 'Somebody changed it after it was signed, or it belongs to another committee. So its figures are not shown.', 'lead'),
-        verdict(tally(0, 3), 'The proof is not valid.', `Reason: ${error.message}.`, true),
+        verdict(tally(0, 3), 'The proof is not valid.', `Reason: ${error.message}.`, 'bad'),
         element('section', [element('h2', 'What you can do'), element('p', 'Ask the sender for the original file. Or ask the committee for the same receipt: everybody who may see it gets the same one.')]));
       return null;
     }

@@ -19,6 +19,8 @@ import (
 type policyFrom struct {
 	From   uint64 `json:"from"`
 	Policy string `json:"policy"`
+	// Units are those of the markets in the genesis. Only the first policy has them.
+	Units map[string]string `json:"units,omitempty"`
 }
 
 // policiesOf returns the policies that a chain proves, for the script that checks receipts. The outside witnesses count
@@ -36,10 +38,10 @@ func policiesOf(chain api.PolicyChain, trusted *genesis.Signed) ([]policyFrom, e
 	versions, since := history.Versions(), uint64(chain.WitnessesFrom)
 	for i, version := range versions {
 		if version.From < since {
-			list = append(list, policyFrom{version.From, string(version.Policy.Format())})
+			list = append(list, policyFrom{From: version.From, Policy: string(version.Policy.Format())})
 		}
 		if i == len(versions)-1 || versions[i+1].From > since {
-			list = append(list, policyFrom{max(version.From, since), string(version.Policy.FormatWith(outside))})
+			list = append(list, policyFrom{From: max(version.From, since), Policy: string(version.Policy.FormatWith(outside))})
 		}
 	}
 	return list, nil
@@ -75,6 +77,10 @@ func (v *visit) policies() ([]policyFrom, error) {
 			Status: http.StatusBadGateway, Cause: "The keys that the node sent do not follow from the genesis.", Detail: err.Error(),
 			Recovery: "Do not trust this node. Report it to its operator.",
 		}
+	}
+	list[0].Units = map[string]string{}
+	for _, m := range trusted.Markets {
+		list[0].Units[m.Market] = m.Unit
 	}
 	return list, nil
 }

@@ -204,11 +204,15 @@ const verifyReceipt = (() => {
       : sha256(Uint8Array.of(1), last, await rootOf(index - split, size - split, leaf, rest));
   };
 
+  const verifyCheckpoint = async (signed, policies) => {
+    const note = parseNote(signed);
+    const policy = await parsePolicy(typeof policies === 'string' ? policies : policies.findLast((p) => p.from <= note.size).policy);
+    return { note, policy, cosigners: await verifyNote(policy, note) };
+  };
+
   const verify = async (file, policies) => {
     const proof = parseProof(file);
-    const note = parseNote(proof.note);
-    const policy = await parsePolicy(typeof policies === 'string' ? policies : policies.findLast((p) => p.from <= note.size).policy);
-    const cosigners = await verifyNote(policy, note);
+    const { note, policy, cosigners } = await verifyCheckpoint(proof.note, policies);
     check(proof.index < note.size, 'index', 'it is not below the size of the checkpoint');
     const root = await rootOf(proof.index, note.size, await sha256(Uint8Array.of(0), proof.leaf), proof.path);
     check(equal(root, note.root), 'inclusion (leaf, index or proof path)', 'it does not lead to the root that the committee signed');
@@ -217,5 +221,5 @@ const verifyReceipt = (() => {
     const { needed, members } = policy.groups.get('committee') ?? { needed: cosigners.length, members: cosigners };
     return { leaf: proof.index, body, cosigners, nodes: members, needed, policy: policy.text, size: note.size, root: note.root };
   };
-  return Object.assign(verify, { sha256, hex, equal, signedBy, check });
+  return Object.assign(verify, { sha256, hex, equal, signedBy, check, verifyCheckpoint });
 })();

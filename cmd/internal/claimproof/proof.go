@@ -1,11 +1,11 @@
 // Package claimproof verifies the proof of a claim without a network, and describes it.
 //
-// The proof is one JSON file. It has the receipts of the claim in bundles, the signed readings, and the samples.
-// [Verify] checks the links between them as for a walk, and computes all figures from the receipts.
+// The proof is one JSON file. It has the receipts of the claim in bundles, the signed readings, the samples, and the seals.
+// [Verify] checks the links between them as for a walk, and computes all figures from the receipts. A bundle shows that
+// its receipts are genuine, but anybody can take one out. Only the seals of enough nodes show that none is missing.
 package claimproof
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -21,31 +21,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Format is the value of the member "format" in the file.
-const Format = "tallyvault claim v1"
-
-// MaxFile bounds the file, and the page that contains it.
-const MaxFile = 1 << 30
-
-// File is the proof of a claim.
-type File struct {
-	Format string `json:"format"`
-	Claim  string `json:"claim"`
-	// Units are those of the markets. Nobody has signed them, so those of the genesis come first.
-	Units    map[string]string     `json:"units"`
-	Bundles  []api.Bundle          `json:"bundles"`
-	Commands []api.SignedCommand   `json:"commands"`
-	Readings []receipt.ReadingText `json:"readings"`
-	Samples  []*claim.Sample       `json:"samples"`
-	// More has the receipts that the verifier of v1.1.1 would refuse or misread. That one ignores the member.
-	More []api.Bundle `json:"more,omitempty"`
-}
-
-// Is reports whether a file begins like the proof of a claim, also after another program has indented it.
-func Is(file []byte) bool {
-	return bytes.HasPrefix(bytes.TrimSpace(file), []byte("{")) && bytes.Contains(file[:min(len(file), 100)], []byte(`"tallyvault claim v`))
-}
-
 // Report has the facts that a proof shows.
 type Report struct {
 	Claim     api.Claim `json:"claim"`
@@ -56,6 +31,8 @@ type Report struct {
 	Unsampled int       `json:"unsampled"` // readings that no sample could have drawn
 	// Unexplained is the part of the payments that no release in the proof covers, in minor units.
 	Unexplained string `json:"unexplained,omitempty"`
+	Completeness
+	Gaps Gaps `json:"gaps,omitzero"`
 
 	walked    receipt.Walked
 	agreement *fsm.ThresholdReceipt // its version at the last settlement
@@ -84,23 +61,27 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	if err := CheckUnits(v.Genesis, f.Units); err != nil {
+		return Report{}, err
+	}
 	c := checker{name: name}
 	if err := c.addBundles(v, f); err != nil {
+		return Report{}, err
+	}
+	if c.Completeness, err = checkSeals(v, &f, name); err != nil {
 		return Report{}, err
 	}
 	if c.walked, err = (receipt.Walk{Commands: f.Commands, Readings: f.Readings}).Follow(c.linked); err != nil {
 		return Report{}, err
 	}
 	g := cmp.Or(v.Genesis, &genesis.Signed{})
-	for _, m := range g.Markets {
-		if _, named := f.Units[m.Market]; named {
-			f.Units[m.Market] = m.Unit
-		}
-	}
-	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
+	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return f.unitOf(g, market) })
 	c.Unexplained = unexplained(c.Claim.Amounts)
-	err = c.addSamples(g, f.Samples)
-	return c.Report, err
+	if err := c.addSamples(g, f.Samples); err != nil {
+		return Report{}, err
+	}
+	c.Gaps = c.findGaps(f.Samples)
+	return c.Report, nil
 }
 
 // unexplained returns the part of the payments that the releases do not cover, or "".
@@ -149,7 +130,8 @@ func verifyAll(v *receipt.Verifier, bundles []api.Bundle) (all []receipt.Proven,
 }
 
 // addMore is add for the further receipts: transfers that came back, and the history of units that waited above a
-// ceiling. They are no part of the walk, so none may be a settlement of the claim itself.
+// ceiling. They are no part of the walk, so none may be about a settlement of the claim itself. A seal does not
+// say in which member a receipt is, and moving it here must hide nothing.
 func (c *checker) addMore(p receipt.Proven) bool {
 	switch b := p.Body.(type) {
 	case *fsm.WithdrawalReceipt:
@@ -157,6 +139,19 @@ func (c *checker) addMore(p receipt.Proven) bool {
 	case *fsm.ThresholdReceipt:
 		if d, account, returns := claim.ReturnIn(p.Leaf, b); returns {
 			return account == c.account() && c.payments.Return(d)
+		}
+		if b.Command == fsm.TypeSetAgreement.String() {
+			return false
+		}
+	case *fsm.ReleaseReceipt:
+		return false
+	case *fsm.DisputeReceipt:
+		if c.books.Terms(b.Market, b.Settlement).Name == c.name {
+			return false
+		}
+	case *fsm.NoticeReceipt:
+		if claim.CutTerms(&c.books, b).Name == c.name {
+			return false
 		}
 	case *fsm.SettlementReceipt:
 		if b.Payer != c.name.Payer || b.Provider != c.name.Provider || claim.MonthOf(b.ToMeasuredAt) == c.name.Month {

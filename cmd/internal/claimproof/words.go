@@ -8,12 +8,53 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// limits are the facts that no proof of a claim can show. The page has the same list.
-const limits = `This does not prove:
+// shownMeters bounds the meters that one clause names. The JSON output has all.
+const shownMeters = 20
+
+// limits returns the facts that the proof cannot show. The page has the same list.
+func (r Report) limits() string {
+	last := "that the claim has no further rows, that no money went another way, or that nothing happened after this file was made"
+	if r.Complete {
+		last = "that no row waits for a verdict, that no other sample was drawn, that no money went another way, or that nothing happened after the seals"
+	}
+	return `This does not prove:
   - that the meters exist and show these values: the verifier vouches for that;
   - that the money arrived: the admins have recorded the answer of the bank;
-  - that the claim has no further rows, that no money went another way, or that nothing happened after this file was made.
-`
+  - ` + last + ".\n"
+}
+
+// CompletenessWords says whether receipts can be missing in the proof, and names its gaps.
+func (r Report) CompletenessWords() string {
+	gaps := strings.Join(r.Gaps.Clauses(), "; ")
+	if r.Complete {
+		text := fmt.Sprintf("It has %s, sealed by %s.", r.Extent(), words.Line(phrase.List(r.SealedBy, "and")))
+		if gaps != "" {
+			text += "\nRows that were open or returned then are in no figure: there is " + gaps + "."
+		}
+		return text
+	}
+	text := fmt.Sprintf("Genuine receipts, but %s: %s. Ask for a sealed proof.", r.Extent(), r.NotShown)
+	if gaps != "" {
+		text += "\nINCOMPLETE: it has " + gaps + ". Rows are open or returned, or somebody took receipts out."
+	}
+	return text
+}
+
+// Clauses returns one for each kind of gap.
+func (g Gaps) Clauses() (list []string) {
+	add := func(missing string, meters []string) {
+		if len(meters) > 0 {
+			named := words.Line(strings.Join(words.FirstOf(meters, shownMeters), ", "))
+			list = append(list, fmt.Sprintf("%s for %s (%s)", missing, phrase.Count(uint64(len(meters)), "meter"), named))
+		}
+	}
+	add("no settlement", g.Unsettled)
+	add("no notice of the cut", g.NoNotice)
+	if g.NoAgreement {
+		list = append(list, "no agreement")
+	}
+	return list
+}
 
 // Summary returns a clause with the main amounts.
 func (r Report) Summary(money phrase.Money) string {
@@ -50,5 +91,5 @@ func (r Report) Words(d words.Describer, money phrase.Money) string {
 	if r.Unexplained != "" {
 		fmt.Fprintf(&b, "NOT EXPLAINED: %s of the payments. Releases are missing in this proof.\n", money.Amount(r.Unexplained))
 	}
-	return b.String() + "\n" + limits
+	return b.String() + "\n" + r.limits()
 }

@@ -61,5 +61,7 @@ func TestClaims(t *testing.T) {
 			t.Errorf("with %s, the proof shows:\n%s", changed, shown)
 		}
 	}
+	t.Run("report", func(t *testing.T) { lookAtReport(t, own, month) })
+	t.Run("units", func(t *testing.T) { checkChangedUnit(t, pages, string(file)) })
 	t.Run("acting", func(t *testing.T) { act(t, own, month) })
 }

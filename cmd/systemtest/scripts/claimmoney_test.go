@@ -53,8 +53,8 @@ func TestTransfersOfAClaimFailAndComeBack(t *testing.T) {
 	f.run("claim proof %s --out p --key ann.key", name)
 	f.expect(0, "receipt verify p.html", ": verified", "9.50 EUR paid", `Not paid under this claim +0\.50`)
 
-	// A verifier that does not know the member sees neither the return nor its transfer.
-	f.put("old.json", strings.Replace(string(f.file("p.json")), `"more":`, `"unknown":`, 1), 0o600)
+	// A verifier that does not know the new members sees neither the return nor its transfer.
+	f.put("old.json", strings.NewReplacer(`"more":`, `"unknown":`, `"seals":`, `"unread":`).Replace(string(f.file("p.json"))), 0o600)
 	if out := f.expect(0, "receipt verify old.json", ": verified", "9.50 EUR paid"); strings.Contains(out, second.Reference) {
 		t.Errorf("the old members have the returned transfer:\n%s", out)
 	}

@@ -85,7 +85,8 @@ func (f *farFund) followAdviceOfProof() {
 	if advised == nil {
 		f.Fatalf("the page names no command with the chain: %v", err)
 	}
-	f.run("receipt verify later.html %s %s", advised[1], advised[2])
+	f.expect(0, "receipt verify later.html "+string(advised[1])+" "+string(advised[2]), "all decisions up to .*, sealed by fund and spare")
+	f.expect(0, "receipt verify proof.html --policy-chain chain.json", "all decisions up to")
 }
 
 // A sample, a second oracle, a contest and a correction need no request for each row.

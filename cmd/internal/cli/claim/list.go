@@ -31,14 +31,20 @@ and the money. --json then prints an object with the members claims and totals.
    tallyvault claim list
    tallyvault claim list --from 2026-10 --until 2026-12
    tallyvault claim list --month 2026-11 --out results.xlsx`,
-		Flags: shell.ReadFlags(monthFlag(),
-			&cli.StringFlag{Name: "from", Usage: "first `MONTH` of a period, such as 2026-10"},
-			&cli.StringFlag{Name: "until", Usage: "last `MONTH` of a period, which is included"},
-			&cli.StringFlag{Name: "payer", Usage: "only claims to this `PAYER`"},
-			&cli.StringFlag{Name: "provider", Usage: "only claims of this `PROVIDER`"},
-			shell.OutFlag("a sheet, xlsx or CSV, with the units and reasons,")),
+		Flags:  shell.ReadFlags(append(selectionFlags(), shell.OutFlag("a sheet, xlsx or CSV, with the units and reasons,"))...),
 		Before: shell.NeedsAnd(checkPeriod),
 		Action: connected(list),
+	}
+}
+
+// selectionFlags are those of [run.listing].
+func selectionFlags() []cli.Flag {
+	return []cli.Flag{
+		monthFlag(),
+		&cli.StringFlag{Name: "from", Usage: "first `MONTH` of a period, such as 2026-10"},
+		&cli.StringFlag{Name: "until", Usage: "last `MONTH` of a period, which is included"},
+		&cli.StringFlag{Name: "payer", Usage: "only claims to this `PAYER`"},
+		&cli.StringFlag{Name: "provider", Usage: "only claims of this `PROVIDER`"},
 	}
 }
 

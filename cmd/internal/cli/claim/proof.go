@@ -5,71 +5,102 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 func proofCommand() *cli.Command {
 	return &cli.Command{
-		Name: "proof", Usage: "write the proof of a claim, as a page and as a file", ArgsUsage: "CLAIM",
-		Description: `Writes NAME.html, which checks itself in a browser without a network, and NAME.json for
+		Name: "proof", Usage: "write the proof of a claim, or a report with those of a period", ArgsUsage: "[CLAIM]",
+		Description: `For a claim, writes NAME.html, which checks itself in a browser without a network, and NAME.json for
 "receipt verify". Both lead from the signed readings to the bank reference. They show the ids and
 values of all meters, the notes of disputes and the company's bank account, and no customer's name.
+The nodes seal that no receipt is missing. If too few do, the proof is written with a warning.
 
    tallyvault claim proof grant/sola/2026-11 --sample sola-sample.json --out sola-2026-11
-   tallyvault receipt verify sola-2026-11.json --genesis genesis.json`,
-		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "out", Usage: "`NAME` of the two files, without an ending"}, sampleFlag("the proof includes it"),
-			shell.KeyFlag("an admin, an auditor or the provider"),
-		}, shell.ClusterFlags()...),
-		Before: shell.NeedsAnd(checkNames, "out", "genesis"),
-		Action: connected(writeProof),
+   tallyvault receipt verify sola-2026-11.json --genesis genesis.json
+
+For a period, NAME is a folder. It gets the proof of each claim, and index.html with the totals of
+each company and month. A claim without a verdict is named there, and the exit status is 1.
+
+   tallyvault claim proof --from 2026-10 --until 2026-12 --out report
+   tallyvault receipt verify report --genesis genesis.json`,
+		Flags: slices.Concat([]cli.Flag{
+			&cli.StringFlag{Name: "out", Usage: "`NAME` of the two files, without an ending, or of a report's folder"},
+			sampleFlag("the proof includes it"), shell.KeyFlag("an admin, an auditor or the provider"),
+		}, selectionFlags(), shell.ClusterFlags()),
+		Before: shell.NeedsAnd(needsClaimOrPeriod, "out", "genesis"),
+		Action: connectedToAll(func(r *run) error {
+			if r.c.Args().Present() {
+				return writeProof(r)
+			}
+			return writeReport(r)
+		}),
 	}
 }
 
+func needsClaimOrPeriod(c *cli.Context) error {
+	hasPeriod := slices.ContainsFunc([]string{"month", "from", "until"}, c.IsSet)
+	switch {
+	case c.Args().Present() == hasPeriod:
+		return shell.Usage("name a claim such as grant/sola/2026-11, or give a period with --from and --until, but not both")
+	case hasPeriod:
+		return checkPeriod(c)
+	case c.IsSet("payer") || c.IsSet("provider"):
+		return shell.Usage("--payer and --provider select the claims of a period: leave them out for one claim")
+	}
+	return checkNames(c)
+}
+
 func writeProof(r *run) error {
-	claims, err := r.claims()
+	c, err := r.claim(r.typedNames()[0])
 	if err != nil {
 		return err
 	}
-	c := claims[0]
-	if c.Amounts.Open == c.Amounts.Claimed && c.Stage == api.ClaimVerifying || c.Returned == c.Rows {
+	if !c.HasVerdict() {
 		return shell.WithAdvice(fmt.Errorf("claim %s has no verdict to prove yet", c.Name()), "%s", c.Sentence)
 	}
-	file, err := r.evidence(c)
+	samples, _, err := r.samples([]string{c.Name()})
 	if err != nil {
 		return err
 	}
-	verifier, policy, err := r.committee() // after the evidence, so that it covers all of its checkpoints
-	if err != nil {
-		return err
-	}
-	report, page, err := r.prove(c, file, verifier, policy)
+	p, err := r.prove(c, samples)
 	if err != nil {
 		return err
 	}
 	name := strings.TrimSuffix(strings.TrimSuffix(r.c.String("out"), ".html"), ".json")
-	if err := saveProof(name, c, file, page); err != nil {
+	if err := p.save(name); err != nil {
 		return err
 	}
-	r.say("Wrote %s.html and %[1]s.json: %s.\n%s\n", name, report.Summary(r.money), howToCheck(name+".json", verifier))
-	if c.Stage != api.ClaimPaid && c.Stage != api.ClaimClosed {
-		r.say("warning: the claim is not complete, so write the proof again later. %s\n", c.Sentence)
+	r.say("Wrote %s.html and %[1]s.json: %s.\n", name, p.report.Summary(r.money))
+	if p.report.Complete {
+		r.say("%s\n", p.report.CompletenessWords())
 	}
+	r.say("%s\n", howToCheck(name+".json", p.verifier))
+	r.warnOf(p)
 	return nil
+}
+
+func (r *run) warnOf(p proven) {
+	if p.unsealed != nil {
+		r.say("warning: the proof of %s is not sealed, so its readers see %q: %v.\n", p.stated.Name(), p.report.Extent(), p.unsealed)
+	}
+	if p.stated.Stage != api.ClaimPaid && p.stated.Stage != api.ClaimClosed {
+		r.say("warning: the claim is not closed yet, so write the proof again later. %s\n", p.stated.Sentence)
+	}
 }
 
 // howToCheck returns the commands that check a proof offline. The genesis alone knows only the founding nodes.
@@ -82,30 +113,47 @@ func howToCheck(path string, verifier *receipt.Verifier) string {
 		check + " --policy-chain chain.json"
 }
 
-// committee reads the keys that cosign, as a verifier and as the trust policy for a page.
-func (r *run) committee() (verifier *receipt.Verifier, policy []byte, err error) {
-	err = together(
-		func() (err error) { verifier, err = fetch(r, r.node.Verifier); return err },
-		func() (err error) { policy, err = fetch(r, r.node.Policy); return err },
-	)
-	return verifier, policy, err
+// A proven is the verified proof of a claim.
+type proven struct {
+	committee
+	stated     api.Claim // by a node
+	report     claimproof.Report
+	file, page []byte
+	unsealed   error // the cause, or nil
 }
 
-// prove verifies the evidence of a claim, and returns its facts and its page.
-func (r *run) prove(c api.Claim, file []byte, verifier *receipt.Verifier, policy []byte) (report claimproof.Report, page []byte, err error) {
-	if report, err = claimproof.Verify(verifier, file); err != nil {
-		advice := "Download it from another node with --api URL, and report this one to its operator."
-		return report, nil, shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "%s", advice)
+// prove downloads the evidence of a claim, has it sealed, and verifies it.
+func (r *run) prove(c api.Claim, samples []*claim.Sample) (p proven, err error) {
+	p.stated = c
+	f := claimproof.New(c, samples)
+	at, err := r.download(c, f)
+	if err != nil {
+		return p, fmt.Errorf("requesting the receipts of %s: %w", c.Name(), err)
 	}
-	if err := checkTransfers(c, report.Claim); err != nil {
-		return report, nil, err
+	keys := sync.OnceValues(r.committee) // after the evidence, so that they cover all of its checkpoints
+	err = together(
+		func() (err error) { p.committee, err = keys(); return err },
+		func() error { p.unsealed = r.seal(c, f, at, keys); return r.c.Context.Err() },
+	)
+	if err != nil {
+		return p, err
 	}
-	page, err = explorer.Paper{
-		Cluster: verifier.Genesis.Name, Claim: c.Name(), Proof: string(file), Symbol: r.money.Symbol, Digits: r.money.Decimals,
-		Policy: string(policy),
+	if p.file, err = json.Marshal(f); err != nil {
+		return p, err
+	}
+	if p.report, err = claimproof.Verify(p.verifier, p.file); err != nil {
+		advice := "Download it from the other nodes with --api URL for each, and report this one to its operator."
+		return p, shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "%s", advice)
+	}
+	if err := checkTransfers(c, p.report.Claim); err != nil {
+		return p, err
+	}
+	p.page, err = explorer.Paper{
+		Cluster: p.verifier.Genesis.Name, Claim: c.Name(), Proof: string(p.file), Symbol: r.money.Symbol, Digits: r.money.Decimals,
+		Policy: string(p.policy),
 		Known:  explorer.Known{Names: map[string]string{c.Payer: c.PayerDisplayName, c.Provider: c.ProviderDisplayName}},
 	}.HTML()
-	return report, page, err
+	return p, err
 }
 
 // checkTransfers refuses a proof that lacks a transfer of its claim, or the return of one.
@@ -120,70 +168,32 @@ func checkTransfers(stated, proven api.Claim) error {
 	return nil
 }
 
-// saveProof writes the file and the page, unless one of them would replace something else.
-func saveProof(name string, c api.Claim, file, page []byte) error {
+// save writes the file and the page, unless one of them would replace something else.
+func (p proven) save(name string) error {
 	for _, ending := range []string{".json", ".html"} {
-		if err := checkReplaceable(name+ending, c); err != nil {
+		if err := checkReplaceable(name+ending, p.stated); err != nil {
 			return err
 		}
 	}
-	if err := smallfile.Replace(name+".json", bytes.NewReader(file), 0o644); err != nil {
+	if err := smallfile.Replace(name+".json", bytes.NewReader(p.file), 0o644); err != nil {
 		return err
 	}
-	return smallfile.Replace(name+".html", bytes.NewReader(page), 0o644)
+	return smallfile.Replace(name+".html", bytes.NewReader(p.page), 0o644)
 }
 
 // checkReplaceable refuses to overwrite anything but an earlier proof of the same claim.
 func checkReplaceable(path string, c api.Claim) error {
 	old, err := limited.ReadFile(path, claimproof.MaxFile)
-	if inside, saved := explorer.ProofIn(old); saved {
-		old = inside
-	}
-	if err == nil && !bytes.HasPrefix(old, fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
+	if err == nil && !bytes.HasPrefix(proofIn(old), fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
 		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")
 	}
 	return nil
 }
 
-// evidence downloads the proof of a claim, with each command once.
-func (r *run) evidence(c api.Claim) (_ []byte, err error) {
-	f := claimproof.File{Format: claimproof.Format, Claim: c.Name(), Units: map[string]string{}}
-	if f.Samples, _, err = r.samples([]string{c.Name()}); err != nil {
-		return nil, err
+// proofIn returns the proof inside a page, and any other file as it is.
+func proofIn(file []byte) []byte {
+	if inside, saved := explorer.ProofIn(file); saved {
+		return inside
 	}
-	for _, one := range c.Results {
-		f.Units[one.Market] = one.Unit
-	}
-	bar, seen, receipts := shell.NewProgressOf(r.c, "receipts"), map[string]bool{}, uint64(0)
-	defer bar.End()
-	for query := (url.Values{"more": {"true"}}); ; {
-		page, err := read(r, routeOf(api.GetClaimEvidence, nameOf(c)), query)
-		if query.Has("more") && client.IsCode(err, string(fsm.MalformedPayload)) { // a node of v1.1.1 has no further receipts
-			query.Del("more")
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("requesting the receipts of %s: %w", c.Name(), err)
-		}
-		if len(page.Bundle.Leaves) > 0 {
-			f.Bundles = append(f.Bundles, page.Bundle)
-		}
-		if page.More != nil {
-			f.More = append(f.More, *page.More)
-		}
-		receipts += uint64(len(page.Bundle.Leaves))
-		bar.Show(receipts, max(receipts, 2*uint64(c.Rows)))
-		for _, signed := range page.Commands {
-			if !seen[signed.Signed.Payload] {
-				f.Commands, seen[signed.Signed.Payload] = append(f.Commands, signed), true
-			}
-		}
-		for _, one := range page.Readings {
-			f.Readings = append(f.Readings, receipt.ReadingText{Command: one.Command, Position: one.Position, Text: one.Text})
-		}
-		if page.Next == "" || page.Next == query.Get("after") {
-			return json.Marshal(f)
-		}
-		query.Set("after", page.Next)
-	}
+	return file
 }

@@ -2,12 +2,9 @@
 package verify
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,7 +23,6 @@ import (
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
-	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 // Limits of receipt verify.
@@ -63,6 +59,9 @@ A policy file may have any groups of c2sp.org/tlog-policy, also of witnesses out
 committee. --witnesses demands such witnesses in addition to any of the three ways.
 
 The proof of a claim, as a file or a page, is verified by itself, and its sample is drawn again.
+With the seals of enough nodes it has "all decisions up to" a time; without them, completeness is
+not shown. For the folder of a report, all proofs are verified and added up. The units, decimals
+and currency of a page are compared with the genesis; its names and its text are not.
 
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
@@ -113,6 +112,7 @@ type verifiedReceipt struct {
 	Release string            `json:"release,omitempty"`
 	Unknown []receipt.Unknown `json:"unknown,omitempty"`
 	Receipt json.RawMessage   `json:"receipt,omitempty"` // as the journal has it
+	Page    string            `json:"page,omitempty"`    // a remark on the labels of a page
 	words   string
 }
 
@@ -127,6 +127,16 @@ func receiptVerify(c *cli.Context) error {
 	if c.Bool("walk") {
 		return verifyWalk(c, basis)
 	}
+	if i := slices.IndexFunc(c.Args().Slice(), isReport); i >= 0 && c.NArg() > 1 {
+		return shell.Usage("%s has no single receipts: verify a report alone, one folder at a time", c.Args().Get(i))
+	} else if i >= 0 {
+		return verifyReport(c, basis, c.Args().First())
+	}
+	return verifyFiles(c, basis)
+}
+
+// verifyFiles verifies receipts, or the proof of one claim.
+func verifyFiles(c *cli.Context, basis *receipt.Verifier) error {
 	files, err := filesOf(c.Args().Slice(), proofSuffix)
 	if err != nil {
 		return err
@@ -137,13 +147,13 @@ func receiptVerify(c *cli.Context) error {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		data, err := readProof(path)
-		if claimproof.Is(data) && len(files) > 1 {
-			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time", path)
-		} else if claimproof.Is(data) {
-			return verifyClaim(c, basis, data)
+		file, err := readProof(path)
+		if claimproof.Is(file.proof) && len(files) > 1 {
+			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time, or give its folder", path)
+		} else if claimproof.Is(file.proof) {
+			return verifyClaim(c, basis, file)
 		}
-		r := verifyFile(basis, path, data, err, reader)
+		r := verifyFile(basis, path, file, err, reader)
 		switch {
 		case r.Lost != "":
 			v.Lost++
@@ -277,38 +287,9 @@ func escapeGlob(path string) string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }
 
-// A peekedFile is read through a buffer that has its first bytes.
-type peekedFile struct {
-	fs.File
-	buffer *bufio.Reader
-}
-
-func (f peekedFile) Read(p []byte) (int, error) { return f.buffer.Read(p) }
-
-// readProof returns a receipt or the proof of a claim, also from inside a page. It reads once, since the file can be a pipe.
-func readProof(path string) ([]byte, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close() //nolint:errcheck // opened for reading only
-	in, most := peekedFile{file, bufio.NewReader(file)}, maxEvidence
-	if head, _ := in.buffer.Peek(in.buffer.Size()); claimproof.Is(head) || bytes.Contains(bytes.ToLower(head), []byte("<html")) {
-		most = claimproof.MaxFile
-	}
-	data, err := limited.Read(in, path, most)
-	if inside, saved := explorer.ProofIn(data); saved {
-		data = inside
-	}
-	if err == nil && !claimproof.Is(data) {
-		return limited.Read(bytes.NewReader(data), path, maxEvidence)
-	}
-	return data, err
-}
-
 // verifyFile verifies the data of a file, unless reading it has failed.
-func verifyFile(basis *receipt.Verifier, path string, data []byte, err error, reader words.Describer) verifiedReceipt {
-	out := verifiedReceipt{File: path}
+func verifyFile(basis *receipt.Verifier, path string, file proofFile, err error, reader words.Describer) verifiedReceipt {
+	out, data := verifiedReceipt{File: path}, file.proof
 	if err == nil {
 		var p receipt.Proven
 		p, err = basis.Verify(data)
@@ -319,6 +300,8 @@ func verifyFile(basis *receipt.Verifier, path string, data []byte, err error, re
 			err = nameWrongFile(err, data)
 		} else if out.words, err = reader.Leaf(p.Text); err != nil {
 			err = &proof.Error{Part: proof.PartLeaf, Err: err}
+		} else {
+			out.Page, err = file.checkPage(basis, p.Body)
 		}
 		if err == nil {
 			out.Kind, out.Leaf, out.Size, out.Cosigners = p.Kind, p.Leaf, p.Size, p.Cosigners
@@ -365,6 +348,9 @@ func (v receiptReport) words() string {
 		case len(v.Receipts) <= fewReceipts || len(r.Unknown) > 0:
 			fmt.Fprintf(&b, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, cosigners,
 				strings.ReplaceAll(strings.TrimRight(r.words, "\n"), "\n", "\n  "))
+		}
+		if r.Page != "" {
+			fmt.Fprintf(&b, "%s: %s\n", r.File, r.Page)
 		}
 	}
 	fmt.Fprintf(&b, "%d verified, %d refused", v.Verified, v.Failed)

@@ -101,7 +101,7 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 		return err
 	}
 	if claimproof.Is(file) {
-		return verifyClaim(c, basis, file)
+		return verifyClaim(c, basis, proofFile{proof: file})
 	}
 	walked, wrong := basis.VerifyWalk(file)
 	wrong = nameWrongFile(wrong, file)

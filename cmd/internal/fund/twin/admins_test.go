@@ -119,9 +119,7 @@ func (h *history) finish() {
 	h.finishPayments()
 	h.restart()
 	h.checkAllPaid()
-	for _, c := range h.claims().list.Claims {
-		h.checkProof(c)
-	}
+	h.checkAllProofs()
 }
 
 func (h *history) waitTicks(n int) {

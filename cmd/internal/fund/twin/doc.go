@@ -26,6 +26,7 @@
 //	model_test.go        the model, and what it learns from receipts
 //	invariants_test.go   the comparison
 //	proofs_test.go       the same figures from a proof
+//	seals_test.go        no altered proof is complete
 //	company_test.go, oracles_test.go, disputes_test.go, corrections_test.go,
 //	bank_test.go, admins_test.go   the people
 //	omissions_test.go    the proof that the twin needs each check

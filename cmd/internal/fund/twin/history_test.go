@@ -38,6 +38,7 @@ type history struct {
 	client   *client.Client
 	books    *audit.Books
 	receipts []any
+	seals    []pastSeal
 	answers  *answers
 	changed  bool // since the answers
 	now      time.Time
@@ -267,6 +268,7 @@ var situations = []string{
 	"upheld contest", "upheld false_reading", "upheld not_owed", "fine", "cut", "forfeited units", "late money",
 	"payment", "recalled transfer", "returned transfer", "set-off", "correction", "dropped correction", "restart", "recovery",
 	"stopped attest", "stopped resolve", "stopped payout", "stopped correct",
+	"altered proof with further receipts", "missing notice that is named", "missing agreement that is named",
 }
 
 var (

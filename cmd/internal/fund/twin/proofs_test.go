@@ -4,14 +4,50 @@ import (
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/testdata/nodeless"
 )
 
 func (h *history) prove() {
+	h.rememberSeals()
 	if c, found := pick(h, h.claims().list.Claims); found {
 		h.checkProof(c)
+	}
+}
+
+func parametersOf(c api.Claim, members string) string {
+	return fmt.Sprintf(`{"payer":%q,"provider":%q,"month":%q,%s}`, c.Payer, c.Provider, c.Month, members)
+}
+
+// sealedProof has the seals of two nodes.
+func (h *history) sealedProof(c api.Claim) claimproof.File {
+	page := must(nodeless.Read(h.node, nodeless.Evidence, parametersOf(c, `"more":true,"checkpoint":true`)))
+	file := claimproof.New(c, nil)
+	file.Add(page)
+	file.Checkpoint = page.Checkpoint
+	for _, node := range h.view().Genesis().Nodes[1:] {
+		file.Seals = append(file.Seals, h.sealBy(node.Name, c, must(proof.ReadCheckpoint([]byte(page.Checkpoint)))))
+	}
+	if h.sealBy("any", c, proof.Checkpoint{Size: h.node.Awaited}).Leaves != file.Seals[0].Leaves {
+		h.fail("the node waits for %d leaves, and %s has changed since", h.node.Awaited, c.Name())
+	}
+	return *file
+}
+
+// checkAllProofs ends a history. Altering a proof takes long, so only the full run and Chromium get each claim.
+func (h *history) checkAllProofs() {
+	h.checkPastSeals()
+	every := testrun.Size(6, 1)
+	if *proofsFolder != "" {
+		every = 1
+	}
+	for i, c := range h.claims().list.Claims {
+		h.checkProof(c)
+		if _, settled := h.owed[parse(c)]; settled && i%every == 0 {
+			h.checkAltered(c)
+		}
 	}
 }
 
@@ -20,21 +56,15 @@ func (h *history) checkProof(c api.Claim) {
 	if _, settled := h.owed[parse(c)]; !settled {
 		return
 	}
-	parameters := fmt.Sprintf(`{"payer":%q,"provider":%q,"month":%q,"more":true}`, c.Payer, c.Provider, c.Month)
-	page := must(nodeless.Read(h.node, nodeless.Evidence, parameters))
-	file := claimproof.File{Format: claimproof.Format, Claim: c.Name(), Units: map[string]string{}, Commands: page.Commands, Bundles: []api.Bundle{page.Bundle}}
-	if page.More != nil {
-		file.More = append(file.More, *page.More)
-	}
-	for _, r := range page.Readings {
-		file.Readings = append(file.Readings, receipt.ReadingText{Command: r.Command, Position: r.Position, Text: r.Text})
-	}
-	report, err := claimproof.Verify(h.verifier(), jsonOf(file))
+	report, err := claimproof.Verify(h.verifier(), jsonOf(h.sealedProof(c)))
 	if err != nil {
 		h.fail("the proof of %s does not verify: %v", c.Name(), err)
 	}
 	if got, want := provable(report.Claim.Amounts), provable(c.Amounts); got != want {
 		h.fail("the proof of %s has %s, and the node %s", c.Name(), jsonOf(got), jsonOf(want))
+	}
+	if !report.Complete || report.Gaps.NoAgreement || len(report.Gaps.NoNotice) > 0 {
+		h.fail("the whole proof of %s: %s", c.Name(), report.CompletenessWords())
 	}
 	h.count("proof")
 }

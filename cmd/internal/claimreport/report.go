@@ -1,0 +1,84 @@
+// Package claimreport adds up the proofs of a period's claims for a donor.
+//
+// A report is a folder. It has the proof of each claim as a file and as a page, and one page of totals. That page has no
+// script and proves nothing by itself. [VerifyFolder] computes the totals again from the proofs, and compares each figure
+// that the page shows. No report can show that the period has no further claim: nodes seal single claims.
+package claimreport
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// A Proof has the facts of a verified proof that a report needs. It keeps no receipt, so a report can have many.
+type Proof struct {
+	Claim api.Claim `json:"claim"`
+	claimproof.Completeness
+	Gaps claimproof.Gaps `json:"gaps,omitzero"`
+	// Visits is the result of its samples.
+	Visits string `json:"visits"`
+}
+
+// ProofOf returns those facts.
+func ProofOf(r claimproof.Report) Proof {
+	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: visitsOf(r.Samples)}
+}
+
+// A Group is the totals of one company or one month.
+type Group struct {
+	Name string `json:"name"`
+	fund.Totals
+}
+
+// A Report has the totals of some proofs. Their payable amount is all money that was not paid under the claims.
+type Report struct {
+	Proofs    []Proof     `json:"proofs"` // by month and name
+	Companies []Group     `json:"companies"`
+	Months    []Group     `json:"months"`
+	Totals    fund.Totals `json:"totals"`
+	// Completeness is that of the weakest proof.
+	claimproof.Completeness
+}
+
+// AddUp returns the report of one proof or more, each of another claim.
+func AddUp(proofs []Proof) (r Report, err error) {
+	r.Proofs = slices.SortedFunc(slices.Values(proofs), func(a, b Proof) int {
+		return cmp.Or(strings.Compare(a.Claim.Month, b.Claim.Month), strings.Compare(a.Claim.Name(), b.Claim.Name()))
+	})
+	var claims []api.Claim
+	for _, p := range r.Proofs {
+		claims = append(claims, p.Claim)
+	}
+	weakest := slices.MinFunc(proofs, func(a, b Proof) int { return cmp.Compare(a.UpTo, b.UpTo) })
+	r.Complete, r.UpTo = weakest.Complete, weakest.UpTo
+
+	if r.Companies, err = groups(claims, func(c api.Claim) string { return c.Provider }); err != nil {
+		return r, err
+	}
+	if r.Months, err = groups(claims, func(c api.Claim) string { return c.Month }); err != nil {
+		return r, err
+	}
+	r.Totals, err = fund.AddUp(claims)
+	return r, err
+}
+
+func groups(claims []api.Claim, nameOf func(api.Claim) string) (list []Group, err error) {
+	byName := map[string][]api.Claim{}
+	for _, c := range claims {
+		byName[nameOf(c)] = append(byName[nameOf(c)], c)
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		totals, err := fund.AddUp(byName[name])
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, Group{name, totals})
+	}
+	return list, nil
+}
