@@ -88,6 +88,7 @@ var layers = [][]layer{
 	},
 	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
 	{{path: "cmd/internal/words", what: "text for the terminal"}},
+	{{path: "cmd/internal/customers", what: "a company's list of customers"}},
 	{{path: "cmd/internal/terminal", what: "the size of a terminal, and prose that fits it"}},
 	{
 		{path: "cmd/internal/desk", what: "the actions of a browser"},
@@ -95,6 +96,7 @@ var layers = [][]layer{
 		{path: "cmd/internal/claimcheck", what: "the checks of a claim's units"},
 		{path: "cmd/internal/claimfile", what: "the reader of a company's file"},
 		{path: "cmd/internal/claimproof", what: "the proof of a claim"},
+		{path: "cmd/internal/sampling", what: "the requests and records of samples"},
 		{path: "cmd/internal/bank/...", what: "bank files and books", siblings: true},
 		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},
 		{path: "cmd/internal/lab/...", what: "sandbox, demo, bench and trial committees", siblings: true},

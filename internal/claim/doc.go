@@ -45,11 +45,11 @@
 //
 // A [Sample] has three signed parts:
 //
-//  1. The verifier signs the claim's name, the hash of its open readings, the count, and the hash of a secret.
-//  2. The payer signs a random number, once for these readings, and how often she has answered for the claim before.
+//  1. The verifier signs the claim's name, the hash of some open readings, the count, and the hash of a secret.
+//  2. The payer signs a random number, once for these readings, and how often she has answered for their meters before.
 //  3. The verifier reveals the secret.
 //
 // The sample is the meters with the smallest SHA-256(identity of the request | secret | number | meter). Nobody can
 // steer it while one of the two is honest. A checkpoint would be no source: the verifier runs a node, and as
-// leader could try many.
+// leader could try many. The same order goes on behind the drawn meters, and selects the houses of a deduction.
 package claim

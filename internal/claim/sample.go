@@ -30,10 +30,10 @@ type Sample struct {
 	Commitment string `json:"commitment"` // SHA-256 of the secret
 	Verifier   Signed `json:"verifier"`
 	Number     string `json:"number,omitempty"`
-	Earlier    int    `json:"earlier,omitempty"` // answers of the payer for this claim before this one
+	Earlier    int    `json:"earlier,omitempty"` // earlier answers of the payer for meters of this request
 	Payer      Signed `json:"payer,omitzero"`
 	Secret     string `json:"secret,omitempty"`
-	// Readings are the identities of the claim's open readings, by meter.
+	// Readings are the identities of the open readings that take part, by meter.
 	Readings map[string][]string `json:"readings"`
 }
 
@@ -122,7 +122,7 @@ func NewSample(key crypto.Signer, n Name, readings map[string][]string, count in
 }
 
 // Answer adds the payer's random number. The caller must answer only once for the same readings, and count
-// the earlier answers for the claim.
+// the earlier answers that overlap this one.
 func (s *Sample) Answer(key crypto.Signer, number [32]byte, earlier int) (err error) {
 	s.Number, s.Earlier = hex.EncodeToString(number[:]), earlier
 	s.Payer, err = sign(key, s.answer())
@@ -177,9 +177,28 @@ func (s *Sample) Draw() ([]string, error) {
 	if err := s.Check(); err != nil || s.Secret == "" {
 		return nil, cmp.Or(err, errors.New("it is not drawn yet: the payer must answer, and then the verifier must reveal her secret"))
 	}
-	seed, ranks := slices.Concat(sum(s.request()), bytesOf(s.Secret, sha256.Size), bytesOf(s.Number, sha256.Size)), map[string][]byte{}
-	for meter := range s.Readings {
+	return s.Order(slices.Collect(maps.Keys(s.Readings)))[:s.Count], nil
+}
+
+// Order returns any meters in the order of a complete sample's draw.
+func (s *Sample) Order(meters []string) []string {
+	seed := slices.Concat(sum(s.request()), bytesOf(s.Secret, sha256.Size), bytesOf(s.Number, sha256.Size))
+	ranks := map[string][]byte{}
+	for _, meter := range meters {
 		ranks[meter] = sum(seed, []byte(meter))
 	}
-	return slices.SortedFunc(maps.Keys(ranks), func(a, b string) int { return bytes.Compare(ranks[a], ranks[b]) })[:s.Count], nil
+	return slices.SortedFunc(maps.Keys(ranks), func(a, b string) int { return bytes.Compare(ranks[a], ranks[b]) })
+}
+
+// Overlaps reports whether two samples could draw the same row. The later one is then a redraw.
+func (s *Sample) Overlaps(other *Sample) bool {
+	if s.Claim != other.Claim {
+		return false
+	}
+	for meter := range s.Readings {
+		if _, shared := other.Readings[meter]; shared {
+			return true
+		}
+	}
+	return false
 }
