@@ -44,6 +44,7 @@ type row struct {
 	written uint64            // the cell Claimed
 	line    int               // in the sheet, or 0 if the sheet lacks the row
 	cells   map[string]string // of that line, by title
+	derived *verdict          // from a visit or a deduction; it replaces the cells Eligible and Reason
 }
 
 func (a Answers) rowsOf(n claim.Name) []row {
@@ -106,7 +107,7 @@ func sumOf(rows []row, units func(row) uint64) string {
 	for _, w := range rows {
 		sum.Add((&claim.Terms{Decimals: w.Decimals}).Measure(units(w)))
 	}
-	return unit.ForPeople(unit.Shift(sum.Units.String(), -claim.Decimals), rows[0].Unit)
+	return rows[0].inWords(&sum.Units)
 }
 
 func counted(n int, noun string) string { return phrase.Count(uint64(n), noun) }

@@ -32,6 +32,8 @@
 //	readings.go            the readings of one meter, and their checks
 //	summary.go             the notes of Submit, and the months that a verdict closes
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands
+//	visitsheet.go          the columns of a sheet with samples
+//	visits.go, deduct.go   the verdicts that follow from visits, for drawn rows and for the others
 //	outcome.go             comparing the settlements with the verdicts
 //	disputes.go, decide.go Contest and Decide
 //	correct.go             Correct; correctunits.go finds a row's units in its settlements

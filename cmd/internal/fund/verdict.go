@@ -11,6 +11,7 @@ import (
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -27,8 +28,15 @@ const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or s
 // It leaves out the rows that must be sent again. It needs the answers Money, Rows, and the Meters and Open of the rows
 // that wait for a verdict. Open may lack the readings of later months that have no vote, except for [RejectedInPart].
 func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
+	return SignDeducting(a, sheet, nil, voter, most)
+}
+
+// SignDeducting is [Sign] with the deduction that follows from the visits of some draws, the oldest first.
+func SignDeducting(a Answers, sheet Sheet, draws []sampling.Draw, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
+	cells := b.visitCells(sheet, len(draws) > 0)
 	for _, rows := range b.match(a, sheet) {
+		b.applyVisits(rows, cells, draws)
 		b.addClaim(rows[0].claim, rows, b.filledVerdict)
 	}
 	b.noteRounding()
@@ -170,9 +178,11 @@ func (b *ballot) leaveReturned(w row) {
 }
 
 // reason returns the cell Reason as a word of the rules.
-func (w row) reason() string {
+func (w row) reason() string { return wordIn(w.cells["reason"]) }
+
+func wordIn(cell string) string {
 	isBreak := func(c rune) bool { return c == ' ' || c == '-' }
-	return strings.Join(strings.FieldsFunc(strings.ToLower(w.cells["reason"]), isBreak), "_")
+	return strings.Join(strings.FieldsFunc(strings.ToLower(cell), isBreak), "_")
 }
 
 // awaits reports whether a row lacks the vote of this oracle.
@@ -216,6 +226,9 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		return verdict{reason: reason}, awaits
 	}
 	eligible, ok := b.quantity(w, "eligible", w.claimed)
+	if w.derived != nil {
+		eligible, reason = w.units()-w.derived.struck, w.derived.reason
+	}
 	struck := w.claimed - min(w.claimed, eligible)
 	differs := reason == api.Resubmit || struck < before.struck || struck > before.struck+w.restored
 	switch {

@@ -130,12 +130,12 @@ func (r *run) meters(rows map[claim.Name][]api.ClaimRow, selects func(api.ClaimR
 
 func isVerified(w api.ClaimRow) bool { return w.Stage == api.ClaimVerifying }
 
-// verifiedMeters returns the meters of the rows that wait for a verdict, by market, and the last month of these rows.
-func verifiedMeters(rows map[claim.Name][]api.ClaimRow) (byMarket meterSet, last claim.Month) {
+// selectedMeters returns the meters of the rows that a function selects, by market, and the last month of these rows.
+func selectedMeters(rows map[claim.Name][]api.ClaimRow, selects func(api.ClaimRow) bool) (byMarket meterSet, last claim.Month) {
 	byMarket = meterSet{}
 	for n, list := range rows {
 		for _, w := range list {
-			if isVerified(w) {
+			if selects(w) {
 				byMarket.add(w.Market, w.Meter)
 				last = max(last, n.Month)
 			}
@@ -150,7 +150,7 @@ func through(last claim.Month) url.Values { return url.Values{"through": {last.S
 // addVerified reads the meters and the open readings of the rows that wait for a verdict. It leaves out later months as
 // [through] does.
 func (r *run) addVerified(a *fund.Answers) error {
-	byMarket, last := verifiedMeters(a.Rows)
+	byMarket, last := selectedMeters(a.Rows, isVerified)
 	return together(
 		func() (err error) { a.Meters, err = r.meters(a.Rows, isVerified); return err },
 		func() (err error) { a.Open, err = r.openReadings(byMarket, through(last)); return err },

@@ -26,7 +26,7 @@ func sheetCommand() *cli.Command {
 		Description: `Writes one row for each meter, as xlsx or CSV. Sort and filter it, and add any columns: they are
 never sent. Leave Claim, Meter, Unit and Claimed as they are, and fill in your own columns:
 
-   the verifier   Eligible and Reason, for "claim sign"
+   the verifier   Eligible, Reason and Visit, for "claim sign"
    the company    Contest, for "claim contest"
    the admins     Upheld, for "claim decide"
 
@@ -34,8 +34,11 @@ The column Before says that a row was sent again, or that its meter was struck o
 corrected in another month. A house begins with Eligible 0 if it was taken back, or struck out as
 duplicate, ineligible or sample.
 
+With --sample, the sheet has the column Visit. On the computer that requested the sample, it also
+has the lists of customers, and the column "Looks like" names houses with equal cells.
+
    tallyvault claim sheet --month 2026-11 --out check.xlsx
-   tallyvault claim sheet grant/sola/2026-11 --sample sola-sample.json --out check.csv`,
+   tallyvault claim sheet grant/sola/2026-11 --sample samples --out check.csv`,
 		Flags:  append([]cli.Flag{monthFlag(), sampleFlag("its meters are marked"), shell.OutFlag("the sheet"), shell.ReaderKeyFlag()}, shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(needsClaims, "out"),
 		Action: connected(writeSheet),
@@ -47,7 +50,7 @@ func writeSheet(r *run) error {
 	if err != nil {
 		return err
 	}
-	_, drawn, err := r.samples(words.Each(names, claim.Name.String))
+	samples, drawn, err := r.samples(words.Each(names, claim.Name.String))
 	if err != nil {
 		return err
 	}
@@ -60,6 +63,11 @@ func writeSheet(r *run) error {
 		r.say("warning: ask the company for its figure of %s:\n%s\n", count(len(doubts), "row"), listed(doubts))
 	}
 	s := fund.SheetOf(a, names, drawn, r.money)
+	if len(samples) > 0 {
+		if s, err = r.withVisits(s, samples); err != nil {
+			return err
+		}
+	}
 	r.say("%s of %s.\n", count(len(s.Rows)-1, "row"), count(len(names), "claim"))
 	return r.write(s)
 }

@@ -29,8 +29,17 @@ The reason resubmit rejects the row instead, so that the company sends it again.
 The sheet is checked against the company's signed readings. A verdict is final, and months are
 signed in order. A row that is returned gets no vote: the others are signed, and the command fails.
 
-   tallyvault claim sign check.xlsx --key vera.key`,
-		Flags: signerFlags("the verifier", shell.DecimalFlag()), Before: shell.Needs("key", "genesis"),
+The column Visit of a drawn row takes pass, or a reason. That strikes the whole row out, unless you
+lower Eligible. --deduct takes the failed share of the drawn units off the market's other rows,
+rounded down. Houses are struck whole, in the order of the draw. Units that the company took back
+from a drawn row count as failed.
+
+   tallyvault claim sign check.xlsx --key vera.key
+   tallyvault claim sign check.xlsx --deduct --check --key vera.key`,
+		Flags: signerFlags("the verifier", shell.DecimalFlag(),
+			&cli.BoolFlag{Name: "deduct", Usage: "take the share that failed the visits off the rows that were not drawn"},
+			sampleFlag("--deduct uses it (default: the samples that this computer keeps)")),
+		Before: shell.Needs("key", "genesis"),
 		Action: connectedToAll(sign),
 	}
 }
@@ -57,7 +66,11 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
-	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.Sign(a, sheet, voter, r.mostRows()) })
+	draws, err := r.drawsToDeduct(sheet.Claims())
+	if err != nil {
+		return err
+	}
+	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.SignDeducting(a, sheet, draws, voter, r.mostRows()) })
 	if err != nil {
 		return err
 	}

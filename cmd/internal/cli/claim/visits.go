@@ -1,0 +1,188 @@
+package claim
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/customers"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/limited"
+)
+
+// readCustomers reads the lists of --visits, which must have each claimed meter of some requests. Without any, it returns nil.
+func (r *run) readCustomers(drafts []draft) (all customers.List, err error) {
+	if !r.c.IsSet("visits") {
+		return all, nil
+	}
+	claimed := map[string]bool{}
+	for _, d := range drafts {
+		for _, w := range d.rows {
+			claimed[w.Meter] = true
+		}
+	}
+	all = customers.List{}
+	for _, path := range r.c.StringSlice("visits") {
+		list, err := r.readList(path, claimed)
+		if err != nil {
+			return nil, err
+		}
+		if twice := list.Differing(all); len(twice) > 0 {
+			return nil, shell.WithAdvice(fmt.Errorf("%s: another list has other cells for %s", path, someOf(twice)), "Keep each meter in one list.")
+		}
+		maps.Copy(all, list)
+	}
+	return all, checkListed(drafts, all)
+}
+
+func (r *run) readList(path string, claimed map[string]bool) (customers.List, error) {
+	if err := checkOutside(path, r.c.String("out")); err != nil {
+		return nil, err
+	}
+	file, err := limited.ReadFile(path, maxSheet)
+	if err != nil {
+		return nil, err
+	}
+	list, err := customers.Read(file, claimed)
+	if errors.Is(err, customers.ErrNoMeter) { // its company may claim nothing in this month or market
+		r.say("warning: %s: %v.\n", path, err)
+	} else if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return list, nil
+}
+
+func checkListed(drafts []draft, list customers.List) error {
+	var lines []string
+	for _, d := range drafts {
+		var missing []string
+		for _, w := range d.rows.AboveZero() {
+			if list[w.Meter] == nil {
+				missing = append(missing, w.Meter)
+			}
+		}
+		if len(missing) > 0 {
+			lines = append(lines, d.claim.String()+": "+someOf(missing))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return shell.WithAdvice(fmt.Errorf("no list has a customer for these claimed meters:\n%s", listed(lines)),
+		"Give each company's whole list with --visits. Its column Meter must be text, or a spreadsheet drops leading zeros. Nothing was requested.")
+}
+
+func someOf(meters []string) string {
+	return strings.Join(words.FirstOf(meters, words.ShownProblems), ", ")
+}
+
+// checkOutside refuses a file with names of customers in a folder of samples.
+func checkOutside(path string, folders ...string) error {
+	parent, _ := os.Stat(filepath.Dir(path)) // without it, reading or writing the file fails
+	for _, folder := range folders {
+		if info, err := os.Stat(folder); err == nil && os.SameFile(parent, info) {
+			err := fmt.Errorf("%s has names of customers, and the folder %s goes to the payer", path, folder)
+			return shell.WithAdvice(err, "Keep the samples in a folder of their own.")
+		}
+	}
+	return nil
+}
+
+// keepRequests records the units and the customers of some requests on this computer.
+func (r *run) keepRequests(drafts []draft, list customers.List) error {
+	store, err := r.store()
+	if err != nil {
+		return err
+	}
+	for _, d := range drafts {
+		switch changed, err := store.KeepRequest(d.sample, d.rows, list); {
+		case errors.Is(err, sampling.ErrDrawn):
+			return shell.WithAdvice(err, "Leave out --visits. The sheet has only a list from before the draw.")
+		case err != nil && list != nil:
+			return fmt.Errorf("keeping the list of customers: %w", err)
+		case err != nil:
+			r.say("warning: the units of %s are not recorded for a deduction: %v.\n", d.claim, err)
+		case len(changed) > 0:
+			r.say("warning: an earlier list for %s has other cells for %s.\n", d.claim, someOf(changed))
+		}
+	}
+	if list != nil {
+		r.say("The customers of %s are kept only on this computer, in %s.\n", count(len(list), "meter"), store.Dir)
+	}
+	return nil
+}
+
+// withVisits adds the columns for the visits to a sheet. It keeps the samples for "claim sign --deduct".
+func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, error) {
+	store, err := r.store()
+	if err != nil {
+		return s, err
+	}
+	draws, err := store.Draws(samples)
+	if err != nil {
+		return s, err
+	}
+	var unlisted []string
+	for _, d := range draws {
+		_ = store.KeepDrawn(d.Sample) // without it, --deduct demands --sample
+		if len(d.Customers) == 0 {
+			unlisted = append(unlisted, d.Sample.Claim)
+		}
+	}
+	var houses []customers.House
+	if len(unlisted) < len(draws) {
+		if err := checkOutside(r.c.String("out"), r.c.StringSlice("sample")...); err != nil {
+			return s, err
+		}
+		if houses, err = store.Houses(); err != nil {
+			return s, err
+		}
+		r.say("The sheet has names of customers: do not pass it on.\n")
+	}
+	if len(unlisted) > 0 {
+		slices.Sort(unlisted)
+		r.say("This computer has no list of customers for a sample of %s.\n", someOf(slices.Compact(unlisted)))
+	}
+	s, marked := fund.WithVisits(s, draws, customers.Alike(houses))
+	if marked > 0 {
+		r.say("warning: the column \"Looks like\" marks %s with the cells of another.\n", count(marked, "house"))
+	}
+	return s, nil
+}
+
+// drawsToDeduct returns the draws for --deduct: those of --sample, or else those that this computer keeps.
+func (r *run) drawsToDeduct(names []claim.Name) ([]sampling.Draw, error) {
+	if !r.c.Bool("deduct") {
+		if r.c.IsSet("sample") {
+			r.say("warning: --sample has no effect without --deduct.\n")
+		}
+		return nil, nil
+	}
+	claims := words.Each(names, claim.Name.String)
+	samples, _, err := r.samples(claims)
+	if err != nil {
+		return nil, err
+	}
+	store, err := r.store()
+	if err != nil {
+		return nil, err
+	}
+	if len(samples) > 0 {
+		return store.Draws(samples)
+	}
+	draws, err := store.Drawn(claims...)
+	if err == nil && len(draws) == 0 {
+		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")
+		err = shell.WithAdvice(err, "Give its file or folder with --sample. Nothing was signed.")
+	}
+	return draws, err
+}
