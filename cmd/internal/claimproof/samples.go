@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
 // Drawn is a sample that was drawn again.
@@ -21,6 +20,17 @@ type Drawn struct {
 	Replaced int      `json:"replaced"` // readings of the draw that no settlement in the proof has
 	// Known means that the genesis names the two keys, as those of an oracle and of the payer.
 	Known bool `json:"known"`
+
+	// These count drawn meters.
+	Failed    int `json:"failed"`     // struck out for another reason than sample
+	Restored  int `json:"restored"`   // of the failed ones, those with units that a contest restored
+	TakenBack int `json:"taken_back"` // sent again after the draw, without units
+	Resent    int `json:"resent"`     // sent again after the draw, with units
+	Empty     int `json:"empty"`      // settled as drawn, but without units
+	Undecided int `json:"undecided"`  // without a settlement in the proof
+
+	Deductions []Deduction `json:"deductions"` // one for each market of the sample
+	Later      int         `json:"later"`      // readings of rows with units in these markets that took part in no draw
 
 	sample *claim.Sample
 }
@@ -38,10 +48,11 @@ func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
 		}
 	}
 	c.Readings, c.Oracles, c.Samples = len(settled), slices.Compact(slices.Sorted(slices.Values(c.Oracles))), []Drawn{}
+	if slices.ContainsFunc(samples, func(s *claim.Sample) bool { return s == nil || s.Claim != c.name.String() }) {
+		return errors.New("a sample belongs to another claim")
+	}
+	rows := c.settledRows(samples)
 	for _, s := range samples {
-		if s == nil || s.Claim != c.name.String() {
-			return errors.New("a sample belongs to another claim")
-		}
 		d, err := Draw(g, s)
 		if err != nil {
 			return fmt.Errorf("the sample: %w", err)
@@ -55,11 +66,8 @@ func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
 				}
 			}
 		}
-		for _, meter := range d.Meters {
-			if r := claimview.Results("", "", c.books.Sums(c.name, "", meter)); r.Struck.Units+r.Restored.Units != "" {
-				d.Struck++
-			}
-		}
+		d.countVisits(rows)
+		d.addMarkets(rows, c.Claim.Results)
 		c.Samples = append(c.Samples, d)
 	}
 	c.Unsampled = len(settled) - len(sampled)
@@ -91,18 +99,18 @@ func Draw(g *genesis.Signed, s *claim.Sample) (d Drawn, err error) {
 
 // sampleWords returns the lines about the samples of a proof.
 func (r Report) sampleWords(d words.Describer) string {
+	if len(r.Samples) == 0 {
+		return "Sample: none is in this proof.\n"
+	}
 	var b strings.Builder
 	for _, s := range r.Samples {
-		fmt.Fprintf(&b, "Sample: %s Units were struck out on %d of them.\n", s.Words(d), s.Struck)
+		fmt.Fprintf(&b, "Sample: %s %s\n", s.Words(d), strings.Join(s.results(), "\n  "))
 		if s.Replaced > 0 {
 			fmt.Fprintf(&b, "  %s of the draw were replaced or rejected later, or are still open.\n", phrase.Count(uint64(s.Replaced), "reading"))
 		}
 	}
-	switch {
-	case len(r.Samples) == 0:
-		b.WriteString("Sample: none is in this proof.\n")
-	case r.Unsampled > 0:
-		fmt.Fprintf(&b, "  %s came later, and took part in no draw.\n", phrase.Count(uint64(r.Unsampled), "reading"))
+	for _, market := range r.marketsWithoutSample() {
+		fmt.Fprintf(&b, "  No sample in this proof covers %s.\n", market)
 	}
 	return b.String()
 }

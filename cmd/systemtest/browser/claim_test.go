@@ -51,12 +51,15 @@ func TestClaims(t *testing.T) {
 	for _, width := range []int64{1280, 390} {
 		look(t, tab, "fund/proof", width, "light")
 	}
-	for _, want := range []string{"this proof is genuine", "grant paid", "5 of 310 meters were drawn", "struck out on 3 of them", "1 dismissed, 1 upheld", "What this does not prove"} {
+	for _, want := range []string{
+		"this proof is genuine", "grant paid", "20 of 300 meters were drawn", "3 of 20 visits failed", "from 280 other rows of mwh",
+		"1 dismissed, 1 upheld", "What this does not prove",
+	} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("the proof lacks %q:\n%s", want, shown)
 		}
 	}
-	for old, changed := range map[string]string{`\\\"40000\\\"`: `\\\"90000\\\"`, `\"count\":5`: `\"count\":4`, `\"claim\":\"grant/kivu`: `\"claim\":\"grant/sola`} {
+	for old, changed := range map[string]string{`\\\"40000\\\"`: `\\\"90000\\\"`, `\"count\":20`: `\"count\":4`, `\"claim\":\"grant/kivu`: `\"claim\":\"grant/sola`} {
 		if shown := openFile(t, tab, strings.Replace(string(file), old, changed, 1)); !strings.Contains(shown, "Do not trust") || strings.Contains(shown, "USD") {
 			t.Errorf("with %s, the proof shows:\n%s", changed, shown)
 		}

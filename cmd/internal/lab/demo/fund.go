@@ -81,16 +81,20 @@ func (f *fund) agree() {
 }
 
 func (f *fund) verify() {
-	f.heading("== The verifier draws a sample with the fund, and strikes out three rows of kivu")
-	f.run("claim sample grant/kivu/%s --count 5 --out sample.json --key vera.key", f.month)
+	f.heading("== The verifier draws 20 meters of kivu with the fund. Three visits fail, and that share is deducted")
+	f.run("claim sample grant/kivu/%s --market mwh --count 20 --visits kivu.csv --out sample.json --key vera.key", f.month)
 	f.run("claim sample sample.json --key grant.key")
-	drawn := append(strings.Fields(f.show("claim sample sample.json --key vera.key")), "", "", "")[:3]
+	drawn := strings.Fields(f.run("claim sample sample.json --key vera.key"))
+	if f.err != nil {
+		return
+	}
 	f.run("claim sheet --month %s --sample sample.json --out check.csv --key vera.key", f.month)
-	f.fill("check.csv", drawn[:2], "Eligible", "0", "Reason", "not_found")
-	f.fill("check.csv", drawn[2:], "Eligible", "0", "Reason", "not_working")
-	f.show("claim sign check.csv --key vera.key --yes")
+	f.fill("check.csv", drawn[:2], "Visit", "not_found")
+	f.fill("check.csv", drawn[2:3], "Visit", "not_working")
+	f.fill("check.csv", drawn[3:], "Visit", "pass")
+	f.show("claim sign check.csv --deduct --key vera.key --yes")
 
-	f.heading("== The company contests two of them, and the admins uphold one")
+	f.heading("== The company contests two of the visits, and the admins uphold one")
 	f.run("claim sheet --month %s --out contest.csv --key kivu.key", f.month)
 	f.fill("contest.csv", drawn[:2], "Contest", "x")
 	f.show("claim contest contest.csv --key kivu.key --yes")
