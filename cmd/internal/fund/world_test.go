@@ -262,7 +262,10 @@ func (w *world) submit(n claim.Name, lines ...string) (plan Plan[*fsm.SubmitRead
 // filled writes the sheet of a claim, makes changes such as "e-1 Eligible=5 Reason=sample", and reads it again.
 // A meter alone deletes its line.
 func (w *world) filled(n claim.Name, columns []table.Column, changes ...string) Sheet {
-	s := SheetOf(w.answers(), []claim.Name{n}, nil, w.View().Money().Phrase())
+	return w.changed(SheetOf(w.answers(), []claim.Name{n}, nil, w.View().Money().Phrase()), columns, changes...)
+}
+
+func (w *world) changed(s table.Sheet, columns []table.Column, changes ...string) Sheet {
 	for _, change := range changes {
 		fields := strings.Fields(change)
 		i := slices.IndexFunc(s.Rows, func(cells []string) bool { return cells[1] == fields[0] })

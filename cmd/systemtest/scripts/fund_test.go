@@ -5,9 +5,7 @@ package scripts
 import (
 	"bytes"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -105,12 +103,7 @@ func TestThreeMonthsOfAFund(t *testing.T) {
 	}
 	f.run("rules raise --newest" + desk) // those months needed only rules 2
 	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
-	f.must(filepath.WalkDir(f.path("fund"), func(path string, d fs.DirEntry, err error) error {
-		if file, _ := os.ReadFile(path); bytes.Contains(bytes.ToLower(file), []byte("okello")) {
-			t.Errorf("%s has the name of a customer", path)
-		}
-		return nil // a node may delete a file meanwhile
-	}))
+	f.hasNoCustomer("fund")
 }
 
 // sameAsProof checks that the receipts of a proof give the figures that the node states.
