@@ -106,7 +106,7 @@ func (r Report) sampleWords(d words.Describer) string {
 	for _, s := range r.Samples {
 		fmt.Fprintf(&b, "Sample: %s %s\n", s.Words(d), strings.Join(s.results(), "\n  "))
 		if s.Replaced > 0 {
-			fmt.Fprintf(&b, "  %s of the draw were replaced or rejected later, or are still open.\n", phrase.Count(uint64(s.Replaced), "reading"))
+			fmt.Fprintf(&b, "  Replaced or rejected later, or still open: %s of the draw.\n", phrase.Count(uint64(s.Replaced), "reading"))
 		}
 	}
 	for _, market := range r.marketsWithoutSample() {

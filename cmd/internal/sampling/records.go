@@ -109,6 +109,17 @@ func (st Store) KeepRequest(s *claim.Sample, rows Rows, list customers.List) (ch
 	return slices.Compact(changed), savePrivately(st.recordPath(s), bytes.NewReader(text))
 }
 
+// LacksList reports whether a request has no list of customers, although another one for its claim has.
+func (st Store) LacksList(s *claim.Sample) bool {
+	folder := st.folder("requests", s.Claim)
+	hasList := func(name string) bool {
+		r, err := readRecord(filepath.Join(folder, name))
+		return err == nil && len(r.Customers) > 0
+	}
+	entries, _ := os.ReadDir(folder) // without it, there is no other request
+	return !hasList(fileName(s)) && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return hasList(e.Name()) })
+}
+
 // KeepDrawn records a complete sample.
 func (st Store) KeepDrawn(s *claim.Sample) error {
 	return savePrivately(filepath.Join(st.folder("drawn", s.Claim), s.Number[:16]+".json"), Text(s))

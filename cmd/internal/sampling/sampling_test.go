@@ -130,6 +130,9 @@ func TestTheDrawFixesTheList(t *testing.T) {
 	if d := must(st.Drawn(s.Claim))[0]; d.Customers["h-1"][0].Text != "Amina" || d.Units["e-2"] != 2 {
 		t.Errorf("the draw has %+v", d)
 	}
+	if st.LacksList(s) || !st.LacksList(requestOf(rows.In("e"), 1)) {
+		t.Error("LacksList is wrong")
+	}
 	if houses := must(st.Houses()); len(houses) != 4 {
 		t.Errorf("both lists have the houses %v", houses)
 	}

@@ -111,6 +111,8 @@ func (r *run) keepRequests(drafts []draft, list customers.List) error {
 			return fmt.Errorf("keeping the list of customers: %w", err)
 		case err != nil:
 			r.say("warning: the units of %s are not recorded for a deduction: %v.\n", d.claim, err)
+		case list == nil && store.LacksList(d.sample):
+			r.say("warning: the request for %s has no list of customers, unlike an earlier one. Add --visits before the draw.\n", d)
 		case len(changed) > 0:
 			r.say("warning: an earlier list for %s has other cells for %s.\n", d.claim, someOf(changed))
 		}
