@@ -126,3 +126,20 @@ func (s Drawn) Words(d words.Describer) string {
 	}
 	return text
 }
+
+// SampleDoubts returns a clause for each fact that a reader must know beside the number of failed visits.
+func (r Report) SampleDoubts() (clauses []string) {
+	ifAny := func(clause string, applies func(Drawn) bool) {
+		if slices.ContainsFunc(r.Samples, applies) {
+			clauses = append(clauses, clause)
+		}
+	}
+	ifAny("a sample was drawn again", func(s Drawn) bool { return s.sample.Earlier > 0 })
+	ifAny("drawn rows were changed after the draw", func(s Drawn) bool { return s.TakenBack+s.Resent > 0 })
+	ifAny("rows came after the draw", func(s Drawn) bool { return s.Later > 0 })
+	ifAny("the genesis does not name the keys of a sample", func(s Drawn) bool { return !s.Known })
+	if markets := r.marketsWithoutSample(); len(r.Samples) > 0 && len(markets) > 0 {
+		clauses = append(clauses, "no sample of "+phrase.List(markets, "or"))
+	}
+	return clauses
+}

@@ -22,12 +22,13 @@ type Proof struct {
 	claimproof.Completeness
 	Gaps claimproof.Gaps `json:"gaps,omitzero"`
 	// Visits is the result of its samples.
-	Visits string `json:"visits"`
+	Visits       string   `json:"visits"`
+	SampleDoubts []string `json:"sample_doubts,omitempty"`
 }
 
 // ProofOf returns those facts.
 func ProofOf(r claimproof.Report) Proof {
-	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: visitsOf(r.Samples)}
+	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: visitsOf(r.Samples), SampleDoubts: r.SampleDoubts()}
 }
 
 // A Group is the totals of one company or one month.

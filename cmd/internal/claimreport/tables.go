@@ -109,7 +109,7 @@ func visitsOf(samples []claimproof.Drawn) string {
 	}
 	failed, visits := 0, 0
 	for _, s := range samples {
-		failed += s.Struck
+		failed += s.Failed
 		visits += len(s.Meters)
 	}
 	return fmt.Sprintf("%d of %d", failed, visits)
@@ -120,7 +120,7 @@ func (p Proof) reservations(money phrase.Money) (list []string) {
 	if !p.Complete {
 		list = append(list, p.Extent()+": "+p.NotShown)
 	}
-	list = append(list, p.Gaps.Clauses()...)
+	list = slices.Concat(list, p.Gaps.Clauses(), p.SampleDoubts)
 	if contested := p.Claim.Amounts.Contested; contested != "0" {
 		list = append(list, money.Amount(contested)+" contested")
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/fsm/proof"
-	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/testdata/nodeless"
 )
@@ -36,10 +35,10 @@ func (h *history) sealedProof(c api.Claim) claimproof.File {
 	return *file
 }
 
-// checkAllProofs ends a history. Altering a proof takes long, so only the full run and Chromium get each claim.
+// checkAllProofs ends a history. Altering a proof takes long, so only the test in Chromium gets each claim.
 func (h *history) checkAllProofs() {
 	h.checkPastSeals()
-	every := testrun.Size(6, 1)
+	every := 6
 	if *proofsFolder != "" {
 		every = 1
 	}

@@ -1,0 +1,38 @@
+package claimproof
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+// Somebody removed the seals, and the receipts of two meters. The sample still has one, and a signed command the other.
+func TestRemovedRowsAreNamed(t *testing.T) {
+	const measured = 1_800_000_000_000
+	c := checker{name: claim.Name{Month: claim.MonthOf(measured)}}
+	c.walked.Settlements = []receipt.WalkedSettlement{{SettlementReceipt: &fsm.SettlementReceipt{Meter: "kept"}}}
+	c.walked.Uncited = []fsm.ReadingRow{
+		{Meter: "signed", MeasuredAt: measured}, {Meter: "kept", MeasuredAt: measured}, {Meter: "next-month", MeasuredAt: c.name.Month.End() + 1},
+	}
+	c.Gaps = c.findGaps([]*claim.Sample{{Readings: map[string][]string{"kept": nil, "drawn": nil}}})
+	for _, want := range []string{"completeness not shown", "INCOMPLETE: it has no settlement for 2 meters (drawn, signed); no agreement."} {
+		if got := c.CompletenessWords(); !strings.Contains(got, want) {
+			t.Errorf("want %q in %q", want, got)
+		}
+	}
+}
+
+func TestDoubtsOfSamples(t *testing.T) {
+	r := Report{Samples: []Drawn{{Known: true, Failed: 3, sample: &claim.Sample{}}}}
+	if doubts := r.SampleDoubts(); len(doubts) > 0 {
+		t.Errorf("a plain sample has the doubts %q", doubts)
+	}
+	r.Samples = append(r.Samples, Drawn{TakenBack: 1, sample: &claim.Sample{Earlier: 1}})
+	const want = "a sample was drawn again; drawn rows were changed after the draw; the genesis does not name the keys of a sample"
+	if got := strings.Join(r.SampleDoubts(), "; "); got != want {
+		t.Errorf("the doubts are %q", got)
+	}
+}
