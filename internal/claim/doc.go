@@ -41,6 +41,11 @@
 //
 //	released - corrected = payable + sent + paid + set off - overpaid
 //
+// # Seals
+//
+// [Add] cites the leaves that the proof of a claim needs. A [Seal] is a node's signature on all of them at a checkpoint.
+// Nodes of two releases give equal seals only while they cite the same leaves. Stored seals never depend on that.
+//
 // # Samples
 //
 // A [Sample] has three signed parts:

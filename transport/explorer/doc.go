@@ -26,6 +26,6 @@
 // Every page and form works without scripts. The script adds the reader's time zone, buttons that copy a
 // command, and the refresh after a change. Nothing comes from another site.
 //
-// Two pages can also be files for people without this program: a receipt or the proof of a claim that checks itself
-// ([Paper]), and the story of a payment for a board ([PaymentFile]).
+// Three pages can also be files for people without this program: a receipt or the proof of a claim that checks itself
+// ([Paper]), the totals of some claims ([Report]), and the story of a payment for a board ([PaymentFile]).
 package explorer
