@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
@@ -84,9 +86,13 @@ func (h House) traits(identifying map[string]bool) (traits []trait) {
 			continue
 		}
 		all = append(all, value)
-		isShortNumber := len(value) < leastDigits && !strings.ContainsFunc(value, unicode.IsLetter)
-		if identifying[c.Title] && !isShortNumber && !table.IsDate(c.Text) {
-			traits = append(traits, trait{c.Title, value})
+		if !identifying[c.Title] || table.IsDate(c.Text) {
+			continue
+		}
+		for _, value := range valuesIn(c.Text) {
+			if len(value) >= leastDigits || strings.ContainsFunc(value, unicode.IsLetter) {
+				traits = append(traits, trait{c.Title, value})
+			}
 		}
 	}
 	if len(all) == 0 {
@@ -115,11 +121,37 @@ func identifyingTitles(houses []House) map[string]bool {
 
 func distinct(texts []string) int { return len(slices.Compact(slices.Sorted(slices.Values(texts)))) }
 
-// normal returns a cell without letter case, punctuation, the order of a name's parts, and a telephone's prefix.
+// valuesIn returns the normal form of a cell, or of each telephone number in a list of them.
+func valuesIn(text string) (values []string) {
+	for _, part := range strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune("/,;", c) }) {
+		number := normal(part)
+		if !isTelephone(part) || len(number) < phoneDigits {
+			return []string{normal(text)}
+		}
+		values = append(values, number)
+	}
+	return values
+}
+
+// isTelephone reports whether a text has only the characters of such a number. With one point it is a decimal number.
+func isTelephone(text string) bool {
+	return strings.Trim(text, "0123456789+-()/'. ") == "" && strings.Count(text, ".") != 1
+}
+
+// withoutAccent is for decomposed text. The marks of scripts that write vowels with them lie outside this block.
+func withoutAccent(c rune) rune {
+	if c >= '\u0300' && c <= '\u036f' {
+		return -1
+	}
+	return c
+}
+
+// normal returns a cell without letter case, accents, punctuation, the order of a name's parts, and a telephone's prefix.
 func normal(text string) string {
-	text = strings.ToLower(table.Western(text))
+	text = strings.Map(withoutAccent, norm.NFD.String(strings.ToLower(table.Western(text))))
+	text = strings.TrimSuffix(text, ".0") // an export took it for a number
 	parts := strings.FieldsFunc(text, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Mark, unicode.Digit) })
-	if strings.Trim(text, "0123456789+-()/' ") == "" {
+	if isTelephone(text) {
 		digits := strings.Join(parts, "")
 		return strings.TrimLeft(digits[max(0, len(digits)-phoneDigits):], "0")
 	}

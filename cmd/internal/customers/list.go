@@ -35,6 +35,9 @@ var meterTitle = table.Column{Title: "meter", Also: []string{"meter id", "meter 
 func Read(file []byte, claimed map[string]bool) (List, error) {
 	r := reader{claimed: claimed, isText: table.KindOf(file) == ""}
 	t, err := table.Read(file, r.score)
+	if several, is := errors.AsType[table.SheetsError](err); is {
+		return nil, fmt.Errorf("%d sheets have claimed meters: save each that counts in a file of its own, and give --visits for each", len(several.Names))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +53,7 @@ func Read(file []byte, claimed map[string]bool) (List, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case rows.Short > 0:
+	case slices.ContainsFunc(t.Rows, func(row table.Row) bool { return row.Line == rows.Short && r.meterIn(row.Cell(place)) != "" }):
 		return nil, fmt.Errorf("line %d has fewer cells than the others, so the file may be cut off: save it again", rows.Short)
 	}
 	return r.listOf(rows, place)

@@ -18,6 +18,7 @@ func TestRead(t *testing.T) {
 		"Id;Name\n" + strings.Repeat("77;Other\n", 600) + "000123;Amina\n": amina,
 		"No,Meter\n1,2\n2,1\n":                                             "map[m-1:[{No 2}] m-2:[{No 1}]]",
 		"Meter,Name,Name,\nh-1,a,b,c\n":                                    "map[h-1:[{Name a} {Name 3 b} {Column 4 c}]]",
+		"Meter,Name\n000123,Amina\nPrepared by Ben":                        amina,
 		"No,Id\n1,2\n2,1\n":                                                "columns 1 and 2 can both",
 		"No,Meter\n1,77\n":                                                 "no row has a claimed meter",
 		"Meter,Name\n123,Amina\n":                                          "no row has a claimed meter",
@@ -75,5 +76,16 @@ func TestOneTelephoneForManyHouses(t *testing.T) {
 	}
 	if got := Alike(houses); len(got) != len(houses) || strings.Count(got["may/h-99"], "Phone") != maxAlike {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestSpellings(t *testing.T) {
+	for pair, alike := range map[[2]string]bool{
+		{"0711.520.004", "0711520004"}: true, {"0711520006 / 0733000111", "0711520006"}: true, {"711520013.0", "0711520013"}: true,
+		{"José Núñez", "Jose Nunez"}: true, {"0711/520004", "0722/520004"}: false, {"1.28333333, 36.8166666", "1.29333333, 36.8166666"}: false,
+	} {
+		if got := Alike([]House{{"may", "h-1", []Cell{{"Phone", pair[0]}}}, {"may", "h-2", []Cell{{"Phone", pair[1]}}}}); (len(got) > 0) != alike {
+			t.Errorf("%q gives %q", pair, got)
+		}
 	}
 }
