@@ -136,7 +136,7 @@ func (s *Sample) Reveal(key crypto.Signer) error {
 		return err
 	}
 	if hex.EncodeToString(sum(secret)) != s.Commitment {
-		return errors.New("another key has requested this sample, and only that one knows its secret")
+		return errors.New("another key has requested this sample, and only that one knows its secret: use it, also after a rotation")
 	}
 	s.Secret = hex.EncodeToString(secret)
 	return nil

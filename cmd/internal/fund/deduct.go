@@ -43,7 +43,9 @@ func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 	houses := map[string]*visitRow{}
 	for _, v := range rows {
 		switch {
-		case v.isDrawn || v.isReturned() || v.rest() == 0:
+		case v.isReturned() || v.rest() == 0:
+		case v.isDrawn:
+			lost[v.Meter] = share.of(new(big.Int).SetUint64(v.restAboveDraw())).Uint64()
 		case v.Highest > 0:
 			houses[v.Meter] = v
 		case !b.includesDeduction(v):
@@ -64,7 +66,7 @@ func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 func (b *ballot) shareOf(rows []*visitRow) *failedShare {
 	share := new(failedShare)
 	for _, v := range rows {
-		if !v.isDrawn {
+		if !v.isDrawn || v.staysDeducted() {
 			continue
 		}
 		takenBack := v.atDraw - min(v.atDraw, v.units())
@@ -90,6 +92,14 @@ func (v *visitRow) rest() uint64 {
 		return v.units()
 	}
 	return v.units() - v.own.struck
+}
+
+// restAboveDraw returns the units that a drawn row without a finding has gained since. They took part in no draw.
+func (v *visitRow) restAboveDraw() uint64 {
+	if isFailure(v.own.reason) {
+		return 0
+	}
+	return v.rest() - min(v.rest(), v.atDraw)
 }
 
 // includesDeduction reports whether the sheet repeats an earlier vote with a finding, whose units have the deduction too.

@@ -34,6 +34,7 @@
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands
 //	visitsheet.go          the columns of a sheet with samples
 //	visits.go, deduct.go   the verdicts that follow from visits, for drawn rows and for the others
+//	afterdraw.go           the warnings of rows that changed after a draw
 //	outcome.go             comparing the settlements with the verdicts
 //	disputes.go, decide.go Contest and Decide
 //	correct.go             Correct; correctunits.go finds a row's units in its settlements

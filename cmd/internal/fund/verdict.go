@@ -11,7 +11,6 @@ import (
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -28,15 +27,15 @@ const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or s
 // It leaves out the rows that must be sent again. It needs the answers Money, Rows, and the Meters and Open of the rows
 // that wait for a verdict. Open may lack the readings of later months that have no vote, except for [RejectedInPart].
 func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
-	return SignDeducting(a, sheet, nil, voter, most)
+	return SignSampled(a, sheet, Sampled{}, voter, most)
 }
 
-// SignDeducting is [Sign] with the deduction that follows from the visits of some draws, the oldest first.
-func SignDeducting(a Answers, sheet Sheet, draws []sampling.Draw, voter string, most int) Plan[*fsm.Attest] {
+// SignSampled is [Sign] for a verifier who knows the draws.
+func SignSampled(a Answers, sheet Sheet, s Sampled, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
-	cells := b.visitCells(sheet, len(draws) > 0)
+	cells := sheet.visitCells(s.Deduct)
 	for _, rows := range b.match(a, sheet) {
-		b.applyVisits(rows, cells, draws)
+		b.applyVisits(rows, cells, s)
 		b.addClaim(rows[0].claim, rows, b.filledVerdict)
 	}
 	b.noteRounding()

@@ -59,9 +59,10 @@ func (w row) writtenVerdict() (verdict, bool) {
 	return verdict{w.units() - min(eligible, w.units()), w.reason()}, ok && eligible <= w.units()
 }
 
-// applyVisits derives the verdicts that follow from the visits of one claim. Without draws, it deducts nothing.
-func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, draws []sampling.Draw) {
-	if len(draws) == 0 && !slices.ContainsFunc(rows, func(w row) bool { return cells[w.line].text != "" }) {
+// applyVisits derives the verdicts that follow from the visits of one claim.
+func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, s Sampled) {
+	hasResults := slices.ContainsFunc(rows, func(w row) bool { return cells[w.line].text != "" })
+	if !hasResults && len(s.Draws) == 0 && !slices.ContainsFunc(rows, func(w row) bool { return cells[w.line].isMarked }) {
 		return
 	}
 	var all []*visitRow
@@ -74,37 +75,50 @@ func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, draws []sampli
 		all = append(all, &visitRow{row: &rows[i], visitCell: cell, own: own, isDrawn: cell.isMarked, atDraw: w.units()})
 	}
 	for _, market := range words.GroupBy(all, func(v *visitRow) string { return v.Market }) {
-		b.applyMarket(market, draws)
+		b.applyMarket(market, s, hasResults || s.Deduct)
 	}
 }
 
-func (b *ballot) applyMarket(rows []*visitRow, draws []sampling.Draw) {
+// applyMarket demands a result for each drawn row only if the verifier uses the column Visit. Older sheets lack it.
+func (b *ballot) applyMarket(rows []*visitRow, s Sampled, needsResults bool) {
 	problems := len(b.Problems)
 	var newest *claim.Sample
-	if len(draws) > 0 {
-		newest = b.markDrawn(rows, draws)
+	if s.Deduct {
+		newest = b.markDrawn(rows, s.Draws)
+	} else {
+		addKnownDraws(rows, s.Draws, needsResults)
 	}
 	for _, v := range rows {
-		b.readVisit(v)
+		b.readVisit(v, needsResults)
 	}
 	if len(b.Problems) > problems {
 		return
 	}
-	switch failed := b.noteVisits(rows); {
+	failed := b.noteVisits(rows)
+	b.noteChanges(rows, s)
+	isSpared := func(v *visitRow) bool { return b.awaits(*v.row) && !v.isDrawn && v.own.reason == "" }
+	switch {
 	case newest != nil:
 		b.deduct(rows, newest)
-	case len(draws) > 0:
+	case s.Deduct:
 		b.Note("warning: no row of %s in %s was drawn, so nothing is deducted there.", rows[0].claim, rows[0].Market)
-	case failed > 0:
+	case failed > 0 && slices.ContainsFunc(rows, isSpared):
 		b.Note("  warning: no deduction is computed for the other rows. On the command line, --deduct does that.")
 	}
 }
 
-// markDrawn takes the drawn rows of a market from the draws, and not from the sheet. It returns their newest sample.
-func (b *ballot) markDrawn(rows []*visitRow, draws []sampling.Draw) (newest *claim.Sample) {
+// addKnownDraws is markDrawn without a deduction. It marks further rows only where that leads to no refusal.
+func addKnownDraws(rows []*visitRow, draws []sampling.Draw, needsResults bool) {
+	eachDrawn(rows, draws, func(v *visitRow, d sampling.Draw) {
+		v.isDrawn = v.isDrawn || !needsResults
+		v.atDraw = max(v.atDraw, d.Units[v.Meter])
+	})
+}
+
+// eachDrawn calls yield for each draw of each row of a market, the oldest first.
+func eachDrawn(rows []*visitRow, draws []sampling.Draw, yield func(*visitRow, sampling.Draw)) {
 	byMeter := map[string]*visitRow{}
 	for _, v := range rows {
-		v.isDrawn, v.atDraw = false, 0
 		byMeter[v.Meter] = v
 	}
 	for _, d := range draws {
@@ -113,11 +127,21 @@ func (b *ballot) markDrawn(rows []*visitRow, draws []sampling.Draw) (newest *cla
 		}
 		for _, meter := range d.Meters {
 			if v := byMeter[meter]; v != nil {
-				v.isDrawn, newest = true, d.Sample
-				v.atDraw = max(v.atDraw, b.unitsAtDraw(*v.row, d))
+				yield(v, d)
 			}
 		}
 	}
+}
+
+// markDrawn takes the drawn rows of a market from the draws, and not from the sheet. It returns their newest sample.
+func (b *ballot) markDrawn(rows []*visitRow, draws []sampling.Draw) (newest *claim.Sample) {
+	for _, v := range rows {
+		v.isDrawn, v.atDraw = false, 0
+	}
+	eachDrawn(rows, draws, func(v *visitRow, d sampling.Draw) {
+		v.isDrawn, newest = true, d.Sample
+		v.atDraw = max(v.atDraw, b.unitsAtDraw(*v.row, d))
+	})
 	for _, v := range rows {
 		switch {
 		case v.isMarked && !v.isDrawn:
@@ -144,17 +168,18 @@ func (b *ballot) unitsAtDraw(w row, d sampling.Draw) uint64 {
 }
 
 // readVisit checks the cell Visit against the others, and strikes out a row that failed.
-func (b *ballot) readVisit(v *visitRow) {
+func (b *ballot) readVisit(v *visitRow, needsResult bool) {
 	switch result := wordIn(v.text); {
 	case result == "":
-		if b.awaits(*v.row) && v.lacksResult() {
-			b.Problem(v.line, "meter %s was drawn, and has no result in the column Visit: want %s", v.Meter, visitResults)
-		}
+		b.checkEmptyVisit(v, needsResult)
 	case !v.isDrawn:
 		b.Problem(v.line, "meter %s has a visit, but was not drawn or has lost its mark in the column Sample: clear Visit, and use Eligible and Reason", v.Meter)
 	case result == passed || result == "passed":
 		if isFailure(v.own.reason) {
 			b.Problem(v.line, "meter %s has passed its visit, but has the reason %s, which a proof counts as a failure: change one of them", v.Meter, v.own.reason)
+		} else if b.awaits(*v.row) && v.staysDeducted() {
+			b.Problem(v.line, "meter %s has passed its visit, but is still struck out from an earlier sample. "+
+				"To accept it, restore Eligible and clear Reason; otherwise clear Visit", v.Meter)
 		}
 	case !isFailure(result):
 		b.Problem(v.line, "meter %s has %.30q in the column Visit: want %s", v.Meter, v.text, visitResults)
@@ -170,10 +195,26 @@ func (b *ballot) readVisit(v *visitRow) {
 	}
 }
 
-// lacksResult reports whether a row without a cell Visit needs one.
-func (v *visitRow) lacksResult() bool {
-	needsVisit := v.isDrawn && v.units() > 0 && !v.isReturned()
-	return needsVisit && !isFailure(v.own.reason)
+func (b *ballot) checkEmptyVisit(v *visitRow, needsResult bool) {
+	switch {
+	case !b.lacksResult(v):
+	case v.finding > 0 && v.own.struck == 0:
+		b.Problem(v.line, "meter %s has a reason in column %d, which strikes nothing out: only the first column Visit counts, and only beside "+
+			"the column %q or with --deduct. Restore these titles, or clear the cell", v.Meter, v.finding, alikeTitle)
+	case needsResult:
+		b.Problem(v.line, "meter %s was drawn, and has no result in the column Visit: want %s", v.Meter, visitResults)
+	}
+}
+
+// lacksResult reports whether a drawn row is about to be accepted without a word on its visit.
+func (b *ballot) lacksResult(v *visitRow) bool {
+	needsVisit := b.awaits(*v.row) && v.isDrawn && v.units() > 0 && !v.isReturned()
+	return needsVisit && v.text == "" && !isFailure(v.own.reason) && !v.staysDeducted()
+}
+
+// staysDeducted reports whether a house still has the verdict with which it began, from the deduction of another month.
+func (v *visitRow) staysDeducted() bool {
+	return v.own.reason == oracle.ExcludedSample && !v.statesDeduction()
 }
 
 // failedUnits returns the units that a drawn row loses by its visit.
@@ -183,13 +224,15 @@ func (b *ballot) failedUnits(v *visitRow) uint64 {
 		return 0
 	case b.awaits(*v.row):
 		return v.own.struck
+	case v.verdict().reason == oracle.ExcludedSample:
+		return 0
 	}
 	return v.signedStrike()
 }
 
 // noteVisits names the failed visits of a market, and returns their number.
 func (b *ballot) noteVisits(rows []*visitRow) int {
-	var failed []string
+	var failed, unvisited []string
 	drawn := 0
 	for _, v := range rows {
 		if !v.isDrawn {
@@ -198,10 +241,16 @@ func (b *ballot) noteVisits(rows []*visitRow) int {
 		drawn++
 		if b.failedUnits(v) > 0 {
 			failed = append(failed, v.Meter)
+		} else if b.lacksResult(v) {
+			unvisited = append(unvisited, v.Meter)
 		}
 	}
 	if drawn > 0 {
 		b.Note("Sample of %s in %s: %d of %s failed%s.", rows[0].claim, rows[0].Market, len(failed), counted(drawn, "visit"), beside(failed))
+	}
+	if len(unvisited) > 0 {
+		b.Note("  warning: the column Visit has NO RESULT for %s%s. A proof counts them as passed. Is this the sheet that you filled in?",
+			counted(len(unvisited), "drawn row"), beside(unvisited))
 	}
 	return len(failed)
 }

@@ -33,7 +33,7 @@ func newVisitWorld(t *testing.T, oracles ...string) *visitWorld {
 func (w *visitWorld) claimAndDraw(month string, houses int) {
 	w.n, w.houses = nameOf(month), nil
 	lines := []string{visitTitles, "e-1,100,", "e-2,200,", "e-3,33.3330,"}
-	units := map[string]uint64{"e-1": 100 * kWh}
+	units := map[string]uint64{"e-1": 100 * kWh, "e-2": 200 * kWh, "e-3": 33_333}
 	for i := range houses {
 		id := fmt.Sprint("h-", i)
 		w.houses, lines = append(w.houses, id), append(lines, id+",,1")
@@ -61,7 +61,7 @@ func (w *visitWorld) sheet(changes ...string) Sheet {
 
 // deduct plans one command for each row.
 func (w *visitWorld) deduct(s Sheet) Plan[*fsm.Attest] {
-	return SignDeducting(w.answers(), s, w.draws, "vera", 1)
+	return SignSampled(w.answers(), s, Sampled{w.draws, true}, "vera", 1)
 }
 
 // wantStruck compares the struck units of the energy meters, and of the houses in the order of the draw.
@@ -166,10 +166,58 @@ func TestOtherColumnsChangeNoVerdict(t *testing.T) {
 	wantMatch(t, sheet.Whole[0].Cells, `'=1,5\]`)
 	wantProblem(t, w.deduct(sheet).Findings, `^\[\]$`)
 
-	own := w.sheet("e-1 Visit=not_found", "e-2 Visit=Monday") // as a person could add it to the sheet of an older release
+	own := w.sheet("e-1 Visit=Friday", "e-2 Visit=Monday") // as a person could add it to the sheet of an older release
 	own.Header.Cells[own.placesOf(alikeTitle)[0]] = "Team"
 	plan := Sign(w.answers(), own, "vera", unlimited)
-	wantNote(t, plan.Findings, "the reasons in column 17 strike nothing out")
+	wantNote(t, plan.Findings, `NO RESULT for 1 drawn row \(e-1\)`)
 	carryOut(w.world, "vera", plan)
 	w.wantStruck("0")
+}
+
+func TestAFailureUnderAnotherTitleIsRefused(t *testing.T) {
+	w := newVisitWorld(t)
+	for _, title := range []string{visitTitle, alikeTitle} {
+		sheet := w.sheet("e-1 Visit=not_found")
+		sheet.Header.Cells[sheet.placesOf(title)[0]] = "Result"
+		wantProblem(t, Sign(w.answers(), sheet, "vera", unlimited).Findings, "e-1 has a reason in column 17, which strikes nothing out")
+	}
+}
+
+// The company knows the sample. It raises a row that will pass and one that nobody visits, and takes a house back.
+func TestChangesAfterTheDraw(t *testing.T) {
+	w := newVisitWorld(t)
+	w.draws[0].Meters = append(w.draws[0].Meters, "e-2")
+	w.pass(time.Second)
+	carryOut(w.world, "sola", w.submit(w.n, visitTitles, "e-2,290,", "e-3,60,", w.houses[0]+",,0"))
+	sheet := w.sheet("e-1 Visit=not_found", w.houses[0]+" Visit=not_found")
+	plain := SignSampled(w.answers(), sheet, Sampled{Draws: w.draws}, "vera", 1)
+	wantProblem(t, plain.Findings, `^\[\]$`)
+	wantNote(t, plain.Findings, `raised after the draw.*e-2 from 200 kWh to 290 kWh, e-3 from 33.333 kWh.*has lowered 1 drawn row`)
+	for range w.deduct(sheet).Payloads {
+		plan := w.deduct(sheet)
+		plan.Payloads = plan.Payloads[:1]
+		carryOut(w.world, "vera", plan)
+	}
+	wantNothing(t, w.deduct(sheet))
+	w.wantStruck("100000not_found 30000sample 20000sample 0 0 0 0 1sample 1sample")
+}
+
+func TestARowThatComesAgainIsWarnedOfTheDeduction(t *testing.T) {
+	w := newVisitWorld(t)
+	carryOut(w.world, "vera", w.deduct(w.sheet("e-1 Visit=not_found", "e-2 Reason=resubmit")))
+	w.pass(time.Second)
+	carryOut(w.world, "sola", w.submit(w.n, visitTitles, "e-2,200,"))
+	a := w.answers()
+	sheet := w.changed(SheetOf(a, []claim.Name{w.n}, nil, a.Money), VerdictColumns)
+	wantNote(t, SignSampled(a, sheet, Sampled{Draws: w.draws}, "vera", 1).Findings, "1 of 1 visit failed.*no deduction is computed")
+}
+
+func TestADeductedHouseThatPasses(t *testing.T) {
+	w := newVisitWorld(t)
+	carryOut(w.world, "vera", w.sign(w.n, words.Each(w.houses, func(id string) string { return id + " Eligible=0 Reason=sample" })...))
+	w.claimAndDraw("2028-01", 4)
+	wantProblem(t, w.deduct(w.sheet()).Findings, "has passed its visit, but is still struck out")
+	changes := words.Each(w.houses[1:], func(id string) string { return id + " Eligible=1 Reason=" })
+	carryOut(w.world, "vera", w.deduct(w.sheet(append(changes, w.houses[0]+" Visit=")...)))
+	wantMatch(t, w.claim(w.n).Results[0].Accepted.Units, "^3$")
 }

@@ -64,6 +64,7 @@ func listTitle(title string, own []string) string {
 type visitCell struct {
 	text     string
 	isMarked bool
+	finding  int // the first column of a marked line that has a reason, under any title; from 1, or 0
 }
 
 // placesOf returns the places of a title among all columns. "Visit (date)" counts only if there is no "Visit".
@@ -82,26 +83,21 @@ func (s Sheet) placesOf(title string) []int {
 	return similar
 }
 
-// visitCells returns the cells of a sheet by line. It warns of failures in a column Visit that it does not read.
-func (f *Findings) visitCells(s Sheet, deducts bool) map[int]visitCell {
+// visitCells returns the cells of a sheet by line.
+func (s Sheet) visitCells(deducts bool) map[int]visitCell {
 	visit, sample := -1, -1
 	if places := s.placesOf("Sample"); len(places) > 0 {
 		sample = places[0]
 	}
-	unread := s.placesOf(visitTitle)
-	if len(unread) > 0 && (deducts || len(s.placesOf(alikeTitle)) > 0) {
-		visit, unread = unread[0], unread[1:]
-	}
-	for _, place := range unread {
-		if slices.ContainsFunc(s.Whole, func(r table.Row) bool { return isFailure(wordIn(r.Cell(place))) }) {
-			f.Note("warning: the reasons in column %d strike nothing out. Only the first column Visit counts, and only with --deduct or the column %q.",
-				place+1, alikeTitle)
-		}
+	if places := s.placesOf(visitTitle); len(places) > 0 && (deducts || len(s.placesOf(alikeTitle)) > 0) {
+		visit = places[0]
 	}
 	cells := map[int]visitCell{}
 	for _, r := range s.Whole {
-		isMarked, _ := table.Tick(r.Cell(sample))
-		cells[r.Line] = visitCell{r.Cell(visit), isMarked}
+		cell := visitCell{text: r.Cell(visit)}
+		cell.isMarked, _ = table.Tick(r.Cell(sample))
+		cell.finding = 1 + slices.IndexFunc(r.Cells, func(text string) bool { return cell.isMarked && isFailure(wordIn(text)) })
+		cells[r.Line] = cell
 	}
 	return cells
 }

@@ -193,8 +193,11 @@ func (f *upgradedFund) repairHouse() {
 		f.t.Errorf("open are %+v, want only the returned row", open)
 	}
 
-	write(f.t, f.path("results.csv"), []byte("Meter,Delivered (kWh),Connections\nhouse-3,,1\n"))
+	write(f.t, f.path("results.csv"), []byte("Meter,Delivered (kWh),Connections\nhouse-3,,1\n001,0,\n"))
 	f.run(f.tv("claim submit results.csv --month " + f.fourth + asCompany))
+	f.run(f.tv("claim sample --count 1 --all-rows --out fourth.json --key keys/vera.key " + claimOf(f.fourth)))
+	f.old.run(f.old.tv("claim sample fourth.json --key keys/grant.key"))
+	f.run(f.tv("claim sample fourth.json --key keys/vera.key"))
 	f.run(f.tv("claim sheet --out fourth.csv --key keys/vera.key --month " + f.fourth))
 	f.run(f.tv("claim sign fourth.csv" + asVerifier))
 	proven := f.awaitReleasedProof(f.fourth, api.ClaimAmounts{Struck: "-35000", Accepted: "35000", Released: "35000"})

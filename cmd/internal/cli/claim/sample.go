@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
@@ -42,7 +43,7 @@ answers, and she answers once for the same readings. Another request with one of
 			&cli.IntFlag{Name: "count", Usage: "`NUMBER` of meters to draw for each request"}, monthFlag(),
 			&cli.StringFlag{Name: "market", Usage: "draw only from the rows of this `MARKET`"},
 			&cli.BoolFlag{Name: "all-rows", Usage: "draw from rows of zero too; a payer with an older release needs that"},
-			&cli.StringSliceFlag{Name: "visits", Usage: "xlsx or CSV `FILE` with a company's customers, one row for each claimed meter; repeatable"},
+			&cli.StringSliceFlag{Name: "visits", KeepSpace: true, Usage: "xlsx or CSV `FILE` with a company's customers, one row for each claimed meter; repeatable"},
 			shell.OutFlag("the request, or the folder of a month"), shell.KeyFlag("the verifier or the payer"),
 			&cli.BoolFlag{Name: "redraw", Usage: "allow another draw for meters that took part in one"},
 		}, shell.ClusterFlags()...),
@@ -90,7 +91,12 @@ func sample(c *cli.Context) error {
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Payer.KeyID() == key.ID() }):
 		return shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", c.Args().First())
 	}
-	return eachSample(files, func(f sampling.File) error { return reveal(c, f, key) })
+	if err := eachSample(files, func(f sampling.File) error { return reveal(c, f, key) }); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "The sheet marks them in its column Sample, beside their customers: tallyvault claim sheet --month %s --sample %s --out check.xlsx\n",
+		phrase.Quote(claimOf(files[0]).Month.String()), phrase.Quote(c.Args().First()))
+	return nil
 }
 
 // eachSample takes a step for all files, also after one has failed.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,7 +19,27 @@ import (
 )
 
 func sampleFlag(purpose string) cli.Flag {
-	return &cli.StringSliceFlag{Name: "sample", Usage: "`FILE` or folder from \"claim sample\", repeatable: " + purpose}
+	return &cli.StringSliceFlag{Name: "sample", KeepSpace: true, Usage: "`FILE` or folder from \"claim sample\", repeatable: " + purpose}
+}
+
+// paths returns the files of a repeatable flag. The library splits each value at its commas, so this joins the parts
+// again where only that names a file.
+func (r *run) paths(flag string) (paths []string) {
+	exists := func(parts []string) bool {
+		_, err := os.Stat(strings.Join(parts, ","))
+		return err == nil
+	}
+	for parts := r.c.StringSlice(flag); len(parts) > 0; {
+		n := 1
+		for n <= len(parts) && !exists(parts[:n]) {
+			n++
+		}
+		if n > len(parts) {
+			n, parts[0] = 1, strings.TrimSpace(parts[0])
+		}
+		paths, parts = append(paths, strings.Join(parts[:n], ",")), parts[n:]
+	}
+	return paths
 }
 
 func claimOf(f sampling.File) claim.Name {
@@ -67,7 +88,7 @@ func samplesOf(path string, claims []string) ([]sampling.File, error) {
 // samples returns those of --sample for some claims, and their meters as CLAIM/METER.
 func (r *run) samples(claims []string) (list []*claim.Sample, drawn map[string]bool, err error) {
 	var files []sampling.File
-	for _, path := range r.c.StringSlice("sample") {
+	for _, path := range r.paths("sample") {
 		more, err := samplesOf(path, claims)
 		if err != nil {
 			return nil, nil, err

@@ -66,11 +66,11 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
-	draws, err := r.drawsToDeduct(sheet.Claims())
+	sampled, err := r.sampled(sheet.Claims())
 	if err != nil {
 		return err
 	}
-	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.SignDeducting(a, sheet, draws, voter, r.mostRows()) })
+	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.SignSampled(a, sheet, sampled, voter, r.mostRows()) })
 	if err != nil {
 		return err
 	}

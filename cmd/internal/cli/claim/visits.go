@@ -31,7 +31,7 @@ func (r *run) readCustomers(drafts []draft) (all customers.List, err error) {
 		}
 	}
 	all = customers.List{}
-	for _, path := range r.c.StringSlice("visits") {
+	for _, path := range r.paths("visits") {
 		list, err := r.readList(path, claimed)
 		if err != nil {
 			return nil, err
@@ -78,7 +78,8 @@ func checkListed(drafts []draft, list customers.List) error {
 		return nil
 	}
 	return shell.WithAdvice(fmt.Errorf("no list has a customer for these claimed meters:\n%s", listed(lines)),
-		"Give each company's whole list with --visits. Its column Meter must be text, or a spreadsheet drops leading zeros. Nothing was requested.")
+		"Give each company's whole list with --visits. Each row needs a filled cell beside its meter, and one column must name all meters and houses. "+
+			"Format it as text, or a spreadsheet drops leading zeros. Nothing was requested.")
 }
 
 func someOf(meters []string) string {
@@ -95,6 +96,19 @@ func checkOutside(path string, folders ...string) error {
 		}
 	}
 	return nil
+}
+
+// folderOfSample returns the folder of a sample's file if that has nothing but samples, and otherwise the path.
+func folderOfSample(path string) string {
+	folder := filepath.Dir(path)
+	entries, _ := os.ReadDir(folder) // a folder that cannot be listed is none of samples
+	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return filepath.Ext(e.Name()) != ".json" }) {
+		return path
+	}
+	if samples, _ := sampling.ReadFolder(folder); len(samples) == 0 || len(samples) < len(entries) {
+		return path
+	}
+	return folder
 }
 
 // keepRequests records the units and the customers of some requests on this computer.
@@ -142,7 +156,7 @@ func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, e
 	}
 	var houses []customers.House
 	if len(unlisted) < len(draws) {
-		if err := checkOutside(r.c.String("out"), r.c.StringSlice("sample")...); err != nil {
+		if err := checkOutside(r.c.String("out"), words.Each(r.paths("sample"), folderOfSample)...); err != nil {
 			return s, err
 		}
 		if houses, err = store.Houses(); err != nil {
@@ -161,14 +175,23 @@ func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, e
 	return s, nil
 }
 
-// drawsToDeduct returns the draws for --deduct: those of --sample, or else those that this computer keeps.
-func (r *run) drawsToDeduct(names []claim.Name) ([]sampling.Draw, error) {
-	if !r.c.Bool("deduct") {
-		if r.c.IsSet("sample") {
-			r.say("warning: --sample has no effect without --deduct.\n")
-		}
-		return nil, nil
+// sampled returns the draws for "claim sign". Only a deduction fails without them.
+func (r *run) sampled(names []claim.Name) (fund.Sampled, error) {
+	draws, err := r.draws(names)
+	s := fund.Sampled{Draws: draws, Deduct: r.c.Bool("deduct")}
+	switch {
+	case err != nil && !s.Deduct:
+		r.say("warning: the sheet is not compared with its samples: %v.\n", err)
+		return s, nil
+	case err == nil && s.Deduct && len(draws) == 0:
+		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")
+		return s, shell.WithAdvice(err, "Give its file or folder with --sample. Nothing was signed.")
 	}
+	return s, err
+}
+
+// draws returns those of --sample, or else those that this computer keeps.
+func (r *run) draws(names []claim.Name) ([]sampling.Draw, error) {
 	claims := words.Each(names, claim.Name.String)
 	samples, _, err := r.samples(claims)
 	if err != nil {
@@ -181,10 +204,5 @@ func (r *run) drawsToDeduct(names []claim.Name) ([]sampling.Draw, error) {
 	if len(samples) > 0 {
 		return store.Draws(samples)
 	}
-	draws, err := store.Drawn(claims...)
-	if err == nil && len(draws) == 0 {
-		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")
-		err = shell.WithAdvice(err, "Give its file or folder with --sample. Nothing was signed.")
-	}
-	return draws, err
+	return store.Drawn(claims...)
 }
