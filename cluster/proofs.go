@@ -98,31 +98,30 @@ func (n *Node) Bundle(ctx context.Context, leaves []uint64) (Bundle, error) {
 // ErrOtherCheckpoint reports that a size and a root are no cut of this node's journal.
 var ErrOtherCheckpoint = errors.New("this node's journal has no checkpoint of that size and root")
 
-// SealClaim signs that a claim had exactly some leaves at a checkpoint, and returns the time that the seal states.
-// The caller takes the leaves from an index that covers the size.
-func (n *Node) SealClaim(size uint64, root tlog.Hash, name claim.Name, leaves claim.LeafSum) (at int64, by claim.Signed, err error) {
-	view := n.View()
+// SealClaim adds the origin and the time of its checkpoint to a seal, and signs it. The caller takes the leaves from an
+// index that covers the checkpoint.
+func (n *Node) SealClaim(s *claim.Seal) (by claim.Signed, err error) {
+	view, size := n.View(), s.Checkpoint.Size
 	switch {
 	case n.finality.hasStopped(view):
-		return 0, by, unavailable("this node has an alarm, and has stopped cosigning")
+		return by, unavailable("this node has an alarm, and has stopped cosigning")
 	case !n.replica.journalComplete():
-		return 0, by, ErrIncomplete
+		return by, ErrIncomplete
 	case size > view.Cut().Size:
-		return 0, by, ErrOtherCheckpoint
+		return by, ErrOtherCheckpoint
 	}
-	own, err := n.journal.Root(size)
+	root, err := n.journal.Root(size)
 	if err != nil {
-		return 0, by, err
+		return by, err
 	}
-	if own != root {
-		return 0, by, ErrOtherCheckpoint
+	if root != s.Checkpoint.Root {
+		return by, ErrOtherCheckpoint
 	}
-	if at, err = n.timeOfCut(size); err != nil {
-		return 0, by, err
+	if s.At, err = n.timeOfCut(size); err != nil {
+		return by, err
 	}
-	checkpoint := n.finality.checkpoint(fsm.Cut{Size: size, Root: root})
-	by, err = n.finality.signer.Seal(claim.Seal{Checkpoint: checkpoint, At: at, Claim: name, Leaves: leaves})
-	return at, by, err
+	s.Checkpoint.Origin = n.finality.origin
+	return n.finality.signer.Seal(*s)
 }
 
 // timeOfCut returns the replicated time of the entry that has cut the journal at a size. That entry begins there. Its

@@ -22,17 +22,20 @@ func TestNodesSealOnlyTheirOwnCheckpoints(t *testing.T) {
 		at := first.finality.published.Newest().Checkpoint
 		want := claim.Seal{Checkpoint: at, Claim: claim.Name{Payer: "city", Provider: "sunny"}, Leaves: claim.SumOfLeaves([]uint64{leaf})}
 		seal := func(size uint64, root tlog.Hash) (err error) {
-			want.At, _, err = first.SealClaim(size, root, want.Claim, want.Leaves)
+			want.Checkpoint.Size, want.Checkpoint.Root = size, root
+			_, err = first.SealClaim(&want)
 			return err
 		}
-		time.Sleep(time.Second)
+		pause(t.Context(), time.Second)
 		if err := seal(at.Size, at.Root); err != nil || want.At < began || want.At > ended {
 			t.Fatalf("the time is %d, want one from %d to %d: %v", want.At, began, ended, err)
 		}
-		c.must(1, c.deposit("after"))
-		for _, m := range c.members {
-			if stated, by, err := m.SealClaim(at.Size, at.Root, want.Claim, want.Leaves); err != nil || !want.IsSigned(by) {
-				t.Errorf("%s states %d, want %d: %v", m.Name(), stated, want.At, err)
+		later := c.must(1, c.deposit("after"))[0].Outcome.Receipts[0]
+		for i, m := range c.members {
+			c.awaitFinal(i, later+1)
+			stated := want
+			if by, err := m.SealClaim(&stated); err != nil || !want.IsSigned(by) {
+				t.Errorf("%s states %d, want %d: %v", m.Name(), stated.At, want.At, err)
 			}
 		}
 

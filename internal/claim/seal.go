@@ -5,7 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -21,6 +24,7 @@ type Seal struct {
 	At         int64 // unix ms at which the checkpoint was cut; no receipt behind it is older
 	Claim      Name
 	Leaves     LeafSum
+	Units      string // from [UnitLines]; no receipt names the unit of its numbers
 }
 
 // A LeafSum identifies a set of leaves.
@@ -39,8 +43,28 @@ func SumOfLeaves(leaves []uint64) LeafSum {
 	return LeafSum{Count: uint64(len(leaves)), Hash: hex.EncodeToString(hash[:])}
 }
 
+// UnitLines returns a line for each market, with its id, a space and its unit.
+func UnitLines(units map[string]string) string {
+	var lines []byte
+	for _, market := range slices.Sorted(maps.Keys(units)) {
+		lines = fmt.Appendf(lines, "%s %s\n", market, units[market])
+	}
+	return string(lines)
+}
+
+// ParseUnits is the inverse of [UnitLines].
+func ParseUnits(lines string) map[string]string {
+	units := map[string]string{}
+	for line := range strings.Lines(lines) {
+		market, unit, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		units[market] = unit
+	}
+	return units
+}
+
 func (s Seal) message() []byte {
-	return envelope.PAE(sealType, fmt.Appendf(nil, "%s%d\n%s\n%d\n%s\n", s.Checkpoint.Text(), s.At, s.Claim, s.Leaves.Count, s.Leaves.Hash))
+	text := fmt.Appendf(nil, "%s%d\n%s\n%d\n%s\n%s", s.Checkpoint.Text(), s.At, s.Claim, s.Leaves.Count, s.Leaves.Hash, s.Units)
+	return envelope.PAE(sealType, text)
 }
 
 // Sign signs the seal.

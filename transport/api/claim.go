@@ -273,6 +273,7 @@ type ClaimSeal struct {
 	At        int64  `json:"at" doc:"unix ms at which the checkpoint was cut"`
 	Count     Uint64 `json:"count" doc:"of the receipts"`
 	Leaves    string `json:"leaves" doc:"hex of the SHA-256 of their leaf numbers, ascending and each on a line"`
+	Units     string `json:"units" doc:"a line for each market of the claim: its id, a space and its present unit"`
 	Key       string `json:"key" doc:"hex of the node's cosigning key"`
 	Signature string `json:"signature" doc:"hex"`
 }

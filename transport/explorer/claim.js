@@ -15,7 +15,6 @@ const claimProof = (verifyReceipt) => {
   const claimUnits = /** @type {any} */ (globalThis).claimUnits;
   const sampling = /** @type {any} */ (globalThis).claimSamples(verifyReceipt);
   const sealing = /** @type {any} */ (globalThis).claimSeals(verifyReceipt);
-  const STEP = 10n ** 9n;
 
   /** @param {Bundle} bundle @param {unknown} policies */
   const verifyBundle = async ({ anchor, leaves, hashes }, policies) => {
@@ -88,14 +87,16 @@ const claimProof = (verifyReceipt) => {
     let released = 0n;
     for (const { body: b, isMore } of receipts) {
       const key = `${b.market}/${b.settlement}`;
+      // A seal does not say in which member a receipt is, so moving it to the further ones must hide nothing.
+      const concernsClaim = b.kind === 'release' || b.command === 'set_agreement' || settlements.has(b.kind === 'notice' ? factsOf(b).settlement : key);
+      check(!isMore || !concernsClaim, 'claim', 'one of its own receipts is among the further ones');
       if (b.kind === 'settlement') {
         const isOwn = units.monthOf(b.to_measured_at) === month;
         check(b.payer === payer && b.provider === provider && isOwn !== isMore, 'claim', 'a settlement belongs to another one');
         if (isOwn && !settlements.has(key)) settlements.set(key, b);
       } else if (b.kind === 'notice') {
         check(factsOf(b).agreement === `${payer}/${provider}`, 'claim', 'a notice belongs to another one');
-      } else if ((b.kind === 'release' || b.kind === 'dispute') && (!isMore || settlements.has(key))) {
-        // A seal does not say in which member a receipt is, so moving it there must hide nothing.
+      } else if ((b.kind === 'release' || b.kind === 'dispute') && !isMore) {
         check(settlements.has(key), 'claim', 'a receipt lacks its settlement');
         released += releasedBy(b, account);
         if (b.kind === 'dispute' && b.opener !== 'a correction') disputes.set(`${b.market}/${b.dispute}`, endOf(b));
@@ -121,16 +122,12 @@ const claimProof = (verifyReceipt) => {
   /** @typedef {ReturnType<typeof addUp> & {samples: Body[], receipts: Receipt[], unitOf: Record<string, string>, completeness: Body}} Verified */
 
   /**
-   * Nobody has signed the units in a proof. The committee's own page gets those of the genesis with its first policy.
-   * @param {Body} proof @param {any} policies @returns {Record<string, string>}
+   * Only seals confirm the units in a proof. The committee's own page gets those of the genesis with its first policy.
+   * @param {Body} proof @param {any} policies @returns {string} a warning for each unit that differs from them
    */
-  const unitsOf = (proof, policies) => {
-    const known = policies[0].units ?? {};
-    for (const [market, unit] of Object.entries(proof.units)) {
-      check(!Object.hasOwn(known, market) || known[market] === unit, 'unit', `market ${market} counts in ${known[market]}, and the file says otherwise`);
-    }
-    return { ...proof.units, ...known };
-  };
+  const otherUnits = (proof, policies) => Object.entries(policies[0].units ?? {})
+    .filter(([market, unit]) => (proof.units[market] ?? unit) !== unit)
+    .map(([market, unit]) => ` Warning: in the genesis, market ${market} counts in ${unit}. The figures below have another unit.`).join('');
 
   /** @param {string} file @param {unknown} policies @returns {Promise<Verified>} with the members of its last checkpoint */
   const verify = async (file, policies) => {
@@ -149,7 +146,8 @@ const claimProof = (verifyReceipt) => {
     const samples = await sampling.verify(proof);
     const sums = addUp(proof.claim, leaves, new Set(ids));
     const completeness = sealing.describe(seals, sealing.gaps(proof, sums.settlements, leaves.map((l) => l.body)));
-    return { ...signed, ...sums, samples, receipts: leaves, unitOf: unitsOf(proof, policies), completeness };
+    if (!completeness.isComplete) completeness.text += otherUnits(proof, policies);
+    return { ...signed, ...sums, samples, receipts: leaves, unitOf: proof.units, completeness };
   };
 
   /** @param {Verified} r */
@@ -160,7 +158,7 @@ const claimProof = (verifyReceipt) => {
     const ends = [...new Set(r.disputes)].sort().map((end) => `${r.disputes.filter((d) => d === end).length} ${end}`);
     return [
       ['Readings', `The company signed ${new Set(cited.map((c) => c.identity)).size} readings of ${new Set(cited.map((c) => c.s.meter)).size} meters.`],
-      ['Sample', sampling.describe(r)],
+      ...sampling.describe(r).map((/** @type {string} */ text) => ['Sample', text]),
       ['Verdict', `Signed by ${[...oracles].join(' and ')}. Meters with struck units: ${struck.size}.`],
       ['Disputes', ends.length ? `${ends.join(', ')}.` : 'None.'],
     ];
@@ -183,9 +181,9 @@ const claimProof = (verifyReceipt) => {
 
   /**
    * @param {Verified} r
-   * @param {{element: Function, facts: Function, sums: Function, units: Function, money: (minor: string) => string, names: Record<string, string>}} tools
+   * @param {{element: Function, facts: Function, sums: Function, money: (minor: string) => string, names: Record<string, string>}} tools
    */
-  const describe = (r, { element, facts, sums, units, money, names }) => {
+  const describe = (r, { element, facts, sums, money, names }) => {
     /** @param {string} id */
     const called = (id) => (names[id] ? `${names[id]} (${id})` : id);
     /** @param {string} title @param {unknown[]} content */
@@ -193,11 +191,9 @@ const claimProof = (verifyReceipt) => {
     const accepted = r.tables.reduce((sum, table) => sum + table.accepted, 0n);
     const tables = r.tables.map(({ market, lines }) => {
       const unit = r.unitOf[market] ?? 'units';
-      /** @param {bigint} n */
-      const quantity = (n) => (unit === 'MWh' ? `${units(String(n * 1000n), 9)} kWh` : `${units(String(n), 9)} ${unit}${unit === 'connection' && n !== STEP ? 's' : ''}`);
       const rows = lines.map((l) => {
         const note = l.title === 'Rounding' ? 'carried between months' : '';
-        return [l.title, l.units === undefined ? note : quantity(l.units), l.sign + money(String(l.amount))];
+        return [l.title, l.units === undefined ? note : sampling.quantity(l.units, unit), l.sign + money(String(l.amount))];
       });
       return section(unit === 'MWh' ? 'Energy' : market[0].toUpperCase() + market.slice(1), sums(rows));
     });
@@ -209,12 +205,12 @@ const claimProof = (verifyReceipt) => {
       lead: `For the verified results of ${month}.`,
       parts: [...tables, section('From the meters to the bank', facts([...steps(r), ['Bank', bank.join(' ') || 'No transfer is recorded for this claim.'], ...rest(r.unpaid, money)])),
         section('What this does not prove', element('ul', [
-          'That the meters exist and show these values. The verifier vouches for that.',
+          'That the meters exist, show these values, and were visited. The verifier vouches for that.',
           'That the money arrived. The admins have recorded the answer of the bank.',
           r.completeness.isComplete
             ? 'That no row waits for a verdict, that no other sample was drawn, that no money went another way, or that nothing happened after the seals.'
             : 'That the claim has no further rows, that no money went another way, or that nothing happened after this page was made.',
-          'The names of the units, whose keys drew the sample, and the signature of each reading. The program below checks these too.',
+          'Whose keys drew the sample, and the signature of each reading. The program below checks these too.',
         ].map((text) => element('li', text))))],
     };
   };

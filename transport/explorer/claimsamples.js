@@ -48,8 +48,9 @@ const claimSamples = (verifyReceipt) => {
   /** @param {bigint[]} list */
   const sum = (list) => list.reduce((all, n) => all + n, 0n);
 
-  /** @param {bigint} steps 10^-9 of a unit @param {string} unit of a market */
+  /** @param {bigint} steps 10^-9 of a unit @param {string} unit of a market @returns {string} */
   const quantity = (steps, unit) => {
+    if (steps < 0n) return `-${quantity(-steps, unit)}`;
     const decimals = KWH_DECIMALS.get(unit) ?? 9;
     const one = 10n ** BigInt(decimals);
     const fraction = `.${String(steps % one).padStart(decimals, '0')}`.replace(/\.?0*$/, '');
@@ -81,17 +82,14 @@ const claimSamples = (verifyReceipt) => {
     const [{ meter, market, to_measured_at: measured }] = settlements;
     const units = /** @type {any} */ (globalThis).claimUnits();
     receipts.forEach((b) => units.add(b));
-    /** @type {{title: string, units: bigint}[]} */
-    const lines = units.tables(units.monthOf(measured))[0].lines;
-    /** @param {string} title */
-    const total = (title) => sum(lines.filter((l) => l.title.startsWith(title)).map((l) => l.units));
+    const month = units.monthOf(measured);
     const struck = sum(settlements.map(struckBy));
     const deducted = sum(settlements.filter(isDeduction).map(struckBy));
     const cited = settlements.flatMap((s) => s.readings.list ?? []);
     return {
       meter, market, deducted, readings: [...new Set(cited.map((reading) => reading.identity))],
-      hasUnits: total('Claimed') > 0n, failed: struck > deducted, isRestored: total('Struck out') < struck,
-      undone: deducted - total('Struck out: sample'),
+      hasUnits: units.tables(month)[0].claimedUnits > 0n, failed: struck > deducted, isRestored: units.struck(month, market, '') < struck,
+      undone: deducted - units.struck(month, market, 'sample'),
     };
   };
 
@@ -119,7 +117,9 @@ const claimSamples = (verifyReceipt) => {
     const failed = drawn.filter((w) => w.failed);
     const isResent = (/** @type {Row} */ w) => drawnAs(s, w).some((id) => !w.readings.includes(id));
     const markets = coveredBy(s, rows);
-    const later = rows.filter((w) => w.hasUnits && markets.includes(w.market))
+    const drawnAgain = r.samples.slice(r.samples.indexOf(s) + 1).flatMap((next) => coveredBy(next, rows));
+    const ownMarkets = markets.filter((market) => !drawnAgain.includes(market));
+    const later = rows.filter((w) => w.hasUnits && ownMarkets.includes(w.market))
       .flatMap((w) => w.readings.filter((id) => !r.samples.some((one) => drawnAs(one, w).includes(id))));
     /** @param {number} n @param {string} noun @param {string} text */
     const ifAny = (n, noun, text) => (n > 0 ? [text.replace('%s', count(n, noun))] : []);
@@ -127,28 +127,28 @@ const claimSamples = (verifyReceipt) => {
       `${failed.length} of ${count(meters.size, 'visit')} failed.`,
       ...ifAny(failed.filter((w) => w.isRestored).length, 'failed row', 'Contests restored units of %s.'),
       ...ifAny(drawn.filter((w) => isResent(w) && !w.hasUnits).length, 'drawn row', 'The company took back %s after the draw.'),
-      ...ifAny(drawn.filter((w) => isResent(w) && w.hasUnits).length, 'drawn row', 'The company sent %s again after the draw, perhaps with fewer units.'),
+      ...ifAny(drawn.filter((w) => isResent(w) && w.hasUnits).length, 'drawn row', 'The company sent %s again after the draw, perhaps with other units.'),
       ...ifAny(drawn.filter((w) => !isResent(w) && !w.hasUnits).length, 'drawn row', '%s had no units: rows of zero, or repaired houses that failed again.'),
       ...ifAny(meters.size - drawn.length, 'drawn row', 'This proof has no verdict on %s.'),
-      ...markets.flatMap((market) => deduction(rows.filter((w) => w.market === market), r.unitOf[market] ?? 'units')),
+      ...ownMarkets.flatMap((market) => deduction(rows.filter((w) => w.market === market), r.unitOf[market] ?? 'units')),
       ...ifAny(later.length, 'reading', '%s came later, and took part in no draw.'),
     ];
   };
 
-  /** @param {Proof} r a verified proof */
+  /** @param {Proof} r a verified proof @returns {string[]} a paragraph for each sample */
   const describe = (r) => {
-    if (r.samples.length === 0) return 'None is in this proof.';
+    if (r.samples.length === 0) return ['None is in this proof.'];
     const receipts = byMeter(r.receipts.map((receipt) => receipt.body));
     const rows = [...byMeter(r.settlements)].map(([meter, own]) => rowOf(own, receipts.get(meter) ?? []));
     const covered = r.samples.flatMap((s) => coveredBy(s, rows));
     const others = marketsOf(rows.filter((w) => w.hasUnits && !covered.includes(w.market)));
-    const draws = r.samples.flatMap((s) => [
+    const draws = r.samples.map((s) => [
       `${s.meters.length} of ${Object.keys(s.readings).length} meters were drawn with two keys, and again by this page.`,
       ...(s.earlier ? [`This was draw ${s.earlier + 1} for the claim, so ask for the earlier ones.`] : []),
       ...results(s, rows, r),
-    ]);
-    return [...draws, ...others.map((market) => `No sample in this proof covers ${market}.`)].join(' ');
+    ].join(' '));
+    return [...draws, ...others.map((market) => `No sample in this proof covers ${market}.`)];
   };
-  return { verify, describe };
+  return { verify, describe, quantity };
 };
 Object.assign(globalThis, { claimSamples });

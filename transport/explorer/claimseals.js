@@ -4,7 +4,7 @@ const claimSeals = (verifyReceipt) => {
   'use strict';
 
   /** @typedef {Record<string, any>} Body */
-  /** @typedef {{at: number, count: string, leaves: string, key: string, signature: string}} Seal */
+  /** @typedef {{at: number, count: string, leaves: string, units: string, key: string, signature: string}} Seal */
   /** @typedef {{upTo: number, by: string[]} | {notShown: string}} Sealed */
 
   const { sha256, hex, signedBy, check, verifyCheckpoint } = verifyReceipt;
@@ -16,8 +16,15 @@ const claimSeals = (verifyReceipt) => {
 
   /** @param {Seal} seal @param {string} checkpoint its three lines @param {string} claim @returns {Promise<boolean>} */
   const isSigned = (seal, checkpoint, claim) => {
-    const text = `${checkpoint}${seal.at}\n${claim}\n${seal.count}\n${seal.leaves}\n`;
-    return signedBy(bytes(seal.key), new TextEncoder().encode(`DSSEv1 ${TYPE.length} ${TYPE} ${text.length} ${text}`), bytes(seal.signature));
+    const text = `${checkpoint}${seal.at}\n${claim}\n${seal.count}\n${seal.leaves}\n${seal.units}`;
+    const encoder = new TextEncoder();
+    return signedBy(bytes(seal.key), encoder.encode(`DSSEv1 ${TYPE.length} ${TYPE} ${encoder.encode(text).length} ${text}`), bytes(seal.signature));
+  };
+
+  /** @param {Body} proof @param {Seal} seal */
+  const hasUnits = (proof, seal) => {
+    const sealed = seal.units.split('\n').slice(0, -1).map((line) => line.split(/ (.*)/s));
+    return sealed.length === Object.keys(proof.units).length && sealed.every(([market, unit]) => proof.units[market] === unit);
   };
 
   /** @param {Body} proof @param {number[]} leaves ascending @param {unknown} policies @returns {Promise<Sealed>} */
@@ -33,6 +40,7 @@ const claimSeals = (verifyReceipt) => {
       check(seal.at === seals[0].at, 'seal', 'two of them state different times');
       check(Number(seal.count) === leaves.length, 'seal', `the nodes sealed ${seal.count} receipts, and the proof has ${leaves.length}`);
       check(seal.leaves === sum, 'seal', 'the nodes sealed other receipts than the proof has');
+      check(hasUnits(proof, seal), 'seal', 'somebody changed a unit');
     }
     const committee = policy.groups.get('committee');
     if (!committee) return { notShown: 'The policy names no committee' };
@@ -77,7 +85,7 @@ const claimSeals = (verifyReceipt) => {
       return {
         isComplete: false,
         heading: 'Genuine receipts, but completeness not shown.',
-        text: `${sealed.notShown}, so somebody may have taken receipts out.${missing && ` It is incomplete: it has ${missing}.`} Ask for a sealed proof.`,
+        text: `${sealed.notShown}, so somebody may have taken receipts out, or changed a unit.${missing && ` It is incomplete: it has ${missing}.`} Ask for a sealed proof.`,
       };
     }
     const time = new Date(sealed.upTo).toISOString().slice(0, 19).replace('T', ' ');

@@ -196,7 +196,7 @@ const claimUnits = () => {
     }
   };
 
-  /** @param {Map<string, Measure>} parts @returns {{lines: Line[], accepted: bigint, corrected: bigint}} */
+  /** @param {Map<string, Measure>} parts @returns {{lines: Line[], claimedUnits: bigint, accepted: bigint, corrected: bigint}} */
   const table = (parts) => {
     /** @param {string} name */
     const part = (name) => parts.get(name) ?? { units: 0n, value: 0n };
@@ -232,7 +232,7 @@ const claimUnits = () => {
       { title: 'Claimed', sign: '', units: claimed.units, amount: claimed.value / STEP },
       ...[...apart, fractions].filter(isShown), accepted, ...takenBack, ...(takenBack.length ? [owed] : []),
     ];
-    return { lines, accepted: accepted.amount, corrected: part('corrected').value / STEP };
+    return { lines, claimedUnits: claimed.units, accepted: accepted.amount, corrected: part('corrected').value / STEP };
   };
 
   /** @param {string} month @returns the tables of a claim, in the order of their markets */
@@ -241,6 +241,11 @@ const claimUnits = () => {
     .map(([key, parts]) => ({ market: key.slice(month.length + 1), ...table(parts) }))
     .sort((a, b) => (a.market < b.market ? -1 : 1));
 
-  return { add, tables, monthOf };
+  /** @param {string} month @param {string} market @param {string} reason or '' for all @returns {bigint} the units that are still struck out */
+  const struck = (month, market, reason) => [...sums.get(`${month} ${market}`) ?? []]
+    .filter(([name]) => name.startsWith(STRUCK + reason.replaceAll('_', ' ')))
+    .reduce((all, [, measure]) => all + measure.units, 0n);
+
+  return { add, tables, struck, monthOf };
 };
 Object.assign(globalThis, { claimUnits });

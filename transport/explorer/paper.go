@@ -5,11 +5,12 @@ import (
 	"crypto/sha256"
 	_ "embed" // the page's parts
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"html/template"
 	"net/http"
 	"strings"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -106,7 +107,8 @@ func (p Paper) HTML() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// dataIn decodes the JSON element of a saved page, and reports whether there is one.
+// dataIn decodes the JSON element of a saved page, and reports whether there is one. Names must match in their letter
+// case, as in a browser.
 func dataIn(file []byte, id string, data any) bool {
 	_, rest, found := bytes.Cut(file, []byte(`<script type="application/json" id="`+id+`">`))
 	text, _, ended := bytes.Cut(rest, []byte(`</script>`))

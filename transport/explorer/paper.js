@@ -141,7 +141,7 @@ const showReceipt = (() => {
     try {
       const isClaim = file.startsWith('{');
       const r = await (isClaim ? claimProof(verifyReceipt).verify : verifyReceipt)(file, policies);
-      const { title, lead, parts } = isClaim ? claimProof(verifyReceipt).describe(r, { element, facts, sums, units, money, names: known.names ?? {} }) : describe(r, money, known);
+      const { title, lead, parts } = isClaim ? claimProof(verifyReceipt).describe(r, { element, facts, sums, money, names: known.names ?? {} }) : describe(r, money, known);
       const nodes = r.cosigners.filter((name) => r.nodes.includes(name));
       const outside = r.cosigners.filter((name) => !nodes.includes(name)).map((name) => name.replace(/^witness:/, ''));
       const witnessed = outside.length > 0 ? ` Witnessed outside the committee by ${outside.join(', ')}.` : '';

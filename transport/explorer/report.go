@@ -16,9 +16,10 @@ type Report struct {
 	Cluster, Title string
 	Claims         []string // their names
 	Symbol         string
-	Digits         uint8  // behind the point
-	Extent         Figure // how complete the proofs are
-	Warning        string
+	Digits         uint8       // behind the point
+	Extent         Figure      // how complete the proofs are
+	Caveat         string      // beside it
+	LeftOut        []string    // claims without a verdict
 	Headline       []ReportRow // with one figure each
 	Tables         []ReportTable
 	Limits         []string
@@ -38,6 +39,7 @@ type ReportTable struct {
 
 // ReportRow is a row of a [ReportTable].
 type ReportRow struct {
+	Key              string // makes the name a figure, unless it is ""
 	Name, Link, Note string
 	Figures          []Figure
 }
@@ -45,8 +47,13 @@ type ReportRow struct {
 // ReportBar is the owed amount of a month, in minor units.
 type ReportBar struct{ Month, Owed string }
 
+// ReportFormat names the keys, texts and order of the figures in a report.
+const ReportFormat = "tallyvault report v1"
+
 // SavedReport has the parts of a report's file that a verifier can compare.
 type SavedReport struct {
+	Format  string   `json:"format"`
+	LeftOut []string `json:"left_out,omitempty"`
 	Claims  []string `json:"claims"`
 	Symbol  string   `json:"symbol"`
 	Digits  uint8    `json:"decimals"`
@@ -55,13 +62,13 @@ type SavedReport struct {
 
 // HTML returns the file.
 func (r Report) HTML() ([]byte, error) {
-	page, err := template.New("report.html").Funcs(template.FuncMap{"chart": r.chart, "rowOf": rowOf}).ParseFS(files, "pages/report.html")
+	page, err := template.New("report.html").Funcs(template.FuncMap{"chart": r.chart, "rowOf": rowOf, "words": strings.Fields}).ParseFS(files, "pages/report.html")
 	if err != nil {
 		return nil, err
 	}
 	var out bytes.Buffer
 	err = page.Execute(&out, map[string]any{
-		"Report": r, "Data": SavedReport{Claims: r.Claims, Symbol: r.Symbol, Digits: r.Digits},
+		"Report": r, "Data": SavedReport{Format: ReportFormat, Claims: r.Claims, LeftOut: r.LeftOut, Symbol: r.Symbol, Digits: r.Digits},
 		"Style":  template.CSS(style), //nolint:gosec // our own file
 		"Policy": "default-src 'none'; style-src " + sourceHash(style),
 	})

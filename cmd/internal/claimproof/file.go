@@ -19,7 +19,7 @@ const MaxFile = 1 << 30
 type File struct {
 	Format string `json:"format"`
 	Claim  string `json:"claim"`
-	// Units are those of the markets. Nobody has signed them here, so they must be those of the genesis.
+	// Units are those of the markets. Without seals nobody has signed them, so those of the genesis come first.
 	Units    map[string]string     `json:"units"`
 	Bundles  []api.Bundle          `json:"bundles"`
 	Commands []api.SignedCommand   `json:"commands"`
@@ -38,6 +38,11 @@ type File struct {
 // Is reports whether a file begins like the proof of a claim, also after another program has indented it.
 func Is(file []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(file), []byte("{")) && bytes.Contains(file[:min(len(file), 100)], []byte(`"tallyvault claim v`))
+}
+
+// SamplesIn counts the samples in a file that this program wrote, without decoding it.
+func SamplesIn(file []byte) int {
+	return bytes.Count(file, []byte(`{"format":"`+claim.SampleFormat+`"`))
 }
 
 // New returns a proof without receipts. It takes those of the samples that are of the claim.
@@ -71,6 +76,12 @@ func (f *File) Add(page api.ClaimEvidence) {
 	for _, one := range page.Readings {
 		f.Readings = append(f.Readings, receipt.ReadingText{Command: one.Command, Position: one.Position, Text: one.Text})
 	}
+}
+
+// AddSeals adds equal seals, with the signed note of their checkpoint.
+func (f *File) AddSeals(note string, seals []api.ClaimSeal) {
+	f.Checkpoint, f.Seals = note, seals
+	f.Units = claim.ParseUnits(seals[0].Units)
 }
 
 // leaves returns the numbers of all receipts, ascending.

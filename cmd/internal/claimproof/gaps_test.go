@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -34,5 +35,19 @@ func TestDoubtsOfSamples(t *testing.T) {
 	const want = "a sample was drawn again; drawn rows were changed after the draw; the genesis does not name the keys of a sample"
 	if got := strings.Join(r.SampleDoubts(), "; "); got != want {
 		t.Errorf("the doubts are %q", got)
+	}
+}
+
+// The admins can add markets and change units, so a file without seals only gets a warning.
+func TestUnitsWithoutSeals(t *testing.T) {
+	g := &genesis.Signed{}
+	g.Markets = []genesis.Market{{Market: "mwh", Unit: "MWh"}}
+	for _, c := range []struct{ market, shown, unit, warning string }{
+		{"mwh", "MWh", "MWh", ""}, {"mwh", "", "MWh", ""}, {"mwh", "GWh", "MWh", "ANOTHER UNIT"}, {"water", "m3", "m3", "unchecked"},
+	} {
+		unit, warning := CheckUnit(g, c.market, c.shown)
+		if unit != c.unit || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
+			t.Errorf("%+v gives %s and %q", c, unit, warning)
+		}
 	}
 }

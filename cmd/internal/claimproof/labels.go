@@ -1,33 +1,59 @@
 package claimproof
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// Receipts have only numbers. A file adds labels to them, which nobody has signed: the units of its markets, and in
-// a page the decimals and the symbol of the money. Only the genesis can confirm them.
+// Receipts have only numbers. A file adds labels to them: the units of its markets, and in a page the decimals and the
+// symbol of the money. Seals confirm the units, and otherwise only the genesis can. But the admins can change a unit or
+// the symbol later, so another one than in the genesis is no proof of a forgery.
 
-// CheckUnits refuses units, by market, that the genesis contradicts. Without a genesis it accepts all.
-func CheckUnits(g *genesis.Signed, units map[string]string) error {
-	if g == nil {
-		return nil
-	}
-	for _, m := range g.Markets {
-		if shown := units[m.Market]; shown != "" && shown != m.Unit {
-			return fmt.Errorf("it shows market %s in %.40q, and the genesis has %q: somebody changed the unit", m.Market, shown, m.Unit)
+const askAdmins = "Ask the committee whether its admins have changed it."
+
+// CheckUnit returns the unit of a market for a file without seals, and a warning unless the genesis confirms the shown one.
+func CheckUnit(g *genesis.Signed, market, shown string) (unit, warning string) {
+	for _, m := range cmp.Or(g, &genesis.Signed{}).Markets {
+		switch {
+		case m.Market != market:
+		case shown == m.Unit, shown == "":
+			return m.Unit, ""
+		default:
+			return m.Unit, fmt.Sprintf("WARNING: the file shows ANOTHER UNIT than the genesis: market %s in %.40q for %q. %s", market, shown, m.Unit, askAdmins)
 		}
 	}
-	return nil
+	if shown == "" {
+		return "units", ""
+	}
+	return shown, fmt.Sprintf("The unit %.40q of market %s is unchecked: neither seals nor a genesis confirm it.", shown, market)
 }
 
-// CheckPageMoney refuses a page whose decimals the genesis contradicts. Otherwise it returns a remark on the parts of
-// the page that are not confirmed. The admins can change the symbol, and set the decimals if the genesis has none.
+// unitsOf returns those of the claim's markets. The seals of a complete proof have confirmed those of its file.
+func (c *checker) unitsOf(g *genesis.Signed, f *File) map[string]string {
+	if c.Complete {
+		return f.Units
+	}
+	units := map[string]string{}
+	for _, market := range slices.Sorted(maps.Keys(c.books.Markets(c.name))) {
+		unit, warning := CheckUnit(g, market, f.Units[market])
+		units[market] = unit
+		if warning != "" {
+			c.Warnings = append(c.Warnings, warning)
+		}
+	}
+	return units
+}
+
+// CheckPageMoney refuses a page whose decimals the genesis contradicts; the admins can set them only if that has none.
+// Otherwise it returns a remark on the parts of the page that are not confirmed.
 func CheckPageMoney(g *genesis.Signed, shown phrase.Money) (remark string, err error) {
 	if g == nil {
-		return "The page's units, decimals, currency, names and text are unchecked: a policy has none of them. Give --genesis to check the first three.", nil
+		return "The page's decimals, currency, names and text are unchecked. Give --genesis to check the first two.", nil
 	}
 	const unchecked = "Its names and text are unchecked, so rely on the figures here."
 	switch own := g.Money().Phrase(); {
@@ -35,21 +61,8 @@ func CheckPageMoney(g *genesis.Signed, shown phrase.Money) (remark string, err e
 		return "", fmt.Errorf("it shows money with %d decimals, and the genesis has %d: somebody changed them", shown.Decimals, own.Decimals)
 	case shown != own:
 		const example = "100"
-		return fmt.Sprintf("WARNING: the page shows ANOTHER CURRENCY than the genesis: %.60q for %q. Ask the committee whether its admins have changed it. %s",
-			shown.Amount(example), own.Amount(example), unchecked), nil
+		return fmt.Sprintf("WARNING: the page shows ANOTHER CURRENCY than the genesis: %.60q for %q. %s %s",
+			shown.Amount(example), own.Amount(example), askAdmins, unchecked), nil
 	}
-	return "The page has the units, decimals and currency of the genesis. " + unchecked, nil
-}
-
-// unitOf returns the unit of a market.
-func (f *File) unitOf(g *genesis.Signed, market string) string {
-	for _, m := range g.Markets {
-		if m.Market == market {
-			return m.Unit
-		}
-	}
-	if f.Units[market] == "" {
-		return "units"
-	}
-	return f.Units[market]
+	return "The page has the decimals and currency of the genesis. " + unchecked, nil
 }

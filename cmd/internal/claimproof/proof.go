@@ -7,9 +7,10 @@ package claimproof
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -32,7 +33,9 @@ type Report struct {
 	// Unexplained is the part of the payments that no release in the proof covers, in minor units.
 	Unexplained string `json:"unexplained,omitempty"`
 	Completeness
-	Gaps Gaps `json:"gaps,omitzero"`
+	Gaps     Gaps     `json:"gaps,omitzero"`
+	Warnings []string `json:"warnings,omitempty"` // about its units
+	Visits   Visits   `json:"visits"`
 
 	walked    receipt.Walked
 	agreement *fsm.ThresholdReceipt // its version at the last settlement
@@ -50,6 +53,7 @@ type checker struct {
 
 // Verify checks all parts of a proof, and that they belong together. The error is about the first contradiction.
 func Verify(v *receipt.Verifier, file []byte) (Report, error) {
+	// Package encoding/json would take "Units" for "units", and so verify other values than a browser shows.
 	var f File
 	if err := json.Unmarshal(file, &f); err != nil {
 		return Report{}, fmt.Errorf("the proof is damaged or cut short: %w", err)
@@ -59,9 +63,6 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 		err = fmt.Errorf("its format is %.40q, and this release reads %q", f.Format, Format)
 	}
 	if err != nil {
-		return Report{}, err
-	}
-	if err := CheckUnits(v.Genesis, f.Units); err != nil {
 		return Report{}, err
 	}
 	c := checker{name: name}
@@ -75,7 +76,8 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 		return Report{}, err
 	}
 	g := cmp.Or(v.Genesis, &genesis.Signed{})
-	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return f.unitOf(g, market) })
+	units := c.unitsOf(g, &f)
+	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return units[market] })
 	c.Unexplained = unexplained(c.Claim.Amounts)
 	if err := c.addSamples(g, f.Samples); err != nil {
 		return Report{}, err

@@ -29,7 +29,7 @@ type Drawn struct {
 	Empty     int `json:"empty"`      // settled as drawn, but without units
 	Undecided int `json:"undecided"`  // without a settlement in the proof
 
-	Deductions []Deduction `json:"deductions"` // one for each market of the sample
+	Deductions []Deduction `json:"deductions"` // one for each market of the sample that no later one covers
 	Later      int         `json:"later"`      // readings of rows with units in these markets that took part in no draw
 
 	sample *claim.Sample
@@ -67,9 +67,9 @@ func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
 			}
 		}
 		d.countVisits(rows)
-		d.addMarkets(rows, c.Claim.Results)
 		c.Samples = append(c.Samples, d)
 	}
+	c.addUpSamples(rows)
 	c.Unsampled = len(settled) - len(sampled)
 	return nil
 }
@@ -139,7 +139,13 @@ func (r Report) SampleDoubts() (clauses []string) {
 	ifAny("rows came after the draw", func(s Drawn) bool { return s.Later > 0 })
 	ifAny("the genesis does not name the keys of a sample", func(s Drawn) bool { return !s.Known })
 	if markets := r.marketsWithoutSample(); len(r.Samples) > 0 && len(markets) > 0 {
-		clauses = append(clauses, "no sample of "+phrase.List(markets, "or"))
+		clauses = append(clauses, "the proof has no sample of "+phrase.List(markets, "or"))
+	}
+	if r.LacksSample() {
+		clauses = append(clauses, "units were deducted after a sample that the proof lacks")
+	}
+	if n := r.Visits.WithoutResult; n > 0 {
+		clauses = append(clauses, "not counted as visits: "+phrase.Count(uint64(n), "drawn row")+" without a verdict or without units, which may have failed")
 	}
 	return clauses
 }

@@ -4,9 +4,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -61,7 +63,8 @@ func (s Sealers) nodeOf(seal api.ClaimSeal) string {
 }
 
 func (s Sealers) statementOf(seal api.ClaimSeal) claim.Seal {
-	return claim.Seal{Checkpoint: s.checkpoint, At: seal.At, Claim: s.name, Leaves: claim.LeafSum{Count: uint64(seal.Count), Hash: seal.Leaves}}
+	leaves := claim.LeafSum{Count: uint64(seal.Count), Hash: seal.Leaves}
+	return claim.Seal{Checkpoint: s.checkpoint, At: seal.At, Claim: s.name, Leaves: leaves, Units: seal.Units}
 }
 
 func (s Sealers) isSigned(seal api.ClaimSeal) bool {
@@ -121,7 +124,7 @@ func checkSeals(v *receipt.Verifier, f *File, name claim.Name) (c Completeness, 
 	return c, nil
 }
 
-// checkFit checks that all seals state one time, and the leaves of the proof.
+// checkFit checks that all seals state one time, and the leaves and units of the proof.
 func (s Sealers) checkFit(f *File) error {
 	own := claim.SumOfLeaves(f.leaves())
 	for _, seal := range f.Seals {
@@ -135,6 +138,8 @@ func (s Sealers) checkFit(f *File) error {
 				phrase.Count(sealed.Count, "receipt"), phrase.Number(own.Count))
 		case sealed != own:
 			return errors.New("the nodes sealed other receipts than the proof has")
+		case !maps.Equal(f.Units, claim.ParseUnits(seal.Units)):
+			return fmt.Errorf("somebody changed a unit: the file has %.200q, and the nodes sealed %.200q", words.Line(claim.UnitLines(f.Units)), words.Line(seal.Units))
 		}
 	}
 	return nil

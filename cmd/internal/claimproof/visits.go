@@ -61,6 +61,33 @@ func (c *checker) settledRows(samples []*claim.Sample) map[string]*settledRow {
 	return rows
 }
 
+// Visits counts the drawn meters of all samples of a proof, each once. Anybody can repeat a sample in the file.
+type Visits struct {
+	Drawn  int `json:"drawn"`
+	Failed int `json:"failed"`
+	// WithoutResult have no settlement, or no units: they were taken back, are zero, or are repaired houses that failed again.
+	WithoutResult int `json:"without_result"`
+}
+
+// addUpSamples adds the facts that several samples can share. The last sample of a market gets those of the market.
+func (r *Report) addUpSamples(rows map[string]*settledRow) {
+	drawn, markets := map[string]bool{}, r.Claim.Results
+	for i := range slices.Backward(r.Samples) {
+		markets = r.Samples[i].addMarkets(rows, markets)
+		for _, meter := range r.Samples[i].Meters {
+			drawn[meter] = true
+		}
+	}
+	r.Visits = Visits{Drawn: len(drawn)}
+	for meter := range drawn {
+		if w := rows[meter]; w != nil && w.failed {
+			r.Visits.Failed++
+		} else if w == nil || !w.hasUnits() {
+			r.Visits.WithoutResult++
+		}
+	}
+}
+
 // countVisits counts the drawn meters by their results.
 func (s *Drawn) countVisits(rows map[string]*settledRow) {
 	for _, meter := range s.Meters {
@@ -90,8 +117,8 @@ func (s *Drawn) countVisits(rows map[string]*settledRow) {
 	}
 }
 
-// addMarkets adds the facts about all rows of the markets in which the sample has a meter.
-func (s *Drawn) addMarkets(rows map[string]*settledRow, markets []api.ClaimResults) {
+// addMarkets adds the facts about all rows of the markets in which the sample has a meter, and returns the other markets.
+func (s *Drawn) addMarkets(rows map[string]*settledRow, markets []api.ClaimResults) (others []api.ClaimResults) {
 	byMarket, covered := map[string][]*settledRow{}, map[string]bool{}
 	for meter, w := range rows {
 		byMarket[w.market] = append(byMarket[w.market], w)
@@ -104,8 +131,11 @@ func (s *Drawn) addMarkets(rows map[string]*settledRow, markets []api.ClaimResul
 		if covered[m.Market] {
 			s.Deductions = append(s.Deductions, deductionOf(m, byMarket[m.Market]))
 			s.Later += laterReadings(byMarket[m.Market])
+		} else {
+			others = append(others, m)
 		}
 	}
+	return others
 }
 
 func deductionOf(m api.ClaimResults, rows []*settledRow) Deduction {
@@ -145,7 +175,7 @@ func (s Drawn) results() []string {
 	}
 	ifAny(s.Restored, "failed row", "Contests restored units of %s.")
 	ifAny(s.TakenBack, "drawn row", "The company took back %s after the draw.")
-	ifAny(s.Resent, "drawn row", "The company sent %s again after the draw, perhaps with fewer units.")
+	ifAny(s.Resent, "drawn row", "The company sent %s again after the draw, perhaps with other units.")
 	ifAny(s.Empty, "drawn row", "%s had no units: rows of zero, or repaired houses that failed again.")
 	ifAny(s.Undecided, "drawn row", "This proof has no verdict on %s.")
 	for _, d := range s.Deductions {
@@ -180,4 +210,12 @@ func (r Report) marketsWithoutSample() (markets []string) {
 		}
 	}
 	return markets
+}
+
+// LacksSample reports whether units were deducted in a market whose sample is not in the proof.
+func (r Report) LacksSample() bool {
+	isDeduction := func(struck api.ClaimReason) bool { return struck.Reason == oracle.ExcludedSample }
+	return slices.ContainsFunc(r.Claim.Results, func(m api.ClaimResults) bool {
+		return slices.ContainsFunc(m.Reasons, isDeduction) && slices.Contains(r.marketsWithoutSample(), m.Market)
+	})
 }

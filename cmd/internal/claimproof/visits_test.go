@@ -63,7 +63,7 @@ func (c *sampledClaim) pageText(t *testing.T) string {
 		t.Skip("SKIPPED: node is not installed")
 	}
 	sample := map[string]any{"readings": c.drawn.sample.Readings, "meters": c.drawn.Meters}
-	proof, err := json.Marshal(map[string]any{"settlements": c.bodies, "samples": []any{sample}, "unitOf": map[string]string{"mwh": "MWh"}})
+	proof, err := json.Marshal(map[string]any{"settlements": c.bodies, "samples": []any{sample, sample}, "unitOf": map[string]string{"mwh": "MWh"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,17 +103,23 @@ func TestProgramAndPageDescribeTheVisits(t *testing.T) {
 	c.Claim = claimview.Proven(c.name, c.books.Markets(c.name), c.payments, func(string) string { return "MWh" })
 	rows := c.settledRows([]*claim.Sample{c.drawn.sample})
 	c.drawn.countVisits(rows)
-	c.drawn.addMarkets(rows, c.Claim.Results)
-	c.Samples = []Drawn{c.drawn}
+	if !c.LacksSample() {
+		t.Error("a deduction without its sample is not noticed")
+	}
+	c.Samples = []Drawn{c.drawn, c.drawn} // a repeated sample counts once, and so does its deduction
+	c.addUpSamples(rows)
+	if c.Visits != (Visits{Drawn: 7, Failed: 1, WithoutResult: 3}) || len(c.Samples[0].Deductions) > 0 || c.LacksSample() {
+		t.Errorf("the visits are %+v, and the first sample has %+v", c.Visits, c.Samples[0].Deductions)
+	}
 	const want = " 1 of 7 visits failed. Contests restored units of 1 failed row. The company took back 1 drawn row after the draw. " +
-		"The company sent 1 drawn row again after the draw, perhaps with fewer units. " +
+		"The company sent 1 drawn row again after the draw, perhaps with other units. " +
 		"1 drawn row had no units: rows of zero, or repaired houses that failed again. This proof has no verdict on 1 drawn row. " +
 		"Deducted as sample: 1,200.5 kWh from 2 other rows of mwh. Contests restored 10 kWh of that. " +
 		"Nothing was deducted from other rows of pumps. 2 readings came later, and took part in no draw. No sample in this proof covers stoves."
 	if got := strings.Join(strings.Fields(c.sampleWords(words.Describer{})), " "); !strings.HasSuffix(got, want) || c.drawn.Struck != 2 {
 		t.Errorf("the program counts %d struck rows, and says: %s", c.drawn.Struck, got)
 	}
-	if got := c.pageText(t); !strings.HasSuffix(got, want) {
+	if got := c.pageText(t); !strings.HasSuffix(got, want) || strings.Count(got, "Deducted") != 1 {
 		t.Errorf("the page says: %s", got)
 	}
 }

@@ -18,7 +18,7 @@ func (r Report) limits() string {
 		last = "that no row waits for a verdict, that no other sample was drawn, that no money went another way, or that nothing happened after the seals"
 	}
 	return `This does not prove:
-  - that the meters exist and show these values: the verifier vouches for that;
+  - that the meters exist, show these values, and were visited: the verifier vouches for that;
   - that the money arrived: the admins have recorded the answer of the bank;
   - ` + last + ".\n"
 }

@@ -57,7 +57,8 @@ var ErrNoReport = errors.New("the folder has no proof of a claim")
 type Folder struct {
 	Report
 	Pages     []string `json:"pages"`               // of totals, which were compared with the proofs
-	Remarks   []string `json:"remarks,omitempty"`   // on the labels of all pages
+	Remarks   []string `json:"remarks,omitempty"`   // on all pages and units
+	LeftOut   []string `json:"left_out,omitempty"`  // claims without a verdict, as these pages state them
 	Unchecked []string `json:"unchecked,omitempty"` // files that are no parts of a report
 }
 
@@ -93,20 +94,12 @@ func VerifyFolder(ctx context.Context, v *receipt.Verifier, dir string) (Folder,
 	}
 	for i, page := range f.pages {
 		if err := f.comparePage(page); err != nil {
-			return Folder{}, fmt.Errorf("%s: %w%s", phrase.Escape(f.Pages[i]), err, f.firstDoubt())
+			return Folder{}, fmt.Errorf("%s: %w. For the totals of the proofs alone, move that page away", phrase.Escape(f.Pages[i]), err)
 		}
+		f.remark(f.remarksOn(page)...)
+		f.LeftOut = append(f.LeftOut, page.LeftOut...)
 	}
 	return f.Folder, nil
-}
-
-// firstDoubt returns a clause about the first proof that is not complete. An old policy chain can be the cause.
-func (r Report) firstDoubt() string {
-	for _, p := range r.Proofs {
-		if !p.Complete {
-			return fmt.Sprintf(" (the proof of %s: %s)", p.Claim.Name(), p.NotShown)
-		}
-	}
-	return ""
 }
 
 func (f *folderReader) read(dir, name string) error {
@@ -140,10 +133,17 @@ func (f *folderReader) read(dir, name string) error {
 
 func (f *folderReader) checkMoney(symbol string, decimals uint8) error {
 	remark, err := claimproof.CheckPageMoney(f.verifier.Genesis, phrase.Money{Symbol: symbol, Decimals: decimals})
-	if err == nil && !slices.Contains(f.Remarks, remark) {
-		f.Remarks = append(f.Remarks, remark)
-	}
+	f.remark(remark)
 	return err
+}
+
+// remark keeps each text once.
+func (f *folderReader) remark(texts ...string) {
+	for _, text := range texts {
+		if !slices.Contains(f.Remarks, text) {
+			f.Remarks = append(f.Remarks, text)
+		}
+	}
 }
 
 func (f *folderReader) verify(file []byte) (Proof, error) {
@@ -158,6 +158,7 @@ func (f *folderReader) verify(file []byte) (Proof, error) {
 	if r.Unexplained != "" {
 		return Proof{}, errors.New("its releases do not cover its payments, so receipts are missing")
 	}
+	f.remark(r.Warnings...)
 	f.verified[sum] = ProofOf(r)
 	return f.verified[sum], nil
 }

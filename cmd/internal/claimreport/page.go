@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
+
+const extentKey = "completeness"
 
 // Heading has the parts of a report's page that no proof confirms.
 type Heading struct {
@@ -20,24 +23,17 @@ type Heading struct {
 
 // Page returns the page of totals.
 func (r Report) Page(h Heading, money phrase.Money) ([]byte, error) {
-	companies, months, amounts, claims := r.tables(money)
-	for i, row := range companies.Rows {
-		companies.Rows[i].Name = phrase.Called(h.Names[row.Name], row.Name)
-	}
-	months.Chart = r.chart()
 	page := explorer.Report{
 		Cluster: h.Cluster, Title: h.Title, Symbol: money.Symbol, Digits: money.Decimals,
-		Extent: explorer.Figure{Key: "completeness", Text: r.Extent()},
-		Tables: []explorer.ReportTable{companies, months, amounts, claims}, Limits: limits,
+		Extent: explorer.Figure{Key: extentKey, Text: r.Extent()},
+		Tables: r.tables(money, h.Names), Caveat: limits[0], Limits: limits[1:], LeftOut: h.LeftOut,
 	}
+	totals := r.figures("all", r.Totals, money)
 	for i, title := range r.titles() {
-		page.Headline = append(page.Headline, explorer.ReportRow{Name: title, Figures: companies.Total.Figures[i : i+1]})
+		page.Headline = append(page.Headline, explorer.ReportRow{Name: title, Figures: totals[i : i+1]})
 	}
 	for _, p := range r.Proofs {
 		page.Claims = append(page.Claims, p.Claim.Name())
-	}
-	if len(h.LeftOut) > 0 {
-		page.Warning = "Left out, since they have no verdict yet: " + strings.Join(h.LeftOut, ", ") + "."
 	}
 	return page.HTML()
 }
@@ -57,6 +53,9 @@ func (r Report) chart() (bars []explorer.ReportBar) {
 
 // comparePage returns an error unless a stored page has the claims and the figures of the report.
 func (r Report) comparePage(stored explorer.SavedReport) error {
+	if stored.Format != explorer.ReportFormat {
+		return fmt.Errorf("its format is %.40q, and this release reads %q", stored.Format, explorer.ReportFormat)
+	}
 	file, err := r.Page(Heading{}, phrase.Money{Symbol: stored.Symbol, Decimals: stored.Digits})
 	if err != nil {
 		return err
@@ -72,15 +71,16 @@ func (r Report) comparePage(stored explorer.SavedReport) error {
 			return fmt.Errorf("it does not count claim %s, whose proof is in the folder", name)
 		}
 	}
-	return compareFigures(stored.Figures, own.Figures)
+	return r.compareFigures(stored.Figures, own.Figures)
 }
 
 // compareFigures also compares the order, which says in whose row and column a figure stands.
-func compareFigures(shown, computed []explorer.Figure) error {
+func (r Report) compareFigures(shown, computed []explorer.Figure) error {
 	for i, want := range computed {
 		switch {
 		case i >= len(shown) || shown[i].Key != want.Key:
 			return fmt.Errorf("it lacks the figure %q in its place, for which the proofs give %s", want.Key, want.Text)
+		case want.Key == extentKey && !r.Complete: // a recovery or an old policy chain can void genuine seals
 		case shown[i].Text != want.Text:
 			return fmt.Errorf("it shows %.60q for %q, and the proofs give %q", shown[i].Text, want.Key, want.Text)
 		}
@@ -89,4 +89,16 @@ func compareFigures(shown, computed []explorer.Figure) error {
 		return fmt.Errorf("it shows a figure %.60q that the proofs do not give", shown[len(computed)].Key)
 	}
 	return nil
+}
+
+// remarksOn returns the facts about a stored page that its figures do not show.
+func (r Report) remarksOn(stored explorer.SavedReport) (remarks []string) {
+	if !slices.Contains(stored.Figures, explorer.Figure{Key: extentKey, Text: r.Extent()}) {
+		remarks = append(remarks, "WARNING: the page of totals says that no decision is missing, and the proofs do NOT show that. The causes are below.")
+	}
+	if len(stored.LeftOut) > 0 {
+		names := words.Line(strings.Join(words.FirstOf(stored.LeftOut, words.ShownProblems), ", "))
+		remarks = append(remarks, "LEFT OUT, since they had no verdict when the report was written: "+names+".")
+	}
+	return remarks
 }

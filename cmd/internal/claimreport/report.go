@@ -7,6 +7,7 @@ package claimreport
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -20,15 +21,14 @@ import (
 type Proof struct {
 	Claim api.Claim `json:"claim"`
 	claimproof.Completeness
-	Gaps claimproof.Gaps `json:"gaps,omitzero"`
-	// Visits is the result of its samples.
-	Visits       string   `json:"visits"`
-	SampleDoubts []string `json:"sample_doubts,omitempty"`
+	Gaps         claimproof.Gaps   `json:"gaps,omitzero"`
+	Visits       claimproof.Visits `json:"visits"`
+	SampleDoubts []string          `json:"sample_doubts,omitempty"`
 }
 
 // ProofOf returns those facts.
 func ProofOf(r claimproof.Report) Proof {
-	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: visitsOf(r.Samples), SampleDoubts: r.SampleDoubts()}
+	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: r.Visits, SampleDoubts: r.SampleDoubts()}
 }
 
 // A Group is the totals of one company or one month.
@@ -56,6 +56,9 @@ func AddUp(proofs []Proof) (r Report, err error) {
 	for _, p := range r.Proofs {
 		claims = append(claims, p.Claim)
 	}
+	if err := checkUnits(claims); err != nil {
+		return r, err
+	}
 	weakest := slices.MinFunc(proofs, func(a, b Proof) int { return cmp.Compare(a.UpTo, b.UpTo) })
 	r.Complete, r.UpTo = weakest.Complete, weakest.UpTo
 
@@ -67,6 +70,20 @@ func AddUp(proofs []Proof) (r Report, err error) {
 	}
 	r.Totals, err = fund.AddUp(claims)
 	return r, err
+}
+
+// checkUnits refuses claims whose units cannot be added up.
+func checkUnits(claims []api.Claim) error {
+	units := map[string]string{}
+	for _, c := range claims {
+		for _, r := range c.Results {
+			if first := cmp.Or(units[r.Market], r.Unit); first != r.Unit {
+				return fmt.Errorf("the proof of %s has market %s in %.40q, and another one in %.40q: write all again, with seals", c.Name(), r.Market, r.Unit, first)
+			}
+			units[r.Market] = r.Unit
+		}
+	}
+	return nil
 }
 
 func groups(claims []api.Claim, nameOf func(api.Claim) string) (list []Group, err error) {

@@ -15,10 +15,10 @@ import (
 var dollars = phrase.Money{Symbol: "USD", Decimals: 2}
 
 func proofOf(provider, month string, upTo int64, results api.ClaimResults, amounts api.ClaimAmounts) Proof {
-	claimview.AddAmounts(&amounts, api.ClaimAmounts{Owed: results.Owed.Amount})
+	claimview.AddAmounts(&amounts, api.ClaimAmounts{Claimed: results.Owed.Amount, Accepted: results.Owed.Amount, Owed: results.Owed.Amount})
 	return Proof{
 		Claim:        api.Claim{Payer: "grant", Provider: provider, Month: month, Results: []api.ClaimResults{results}, Amounts: amounts},
-		Completeness: claimproof.Completeness{Complete: upTo > 0, UpTo: upTo}, Visits: visitsOf(nil),
+		Completeness: claimproof.Completeness{Complete: upTo > 0, UpTo: upTo},
 	}
 }
 
@@ -30,9 +30,10 @@ func owed(market, unit, units, amount string) api.ClaimResults {
 func winter(t *testing.T, lastSealed int64, h Heading) (Report, string) {
 	t.Helper()
 	r, err := AddUp([]Proof{
-		proofOf("sola", "2027-01", 2_000, owed("mwh", "MWh", "0.0405", "506"), api.ClaimAmounts{Held: "506"}),
+		proofOf("sola", "2027-01", 2_000, owed("mwh", "MWh", "0.0405", "506"), api.ClaimAmounts{Claimed: "101", Struck: "100", Held: "506"}),
 		proofOf("sola", "2026-11", 1_000, owed("mwh", "MWh", "1.2", "15000"), api.ClaimAmounts{Paid: "15000"}),
-		proofOf("kivu", "2026-11", lastSealed, owed("connections", "connection", "3", "105000"), api.ClaimAmounts{Paid: "140000", Overpaid: "35000"}),
+		proofOf("kivu", "2026-11", lastSealed, owed("connections", "connection", "3", "105000"),
+			api.ClaimAmounts{Claimed: "35000", Accepted: "35000", Corrected: "35000", Paid: "140000", Overpaid: "35000"}),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -47,15 +48,16 @@ func winter(t *testing.T, lastSealed int64, h Heading) (Report, string) {
 // Stored reports are compared with these keys and texts, in this order. So they must never change.
 const storedFigures = `completeness: all decisions up to 1970-01-01 00:00:01 UTC
 all net connections: 3 connections; all net mwh: 1,240.5 kWh; all owed: 1,205.06 USD; all paid: 1,550.00 USD
-of kivu net connections: 3 connections; of kivu net mwh: 0 kWh; of kivu owed: 1,050.00 USD; of kivu paid: 1,400.00 USD
-of sola net connections: 0 connections; of sola net mwh: 1,240.5 kWh; of sola owed: 155.06 USD; of sola paid: 150.00 USD
+row: kivu; of kivu net connections: 3 connections; of kivu net mwh: 0 kWh; of kivu owed: 1,050.00 USD; of kivu paid: 1,400.00 USD
+row: sola; of sola net connections: 0 connections; of sola net mwh: 1,240.5 kWh; of sola owed: 155.06 USD; of sola paid: 150.00 USD
 all net connections: 3 connections; all net mwh: 1,240.5 kWh; all owed: 1,205.06 USD; all paid: 1,550.00 USD
-of 2026-11 net connections: 3 connections; of 2026-11 net mwh: 1,200 kWh; of 2026-11 owed: 1,200.00 USD; of 2026-11 paid: 1,550.00 USD
-of 2027-01 net connections: 0 connections; of 2027-01 net mwh: 40.5 kWh; of 2027-01 owed: 5.06 USD; of 2027-01 paid: 0.00 USD
-money paid: 1,550.00 USD; money held: 5.06 USD; money overpaid: 350.00 USD; money owed: 1,205.06 USD
-grant/kivu/2026-11 visits: no sample; grant/kivu/2026-11 owed: 1,050.00 USD; grant/kivu/2026-11 paid: 1,400.00 USD
-grant/sola/2026-11 visits: no sample; grant/sola/2026-11 owed: 150.00 USD; grant/sola/2026-11 paid: 150.00 USD
-grant/sola/2027-01 visits: no sample; grant/sola/2027-01 owed: 5.06 USD; grant/sola/2027-01 paid: 0.00 USD
+row: 2026-11; of 2026-11 net connections: 3 connections; of 2026-11 net mwh: 1,200 kWh; of 2026-11 owed: 1,200.00 USD; of 2026-11 paid: 1,550.00 USD
+row: 2027-01; of 2027-01 net connections: 0 connections; of 2027-01 net mwh: 40.5 kWh; of 2027-01 owed: 5.06 USD; of 2027-01 paid: 0.00 USD
+money claimed: 1,556.07 USD; money struck: -1.00 USD; money rounding: -0.01 USD; money corrected: -350.00 USD; money owed: 1,205.06 USD
+money paid: 1,550.00 USD; money held: 5.06 USD; money overpaid: -350.00 USD; money owed: 1,205.06 USD
+row: grant/kivu/2026-11; grant/kivu/2026-11 visits: not shown; grant/kivu/2026-11 owed: 1,050.00 USD; grant/kivu/2026-11 paid: 1,400.00 USD
+row: grant/sola/2026-11; grant/sola/2026-11 visits: not shown; grant/sola/2026-11 owed: 150.00 USD; grant/sola/2026-11 paid: 150.00 USD
+row: grant/sola/2027-01; grant/sola/2027-01 visits: not shown; grant/sola/2027-01 owed: 5.06 USD; grant/sola/2027-01 paid: 0.00 USD
 `
 
 func TestFiguresOfAPage(t *testing.T) {
@@ -99,5 +101,15 @@ func TestEachChangedFigureIsFound(t *testing.T) {
 	}
 	if compare(page+name) == nil {
 		t.Error("a further figure passes")
+	}
+}
+
+func TestOtherUnitsAreNotAddedUp(t *testing.T) {
+	_, err := AddUp([]Proof{
+		proofOf("sola", "2026-11", 1, owed("heat", "MWh", "1", "1"), api.ClaimAmounts{}),
+		proofOf("sola", "2026-12", 0, owed("heat", "GWh", "1", "1"), api.ClaimAmounts{}),
+	})
+	if err == nil {
+		t.Error("one unsealed proof gives the unit of all")
 	}
 }

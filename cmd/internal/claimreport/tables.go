@@ -2,6 +2,7 @@ package claimreport
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -17,17 +19,23 @@ import (
 // The page and the program show the same tables. Stored pages are compared with them by the keys of their figures, so a
 // key and the text of its figure are a format. Titles and notes are not.
 
-// limits are the facts that no report can show.
+// limits are the facts that no report can show. The page begins with the first.
 var limits = []string{
 	"This report cannot show that no further claim exists: each proof covers one claim.",
-	"It does not prove that the meters exist and show these values. The verifier vouches for that.",
+	"It does not prove that the meters exist, show these values, and were visited. The verifier vouches for that.",
 	"It does not prove that the money arrived. The admins have recorded the answer of the bank.",
 }
 
-func (r Report) tables(money phrase.Money) (companies, months, amounts, claims explorer.ReportTable) {
-	companies = r.groupTable("By company", "Company", r.Companies, money)
+// tables returns those of the report. names has those of companies, and may be nil.
+func (r Report) tables(money phrase.Money, names map[string]string) []explorer.ReportTable {
+	companies := r.groupTable("By company", "Company", r.Companies, money)
 	companies.Total = &explorer.ReportRow{Name: "In all", Figures: r.figures("all", r.Totals, money)}
-	return companies, r.groupTable("By month of delivery", "Month", r.Months, money), r.moneyTable(money), r.claimTable(money)
+	for i, row := range companies.Rows {
+		companies.Rows[i].Note = names[row.Name]
+	}
+	months := r.groupTable("By month of delivery", "Month", r.Months, money)
+	months.Chart = r.chart()
+	return []explorer.ReportTable{companies, months, r.verdictTable(money), r.moneyTable(money), r.claimTable(money)}
 }
 
 // titles returns those of [Report.figures].
@@ -61,19 +69,41 @@ func owedAndPaid(key string, a api.ClaimAmounts, money phrase.Money) []explorer.
 func (r Report) groupTable(title, kind string, groups []Group, money phrase.Money) explorer.ReportTable {
 	t := explorer.ReportTable{Title: title, Columns: append([]string{kind}, r.titles()...)}
 	for _, g := range groups {
-		t.Rows = append(t.Rows, explorer.ReportRow{Name: g.Name, Figures: r.figures("of "+g.Name, g.Totals, money)})
+		t.Rows = append(t.Rows, explorer.ReportRow{Key: "row", Name: g.Name, Figures: r.figures("of "+g.Name, g.Totals, money)})
 	}
 	return t
 }
 
-// moneyTable divides the owed amount.
+// A term is a line of a sum of money.
+type term struct{ key, name, amount string }
+
+// sumTable returns terms that add up to the owed amount, without those of zero.
+func (r Report) sumTable(title string, money phrase.Money, terms []term) explorer.ReportTable {
+	row := func(t term) explorer.ReportRow {
+		return explorer.ReportRow{Name: t.name, Figures: []explorer.Figure{{Key: "money " + t.key, Text: money.Amount(t.amount)}}}
+	}
+	terms = slices.DeleteFunc(terms, func(t term) bool { return t.amount == "0" })
+	total := row(term{"owed", "Owed in all, paid or not", r.Totals.Amounts.Owed})
+	return explorer.ReportTable{Title: title, Columns: []string{"Part", "Amount"}, Rows: words.Each(terms, row), Total: &total}
+}
+
+func negative(amount string) string { return new(big.Int).Neg(decimal.MustSum(amount)).String() }
+
+func (r Report) verdictTable(money phrase.Money) explorer.ReportTable {
+	a := r.Totals.Amounts
+	return r.sumTable("What was claimed, and what counts", money, []term{
+		{"claimed", "Claimed, in rows with a verdict", a.Claimed},
+		{"struck", "Struck out by the verifier", negative(a.Struck)},
+		{"beyond", "Beyond the agreements", negative(a.Beyond)},
+		{"rounding", "Rounding, carried between months", decimal.MustSum(a.Accepted, a.Struck, a.Beyond, negative(a.Claimed)).String()},
+		{"refunded", "Refunded after disputes", negative(a.Refunded)},
+		{"corrected", "Corrected after the release", negative(a.Corrected)},
+	})
+}
+
 func (r Report) moneyTable(money phrase.Money) explorer.ReportTable {
 	a := r.Totals.Amounts
-	row := func(key, name, amount string) explorer.ReportRow {
-		return explorer.ReportRow{Name: name, Figures: []explorer.Figure{{Key: "money " + key, Text: money.Amount(amount)}}}
-	}
-	t := explorer.ReportTable{Title: "Where the money is", Columns: []string{"Part", "Amount"}, Total: new(row("owed", "Owed", a.Owed))}
-	for _, part := range []struct{ key, name, amount string }{
+	return r.sumTable("Where the money is", money, []term{
 		{"paid", "Paid", a.Paid},
 		{"sent", "Sent, and not confirmed by the bank", a.Sent},
 		{"unpaid", "Not paid under these claims", r.Totals.Payable},
@@ -81,38 +111,28 @@ func (r Report) moneyTable(money phrase.Money) explorer.ReportTable {
 		{"unfunded", "Waiting for the payer's money", a.Unfunded},
 		{"fee", "Fee", a.Fee},
 		{"rehearsed", "Rehearsed, without money", a.Rehearsed},
-		{"overpaid", "Less: paid above the owed amount", a.Overpaid},
-	} {
-		if part.amount != "0" {
-			t.Rows = append(t.Rows, row(part.key, part.name, part.amount))
-		}
-	}
-	return t
+		{"overpaid", "Paid above the owed amount", negative(a.Overpaid)},
+	})
 }
 
 func (r Report) claimTable(money phrase.Money) explorer.ReportTable {
 	t := explorer.ReportTable{Title: "The claims and their proofs", Columns: []string{"Claim", "Failed visits", "Owed", "Paid"}}
 	for _, p := range r.Proofs {
 		name := p.Claim.Name()
-		visits := explorer.Figure{Key: name + " visits", Text: p.Visits}
+		visits := explorer.Figure{Key: name + " visits", Text: failedVisits(p.Visits)}
 		t.Rows = append(t.Rows, explorer.ReportRow{
-			Name: name, Link: FileName(name) + ".html", Note: strings.Join(p.reservations(money), "; "),
+			Key: "row", Name: name, Link: FileName(name) + ".html", Note: strings.Join(p.reservations(money), "; "),
 			Figures: append([]explorer.Figure{visits}, owedAndPaid(name, p.Claim.Amounts, money)...),
 		})
 	}
 	return t
 }
 
-func visitsOf(samples []claimproof.Drawn) string {
-	if len(samples) == 0 {
-		return "no sample"
+func failedVisits(v claimproof.Visits) string {
+	if v.Drawn == 0 {
+		return "not shown"
 	}
-	failed, visits := 0, 0
-	for _, s := range samples {
-		failed += s.Failed
-		visits += len(s.Meters)
-	}
-	return fmt.Sprintf("%d of %d", failed, visits)
+	return fmt.Sprintf("%d of %d", v.Failed, v.Drawn-v.WithoutResult)
 }
 
 // reservations returns the reasons for which the figures of a claim may be no final ones.
@@ -140,13 +160,12 @@ func (r Report) Summary(money phrase.Money) string {
 func (r Report) Words(money phrase.Money) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Report of %s.\n", r.Summary(money))
-	companies, months, amounts, claims := r.tables(money)
-	for _, t := range []explorer.ReportTable{companies, months, amounts, claims} {
+	for _, t := range r.tables(money, nil) {
 		b.WriteString("\n" + columnsOf(t))
-	}
-	for _, row := range claims.Rows {
-		if row.Note != "" {
-			fmt.Fprintf(&b, "%s: %s.\n", row.Name, row.Note)
+		for _, row := range t.Rows {
+			if row.Note != "" {
+				fmt.Fprintf(&b, "%s: %s.\n", row.Name, row.Note)
+			}
 		}
 	}
 	return b.String() + "\n" + strings.Join(limits, "\n") + "\n"

@@ -64,6 +64,9 @@ func TestSealsOfTheTwin(t *testing.T) {
 			arguments, _ := json.Marshal([]string{v.File, proofs.Policy})
 			shown := value[string](t, tab, fmt.Sprintf(`showReceipt(sheet, ...%s, {symbol: "USD", decimals: 2}).then(() => sheet.innerText)`, arguments))
 			want := strings.Replace(v.Want, "refused", "Reason: seal:", 1)
+			if strings.HasPrefix(v.Name, "moved") {
+				want = "Reason: claim:"
+			}
 			if !strings.Contains(shown, want) || v.Name != "whole" && strings.Contains(shown, "all decisions") {
 				t.Fatalf("%s, %s: want %q in\n%s", name, v.Name, want, shown)
 			}
@@ -97,8 +100,10 @@ func lookAtReport(t *testing.T, own *site, month string) {
 func checkChangedUnit(t *testing.T, pages, file string) {
 	tab := shared.tab(t)
 	do(t, tab, chromedp.Navigate(pages+"check"))
-	for unit, want := range map[string]string{"MWh": "all decisions up to", "GWh": "counts in MWh"} {
-		text, _ := json.Marshal(strings.Replace(file, `\"MWh\"`, `\"`+unit+`\"`, 1))
+	changed := strings.Replace(file, `\"MWh\"`, `\"GWh\"`, 1)
+	unsealed := strings.Replace(changed, `\"seals\"`, `\"removed\"`, 1)
+	for want, content := range map[string]string{"all decisions up to": file, "somebody changed a unit": changed, "counts in MWh": unsealed} {
+		text, _ := json.Marshal(content)
 		value[bool](t, tab, fmt.Sprintf(`{
 			const dataTransfer = new DataTransfer();
 			dataTransfer.items.add(new File([%s], "proof.html"));

@@ -45,7 +45,7 @@ func newQuietMonth(t *testing.T) quietMonth {
 			list = append(list, fmt.Sprint("Okello ", (3*place+i)%8, "|", id, "|light")) // the last house repeats the first
 		}
 		q.write(name+".xlsx", results...)
-		q.write(name+"-customers.xlsx", list...)
+		q.write(name+",customers.xlsx", list...)
 	}
 	q.write("agreements.csv", agreements...)
 	q.write("meters.csv", meters...)
@@ -74,7 +74,7 @@ func (q quietMonth) byAdmins(line string) {
 func (q quietMonth) visit() []string {
 	request := "claim sample --count 20 --out samples --month " + q.month
 	for _, name := range quietCompanies {
-		request += " --visits " + name + "-customers.xlsx"
+		request += " --visits " + name + ",customers.xlsx"
 	}
 	q.by("vera", request, "3 of 3 rows of grant/sola", "20 of 40 rows of grant/sola")
 	q.by("grant", "claim sample samples", "no earlier answers")
@@ -82,7 +82,7 @@ func (q quietMonth) visit() []string {
 
 	typed := q.typed // a second run of any step changes nothing
 	q.by("vera", request, "already")
-	q.by("grant", "claim sample samples", regexp.QuoteMeta(drawn))
+	q.by("grant", "claim sample samples", regexp.QuoteMeta(firstGroup(`(?s)(.*)The sheet marks them`, drawn)))
 	q.typed = typed
 	return regexp.MustCompile(`(?m)^[a-z0-9-]+$`).FindAllString(drawn, -1)
 }
@@ -111,11 +111,16 @@ func TestAQuietMonthTakesFifteenCommands(t *testing.T) {
 		t.Errorf("kivu got %s cents, want those of 3 houses and 85%% of 1,600 kWh", paid)
 	}
 	q.by("ann", "claim proof --sample samples --out report --from "+q.month+" --until "+q.month)
-	q.by("donor", "receipt verify report", "verified")
+	q.by("donor", "receipt verify report", "report: verified", `grant/kivu/\S+ +3 of 23 +286\.00 USD +286\.00 USD`, `Struck out by the verifier +-24\.00`)
 	if q.typed > 15 {
 		t.Errorf("the month took %d commands", q.typed)
 	}
 	q.hasNoCustomer("fund", "agency", "verifier", "samples", "grant-settings", "report")
+
+	q.by("ann", "claim proof --out report --month "+q.month, `grant/kivu/\S+ lacks a sample`, `grant/sola/\S+ lacks a sample`)
+	samples, _ := filepath.Glob(q.path("samples/*"))
+	q.env = []string{settings.DirVariable + "=" + q.path("vera-settings")}
+	q.expect(1, "claim sheet --key vera.key --out samples/names.csv --month "+q.month+" --sample "+samples[0], "goes to the payer")
 }
 
 // hasNoCustomer checks that no file in some folders has the name of the tests' customers.

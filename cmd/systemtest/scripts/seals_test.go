@@ -51,8 +51,10 @@ func (f *fund) changed(from, to, old, replacement string) {
 func (f *fund) checkLabels() {
 	f.expect(0, "receipt verify first.html", `: verified\nIt has all decisions up to 20`, "names and text are unchecked")
 	f.changed("first.html", "changed.html", `\"MWh\"`, `\"GWh\"`)
-	f.expect(1, "receipt verify changed.html", `REFUSED: it shows market mwh in "GWh"`)
-	f.changed("first.html", "changed.html", `"decimals":2`, `"decimals":0`)
+	f.expect(1, "receipt verify changed.html", `REFUSED: somebody changed a unit: .*mwh GWh`)
+	f.changed("changed.html", "changed.html", `\"seals\"`, `\"removed\"`)
+	f.expect(0, "receipt verify changed.html", "completeness not shown", `ANOTHER UNIT than the genesis: market mwh in "GWh"`, `Accepted +110 kWh`)
+	f.changed("first.html", "changed.html", `"decimals":2`, `"decimals":0,"Decimals":2`)
 	f.expect(1, "receipt verify changed.html", "REFUSED: it shows money with 0 decimals")
 	f.changed("first.html", "changed.html", `"symbol":"USD"`, `"symbol":"GBP"`)
 	f.expect(0, "receipt verify changed.html", `ANOTHER CURRENCY than the genesis: "1.00 GBP" for "1.00 USD"`)
@@ -95,30 +97,30 @@ func (f *fund) checkReport() {
 	period := fmt.Sprintf("--from %s --until %s --key ann.key", monthAgo(3), monthAgo(1))
 	open := f.sendAndFill(monthAgo(1), []string{"roof|" + monthAgo(1) + "-20|30", "000123|" + monthAgo(1) + "-20|5"}, "m-000123 Reason=resubmit")
 	f.expect(1, "claim proof --out report "+period, `leaves out 1 claim without a verdict.*\n +`+open)
+	f.expect(0, "receipt verify report", "LEFT OUT, .*: "+open)
 	f.run("claim sign v.csv --key vera.key --yes")
 	f.expect(0, "claim proof --out report "+period, "2 claims, 17.00 USD owed, 11.00 USD paid; all decisions up to")
 	f.expect(0, "receipt verify report", "report: verified", `In all +140 kWh +17\.00 USD +11\.00 USD`,
 		`no settlement for 1 meter \(m-000123\)`, "cannot show that no further claim exists")
-	f.expect(1, "receipt verify report/index.html", "give its folder")
+	f.expect(2, "receipt verify report/index.html", "give its folder")
 	f.expect(1, "claim proof --out report --key ann.key --month "+monthAgo(3), "is no part of this report")
 
-	last, earlier := "copy/"+claimreport.FileName(open), "copy/"+claimreport.FileName("grant/sola/"+monthAgo(3))
+	last, earlier := "copy/"+claimreport.FileName(open), "report/"+claimreport.FileName("grant/sola/"+monthAgo(3))
 	for want, alter := range map[string]func(){
 		`it shows "140 MWh" for "all net mwh"`: func() { f.changed("copy/index.html", "copy/index.html", "140 kWh", "140 MWh") },
 		"whose proof is not in the folder":     func() { f.tool("rm", last+".json", last+".html") },
 		"a different proof of claim":           func() { f.tool("cp", "unpaid.json", "copy") },
 		"it is the proof of another claim":     func() { f.tool("cp", "first.html", last+".html") },
 		"damaged or cut short":                 func() { f.put(last+".html", "<html>All is well.", 0o600) },
-		`give "completeness not shown"`: func() {
-			f.tool("cp", "lone.json", earlier+".json")
-			f.tool("cp", "lone.html", earlier+".html")
-		},
 	} {
 		f.must(os.CopyFS(f.path("copy"), os.DirFS(f.path("report"))))
 		alter()
 		f.expect(1, "receipt verify copy", "REFUSED", want)
 		f.must(os.RemoveAll(f.path("copy")))
 	}
+	f.tool("cp", "lone.json", earlier+".json")
+	f.tool("cp", "lone.html", earlier+".html")
+	f.expect(0, "receipt verify report", "the proofs do NOT show that", "paid; completeness not shown")
 }
 
 // sealWithoutANode also needs the seal of a node that has to make its index again.

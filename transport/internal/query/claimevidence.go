@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/claimleaves"
@@ -149,12 +150,39 @@ func ClaimSeal(ctx context.Context, s State, r rights.Reader, in *claimSealInput
 	if !found.transfers.IsEmpty() && !r.Is(n.Provider) {
 		return out, Missing("seal", n.String())
 	}
-	sum := claim.SumOfLeaves(leaves)
-	at, by, err := s.Node.SealClaim(in.Size, root, n, sum)
+	seal := claim.Seal{Checkpoint: proof.Checkpoint{Size: in.Size, Root: root}, Claim: n, Leaves: claim.SumOfLeaves(leaves)}
+	if seal.Units, err = unitLines(ctx, s, n); err != nil {
+		return out, err
+	}
+	by, err := s.Node.SealClaim(&seal)
 	if errors.Is(err, cluster.ErrOtherCheckpoint) {
 		return out, Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: err.Error()})
 	}
-	return api.ClaimSeal{At: at, Count: api.Uint64(sum.Count), Leaves: sum.Hash, Key: by.Key, Signature: by.Signature}, err
+	return api.ClaimSeal{
+		At: seal.At, Count: api.Uint64(seal.Leaves.Count), Leaves: seal.Leaves.Hash, Units: seal.Units, Key: by.Key, Signature: by.Signature,
+	}, err
+}
+
+// unitLines returns the present units of a claim's markets. Those of its agreement count too, so that the nodes agree
+// while the first row of a further market closes.
+func unitLines(ctx context.Context, s State, n claim.Name) (string, error) {
+	units := map[string]string{}
+	add := func(market string) {
+		m, _ := s.Oracle().Market(market)
+		units[market] = m.Unit
+	}
+	agreement, _ := s.Oracle().Agreement(n.Payer, n.Provider)
+	for _, line := range agreement.Lines {
+		add(line.Market)
+	}
+	_, err := readStatements(ctx, s, func(index *statements.Reader) error {
+		return index.Claims(n.Pair(), func(month claim.Month, market string, _ *claim.Sums) {
+			if month == n.Month {
+				add(market)
+			}
+		})
+	})
+	return claim.UnitLines(units), err
 }
 
 // BundleOf returns the receipts at some leaves with their proof.

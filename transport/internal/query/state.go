@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
@@ -24,7 +23,7 @@ type Node interface {
 	FinalSize() uint64
 	Bundle(ctx context.Context, leaves []uint64) (cluster.Bundle, error)
 	SoonWitnessed(ctx context.Context, size uint64) (cluster.Published, error)
-	SealClaim(size uint64, root tlog.Hash, n claim.Name, leaves claim.LeafSum) (at int64, by claim.Signed, err error)
+	SealClaim(s *claim.Seal) (claim.Signed, error)
 	ReadingCommand(market string, number uint64, previous *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error)
 	ReadingFrames(market string, numbers []uint64, yield func(first int, frame []byte) bool) error
 	Economy(ctx context.Context, view *fsm.View) (*cluster.Economy, error)

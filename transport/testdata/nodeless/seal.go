@@ -3,8 +3,6 @@ package nodeless
 import (
 	"context"
 
-	"golang.org/x/mod/sumdb/tlog"
-
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -19,8 +17,7 @@ func (m *Memory) SoonWitnessed(_ context.Context, size uint64) (cluster.Publishe
 }
 
 // SealClaim implements [Node] with the key of [Memory.Cosigner]. This journal has no cuts, so it states the present time.
-func (m *Memory) SealClaim(size uint64, root tlog.Hash, n claim.Name, leaves claim.LeafSum) (int64, claim.Signed, error) {
-	checkpoint := proof.Checkpoint{Origin: m.view.Genesis().Origin(), Size: size, Root: root}
-	by, err := claim.Seal{Checkpoint: checkpoint, At: m.view.Now(), Claim: n, Leaves: leaves}.Sign(m.Cosigner)
-	return m.view.Now(), by, err
+func (m *Memory) SealClaim(s *claim.Seal) (claim.Signed, error) {
+	s.Checkpoint.Origin, s.At = m.view.Genesis().Origin(), m.view.Now()
+	return s.Sign(m.Cosigner)
 }

@@ -4,4 +4,4 @@ require('../../../../transport/explorer/claimsamples.js');
 
 const proof = JSON.parse(require('node:fs').readFileSync(0, 'utf8'));
 const receipts = proof.settlements.map((body) => ({ body }));
-process.stdout.write(globalThis.claimSamples({}).describe({ ...proof, receipts }));
+process.stdout.write(globalThis.claimSamples({}).describe({ ...proof, receipts }).join(' '));

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"sync"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -77,16 +78,18 @@ func (r *run) seal(c api.Claim, f *claimproof.File, at sealable, keys func() (co
 	if at.note == "" {
 		return errors.New("the node is of a release without seals. Write it again when the nodes are upgraded")
 	}
-	var sealers claimproof.Sealers
-	var err error
-	enough := func(seals []api.ClaimSeal) bool {
-		var known committee
-		if known, err = keys(); err == nil {
-			sealers, err = claimproof.SealersAt(known.verifier, at.note, nameOf(c))
+	members := sync.OnceValues(func() (claimproof.Sealers, error) {
+		known, err := keys()
+		if err != nil {
+			return claimproof.Sealers{}, err
 		}
+		return claimproof.SealersAt(known.verifier, at.note, nameOf(c))
+	})
+	seals, failed := r.readSeals(c, at, func(seals []api.ClaimSeal) bool {
+		sealers, err := members()
 		return err != nil || len(sealers.Agreed(seals)) >= sealers.Needed()
-	}
-	seals, failed := r.readSeals(c, at, enough)
+	})
+	sealers, err := members()
 	if err != nil {
 		return err
 	}
@@ -97,7 +100,7 @@ func (r *run) seal(c api.Claim, f *claimproof.File, at sealable, keys func() (co
 	if len(agreed) < sealers.Needed() {
 		return r.tooFewSeals(len(agreed), sealers.Needed(), failed)
 	}
-	f.Checkpoint, f.Seals = at.note, agreed
+	f.AddSeals(at.note, agreed)
 	return nil
 }
 

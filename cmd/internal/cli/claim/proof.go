@@ -98,6 +98,9 @@ func (r *run) warnOf(p proven) {
 	if p.unsealed != nil {
 		r.say("warning: the proof of %s is not sealed, so its readers see %q: %v.\n", p.stated.Name(), p.report.Extent(), p.unsealed)
 	}
+	if p.lostSample || p.report.LacksSample() {
+		r.say("warning: the proof of %s lacks a sample, to judge by its deduction or by the file that it replaced. Write it again with --sample.\n", p.stated.Name())
+	}
 	if p.stated.Stage != api.ClaimPaid && p.stated.Stage != api.ClaimClosed {
 		r.say("warning: the claim is not closed yet, so write the proof again later. %s\n", p.stated.Sentence)
 	}
@@ -120,6 +123,7 @@ type proven struct {
 	report     claimproof.Report
 	file, page []byte
 	unsealed   error // the cause, or nil
+	lostSample bool  // the proof that it replaced had more
 }
 
 // prove downloads the evidence of a claim, has it sealed, and verifies it.
@@ -169,11 +173,13 @@ func checkTransfers(stated, proven api.Claim) error {
 }
 
 // save writes the file and the page, unless one of them would replace something else.
-func (p proven) save(name string) error {
+func (p *proven) save(name string) error {
 	for _, ending := range []string{".json", ".html"} {
-		if err := checkReplaceable(name+ending, p.stated); err != nil {
+		old, err := replacedProof(name+ending, p.stated)
+		if err != nil {
 			return err
 		}
+		p.lostSample = p.lostSample || claimproof.SamplesIn(old) > len(p.report.Samples)
 	}
 	if err := smallfile.Replace(name+".json", bytes.NewReader(p.file), 0o644); err != nil {
 		return err
@@ -181,13 +187,14 @@ func (p proven) save(name string) error {
 	return smallfile.Replace(name+".html", bytes.NewReader(p.page), 0o644)
 }
 
-// checkReplaceable refuses to overwrite anything but an earlier proof of the same claim.
-func checkReplaceable(path string, c api.Claim) error {
+// replacedProof returns the earlier proof of a claim in a file, or nil. It refuses to overwrite anything else.
+func replacedProof(path string, c api.Claim) ([]byte, error) {
 	old, err := limited.ReadFile(path, claimproof.MaxFile)
-	if err == nil && !bytes.HasPrefix(proofIn(old), fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
-		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")
+	old = proofIn(old)
+	if err == nil && !bytes.HasPrefix(old, fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
+		return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")
 	}
-	return nil
+	return old, nil
 }
 
 // proofIn returns the proof inside a page, and any other file as it is.

@@ -28,7 +28,7 @@ func writeReport(r *run) error {
 	if err != nil {
 		return err
 	}
-	heading := claimreport.Heading{Title: r.reportTitle(), Names: map[string]string{}}
+	heading := claimreport.Heading{Title: r.reportTitle(l.Claims), Names: map[string]string{}}
 	var decided []api.Claim
 	for _, c := range l.Claims {
 		heading.Names[c.Provider] = c.ProviderDisplayName
@@ -56,10 +56,11 @@ func writeReport(r *run) error {
 	return nil
 }
 
-func (r *run) reportTitle() string {
+// reportTitle names the company if there is only one: its own key reads no other.
+func (r *run) reportTitle(claims []api.Claim) string {
 	title := "Results"
-	if r.c.IsSet("provider") {
-		title += " of " + r.c.String("provider")
+	if companies := words.GroupBy(claims, func(c api.Claim) string { return c.Provider }); len(companies) == 1 {
+		title += " of " + claims[0].Provider
 	}
 	if r.c.IsSet("payer") {
 		title += " for " + r.c.String("payer")

@@ -64,6 +64,7 @@ func verifyClaim(c *cli.Context, basis *receipt.Verifier, file proofFile) error 
 		lines[0] = c.Args().First() + ": INCOMPLETE"
 	}
 	lines = append(lines, r.CompletenessWords())
+	lines = append(lines, r.Warnings...)
 	if out.Page != "" {
 		lines = append(lines, out.Page)
 	}

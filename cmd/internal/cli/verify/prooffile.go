@@ -3,10 +3,9 @@ package verify
 import (
 	"bufio"
 	"bytes"
-	"fmt"
+	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -20,6 +19,8 @@ type proofFile struct {
 	proof []byte
 	page  *explorer.Paper // that has it inside, or nil
 }
+
+var errTotals = errors.New("this page of totals has no receipts")
 
 // A peekedFile is read through a buffer that has its first bytes.
 type peekedFile struct {
@@ -44,7 +45,7 @@ func readProof(path string) (out proofFile, err error) {
 		return out, err
 	}
 	if _, is := explorer.ReportIn(out.proof); is {
-		return out, fmt.Errorf("this page of totals has no receipts, so give its folder: tallyvault receipt verify %s", phrase.Quote(filepath.Dir(path)))
+		return out, errTotals
 	}
 	if page, saved := explorer.PaperIn(out.proof); saved {
 		out = proofFile{[]byte(page.Proof), &page}
@@ -61,8 +62,9 @@ func (f proofFile) checkPage(basis *receipt.Verifier, body any) (remark string, 
 	if f.page == nil {
 		return "", nil
 	}
-	if err := claimproof.CheckUnits(basis.Genesis, map[string]string{explorer.MarketOf(body): f.page.Known.Unit}); err != nil {
-		return "", err
+	remark, err = claimproof.CheckPageMoney(basis.Genesis, phrase.Money{Symbol: f.page.Symbol, Decimals: f.page.Digits})
+	if _, warning := claimproof.CheckUnit(basis.Genesis, explorer.MarketOf(body), f.page.Known.Unit); warning != "" {
+		remark = warning + " " + remark
 	}
-	return claimproof.CheckPageMoney(basis.Genesis, phrase.Money{Symbol: f.page.Symbol, Decimals: f.page.Digits})
+	return remark, err
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/limited"
@@ -61,7 +62,7 @@ committee. --witnesses demands such witnesses in addition to any of the three wa
 The proof of a claim, as a file or a page, is verified by itself, and its sample is drawn again.
 With the seals of enough nodes it has "all decisions up to" a time; without them, completeness is
 not shown. For the folder of a report, all proofs are verified and added up. The units, decimals
-and currency of a page are compared with the genesis; its names and its text are not.
+and currency of a page are compared with the seals or the genesis; its names and its text are not.
 
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
@@ -148,6 +149,9 @@ func verifyFiles(c *cli.Context, basis *receipt.Verifier) error {
 			return err
 		}
 		file, err := readProof(path)
+		if errors.Is(err, errTotals) {
+			return shell.Usage("%v, so give its folder: tallyvault receipt verify %s", err, phrase.Quote(filepath.Dir(path)))
+		}
 		if claimproof.Is(file.proof) && len(files) > 1 {
 			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time, or give its folder", path)
 		} else if claimproof.Is(file.proof) {

@@ -25,10 +25,11 @@ func (h *history) sealedProof(c api.Claim) claimproof.File {
 	page := must(nodeless.Read(h.node, nodeless.Evidence, parametersOf(c, `"more":true,"checkpoint":true`)))
 	file := claimproof.New(c, nil)
 	file.Add(page)
-	file.Checkpoint = page.Checkpoint
+	var seals []api.ClaimSeal
 	for _, node := range h.view().Genesis().Nodes[1:] {
-		file.Seals = append(file.Seals, h.sealBy(node.Name, c, must(proof.ReadCheckpoint([]byte(page.Checkpoint)))))
+		seals = append(seals, h.sealBy(node.Name, c, must(proof.ReadCheckpoint([]byte(page.Checkpoint)))))
 	}
+	file.AddSeals(page.Checkpoint, seals)
 	if h.sealBy("any", c, proof.Checkpoint{Size: h.node.Awaited}).Leaves != file.Seals[0].Leaves {
 		h.fail("the node waits for %d leaves, and %s has changed since", h.node.Awaited, c.Name())
 	}

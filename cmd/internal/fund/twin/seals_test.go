@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/testdata/nodeless"
 )
 
@@ -61,11 +63,9 @@ func (h *history) checkAltered(c api.Claim) {
 	whole, verifier := h.sealedProof(c), h.verifier()
 	complete := claimproof.Completeness{Complete: true, UpTo: h.view().Now()}.Extent()
 	variants := append(h.withOtherSeals(c, whole), variant{"whole", string(jsonOf(whole)), complete})
-	for _, l := range leavesOf(slices.Concat(whole.Bundles, whole.More)) {
-		less := h.without(whole, l)
-		variants = append(variants, variant{fmt.Sprint("without leaf ", l.Leaf), string(jsonOf(less)), refused})
-		h.checkHidden(whole, less, l)
-	}
+	variants = append(variants, h.withOtherReceipts(whole)...)
+	otherUnit := strings.Replace(string(jsonOf(whole)), `"mwh":"MWh"}`, `"mwh":"GWh"},"Units":{"mwh":"MWh"}`, 1)
+	variants = append(variants, variant{"with another unit", otherUnit, refused})
 	for _, v := range variants {
 		got := refused
 		report, err := claimproof.Verify(verifier, []byte(v.File))
@@ -115,6 +115,22 @@ func (h *history) withOtherSeals(c api.Claim, whole claimproof.File) (variants [
 	return variants
 }
 
+// withOtherReceipts removes each receipt. It also moves one of each kind to the member that no walk reads.
+func (h *history) withOtherReceipts(whole claimproof.File) (variants []variant) {
+	moved := map[string]bool{}
+	for _, l := range leavesOf(slices.Concat(whole.Bundles, whole.More)) {
+		less, kind := h.without(whole, l), fsm.ReceiptKind([]byte(l.Text))
+		variants = append(variants, variant{fmt.Sprint("without leaf ", l.Leaf), string(jsonOf(less)), refused})
+		if !moved[kind] && isOwn(whole, l) {
+			moved[kind] = true
+			h.countNamedGaps(less)
+			less.More = h.bundled(append(leavesOf(less.More), l))
+			variants = append(variants, variant{"moved " + kind, string(jsonOf(less)), refused})
+		}
+	}
+	return variants
+}
+
 func leavesOf(bundles []api.Bundle) (leaves []api.BundleLeaf) {
 	for _, b := range bundles {
 		leaves = append(leaves, b.Leaves...)
@@ -145,28 +161,30 @@ func (h *history) without(f claimproof.File, gone api.BundleLeaf) claimproof.Fil
 	return f
 }
 
-// checkHidden tries two further ways to hide a receipt that less lacks: to move it to the member that no walk reads,
-// and to remove the seals too.
-func (h *history) checkHidden(whole, less claimproof.File, gone api.BundleLeaf) {
-	if slices.Contains(leavesOf(whole.More), gone) {
-		return
+// isOwn reports whether a receipt of a proof may only be in its first member. Transfers can be in both, and so can the
+// notices of other months.
+func isOwn(f claimproof.File, l api.BundleLeaf) bool {
+	own := leavesOf(f.Bundles)
+	switch b := must(receipt.Parse([]byte(l.Text))).Body.(type) {
+	case *fsm.WithdrawalReceipt:
+		return false
+	case *fsm.NoticeReceipt:
+		return slices.ContainsFunc(own, func(other api.BundleLeaf) bool {
+			s, is := must(receipt.Parse([]byte(other.Text))).Body.(*fsm.SettlementReceipt)
+			return is && fsm.NumberKey(s.Market, s.Settlement) == b.Fact("settlement")
+		})
 	}
-	kind := fsm.ReceiptKind([]byte(gone.Text))
-	if kind != fsm.KindWithdrawal && kind != fsm.KindNotice { // these can be in both members
-		moved := less
-		moved.More = h.bundled(append(leavesOf(less.More), gone))
-		if _, err := claimproof.Verify(h.verifier(), jsonOf(moved)); err == nil {
-			h.fail("the proof of %s verifies with leaf %d in its other member", whole.Claim, gone.Leaf)
-		}
+	return slices.Contains(own, l)
+}
+
+// countNamedGaps also removes the seals from a proof that lacks a receipt.
+func (h *history) countNamedGaps(less claimproof.File) {
+	less.Seals = nil
+	report, _ := claimproof.Verify(h.verifier(), jsonOf(less)) // a refusal has no gaps
+	if len(report.Gaps.NoNotice) > 0 {
+		h.count("missing notice that is named")
 	}
-	if kind == fsm.KindNotice || kind == fsm.KindThreshold {
-		less.Seals = nil
-		report, _ := claimproof.Verify(h.verifier(), jsonOf(less)) // a refusal has no gaps
-		if len(report.Gaps.NoNotice) > 0 {
-			h.count("missing notice that is named")
-		}
-		if report.Gaps.NoAgreement {
-			h.count("missing agreement that is named")
-		}
+	if report.Gaps.NoAgreement {
+		h.count("missing agreement that is named")
 	}
 }
