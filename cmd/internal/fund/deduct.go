@@ -44,6 +44,8 @@ func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 	for _, v := range rows {
 		switch {
 		case v.isReturned() || v.rest() == 0:
+		case v.isDrawn && v.restAboveDraw() > 0 && b.includesDeduction(v):
+			b.Note("  warning: all struck units of meter %s count as failed. If some were deducted, give the Eligible of your visit.", v.Meter)
 		case v.isDrawn:
 			lost[v.Meter] = share.of(new(big.Int).SetUint64(v.restAboveDraw())).Uint64()
 		case v.Highest > 0:
@@ -94,13 +96,8 @@ func (v *visitRow) rest() uint64 {
 	return v.units() - v.own.struck
 }
 
-// restAboveDraw returns the units that a drawn row without a finding has gained since. They took part in no draw.
-func (v *visitRow) restAboveDraw() uint64 {
-	if isFailure(v.own.reason) {
-		return 0
-	}
-	return v.rest() - min(v.rest(), v.atDraw)
-}
+// restAboveDraw returns the units of a drawn row that its visit leaves, and that took part in no draw.
+func (v *visitRow) restAboveDraw() uint64 { return v.rest() - min(v.rest(), v.atDraw) }
 
 // includesDeduction reports whether the sheet repeats an earlier vote with a finding, whose units have the deduction too.
 func (b *ballot) includesDeduction(v *visitRow) bool {

@@ -62,7 +62,7 @@ func (w row) writtenVerdict() (verdict, bool) {
 // applyVisits derives the verdicts that follow from the visits of one claim.
 func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, s Sampled) {
 	hasResults := slices.ContainsFunc(rows, func(w row) bool { return cells[w.line].text != "" })
-	if !hasResults && len(s.Draws) == 0 && !slices.ContainsFunc(rows, func(w row) bool { return cells[w.line].isMarked }) {
+	if len(s.Draws) == 0 && !slices.ContainsFunc(rows, func(w row) bool { return cells[w.line] != visitCell{} }) {
 		return
 	}
 	var all []*visitRow
@@ -75,21 +75,23 @@ func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, s Sampled) {
 		all = append(all, &visitRow{row: &rows[i], visitCell: cell, own: own, isDrawn: cell.isMarked, atDraw: w.units()})
 	}
 	for _, market := range words.GroupBy(all, func(v *visitRow) string { return v.Market }) {
-		b.applyMarket(market, s, hasResults || s.Deduct)
+		b.applyMarket(market, s, hasResults)
 	}
 }
 
 // applyMarket demands a result for each drawn row only if the verifier uses the column Visit. Older sheets lack it.
-func (b *ballot) applyMarket(rows []*visitRow, s Sampled, needsResults bool) {
+func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
 	problems := len(b.Problems)
 	var newest *claim.Sample
 	if s.Deduct {
 		newest = b.markDrawn(rows, s.Draws)
 	} else {
-		addKnownDraws(rows, s.Draws, needsResults)
+		eachDrawn(rows, s.Draws, func(v *visitRow, d sampling.Draw) {
+			v.isDrawn, v.atDraw = true, max(v.atDraw, d.Units[v.Meter])
+		})
 	}
 	for _, v := range rows {
-		b.readVisit(v, needsResults)
+		b.readVisit(v, s.Deduct || hasResults && v.isMarked)
 	}
 	if len(b.Problems) > problems {
 		return
@@ -105,14 +107,6 @@ func (b *ballot) applyMarket(rows []*visitRow, s Sampled, needsResults bool) {
 	case failed > 0 && slices.ContainsFunc(rows, isSpared):
 		b.Note("  warning: no deduction is computed for the other rows. On the command line, --deduct does that.")
 	}
-}
-
-// addKnownDraws is markDrawn without a deduction. It marks further rows only where that leads to no refusal.
-func addKnownDraws(rows []*visitRow, draws []sampling.Draw, needsResults bool) {
-	eachDrawn(rows, draws, func(v *visitRow, d sampling.Draw) {
-		v.isDrawn = v.isDrawn || !needsResults
-		v.atDraw = max(v.atDraw, d.Units[v.Meter])
-	})
 }
 
 // eachDrawn calls yield for each draw of each row of a market, the oldest first.
@@ -159,12 +153,17 @@ func (b *ballot) unitsAtDraw(w row, d sampling.Draw) uint64 {
 	if units, recorded := d.Units[w.Meter]; recorded {
 		return units
 	}
-	open := words.Each(ofMonth(b.open[w.Meter], w.claim.Month), func(r api.Reading) string { return r.Identity })
-	if (w.Resent || len(open) > 0) && !slices.Equal(open, d.Sample.Readings[w.Meter]) {
+	if b.isSentSince(w, d) {
 		b.Problem(w.line, "meter %s was sent again, and this computer has no record of its units at the draw. "+
 			"Sign where you requested the sample, or deduct by hand with the reason sample", w.Meter)
 	}
 	return w.units()
+}
+
+// isSentSince reports whether a row has other readings than at a draw, or may have.
+func (b *ballot) isSentSince(w row, d sampling.Draw) bool {
+	open := words.Each(ofMonth(b.open[w.Meter], w.claim.Month), func(r api.Reading) string { return r.Identity })
+	return (w.Resent || len(open) > 0) && !slices.Equal(open, d.Sample.Readings[w.Meter])
 }
 
 // readVisit checks the cell Visit against the others, and strikes out a row that failed.
@@ -197,11 +196,11 @@ func (b *ballot) readVisit(v *visitRow, needsResult bool) {
 
 func (b *ballot) checkEmptyVisit(v *visitRow, needsResult bool) {
 	switch {
-	case !b.lacksResult(v):
-	case v.finding > 0 && v.own.struck == 0:
+	case !b.awaits(*v.row) || v.units() == 0:
+	case v.finding > 0 && v.own == (verdict{}):
 		b.Problem(v.line, "meter %s has a reason in column %d, which strikes nothing out: only the first column Visit counts, and only beside "+
 			"the column %q or with --deduct. Restore these titles, or clear the cell", v.Meter, v.finding, alikeTitle)
-	case needsResult:
+	case needsResult && b.lacksResult(v):
 		b.Problem(v.line, "meter %s was drawn, and has no result in the column Visit: want %s", v.Meter, visitResults)
 	}
 }
@@ -226,6 +225,8 @@ func (b *ballot) failedUnits(v *visitRow) uint64 {
 		return v.own.struck
 	case v.verdict().reason == oracle.ExcludedSample:
 		return 0
+	case v.restAboveDraw() > 0 && isFailure(v.own.reason): // its signed units have a deduction too
+		return v.own.struck
 	}
 	return v.signedStrike()
 }
@@ -235,7 +236,7 @@ func (b *ballot) noteVisits(rows []*visitRow) int {
 	var failed, unvisited []string
 	drawn := 0
 	for _, v := range rows {
-		if !v.isDrawn {
+		if !v.isDrawn || v.staysDeducted() {
 			continue
 		}
 		drawn++
@@ -249,7 +250,7 @@ func (b *ballot) noteVisits(rows []*visitRow) int {
 		b.Note("Sample of %s in %s: %d of %s failed%s.", rows[0].claim, rows[0].Market, len(failed), counted(drawn, "visit"), beside(failed))
 	}
 	if len(unvisited) > 0 {
-		b.Note("  warning: the column Visit has NO RESULT for %s%s. A proof counts them as passed. Is this the sheet that you filled in?",
+		b.Note("  warning: the column Visit is not read, or has NO RESULT for %s%s. A proof counts them as passed. Is this the sheet that you filled in?",
 			counted(len(unvisited), "drawn row"), beside(unvisited))
 	}
 	return len(failed)

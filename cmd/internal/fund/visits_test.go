@@ -176,10 +176,16 @@ func TestOtherColumnsChangeNoVerdict(t *testing.T) {
 
 func TestAFailureUnderAnotherTitleIsRefused(t *testing.T) {
 	w := newVisitWorld(t)
-	for _, title := range []string{visitTitle, alikeTitle} {
+	const refusal = "e-1 has a reason in column 17, which strikes nothing out"
+	for renamed, want := range map[string]string{
+		"Visit": refusal, "Looks like": refusal, "Looks like,Sample": refusal,
+		"Visit,Looks like": `^\[\]$`, // a person's own column in the sheet of an older release
+	} {
 		sheet := w.sheet("e-1 Visit=not_found")
-		sheet.Header.Cells[sheet.placesOf(title)[0]] = "Result"
-		wantProblem(t, Sign(w.answers(), sheet, "vera", unlimited).Findings, "e-1 has a reason in column 17, which strikes nothing out")
+		for title := range strings.SplitSeq(renamed, ",") {
+			sheet.Header.Cells[sheet.placesOf(title)[0]] = "Last month"
+		}
+		wantProblem(t, Sign(w.answers(), sheet, "vera", unlimited).Findings, want)
 	}
 }
 
@@ -192,13 +198,12 @@ func TestChangesAfterTheDraw(t *testing.T) {
 	sheet := w.sheet("e-1 Visit=not_found", w.houses[0]+" Visit=not_found")
 	plain := SignSampled(w.answers(), sheet, Sampled{Draws: w.draws}, "vera", 1)
 	wantProblem(t, plain.Findings, `^\[\]$`)
-	wantNote(t, plain.Findings, `raised after the draw.*e-2 from 200 kWh to 290 kWh, e-3 from 33.333 kWh.*has lowered 1 drawn row`)
-	for range w.deduct(sheet).Payloads {
-		plan := w.deduct(sheet)
-		plan.Payloads = plan.Payloads[:1]
-		carryOut(w.world, "vera", plan)
-	}
-	wantNothing(t, w.deduct(sheet))
+	wantNote(t, plain.Findings, `changed after the draw.*e-2 from 200 kWh to 290 kWh, e-3 from 33.333 kWh.*has lowered 1 drawn row`)
+	elsewhere := []sampling.Draw{{Sample: w.draws[0].Sample, Meters: w.draws[0].Meters}}
+	unvisited := w.sheet(w.houses[0]+" Visit=", w.houses[1]+" Visit= Sample=")
+	wantNote(t, SignSampled(w.answers(), unvisited, Sampled{Draws: elsewhere}, "vera", 1).Findings,
+		`changed after the draw.*\(e-2, e-3\).*NO RESULT for 1 drawn row.*changed after the draw.*`+w.houses[0])
+	w.deductRowByRow(sheet)
 	w.wantStruck("100000not_found 30000sample 20000sample 0 0 0 0 1sample 1sample")
 }
 
@@ -220,4 +225,24 @@ func TestADeductedHouseThatPasses(t *testing.T) {
 	changes := words.Each(w.houses[1:], func(id string) string { return id + " Eligible=1 Reason=" })
 	carryOut(w.world, "vera", w.deduct(w.sheet(append(changes, w.houses[0]+" Visit=")...)))
 	wantMatch(t, w.claim(w.n).Results[0].Accepted.Units, "^3$")
+}
+
+// deductRowByRow interrupts the run after each row.
+func (w *visitWorld) deductRowByRow(sheet Sheet) {
+	for range w.deduct(sheet).Payloads {
+		plan := w.deduct(sheet)
+		plan.Payloads = plan.Payloads[:1]
+		carryOut(w.world, "vera", plan)
+	}
+	wantNothing(w.t, w.deduct(sheet))
+}
+
+// 120 of the drawn 300 kWh fail. So the raised row also loses 40% of the 70 kWh that are left above its draw.
+func TestAFindingDoesNotSpareRaisedUnits(t *testing.T) {
+	w := newVisitWorld(t)
+	w.draws[0].Meters = append(w.draws[0].Meters, "e-2")
+	w.pass(time.Second)
+	carryOut(w.world, "sola", w.submit(w.n, visitTitles, "e-2,290,", "e-3,30,"))
+	w.deductRowByRow(w.sheet("e-1 Visit=not_found", "e-2 Visit=no_evidence Eligible=270"))
+	w.wantStruck("100000not_found 48000no_evidence 12000sample")
 }

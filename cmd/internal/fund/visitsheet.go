@@ -64,7 +64,7 @@ func listTitle(title string, own []string) string {
 type visitCell struct {
 	text     string
 	isMarked bool
-	finding  int // the first column of a marked line that has a reason, under any title; from 1, or 0
+	finding  int // the first column with a reason that may be meant as Visit; from 1, or 0
 }
 
 // placesOf returns the places of a title among all columns. "Visit (date)" counts only if there is no "Visit".
@@ -89,14 +89,21 @@ func (s Sheet) visitCells(deducts bool) map[int]visitCell {
 	if places := s.placesOf("Sample"); len(places) > 0 {
 		sample = places[0]
 	}
-	if places := s.placesOf(visitTitle); len(places) > 0 && (deducts || len(s.placesOf(alikeTitle)) > 0) {
-		visit = places[0]
+	titled, hasAlike := s.placesOf(visitTitle), len(s.placesOf(alikeTitle)) > 0
+	if len(titled) > 0 && (deducts || hasAlike) {
+		visit = titled[0]
 	}
+	isRenamed := hasAlike && len(titled) == 0
 	cells := map[int]visitCell{}
 	for _, r := range s.Whole {
 		cell := visitCell{text: r.Cell(visit)}
 		cell.isMarked, _ = table.Tick(r.Cell(sample))
-		cell.finding = 1 + slices.IndexFunc(r.Cells, func(text string) bool { return cell.isMarked && isFailure(wordIn(text)) })
+		for place, text := range slices.Backward(r.Cells) {
+			mayBeVisit := slices.Contains(titled, place) || isRenamed && cell.isMarked
+			if mayBeVisit && isFailure(wordIn(text)) {
+				cell.finding = place + 1
+			}
+		}
 		cells[r.Line] = cell
 	}
 	return cells
