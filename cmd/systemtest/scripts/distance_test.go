@@ -33,7 +33,7 @@ var bounds = map[string]bound{
 	"claim show":          {4, 12},
 	"claim pay":           {36, 38},
 	"record-payout":       {19, 28},
-	"claim proof":         {11, 240},
+	"claim proof":         {14, 240},
 	"statement":           {14, 45},
 	"reading":             {9, 22},
 	"backup save":         {27, 270},

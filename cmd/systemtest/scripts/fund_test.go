@@ -394,6 +394,8 @@ func BenchmarkClaim(b *testing.B) {
 				f.run("claim %s", line)
 				b.ReportMetric(time.Since(began).Seconds(), "s/"+strings.Fields(line)[0])
 			}
+			b.StopTimer()
+			f.expect(0, "receipt verify p.json", "all decisions up to")
 			b.ReportMetric(float64(len(f.file("p.json")))/1e6, "MB/proof")
 		})
 	}
