@@ -90,6 +90,7 @@ const claimProof = (verifyReceipt) => {
       // A seal does not say in which member a receipt is, so moving it to the further ones must hide nothing.
       const concernsClaim = b.kind === 'release' || b.command === 'set_agreement' || settlements.has(b.kind === 'notice' ? factsOf(b).settlement : key);
       check(!isMore || !concernsClaim, 'claim', 'one of its own receipts is among the further ones');
+      check(isMore || b.kind !== 'threshold' || concernsClaim, 'claim', 'a decision belongs to another one');
       if (b.kind === 'settlement') {
         const isOwn = units.monthOf(b.to_measured_at) === month;
         check(b.payer === payer && b.provider === provider && isOwn !== isMore, 'claim', 'a settlement belongs to another one');
@@ -146,7 +147,7 @@ const claimProof = (verifyReceipt) => {
     const samples = await sampling.verify(proof);
     const sums = addUp(proof.claim, leaves, new Set(ids));
     const completeness = sealing.describe(seals, sealing.gaps(proof, sums.settlements, leaves.map((l) => l.body)));
-    if (!completeness.isComplete) completeness.text += otherUnits(proof, policies);
+    completeness.text += otherUnits(proof, policies);
     return { ...signed, ...sums, samples, receipts: leaves, unitOf: proof.units, completeness };
   };
 

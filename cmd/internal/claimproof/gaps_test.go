@@ -32,7 +32,7 @@ func TestDoubtsOfSamples(t *testing.T) {
 		t.Errorf("a plain sample has the doubts %q", doubts)
 	}
 	r.Samples = append(r.Samples, Drawn{TakenBack: 1, sample: &claim.Sample{Earlier: 1}})
-	const want = "a sample was drawn again; drawn rows were changed after the draw; the genesis does not name the keys of a sample"
+	const want = "a sample was drawn again; drawn rows were changed after the draw; a sample has keys that the genesis lacks, so ask whose they are"
 	if got := strings.Join(r.SampleDoubts(), "; "); got != want {
 		t.Errorf("the doubts are %q", got)
 	}
@@ -49,5 +49,18 @@ func TestUnitsWithoutSeals(t *testing.T) {
 		if unit != c.unit || !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
 			t.Errorf("%+v gives %s and %q", c, unit, warning)
 		}
+	}
+}
+
+func TestASealedUnitThatTheAdminsChanged(t *testing.T) {
+	g := &genesis.Signed{}
+	g.Markets = []genesis.Market{{Market: "mwh", Unit: "MWh"}}
+	var c checker
+	c.Complete = true
+	c.books.Sums(c.name, "mwh", "")
+	c.books.Sums(c.name, "water", "")
+	units := c.unitsOf(g, &File{Units: map[string]string{"mwh": "kWh", "water": "m3"}})
+	if units["mwh"] != "kWh" || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `from "MWh" to "kWh"`) {
+		t.Errorf("the units are %v, with the warnings %q", units, c.Warnings)
 	}
 }

@@ -35,18 +35,27 @@ func CheckUnit(g *genesis.Signed, market, shown string) (unit, warning string) {
 
 // unitsOf returns those of the claim's markets. The seals of a complete proof have confirmed those of its file.
 func (c *checker) unitsOf(g *genesis.Signed, f *File) map[string]string {
-	if c.Complete {
-		return f.Units
-	}
 	units := map[string]string{}
 	for _, market := range slices.Sorted(maps.Keys(c.books.Markets(c.name))) {
 		unit, warning := CheckUnit(g, market, f.Units[market])
+		if c.Complete {
+			unit, warning = f.Units[market], changeOfUnit(market, unit, f.Units[market])
+		}
 		units[market] = unit
 		if warning != "" {
 			c.Warnings = append(c.Warnings, warning)
 		}
 	}
 	return units
+}
+
+// changeOfUnit returns a warning if the nodes have sealed another unit than the first one. They keep no earlier units.
+func changeOfUnit(market, first, sealed string) string {
+	if first == sealed {
+		return ""
+	}
+	return fmt.Sprintf("WARNING: the admins have CHANGED THE UNIT of market %s from %q to %q, which the figures have. "+
+		"Ask the committee whether it held in the month of the claim.", market, first, sealed)
 }
 
 // CheckPageMoney refuses a page whose decimals the genesis contradicts; the admins can set them only if that has none.

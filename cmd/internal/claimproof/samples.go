@@ -137,7 +137,7 @@ func (r Report) SampleDoubts() (clauses []string) {
 	ifAny("a sample was drawn again", func(s Drawn) bool { return s.sample.Earlier > 0 })
 	ifAny("drawn rows were changed after the draw", func(s Drawn) bool { return s.TakenBack+s.Resent > 0 })
 	ifAny("rows came after the draw", func(s Drawn) bool { return s.Later > 0 })
-	ifAny("the genesis does not name the keys of a sample", func(s Drawn) bool { return !s.Known })
+	ifAny("a sample has keys that the genesis lacks, so ask whose they are", func(s Drawn) bool { return !s.Known })
 	if markets := r.marketsWithoutSample(); len(r.Samples) > 0 && len(markets) > 0 {
 		clauses = append(clauses, "the proof has no sample of "+phrase.List(markets, "or"))
 	}

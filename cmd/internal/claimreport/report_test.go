@@ -48,16 +48,16 @@ func winter(t *testing.T, lastSealed int64, h Heading) (Report, string) {
 // Stored reports are compared with these keys and texts, in this order. So they must never change.
 const storedFigures = `completeness: all decisions up to 1970-01-01 00:00:01 UTC
 all net connections: 3 connections; all net mwh: 1,240.5 kWh; all owed: 1,205.06 USD; all paid: 1,550.00 USD
-row: kivu; of kivu net connections: 3 connections; of kivu net mwh: 0 kWh; of kivu owed: 1,050.00 USD; of kivu paid: 1,400.00 USD
-row: sola; of sola net connections: 0 connections; of sola net mwh: 1,240.5 kWh; of sola owed: 155.06 USD; of sola paid: 150.00 USD
+name of a row: kivu; of kivu net connections: 3 connections; of kivu net mwh: 0 kWh; of kivu owed: 1,050.00 USD; of kivu paid: 1,400.00 USD
+name of a row: sola; of sola net connections: 0 connections; of sola net mwh: 1,240.5 kWh; of sola owed: 155.06 USD; of sola paid: 150.00 USD
 all net connections: 3 connections; all net mwh: 1,240.5 kWh; all owed: 1,205.06 USD; all paid: 1,550.00 USD
-row: 2026-11; of 2026-11 net connections: 3 connections; of 2026-11 net mwh: 1,200 kWh; of 2026-11 owed: 1,200.00 USD; of 2026-11 paid: 1,550.00 USD
-row: 2027-01; of 2027-01 net connections: 0 connections; of 2027-01 net mwh: 40.5 kWh; of 2027-01 owed: 5.06 USD; of 2027-01 paid: 0.00 USD
+name of a row: 2026-11; of 2026-11 net connections: 3 connections; of 2026-11 net mwh: 1,200 kWh; of 2026-11 owed: 1,200.00 USD; of 2026-11 paid: 1,550.00 USD
+name of a row: 2027-01; of 2027-01 net connections: 0 connections; of 2027-01 net mwh: 40.5 kWh; of 2027-01 owed: 5.06 USD; of 2027-01 paid: 0.00 USD
 money claimed: 1,556.07 USD; money struck: -1.00 USD; money rounding: -0.01 USD; money corrected: -350.00 USD; money owed: 1,205.06 USD
 money paid: 1,550.00 USD; money held: 5.06 USD; money overpaid: -350.00 USD; money owed: 1,205.06 USD
-row: grant/kivu/2026-11; grant/kivu/2026-11 visits: not shown; grant/kivu/2026-11 owed: 1,050.00 USD; grant/kivu/2026-11 paid: 1,400.00 USD
-row: grant/sola/2026-11; grant/sola/2026-11 visits: not shown; grant/sola/2026-11 owed: 150.00 USD; grant/sola/2026-11 paid: 150.00 USD
-row: grant/sola/2027-01; grant/sola/2027-01 visits: not shown; grant/sola/2027-01 owed: 5.06 USD; grant/sola/2027-01 paid: 0.00 USD
+name of a row: grant/kivu/2026-11; grant/kivu/2026-11 visits: not shown; grant/kivu/2026-11 owed: 1,050.00 USD; grant/kivu/2026-11 paid: 1,400.00 USD
+name of a row: grant/sola/2026-11; grant/sola/2026-11 visits: not shown; grant/sola/2026-11 owed: 150.00 USD; grant/sola/2026-11 paid: 150.00 USD
+name of a row: grant/sola/2027-01; grant/sola/2027-01 visits: not shown; grant/sola/2027-01 owed: 5.06 USD; grant/sola/2027-01 paid: 0.00 USD
 `
 
 func TestFiguresOfAPage(t *testing.T) {

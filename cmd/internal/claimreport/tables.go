@@ -69,7 +69,7 @@ func owedAndPaid(key string, a api.ClaimAmounts, money phrase.Money) []explorer.
 func (r Report) groupTable(title, kind string, groups []Group, money phrase.Money) explorer.ReportTable {
 	t := explorer.ReportTable{Title: title, Columns: append([]string{kind}, r.titles()...)}
 	for _, g := range groups {
-		t.Rows = append(t.Rows, explorer.ReportRow{Key: "row", Name: g.Name, Figures: r.figures("of "+g.Name, g.Totals, money)})
+		t.Rows = append(t.Rows, explorer.ReportRow{Key: "name of a row", Name: g.Name, Figures: r.figures("of "+g.Name, g.Totals, money)})
 	}
 	return t
 }
@@ -121,7 +121,7 @@ func (r Report) claimTable(money phrase.Money) explorer.ReportTable {
 		name := p.Claim.Name()
 		visits := explorer.Figure{Key: name + " visits", Text: failedVisits(p.Visits)}
 		t.Rows = append(t.Rows, explorer.ReportRow{
-			Key: "row", Name: name, Link: FileName(name) + ".html", Note: strings.Join(p.reservations(money), "; "),
+			Key: "name of a row", Name: name, Link: FileName(name) + ".html", Note: strings.Join(p.reservations(money), "; "),
 			Figures: append([]explorer.Figure{visits}, owedAndPaid(name, p.Claim.Amounts, money)...),
 		})
 	}

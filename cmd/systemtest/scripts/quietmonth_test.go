@@ -119,8 +119,11 @@ func TestAQuietMonthTakesFifteenCommands(t *testing.T) {
 
 	q.by("ann", "claim proof --out report --month "+q.month, `grant/kivu/\S+ lacks a sample`, `grant/sola/\S+ lacks a sample`)
 	samples, _ := filepath.Glob(q.path("samples/*"))
+	q.by("ann", "claim proof --out other --month "+q.month+" --sample "+samples[0], "no --sample is of grant/sola")
+	q.put("samples/.DS_Store", "", 0o600)
 	q.env = []string{settings.DirVariable + "=" + q.path("vera-settings")}
 	q.expect(1, "claim sheet --key vera.key --out samples/names.csv --month "+q.month+" --sample "+samples[0], "goes to the payer")
+	q.expect(1, "claim sheet --key vera.key --out samples/own/names.csv --sample samples --month "+q.month, "goes to the payer")
 }
 
 // hasNoCustomer checks that no file in some folders has the name of the tests' customers.

@@ -100,9 +100,14 @@ func (r *run) warnOf(p proven) {
 	}
 	if p.lostSample || p.report.LacksSample() {
 		r.say("warning: the proof of %s lacks a sample, to judge by its deduction or by the file that it replaced. Write it again with --sample.\n", p.stated.Name())
+	} else if r.c.IsSet("sample") && len(p.report.Samples) == 0 {
+		r.say("warning: no --sample is of %s. If one was drawn, add its folder.\n", p.stated.Name())
+	}
+	for _, warning := range p.report.Warnings {
+		r.say("%s\n", warning)
 	}
 	if p.stated.Stage != api.ClaimPaid && p.stated.Stage != api.ClaimClosed {
-		r.say("warning: the claim is not closed yet, so write the proof again later. %s\n", p.stated.Sentence)
+		r.say("warning: the claim is not complete, so write the proof again later. %s\n", p.stated.Sentence)
 	}
 }
 

@@ -19,26 +19,15 @@ import (
 
 // answer adds the payer's numbers to her requests. A folder can have those for other payers too.
 func (r *run) answer(files []sampling.File, key crypto.Signer) error {
-	payer, err := r.signer(genesis.RolePayer, "answers a request")
+	own, open, err := r.ownRequests(files)
 	if err != nil {
 		return err
-	}
-	own := slices.DeleteFunc(slices.Clone(files), func(f sampling.File) bool { return claimOf(f).Payer != payer })
-	if len(own) == 0 {
-		return fmt.Errorf("the request is for payer %s, and this is the key of %s", claimOf(files[0]).Payer, payer)
 	}
 	if len(own) < len(files) {
 		r.say("Left to other payers: %s.\n", count(len(files)-len(own), "request"))
 	}
-	own = slices.DeleteFunc(own, func(f sampling.File) bool { return f.Number != "" })
-	rows, err := r.rows(slices.Compact(words.Each(own, claimOf)))
-	if err != nil {
-		return err
-	}
-	open, err := r.openRows(rows)
-	if err != nil {
-		return err
-	}
+	payer := claimOf(own[0]).Payer
+	own = unanswered(own)
 	store, err := r.store()
 	if err != nil {
 		return err
@@ -52,6 +41,33 @@ func (r *run) answer(files []sampling.File, key crypto.Signer) error {
 	}
 	r.say("Send %s back to the verifier.\n", r.c.Args().First())
 	return nil
+}
+
+func unanswered(files []sampling.File) []sampling.File {
+	return slices.DeleteFunc(slices.Clone(files), func(f sampling.File) bool { return f.Number != "" })
+}
+
+// ownRequests returns the files for the key's payer, and the open rows of those without an answer. Most folders have one
+// payer, so it reads the rows of the first one while the key's owner is still unknown.
+func (r *run) ownRequests(files []sampling.File) (own []sampling.File, open map[claim.Name]sampling.Rows, err error) {
+	readFor := func(payer string) error {
+		own = slices.DeleteFunc(slices.Clone(files), func(f sampling.File) bool { return claimOf(f).Payer != payer })
+		rows, err := r.rows(slices.Compact(words.Each(unanswered(own), claimOf)))
+		if err != nil {
+			return err
+		}
+		open, err = r.openRows(rows)
+		return err
+	}
+	first := claimOf(files[0]).Payer
+	payer, err := r.signer(genesis.RolePayer, "answers a request", func() error { return readFor(first) })
+	if payer != "" && payer != first {
+		err = readFor(payer)
+	}
+	if len(own) == 0 {
+		err = fmt.Errorf("the request is for payer %s, and this is the key of %s", first, payer)
+	}
+	return own, open, err
 }
 
 func (r *run) answerOne(f sampling.File, open sampling.Rows, store sampling.Store, key crypto.Signer) (err error) {

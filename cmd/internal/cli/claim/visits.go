@@ -86,11 +86,13 @@ func someOf(meters []string) string {
 	return strings.Join(words.FirstOf(meters, words.ShownProblems), ", ")
 }
 
-// checkOutside refuses a file with names of customers in a folder of samples.
+// checkOutside refuses a file with names of customers below one of some folders, or in one that has only samples.
 func checkOutside(path string, folders ...string) error {
-	parent, _ := os.Stat(filepath.Dir(path)) // without it, reading or writing the file fails
+	if hasOnlySamples(filepath.Dir(path)) {
+		folders = append(folders, filepath.Dir(path))
+	}
 	for _, folder := range folders {
-		if info, err := os.Stat(folder); err == nil && os.SameFile(parent, info) {
+		if isBelow(path, folder) {
 			err := fmt.Errorf("%s has names of customers, and the folder %s goes to the payer", path, folder)
 			return shell.WithAdvice(err, "Keep the samples in a folder of their own.")
 		}
@@ -98,17 +100,29 @@ func checkOutside(path string, folders ...string) error {
 	return nil
 }
 
-// folderOfSample returns the folder of a sample's file if that has nothing but samples, and otherwise the path.
-func folderOfSample(path string) string {
-	folder := filepath.Dir(path)
+// isBelow reports false for paths that cannot be examined. Reading or writing them fails anyway.
+func isBelow(path, folder string) bool {
+	outer, _ := os.Stat(folder)
+	for inner, _ := filepath.Abs(path); inner != filepath.Dir(inner); inner = filepath.Dir(inner) {
+		if parent, _ := os.Stat(filepath.Dir(inner)); os.SameFile(parent, outer) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOnlySamples ignores hidden files, which some systems add to each folder.
+func hasOnlySamples(folder string) bool {
 	entries, _ := os.ReadDir(folder) // a folder that cannot be listed is none of samples
-	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return filepath.Ext(e.Name()) != ".json" }) {
-		return path
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), ".") })
+	isOther := func(e os.DirEntry) bool {
+		if filepath.Ext(e.Name()) != ".json" {
+			return true
+		}
+		_, err := sampling.ReadFile(filepath.Join(folder, e.Name()))
+		return err != nil
 	}
-	if samples, _ := sampling.ReadFolder(folder); len(samples) == 0 || len(samples) < len(entries) {
-		return path
-	}
-	return folder
+	return len(entries) > 0 && !slices.ContainsFunc(entries, isOther)
 }
 
 // keepRequests records the units and the customers of some requests on this computer.
@@ -156,7 +170,7 @@ func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, e
 	}
 	var houses []customers.House
 	if len(unlisted) < len(draws) {
-		if err := checkOutside(r.c.String("out"), words.Each(r.paths("sample"), folderOfSample)...); err != nil {
+		if err := checkOutside(r.c.String("out"), r.paths("sample")...); err != nil {
 			return s, err
 		}
 		if houses, err = store.Houses(); err != nil {
