@@ -24,11 +24,12 @@ type Proof struct {
 	Gaps         claimproof.Gaps   `json:"gaps,omitzero"`
 	Visits       claimproof.Visits `json:"visits"`
 	SampleDoubts []string          `json:"sample_doubts,omitempty"`
+	Warnings     []string          `json:"warnings,omitempty"` // about its units
 }
 
 // ProofOf returns those facts.
 func ProofOf(r claimproof.Report) Proof {
-	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: r.Visits, SampleDoubts: r.SampleDoubts()}
+	return Proof{Claim: r.Claim, Completeness: r.Completeness, Gaps: r.Gaps, Visits: r.Visits, SampleDoubts: r.SampleDoubts(), Warnings: r.Warnings}
 }
 
 // A Group is the totals of one company or one month.

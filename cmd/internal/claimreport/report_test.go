@@ -113,3 +113,11 @@ func TestOtherUnitsAreNotAddedUp(t *testing.T) {
 		t.Error("one unsealed proof gives the unit of all")
 	}
 }
+
+func TestThePageNamesAChangedUnit(t *testing.T) {
+	r, _ := winter(t, 3_000, Heading{})
+	r.Proofs[0].Warnings = []string{"The admins have changed a unit."}
+	if page, err := r.Page(Heading{}, dollars); !strings.Contains(string(page), "does not confirm its units") {
+		t.Errorf("the page is silent: %v", err)
+	}
+}

@@ -144,6 +144,9 @@ func (p Proof) reservations(money phrase.Money) (list []string) {
 	if contested := p.Claim.Amounts.Contested; contested != "0" {
 		list = append(list, money.Amount(contested)+" contested")
 	}
+	if len(p.Warnings) > 0 {
+		list = append(list, "the genesis does not confirm its units")
+	}
 	if p.Claim.Rehearsal {
 		list = append(list, "a rehearsal")
 	}

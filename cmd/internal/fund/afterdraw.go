@@ -27,7 +27,7 @@ func (b *ballot) noteChanges(rows []*visitRow, s Sampled) {
 		case v.units() < v.atDraw && !s.Deduct: // a deduction names them itself
 			takenBack = append(takenBack, v.changeFrom(v.atDraw))
 		case newest.Units == nil: // another computer has the record
-			if (v.isDrawn || v.units() > 0) && b.isSentSince(*v.row, newest) {
+			if v.isResent || v.units() > 0 && b.isSentSince(*v.row, newest) {
 				changed = append(changed, v.Meter)
 			}
 		case v.units() > then:

@@ -27,9 +27,10 @@ func isFailure(reason string) bool {
 type visitRow struct {
 	*row
 	visitCell
-	own     verdict // from the cells Eligible, Reason and Visit
-	isDrawn bool
-	atDraw  uint64 // the units of a drawn row at that time
+	own      verdict // from the cells Eligible, Reason and Visit
+	isDrawn  bool
+	atDraw   uint64 // the units of a drawn row at that time
+	isResent bool   // since any draw that chose it
 }
 
 // units returns the claimed units as they were before the verdict.
@@ -88,6 +89,7 @@ func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
 	} else {
 		eachDrawn(rows, s.Draws, func(v *visitRow, d sampling.Draw) {
 			v.isDrawn, v.atDraw = true, max(v.atDraw, d.Units[v.Meter])
+			v.isResent = v.isResent || b.isSentSince(*v.row, d)
 		})
 	}
 	for _, v := range rows {

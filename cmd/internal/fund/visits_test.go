@@ -203,6 +203,10 @@ func TestChangesAfterTheDraw(t *testing.T) {
 	unvisited := w.sheet(w.houses[0]+" Visit=", w.houses[1]+" Visit= Sample=")
 	wantNote(t, SignSampled(w.answers(), unvisited, Sampled{Draws: elsewhere}, "vera", 1).Findings,
 		`changed after the draw.*\(e-2, e-3\).*NO RESULT for 1 drawn row.*changed after the draw.*`+w.houses[0])
+	a := w.answers()
+	again := &claim.Sample{Claim: w.n.String(), Readings: sampling.OpenRows(w.n.Month, a.Rows[w.n], a.openByMeter()).Readings()}
+	redrawn := Sampled{Draws: append(elsewhere, sampling.Draw{Sample: again})}
+	wantNote(t, SignSampled(a, unvisited, redrawn, "vera", 1).Findings, `changed after the draw.*\(e-2\)`)
 	w.deductRowByRow(sheet)
 	w.wantStruck("100000not_found 30000sample 20000sample 0 0 0 0 1sample 1sample")
 }

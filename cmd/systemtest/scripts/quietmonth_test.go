@@ -76,13 +76,13 @@ func (q quietMonth) visit() []string {
 	for _, name := range quietCompanies {
 		request += " --visits " + name + ",customers.xlsx"
 	}
-	q.by("vera", request, "3 of 3 rows of grant/sola", "20 of 40 rows of grant/sola")
+	q.by("vera", request, "3 of 3 rows of grant/sola", "20 of 40 rows of grant/sola", "claim sheet .* --sample samples")
 	q.by("grant", "claim sample samples", "no earlier answers")
 	drawn := q.by("vera", "claim sample samples")
 
 	typed := q.typed // a second run of any step changes nothing
 	q.by("vera", request, "already")
-	q.by("grant", "claim sample samples", regexp.QuoteMeta(firstGroup(`(?s)(.*)The sheet marks them`, drawn)))
+	q.by("grant", "claim sample samples", regexp.QuoteMeta(drawn))
 	q.typed = typed
 	return regexp.MustCompile(`(?m)^[a-z0-9-]+$`).FindAllString(drawn, -1)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
@@ -91,12 +90,7 @@ func sample(c *cli.Context) error {
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Payer.KeyID() == key.ID() }):
 		return shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", c.Args().First())
 	}
-	if err := eachSample(files, func(f sampling.File) error { return reveal(c, f, key) }); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "The sheet marks them in its column Sample, beside their customers: tallyvault claim sheet --month %s --sample %s --out check.xlsx\n",
-		phrase.Quote(claimOf(files[0]).Month.String()), phrase.Quote(c.Args().First()))
-	return nil
+	return eachSample(files, func(f sampling.File) error { return reveal(c, f, key) })
 }
 
 // eachSample takes a step for all files, also after one has failed.

@@ -99,7 +99,7 @@ func (r *run) samples(claims []string) (list []*claim.Sample, drawn map[string]b
 	for _, f := range sampling.Distinct(files) {
 		meters, err := f.Draw()
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", f.Path, err)
+			return nil, nil, shell.WithAdvice(fmt.Errorf("%s: %w", f.Path, err), "If the payer has refused this request, delete its file.")
 		}
 		for _, meter := range meters {
 			drawn[f.Claim+"/"+meter] = true

@@ -156,7 +156,9 @@ func (r *run) writeFolder(drafts []draft) error {
 		payers = append(payers, d.claim.Payer)
 	}
 	slices.Sort(payers)
-	r.say("Send the folder to %s, who answers with: tallyvault claim sample %s --key PAYERS_KEY\n", phrase.List(slices.Compact(payers), "and"), phrase.Quote(folder))
+	r.say("Send the folder to %s, for an answer with: tallyvault claim sample %s --key PAYERS_KEY\n", phrase.List(slices.Compact(payers), "and"), phrase.Quote(folder))
+	r.say("Then run that command with your key, and write the sheet for the visits: tallyvault claim sheet --month %s --sample %s --out check.xlsx\n",
+		phrase.Quote(r.c.String("month")), phrase.Quote(folder))
 	return nil
 }
 
