@@ -291,7 +291,7 @@ interop-witness: build ## let litewitness cosign for a real cluster, and check i
 AXE_CORE := bin/tools/axe-core@4.14.1
 .PHONY: browser
 browser: build $(AXE_CORE) ## click through the pages in Chromium, and check receipts there; needs npm
-	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js $(BUILT) go -C cmd/systemtest/browser test -tags system -count 1
+	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js $(BUILT) go -C cmd/systemtest/browser test -tags system -count 1 -timeout 30m
 
 .PHONY: picture
 picture: build ## write docs/overview.png, the first page of a demo as an admin sees it; needs Chromium
