@@ -128,18 +128,19 @@ func TestSystemSlowReaderOfEvents(t *testing.T) {
 		}
 		rt.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
-			if err == nil {
+			// In HTTP/2 the stream's window stops the server. A full socket would end the whole connection, as a dead one.
+			if err == nil && !http2 {
 				err = conn.(*net.TCPConn).SetReadBuffer(4096)
 			}
 			return conn, err
 		}
 		slow := &story{threeNodes: c, web: small}
+		before := h.ended(t, "slow")
 		e := slow.listenTo(t, h.events()+"?after=0", token, "")
 		if major := e.response.ProtoMajor; major != map[bool]int{true: 2, false: 1}[http2] {
 			t.Fatalf("HTTP/%d", major)
 		}
 		// The reader reads nothing until the server has given up.
-		before := h.ended(t, "slow")
 		s.Until("the server to disconnect the slow reader", func() bool { return h.ended(t, "slow") > before })
 		seen := map[string]int{}
 		last := ""
