@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -68,7 +67,7 @@ func (f *fund) checkWhoGetsASeal(name string) {
 	g, err := genesis.Parse(f.file("genesis.json"))
 	f.must(err)
 	address := g.Nodes[0].APIAddress
-	route := fmt.Sprintf("%s/v1/claims/%s/seal?size=%s&root=%s", address, name, lines[1], url.QueryEscape(lines[2]))
+	route := fmt.Sprintf("%s/v1/claims/%s/seal?size=%s&root=%s", address, name, lines[1], lines[2]) // unescaped, as in the reference
 	for person, mayRead := range map[string]bool{"ann": true, "sola": true, "grant": false, "vera": false} {
 		if got := f.getAs(person, route); strings.Contains(got, file.Seals[0].Leaves) != mayRead || strings.Contains(got, "NotFound") == mayRead {
 			f.Errorf("%s gets %s", person, got)

@@ -33,6 +33,7 @@ var values = map[string]string{
 	"SETTLEMENTS": "1",
 	"NAME":        "SubmitReadingPayload", "DAY": "2026-11-01", "LEAF": "0", "TILE": "0/000", "MARKET": "energy", "NUMBER": "1", "PROVIDER": "sunny", "PAYER": "city", "ACCOUNT": "sunny", "ORACLE": "olga",
 	"DISBURSEMENT": strings.Repeat("00", 32), "REFERENCE": "bank", "METER": "roof-1", "TEXT": "sunny", "MONTH": "2026-11",
+	"SIZE": "1", "ROOT": strings.Repeat("A", 43) + "=",
 }
 
 var (

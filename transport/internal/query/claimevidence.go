@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -135,7 +136,7 @@ func ClaimSeal(ctx context.Context, s State, r rights.Reader, in *claimSealInput
 	if err != nil {
 		return out, err
 	}
-	root, err := tlog.ParseHash(in.Root)
+	root, err := tlog.ParseHash(strings.ReplaceAll(in.Root, " ", "+")) // a plus that was not escaped arrives as a space
 	if err != nil {
 		return out, Malformed("root", err)
 	}
