@@ -151,7 +151,7 @@ func (st Store) Drawn(claims ...string) ([]Draw, error) {
 	return st.Draws(samples)
 }
 
-// Draws adds the records to complete samples. A redraw follows the draws before it, whatever the order of the samples.
+// Draws returns complete samples with their records. It sorts them so that each redraw follows the earlier draws.
 func (st Store) Draws(samples []*claim.Sample) (draws []Draw, err error) {
 	for _, s := range samples {
 		meters, err := s.Draw()
