@@ -280,7 +280,7 @@ func unknownMeters(n int) (Answers, Sheet) {
 func TestUnknownMetersTakeLinearWork(t *testing.T) {
 	allocations := func(n int) float64 {
 		a, sheet := unknownMeters(n)
-		return testing.AllocsPerRun(1, func() { Sign(a, sheet, "vera", unlimited) })
+		return testing.AllocsPerRun(1, func() { Sign(a, sheet, Sampled{}, "vera", unlimited) })
 	}
 	if few, many := allocations(200), allocations(800); many > 6*few {
 		t.Errorf("%.0f allocations for 200 meters, and %.0f for 800", few, many)
@@ -290,6 +290,6 @@ func TestUnknownMetersTakeLinearWork(t *testing.T) {
 func BenchmarkSignUnknownMeters(b *testing.B) {
 	a, sheet := unknownMeters(2_000)
 	for b.Loop() {
-		Sign(a, sheet, "vera", unlimited)
+		Sign(a, sheet, Sampled{}, "vera", unlimited)
 	}
 }

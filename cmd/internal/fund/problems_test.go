@@ -167,9 +167,9 @@ func TestProblemsOfVerdicts(t *testing.T) {
 	for i := range stale.Open {
 		stale.Open[i].Register, stale.Open[i].ClockSync = new(api.Uint64(7)), "ntp"
 	}
-	wantProblem(t, Sign(stale, sheet, "vera", unlimited).Findings, "differ from its row")
+	wantProblem(t, Sign(stale, sheet, Sampled{}, "vera", unlimited).Findings, "differ from its row")
 	stale.Open = nil
-	wantProblem(t, Sign(stale, sheet, "vera", unlimited).Findings, "has just changed")
+	wantProblem(t, Sign(stale, sheet, Sampled{}, "vera", unlimited).Findings, "has just changed")
 
 	carryOut(w, "vera", w.sign(december, "e-1 Eligible=40 Reason=sample"))
 	for _, change := range []string{"e-1 Eligible=39", "e-1 Eligible=41", "e-1 Reason=resubmit"} {

@@ -112,7 +112,7 @@ func TestARefundReturnsTheOpenMonth(t *testing.T) {
 
 	older := asOlderNode(w.answers(), january, map[string]string{"e-1": "0.11", "e-2": "0.01"})
 	for _, a := range []Answers{w.answers(), older} {
-		plan := Sign(a, sheet, "vera", unlimited)
+		plan := Sign(a, sheet, Sampled{}, "vera", unlimited)
 		wantMatch(t, plan.Left, `^\[grant/sola/2028-01, meter e-1: it is returned \(`+cause+`\). sola must send it again\]$`)
 		wantMatch(t, plan.Notes, "1 of its 2 rows to sign")
 		wantMatch(t, claimcheck.Misfits(state, plan.Payloads[0]), `^\[\]$`)
@@ -176,7 +176,7 @@ func TestAReplacedVerifier(t *testing.T) {
 	proof := genesis.Possession{Cluster: w.genesis.Cluster, Principal: "vic", Role: genesis.RoleOracle, Key: publicOf("vic")}.Prove(keyOf("vic"))
 	w.asAdmin(&fsm.RegisterPrincipal{Principal: "vic", Role: genesis.RoleOracle, PublicKey: publicOf("vic"), Proof: proof})
 	sheet := w.filled(december, VerdictColumns)
-	successors := func() Plan[*fsm.Attest] { return Sign(w.answers(), sheet, "vic", unlimited) }
+	successors := func() Plan[*fsm.Attest] { return Sign(w.answers(), sheet, Sampled{}, "vic", unlimited) }
 	wantMatch(t, successors().Left, "meter e-1: it was sent before you had a vote, and waits for vera")
 	wantMatch(t, w.claim(december).Needs, `^\[vera\]$`)
 
@@ -194,13 +194,13 @@ func TestARepairedHouseCountsOnce(t *testing.T) {
 	signBoth := func(n claim.Name, changes ...string) {
 		t.Helper()
 		sheet := w.filled(n, VerdictColumns, changes...)
-		carryOut(w, "vera", Sign(w.answers(), sheet, "vera", unlimited))
+		carryOut(w, "vera", Sign(w.answers(), sheet, Sampled{}, "vera", unlimited))
 		before, plan := w.answers(), w.approve(n)
 		carryOut(w, "officer", plan)
 		if signed := SignedBy(before, plan.Payloads); !signed.AddsUp(n, w.claim(n)) || len(signed.Differences(w.answers())) > 0 {
 			t.Errorf("%s differs from its verdict: %+v", n, w.claim(n))
 		}
-		wantNothing(t, Sign(w.answers(), sheet, "vera", unlimited))
+		wantNothing(t, Sign(w.answers(), sheet, Sampled{}, "vera", unlimited))
 	}
 	signBoth(december, "h-0 Eligible=0 Reason=not_working")
 	carryOut(w, "sola", w.contest(december, "h-0 Contest=x"))
@@ -213,7 +213,7 @@ func TestARepairedHouseCountsOnce(t *testing.T) {
 	wantMatch(t, lineOf(w.answers(), january, "h-0"), `\|1\|1\|\|.*\|struck as not_working in 2027-12: 1 connection\|0\|0$`)
 	older := asOlderNode(w.answers(), january, map[string]string{"h-0": "0"})
 	wantMatch(t, lineOf(older, january, "h-0"), `\|1\|1\|\|.*\|struck\|0\|0$`)
-	wantMatch(t, Sign(older, w.filled(january, VerdictColumns), "vera", unlimited).Payloads[0].Exclusions, `^\[\{\d+ 0 not_working\}\]$`)
+	wantMatch(t, Sign(older, w.filled(january, VerdictColumns), Sampled{}, "vera", unlimited).Payloads[0].Exclusions, `^\[\{\d+ 0 not_working\}\]$`)
 	signBoth(january, "h-0 Eligible=0 Reason=not_working")
 	wantProblem(t, w.contest(january, "h-0 Contest=x").Findings, "no struck units to contest")
 	if excluded := w.answers().Meters["h-0"].Base.Excluded; excluded != 1 {

@@ -26,12 +26,7 @@ const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or s
 // Sign plans an oracle's votes from a sheet with [VerdictColumns], at most so many in one command.
 // It leaves out the rows that must be sent again. It needs the answers Money, Rows, and the Meters and Open of the rows
 // that wait for a verdict. Open may lack the readings of later months that have no vote, except for [RejectedInPart].
-func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
-	return SignSampled(a, sheet, Sampled{}, voter, most)
-}
-
-// SignSampled is [Sign] for a verifier who knows the draws.
-func SignSampled(a Answers, sheet Sheet, s Sampled, voter string, most int) Plan[*fsm.Attest] {
+func Sign(a Answers, sheet Sheet, s Sampled, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
 	cells := sheet.visitCells(s.Deduct)
 	for _, rows := range b.match(a, sheet) {

@@ -61,7 +61,7 @@ func (w *visitWorld) sheet(changes ...string) Sheet {
 
 // deduct plans one command for each row.
 func (w *visitWorld) deduct(s Sheet) Plan[*fsm.Attest] {
-	return SignSampled(w.answers(), s, Sampled{w.draws, true}, "vera", 1)
+	return Sign(w.answers(), s, Sampled{w.draws, true}, "vera", 1)
 }
 
 // wantStruck compares the struck units of the energy meters, and of the houses in the order of the draw.
@@ -147,7 +147,7 @@ func TestMistakesInVisits(t *testing.T) {
 		wantProblem(t, w.deduct(w.sheet(strings.Split(change, ",")...)).Findings, want)
 	}
 	sheet := w.sheet("e-1 Visit=not_found", w.houses[0]+" Visit=duplicate")
-	plan := Sign(w.answers(), sheet, "vera", unlimited)
+	plan := Sign(w.answers(), sheet, Sampled{}, "vera", unlimited)
 	wantNote(t, plan.Findings, "no deduction is computed")
 	carryOut(w.world, "vera", plan)
 	w.wantStruck("100000not_found 0 0 1duplicate")
@@ -168,7 +168,7 @@ func TestOtherColumnsChangeNoVerdict(t *testing.T) {
 
 	own := w.sheet("e-1 Visit=Friday", "e-2 Visit=Monday") // as a person could add it to the sheet of an older release
 	own.Header.Cells[own.placesOf(alikeTitle)[0]] = "Team"
-	plan := Sign(w.answers(), own, "vera", unlimited)
+	plan := Sign(w.answers(), own, Sampled{}, "vera", unlimited)
 	wantNote(t, plan.Findings, `NO RESULT for 1 drawn row \(e-1\)`)
 	carryOut(w.world, "vera", plan)
 	w.wantStruck("0")
@@ -185,7 +185,7 @@ func TestAFailureUnderAnotherTitleIsRefused(t *testing.T) {
 		for title := range strings.SplitSeq(renamed, ",") {
 			sheet.Header.Cells[sheet.placesOf(title)[0]] = "Last month"
 		}
-		wantProblem(t, Sign(w.answers(), sheet, "vera", unlimited).Findings, want)
+		wantProblem(t, Sign(w.answers(), sheet, Sampled{}, "vera", unlimited).Findings, want)
 	}
 }
 
@@ -196,17 +196,17 @@ func TestChangesAfterTheDraw(t *testing.T) {
 	w.pass(time.Second)
 	carryOut(w.world, "sola", w.submit(w.n, visitTitles, "e-2,290,", "e-3,60,", w.houses[0]+",,0"))
 	sheet := w.sheet("e-1 Visit=not_found", w.houses[0]+" Visit=not_found")
-	plain := SignSampled(w.answers(), sheet, Sampled{Draws: w.draws}, "vera", 1)
+	plain := Sign(w.answers(), sheet, Sampled{Draws: w.draws}, "vera", 1)
 	wantProblem(t, plain.Findings, `^\[\]$`)
 	wantNote(t, plain.Findings, `changed after the draw.*e-2 from 200 kWh to 290 kWh, e-3 from 33.333 kWh.*has lowered 1 drawn row`)
 	elsewhere := []sampling.Draw{{Sample: w.draws[0].Sample, Meters: w.draws[0].Meters}}
 	unvisited := w.sheet(w.houses[0]+" Visit=", w.houses[1]+" Visit= Sample=")
-	wantNote(t, SignSampled(w.answers(), unvisited, Sampled{Draws: elsewhere}, "vera", 1).Findings,
+	wantNote(t, Sign(w.answers(), unvisited, Sampled{Draws: elsewhere}, "vera", 1).Findings,
 		`changed after the draw.*\(e-2, e-3\).*NO RESULT for 1 drawn row.*changed after the draw.*`+w.houses[0])
 	a := w.answers()
 	again := &claim.Sample{Claim: w.n.String(), Readings: sampling.OpenRows(w.n.Month, a.Rows[w.n], a.openByMeter()).Readings()}
 	redrawn := Sampled{Draws: append(elsewhere, sampling.Draw{Sample: again})}
-	wantNote(t, SignSampled(a, unvisited, redrawn, "vera", 1).Findings, `changed after the draw.*\(e-2\)`)
+	wantNote(t, Sign(a, unvisited, redrawn, "vera", 1).Findings, `changed after the draw.*\(e-2\)`)
 	w.deductRowByRow(sheet)
 	w.wantStruck("100000not_found 30000sample 20000sample 0 0 0 0 1sample 1sample")
 }
@@ -218,7 +218,7 @@ func TestARowThatComesAgainIsWarnedOfTheDeduction(t *testing.T) {
 	carryOut(w.world, "sola", w.submit(w.n, visitTitles, "e-2,200,"))
 	a := w.answers()
 	sheet := w.changed(SheetOf(a, []claim.Name{w.n}, nil, a.Money), VerdictColumns)
-	wantNote(t, SignSampled(a, sheet, Sampled{Draws: w.draws}, "vera", 1).Findings, "1 of 1 visit failed.*no deduction is computed")
+	wantNote(t, Sign(a, sheet, Sampled{Draws: w.draws}, "vera", 1).Findings, "1 of 1 visit failed.*no deduction is computed")
 }
 
 func TestADeductedHouseThatPasses(t *testing.T) {

@@ -285,7 +285,7 @@ func (w *world) changed(s table.Sheet, columns []table.Column, changes ...string
 }
 
 func (w *world) sign(n claim.Name, changes ...string) Plan[*fsm.Attest] {
-	return Sign(w.answers(), w.filled(n, VerdictColumns, changes...), "vera", unlimited)
+	return Sign(w.answers(), w.filled(n, VerdictColumns, changes...), Sampled{}, "vera", unlimited)
 }
 
 func (w *world) contest(n claim.Name, changes ...string) Plan[*fsm.Dispute] {

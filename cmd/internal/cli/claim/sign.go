@@ -70,7 +70,7 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
-	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.SignSampled(a, sheet, sampled, voter, r.mostRows()) })
+	plan, err := r.planVotes(&a, func() fund.Plan[*fsm.Attest] { return fund.Sign(a, sheet, sampled, voter, r.mostRows()) })
 	if err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func (h *history) sign(n claim.Name) {
 		verdicts[stated.statements[n.Month.End()]] = eligible
 		return cells{"Eligible": cell(w.Meter, eligible), "Reason": reason}
 	})
-	plan := fund.Sign(a, sheet, verifier, math.MaxInt)
+	plan := fund.Sign(a, sheet, fund.Sampled{}, verifier, math.MaxInt)
 	if !h.isRefused("the verdict", plan.Findings) {
 		h.soonOrLater(func() { h.sendVotes(time.UnixMilli(a.Now), verifier, plan.Payloads, verdicts) })
 	}
