@@ -59,7 +59,7 @@ companies, a sample, a contest, a ceiling that is reached, and a verified proof.
 
 The times in a file are shifted so that its newest reading is now.`,
 		Flags: append([]cli.Flag{
-			&cli.DurationFlag{Name: "for", Value: 20 * time.Second, Usage: "how long providers submit readings"},
+			&cli.DurationFlag{Name: "for", Value: 20 * time.Second, Usage: "how long providers submit readings; a slow machine needs longer"},
 			&cli.BoolFlag{Name: "stay", Usage: "keep the cluster running until you press Ctrl-C, without a result"},
 			&cli.BoolFlag{Name: "fund", Usage: "play the first month of a fund that pays for metered results"},
 			&cli.IntFlag{Name: "days", Usage: "with --stay: begin with a past of `DAYS` days, 7 to 365"},

@@ -12,7 +12,7 @@ import (
 type Config struct {
 	// Dir receives all files of the run. It must be empty or absent.
 	Dir string
-	// For is how long providers submit readings.
+	// For is how long providers submit readings. It sets their number, so a slow machine needs longer.
 	For time.Duration
 	// Stay keeps the committee under a steady load until the context of Run ends, or the time For.
 	// Run then stops it and returns no summary.

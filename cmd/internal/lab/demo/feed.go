@@ -46,17 +46,30 @@ func (c *counts) now() (submitted, accepted int) {
 	return c.submitted, c.accepted
 }
 
-// sendReadings submits the readings of one provider's meters, one round after the other,
-// until the readings or the time run out.
-func (c *committee) sendReadings(ctx context.Context, api *client.Client, provider string, meters []*meter, seen *counts, config Config) error {
-	signer := c.signer(provider)
-	until := time.Now().Add(config.For)
-	pace := time.NewTicker(config.pace())
+// batchSubmitter is the part of a client that a provider needs.
+type batchSubmitter interface {
+	SubmitBatch(ctx context.Context, batch []envelope.Envelope) []client.Result
+}
+
+// metersOf returns the meters of one provider.
+func metersOf(provider string, all []*meter) (own []*meter) {
+	for _, m := range all {
+		if m.provider == provider {
+			own = append(own, m)
+		}
+	}
+	return own
+}
+
+// sendReadings submits all readings of one provider's meters, one round after the other. A slow machine
+// needs longer and leaves none out, since the disputes and the oracles' rejections depend on them.
+func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer command.Signer, meters []*meter, seen *counts) error {
+	pace := time.NewTicker(c.pace())
 	defer pace.Stop()
-	for round := 0; time.Now().Before(until); round++ {
+	for round := 0; ; round++ {
 		var batch []envelope.Envelope
 		for _, m := range meters {
-			if m.provider != provider || round >= len(m.points) {
+			if round >= len(m.points) {
 				continue
 			}
 			e, err := m.sign(signer, round)
@@ -69,8 +82,8 @@ func (c *committee) sendReadings(ctx context.Context, api *client.Client, provid
 			return nil
 		}
 		for i, result := range api.SubmitBatch(ctx, batch) {
-			if err := seen.record(result.Err); err != nil && !config.Stay { // a laptop may sleep
-				return fmt.Errorf("%s: reading %d of round %d: %w", provider, i+1, round+1, err)
+			if err := seen.record(result.Err); err != nil && !c.Stay { // a laptop may sleep
+				return fmt.Errorf("%s: reading %d of round %d: %w", meters[0].provider, i+1, round+1, err)
 			}
 		}
 		select {
@@ -92,5 +105,5 @@ func (m *meter) sign(signer command.Signer, n int) (envelope.Envelope, error) {
 		Market: m.market(), Meter: m.id, Register: point.Register, MeasuredAt: point.MeasuredAt,
 		Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: cmp.Or(point.Quality, "ok")},
 	}
-	return signer.Build(reading, "m/"+m.id, uint64(n+1), time.Now(), time.Hour)
+	return signer.Build(reading, command.MeterLane(m.id), uint64(n+1), time.Now(), time.Hour)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // attempt is one way to cheat, with the refusal that must follow.
@@ -30,6 +31,9 @@ const mischiefAfter = 20 * time.Second
 func (c *committee) mischief(ctx context.Context, api *client.Client, meters []*meter, seen *counts, say func(string, ...any)) ([]Mischief, error) {
 	// The cheat owns the last meter, and another provider the first.
 	own, foreign := meters[len(meters)-1], meters[0]
+	if err := c.awaitFirstReading(ctx, own); err != nil {
+		return nil, err
+	}
 	var done []Mischief
 	for _, a := range c.attempts(own, foreign) {
 		e, err := a.make()
@@ -48,6 +52,17 @@ func (c *committee) mischief(ctx context.Context, api *client.Client, meters []*
 		done = append(done, got)
 	}
 	return done, nil
+}
+
+// awaitFirstReading waits until the meter has used its first nonce. Before that, the cheat's
+// reading under this nonce would be accepted, and the true one refused.
+func (c *committee) awaitFirstReading(ctx context.Context, m *meter) error {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
+	key := c.signer(m.provider).KeyID()
+	return poll(ctx, func() (bool, error) {
+		return c.view().Lane(key, command.MeterLane(m.id)) > 0, fmt.Errorf("meter %s has no reading yet", m.id)
+	})
 }
 
 // cheatEvery is the time between two forged readings of a demo that keeps running.
@@ -87,7 +102,7 @@ func (c *committee) attempts(own, foreign *meter) []attempt {
 			return e, err
 		}},
 		{"another reading under a used nonce", fsm.NonceReplay, func() (envelope.Envelope, error) {
-			return c.falseReading(own, own.provider, "m/"+own.id, 1, time.Now())
+			return c.falseReading(own, own.provider, command.MeterLane(own.id), 1, time.Now())
 		}},
 		{"a reading of another provider's meter", fsm.MeterMismatch, func() (envelope.Envelope, error) {
 			return c.falseReading(foreign, other, mischiefLane, 1, time.Now())

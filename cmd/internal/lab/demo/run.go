@@ -128,7 +128,7 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 		if err != nil {
 			return err
 		}
-		feeds.Go(func() error { return c.sendReadings(feedCtx, api, name, meters, seen, config) })
+		feeds.Go(func() error { return config.sendReadings(feedCtx, api, c.signer(name), metersOf(name, meters), seen) })
 		if name == sunCoop {
 			feeds.Go(func() error {
 				before := min(config.For/3, mischiefAfter)

@@ -62,6 +62,9 @@ func TestSystemDemoHolds(t *testing.T) {
 	if s.Readings.Accepted != s.Readings.Settled+s.Readings.Baselines+s.Readings.Rejected+s.Readings.Unsettled {
 		t.Errorf("readings do not add up: %+v", s.Readings)
 	}
+	if want := s.Meters * (1 + 7); s.Readings.Accepted != want {
+		t.Errorf("%d readings were accepted, want %d: a baseline and seven more of each meter", s.Readings.Accepted, want)
+	}
 	if len(s.Markets) != 4 {
 		t.Errorf("markets: %v", s.Markets)
 	}
