@@ -92,7 +92,6 @@ func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer com
 		case <-pace.C:
 		}
 	}
-	return nil
 }
 
 // sign signs the meter's n-th reading on the meter's own lane.
