@@ -131,10 +131,19 @@ func (f *farFund) month() {
 	f.verb("claim proof", "claim proof --out proof --key ann.key "+claim)
 	f.expect(0, "receipt verify proof.html", ": verified", "Struck out: not found")
 	f.verb("statement", "statement --format csv --out statement.csv --key sola.key")
-	f.verb("reading", "mwh submit-reading --meter sola-000001 --register 100 --key sola.key")
+	f.submitReading()
 	f.verb("backup save", "backup save backup --key ann.key")
 	f.measure("status", f.showStatus)
 	f.measure("first page", f.openFirstPage)
+}
+
+// submitReading measures a reading of a new meter. A claimed meter has one at the end of last month, and
+// so refuses another in the first half hour of this month.
+func (f *farFund) submitReading() {
+	meter := farMeter(claimRows)
+	f.write("new-meter.csv", meterTitles, energyMeter(meter, "sola", monthAgo(1)+"-01"))
+	f.run("meter set --file new-meter.csv" + desk)
+	f.verb("reading", "mwh submit-reading --register 100 --key sola.key --meter "+meter)
 }
 
 // replaceNode stops the verifier's node, and puts the spare one in its place, behind links of its own shape.
