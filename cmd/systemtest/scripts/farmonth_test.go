@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -166,10 +167,24 @@ func (f *farFund) replaceNode(shape slowlink.Shape) (bytes int64, took time.Dura
 	took = time.Since(began)
 
 	// The new node has the whole past, and the committee needs its cosignature.
+	f.awaitVoteOfSpare()
 	rig.Stop(f, f.links.nodes[f.links.number("agency")].process)
 	f.run("deposit --account payer/grant --amount 1.00 --reference tranche-2 --wait-final --timeout 3m" + desk)
 	f.await(`"stage": "paid"`, "claim show --json --key ann.key --api https://"+f.links.nodes[spare].published+" grant/sola/"+monthAgo(1))
 	return bytes, took
+}
+
+// awaitVoteOfSpare waits until Raft has moved the verifier's vote to the spare node, a few round trips after
+// the status shows the replacement. Until then, the committee cannot do without a second old node.
+func (f *farFund) awaitVoteOfSpare() {
+	rig.Await(f, "both changes of Raft's configuration", func() error {
+		var logs strings.Builder
+		for _, n := range f.links.running() {
+			logs.WriteString(n.process.Output())
+		}
+		return rig.Lacks(logs.String(), `command=AddVoter \S*server-id=spare`, `command=RemoveServer \S*server-id=verifier`)
+	})
+	f.run("deposit --account payer/grant --amount 2.00 --reference behind-the-changes" + desk) // so they are committed too
 }
 
 // showStatus accepts any exit status, because conditions change it.
