@@ -6,7 +6,7 @@
 //
 // A request counts only with all of these:
 //
-//   - the cookie that [Desk.Admit] gave to one browser
+//   - the cookie that [Guard.Admit] gave to one browser
 //   - no sign that another origin has sent it; cookies do not separate the ports of one host
 //   - the token of a form, which only that browser gets
 //
@@ -15,9 +15,6 @@ package desk
 
 import (
 	"context"
-	"crypto/rand"
-	"crypto/subtle"
-	"errors"
 	"mime"
 	"net/http"
 	"slices"
@@ -30,7 +27,6 @@ import (
 )
 
 const (
-	cookieName = "tallyvault-act"
 	// maxActions is the number of actions whose results are kept.
 	maxActions = 256
 	// pageWait is how long a request waits for an action. Then a page says that it runs, and loads itself again.
@@ -42,39 +38,18 @@ type Runner func(ctx context.Context, a *Action, line Line) int
 
 // A Desk runs the actions of one browser, one at a time.
 type Desk struct {
-	ctx           context.Context // of all actions
-	prefix        string
-	run           Runner
-	cookie, token string
+	*Guard
+	ctx context.Context // of all actions
+	run Runner
 
 	mu      sync.Mutex
 	actions []*Action       // the newest last
 	used    map[string]bool // ids of all actions; an id is the hash of its form
 }
 
-// New returns a desk for the pages below a secret prefix.
-func New(ctx context.Context, prefix string, run Runner) *Desk {
-	return &Desk{ctx: ctx, prefix: prefix, run: run, cookie: rand.Text(), token: rand.Text(), used: map[string]bool{}}
-}
-
-// Admit gives the receiver of an answer the right to act. The path of the cookie is secret, so other servers
-// on this computer never get it.
-func (d *Desk) Admit(w http.ResponseWriter) {
-	http.SetCookie(w, &http.Cookie{Name: cookieName, Value: d.cookie, Path: d.prefix + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode}) //nolint:gosec // loopback has no TLS
-}
-
-func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
-
-func (d *Desk) admits(r *http.Request) bool {
-	return slices.ContainsFunc(r.CookiesNamed(cookieName), func(c *http.Cookie) bool { return equal(c.Value, d.cookie) })
-}
-
-// FormToken returns the token for the forms of one page, or "" if the browser cannot act.
-func (d *Desk) FormToken(r *http.Request) string {
-	if !d.admits(r) {
-		return ""
-	}
-	return d.token + "." + rand.Text()
+// New returns a desk for the browser that a guard admits.
+func New(ctx context.Context, guard *Guard, run Runner) *Desk {
+	return &Desk{Guard: guard, ctx: ctx, run: run, used: map[string]bool{}}
 }
 
 // Close ends the action that waits, and waits for one that sends.
@@ -110,7 +85,7 @@ func (d *Desk) Handler(pages *explorer.Pages) http.Handler {
 		"POST " + path: d.begin, "GET " + path + "/{id}": d.show, "POST " + path + "/{id}": d.answer,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			why := d.check(w, r)
+			why := d.Check(w, r, maxForm)
 			if why == nil {
 				why = serve(w, r, pages)
 			}
@@ -121,27 +96,6 @@ func (d *Desk) Handler(pages *explorer.Pages) http.Handler {
 	}
 	mux.Handle("GET /", pages)
 	return mux
-}
-
-// check refuses a request of another browser, and a form of another page. It reads the form.
-func (d *Desk) check(w http.ResponseWriter, r *http.Request) *api.Problem {
-	foreign := &api.Problem{Status: http.StatusForbidden, Cause: "This form is not from these pages.", Recovery: "Nothing was signed. Open the page again, and use its own button."}
-	switch {
-	case !d.admits(r):
-		return &api.Problem{Status: http.StatusForbidden, Cause: "This browser can only read.", Recovery: "Nothing was signed. To act, use the browser that tallyvault open has started, or start it again."}
-	case r.Method != http.MethodPost:
-		return nil
-	case new(http.CrossOriginProtection).Check(r) != nil:
-		return foreign
-	}
-	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-	if err := r.ParseMultipartForm(maxForm); err != nil && !errors.Is(err, http.ErrNotMultipart) { //nolint:gosec // the body is bounded
-		return &api.Problem{Status: http.StatusBadRequest, Cause: "The form cannot be read.", Recovery: "Nothing was signed. A sheet may have at most 64 MiB.", Detail: err.Error()}
-	}
-	if token, _, _ := strings.Cut(r.PostFormValue("token"), "."); !equal(token, d.token) {
-		return foreign
-	}
-	return nil
 }
 
 // begin starts the action of a form.

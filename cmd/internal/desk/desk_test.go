@@ -36,7 +36,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, sending: make(chan struct{}), lines: make(chan Line, 2*maxActions)}
 	close(r.sending)
-	r.desk = New(t.Context(), prefix, func(ctx context.Context, a *Action, line Line) int {
+	r.desk = New(t.Context(), NewGuard(prefix), func(ctx context.Context, a *Action, line Line) int {
 		r.lines <- line
 		a.Describe("Pays 5 <b>EUR</b>.")
 		sheet, _ := os.ReadFile(line.Argument)

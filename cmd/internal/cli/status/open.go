@@ -105,7 +105,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	door := newEntrance(shown)
 	var pages http.Handler
 	if mayAct(c) {
-		actions := desk.New(c.Context, prefix, runner(c, nested))
+		actions := desk.New(c.Context, desk.NewGuard(prefix), runner(c, nested))
 		defer actions.Close()
 		config.FormToken, door.admit = actions.FormToken, actions.Admit
 		pages = actions.Handler(explorer.New(config))
