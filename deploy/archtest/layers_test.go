@@ -91,7 +91,6 @@ var layers = [][]layer{
 	{{path: "cmd/internal/customers", what: "a company's list of customers"}},
 	{{path: "cmd/internal/terminal", what: "the size of a terminal, and prose that fits it"}},
 	{
-		{path: "cmd/internal/desk", what: "the actions of a browser"},
 		{path: "cmd/internal/notify", what: "messages for other systems"},
 		{path: "cmd/internal/claimcheck", what: "the checks of a claim's units"},
 		{path: "cmd/internal/claimfile", what: "the reader of a company's file"},
@@ -105,6 +104,8 @@ var layers = [][]layer{
 		{path: "cmd/internal/fund", what: "the plans of a claim"},
 		{path: "cmd/internal/review", what: "the checks before a signature"},
 	},
+	{{path: "cmd/internal/forms", what: "the forms that run verbs"}},
+	{{path: "cmd/internal/desk", what: "the actions of a browser"}},
 	{{path: "cmd/internal/claimreport", what: "the totals of a period's proofs"}},
 	{{path: "cmd/internal/fund/twin", what: "seeded histories of a fund"}},
 	{{path: "cmd/internal/cli/shell", what: "what all commands share"}},

@@ -3,12 +3,15 @@ package explorer
 import (
 	"context"
 	"fmt"
+	"html/template"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
@@ -37,11 +40,86 @@ type Action struct {
 	Signed    bool   // the reader has agreed to sign
 	Outcomes  []api.Outcome
 	Repeated  bool // the request is a form that was sent before
+
+	Headline string  // optional, in place of the one for the state
+	Details  Content // optional, such as files to download
+}
+
+// Content draws a part of a page for the reader's own program. It may be called several times.
+type Content func(Visitor) (template.HTML, error)
+
+// A Visitor is the reader of a [Content].
+type Visitor struct {
+	Reader    api.Reader // empty if no node answers
+	Prefix    string     // of all paths
+	Token     string     // for forms
+	Now       time.Time
+	HasClaims bool // the cluster pays for monthly claims, or may do so
+	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
+	Names func(kind string) []string
+}
+
+type contentView struct {
+	frame
+	Drawn template.HTML
+}
+
+// ShowContent shows a page of the reader's own program in the frame of all others. It does so even if no node answers.
+func (p *Pages) ShowContent(w http.ResponseWriter, r *http.Request, status int, title string, content Content) {
+	protect(w.Header())
+	v := p.visit(r)
+	var out contentView
+	v.run(func() {
+		out.frame = v.frame(tasks, title)
+		out.Drawn = v.draw(out.frame, content)
+	})
+	if v.err != nil {
+		v.lack("the state of the cluster", v.err)
+	}
+	p.write(w, status, "content", out)
+}
+
+// tasks is the entry of the menu for the reader's forms.
+const tasks = "Tasks"
+
+func (v *visit) draw(f frame, content Content) template.HTML {
+	if content == nil {
+		return ""
+	}
+	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: true, Names: v.names})
+	if err != nil {
+		v.lack("a part of itself", err)
+		return ""
+	}
+	return drawn
+}
+
+// names is [Visitor.Names]. The names only save typing, so a failed read is no gap.
+func (v *visit) names(kind string) (ids []string) {
+	switch kind {
+	case api.KindProvider:
+		list, _ := try(v, api.GetProviders, stale())
+		for _, p := range list.Providers {
+			ids = append(ids, p.Provider)
+		}
+	case api.KindPayer:
+		list, _ := try(v, api.GetPayers, stale())
+		for _, p := range list.Payers {
+			ids = append(ids, p.Payer)
+		}
+	case oracle.KindMarket:
+		list, _ := try(v, api.GetMarkets, stale())
+		for _, m := range list.Markets {
+			ids = append(ids, m.Market)
+		}
+	}
+	return ids
 }
 
 type actionView struct {
 	frame
 	Action   Action
+	Details  template.HTML
 	Receipts []api.ListedReceipt
 	More     int // receipts that are left out
 }
@@ -71,6 +149,7 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 // action reads the receipts of an action.
 func (v *visit) action(a Action) actionView {
 	out := actionView{frame: v.frame("", a.Title), Action: a}
+	out.Details = v.draw(out.frame, a.Details)
 	var leaves []api.Uint64
 	var entry api.Uint64
 	for _, o := range a.Outcomes {
@@ -119,6 +198,8 @@ func (a actionView) Lines() (lines []state) {
 // Headline returns the title of the page for the state of the action.
 func (a actionView) Headline() string {
 	switch s := a.Action; {
+	case s.Headline != "":
+		return s.Headline
 	case s.State == ActionAsks:
 		return s.Title + "?"
 	case s.State == ActionRuns:

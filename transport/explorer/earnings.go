@@ -103,7 +103,7 @@ func (e earnings) Unavailable() string {
 }
 
 // Withdraw is the command that asks for all available money.
-func (e earnings) Withdraw() []string {
+func (e earnings) Withdraw() *suggestion {
 	amount, provider := e.money.Plain(e.Position.Totals.Available), e.Position.Provider
 	if e.Own && e.Reader.Principal == provider { // her program knows the file of her key
 		return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN", amount)

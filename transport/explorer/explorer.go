@@ -54,6 +54,9 @@ type Config struct {
 	// FormToken returns the value that the forms of a page send to [ActPath], or "" if that browser cannot
 	// act. Without it, the pages only show.
 	FormToken func(*http.Request) string
+	// ButtonFor, if set, returns the button that a browser which can act gets in place of a command. It has no path
+	// if the command's form is for other people. The menu then also leads to [ActPath], for a list of the reader's forms.
+	ButtonFor func(command string, reader api.Reader) (button Button, hasForm bool)
 	// ReadPosted, if set, lists the commands that wait for signatures. With an error, the list may lack some, and the page
 	// says so. An *api.Problem has the cause and the next step for the reader.
 	ReadPosted func(context.Context, phrase.Money) ([]Posted, error)
@@ -148,7 +151,7 @@ func New(c Config) *Pages {
 
 // parsedTemplates returns the templates by name. They depend on no configuration, so all servers of a process share them.
 var parsedTemplates = sync.OnceValue(func() map[string]*template.Template {
-	names := []string{"refused", "signin", "act"}
+	names := []string{"refused", "signin", "act", "content"}
 	for _, row := range pages {
 		names = append(names, row.name)
 	}

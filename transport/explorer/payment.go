@@ -82,7 +82,7 @@ func (p paymentView) Lead() string {
 }
 
 // Vote returns the command with which the reader can vote, or nil.
-func (p paymentView) Vote() []string {
+func (p paymentView) Vote() *suggestion {
 	if p.Payment.Waits == nil || !slices.Contains(p.Payment.Waits.Missing, p.Reader.Principal) {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (p paymentView) Step() string {
 // stop is a command that ends a payment, and who can give it.
 type stop struct {
 	Title, Who   string
-	Command      []string
+	Command      *suggestion
 	Verb, Button string // of its form
 }
 
@@ -108,7 +108,7 @@ type stop struct {
 func (p paymentView) Stop() *stop {
 	switch s, _ := treasury.ParseStatus(p.Payment.Status); {
 	case s == treasury.Executed:
-		return &stop{"To take it back", "Enough admins together can do that until it is final. The first one begins:", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
+		return &stop{"To take it back", "Enough admins together can do that until it is final.", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
 	case s.Live():
 		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
 	}

@@ -7,6 +7,29 @@ import "regexp"
 type suggestion struct {
 	Text  string
 	Lines []string // of the command; empty if people must not copy the text
+
+	// HasForm says that a form does this work, so the page shows no command. Button leads there, if it is for the reader.
+	HasForm      bool
+	Button, Link string
+}
+
+// A Button leads to a form of the reader's own program.
+type Button struct {
+	Title string
+	Path  string // below [Config.Prefix]
+}
+
+// HasButtons reports whether forms take the place of commands on this page.
+func (f frame) HasButtons() bool { return f.Token != "" && f.visit.pages.config.ButtonFor != nil }
+
+// offer returns a command with its button, and without its lines.
+func (f frame) offer(command string) *suggestion {
+	out := &suggestion{Text: command}
+	if f.HasButtons() {
+		button, hasForm := f.visit.pages.config.ButtonFor(command, f.Reader)
+		out.HasForm, out.Button, out.Link = hasForm, button.Title, f.Link(button.Path)
+	}
+	return out
 }
 
 // known matches one simple command of those that nodes suggest, with their flags only. So --yes and --exec are
@@ -20,8 +43,8 @@ var known = func() *regexp.Regexp {
 }()
 
 // Suggestion checks the text of a command that a node suggests.
-func (f frame) Suggestion(text string) suggestion {
-	out := suggestion{Text: text}
+func (f frame) Suggestion(text string) *suggestion {
+	out := f.offer(text)
 	if known.MatchString(text) {
 		out.Lines = f.lines(text)
 	}

@@ -61,12 +61,14 @@ func (f frame) Count(n any, noun string) string {
 func (f frame) Number(n api.Uint64) string { return phrase.Number(uint64(n)) }
 
 // Command writes a command with values, each as one word for a shell.
-func (f frame) Command(format string, values ...string) []string {
+func (f frame) Command(format string, values ...string) *suggestion {
 	quoted := make([]any, len(values))
 	for i, value := range values {
 		quoted[i] = phrase.Quote(value)
 	}
-	return f.lines(fmt.Sprintf(format, quoted...))
+	out := f.offer(fmt.Sprintf(format, quoted...))
+	out.Lines = f.lines(out.Text)
+	return out
 }
 
 // lines completes a command for the reader and splits it at its flags, so that lines break between them.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -160,6 +161,7 @@ func (m Meter) unitsOf(list []Delivery) (sum uint64) {
 // A reader has the state that sheets and exports share while one file is read.
 type reader struct {
 	Request
+	store    userfiles.Store
 	file     File
 	names    names
 	unknown  map[string]int // the place of each name in file.Unknown
@@ -169,11 +171,11 @@ type reader struct {
 }
 
 // Read reads a company's sheet, or the export of its metering platform. The error may be a question of package doubt.
-func Read(path string, request Request) (File, error) {
+func Read(store userfiles.Store, path string, request Request) (File, error) {
 	if _, err := intervals.NewBuilder(request.Options); err != nil {
 		return File{}, err
 	}
-	r := &reader{Request: request, file: File{Deliveries: map[string][]Delivery{}}, unknown: map[string]int{}}
+	r := &reader{Request: request, store: store, file: File{Deliveries: map[string][]Delivery{}}, unknown: map[string]int{}}
 	r.names = newNames(request)
 	r.status = statuses{options: request.Options.Claim}
 	if err := r.readEither(path); err != nil {

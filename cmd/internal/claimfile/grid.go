@@ -3,15 +3,14 @@ package claimfile
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -37,7 +36,7 @@ type grid struct {
 
 // readGrid reads a file as a table, and finds its titles and its column of meters.
 func (r *reader) readGrid(path string) (*grid, error) {
-	info, err := os.Stat(path)
+	info, err := r.store.Stat(path)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +44,7 @@ func (r *reader) readGrid(path string) (*grid, error) {
 	if !isTable || info.Size() > sheetBytes {
 		return nil, errNoSheet
 	}
-	content, err := limited.ReadFile(path, sheetBytes)
+	content, err := userfiles.Read(r.store, path, sheetBytes)
 	if err != nil {
 		return nil, err
 	}

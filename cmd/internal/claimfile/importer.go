@@ -23,7 +23,7 @@ func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
 		return intervals.File{}, err
 	}
 	for {
-		file, err := meterdata.ReadFile(path, r.Format, o)
+		file, err := meterdata.ReadFrom(r.store, path, r.Format, o)
 		question, asks := errors.AsType[*doubt.Question](err)
 		switch {
 		case errors.Is(err, intervals.ErrNoZone) && o.TZ == nil: // a claim needs only the days, which local times name

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -75,7 +76,7 @@ func readerOf(path string, r Request) doubt.Reader[File] {
 				return File{}, err
 			}
 		}
-		return Read(path, answered)
+		return Read(userfiles.Disk{}, path, answered)
 	}
 	return doubt.Reader[File]{Read: read, Sum: r.Sum}
 }

@@ -5,13 +5,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/limited"
@@ -36,8 +36,8 @@ func ClaimOfFile(file string) string {
 
 // Files returns the names in a folder that can be parts of a report, and the others. It leaves out hidden files, which
 // some systems add to a copy.
-func Files(dir string) (names, others []string, err error) {
-	entries, err := os.ReadDir(dir)
+func Files(in userfiles.Store, dir string) (names, others []string, err error) {
+	entries, err := in.ReadDir(dir)
 	for _, e := range entries {
 		switch ending := strings.ToLower(filepath.Ext(e.Name())); {
 		case strings.HasPrefix(e.Name(), "."):
@@ -73,7 +73,7 @@ type folderReader struct {
 
 // VerifyFolder verifies all proofs of claims in a folder, adds them up, and compares its page of totals.
 func VerifyFolder(ctx context.Context, v *receipt.Verifier, dir string) (Folder, error) {
-	names, others, err := Files(dir)
+	names, others, err := Files(userfiles.Disk{}, dir)
 	if err != nil {
 		return Folder{}, err
 	}

@@ -1,14 +1,11 @@
 package desk
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/forms"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
@@ -30,27 +29,40 @@ type rig struct {
 	cookie  *http.Cookie
 	signed  atomic.Int32
 	sending chan struct{} // a verb ends when it is closed
-	lines   chan Line
+	lines   chan forms.Line
+	verb    func(context.Context, *Action, forms.Line) int
+	role    string // of the reader; without one, no node answers
+}
+
+func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return r.verb(ctx, a, line) }
+
+func (*rig) Usage(_ []string, flag string) string { return "the help of " + flag }
+
+func (r *rig) read(context.Context, string, url.Values) ([]byte, error) {
+	if r.role == "" {
+		return nil, explorer.ErrNoAnswer
+	}
+	return fmt.Appendf(nil, `{"role":%q}`, r.role), nil
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, sending: make(chan struct{}), lines: make(chan Line, 2*maxActions)}
+	r := &rig{t: t, sending: make(chan struct{}), lines: make(chan forms.Line, 2*maxActions)}
 	close(r.sending)
-	r.desk = New(t.Context(), NewGuard(prefix), func(ctx context.Context, a *Action, line Line) int {
+	r.desk = New(t.Context(), NewGuard(prefix), r)
+	r.verb = func(ctx context.Context, a *Action, line forms.Line) int {
 		r.lines <- line
 		a.Describe("Pays 5 <b>EUR</b>.")
-		sheet, _ := os.ReadFile(line.Argument)
-		fmt.Fprintf(a, "a node says %s: %s", line.Argument, sheet)
+		sheet, _ := userfiles.Read(a.Files(), line.Arguments[0], forms.MaxUpload)
+		fmt.Fprintf(a, "a node says %s: %.12s", line.Arguments[0], sheet)
 		if !a.Confirm(ctx) {
 			return 1
 		}
 		r.signed.Add(1)
 		<-r.sending
 		return 0
-	})
+	}
 	t.Cleanup(r.desk.Close)
-	silent := func(context.Context, string, url.Values) ([]byte, error) { return nil, explorer.ErrNoAnswer }
-	r.handler = r.desk.Handler(explorer.New(explorer.Config{Prefix: prefix, Own: true, Clock: time.Now, Read: silent, FormToken: r.desk.FormToken}))
+	r.handler = r.desk.Handler(explorer.New(explorer.Config{Prefix: prefix, Own: true, Clock: time.Now, Read: r.read, FormToken: r.desk.FormToken}))
 	w := httptest.NewRecorder()
 	r.desk.Admit(w)
 	r.cookie, _ = http.ParseSetCookie(w.Header().Get("Set-Cookie"))
@@ -173,47 +185,16 @@ func TestOneActionAtATime(t *testing.T) {
 func TestTextsStayTexts(t *testing.T) {
 	r := newRig(t)
 	veto := r.form("veto")
-	if w := r.send(r.request(act, veto)); !strings.Contains(w.Body.String(), "The reason is missing.") || r.send(r.request(act, r.form("withdraw"))).Code != http.StatusBadRequest {
+	if w := r.send(r.request(act, veto)); !strings.Contains(w.Body.String(), "Reason: this is missing.") || r.send(r.request(act, r.form("serve"))).Code != http.StatusBadRequest {
 		t.Errorf("a form without a reason, or with another verb, is accepted: %d", w.Code)
 	}
 	veto.Set("reason", "a --yes")
 	veto.Set("yes", "true")
 	path, _ := r.ask(r.request(act, veto))
-	if line := <-r.lines; !slices.Equal(line.Words, []string{"treasury", "veto", "--reason=a --yes"}) || line.Argument != "--yes" {
+	if line := <-r.lines; !slices.Equal(line.Words, []string{"treasury", "veto", "--reason=a --yes"}) || line.Arguments[0] != "--yes" {
 		t.Errorf("the line is %+v", line)
 	}
 	if words, notes, _ := strings.Cut(r.page(path), `id="notes"`); !strings.Contains(words, "Pays 5 &lt;b&gt;") || strings.Contains(words, "a node says") || !strings.Contains(notes, "a node says") {
 		t.Errorf("the words of a node do not stand apart:\n%s", r.page(path))
-	}
-}
-
-func TestSheetIsDeleted(t *testing.T) {
-	r := newRig(t)
-	upload := func(sheet []byte) *http.Request {
-		var body bytes.Buffer
-		parts := multipart.NewWriter(&body)
-		for name, values := range r.form("sign-sheet") {
-			_ = parts.WriteField(name, values[0])
-		}
-		file, _ := parts.CreateFormFile("sheet", "../check.csv")
-		_, _ = file.Write(sheet)
-		_ = parts.Close()
-		request := httptest.NewRequest(http.MethodPost, site+act, &body)
-		request.Header.Set("Content-Type", parts.FormDataContentType())
-		request.AddCookie(r.cookie)
-		return request
-	}
-	path, answer := r.ask(upload([]byte("Amina Okello")))
-	if page := r.page(path); !strings.Contains(page, "says check.csv: Amina Okello") {
-		t.Errorf("the verb lacks the sheet, or does not call it by its name:\n%s", page)
-	}
-	answer.Set("answer", "cancel")
-	r.send(r.request(path, answer))
-	r.page(path)
-	if _, err := os.Stat((<-r.lines).Argument); err == nil || r.signed.Load() > 0 {
-		t.Error("the sheet is left, or was signed")
-	}
-	if w := r.send(upload(make([]byte, maxForm))); !strings.Contains(w.Body.String(), "at most 64 MiB") {
-		t.Errorf("a sheet above the limit has status %d", w.Code)
 	}
 }

@@ -9,6 +9,7 @@
 package doubt
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -87,6 +88,11 @@ type Question struct {
 // Ask returns a question as an error.
 func Ask(problem string, answers ...Answer) error {
 	return &Question{Problem: problem, Answers: answers}
+}
+
+// Choices returns the answers that a person can choose as they are.
+func (q *Question) Choices() []Answer {
+	return slices.DeleteFunc(slices.Clone(q.Answers), func(a Answer) bool { return len(a.Flags) == 0 })
 }
 
 // Error names all answers on one line. A line for the result of each one follows.

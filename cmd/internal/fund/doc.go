@@ -26,6 +26,7 @@
 //	sheet.go               writing and reading sheets; cells.go has their quantities, shares and ticks
 //	submission.go          Submit
 //	deliveries.go          the deliveries of a company's file; houses.go lists the unknown ones
+//	template.go            the empty sheet with a company's meters
 //	entry.go, times.go     the state of one meter in the month, and the times of its readings
 //	registers.go           the units of a sheet with counters
 //	ranges.go              the check that ranges of a register count no units twice

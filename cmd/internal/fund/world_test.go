@@ -17,6 +17,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -244,7 +245,7 @@ func (w *world) tryRead(n claim.Name, text string) (claimfile.File, error) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		w.t.Fatal(err)
 	}
-	return claimfile.Read(path, RequestOf(w.answers(), n.Month))
+	return claimfile.Read(userfiles.Disk{}, path, RequestOf(w.answers(), n.Month))
 }
 
 func (w *world) read(n claim.Name, text string) claimfile.File { return must(w.tryRead(n, text)) }

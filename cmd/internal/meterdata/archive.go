@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -40,11 +40,12 @@ type part struct {
 
 // unpacker lists all files in an archive, also in archives within it.
 type unpacker struct {
+	store    userfiles.Store
 	sheets   []string // of workbooks, as the user has named them
 	parts    []part
-	unpacked int64    // bytes
-	copies   *os.File // of files that can only be read once from their archive
-	copied   int64    // length of copies
+	unpacked int64             // bytes
+	copies   userfiles.Scratch // of files that can only be read once from their archive
+	copied   int64             // length of copies
 }
 
 // close removes the copies.
@@ -52,7 +53,7 @@ func (u *unpacker) close() error {
 	if u.copies == nil {
 		return nil
 	}
-	return errors.Join(u.copies.Close(), os.Remove(u.copies.Name()))
+	return u.copies.Close()
 }
 
 // opener opens a file at its beginning.
@@ -206,7 +207,7 @@ func (u *unpacker) copy(open opener) (*io.SectionReader, error) {
 // keep appends to the temporary file, and returns the new part of it.
 func (u *unpacker) keep(write func(io.Writer) error) (_ *io.SectionReader, err error) {
 	if u.copies == nil {
-		if u.copies, err = os.CreateTemp("", "tallyvault-import-"); err != nil {
+		if u.copies, err = u.store.Scratch(); err != nil {
 			return nil, err
 		}
 	}

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"io/fs"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/dsmr"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/greenbutton"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -43,10 +44,15 @@ func ParseFormat(text string) (Format, error) {
 
 // ReadFile reads a file or archive. The summary names the format of its content.
 func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error) {
-	if err := checkRegular(name); err != nil {
+	return ReadFrom(userfiles.Disk{}, name, f, o)
+}
+
+// ReadFrom is [ReadFile] for a file of any store. Its unpacked content stays in that store.
+func ReadFrom(store userfiles.Store, name string, f Format, o intervals.Options) (intervals.File, error) {
+	if err := checkRegular(store, name); err != nil {
 		return intervals.File{}, err
 	}
-	file, err := os.Open(name)
+	file, err := store.Open(name)
 	if err != nil {
 		return intervals.File{}, err
 	}
@@ -56,7 +62,7 @@ func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error
 		return intervals.File{}, err
 	}
 	if err := readUnchanged(file, func(size int64) (err error) {
-		f, err = readContent(b, io.NewSectionReader(file, 0, size), f)
+		f, err = readContent(store, b, io.NewSectionReader(file, 0, size), f)
 		return err
 	}); err != nil {
 		return intervals.File{}, err
@@ -67,8 +73,8 @@ func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error
 }
 
 // readContent reads all files with readings in a file, and returns their format.
-func readContent(b *intervals.Builder, file *io.SectionReader, f Format) (found Format, err error) {
-	u := unpacker{sheets: b.Options().Sheets}
+func readContent(store userfiles.Store, b *intervals.Builder, file *io.SectionReader, f Format) (found Format, err error) {
+	u := unpacker{store: store, sheets: b.Options().Sheets}
 	defer func() { err = errors.Join(err, u.close()) }()
 	if err := u.add("", 0, openerOf(file), file); err != nil {
 		return f, err
@@ -97,8 +103,8 @@ func readContent(b *intervals.Builder, file *io.SectionReader, f Format) (found 
 
 // checkRegular returns an error unless the name is that of a regular file. It runs before
 // the file is opened, because opening a pipe without a writer blocks forever.
-func checkRegular(name string) error {
-	info, err := os.Stat(name)
+func checkRegular(store userfiles.Store, name string) error {
+	info, err := store.Stat(name)
 	switch {
 	case err != nil:
 		return err
@@ -112,7 +118,7 @@ func checkRegular(name string) error {
 
 // readUnchanged calls read and fails if the file changed meanwhile. The content could end in
 // the middle of a number, or mix an old and a new version.
-func readUnchanged(file *os.File, read func(size int64) error) error {
+func readUnchanged(file fs.File, read func(size int64) error) error {
 	before, err := file.Stat()
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
@@ -66,7 +67,7 @@ func (st Store) HasAnswers(payer string) bool {
 // overlapping returns the answers that share a meter with a request.
 func (st Store) overlapping(s *claim.Sample) (answers []File, err error) {
 	for _, folder := range st.answerFolders(s.Claim) {
-		files, err := ReadFolder(folder)
+		files, err := ReadFolder(userfiles.Disk{}, folder)
 		if err != nil {
 			return nil, fmt.Errorf("reading your earlier answers: %w", err)
 		}

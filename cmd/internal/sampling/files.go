@@ -6,14 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxFile limits a sample, and maxRecord a verifier's record, in bytes.
@@ -30,6 +29,7 @@ var errOtherFile = errors.New("no sample")
 // File is a sample with its path.
 type File struct {
 	*claim.Sample
+	In   userfiles.Store
 	Path string
 }
 
@@ -40,11 +40,11 @@ func Text(s *claim.Sample) *bytes.Reader {
 }
 
 // Save writes the file, which may exist.
-func (f File) Save() error { return smallfile.Replace(f.Path, Text(f.Sample), 0o644) }
+func (f File) Save() error { return f.In.Replace(f.Path, Text(f.Sample)) }
 
 // ReadFile reads a sample, and checks the parts that it has.
-func ReadFile(path string) (File, error) {
-	text, err := limited.ReadFile(path, maxFile)
+func ReadFile(in userfiles.Store, path string) (File, error) {
+	text, err := userfiles.Read(in, path, maxFile)
 	if err != nil {
 		return File{}, err
 	}
@@ -59,12 +59,12 @@ func ReadFile(path string) (File, error) {
 	if err := s.Check(); err != nil {
 		return File{}, fmt.Errorf("%s: %w: %w", path, ErrChanged, err)
 	}
-	return File{s, path}, nil
+	return File{s, in, path}, nil
 }
 
 // ReadFolder reads the samples in a folder, which need not exist. It skips other files, but no damaged ones.
-func ReadFolder(folder string) (files []File, err error) {
-	entries, err := os.ReadDir(folder)
+func ReadFolder(in userfiles.Store, folder string) (files []File, err error) {
+	entries, err := in.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func ReadFolder(folder string) (files []File, err error) {
 		if !isJSON(e) {
 			continue
 		}
-		switch f, err := ReadFile(filepath.Join(folder, e.Name())); {
+		switch f, err := ReadFile(in, filepath.Join(folder, e.Name())); {
 		case err == nil:
 			files = append(files, f)
 		case !errors.Is(err, errOtherFile):

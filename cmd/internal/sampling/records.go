@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/customers"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
@@ -140,7 +141,7 @@ func StoreOf(root string, s *claim.Sample) (Store, bool) {
 func (st Store) Drawn(claims ...string) ([]Draw, error) {
 	var samples []*claim.Sample
 	for _, name := range claims {
-		files, err := ReadFolder(st.folder("drawn", name))
+		files, err := ReadFolder(userfiles.Disk{}, st.folder("drawn", name))
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/customers"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -140,17 +141,17 @@ func TestTheDrawFixesTheList(t *testing.T) {
 
 func TestAFolderFromAMail(t *testing.T) {
 	folder, s := t.TempDir(), requestOf(claimed(), 1)
-	check(t, File{s, filepath.Join(folder, "a.json")}.Save())
+	check(t, File{s, userfiles.Disk{}, filepath.Join(folder, "a.json")}.Save())
 	check(t, s.Answer(keyOf("grant"), [32]byte{}, 0))
-	check(t, File{s, filepath.Join(folder, "b.json")}.Save())
+	check(t, File{s, userfiles.Disk{}, filepath.Join(folder, "b.json")}.Save())
 	for name, text := range map[string]string{"._a.json": "\x00", "note.txt": "hello", "proof.json": `{"format":"tallyvault claim v1","readings":[]}`} {
 		check(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
-	if files := must(ReadFolder(folder)); len(files) != 1 || files[0].Number == "" {
+	if files := must(ReadFolder(userfiles.Disk{}, folder)); len(files) != 1 || files[0].Number == "" {
 		t.Errorf("want only the answer: %v", files)
 	}
 	check(t, os.Truncate(filepath.Join(folder, "b.json"), 100))
-	if _, err := ReadFolder(folder); err == nil {
+	if _, err := ReadFolder(userfiles.Disk{}, folder); err == nil {
 		t.Error("a damaged sample is skipped")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -81,7 +82,7 @@ const textFormat = 49
 
 // workbook writes an xlsx file. A number with more digits than a spreadsheet keeps is written as text.
 func (s Sheet) workbook(out io.Writer) (err error) {
-	book := excelize.NewFile()
+	book := excelize.NewFile(excelize.Options{TmpDir: os.DevNull}) // no folder, so the names in a long sheet stay in memory
 	defer func() { err = errors.Join(err, book.Close()) }()
 	text, err := book.NewStyle(&excelize.Style{NumFmt: textFormat})
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -38,8 +38,8 @@ type page struct {
 }
 
 // Read reads a file of a bank.
-func Read(path string, o Options) (Statement, error) {
-	file, err := limited.ReadFile(path, maxFile)
+func Read(from userfiles.Store, path string, o Options) (Statement, error) {
+	file, err := userfiles.Read(from, path, maxFile)
 	if err != nil {
 		return Statement{}, fmt.Errorf("reading the statement: %w", err)
 	}
@@ -51,14 +51,14 @@ func Read(path string, o Options) (Statement, error) {
 }
 
 // Reader reads a file of a bank with the answers to its questions.
-func Reader(path string, o Options) doubt.Reader[Statement] {
+func Reader(from userfiles.Store, path string, o Options) doubt.Reader[Statement] {
 	return doubt.Reader[Statement]{
 		Read: func(answers []doubt.Flag) (Statement, error) {
 			answered, err := o.with(answers)
 			if err != nil {
 				return Statement{}, err
 			}
-			return Read(path, answered)
+			return Read(from, path, answered)
 		},
 		Sum: func(s Statement) string { return s.Sums(o.Money) },
 	}

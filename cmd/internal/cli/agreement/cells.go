@@ -5,7 +5,6 @@ import (
 	"io"
 	"iter"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -160,7 +160,7 @@ func (p *plan) document(r row) (sum [32]byte) {
 		return sum
 	}
 	hash := sha256.New()
-	file, err := os.Open(p.path(r, documentCell))
+	file, err := shell.Files(p.c).Open(p.path(r, documentCell))
 	if err == nil {
 		defer file.Close()
 		_, err = io.Copy(hash, file)

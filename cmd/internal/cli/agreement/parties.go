@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -30,7 +31,7 @@ func (p *plan) addCompany(rows []row) {
 
 // register plans the registration of the provider whose key file a row names, unless the cluster has it.
 func (p *plan) register(r row, rows []row) error {
-	s, err := publickey.ReadFile(p.path(r, keyCell))
+	s, err := publickey.ReadFrom(shell.Files(p.c), p.path(r, keyCell))
 	switch owner := p.owners[s.KeyID().String()]; {
 	case err != nil:
 		return err
@@ -113,7 +114,7 @@ func (p *plan) checkMeter(path string, m fsm.MeterChange) {
 			continue
 		}
 		if err := p.checkRole(*name, titles[i][0]); err != nil {
-			p.problems = append(p.problems, problem{0, fmt.Sprintf("%s: meter %s, column %s: %.64q: %v", path, m.Meter, titles[i][0], *name, err)})
+			p.problems = append(p.problems, problem{text: fmt.Sprintf("%s: meter %s, column %s: %.64q: %v", path, m.Meter, titles[i][0], *name, err)})
 		}
 	}
 	if len(p.problems) > 0 || m.Payer == nil || m.Provider == nil || m.Market == nil {

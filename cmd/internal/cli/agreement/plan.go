@@ -87,9 +87,7 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		} else if comparesPosted {
 			p.addPosted(signing.Posted(ctx, c, node, plannedKinds...))
 		}
-		ctx, cancel = shell.TimeLimit(c.Context, c)
-		defer cancel()
-		if err := errors.Join(fill(ctx, p), p.refusal()); err != nil {
+		if err := errors.Join(fill(c.Context, p), p.refusal()); err != nil {
 			return shell.WithAdvice(err, "Nothing was signed.")
 		}
 		return p.sign()
@@ -127,7 +125,7 @@ func (p *plan) problem(r row, cell int, format string, args ...any) {
 	place := ""
 	switch title := titles[cell][0]; {
 	case r.line > 0:
-		place = fmt.Sprintf("%s: line %d, column %s: ", p.sheet, r.line, title)
+		place = "column " + title + ": "
 	case shell.HasFlag(p.c.Command, title):
 		place = "--" + title + ": "
 	}
@@ -154,10 +152,15 @@ func (p *plan) refusal() error {
 	}
 	slices.SortStableFunc(p.problems, func(a, b problem) int { return a.line - b.line })
 	var texts []string
-	for _, one := range p.problems {
+	var rows []words.Row
+	for _, one := range slices.Compact(p.problems) {
+		rows = append(rows, words.Row{Line: one.line, Text: one.text})
+		if one.line > 0 {
+			one.text = fmt.Sprintf("%s: line %d, %s", p.sheet, one.line, one.text)
+		}
 		texts = append(texts, one.text)
 	}
-	return errors.New(firstOf(texts))
+	return shell.WithRows(errors.New(firstOf(texts)), p.sheet, rows)
 }
 
 // encode returns a payload in a form that can be compared.

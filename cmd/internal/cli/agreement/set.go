@@ -105,6 +105,8 @@ func (p *plan) addAgreements(ctx context.Context) error {
 	for _, company := range groupRows(rows, providerCell) {
 		p.addCompany(company)
 	}
+	ctx, cancel := shell.TimeLimit(ctx, p.c) // after the questions of the sheet
+	defer cancel()
 	for _, pair := range groupRows(rows, payerCell, providerCell) {
 		p.addAgreement(ctx, pair)
 	}

@@ -31,7 +31,7 @@ company may contest, the admins decide and pay, and anybody can check its proof.
 
    tallyvault claim list`,
 		Subcommands: []*cli.Command{
-			submitCommand(), sampleCommand(), sheetCommand(), signCommand(), approveCommand(), contestCommand(), decideCommand(), payCommand(),
+			templateCommand(), submitCommand(), sampleCommand(), sheetCommand(), signCommand(), approveCommand(), contestCommand(), decideCommand(), payCommand(),
 			correctCommand(), showCommand(), listCommand(), proofCommand(),
 		},
 	}
@@ -52,8 +52,11 @@ func (r *run) show(f fund.Findings) error {
 		}
 		return nil
 	}
-	problems := slices.Compact(words.Each(f.Problems, fund.Problem.String))
-	return shell.WithAdvice(fmt.Errorf("%s:\n%s", cmp.Or(r.c.Args().First(), r.c.String("month")), listed(problems)), "Nothing was signed.")
+	file := cmp.Or(r.c.Args().First(), r.c.String("month"))
+	problems := slices.Compact(f.Problems)
+	rows := words.Each(problems, func(p fund.Problem) words.Row { return words.Row{Line: p.Line, Text: p.Text} })
+	err := fmt.Errorf("%s:\n%s", file, listed(words.Each(problems, fund.Problem.String)))
+	return shell.WithAdvice(shell.WithRows(err, file, rows), "Nothing was signed.")
 }
 
 // listed writes the first texts, each on a line.

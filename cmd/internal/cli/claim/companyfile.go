@@ -27,7 +27,7 @@ func fileFlags() []cli.Flag {
 	)
 }
 
-// readCompanyFile reads the file of claim submit. On a terminal it asks the questions that the file leaves open.
+// readCompanyFile reads the file of claim submit. It asks the questions that the file leaves open.
 func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error) {
 	if err := importer.RejectRepeats(r.c, func(string) bool { return true }); err != nil {
 		return claimfile.File{}, err
@@ -43,7 +43,7 @@ func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error)
 		if answered.Options, err = source.Options(answers); err != nil {
 			return file, err
 		}
-		return claimfile.Read(path, answered)
+		return claimfile.Read(r.files(), path, answered)
 	}
 	file, answers, err := shell.ReadAsking(r.c, doubt.Reader[claimfile.File]{Read: read, Sum: request.Sum})
 	importer.PrintProblems(r.c, file.Summary)

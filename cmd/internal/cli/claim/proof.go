@@ -13,10 +13,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -82,7 +81,7 @@ func writeProof(r *run) error {
 		return err
 	}
 	name := strings.TrimSuffix(strings.TrimSuffix(r.c.String("out"), ".html"), ".json")
-	if err := p.save(name); err != nil {
+	if err := p.save(r.files(), name); err != nil {
 		return err
 	}
 	r.say("Wrote %s.html and %[1]s.json: %s.\n", name, p.report.Summary(r.money))
@@ -178,23 +177,23 @@ func checkTransfers(stated, proven api.Claim) error {
 }
 
 // save writes the file and the page, unless one of them would replace something else.
-func (p *proven) save(name string) error {
+func (p *proven) save(in userfiles.Store, name string) error {
 	for _, ending := range []string{".json", ".html"} {
-		old, err := replacedProof(name+ending, p.stated)
+		old, err := replacedProof(in, name+ending, p.stated)
 		if err != nil {
 			return err
 		}
 		p.lostSample = p.lostSample || claimproof.SamplesIn(old) > len(p.report.Samples)
 	}
-	if err := smallfile.Replace(name+".json", bytes.NewReader(p.file), 0o644); err != nil {
+	if err := in.Replace(name+".json", bytes.NewReader(p.file)); err != nil {
 		return err
 	}
-	return smallfile.Replace(name+".html", bytes.NewReader(p.page), 0o644)
+	return in.Replace(name+".html", bytes.NewReader(p.page))
 }
 
 // replacedProof returns the earlier proof of a claim in a file, or nil. It refuses to overwrite anything else.
-func replacedProof(path string, c api.Claim) ([]byte, error) {
-	old, err := limited.ReadFile(path, claimproof.MaxFile)
+func replacedProof(in userfiles.Store, path string, c api.Claim) ([]byte, error) {
+	old, err := userfiles.Read(in, path, claimproof.MaxFile)
 	old = proofIn(old)
 	if err == nil && !bytes.HasPrefix(old, fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
 		return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")

@@ -6,17 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/claimreport"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -72,7 +70,7 @@ func (r *run) reportTitle(claims []api.Claim) string {
 }
 
 func (r *run) saveReport(dir string, heading claimreport.Heading, claims []api.Claim, samples []*claim.Sample) error {
-	if err := checkFolder(dir, claims); err != nil {
+	if err := checkFolder(r.files(), dir, claims); err != nil {
 		return shell.WithAdvice(err, "Give another folder with --out.")
 	}
 	proofs, verifier, err := r.saveProofs(dir, claims, samples)
@@ -89,7 +87,7 @@ func (r *run) saveReport(dir string, heading claimreport.Heading, claims []api.C
 		return err
 	}
 	path := filepath.Join(dir, claimreport.PageName)
-	if err := smallfile.Replace(path, bytes.NewReader(page), 0o644); err != nil {
+	if err := r.files().Replace(path, bytes.NewReader(page)); err != nil {
 		return err
 	}
 	r.say("Wrote %s, beside the proofs of %s.\n%s\n", path, report.Summary(r.money), howToCheck(dir, verifier))
@@ -103,10 +101,10 @@ func (r *run) saveProofs(dir string, claims []api.Claim, samples []*claim.Sample
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := os.MkdirAll(dir, 0o750); err != nil {
+		if err := r.files().MkdirAll(dir); err != nil {
 			return nil, nil, err
 		}
-		if err := p.save(filepath.Join(dir, claimreport.FileName(c.Name()))); err != nil {
+		if err := p.save(r.files(), filepath.Join(dir, claimreport.FileName(c.Name()))); err != nil {
 			return nil, nil, err
 		}
 		r.say("%s: %s.\n", c.Name(), p.report.Summary(r.money))
@@ -118,8 +116,8 @@ func (r *run) saveProofs(dir string, claims []api.Claim, samples []*claim.Sample
 
 // checkFolder refuses a folder in which the report would replace another page, or would stand beside other proofs or
 // totals. A verifier adds up all proofs of a folder.
-func checkFolder(dir string, claims []api.Claim) error {
-	names, _, err := claimreport.Files(dir)
+func checkFolder(in userfiles.Store, dir string, claims []api.Claim) error {
+	names, _, err := claimreport.Files(in, dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -129,7 +127,7 @@ func checkFolder(dir string, claims []api.Claim) error {
 			continue // saving checks it
 		}
 		path := filepath.Join(dir, name)
-		file, err := limited.ReadFile(path, claimproof.MaxFile)
+		file, err := userfiles.Read(in, path, claimproof.MaxFile)
 		if err != nil {
 			return err
 		}

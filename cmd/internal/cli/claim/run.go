@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -49,6 +50,8 @@ func connectedToAll(work func(*run) error) cli.ActionFunc {
 		return work(r)
 	})
 }
+
+func (r *run) files() userfiles.Store { return shell.Files(r.c) }
 
 func (r *run) step() (context.Context, context.CancelFunc) {
 	return shell.TimeLimit(r.c.Context, r.c)

@@ -69,7 +69,7 @@ func sample(c *cli.Context) error {
 	if c.IsSet("count") {
 		return connected(request)(c)
 	}
-	files, _, err := readSamples(c.Args().First())
+	files, _, err := readSamples(shell.Files(c), c.Args().First())
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,26 @@ func sample(c *cli.Context) error {
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Payer.KeyID() == key.ID() }):
 		return shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", c.Args().First())
 	}
+	if answered := slices.DeleteFunc(slices.Clone(files), func(f sampling.File) bool { return f.Number == "" }); len(answered) > 0 {
+		const step = "Reveals your secrets, which draws these samples. A list of customers cannot be changed afterwards."
+		if err := confirmSamples(c, step, answered); err != nil {
+			return err
+		}
+	}
 	return eachSample(files, func(f sampling.File) error { return reveal(c, f, key) })
+}
+
+// confirmSamples asks on a page before the key takes a step of some samples.
+func confirmSamples(c *cli.Context, step string, files []sampling.File) error {
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	lines := words.Each(files, func(f sampling.File) string {
+		verifier := words.Describer{Genesis: g}.Signer(f.Verifier.KeyID())
+		return fmt.Sprintf("  %d of %s of %s, requested by %s\n", f.Count, count(len(f.Readings), "meter"), f.Claim, verifier)
+	})
+	return shell.ConfirmInPage(c, step+"\n"+strings.Join(lines, ""))
 }
 
 // eachSample takes a step for all files, also after one has failed.

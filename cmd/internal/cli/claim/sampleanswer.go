@@ -36,6 +36,13 @@ func (r *run) answer(files []sampling.File, key crypto.Signer) error {
 		r.say("This computer has no earlier answers of %s, so it cannot recognise a second draw. If you have answered on another one, "+
 			"copy its records to %s.\n", payer, store.Dir)
 	}
+	step := "Answers these requests with random numbers. You answer once for the same readings."
+	if r.c.Bool("redraw") {
+		step += " A SECOND DRAW is allowed, and the proof will name it."
+	}
+	if err := confirmSamples(r.c, step, own); err != nil {
+		return err
+	}
 	if err := eachSample(own, func(f sampling.File) error { return r.answerOne(f, open[claimOf(f)], store, key) }); err != nil {
 		return err
 	}

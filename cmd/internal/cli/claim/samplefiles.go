@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -26,7 +27,7 @@ func sampleFlag(purpose string) cli.Flag {
 // again where only that names a file.
 func (r *run) paths(flag string) (paths []string) {
 	exists := func(parts []string) bool {
-		_, err := os.Stat(strings.Join(parts, ","))
+		_, err := r.files().Stat(strings.Join(parts, ","))
 		return err == nil
 	}
 	for parts := r.c.StringSlice(flag); len(parts) > 0; {
@@ -48,14 +49,14 @@ func claimOf(f sampling.File) claim.Name {
 }
 
 // readSamples reads one sample, or those of a folder, which must have some.
-func readSamples(path string) (files []sampling.File, isFolder bool, err error) {
-	info, err := os.Stat(path)
+func readSamples(in userfiles.Store, path string) (files []sampling.File, isFolder bool, err error) {
+	info, err := in.Stat(path)
 	isFolder = err == nil && info.IsDir()
 	if isFolder {
-		files, err = sampling.ReadFolder(path)
+		files, err = sampling.ReadFolder(in, path)
 	} else {
 		files = make([]sampling.File, 1)
-		files[0], err = sampling.ReadFile(path)
+		files[0], err = sampling.ReadFile(in, path)
 	}
 	switch {
 	case errors.Is(err, sampling.ErrChanged):
@@ -67,8 +68,8 @@ func readSamples(path string) (files []sampling.File, isFolder bool, err error) 
 }
 
 // samplesOf reads the samples of some claims in a file or folder, which must have one.
-func samplesOf(path string, claims []string) ([]sampling.File, error) {
-	files, isFolder, err := readSamples(path)
+func samplesOf(in userfiles.Store, path string, claims []string) ([]sampling.File, error) {
+	files, isFolder, err := readSamples(in, path)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func samplesOf(path string, claims []string) ([]sampling.File, error) {
 func (r *run) samples(claims []string) (list []*claim.Sample, drawn map[string]bool, err error) {
 	var files []sampling.File
 	for _, path := range r.paths("sample") {
-		more, err := samplesOf(path, claims)
+		more, err := samplesOf(r.files(), path, claims)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -2,9 +2,9 @@ package claim
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
@@ -17,6 +17,7 @@ import (
 type draft struct {
 	claim  claim.Name
 	rows   sampling.Rows
+	count  int // of the meters to draw
 	sample *claim.Sample
 }
 
@@ -37,12 +38,20 @@ func request(r *run) error {
 	if err != nil {
 		return err
 	}
+	var description strings.Builder
+	for i, d := range drafts {
+		drafts[i].count = min(r.c.Int("count"), len(d.rows))
+		fmt.Fprintf(&description, "Requests a sample of %s.\n", drafts[i])
+	}
+	if err := shell.ConfirmInPage(r.c, description.String()); err != nil {
+		return err
+	}
 	key, err := shell.SigningKey(r.c)
 	if err != nil {
 		return err
 	}
 	for i, d := range drafts {
-		if drafts[i].sample, err = claim.NewSample(key, d.claim, d.rows.Readings(), min(r.c.Int("count"), len(d.rows))); err != nil {
+		if drafts[i].sample, err = claim.NewSample(key, d.claim, d.rows.Readings(), d.count); err != nil {
 			return err
 		}
 	}
@@ -117,11 +126,11 @@ func (r *run) draftOfClaim(n claim.Name, rows sampling.Rows) ([]draft, error) {
 }
 
 func (d draft) String() string {
-	return fmt.Sprintf("%d of %s of %s in %s", d.sample.Count, count(len(d.rows), "row"), d.claim, phrase.List(d.rows.Markets(), "and"))
+	return fmt.Sprintf("%d of %s of %s in %s", d.count, count(len(d.rows), "row"), d.claim, phrase.List(d.rows.Markets(), "and"))
 }
 
 func (r *run) writeRequest(d draft) error {
-	if path := r.c.String("out"); hasRequest(path, d.sample) {
+	if path := r.c.String("out"); r.hasRequest(path, d.sample) {
 		r.say("%s has this request already.\n", path)
 	} else if err := shell.WriteOutputFrom(r.c, sampling.Text(d.sample)); err != nil {
 		return err
@@ -130,21 +139,21 @@ func (r *run) writeRequest(d draft) error {
 	return nil
 }
 
-func hasRequest(path string, s *claim.Sample) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+func (r *run) hasRequest(path string, s *claim.Sample) bool {
+	if info, err := r.files().Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false
 	}
-	f, err := sampling.ReadFile(path)
+	f, err := sampling.ReadFile(r.files(), path)
 	return err == nil && f.Verifier == s.Verifier
 }
 
 // writeFolder adds the requests that the folder of a month lacks.
 func (r *run) writeFolder(drafts []draft) error {
 	folder := r.c.String("out")
-	if err := os.MkdirAll(folder, 0o750); err != nil {
+	if err := r.files().MkdirAll(folder); err != nil {
 		return shell.WithAdvice(err, "With --month, give a folder as --out.")
 	}
-	present, err := sampling.ReadFolder(folder)
+	present, err := sampling.ReadFolder(r.files(), folder)
 	if err != nil {
 		return err
 	}
@@ -154,6 +163,9 @@ func (r *run) writeFolder(drafts []draft) error {
 			return err
 		}
 		payers = append(payers, d.claim.Payer)
+	}
+	if shell.InPage(r.c) {
+		return nil // the form names the next steps
 	}
 	slices.Sort(payers)
 	r.say("Send the folder to %s, for an answer with: tallyvault claim sample %s --key PAYERS_KEY\n", phrase.List(slices.Compact(payers), "and"), phrase.Quote(folder))
@@ -184,5 +196,5 @@ func (r *run) addRequest(folder string, present []sampling.File, d draft) error 
 		}
 	}
 	r.say("Requested %s.\n", d)
-	return sampling.File{Sample: d.sample, Path: path}.Save()
+	return sampling.File{Sample: d.sample, In: r.files(), Path: path}.Save()
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 )
 
@@ -77,7 +76,7 @@ func (r *run) write(s table.Sheet) error {
 	if err := s.Write(&file, r.c.String("out")); err != nil {
 		return err
 	}
-	if old, err := limited.ReadFile(r.c.String("out"), file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
+	if old, err := shell.ReadFile(r.c, r.c.String("out"), file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
 		r.say("%s has this content already.\n", r.c.String("out"))
 		return nil
 	}
@@ -86,7 +85,7 @@ func (r *run) write(s table.Sheet) error {
 
 // readSheet reads the file that the command line names.
 func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
-	file, err := limited.ReadFile(r.c.Args().First(), maxSheet)
+	file, err := shell.ReadFile(r.c, r.c.Args().First(), maxSheet)
 	if err != nil {
 		return fund.Sheet{}, err
 	}

@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,13 +17,13 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -55,37 +56,53 @@ If a file can be read in two ways, submit shows both sums and asks, or names the
 You can give a corrected file until the verifier has signed. Only the changed rows are sent.
 The same file sends returned rows again. A house that was struck out can be claimed in a later month.
 For unknown houses, FILE-new-houses.csv is written, with which the admins register them.`,
-		Flags: append(signerFlags("the provider", monthFlag(), &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}),
-			fileFlags()...),
+		Flags:  append(signerFlags("the provider", monthFlag(), payerFlag()), fileFlags()...),
 		Before: shell.NeedsAnd(checkMonth, "month", "key", "genesis"),
 		Action: connectedToAll(submit),
 	}
 }
 
-func submit(r *run) error {
+func payerFlag() cli.Flag {
+	return &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}
+}
+
+// A companyMonth is the month of the command line, for the company that owns the key.
+type companyMonth struct {
+	fund.Answers // those that [fund.RequestOf] needs
+	name         claim.Name
+	claims       []api.Claim // of all months of the pair
+}
+
+// ownMonth reads a company's month. owner is [run.signer] or [run.sender].
+func (r *run) ownMonth(owner func(role, task string, reads ...func() error) (string, error), task string) (own companyMonth, err error) {
 	month, _ := claim.ParseMonth(r.c.String("month")) // checkMonth has accepted it
-	a := fund.Answers{}
-	var agreements []api.Agreement // a provider reads only her own
-	provider, err := r.sender(genesis.RoleProvider, "submits a claim",
+	var agreements []api.Agreement                    // a provider reads only her own
+	provider, err := owner(genesis.RoleProvider, task,
 		func() (err error) { agreements, err = readAll(r, api.GetAgreements, nil); return err },
-		func() (err error) { a.Markets, err = readAll(r, api.GetMarkets, nil); return err },
+		func() (err error) { own.Markets, err = readAll(r, api.GetMarkets, nil); return err },
 	)
 	if err != nil {
-		return err
+		return own, err
 	}
-	if a.Agreement, err = r.agreementOf(provider, agreements); err != nil {
-		return err
+	if own.Agreement, err = r.agreementOf(provider, agreements); err != nil {
+		return own, err
 	}
-	n := claim.Name{Payer: a.Agreement.Payer, Provider: provider, Month: month}
-	claims, err := r.addPair(&a, n)
+	own.name = claim.Name{Payer: own.Agreement.Payer, Provider: provider, Month: month}
+	own.claims, err = r.addPair(&own.Answers, own.name)
+	return own, err
+}
+
+func submit(r *run) error {
+	own, err := r.ownMonth(r.sender, "submits a claim")
 	if err != nil {
 		return err
 	}
+	a, n, month := own.Answers, own.name, own.name.Month
 	file, err := r.readCompanyFile(fund.RequestOf(a, month))
 	if err != nil {
 		return err
 	}
-	if err := r.addEarlierRows(&a, n, claims, file.HasCounters()); err != nil {
+	if err := r.addEarlierRows(&a, n, own.claims, file.HasCounters()); err != nil {
 		return err
 	}
 	plan := fund.Submit(a, file, month, r.mostRows())
@@ -152,7 +169,7 @@ func (r *run) addEarlierRows(a *fund.Answers, n claim.Name, claims []api.Claim, 
 // writeNewHouses writes the sheet with which the admins register unknown houses. The claim has failed already, so a
 // failure here is only a warning.
 func (r *run) writeNewHouses(houses table.Sheet) {
-	if len(houses.Rows) == 0 || shell.InPage(r.c) {
+	if len(houses.Rows) == 0 {
 		return
 	}
 	unknown := count(len(houses.Rows)-1, "unknown house")
@@ -161,27 +178,30 @@ func (r *run) writeNewHouses(houses table.Sheet) {
 		return
 	}
 	input := r.c.Args().First()
-	path, err := createBeside(strings.TrimSuffix(input, filepath.Ext(input))+"-new-houses", houses)
+	path, err := createBeside(r.files(), strings.TrimSuffix(input, filepath.Ext(input))+"-new-houses", houses)
 	if err != nil {
 		r.say("warning: the sheet of %s was not written: %v\n", unknown, err)
 		return
 	}
-	r.say("%s has %s. Check their ids, and send it to the admins, who register them:\n  tallyvault meter set --file %s --post\n",
-		path, unknown, phrase.Quote(path))
+	next := fmt.Sprintf(":\n  tallyvault meter set --file %s --post", phrase.Quote(path))
+	if shell.InPage(r.c) {
+		next = "."
+	}
+	r.say("%s has %s. Check their ids, and send it to the admins, who register them%s\n", path, unknown, next)
 }
 
 // createBeside writes a CSV file under the first name that is free or has this content, and returns that name.
-func createBeside(stem string, s table.Sheet) (string, error) {
+func createBeside(in userfiles.Store, stem string, s table.Sheet) (string, error) {
 	var file bytes.Buffer
 	if err := s.CSV(&file); err != nil {
 		return "", err
 	}
 	path := stem + ".csv"
 	for n := 2; ; n++ {
-		if _, err := os.Lstat(path); err != nil {
-			return path, shell.CreateFile(path, file.Bytes())
+		if err := in.Create(path, bytes.NewReader(file.Bytes())); !errors.Is(err, fs.ErrExist) {
+			return path, err
 		}
-		if old, err := limited.ReadFile(path, file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
+		if old, err := userfiles.Read(in, path, file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
 			return path, nil
 		}
 		path = fmt.Sprintf("%s-%d.csv", stem, n)

@@ -11,12 +11,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/customers"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // readCustomers reads the lists of --visits, which must have each claimed meter of some requests. Without any, it returns nil.
@@ -45,10 +45,10 @@ func (r *run) readCustomers(drafts []draft) (all customers.List, err error) {
 }
 
 func (r *run) readList(path string, claimed map[string]bool) (customers.List, error) {
-	if err := checkOutside(path, r.c.String("out")); err != nil {
+	if err := r.checkOutside(path, r.c.String("out")); err != nil {
 		return nil, err
 	}
-	file, err := limited.ReadFile(path, maxSheet)
+	file, err := shell.ReadFile(r.c, path, maxSheet)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,10 @@ func someOf(meters []string) string {
 }
 
 // checkOutside refuses a file with names of customers below one of some folders, or in one that has only samples.
-func checkOutside(path string, folders ...string) error {
+func (r *run) checkOutside(path string, folders ...string) error {
+	if shell.InPage(r.c) {
+		return nil // a form keeps the samples apart
+	}
 	if hasOnlySamples(filepath.Dir(path)) {
 		folders = append(folders, filepath.Dir(path))
 	}
@@ -119,7 +122,7 @@ func hasOnlySamples(folder string) bool {
 		if filepath.Ext(e.Name()) != ".json" {
 			return true
 		}
-		_, err := sampling.ReadFile(filepath.Join(folder, e.Name()))
+		_, err := sampling.ReadFile(userfiles.Disk{}, filepath.Join(folder, e.Name()))
 		return err != nil
 	}
 	return len(entries) > 0 && !slices.ContainsFunc(entries, isOther)
@@ -170,7 +173,7 @@ func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, e
 	}
 	var houses []customers.House
 	if len(unlisted) < len(draws) {
-		if err := checkOutside(r.c.String("out"), r.paths("sample")...); err != nil {
+		if err := r.checkOutside(r.c.String("out"), r.paths("sample")...); err != nil {
 			return s, err
 		}
 		if houses, err = store.Houses(); err != nil {

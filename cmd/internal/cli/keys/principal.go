@@ -58,7 +58,7 @@ machine. Compare the key id with the owner before you sign.
 }
 
 func register(c *cli.Context, role string) error {
-	s, err := publickey.ReadFile(c.Args().First())
+	s, err := publickey.ReadFrom(shell.Files(c), c.Args().First())
 	if err != nil {
 		return err
 	}

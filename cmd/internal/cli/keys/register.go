@@ -45,7 +45,7 @@ rights of the role. A device that only sends readings should get its key with --
 }
 
 func keyRegister(c *cli.Context) error {
-	s, err := publickey.ReadFile(c.Args().First())
+	s, err := publickey.ReadFrom(shell.Files(c), c.Args().First())
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -55,7 +54,7 @@ func meterColumns(required int, unit string, titles ...string) (columns []table.
 
 // readMeterFile reads a list of meters, and names the columns and sheets that it has not read.
 func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterList, error) {
-	file, err := limited.ReadFile(path, maxMetersFile)
+	file, err := shell.ReadFile(c, path, maxMetersFile)
 	if err != nil {
 		return meterList{}, fmt.Errorf("reading the meters: %w", err)
 	}
@@ -177,6 +176,7 @@ func (l meterList) ids() []string {
 // each calls read for every meter. Its error names all that are wrong.
 func (l meterList) each(read func(listedMeter) error) error {
 	var problems []error
+	var rows []words.Row
 	lines := map[string]int{}
 	for _, r := range l.rows {
 		id, err := r.cells["meter"], read(r)
@@ -185,17 +185,20 @@ func (l meterList) each(read func(listedMeter) error) error {
 				err = shell.Usage("meter %s is named twice", id)
 			}
 		}
-		if lines[id] = r.line; err != nil && r.line > 0 {
+		lines[id] = r.line
+		if err == nil {
+			continue
+		}
+		rows = append(rows, words.Row{Line: r.line, Text: err.Error()})
+		if r.line > 0 {
 			err = fmt.Errorf("line %d: %w", r.line, err)
 		}
-		if err != nil {
-			problems = append(problems, err)
-		}
+		problems = append(problems, err)
 	}
 	if more := len(problems) - words.ShownProblems; more > 0 {
 		problems = append(problems[:words.ShownProblems], fmt.Errorf("and %d more lines", more))
 	}
-	return l.named(errors.Join(problems...))
+	return shell.WithRows(l.named(errors.Join(problems...)), l.path, rows)
 }
 
 // named adds the name of the file to an error.

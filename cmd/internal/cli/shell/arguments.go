@@ -91,5 +91,5 @@ func ReadFileOrInput(c *cli.Context, path string, most int) ([]byte, error) {
 	if path == "-" {
 		return limited.Read(c.App.Reader, "standard input", most)
 	}
-	return limited.ReadFile(path, most)
+	return ReadFile(c, path, most)
 }

@@ -6,6 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -17,6 +20,15 @@ type Dialog interface {
 	Describe(text string)
 	Confirm(ctx context.Context) bool
 	Sent(api.Outcome)
+
+	// Files has the uploads of the form, and takes the files for download.
+	Files() userfiles.Store
+	// Choose waits for the answer to a question of a file. It returns false if the person gives none.
+	Choose(ctx context.Context, q *doubt.Question) (doubt.Answer, bool)
+	List(words.Rows)
+	Advise(words.Step)
+	// Progress reports how far the work has come. A total of 0 ends the report.
+	Progress(things string, done, total uint64)
 }
 
 // A Nested runs a command line inside of another command, whose context is the parent of ctx. It uses the keys and the
@@ -46,6 +58,28 @@ func Describe(c *cli.Context, text string) {
 	} else {
 		writeMessage(c, text)
 	}
+}
+
+// ConfirmInPage asks before a use of the key for which typing the command is consent enough. A button is not.
+func ConfirmInPage(c *cli.Context, description string) error {
+	if !InPage(c) {
+		return nil
+	}
+	Describe(c, description)
+	return Confirm(c, "Do this?")
+}
+
+// Files returns the place of the files that the command line names.
+func Files(c *cli.Context) userfiles.Store {
+	if d := dialogOf(c); d != nil {
+		return d.Files()
+	}
+	return userfiles.Disk{}
+}
+
+// ReadFile reads one of [Files], of at most the given number of bytes.
+func ReadFile(c *cli.Context, path string, most int) ([]byte, error) {
+	return userfiles.Read(Files(c), path, most)
 }
 
 // NoteOutcome lets a page show the receipts of a command that was logged.

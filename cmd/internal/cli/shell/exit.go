@@ -101,6 +101,10 @@ func Report(err error, stderr io.Writer) int {
 	if status, ok := errors.AsType[ExitStatus](err); ok {
 		return int(status)
 	}
+	page, inPage := stderr.(Dialog)
+	if inPage && listProblems(page, err) {
+		return ExitRefused
+	}
 	complete := func(text string) string { return text }
 	if failed, ok := errors.AsType[*commandError](err); ok {
 		complete = failed.complete
@@ -110,7 +114,7 @@ func Report(err error, stderr io.Writer) int {
 		_, _ = io.WriteString(stderr, prose(stderr, shortened(fmt.Sprintf(format, args...))))
 	}
 	if wrong, ok := errors.AsType[*UsageError](err); ok {
-		say("%s", wrong.explain(err, complete))
+		say("%s", wrong.explain(err, complete, inPage))
 		return ExitUsage
 	}
 	command, saved, money := "tallyvault", "", phrase.Money{}
@@ -136,7 +140,11 @@ func Report(err error, stderr io.Writer) int {
 	case errors.Is(err, context.Canceled):
 		text, next = "interrupted", ""
 	}
-	say("%s: %s\n", command, complete(text))
+	text = complete(text)
+	if !inPage { // there, nobody has entered a command
+		text = command + ": " + text
+	}
+	say("%s\n", text)
 	if advice, ok := errors.AsType[*adviceError](err); ok {
 		next = advice.next
 	}
@@ -159,9 +167,12 @@ func needsRelease(command string, err error) bool {
 }
 
 // explain describes a mistake in the command line, with the help that explains the usage.
-func (e *UsageError) explain(whole error, complete func(string) string) string {
+func (e *UsageError) explain(whole error, complete func(string) string, inPage bool) string {
 	text, next := words.Cause(whole)
-	text = "tallyvault: " + text + "\n"
+	text += "\n"
+	if !inPage {
+		text = "tallyvault: " + text
+	}
 	if len(e.Meant) > 0 {
 		text += "  Did you mean " + strings.Join(e.Meant, ", or ") + "?\n"
 	}
@@ -171,7 +182,7 @@ func (e *UsageError) explain(whole error, complete func(string) string) string {
 	if next != "" {
 		text += "  " + complete(next) + "\n"
 	}
-	if e.Command != "" {
+	if e.Command != "" && !inPage {
 		text += "  See " + e.Command + " --help.\n"
 	}
 	return text

@@ -12,7 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -103,20 +103,22 @@ func writeFrom(c *cli.Context, path string, data io.Reader) error {
 		_, err := io.Copy(c.App.Writer, data)
 		return notWritten(err)
 	}
-	if err := createFileFrom(path, data); err != nil {
+	if err := createFileFrom(Files(c), path, data); err != nil {
 		return err
 	}
-	PrintMessage(c, "Wrote %s.\n", path)
+	if !InPage(c) { // a page offers the file
+		PrintMessage(c, "Wrote %s.\n", path)
+	}
 	return nil
 }
 
 func CreateFile(path string, data []byte) error {
-	return createFileFrom(path, bytes.NewReader(data))
+	return createFileFrom(userfiles.Disk{}, path, bytes.NewReader(data))
 }
 
 // createFileFrom creates a file. After a failure there is no partial file.
-func createFileFrom(path string, data io.Reader) error {
-	err := smallfile.Create(path, data)
+func createFileFrom(in userfiles.Store, path string, data io.Reader) error {
+	err := in.Create(path, data)
 	if errors.Is(err, os.ErrExist) {
 		return WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file, or remove that one.")
 	}

@@ -7,22 +7,29 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Progress draws a progress bar if standard error is a terminal.
-type Progress struct{ bar *progressbar.ProgressBar }
+// Progress draws a progress bar on a page, or if standard error is a terminal.
+type Progress struct {
+	bar    *progressbar.ProgressBar
+	page   Dialog
+	things string
+}
 
 func NewProgress(c *cli.Context) *Progress { return NewProgressOf(c, "leaves") }
 
 // NewProgressOf returns a bar that counts other things than leaves.
 func NewProgressOf(c *cli.Context, things string) *Progress {
 	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
-		return &Progress{}
+		return &Progress{page: dialogOf(c), things: things}
 	}
-	return &Progress{progressbar.NewOptions64(-1,
+	return &Progress{bar: progressbar.NewOptions64(-1,
 		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription(things),
 		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
 }
 
 func (p *Progress) Show(done, total uint64) {
+	if p.page != nil {
+		p.page.Progress(p.things, done, total)
+	}
 	if p.bar != nil {
 		p.bar.ChangeMax64(int64(total))
 		_ = p.bar.Set64(int64(done)) // the audit continues without a bar
@@ -30,6 +37,9 @@ func (p *Progress) Show(done, total uint64) {
 }
 
 func (p *Progress) End() {
+	if p.page != nil {
+		p.page.Progress(p.things, 0, 0)
+	}
 	if p.bar != nil {
 		_ = p.bar.Finish()
 	}

@@ -3,7 +3,6 @@ package shell
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -13,16 +12,22 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
-// ReadAsking reads a person's file. On a terminal it asks the questions that the file leaves open, and returns her
+// ReadAsking reads a person's file. On a terminal or a page it asks the questions that the file leaves open, and returns her
 // answers. Elsewhere such a question is the error, which names the flags. --yes answers no question.
 func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, error) {
 	reading, answers, err := doubt.Resolve(r, func(q *doubt.Question) (doubt.Answer, bool) {
+		if len(q.Choices()) == 0 {
+			return doubt.Answer{}, false
+		}
+		if d := dialogOf(c); d != nil {
+			return d.Choose(c.Context, q)
+		}
 		if !mayAsk(c) {
 			return doubt.Answer{}, false
 		}
 		return chooseAnswer(c, q)
 	})
-	if err == nil && len(answers) > 0 {
+	if err == nil && len(answers) > 0 && !InPage(c) {
 		PrintMessage(c, "Your answers as flags: %s\n", doubt.Typed(answers))
 	}
 	return reading, answers, err
@@ -55,7 +60,7 @@ func ReadList[T any](c *cli.Context, read func(table.ListOptions) (T, error), su
 // mayAsk reports whether a person sees the messages and types the input.
 func mayAsk(c *cli.Context) bool {
 	input, isFile := c.App.Reader.(io.Writer)
-	if !isFile || InPage(c) || c.Bool("yes") {
+	if !isFile || c.Bool("yes") {
 		return false
 	}
 	return OnTerminal(input) && OnTerminal(c.App.ErrWriter)
@@ -63,10 +68,7 @@ func mayAsk(c *cli.Context) bool {
 
 // chooseAnswer shows the answers with numbers, and reads one of them.
 func chooseAnswer(c *cli.Context, q *doubt.Question) (doubt.Answer, bool) {
-	choices := slices.DeleteFunc(slices.Clone(q.Answers), func(a doubt.Answer) bool { return len(a.Flags) == 0 })
-	if len(choices) == 0 {
-		return doubt.Answer{}, false
-	}
+	choices := q.Choices()
 	var text strings.Builder
 	fmt.Fprintf(&text, "The file leaves a question open: %s.\n", q.Problem)
 	for i, a := range choices {

@@ -254,13 +254,13 @@ func confirmInPage(c *cli.Context, step string, named []client.Pending) error {
 		return err
 	}
 	describer := shell.Describer(c, g)
-	shell.Describe(c, step)
+	description := []string{step}
 	for _, p := range named {
 		said, err := describer.Command(p.Command)
 		if err != nil {
 			return err
 		}
-		shell.Describe(c, said)
+		description = append(description, said)
 	}
-	return shell.Confirm(c, "Do this?")
+	return shell.ConfirmInPage(c, strings.Join(description, ""))
 }

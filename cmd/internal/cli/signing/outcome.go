@@ -98,5 +98,8 @@ func printWaiting(c *cli.Context, e envelope.Envelope, posted client.Posted) err
 	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
 	text := fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n",
 		result.Command, review.ShortID(e), moreAdmins(posted.Missing), phrase.Quote(review.ShortID(e)))
+	if shell.InPage(c) {
+		text = fmt.Sprintf("%s %s waits for %s.\n", result.Command, review.ShortID(e), moreAdmins(posted.Missing))
+	}
 	return shell.PrintProse(c, result, text)
 }

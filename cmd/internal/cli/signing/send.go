@@ -109,7 +109,7 @@ func (j *job) sendAll() (results Results, err error) {
 			waiting = append(waiting, r.Command)
 		}
 	}
-	if len(waiting) > 1 {
+	if len(waiting) > 1 && !shell.InPage(j.c) {
 		shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(waiting), phrase.Quote(waiting.id()))
 	}
 	return results, nil

@@ -108,6 +108,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 		actions := desk.New(c.Context, desk.NewGuard(prefix), runner(c, nested))
 		defer actions.Close()
 		config.FormToken, door.admit = actions.FormToken, actions.Admit
+		config.ButtonFor = desk.ButtonFor
 		pages = actions.Handler(explorer.New(config))
 	} else {
 		pages = explorer.New(config)

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/desk"
+	"github.com/tallyvault/tallyvault/cmd/internal/forms"
 )
 
 func checkOpen(c *cli.Context) error {
@@ -30,21 +32,40 @@ func mayAct(c *cli.Context) bool {
 	return c.IsSet("key") && !c.Bool("read-only") && (c.Bool("act") || !c.Bool("no-browser"))
 }
 
-// runner runs the verbs of forms with the cluster and the key of open.
-func runner(c *cli.Context, nested shell.Nested) desk.Runner {
+// verbs runs the verbs of forms with the cluster and the key of open. It implements [desk.Program].
+type verbs struct {
+	c      *cli.Context
+	nested shell.Nested
+}
+
+func runner(c *cli.Context, nested shell.Nested) desk.Program { return verbs{c, nested} }
+
+// Run implements [desk.Program].
+func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
+	c := v.c
 	shared := []string{"--genesis=" + c.String("genesis"), "--key=" + c.String("key"), "--timeout=" + c.Duration("timeout").String()}
-	for _, url := range c.StringSlice("api") {
-		shared = append(shared, "--api="+url)
-	}
-	for _, url := range c.StringSlice("via") {
-		shared = append(shared, "--via="+url)
-	}
-	rows := fmt.Sprint("--rows-per-command=", c.Uint("rows-per-command"))
-	return func(ctx context.Context, a *desk.Action, line desk.Line) int {
-		args := slices.Concat([]string{"tallyvault"}, line.Words, shared)
-		if line.Rows {
-			args = append(args, rows)
+	for _, flag := range []string{"api", "via"} {
+		for _, url := range c.StringSlice(flag) {
+			shared = append(shared, "--"+flag+"="+url)
 		}
-		return nested(ctx, append(args, "--", line.Argument), a)
 	}
+	if rows := c.Uint("rows-per-command"); rows > 0 && shell.HasFlag(v.command(line.Words), "rows-per-command") {
+		shared = append(shared, fmt.Sprint("--rows-per-command=", rows))
+	}
+	return v.nested(ctx, slices.Concat([]string{"tallyvault"}, line.Words, shared, []string{"--"}, line.Arguments), a)
+}
+
+// Usage implements [desk.Program].
+func (v verbs) Usage(verb []string, flag string) string {
+	for _, f := range v.command(verb).Flags {
+		if documented, is := f.(cli.DocGenerationFlag); is && f.Names()[0] == flag {
+			return strings.ReplaceAll(documented.GetUsage(), "`", "")
+		}
+	}
+	return ""
+}
+
+// command returns the command that the first words name.
+func (v verbs) command(words []string) *cli.Command {
+	return shell.ParsePrinted(v.c.App.Commands, " "+strings.Join(words, " ")).Command
 }

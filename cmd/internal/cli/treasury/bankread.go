@@ -65,7 +65,7 @@ func readStatement(c *cli.Context, path string, money phrase.Money) (bankstateme
 	if err != nil {
 		return bankstatement.Statement{}, err
 	}
-	s, _, err := shell.ReadAsking(c, bankstatement.Reader(path, o))
+	s, _, err := shell.ReadAsking(c, bankstatement.Reader(shell.Files(c), path, o))
 	switch name := c.String("bank-format"); {
 	case errors.As(err, new(*bankstatement.OtherAccountError)):
 		return s, shell.WithAdvice(err, "Download the statement of the committee's account. If this is one of its accounts, name it with --iban, or with --bank-account if it is no IBAN.")

@@ -53,6 +53,11 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 			"Download the file again, whole and unchanged, or in another format. If a line of a table is no movement, leave it out with --ignore-line. "+
 				"If the bank wrote it so, ask the bank, and record single movements by hand.")
 	}
+	ctx, nodes, done, err = shell.Connect(c) // with a new time limit, since the questions of the file may have taken long
+	if err != nil {
+		return r, err
+	}
+	defer done()
 	ledger, err := readLedger(ctx, c, nodes)
 	if err != nil {
 		return r, err
@@ -168,32 +173,39 @@ func (r recording) payoutResults() (all []fsm.PayoutResult, movements []*matchin
 
 // print lists everything in the file, and last what needs a decision.
 func (r recording) print(c *cli.Context) {
-	section := func(title string, lines []string) {
-		if len(lines) > 0 {
-			shell.PrintMessage(c, "%s (%s):\n  %s\n", title, phrase.Number(uint64(len(lines))), strings.Join(lines, "\n  "))
-		}
-	}
-	rows := func(list []bankstatement.Unread) (lines []string) {
-		for _, u := range list {
-			lines = append(lines, u.String())
-		}
-		return lines
-	}
-	movements := func(outcome matching.Outcome) (lines []string) {
-		for _, m := range r.with(outcome) {
-			lines = append(lines, r.line(m))
-		}
-		return lines
-	}
 	for _, note := range r.Notes {
 		shell.PrintMessage(c, "%s\n", note)
 	}
-	section("Not booked, so no movements", rows(r.Unbooked))
-	section("Recorded before", movements(matching.Before))
-	section("Not ours", movements(matching.Foreign))
-	section("To record", movements(matching.Now))
-	section("NOT recorded: another currency or account", rows(r.Unread))
-	section("NOT recorded: needs a decision", movements(matching.Open))
+	for _, section := range []words.Rows{
+		{Title: "Not booked, so no movements", List: words.Each(r.Unbooked, unreadRow)},
+		{Title: "Recorded before", List: words.Each(r.with(matching.Before), r.row)},
+		{Title: "Not ours", List: words.Each(r.with(matching.Foreign), r.row)},
+		{Title: "To record", List: words.Each(r.with(matching.Now), r.row)},
+		{Title: "NOT recorded: another currency or account", Open: true, List: words.Each(r.Unread, unreadRow)},
+		{Title: "NOT recorded: needs a decision", Open: true, List: words.Each(r.with(matching.Open), r.row)},
+	} {
+		if len(section.List) > 0 && !shell.ListInPage(c, section) {
+			lines := strings.Join(words.Each(section.List, lineOf), "\n  ")
+			shell.PrintMessage(c, "%s (%s):\n  %s\n", section.Title, phrase.Number(uint64(len(section.List))), lines)
+		}
+	}
+}
+
+func unreadRow(u bankstatement.Unread) words.Row { return words.Row{Subject: u.String()} }
+
+// lineOf writes a row for the terminal.
+func lineOf(row words.Row) string {
+	text := row.Subject
+	if row.Text != "" {
+		text += ": " + row.Text
+	}
+	for _, detail := range row.Details {
+		text += "\n    " + detail
+	}
+	if len(row.Steps) > 0 {
+		text += "\n" + nextWords(strings.Join(words.Each(row.Steps, words.Step.String), "\n"))
+	}
+	return text
 }
 
 // describe returns a movement on one line. The bank's texts are quoted, since strangers write them.
@@ -217,25 +229,27 @@ func (r recording) describe(m *matching.Result) string {
 	return text
 }
 
-// line returns a movement with what becomes of it.
-func (r recording) line(m *matching.Result) string {
-	text := r.describe(m) + ": " + words.Line(m.Reason)
+// row returns a movement with what becomes of it.
+func (r recording) row(m *matching.Result) words.Row {
+	row := words.Row{Subject: r.describe(m), Text: words.Line(m.Reason)}
 	switch {
-	case m.Outcome == matching.Now && m.Deposit != nil:
-		return r.describe(m) + ": for " + m.Deposit.Account
-	case m.Outcome == matching.Now && len(m.Changes) > 0:
-		text = r.describe(m)
+	case m.Outcome != matching.Now:
+		row.Steps = shell.StepsIn(m.Next)
+	case m.Deposit != nil:
+		row.Text = "for " + m.Deposit.Account
+	case len(m.Changes) > 0:
+		row.Text = ""
 		for _, change := range m.Changes {
 			p := change.Payout
-			text += fmt.Sprintf("\n    %s, %s to %q: %s", strings.ToUpper(p.Reference), r.money.Amount(strings.TrimPrefix(p.Amount.String(), "-")), p.Payee, change.State)
+			amount := r.money.Amount(strings.TrimPrefix(p.Amount.String(), "-"))
+			detail := fmt.Sprintf("%s, %s to %q: %s", strings.ToUpper(p.Reference), amount, p.Payee, change.State)
 			if change.State == treasury.Failed {
-				text += ": " + words.Line(m.Reason)
+				detail += ": " + words.Line(m.Reason)
 			}
+			row.Details = append(row.Details, detail)
 		}
-	case m.Outcome != matching.Now && m.Next != "":
-		text += "\n" + nextWords(m.Next)
 	}
-	return text
+	return row
 }
 
 // nextWords writes the next step, which may have several commands, each on a line.

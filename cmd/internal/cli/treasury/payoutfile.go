@@ -65,7 +65,7 @@ func recordPayouts(c *cli.Context) error {
 	if err := (Payment{Plan: plan, Write: write, Owns: owns}).Run(c); err != nil || !signing.ModeOf(c).Post {
 		return err
 	}
-	shell.PrintMessage(c, "When it is approved, write the transfers: %s\n", againCommand(id))
+	shell.Advise(c, "When it is approved, write the transfers:", againCommand(id))
 	return nil
 }
 

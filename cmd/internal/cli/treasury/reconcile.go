@@ -69,6 +69,11 @@ func treasuryReconcile(c *cli.Context) error {
 	if len(statement.Rejections) > 0 && len(statement.Movements) == 0 {
 		return shell.WithAdvice(errors.New("this is a report on rejected or held transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
 	}
+	ctx, node, done, err = shell.Connect(c) // with a new time limit, since the questions of the file may have taken long
+	if err != nil {
+		return err
+	}
+	defer done()
 	var owners matching.Ledger
 	admins, err := review.ReadAdminRules(ctx, node)
 	if err := cmp.Or(err, addOwners(ctx, node, &owners)); err != nil {

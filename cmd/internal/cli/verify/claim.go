@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/claimreport"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -77,7 +78,7 @@ func isReport(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return false
 	}
-	names, _, _ := claimreport.Files(path) // reading its receipts has the same error
+	names, _, _ := claimreport.Files(userfiles.Disk{}, path) // reading its receipts has the same error
 	receipts, _ := filepath.Glob(filepath.Join(escapeGlob(path), "*"+proofSuffix))
 	hasOwnName := func(name string) bool { return claimreport.ClaimOfFile(name) != "" }
 	return len(receipts) == 0 && len(names) > 0 || slices.ContainsFunc(names, hasOwnName)

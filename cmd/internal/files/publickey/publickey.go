@@ -29,12 +29,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/keysign"
-	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -116,8 +116,11 @@ func Parse(data []byte) (File, error) {
 }
 
 // ReadFile reads and verifies a public key file.
-func ReadFile(path string) (File, error) {
-	data, err := limited.ReadFile(path, maxSize)
+func ReadFile(path string) (File, error) { return ReadFrom(userfiles.Disk{}, path) }
+
+// ReadFrom is [ReadFile] for a file of any store.
+func ReadFrom(store userfiles.Store, path string) (File, error) {
+	data, err := userfiles.Read(store, path, maxSize)
 	if err != nil {
 		return File{}, fmt.Errorf("reading a public key file: %w", err)
 	}

@@ -1,0 +1,27 @@
+package forms
+
+// decisionForms stand on the pages of their objects, whose templates have the fields and decide who sees them.
+func decisionForms() []Form {
+	payment, command, dispute, claim := object("Payment"), object("Command"), object("Dispute"), object("Claim")
+	upheld := Field{Name: "upheld", Label: "Units that are upheld"}
+	return []Form{
+		{ID: "vote-for", Title: "Vote for a payment", Words: "treasury vote --verdict=approve", Fields: []Field{payment}},
+		{ID: "vote-against", Title: "Vote against a payment", Words: "treasury vote --verdict=reject", Fields: []Field{payment}},
+		{ID: "open-vote", Title: "Open the vote on a payment", Words: "treasury open", Fields: []Field{payment}},
+		{ID: "confirm", Title: "Confirm a payment", Words: "treasury execute", Fields: []Field{payment}},
+		{ID: "veto", Title: "Stop a payment", Roles: admins, Words: "treasury veto", Fields: []Field{payment, reason}},
+		{ID: "rollback", Title: "Take a payment back", Roles: admins, Words: "treasury rollback --post", Fields: []Field{payment, reason}},
+
+		{ID: "approve", Title: "Approve a command", Roles: admins, Words: "command approve", Fields: []Field{command}},
+		{ID: "decline", Title: "Decline a command", Roles: admins, Words: "command decline", Fields: []Field{command, reason}},
+		{ID: "veto-command", Title: "Stop a command", Roles: admins, Words: "command veto", Fields: []Field{command, reason}},
+
+		{ID: "uphold", Title: "Uphold a dispute", Roles: admins, Words: "dispute resolve --uphold --post", Fields: []Field{dispute, note}},
+		{ID: "uphold-part", Title: "Uphold a part of a dispute", Words: "dispute resolve --post", Fields: []Field{dispute, note, upheld}},
+		{ID: "dismiss", Title: "Dismiss a dispute", Roles: admins, Words: "dispute resolve --dismiss --post", Fields: []Field{dispute, note}},
+		{ID: "agree", Title: "Agree with a dispute", Words: "dispute agree", Fields: []Field{dispute}},
+
+		{ID: "xlsx", Title: "Download a sheet", Words: "claim sheet", Out: "{object}.xlsx", OnlyReads: true, Fields: []Field{claim}},
+		{ID: "csv", Title: "Download a sheet", Words: "claim sheet", Out: "{object}.csv", OnlyReads: true, Fields: []Field{claim}},
+	}
+}

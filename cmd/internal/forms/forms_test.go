@@ -1,0 +1,154 @@
+package forms
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// fill reads a form. files has a field, a name and a content for each upload.
+func fill(id, query string, files ...string) (*Filled, error) {
+	var body bytes.Buffer
+	parts := multipart.NewWriter(&body)
+	for file := range slices.Chunk(files, 3) {
+		must(io.WriteString(must(parts.CreateFormFile(file[0], file[1])), file[2]))
+	}
+	_ = parts.Close()
+	form, _ := Named(id)
+	return Read(form, must(url.ParseQuery(query)), must(multipart.NewReader(&body, parts.Boundary()).ReadForm(MaxUpload)).File)
+}
+
+func zipOf(pairs ...string) string {
+	var packed strings.Builder
+	archive := zip.NewWriter(&packed)
+	for file := range slices.Chunk(pairs, 2) {
+		must(io.WriteString(must(archive.Create(file[0])), file[1]))
+	}
+	_ = archive.Close()
+	return packed.String()
+}
+
+func TestFormsBecomeCommandLines(t *testing.T) {
+	for _, test := range []struct {
+		id, query string
+		files     []string
+		want      string
+	}{
+		{"deposit", "account=treasury&amount=+5+&reference=--yes&yes=true&submit=true&key=b", nil, "deposit|--post|--account=treasury|--amount=5|--reference=--yes -- "},
+		{"reverse", "object=--yes", nil, "deposit|--post -- reverse|--yes"},
+		{"register", "role=oracle", []string{"public", `C:\keys\vic.json`, "{}"}, "oracle|register|--post -- vic.json"},
+		{"pay", "object=a/b/2026-11&month=2026-10&part=2", nil, "claim|pay|--post|--part=2 -- a/b/2026-11"},
+		{"transfers", "month=../../x&ending=csv&out=y", nil, "claim|pay|--month=../../x|--out=transfers-..-..-x.csv -- "},
+		{"sign-sheet", "deduct=true&sheet=other.csv", []string{"sheet", "-", "a"}, "claim|sign|--deduct=true -- file"},
+		{"agreements", "", []string{"sheet", "a.csv", "a", "named", "b.json", "b", "meters", "m.csv", "m"}, "agreement|set|--post|--meters=m.csv -- a.csv"},
+	} {
+		f, err := fill(test.id, test.query, test.files...)
+		if got := strings.Join(f.Line.Words, "|") + " -- " + strings.Join(f.Line.Arguments, "|"); err != nil || got != test.want {
+			t.Errorf("%s: %q, %v; want %q", test.id, got, err, test.want)
+		}
+	}
+}
+
+func TestMistakesNameTheirField(t *testing.T) {
+	var many []string
+	for i := range maxSamples + 1 {
+		many = append(many, fmt.Sprint(i, ".json"), "{}")
+	}
+	for _, test := range []struct {
+		id, query string
+		files     []string
+		want      string
+	}{
+		{"deposit", "account=treasury&amount=+", nil, "Amount: this is missing"},
+		{"register", "role=key", []string{"public", "a.json", "{}"}, `Role: "key" is none of its choices`},
+		{"sign-sheet", "sheet=a.csv", nil, "The filled sheet: this is missing"},
+		{"sign-sheet", "", []string{"sheet", "a.csv", ""}, "a.csv: the file is empty"},
+		{"sign-sheet", "", []string{"sheet", "a.csv", "a", "sheet", "b.csv", "b"}, "choose one file"},
+		{"agreements", "", []string{"sheet", "a.csv", "a", "meters", "a.csv", "b"}, "another file of this name"},
+		{"draw-sample", "", []string{"sample-drawn", "a.csv", "Meter,Name"}, "it has no sample"},
+		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.csv", "Meter,Name")}, "it has no sample"},
+		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.json", "{}")[:50]}, "damaged"},
+		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf(many...)}, "more than 1000 samples"},
+		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.json", strings.Repeat(" ", MaxUpload+1))}, "is larger than"},
+	} {
+		if _, err := fill(test.id, test.query, test.files...); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: %v; want %q", test.id, err, test.want)
+		}
+	}
+}
+
+func TestSamplesTravelAsOneArchive(t *testing.T) {
+	archive := zipOf("samples/a.json", "1", "../b.json", "2", "__MACOSX/samples/._a.json", "x", "samples/customers.csv", "Amina")
+	f := must(fill("answer-sample", "", "sample-answer", "request.zip", archive, "sample-answer", "a.json", "3"))
+	if list := must(f.Downloads()); len(list) > 0 {
+		t.Fatalf("%s is offered before the verb has written it", list[0].Name)
+	}
+	if err := f.Files.Replace(filepath.Join(f.Line.Arguments[0], "b.json"), strings.NewReader("answered")); err != nil {
+		t.Fatal(err)
+	}
+	file := must(f.Downloads())[0]
+	got := []string{file.Name}
+	for _, entry := range must(zip.NewReader(bytes.NewReader(file.Content), int64(len(file.Content)))).File {
+		got = append(got, entry.Name+"="+string(must(io.ReadAll(must(entry.Open())))))
+	}
+	if want := []string{"sample-answer.zip", "2-a.json=3", "a.json=1", "b.json=answered"}; !slices.Equal(got, want) {
+		t.Errorf("the download has %q, want %q", got, want)
+	}
+}
+
+func TestCommandsFindTheirForms(t *testing.T) {
+	for command, want := range map[string]string{
+		"deposit --account ACCOUNT --amount 5.00 --reference " + phrase.Quote("it's B4 --post") + " --post": "deposit?amount=5.00&reference=it's B4 --post",
+
+		"deposit reverse B4 --note 'a debit' --post":                     "reverse?note=a debit&object=B4",
+		"claim pay a/b/2026-11 --part 2 --post":                          "pay?object=a/b/2026-11&part=2",
+		"claim pay a/b/2026-11 --out FILE":                               "transfers?object=a/b/2026-11",
+		"claim submit FILE --month 2026-11":                              "submit?month=2026-11",
+		"claim sheet a/b/2026-11 --out FILE":                             "visits?object=a/b/2026-11",
+		"payer register FILE --post":                                     "register?role=payer",
+		"account set sola ADDRESS --post":                                "account?object=sola",
+		"treasury payouts --retry --by-hand --post":                      "payouts?by-hand=true&retry=true",
+		"treasury payouts --format csv --again TV1 --out FILE":           "payouts-list?again=TV1",
+		"treasury record-payout --statement FILE --post":                 "record-statement?",
+		"treasury record-payout 1f --reference r --result failed --post": "record-result?object=1f&reference=r&result=failed",
+		"dispute open mwh/7 --owed 40kWh --reason not_owed":              "dispute?object=mwh/7&owed=40kWh",
+
+		// A form would lose or change a part of these.
+		"dispute open mwh/7 --owed 40kWh":                               "",
+		"dispute open mwh/7 --owed 40kWh --reason excluded":             "",
+		"claim pay a/b/2026-11 a/c/2026-11 --post":                      "",
+		"claim pay a/b/2026-11 --month 2026-10 --post":                  "",
+		"claim pay a/b/2026-11 --part 1 --part 2 --post":                "",
+		"claim pay a/b/2026-11 --post --yes":                            "",
+		"claim pay 'a/b/2026-11 --post":                                 "",
+		"treasury recall 1f --post, and ask the bank":                   "",
+		"treasury record-payout 1f --reference r --result other --post": "",
+		"treasury record-payout --help":                                 "",
+		"treasury payouts":                                              "",
+		"claim list":                                                    "",
+	} {
+		got := ""
+		if found := Match("tallyvault " + command); len(found) > 0 {
+			got = found[0].ID + "?" + must(url.QueryUnescape(found[0].Values.Encode()))
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", command, got, want)
+		}
+	}
+}

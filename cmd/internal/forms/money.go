@@ -1,0 +1,141 @@
+package forms
+
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+func payingForms() []Form {
+	claims := []Field{
+		oneClaim, orMonth,
+		{Name: "share", Label: "Pay only this percentage (--share)", Hint: "The rest is retained for the next part.", Seldom: true},
+		{Name: "part", Label: "Part (--part)", Hint: "1 pays what is released of an open claim. 2 is the next transfer after that one.", Seldom: true},
+	}
+	return []Form{{
+		ID: "pay", Title: "Pay claims", Group: groupPaying, Roles: admins,
+		About: "This records a transfer for each claim whose money is released. No claim can be paid twice.",
+		Then:  approval + " Then download the transfers for the bank.", Next: "transfers",
+		Words: "claim pay --post", Fields: claims,
+	}, {
+		ID: "transfers", Title: "Download the list of transfers", Group: groupPaying, Roles: admins,
+		About: "It has each approved transfer that the bank has not confirmed yet, so check which of them you have made.",
+		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
+		Words: "claim pay", Out: "transfers-{object}{month}.{ending}", OnlyReads: true,
+		Fields: slices.Concat(claims, []Field{sheetFormat}),
+	}, {
+		ID: "sepa", Title: "Download a SEPA file", Group: groupPaying, Roles: admins,
+		About: "In euros, the bank takes the same transfers as a file. Upload it only once.",
+		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
+		Words: "claim pay --format=sepa", Out: "transfers-{object}{month}.xml", OnlyReads: true,
+		Fields: slices.Concat(claims, payingAccount()),
+	}, {
+		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Then: approval,
+		About: "This finds the transfers that were paid, failed or came back. You can give a statement twice.",
+		Words: "treasury record-payout --post", Fields: statementFields(),
+	}, {
+		ID: "payouts", Title: "Pay withdrawals, or repeat failed transfers", Group: groupPaying, Roles: admins, Then: approval,
+		About: "This records a transfer for each withdrawal, and for each approved payment to a payee.",
+		Words: "treasury payouts --post", Fields: []Field{
+			{Name: "retry", Label: "Also repeat the transfers that failed (--retry)", Kind: Switch},
+			{Name: "by-hand", Label: "I make the transfers from a list, and not with a SEPA file (--by-hand)", Kind: Switch},
+			{Name: "holder-address", Seldom: true},
+		},
+	}, {
+		ID: "payouts-list", Title: "Download a list by its ID", Group: groupPaying, Roles: admins,
+		About: "For withdrawals and repeated transfers. Make each transfer once.",
+		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: []Field{fileID},
+	}, {
+		ID: "payouts-sepa", Title: "Download a SEPA file by its ID", Group: groupPaying, Roles: admins,
+		About: "The same in euros, as a file for the bank. Upload it only once.",
+		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true, Fields: append([]Field{fileID}, payingAccount()...),
+	}}
+}
+
+var fileID = Field{Name: "again", Label: "ID", Hint: "The reference of one of its transfers without the last number, such as TV2612233F9A"}
+
+func moneyForms() []Form {
+	return []Form{{
+		ID: "deposit", Title: "Record a deposit", Group: groupMoney, Roles: admins, Then: approval,
+		About: "Money that has arrived on the committee's bank account.",
+		Words: "deposit --post", Fields: []Field{account, amount, bankReference},
+	}, {
+		ID: "deposit-statement", Title: "Record deposits from a statement", Group: groupMoney, Roles: admins, Then: approval,
+		About: "This finds the payments whose text names an account, such as payer/grant. You decide the others.",
+		Words: "deposit --post", Fields: statementFields(),
+	}, {
+		ID: "withdraw", Title: "Ask for a payout", Roles: parties,
+		About: "The amount is reserved at once, and the admins make the transfer.",
+		Words: "treasury withdraw", Fields: []Field{
+			amount, {Name: "payee", Label: "Holder and bank account", Hint: "Leave it empty if the admins have registered your account.", Optional: true},
+		},
+	}}
+}
+
+// bankRowForms decide the open rows of a statement, and the transfers that have failed.
+func bankRowForms() []Form {
+	result := Field{Name: "result", Label: "Result", Kind: Choice, Options: []Option{{"paid", "Paid"}, {"failed", "Failed"}, {"unknown", "Unknown"}}}
+	return []Form{{
+		ID: "reverse", Title: "Reverse a deposit", Group: groupMoney, Roles: admins, Then: approval,
+		About:  "For a deposit that was wrong, or that the bank has taken back.",
+		Words:  "deposit --post -- reverse",
+		Fields: []Field{{Name: "object", Label: "Reference of the deposit", Use: Argument}, optional(account), optional(amount), note},
+	}, {
+		ID: "debit", Title: "Book a debit", Roles: admins, Then: approval,
+		About: "Money that is gone from the bank account, such as a fee. An account that lacks it owes it.",
+		Words: "treasury debit --post", Fields: []Field{account, amount, bankReference, note},
+	}, {
+		ID: "record-result", Title: "Record the result of a transfer", Roles: admins, Then: approval,
+		Words:  "treasury record-payout --post",
+		Fields: []Field{{Name: "object", Label: "Id of the withdrawal", Use: Argument}, {Name: "reference", Label: "Reference of the transfer"}, result},
+	}, {
+		ID: "record-lost", Title: "Record or drop a debit without a withdrawal", Roles: admins, Then: approval,
+		About: "Paid debits the account for a transfer whose record was lost. Failed drops such a debit, or an owed correction.",
+		Words: "treasury record-payout --post", Fields: []Field{
+			{Name: "lost", Label: account.Label, Hint: account.Hint, Suggests: account.Suggests},
+			amount,
+			{Name: "payee", Label: "Recipient", Optional: true},
+			{Name: "reference", Label: "Reference"},
+			result,
+		},
+	}, {
+		ID: "recall", Title: "Take the transfer back", Roles: admins, Then: approval,
+		About: "Its money returns to the account, and can be paid again.",
+		Words: "treasury recall --post", Fields: []Field{object("Withdrawal")},
+	}}
+}
+
+func treasuryForms() []Form {
+	return []Form{{
+		ID: "propose", Title: "Propose a payment from the treasury", Group: groupMoney, Roles: admins,
+		About: "The members of the treasury then vote on this disbursement.",
+		Then:  "The page Treasury shows what it waits for.",
+		Words: "treasury submit", Fields: []Field{
+			{Name: "to", Label: "Recipient", Hint: "The name of a provider, a payer or a registered payee.", Suggests: "party"},
+			amount,
+			{Name: "title", Label: "Purpose"},
+			{Name: "memo", Label: "Memo", Hint: "Such as the number of an invoice.", Optional: true},
+			{Name: "open", Label: "Open the vote now", Hint: "Otherwise it stays a draft.", Kind: Switch},
+		},
+	}}
+}
+
+func bookForms() []Form {
+	moved := Field{Name: "month", Label: "Month in which the money moved", Kind: Month}
+	format := Field{Name: "format", Label: "Format", Kind: Choice, Options: []Option{{"html", "A page to print"}, {"csv", "CSV"}}}
+	owner := Field{Name: "object", Label: "Provider or payer", Use: Argument, Suggests: "party"}
+	readers := []string{genesis.RoleAdmin, genesis.RoleAuditor}
+	return []Form{{
+		ID: "statement", Title: "Download your statement", Group: groupReports, Roles: parties,
+		About: "Each movement of your money in a month, with its receipt.",
+		Words: "statement", Out: "statement-{month}.{format}", OnlyReads: true, Fields: []Field{optional(object("Account")), moved, format},
+	}, {
+		ID: "statement-of", Title: "Download a statement", Group: groupReports, Roles: readers,
+		About: "Each movement of a provider's or payer's money in a month.",
+		Words: "statement", Out: "statement-{object}-{month}.{format}", OnlyReads: true, Fields: []Field{owner, moved, format},
+	}, {
+		ID: "books", Title: "Download the books", Group: groupReports, Roles: readers,
+		About: "All postings of a month, for a spreadsheet.",
+		Words: "treasury export --format=csv", Out: "books-{month}.csv", OnlyReads: true, Fields: []Field{moved},
+	}}
+}
