@@ -196,6 +196,9 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(p.config.Prefix, p.mux).ServeHTTP(w, r)
 }
 
+// Protect sets the headers of these pages for another page at the same address.
+func (*Pages) Protect(h http.Header) { protect(h) }
+
 // protect keeps other sites from reading, embedding or watching a page, and from learning its address.
 func protect(h http.Header) {
 	h.Set("Content-Security-Policy", policy)

@@ -2,10 +2,7 @@ package cli
 
 import (
 	"cmp"
-	"encoding/hex"
 	"errors"
-	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // useName is the command that saves values for the others. Only its own flags set them:
@@ -66,7 +62,7 @@ func use(c *cli.Context) error {
 		return shell.Usage("--clear cannot be combined with other flags")
 	case c.Bool("clear"):
 		if err := settings.ClearSaved(); err != nil {
-			return ownerAdvice("forgetting the saved values", err)
+			return shell.OwnerAdvice("forgetting the saved values", err)
 		}
 		shell.PrintMessage(c, "Nothing is saved now.\n")
 		return nil
@@ -85,7 +81,7 @@ func saveValues(c *cli.Context) error {
 		return shell.DamagedFile(err)
 	}
 	if c.IsSet("genesis") {
-		if saved, err = saveGenesis(c, saved); err != nil {
+		if saved, err = shell.WithGenesis(c, saved); err != nil {
 			return err
 		}
 	}
@@ -121,43 +117,7 @@ func saveValues(c *cli.Context) error {
 		}
 		saved.Holder, saved.IBAN, saved.BIC, saved.Address = account.Holder, account.IBAN, account.BIC, c.String("holder-address")
 	}
-	return ownerAdvice("saving the values", settings.WriteSaved(saved))
-}
-
-// ownerAdvice explains an error of writing the saved values. Most have to do with sudo.
-func ownerAdvice(operation string, err error) error {
-	if err == nil {
-		return nil
-	}
-	err = fmt.Errorf("%s: %w", operation, err)
-	switch path, _ := settings.SavedFile(); {
-	case errors.Is(err, settings.ErrOthersHome):
-		return shell.WithAdvice(err, "Run tallyvault use without sudo. For values of root itself, run it with sudo -H.")
-	case errors.Is(err, fs.ErrPermission):
-		return shell.WithAdvice(err, "If an earlier command with sudo left this directory to root, take it back: sudo chown -R $(id -u) %s", phrase.Quote(filepath.Dir(path)))
-	}
-	return err
-}
-
-// saveGenesis replaces the saved genesis by the one that --genesis names. It drops the key and
-// the URLs if they belong to another cluster.
-func saveGenesis(c *cli.Context, saved settings.Saved) (settings.Saved, error) {
-	path, err := filepath.Abs(c.String("genesis"))
-	if err != nil {
-		return saved, err
-	}
-	g, err := shell.ReadGenesisOnce(c, path)
-	if err != nil {
-		return saved, err
-	}
-	if err := g.CheckSigned(); err != nil {
-		return saved, err
-	}
-	if hash := hex.EncodeToString(g.Hash[:]); hash != saved.GenesisHash {
-		saved = settings.Saved{GenesisHash: hash}
-	}
-	saved.Genesis = path
-	return saved, nil
+	return shell.OwnerAdvice("saving the values", settings.WriteSaved(saved))
 }
 
 // checkKeyFile refuses a file that cannot sign. It does not ask for the passphrase of an

@@ -200,6 +200,11 @@ func printPaper(c *cli.Context, principal, first, paper string, written ...strin
 	return err
 }
 
+// PublicFileOf reads the public key file that [Create] has written beside a private key.
+func PublicFileOf(private string) (publickey.File, error) {
+	return publickey.ReadFile(publicBeside(private))
+}
+
 func publicBeside(private string) string {
 	return strings.TrimSuffix(private, filepath.Ext(private)) + ".json"
 }

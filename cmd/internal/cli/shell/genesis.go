@@ -21,6 +21,11 @@ func ReadGenesisFile(path string) (*genesis.Signed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the genesis: %w", err)
 	}
+	return ParseGenesis(path, data)
+}
+
+// ParseGenesis parses the content of a genesis file. Errors name the path.
+func ParseGenesis(path string, data []byte) (*genesis.Signed, error) {
 	g, err := genesis.Parse(data)
 	if err != nil && e62c18a4.IsGenesis(data) {
 		return nil, &OlderGenesisError{path, data}
@@ -75,4 +80,14 @@ func ReadGenesisOnce(c *cli.Context, path string) (*genesis.Signed, error) {
 		known[path] = g
 	}
 	return known[path], nil
+}
+
+// sameGenesis reports whether two files have the genesis of one cluster.
+func sameGenesis(c *cli.Context, path, otherPath string) bool {
+	one, err := ReadGenesisOnce(c, path)
+	if err != nil {
+		return false
+	}
+	other, err := ReadGenesisOnce(c, otherPath)
+	return err == nil && one.Hash == other.Hash
 }

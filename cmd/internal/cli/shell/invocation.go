@@ -4,6 +4,7 @@ package shell
 
 import (
 	"context"
+	"flag"
 	"maps"
 	"sync"
 	"sync/atomic"
@@ -24,6 +25,8 @@ type invocation struct {
 	genesis     map[string]*genesis.Signed
 	keysLock    sync.Mutex
 	keys        map[string]keyfile.Signer
+	passphrase  string                          // that has opened a key, or that a page has received
+	forPages    bool                            // nobody watches the terminal
 	tokens      map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
 	saved       []string
 	typed       []string                     // the flags on the command line
@@ -52,8 +55,43 @@ func Begin(c *cli.Context) {
 		maps.Copy(own.keys, outer.keys)
 		maps.Copy(own.tokens, outer.tokens)
 		own.connections = outer.connections
+		own.passphrase = outer.passphrase
 	}
 	c.Context = context.WithValue(c.Context, invocationKey{}, own)
+}
+
+// An Identity names the files with which a running command goes on.
+type Identity struct {
+	Genesis, Key string
+	// Passphrase opens the key. If it is empty, that of the command's present key does.
+	Passphrase string
+}
+
+// As returns a command like c with another --genesis and --key, which never prompts on the terminal. c does not
+// change, so requests that still use it need no lock.
+func As(c *cli.Context, who Identity) *cli.Context {
+	flags := flag.NewFlagSet(c.Command.Name, flag.ContinueOnError)
+	for name, value := range map[string]string{"genesis": who.Genesis, "key": who.Key} {
+		flags.String(name, "", "")
+		_ = flags.Set(name, value) // any text is valid
+	}
+	next := cli.NewContext(c.App, flags, c)
+	next.Command = c.Command
+	Begin(next)
+	own := stateOf(next)
+	own.typed, own.forPages = stateOf(c).typed, true
+	if who.Passphrase != "" {
+		own.passphrase = who.Passphrase
+	}
+	if IsSaved(c, "api") && !sameGenesis(next, c.String("genesis"), who.Genesis) {
+		flags.Var(cli.NewStringSlice(), "api", "") // hides the nodes of the other cluster
+	}
+	return next
+}
+
+// Within returns a context in which a [Nested] command has c as its outer one.
+func Within(ctx context.Context, c *cli.Context) context.Context {
+	return context.WithValue(ctx, invocationKey{}, stateOf(c))
 }
 
 func stateOf(c *cli.Context) *invocation { return c.Context.Value(invocationKey{}).(*invocation) }

@@ -21,8 +21,28 @@ func firstKey(c *cli.Context) string {
 	return valuesOf(c, "key")[0]
 }
 
+// Passphrases returns the source of a command's passphrases. A command that works for a page never prompts on the
+// terminal: it has the passphrase with which "tallyvault open" has opened its key.
 func Passphrases(c *cli.Context) keyfile.Passphrases {
-	return keyfile.Passphrases{File: c.String("passphrase-file")}
+	if known := pagePassphrase(c); known != "" {
+		return keyfile.Passphrases{Getenv: func(string) string { return known }}
+	}
+	return keyfile.Passphrases{File: c.String("passphrase-file"), NoPrompt: worksForPage(c)}
+}
+
+func worksForPage(c *cli.Context) bool { return InPage(c) || stateOf(c).forPages }
+
+// pagePassphrase returns the passphrase of a command that works for a page, or "".
+func pagePassphrase(c *cli.Context) string {
+	if !worksForPage(c) {
+		return ""
+	}
+	return stateOf(c).passphrase
+}
+
+// HasPassphrase reports whether a flag, the environment or a page has given a passphrase.
+func HasPassphrase(c *cli.Context) bool {
+	return c.IsSet("passphrase-file") || os.Getenv(keyfile.PassphraseEnv) != "" || pagePassphrase(c) != ""
 }
 
 // SigningKey opens the key named by --key for a command that signs with it. It names the
@@ -46,7 +66,11 @@ func ReadKey(c *cli.Context, path string) (keyfile.Signer, error) {
 	if key, ok := known[path]; ok {
 		return key, nil
 	}
-	key, err := keyfile.Open(c.Context, path, Passphrases(c).Ask, func() {
+	ask := func(prompt string) (passphrase string, err error) {
+		state.passphrase, err = Passphrases(c).Ask(prompt)
+		return state.passphrase, err
+	}
+	key, err := keyfile.Open(c.Context, path, ask, func() {
 		PrintMessage(c, "Waiting for ssh-agent to sign with %s: touch the token, or answer the agent's question.\n", path)
 	})
 	if err == nil {
@@ -55,10 +79,10 @@ func ReadKey(c *cli.Context, path string) (keyfile.Signer, error) {
 	return key, err
 }
 
-// NewPassphrase returns an empty passphrase unless the flags or the environment request
+// NewPassphrase returns an empty passphrase unless the flags, the environment or a page request
 // encryption.
 func NewPassphrase(c *cli.Context, prompt string) (string, error) {
-	if !c.Bool("encrypt") && !c.IsSet("passphrase-file") && os.Getenv(keyfile.PassphraseEnv) == "" {
+	if !c.Bool("encrypt") && !HasPassphrase(c) {
 		return "", nil
 	}
 	passphrase, err := Passphrases(c).AskNew(prompt)

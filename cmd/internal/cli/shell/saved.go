@@ -3,8 +3,11 @@ package shell
 import (
 	"cmp"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -158,4 +162,55 @@ func DamagedFile(err error) error {
 func SavedFileError(name string, err error) error {
 	return WithAdvice(Usage("the %s saved by \"tallyvault use\": %v", name, err),
 		"Save another one with tallyvault use --genesis FILE --key FILE, or forget it with tallyvault use --clear.")
+}
+
+// OwnerAdvice explains an error of writing the saved values. Most have to do with sudo.
+func OwnerAdvice(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("%s: %w", operation, err)
+	switch path, _ := settings.SavedFile(); {
+	case errors.Is(err, settings.ErrOthersHome):
+		return WithAdvice(err, "Run tallyvault use without sudo. For values of root itself, run it with sudo -H.")
+	case errors.Is(err, fs.ErrPermission):
+		return WithAdvice(err, "If an earlier command with sudo left this directory to root, take it back: sudo chown -R $(id -u) %s", phrase.Quote(filepath.Dir(path)))
+	}
+	return err
+}
+
+// WithGenesis replaces the saved genesis by the one that --genesis names. It drops the key and
+// the URLs if they belong to another cluster.
+func WithGenesis(c *cli.Context, saved settings.Saved) (settings.Saved, error) {
+	path, err := filepath.Abs(c.String("genesis"))
+	if err != nil {
+		return saved, err
+	}
+	g, err := ReadGenesisOnce(c, path)
+	if err != nil {
+		return saved, err
+	}
+	if err := g.CheckSigned(); err != nil {
+		return saved, err
+	}
+	if hash := hex.EncodeToString(g.Hash[:]); hash != saved.GenesisHash {
+		saved = settings.Saved{GenesisHash: hash}
+	}
+	saved.Genesis = path
+	return saved, nil
+}
+
+// SaveKey saves --genesis and --key for later commands. The caller has opened the key.
+func SaveKey(c *cli.Context) error {
+	saved, err := settings.ReadSaved()
+	if err != nil {
+		return DamagedFile(err)
+	}
+	if saved, err = WithGenesis(c, saved); err != nil {
+		return err
+	}
+	if saved.Key, err = filepath.Abs(c.String("key")); err != nil {
+		return err
+	}
+	return OwnerAdvice("saving the values", settings.WriteSaved(saved))
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/desk"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/transfer"
@@ -38,6 +37,11 @@ reference of a bank transfer or the number of a receipt.
 
    tallyvault open --key ann.key --genesis genesis.json
    tallyvault open sunny --key sunny.key --genesis genesis.json
+
+If no cluster is saved or given, "tallyvault open" on a terminal begins with a first start in
+the browser: choose the genesis, create or choose a key, and save the file for the admins. Both
+are saved as by "tallyvault use". A browser that can act asks for the passphrase of the saved
+key; that of another --key is typed on the terminal.
 
 With --read-only or --no-browser, the pages only show. --no-browser --act prints an address
 that works once, and the browser that opens it can act.
@@ -63,22 +67,12 @@ func open(c *cli.Context, nested shell.Nested) error {
 	ctx, stop := shell.UntilHangup(c.Context) // a closed terminal must leave no sheet behind
 	defer stop()
 	c.Context = ctx
-	// A page says at once that no node answers, and then tries again by itself.
-	node, err := shell.DialReader(c, oneAttempt(c, c.StringSlice("api")...))
-	if err != nil {
-		return err
-	}
-	defer node.Close()
 	if c.Bool("link") {
-		return printLink(c, node)
+		return printLink(c)
 	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return err
-	}
-	name := "Tallyvault"
-	if g != nil {
-		name = g.Name
 	}
 	address, err := loopback(c.String("listen"))
 	if err != nil {
@@ -88,32 +82,27 @@ func open(c *cli.Context, nested shell.Nested) error {
 	if err != nil {
 		return err
 	}
+	first := prefix + "/"
+	if c.NArg() == 1 {
+		first += "find?" + url.Values{"q": {c.Args().First()}}.Encode()
+	}
+	own := newOwnPages(c, prefix, nested)
+	defer own.close()
+	pages, err := own.begin(c, first)
+	if err != nil {
+		return err
+	}
 	listener, err := new(net.ListenConfig).Listen(c.Context, "tcp", address)
 	if err != nil {
 		return fmt.Errorf("serving the pages: %w", err)
 	}
-	node.Connect(ctx) // while the browser starts
-	access := &access{node: node, genesis: g, timeout: c.Duration("timeout")}
-	posted := &postedList{ctx: ctx, read: (&postedMemory{access: access}).posted}
-	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: access.read, ReadPosted: posted.current}
-	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	site := "http://" + listener.Addr().String()
-	shown := site + prefix + "/"
-	if c.NArg() == 1 {
-		shown += "find?" + url.Values{"q": {c.Args().First()}}.Encode()
-	}
+	shown := site + first
 	door := newEntrance(shown)
-	var pages http.Handler
-	if mayAct(c) {
-		actions := desk.New(c.Context, desk.NewGuard(prefix), runner(c, nested))
-		defer actions.Close()
-		config.FormToken, door.admit = actions.FormToken, actions.Admit
-		config.ButtonFor = desk.ButtonFor
-		pages = actions.Handler(explorer.New(config))
-	} else {
-		pages = explorer.New(config)
+	if own.guard != nil {
+		door.admit = own.guard.Admit
 	}
-	server := &http.Server{Handler: guard(listener.Addr().String(), prefix, door, access.watch(pages)), ReadHeaderTimeout: 5 * time.Second}
+	server := &http.Server{Handler: guard(listener.Addr().String(), prefix, door, pages), ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		<-c.Context.Done()
 		_ = server.Close() // nothing is lost
@@ -186,7 +175,12 @@ func noAnswerOnPage(err error) error {
 }
 
 // printLink prints a link that signs a browser in at a node.
-func printLink(c *cli.Context, node *client.Client) error {
+func printLink(c *cli.Context) error {
+	node, err := dialForPages(c)
+	if err != nil {
+		return err
+	}
+	defer node.Close()
 	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
 	link, at, err := node.SessionLink(ctx)

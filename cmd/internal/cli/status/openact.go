@@ -17,7 +17,7 @@ func checkOpen(c *cli.Context) error {
 	switch {
 	case c.Bool("plain-address") && !c.Bool("read-only"):
 		return shell.Usage("--plain-address needs --read-only: only a secret address may act with your key")
-	case !c.Bool("act"):
+	case !c.Bool("act"), isFirstStart(c):
 		return nil
 	case c.Bool("read-only"):
 		return shell.Usage("give --act or --read-only, not both")
@@ -29,20 +29,18 @@ func checkOpen(c *cli.Context) error {
 
 // mayAct reports whether a browser gets the right to act.
 func mayAct(c *cli.Context) bool {
-	return c.IsSet("key") && !c.Bool("read-only") && (c.Bool("act") || !c.Bool("no-browser"))
+	return (c.IsSet("key") || isFirstStart(c)) && !c.Bool("read-only") && (c.Bool("act") || !c.Bool("no-browser"))
 }
 
 // verbs runs the verbs of forms with the cluster and the key of open. It implements [desk.Program].
 type verbs struct {
-	c      *cli.Context
+	pages  *ownPages
 	nested shell.Nested
 }
 
-func runner(c *cli.Context, nested shell.Nested) desk.Program { return verbs{c, nested} }
-
 // Run implements [desk.Program].
 func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
-	c := v.c
+	c := v.pages.present.Load().c
 	shared := []string{"--genesis=" + c.String("genesis"), "--key=" + c.String("key"), "--timeout=" + c.Duration("timeout").String()}
 	for _, flag := range []string{"api", "via"} {
 		for _, url := range c.StringSlice(flag) {
@@ -52,7 +50,8 @@ func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 	if rows := c.Uint("rows-per-command"); rows > 0 && shell.HasFlag(v.command(line.Words), "rows-per-command") {
 		shared = append(shared, fmt.Sprint("--rows-per-command=", rows))
 	}
-	return v.nested(ctx, slices.Concat([]string{"tallyvault"}, line.Words, shared, []string{"--"}, line.Arguments), a)
+	args := slices.Concat([]string{"tallyvault"}, line.Words, shared, []string{"--"}, line.Arguments)
+	return v.nested(shell.Within(ctx, c), args, a)
 }
 
 // Usage implements [desk.Program].
@@ -67,5 +66,5 @@ func (v verbs) Usage(verb []string, flag string) string {
 
 // command returns the command that the first words name.
 func (v verbs) command(words []string) *cli.Command {
-	return shell.ParsePrinted(v.c.App.Commands, " "+strings.Join(words, " ")).Command
+	return shell.ParsePrinted(v.pages.present.Load().c.App.Commands, " "+strings.Join(words, " ")).Command
 }

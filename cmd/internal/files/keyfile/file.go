@@ -51,6 +51,11 @@ func Read(path string, ask func(prompt string) (string, error)) (Key, error) {
 	if err != nil {
 		return Key{}, fmt.Errorf("reading the key file: %w", notPrivate(path, err))
 	}
+	return Parse(path, content, ask)
+}
+
+// Parse is [Read] for the content of a file. Errors name the path.
+func Parse(path string, content []byte, ask func(prompt string) (string, error)) (Key, error) {
 	if sshkey.IsPrivate(content) {
 		seed, err := sshkey.ParsePrivate(content, func() (string, error) { return passphraseOf(path, ask) })
 		if err != nil {

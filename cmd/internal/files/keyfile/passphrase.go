@@ -23,6 +23,9 @@ type Passphrases struct {
 	// optional.
 	File string
 
+	// NoPrompt forbids the question on the terminal.
+	NoPrompt bool
+
 	// Getenv reads the environment. Nil means os.Getenv.
 	Getenv func(string) string
 
@@ -66,6 +69,9 @@ func (p Passphrases) unattended() (passphrase string, found bool, err error) {
 		getenv = os.Getenv
 	}
 	passphrase = getenv(PassphraseEnv)
+	if passphrase == "" && p.NoPrompt {
+		return "", false, errors.New("none was given")
+	}
 	return passphrase, passphrase != "", nil
 }
 
