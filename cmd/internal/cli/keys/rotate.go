@@ -84,6 +84,9 @@ func keyRotate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := refuseAgentInPage(c); err != nil {
+		return err
+	}
 	r := &rotation{c: c, g: g}
 	if r.next, r.path, r.writePrivate, err = nextKey(c); err != nil {
 		return err
@@ -103,6 +106,19 @@ func keyRotate(c *cli.Context) error {
 			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
 	}
 	return err
+}
+
+// refuseAgentInPage keeps a button from replacing the key in a token by a file without a passphrase.
+func refuseAgentInPage(c *cli.Context) error {
+	if !shell.InPage(c) {
+		return nil
+	}
+	old, err := shell.ReadKey(c, c.String("key"))
+	if err != nil || !old.InAgent {
+		return err
+	}
+	return shell.WithAdvice(errors.New("your key is in ssh-agent, and this form would replace it by a file without a passphrase"),
+		"Add the new key to the agent, and rotate on a terminal: tallyvault key rotate --ssh FILE")
 }
 
 // build returns the payload. The new key signs only once, also if the command is built again.
@@ -265,6 +281,9 @@ func (r *rotation) printNextStep(o api.Outcome) error {
 	}
 	if r.publicPath != "" {
 		shell.PrintMessage(r.c, "%s is the public key file of the new key. Earlier ones still name the old key.\n", r.publicPath)
+	}
+	if err := shell.UseKeyInPage(r.c, r.path); err != nil {
+		return shell.WithAdvice(fmt.Errorf("the key is rotated, but not saved for your next start: %w", err), "Start the program again, and choose %s.", r.path)
 	}
 	saved, _ := settings.ReadSaved() // only for the advice
 	if old, _ := filepath.Abs(r.c.String("key")); old == saved.Key {

@@ -29,6 +29,8 @@ type Dialog interface {
 	Advise(words.Step)
 	// Progress reports how far the work has come. A total of 0 ends the report.
 	Progress(things string, done, total uint64)
+	// UseKey lets the pages go on with the key that replaces theirs.
+	UseKey(path string) error
 }
 
 // A Nested runs a command line inside of another command, whose context is the parent of ctx. It uses the keys and the
@@ -80,6 +82,14 @@ func Files(c *cli.Context) userfiles.Store {
 // ReadFile reads one of [Files], of at most the given number of bytes.
 func ReadFile(c *cli.Context, path string, most int) ([]byte, error) {
 	return userfiles.Read(Files(c), path, most)
+}
+
+// UseKeyInPage gives a new key to the pages that have begun the command. It does nothing on the command line.
+func UseKeyInPage(c *cli.Context, path string) error {
+	if d := dialogOf(c); d != nil {
+		return d.UseKey(path)
+	}
+	return nil
 }
 
 // NoteOutcome lets a page show the receipts of a command that was logged.

@@ -38,6 +38,15 @@ type verbs struct {
 	nested shell.Nested
 }
 
+// dialog is the [shell.Dialog] of one form.
+type dialog struct {
+	*desk.Action
+	pages *ownPages
+}
+
+// UseKey implements [shell.Dialog].
+func (d dialog) UseKey(path string) error { return d.pages.useKey(path) }
+
 // Run implements [desk.Program].
 func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 	c := v.pages.present.Load().c
@@ -51,7 +60,7 @@ func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 		shared = append(shared, fmt.Sprint("--rows-per-command=", rows))
 	}
 	args := slices.Concat([]string{"tallyvault"}, line.Words, shared, []string{"--"}, line.Arguments)
-	return v.nested(shell.Within(ctx, c), args, a)
+	return v.nested(shell.Within(ctx, c), args, dialog{a, v.pages})
 }
 
 // Usage implements [desk.Program].

@@ -15,7 +15,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/desk"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 )
@@ -99,7 +98,7 @@ func TestOpenGoesOnWithAnotherKey(t *testing.T) {
 // nestedIn returns a command as a form begins it.
 func nestedIn(outer *cli.Context) *cli.Context {
 	c := cli.NewContext(outer.App, flag.NewFlagSet("", flag.ContinueOnError), nil)
-	c.Context = shell.WithDialog(shell.Within(c.Context, outer), &desk.Action{})
+	c.Context = shell.WithDialog(shell.Within(c.Context, outer), dialog{})
 	shell.Begin(c)
 	return c
 }
