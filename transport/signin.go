@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -96,5 +97,6 @@ func (srv *Server) setCookie(w http.ResponseWriter, secret string, life time.Dur
 }
 
 func (srv *Server) readerRights(ctx context.Context, r rights.Reader, _ *struct{ Credentials }) (api.Reader, error) {
-	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(srv.stateFor(ctx).View)}, nil
+	s := srv.stateFor(ctx)
+	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(s.View), Uses: query.Uses(s, r)}, nil
 }

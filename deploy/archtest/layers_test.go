@@ -69,6 +69,7 @@ var layers = [][]layer{
 	{{path: "transport/...", what: "parts of the API server", siblings: true}},
 	{{path: "transport/internal/claimleaves", what: "the receipts of a claim at a size of the journal"}},
 	{{path: "transport/claimview", what: "claims as the API writes them"}},
+	{{path: "transport/explorer", what: "the web pages"}},
 	{{path: "transport/internal/rights", what: "who may read what"}},
 	{{path: "transport/internal/query", what: "the reads of the API"}},
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},

@@ -19,6 +19,7 @@ type Agreement struct {
 	Waiting             string             `json:"waiting" doc:"price of the units above the ceiling. They are no debt; a meter's next reading credits them as far as there is room"`
 	WaitingMeters       Uint64             `json:"waiting_meters" doc:"number of meters with such units"`
 	Warnings            []AgreementWarning `json:"warnings"`
+	Monthly             bool               `json:"monthly,omitempty" doc:"it has a market whose readings come in monthly claims"`
 }
 
 // Name returns the name of the agreement, such as grant/sola.

@@ -236,6 +236,7 @@ type ClaimList struct {
 	Claims   []Claim        `json:"claims"`
 	Months   []ClaimMonth   `json:"months" doc:"sums of all claims that the filter selects, on all pages"`
 	Accounts []ClaimAccount `json:"accounts,omitempty" doc:"on the first page: of the selected providers whose account the reader may read"`
+	Overview *ClaimOverview `json:"overview,omitempty" doc:"only on request: totals of all monthly claims that the filter selects, on all pages"`
 }
 
 // OneClaim is the answer about a single claim.

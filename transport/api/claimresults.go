@@ -76,3 +76,35 @@ func (r ClaimResults) cutAndAdded() (cut, added ClaimPart) {
 	}
 	return r.Beyond, ClaimPart{}
 }
+
+// ClaimTotals add up some claims.
+type ClaimTotals struct {
+	Net       []ClaimNet   `json:"net" doc:"ascending by market"`
+	Amounts   ClaimAmounts `json:"amounts"`
+	Payable   string       `json:"payable"`
+	Undecided int          `json:"undecided" doc:"claims that wait for a verdict, a decision or a returned row"`
+}
+
+// Lines returns the money of the totals, as for one claim.
+func (t ClaimTotals) Lines() []ClaimReason {
+	return Claim{Amounts: t.Amounts, Payable: t.Payable}.Lines()
+}
+
+// ClaimNet is the units of a market that were accepted, and neither refunded nor corrected.
+type ClaimNet struct {
+	Market string `json:"market"`
+	Unit   string `json:"unit"`
+	ClaimPart
+}
+
+// MonthTotals add up the claims of one month.
+type MonthTotals struct {
+	Month string `json:"month" example:"2026-11"`
+	ClaimTotals
+}
+
+// ClaimOverview adds up monthly claims, in all and by month.
+type ClaimOverview struct {
+	ClaimTotals
+	Months []MonthTotals `json:"months" doc:"the newest first"`
+}

@@ -5,14 +5,15 @@ package api
 type ClaimRow struct {
 	Meter string `json:"meter"`
 	ClaimResults
-	Decimals uint8         `json:"decimals" doc:"a register unit is 10^-decimals of the market's unit"`
-	Stage    string        `json:"stage" enum:"verifying,returned,contested,held,closed"`
-	Why      string        `json:"why,omitempty" doc:"why it is returned: the reason of a rejection; or, while its readings are still open, does_not_fit or no_quorum"`
-	Cause    string        `json:"cause,omitempty" doc:"does_not_fit or no_quorum in words"`
-	Awaits   []string      `json:"awaits,omitempty" doc:"the oracles that have a vote on its open readings, and have not cast it"`
-	Voted    []string      `json:"voted,omitempty" doc:"the oracles that have voted on all its open readings"`
-	Proposed ClaimReason   `json:"proposed,omitzero" doc:"the most open units that one of them strikes out; the reason resubmit means that one rejects them"`
-	Disputes []ClaimRuling `json:"disputes,omitempty" doc:"its open contests"`
+	Decimals uint8          `json:"decimals" doc:"a register unit is 10^-decimals of the market's unit"`
+	Stage    string         `json:"stage" enum:"verifying,returned,contested,held,closed"`
+	Why      string         `json:"why,omitempty" doc:"why it is returned: the reason of a rejection; or, while its readings are still open, does_not_fit or no_quorum"`
+	Cause    string         `json:"cause,omitempty" doc:"does_not_fit or no_quorum in words"`
+	Awaits   []string       `json:"awaits,omitempty" doc:"the oracles that have a vote on its open readings, and have not cast it"`
+	Voted    []string       `json:"voted,omitempty" doc:"the oracles that have voted on all its open readings"`
+	Proposed ClaimReason    `json:"proposed,omitzero" doc:"the most open units that one of them strikes out; the reason resubmit means that one rejects them"`
+	Disputes []ClaimRuling  `json:"disputes,omitempty" doc:"its open contests"`
+	Contests []ClaimContest `json:"contests,omitempty" doc:"only with struck: its open and ended contests, the oldest first"`
 
 	Highest Uint64       `json:"highest,omitempty" doc:"the highest register of its meter; a house has one"`
 	Waiting Uint64       `json:"waiting,omitempty" doc:"while it is verified: register units of its meter above the ceiling, which the verdict credits as far as there is room"`
@@ -45,6 +46,13 @@ type ClaimEvent struct {
 type ClaimRuling struct {
 	Dispute Uint64 `json:"dispute"`
 	Units   Uint64 `json:"units" doc:"register units"`
+}
+
+// ClaimContest is a contest of struck units, with its result.
+type ClaimContest struct {
+	ClaimRuling
+	Status string `json:"status" enum:"open,upheld,dismissed"`
+	Upheld Uint64 `json:"upheld,omitempty" doc:"register units"`
 }
 
 // Resubmit is the verdict that rejects a row, so that its provider sends it again.

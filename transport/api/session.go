@@ -11,6 +11,14 @@ type Reader struct {
 	Role       string `json:"role,omitempty"`
 	Everything bool   `json:"everything" doc:"whether the caller may read all records"`
 	Treasury   bool   `json:"treasury" doc:"whether the caller may read disbursements and the totals of the treasury"`
+	Uses       Uses   `json:"uses,omitzero" doc:"only in a fund, and for a caller who may read records"`
+}
+
+// Uses names the parts that a fund uses. It is zero for other clusters, and from nodes of older releases.
+type Uses struct {
+	Claims   bool `json:"claims" doc:"a market gets its readings in monthly claims, or is set up for them"`
+	Gateways bool `json:"gateways" doc:"a market has got readings outside of monthly claims"`
+	Treasury bool `json:"treasury" doc:"the treasury has money, a debt or a disbursement; false if the caller may not read it"`
 }
 
 // SessionLink opens the pages of a node in a browser, once.

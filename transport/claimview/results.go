@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -98,4 +99,23 @@ func Results(market, unit string, s *claim.Sums) api.ClaimResults {
 	out.Claimed = PartOrZero(&claimed.exact)
 	out.Fractions = amount(new(big.Int).Sub(minor(&claimed.exact), &claimed.shown))
 	return out
+}
+
+// The selections of struck rows.
+const (
+	AllStruck = "all"
+	// Findings leaves out the rows that only lost the deduction from a sample, which takes a little from nearly every row.
+	// It keeps those with an open or upheld contest.
+	Findings = "findings"
+)
+
+// IsStruck reports whether a selection has a row, or any row of a market. Units that a contest has restored count too.
+func IsStruck(r api.ClaimResults, selection string) bool {
+	if r.Restored != (api.ClaimPart{}) {
+		return true
+	}
+	if selection == AllStruck || r.Contested != (api.ClaimPart{}) {
+		return len(r.Reasons) > 0
+	}
+	return slices.ContainsFunc(r.Reasons, func(one api.ClaimReason) bool { return one.Reason != oracle.ExcludedSample })
 }

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
-	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
 // A Proof has the facts of a verified proof that a report needs. It keeps no receipt, so a report can have many.
@@ -35,15 +35,15 @@ func ProofOf(r claimproof.Report) Proof {
 // A Group is the totals of one company or one month.
 type Group struct {
 	Name string `json:"name"`
-	fund.Totals
+	api.ClaimTotals
 }
 
 // A Report has the totals of some proofs. Their payable amount is all money that was not paid under the claims.
 type Report struct {
-	Proofs    []Proof     `json:"proofs"` // by month and name
-	Companies []Group     `json:"companies"`
-	Months    []Group     `json:"months"`
-	Totals    fund.Totals `json:"totals"`
+	Proofs    []Proof         `json:"proofs"` // by month and name
+	Companies []Group         `json:"companies"`
+	Months    []Group         `json:"months"`
+	Totals    api.ClaimTotals `json:"totals"`
 	// Completeness is that of the weakest proof.
 	claimproof.Completeness
 }
@@ -69,7 +69,7 @@ func AddUp(proofs []Proof) (r Report, err error) {
 	if r.Months, err = groups(claims, func(c api.Claim) string { return c.Month }); err != nil {
 		return r, err
 	}
-	r.Totals, err = fund.AddUp(claims)
+	r.Totals, err = claimview.AddUp(claims)
 	return r, err
 }
 
@@ -93,7 +93,7 @@ func groups(claims []api.Claim, nameOf func(api.Claim) string) (list []Group, er
 		byName[nameOf(c)] = append(byName[nameOf(c)], c)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		totals, err := fund.AddUp(byName[name])
+		totals, err := claimview.AddUp(byName[name])
 		if err != nil {
 			return nil, err
 		}

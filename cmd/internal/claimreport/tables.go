@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
-	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -51,10 +50,10 @@ func (r Report) titles() (titles []string) {
 }
 
 // figures returns the net units of each market of the report, and the owed and paid money.
-func (r Report) figures(key string, t fund.Totals, money phrase.Money) (list []explorer.Figure) {
+func (r Report) figures(key string, t api.ClaimTotals, money phrase.Money) (list []explorer.Figure) {
 	for _, market := range r.Totals.Net {
 		units := "0"
-		if i := slices.IndexFunc(t.Net, func(net fund.Net) bool { return net.Market == market.Market }); i >= 0 {
+		if i := slices.IndexFunc(t.Net, func(net api.ClaimNet) bool { return net.Market == market.Market }); i >= 0 {
 			units = t.Net[i].Units
 		}
 		list = append(list, explorer.Figure{Key: key + " net " + market.Market, Text: unit.ForPeople(units, market.Unit)})
@@ -69,7 +68,7 @@ func owedAndPaid(key string, a api.ClaimAmounts, money phrase.Money) []explorer.
 func (r Report) groupTable(title, kind string, groups []Group, money phrase.Money) explorer.ReportTable {
 	t := explorer.ReportTable{Title: title, Columns: append([]string{kind}, r.titles()...)}
 	for _, g := range groups {
-		t.Rows = append(t.Rows, explorer.ReportRow{Key: "name of a row", Name: g.Name, Figures: r.figures("of "+g.Name, g.Totals, money)})
+		t.Rows = append(t.Rows, explorer.ReportRow{Key: "name of a row", Name: g.Name, Figures: r.figures("of "+g.Name, g.ClaimTotals, money)})
 	}
 	return t
 }

@@ -39,7 +39,7 @@
 //	outcome.go             comparing the settlements with the verdicts
 //	disputes.go, decide.go Contest and Decide
 //	correct.go             Correct; correctunits.go finds a row's units in its settlements
-//	pay.go, totals.go      Pay; the totals of a period
+//	pay.go                 Pay
 //
 // The tests drive all plans against an [fsm.Machine], and take their answers from the node's own reads.
 package fund

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -47,6 +48,7 @@ func Agreement(s State, r rights.Reader, in *agreementInput) (api.OneAgreement, 
 
 func agreementOf(s State, a oracle.Agreement) api.Agreement {
 	out := waiting.Agreement(s.View, a)
+	out.Monthly = isMonthly(s, claim.Name{Payer: a.Payer, Provider: a.Provider})
 	s.OweRows(int(out.WaitingMeters))
 	return out
 }

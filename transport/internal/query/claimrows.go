@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -18,9 +19,17 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
+const (
+	// maxRowsSearched bounds the meters that one page of struck rows examines.
+	maxRowsSearched = 10_000
+	// maxRowReceipts bounds the receipts of a meter in which the settlements of one row are searched.
+	maxRowReceipts = 200
+)
+
 type claimRowsInput struct {
 	ClaimInput
 	PageInput
+	Struck string `query:"struck" enum:"all,findings" doc:"only rows of which the verifier has struck units out, with their contests. With findings, a row that has only the reason sample needs an open or upheld contest. A short page can have a next one"`
 }
 
 func ClaimRows(ctx context.Context, s State, r rights.Reader, in *claimRowsInput) (out api.ClaimRows, err error) {
@@ -31,28 +40,108 @@ func ClaimRows(ctx context.Context, s State, r rights.Reader, in *claimRowsInput
 	open, contests := openRows(s, func(other claim.Name) bool { return other == n })[n], contestsOf(s, n)
 	facts, err := readStatements(ctx, s, func(index *statements.Reader) error {
 		p := listOf(s, &out.Page, &out.Rows, in.Limit)
-		meters, err := index.ClaimMeters(n, in.After, in.Limit+1)
+		searched := in.Limit
+		if in.Struck != "" {
+			searched = maxRowsSearched
+		}
+		meters, err := index.ClaimMeters(n, in.After, searched+1)
 		if err != nil {
 			return err
 		}
 		meters = slices.AppendSeq(meters, maps.Keys(open))
 		slices.Sort(meters)
-		for _, meter := range slices.Compact(meters) {
-			if meter <= in.After || !p.take(meter) {
-				continue
-			}
+		meters = slices.DeleteFunc(slices.Compact(meters), func(meter string) bool { return meter <= in.After })
+		if len(meters) > searched {
+			meters = meters[:searched]
+			out.Next = meters[searched-1]
+		}
+		for _, meter := range meters {
 			sums, readings, err := sumsOfRow(index, n, meter, open[meter])
 			if err != nil {
 				return err
 			}
 			row := claimRow(s, meter, sums, readings)
+			if in.Struck != "" && !claimview.IsStruck(row.ClaimResults, in.Struck) {
+				p.skip()
+				continue
+			}
+			if !p.take(meter) {
+				break
+			}
 			row.Disputes = contests[meter]
+			if in.Struck != "" {
+				if row.Contests, err = contestsOfRow(s, index, n, row, sums.DecidedAt); err != nil {
+					return err
+				}
+			}
 			out.Rows = append(out.Rows, row)
 		}
+		s.OweRows(p.skipped)
 		return addPast(index, n, out.Rows)
 	})
 	out.Facts = facts
 	return out, err
+}
+
+// contestsOfRow reads the contests of a row from the journal, since a dismissed one leaves no trace in the sums.
+func contestsOfRow(s State, index *statements.Reader, n claim.Name, row api.ClaimRow, decidedAt int64) (list []api.ClaimContest, err error) {
+	if s.Oracle().LastDispute(row.Market) == 0 {
+		return nil, nil
+	}
+	settlements, err := settlementsOfRow(s, index, n, row.Meter, decidedAt)
+	if err != nil {
+		return nil, err
+	}
+	contests := map[uint64]api.Dispute{}
+	for _, number := range settlements {
+		receipts, err := ReceiptsAbout(s, fsm.RefSettlement, fsm.NumberKey(row.Market, number))
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range receipts {
+			if step, is := r.Body.(*fsm.DisputeReceipt); is && step.Reason == oracle.WronglyExcluded {
+				d := contests[step.Dispute]
+				addStep(&d, step)
+				contests[step.Dispute] = d
+			}
+		}
+	}
+	for _, number := range slices.Sorted(maps.Keys(contests)) {
+		d := contests[number]
+		list = append(list, api.ClaimContest{ClaimRuling: api.ClaimRuling{Dispute: d.Number, Units: d.Units}, Status: d.Status, Upheld: d.Upheld})
+	}
+	return list, nil
+}
+
+// settlementsOfRow returns the numbers of a meter's settlements in a claim. They lie between the start of the month and
+// the row's last decision.
+func settlementsOfRow(s State, index *statements.Reader, n claim.Name, meter string, decidedAt int64) (numbers []uint64, err error) {
+	var leaves []uint64
+	first := statements.DayOf((n.Month - 1).End())
+	err = index.ReadingsOfMeter(meter, statements.Place{Day: statements.DayOf(decidedAt) + 1}, func(p statements.Place) bool {
+		if p.Day < first {
+			return false
+		}
+		if p.Leaf < s.TreeSize() { // the index can be ahead of the state
+			leaves = append(leaves, p.Leaf)
+		}
+		return len(leaves) < maxRowReceipts
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.OweRows(RowsPerText * len(leaves))
+	for _, leaf := range leaves {
+		f, err := receiptAt(s, leaf)
+		if err != nil {
+			return nil, err
+		}
+		set, is := f.Body.(*fsm.SettlementReceipt)
+		if is && n == (claim.Name{Payer: set.Payer, Provider: set.Provider, Month: claim.MonthOf(set.ToMeasuredAt)}) {
+			numbers = append(numbers, set.Settlement)
+		}
+	}
+	return numbers, nil
 }
 
 // contestsOf returns the open disputes about the struck units of a claim, by meter.

@@ -26,6 +26,7 @@ type claimsInput struct {
 	Month    string `query:"month" maxLength:"7" doc:"only claims of this month, such as 2026-11"`
 	From     string `query:"from" maxLength:"7" doc:"only claims of this month and later ones"`
 	Until    string `query:"until" maxLength:"7" doc:"only claims of this month and earlier ones"`
+	Overview bool   `query:"overview" doc:"add the totals of the monthly claims, and list only those of them that are neither paid nor closed"`
 }
 
 // ClaimFilter selects the unreleased settlements of one claim, or their disputes.
@@ -185,9 +186,15 @@ func (g *gathered) figures(s State, n claim.Name) api.Claim {
 // describe adds the names, the stage and the time of submission to the figures.
 func (g *gathered) describe(s State, c *api.Claim) (err error) {
 	c.PayerDisplayName, c.ProviderDisplayName = s.DisplayName(c.Payer), s.DisplayName(c.Provider)
-	waiting.ClaimStage(s.View, c, g.markets, g.open, g.money)
+	*c = g.withStage(s, *c)
 	c.SubmittedAt, err = g.submittedAt(s)
 	return err
+}
+
+// withStage returns the figures with their stage. Unlike describe, it reads no command.
+func (g *gathered) withStage(s State, c api.Claim) api.Claim {
+	waiting.ClaimStage(s.View, &c, g.markets, g.open, g.money)
+	return c
 }
 
 // submittedAt returns when the first reading of a claim arrived.
@@ -250,23 +257,33 @@ func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out
 	pairs := in.pairs(s, r)
 	p := listOf(s, &out.Page, &out.Claims, in.Limit)
 	out.Months = []api.ClaimMonth{}
-	if len(pairs) == 0 {
-		return out, nil
-	}
 	var all map[claim.Name]*gathered
-	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
-		all, err = gatherClaims(s, index, pairs, months)
-		if err == nil && in.After == "" {
-			out.Accounts, err = claimAccounts(s, r, index, pairs)
-		}
-		return err
-	})
+	if len(pairs) > 0 {
+		out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
+			all, err = gatherClaims(s, index, pairs, months)
+			if err == nil && in.After == "" {
+				out.Accounts, err = claimAccounts(s, r, index, pairs)
+			}
+			return err
+		})
+	}
 	if err != nil {
 		return out, err
 	}
+	var monthly []api.Claim
 	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {
 		c := all[n].figures(s, n)
 		addToMonth(&out, c)
+		if in.Overview {
+			staged := all[n].withStage(s, c)
+			if !staged.Monthly {
+				continue
+			}
+			monthly = append(monthly, staged)
+			if staged.Stage == api.ClaimPaid || staged.Stage == api.ClaimClosed {
+				continue
+			}
+		}
 		if (in.After == "" || newestFirst(after, n) < 0) && p.take(n.String()) {
 			if err := all[n].describe(s, &c); err != nil {
 				return out, err
@@ -274,7 +291,10 @@ func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out
 			out.Claims = append(out.Claims, c)
 		}
 	}
-	return out, nil
+	if in.Overview {
+		out.Overview, err = claimview.Overview(monthly)
+	}
+	return out, err
 }
 
 // addToMonth adds a claim to the sums of its month. The claims of a month must follow each other.

@@ -3,6 +3,7 @@ package query
 import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -74,4 +75,37 @@ func EnergySummary(s State, r rights.Reader, _ *Input) (api.EnergySummary, error
 		})
 	}
 	return out, nil
+}
+
+// Uses decides whether the cluster is a fund, and which other parts that fund uses. The pages follow this rule alone. It
+// needs no index, so the menu stays the same while a node reads its journal.
+func Uses(s State, r rights.Reader) (uses api.Uses) {
+	if r.IsNobody() {
+		return uses
+	}
+	agreed := claim.Markets(s.View)
+	for m := range s.Oracle().Markets {
+		switch {
+		case agreed[m.ID]:
+			uses.Claims = true
+		case s.Oracle().LastNumber(m.ID) > 0:
+			uses.Gateways = true
+		case claim.IsMonthly(s.View, m.ID): // a new fund has no agreement yet
+			uses.Claims = true
+		}
+	}
+	if !uses.Claims {
+		return api.Uses{}
+	}
+	uses.Treasury = r.ReadsTreasury(s.View) && usesTreasury(s)
+	return uses
+}
+
+// usesTreasury reports whether the treasury has a disbursement, money or a debt.
+func usesTreasury(s State) bool {
+	for range s.Book().Disbursements {
+		return true
+	}
+	b := s.Book().Balance()
+	return !b.Current.IsZero() || !b.SetAside.IsZero()
 }

@@ -91,8 +91,8 @@ func checkPeriod(c *cli.Context) error {
 // listing is the JSON output for a period.
 type listing struct {
 	period
-	Claims []api.Claim `json:"claims"`
-	Totals fund.Totals `json:"totals"`
+	Claims []api.Claim     `json:"claims"`
+	Totals api.ClaimTotals `json:"totals"`
 }
 
 func list(r *run) error {
@@ -147,7 +147,7 @@ func (r *run) listing() (l listing, err error) {
 			l.Claims = append(l.Claims, c)
 		}
 	}
-	l.Totals, err = fund.AddUp(l.Claims)
+	l.Totals, err = claimview.AddUp(l.Claims)
 	return l, err
 }
 

@@ -1,10 +1,9 @@
-package fund
+package claimview
 
 import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
 // The second claim is the answer of a node that states nothing owed, and an overpayment below zero.
@@ -18,13 +17,30 @@ func TestTotalsHaveTheNetUnits(t *testing.T) {
 		Results: []api.ClaimResults{{Market: "mwh", Accepted: part("1.1", "1100"), Refunded: part("0.1", "100")}},
 	}}
 	for i, c := range claims {
-		claims[i] = must(claimview.Complete(c))
+		complete, err := Complete(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		claims[i] = complete
 	}
-	got := must(AddUp(claims))
+	got, err := AddUp(claims)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if len(got.Net) != 1 || got.Net[0].ClaimPart != part("1.07", "1070") {
 		t.Errorf("net: %+v", got.Net)
 	}
 	if got.Amounts.Owed != "1070" || got.Amounts.Overpaid != "5" || got.Payable != "70" || got.Undecided != 1 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestOverviewAddsUpEachMonth(t *testing.T) {
+	got, err := Overview([]api.Claim{{Month: "2026-12", Payable: "1"}, {Month: "2026-12", Payable: "20"}, {Month: "2026-10", Payable: "300"}})
+	if err != nil || len(got.Months) != 2 {
+		t.Fatal(got, err)
+	}
+	if got.Payable != "321" || got.Months[0].Payable != "21" || got.Months[1].Month != "2026-10" || got.Months[1].Payable != "300" {
 		t.Errorf("%+v", got)
 	}
 }
