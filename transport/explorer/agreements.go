@@ -5,10 +5,22 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/claimview"
 )
+
+// fundFrame is the frame of a page that only a fund has in its menu. Elsewhere it belongs to the providers.
+func (v *visit) fundFrame(here, title string) frame {
+	f := v.frame(here, title)
+	if !f.IsFund() {
+		f.Here = "Providers"
+	}
+	return f
+}
 
 type agreementsView struct {
 	frame
@@ -18,7 +30,7 @@ type agreementsView struct {
 
 // agreementsPage lists all agreements that the reader may read, or those of a payer or a provider.
 func agreementsPage(v *visit) any {
-	out, asked := agreementsView{frame: v.frame("Providers", "Agreements")}, v.request.URL.Query()
+	out, asked := agreementsView{frame: v.fundFrame("Agreements", "Agreements")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
 	list := newer(v, api.GetAgreements, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	out.Agreements = list.Agreements
@@ -45,15 +57,24 @@ type agreementView struct {
 	Agreement api.Agreement
 	Claims    []api.Claim         // the newest first
 	History   []api.ListedReceipt // the newest first
+	Older     string              // address of the page on which the history goes on
 }
 
 func agreementPage(v *visit) any {
-	out := agreementView{frame: v.frame("Providers", "")}
+	out := agreementView{frame: v.fundFrame("Agreements", "")}
 	payer, provider := v.request.PathValue(api.KindPayer), v.request.PathValue(api.KindProvider)
 	out.Agreement = read(v, api.GetAgreement.Of(payer, provider), stale()).Agreement
 	out.Title = out.Parties(out.Agreement)
 	out.Claims = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "limit", "12")).Claims
-	out.History = read(v, api.GetReceiptList, stale("about", api.KindAgreement+" "+payer+"/"+provider, "limit", "20")).All()
+	if out.Agreement.Payer == "" && v.reads.Missing() {
+		return nil // the next read depends on the agreement
+	}
+	query := stale("about", api.KindAgreement+" "+payer+"/"+provider, "before", v.request.URL.Query().Get("before"), "limit", "20")
+	if out.Agreement.Monthly { // a ceiling cuts each meter by itself, and the claims have the sums
+		query.Set("kind", fsm.KindThreshold)
+	}
+	history := read(v, api.GetReceiptList, query)
+	out.History, out.Older = history.All(), out.nextPage("/agreements/"+payer+"/"+provider, "before", history.Next, nil)
 	return out
 }
 
@@ -78,18 +99,34 @@ type claimsView struct {
 
 // claimsPage shows the results by month of delivery.
 func claimsPage(v *visit) any {
-	out, asked := claimsView{frame: v.frame("Providers", "Claims")}, v.request.URL.Query()
+	out, asked := claimsView{frame: v.fundFrame("Claims", "Claims")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
-	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
+	month := asked.Get("month")
+	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "month", month, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	v.fail(v.behind) // the page has nothing else
-	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}})
+	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}, "month": {month}})
 	return out
 }
 
-// monthlyClaims returns the newest claims that people verify, for a part of another page.
-func (v *visit) monthlyClaims(filter ...string) (claims []api.Claim, known bool) {
-	list, known := late(v, "the claims", api.GetClaims, stale(append(filter, "limit", "20")...))
-	return slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly }), known
+// claimsShown is the number of unfinished claims that a part of another page reads.
+const claimsShown = 50
+
+// monthlyClaims returns claims that people verify, for a part of another page. In a fund, these are the unfinished ones with
+// the totals of all. A node of an older release lists the newest instead.
+func (v *visit) monthlyClaims(f frame, filter ...string) (list api.ClaimList, known bool) {
+	if f.provisional {
+		return list, false
+	}
+	if f.IsFund() {
+		query := stale(append(filter, "overview", "true", "limit", decimalText(claimsShown))...)
+		if _, err := try(v, api.GetClaims, query); !isRefusedFilter(err) {
+			return late(v, "the claims", api.GetClaims, query)
+		}
+		v.lack("the totals of the claims", &api.Problem{Cause: "A node of an older release has answered."})
+	}
+	list, known = late(v, "the claims", api.GetClaims, stale(append(filter, "limit", "20")...))
+	list.Claims = slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly })
+	return list, known
 }
 
 // Lead counts the claims of this page that wait for somebody.
@@ -124,14 +161,92 @@ func (c claimsView) Groups() (groups []claimGroup) {
 
 type claimView struct {
 	frame
-	Claim api.Claim
+	Claim      api.Claim
+	Struck     []api.ClaimRow
+	selection  string // of the struck rows
+	MoreStruck string // address of the page with the next ones
+	OlderNode  bool   // it states no ended contests
 }
 
 func claimPage(v *visit) any {
-	out, path := claimView{frame: v.frame("Providers", "")}, v.request.PathValue
+	out, path := claimView{frame: v.fundFrame("Claims", "")}, v.request.PathValue
 	out.Claim = read(v, api.GetClaim.Of(path(api.KindPayer), path(api.KindProvider), path("month")), stale()).Claim
 	out.Title = cmp.Or(out.Claim.ProviderDisplayName, out.Claim.Provider) + ", " + out.Claim.Month
+	if out.HasStruck() {
+		out.readStruck(v, api.GetClaimRows.Of(path(api.KindPayer), path(api.KindProvider), path("month")))
+	}
 	return out
+}
+
+// struckShown is the number of struck rows on one page.
+const struckShown = 25
+
+// HasStruck reports whether the claim has struck rows.
+func (c claimView) HasStruck() bool { return c.has(claimview.AllStruck) }
+
+func (c claimView) has(selection string) bool {
+	return slices.ContainsFunc(c.Claim.Results, func(r api.ClaimResults) bool { return claimview.IsStruck(r, selection) })
+}
+
+// Selections lists the choices of struck rows, if the claim has both findings and a deduction.
+func (c claimView) Selections() []choice {
+	isDeducted := func(r api.ClaimResults) bool {
+		return slices.ContainsFunc(r.Reasons, func(one api.ClaimReason) bool { return one.Reason == oracle.ExcludedSample })
+	}
+	if !c.has(claimview.Findings) || !slices.ContainsFunc(c.Claim.Results, isDeducted) {
+		return nil
+	}
+	list := c.filters("/claims/"+c.Claim.Name(), "struck", c.selection, []filter{
+		{"Without the sample's deduction", claimview.Findings}, {"All struck rows", claimview.AllStruck},
+	})
+	for i := range list {
+		list[i].Link += "#struck"
+	}
+	return list
+}
+
+// readStruck reads a page of struck rows. A node of an older release cannot select them, so the page searches its next rows.
+func (c *claimView) readStruck(v *visit, route api.Route[api.ClaimRows]) {
+	after := v.request.URL.Query().Get("after")
+	c.selection = claimview.Findings
+	if v.request.URL.Query().Get("struck") == claimview.AllStruck || !c.has(claimview.Findings) {
+		c.selection = claimview.AllStruck
+	}
+	page, err := try(v, route, stale("struck", c.selection, "after", after, "limit", decimalText(struckShown)))
+	c.OlderNode = isRefusedFilter(err)
+	if c.OlderNode {
+		page, err = try(v, route, stale("after", after, "limit", "1000"))
+	}
+	v.fail(err)
+	c.Struck = slices.DeleteFunc(page.Rows, func(r api.ClaimRow) bool { return !claimview.IsStruck(r.ClaimResults, c.selection) })
+	if len(c.Struck) > struckShown {
+		c.Struck = c.Struck[:struckShown]
+		page.Next = c.Struck[struckShown-1].Meter
+	}
+	c.MoreStruck = c.nextPage("/claims/"+c.Claim.Name(), "after", page.Next, url.Values{"struck": {c.selection}})
+}
+
+// Eligible writes the units of a row that are not struck out.
+func (c claimView) Eligible(r api.ClaimRow) string {
+	units, err := claimview.Eligible(r.ClaimResults)
+	if err != nil {
+		return noNumber
+	}
+	return c.Quantity(units, r.Unit)
+}
+
+// Contest says how a contest of a row stands.
+func (c claimView) Contest(r api.ClaimRow, contest api.ClaimContest) fate {
+	quantity := func(n api.Uint64) string { return c.Quantity(unit.Plain(uint64(n), r.Decimals), r.Unit) }
+	switch {
+	case contest.Status == fsm.DisputeOpen:
+		return fate{Word: "Not decided yet", Why: quantity(contest.Units)}
+	case contest.Status == fsm.DisputeDismissed:
+		return fate{Word: "Dismissed", Why: quantity(contest.Units)}
+	case contest.Upheld < contest.Units:
+		return fate{Word: "Upheld in part", Why: quantity(contest.Upheld) + " of " + quantity(contest.Units)}
+	}
+	return fate{Word: "Upheld", Why: quantity(contest.Upheld)}
 }
 
 // MayProve reports whether "claim proof" works for the reader. A proof has the provider's bank transfers.
@@ -140,4 +255,4 @@ func (c claimView) MayProve() bool {
 }
 
 // Quantity writes units of a market as people count them.
-func (c claimView) Quantity(units, of string) string { return unit.ForPeople(units, of) }
+func (frame) Quantity(units, of string) string { return unit.ForPeople(units, of) }

@@ -37,9 +37,16 @@ type bar struct {
 	title string // shown when the reader points at it
 	class string // its colour
 	value float64
+	above []bar // further parts, from the bottom up; only their class and value count
 }
 
-func (b bar) sum() float64 { return b.value }
+func (b bar) sum() float64 {
+	sum := b.value
+	for _, part := range b.above {
+		sum += part.value
+	}
+	return sum
+}
 
 // bars draws one bar for each equal time. value writes the numbers of the axis.
 func bars(list []bar, height float64, label string, value func(float64) string) template.HTML {
@@ -55,9 +62,13 @@ func bars(list []bar, height float64, label string, value func(float64) string) 
 	every := (len(list) + 5) / 6 // names that fit side by side
 	for i, r := range list {
 		fmt.Fprintf(&b, `<g><title>%s</title>`, html.EscapeString(r.title))
-		if r.value > 0 {
-			x, y := (float64(i)+.16)/n*100, height-r.value*scale
-			fmt.Fprintf(&b, `<rect class="%s" x="%.2f%%" width="%.2f%%" y="%.1f" height="%.1f"/>`, r.class, x, 68/n, y, r.value*scale)
+		x, y := (float64(i)+.16)/n*100, height
+		for _, part := range append([]bar{r}, r.above...) {
+			if part.value <= 0 {
+				continue
+			}
+			y -= part.value * scale
+			fmt.Fprintf(&b, `<rect class="%s" x="%.2f%%" width="%.2f%%" y="%.1f" height="%.1f"/>`, part.class, x, 68/n, y, part.value*scale)
 		}
 		b.WriteString("</g>")
 		switch {

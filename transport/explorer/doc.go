@@ -16,6 +16,8 @@
 // for its place in the page, also in charts. The tests draw all pages from invented answers that try to break
 // out. A page links only to what its reader may open; [api.Reader] has the rights.
 //
+// In a fund, the menu and the pages leave out the parts that it does not use. The node names them in [api.Uses].
+//
 // A node of an older release lacks some routes. The pages leave those parts out.
 //
 // Every read accepts the state of the answering node, so no page waits for a leader. While too few nodes run, each

@@ -32,8 +32,8 @@ func (v *visit) earnings(f frame, provider string) earnings {
 	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
 	if out.Available() {
-		claims, known := v.monthlyClaims("provider", provider)
-		out.ByClaims = slices.ContainsFunc(claims, func(c api.Claim) bool { return c.Payable != "0" })
+		list, known := v.monthlyClaims(f, "provider", provider)
+		out.ByClaims = slices.ContainsFunc(list.Claims, func(c api.Claim) bool { return c.Payable != "0" })
 		out.ClaimsUnknown = !known
 	}
 	account := api.KindProvider + "/" + provider
@@ -52,6 +52,14 @@ func (e *earnings) readDisputes(v *visit) {
 		list := v.disputes("market", m.Market, "limit", "1000")
 		e.Disputes = append(e.Disputes, slices.DeleteFunc(list, func(d api.Dispute) bool { return d.Provider != e.Position.Provider })...)
 	}
+}
+
+// FirstDisputes returns the disputes that a page lists.
+func (e earnings) FirstDisputes() []api.Dispute {
+	if e.ShowsGateways() {
+		return e.Disputes
+	}
+	return e.Disputes[:min(len(e.Disputes), singleDisputes)]
 }
 
 // NextSettlement is when the first confirmed readings are settled, or 0.

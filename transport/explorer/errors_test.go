@@ -39,7 +39,7 @@ func TestNoPageAfterAFailedRead(t *testing.T) {
 			if busy == string(api.GetGovernor) || busy == string(api.GetProviderService) {
 				continue // see TestPagesWithoutLateFigures
 			}
-			if busy == string(api.GetClaims) && (path == "/" || strings.HasPrefix(path, "/providers/")) {
+			if busy == string(api.GetClaims) && (path == "/" || path == "/providers/energy" || path == "/payers/energy") {
 				continue // these pages must not wait for the index of statements
 			}
 			a.busy = busy

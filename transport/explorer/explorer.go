@@ -155,7 +155,7 @@ var parsedTemplates = sync.OnceValue(func() map[string]*template.Template {
 	for _, row := range pages {
 		names = append(names, row.name)
 	}
-	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts.html"))
+	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/fund.html"))
 	templates := map[string]*template.Template{}
 	for _, name := range names {
 		templates[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))

@@ -17,23 +17,29 @@ type listOf struct {
 // List passes a list to a shared template.
 func (f frame) List(list any) listOf { return listOf{f, list} }
 
-// Navigation lists the entries at the top of each page: those that the reader may open.
-func (f frame) Navigation() []choice {
-	out := make([]choice, 0, 7)
+// Navigation lists the entries at the top of each page: those that the reader may open, and the cluster uses.
+func (f frame) Navigation() []choice { return f.entries(true) }
+
+// OtherPages lists the entries that a fund leaves out of its menu, for the end of each page.
+func (f frame) OtherPages() []choice { return f.entries(false) }
+
+func (f frame) entries(used bool) (out []choice) {
 	r := f.Reader
 	for _, e := range []struct {
-		name, path string
-		opens      bool
+		name, path  string
+		opens, used bool
 	}{
-		{"Now", "/", true},
-		{"Treasury", "/treasury", r.Treasury},
-		{"Providers", "/providers", r.Everything || r.Role == api.KindProvider},
-		{"Payers", "/payers", r.Everything || r.Role == api.KindPayer},
-		{"Markets", "/markets", r.Everything || r.Principal != ""},
-		{"Journal", "/journal", true},
-		{"Nodes", "/nodes", true},
+		{"Now", "/", true, true},
+		{"Claims", "/claims", f.IsFund(), true},
+		{"Agreements", "/agreements", f.IsFund(), true},
+		{"Treasury", "/treasury", r.Treasury, f.showsTreasury()},
+		{"Providers", "/providers", r.Everything || r.Role == api.KindProvider, true},
+		{"Payers", "/payers", r.Everything || r.Role == api.KindPayer, true},
+		{"Markets", "/markets", r.Everything || r.Principal != "", f.ShowsGateways()},
+		{"Journal", "/journal", true, true},
+		{"Nodes", "/nodes", true, true},
 	} {
-		if e.opens {
+		if e.opens && e.used == used {
 			out = append(out, choice{Name: e.name, Link: f.Link(e.path)})
 		}
 	}

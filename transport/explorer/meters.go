@@ -74,6 +74,9 @@ func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string
 // waits for its settlement, or is closed.
 func (m *meterRow) describe(f frame) {
 	m.fate = fate{"No reading yet", "wait", "The provider's gateway has sent none."}
+	if !f.ShowsGateways() {
+		m.fate = fate{Word: "Not claimed yet"}
+	}
 	if f.Behind() {
 		m.fate = fate{Word: "Not known yet"}
 	}

@@ -34,6 +34,8 @@ type nodesView struct {
 	Status     *api.Status
 	Conditions []api.Condition
 	Policy     api.PolicyChain
+	ShortHash  string // of the genesis; empty if the node has sent a malformed one
+	OwnGenesis bool   // the genesis is the reader's file, and not that of a node
 	Groups     string // that a receipt shows if it was saved as a page; empty if the keys do not follow from the genesis
 }
 
@@ -46,6 +48,10 @@ func nodesPage(v *visit) any {
 		}
 	}
 	out.Policy = read(v, api.GetPolicy, nil)
+	if g, err := v.genesis(out.Policy); err == nil {
+		out.ShortHash = g.ShortHash()
+		out.OwnGenesis = out.Own && v.pages.config.Genesis != nil
+	}
 	if policies, err := v.policies(); err == nil {
 		out.Groups = groupsOf(policies[len(policies)-1].Policy, out.money)
 	}

@@ -19,12 +19,14 @@ type nowView struct {
 	Earnings     *earnings // if the reader is a provider
 	Payer        *api.PayerPosition
 	payerOwes    string // for lost payouts and debits
+	Fund         *fund
+	manyDisputes bool // claims stand for their disputes
 	committee
 	Balance     *api.TreasuryBalance
 	Chart       template.HTML
 	Payments    []api.Disbursement
 	Posted      []Posted
-	Claims      []api.Claim // the newest
+	Claims      []api.Claim // the newest; in a fund, only unfinished ones
 	Receipts    []api.ListedReceipt
 	Older       string // the journal goes on from here
 	Markets     []marketWeek
@@ -58,12 +60,16 @@ func nowPage(v *visit) any {
 		out.readPosted(v)
 		out.readTransfers(v)
 		out.readMarkets(v)
-		out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
+		if out.ShowsGateways() {
+			out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
+		}
 		out.committee, _ = v.committee()
 	}
 	out.readClaims(v)
 	out.addConditions(found.Conditions[critical:])
-	out.Receipts, out.Older = v.receipts("", "", 8)
+	if out.ShowsGateways() {
+		out.Receipts, out.Older = v.receipts("", "", 8)
+	}
 	return out
 }
 
@@ -84,7 +90,7 @@ func (n *nowView) readOwn(v *visit) {
 
 // readMoney reads the treasury's part of the page.
 func (n *nowView) readMoney(v *visit) {
-	if !n.Reader.Treasury {
+	if !n.Reader.Treasury || !n.showsTreasury() {
 		return
 	}
 	if n.Balance = part(v, api.GetTreasuryBalance, stale()); n.Balance == nil {
@@ -98,6 +104,9 @@ func (n *nowView) readMoney(v *visit) {
 // shownConcerns is the number of open disputes and transfers from which on the page reads no more of them.
 const shownConcerns = 100
 
+// singleDisputes is the most disputes of a market that a fund lists one by one. A contest opens one for each row.
+const singleDisputes = 3
+
 // marketsShown is the number of markets in the overview.
 const marketsShown = 8
 
@@ -109,8 +118,14 @@ func (n *nowView) readMarkets(v *visit) {
 	}
 	progress := v.progress()
 	for _, m := range markets.Markets {
-		if progress[m.Market].OpenDisputes > 0 && len(n.Mine)+len(n.Others) < shownConcerns {
+		switch open := progress[m.Market].OpenDisputes; {
+		case open > singleDisputes && !n.ShowsGateways():
+			n.manyDisputes = true
+		case open > 0 && len(n.Mine)+len(n.Others) < shownConcerns:
 			n.readDisputes(v, m.Market)
+		}
+		if !n.ShowsGateways() {
+			continue
 		}
 		if n.MoreMarkets = len(n.Markets) == marketsShown; n.MoreMarkets {
 			continue
@@ -142,6 +157,10 @@ func (n nowView) Verdict() string {
 	switch {
 	case len(n.Urgent) > 0:
 		return needSomebody(len(n.Urgent)) + " now."
+	case n.personal() && n.fundSentence() != "":
+		return n.fundSentence()
+	case n.personal() && !n.ShowsGateways():
+		return "This page is incomplete."
 	case n.Earnings != nil && n.Earnings.Available():
 		return n.Amount(n.Earnings.Position.Totals.Available) + " can be paid out now."
 	case n.Earnings != nil:
@@ -165,10 +184,23 @@ func (n nowView) Lead() string {
 		return "Each has its next command. What is recorded already is not lost."
 	case n.Payer != nil:
 		return n.lasting(*n.Payer, n.payerOwes) + " " + n.waits()
+	case n.Earnings != nil && n.Some(n.Earnings.Owes) && !n.ShowsGateways():
+		return "You owe " + n.Amount(n.Earnings.Owes) + " for corrections, payouts or debits. " + n.waits()
 	case n.Earnings != nil:
 		return n.waits()
 	}
+	if said := n.fundSentence(); said != "" {
+		return said + " " + n.waitsForOthers()
+	}
 	return n.ending() + n.waitsForOthers()
+}
+
+// fundSentence sums up the claims, if they are all that the cluster pays.
+func (n nowView) fundSentence() string {
+	if n.ShowsGateways() {
+		return ""
+	}
+	return n.Fund.Sentence()
 }
 
 // waits counts what waits for the reader.

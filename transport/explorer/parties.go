@@ -28,6 +28,9 @@ func providersPage(v *visit) any {
 	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimalText(partiesShown))
 	list := read(v, api.GetProviders, query)
 	out.Providers, out.More = list.Providers, out.nextPage("/providers", "after", list.Next, nil)
+	if out.provisional || !out.ShowsGateways() {
+		return out
+	}
 	out.service = map[string]api.ProviderService{}
 	service, _ := late(v, "what the providers delivered in a day", api.GetProviderService, query) // of the same providers
 	for _, s := range service.Providers {
@@ -64,7 +67,7 @@ func (p payersView) Lead() string {
 	switch {
 	case p.Some(first.Receivable):
 		return name + " has no money left and owes " + p.Amount(first.Receivable) + "."
-	case first.LastsMs != nil:
+	case first.LastsMs != nil && p.ShowsGateways():
 		return "The money of " + name + " ends first: it lasts for " + p.Lasts(first.LastsMs) + "."
 	}
 	return "They have paid in enough for everything so far."

@@ -12,6 +12,7 @@ import (
 type payerView struct {
 	frame
 	Position api.PayerPosition
+	Fund     *fund
 	Deals    deals
 	Months   []month // the newest first
 	Chart    template.HTML
@@ -35,6 +36,11 @@ func payerPage(v *visit) any {
 	out.Deals = v.deals(out.frame, api.KindPayer, name)
 	statement := v.statement(name)
 	out.Title = cmp.Or(statement.DisplayName, name)
+	out.Deposits = v.deposits(name, statement.Days)
+	out.Fund = v.fund(out.frame, name, "")
+	if out.provisional || !out.ShowsGateways() {
+		return out
+	}
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
 		switch s.Reason {
 		case "settlement", "refund":
@@ -44,7 +50,6 @@ func payerPage(v *visit) any {
 		}
 	})
 	out.Chart = out.bars(out.Months, "Spent each month. The table below has the figures.")
-	out.Deposits = v.deposits(name, statement.Days)
 	out.readMeters(v, name)
 	return out
 }
@@ -101,6 +106,8 @@ func (f frame) lasting(p api.PayerPosition, owes string) string {
 		return "The account owes " + f.Amount(owes) + " for payouts or debits. Only money beyond that pays providers."
 	case f.Some(p.Receivable):
 		return "The account is empty, and providers wait for " + f.Amount(p.Receivable) + "."
+	case !f.ShowsGateways(): // claims come once a month, so there is no present rate
+		return f.Amount(p.Balance) + " are left for further claims."
 	case p.LastsMs == nil:
 		return "How long the money lasts is known after the first settlements."
 	}

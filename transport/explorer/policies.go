@@ -59,17 +59,23 @@ func policyFor(list []policyFrom, file []byte) string {
 	return list[0].Policy
 }
 
+// genesis returns the genesis that the reader trusts, or else that of the node.
+func (v *visit) genesis(chain api.PolicyChain) (*genesis.Signed, error) {
+	if trusted := v.pages.config.Genesis; trusted != nil {
+		return trusted, nil
+	}
+	return genesis.Parse(chain.Genesis)
+}
+
 // policies reads the policies of the committee since the genesis. Each must follow from the one before it.
 func (v *visit) policies() ([]policyFrom, error) {
 	chain, err := try(v, api.GetPolicy, nil)
 	if err != nil {
 		return nil, err
 	}
-	trusted := v.pages.config.Genesis
-	if trusted == nil {
-		if trusted, err = genesis.Parse(chain.Genesis); err != nil {
-			return nil, err
-		}
+	trusted, err := v.genesis(chain)
+	if err != nil {
+		return nil, err
 	}
 	list, err := policiesOf(chain, trusted)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 type providerView struct {
 	earnings
 	ID         string
+	Fund       *fund
 	Deals      deals
 	Meters     meterList
 	MoreMeters string      // address of the page with the next ones
@@ -34,10 +35,14 @@ func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
 	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
 	out.Deals = v.deals(out.frame, api.KindProvider, name)
-	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
-	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
+	out.Fund = v.fund(out.frame, "", name)
 	statement := v.statement(name)
 	out.Title = cmp.Or(statement.DisplayName, name)
+	if out.provisional || !out.ShowsGateways() {
+		return out
+	}
+	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
+	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
 		switch s.Reason {
 		case "settlement", "refund":
@@ -109,8 +114,8 @@ func (f frame) bars(list []month, label string) template.HTML {
 const noNumber = "???"
 
 // total adds minor units.
-func total(a, b string) string {
-	sum, err := decimal.Sum(a, b)
+func total(amounts ...string) string {
+	sum, err := decimal.Sum(amounts...)
 	if err != nil {
 		return noNumber
 	}

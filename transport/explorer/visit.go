@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
@@ -96,6 +97,12 @@ func refusedWith(err error, statuses ...int) bool {
 // lacksRight reports whether a node has refused a read to this reader. That part of a page is not unknown: it is not for her.
 func lacksRight(err error) bool {
 	return refusedWith(err, http.StatusUnauthorized, http.StatusForbidden)
+}
+
+// isRefusedFilter reports whether an error can be the response of an older node to a parameter that it lacks.
+func isRefusedFilter(err error) bool {
+	why, refused := errors.AsType[*api.Problem](err)
+	return refused && why.Code == string(fsm.MalformedPayload)
 }
 
 // explainName is the route that explains an object of a known kind.

@@ -100,13 +100,33 @@ func (n *nowView) readDisputes(v *visit, market string) {
 	}
 }
 
-// readClaims reads the newest claims, and adds those that wait for somebody. Disputes and transfers have their own rows.
+// readClaims reads the claims, and adds those that wait for somebody. Transfers and single disputes have their own rows.
 func (n *nowView) readClaims(v *visit) {
-	n.Claims, _ = v.monthlyClaims() // the page has the gap
+	var payer, provider string
+	switch n.Reader.Role {
+	case api.KindPayer:
+		payer = n.Reader.Principal
+	case api.KindProvider:
+		provider = n.Reader.Principal
+	}
+	n.Fund = v.fund(n.frame, payer, provider)
+	list, _ := v.monthlyClaims(n.frame, "payer", payer, "provider", provider) // the page has the gap
+	if list.Overview != nil && list.Next != "" {
+		v.lack("all unfinished claims", &api.Problem{
+			Cause: "It lists what waits in the newest " + decimalText(claimsShown) + ".", Recovery: "The totals are complete, and the page Claims has the others.",
+		})
+	}
+	n.Claims = list.Claims
 	for _, one := range n.Claims {
 		mine, waits := map[string]bool{
 			api.ClaimVerifying: n.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Reader.Principal == one.Provider, api.ClaimPayable: n.isAdmin(),
 		}[one.Stage]
+		isContested := one.Stage == api.ClaimContested || n.Some(one.Amounts.Contested) // other rows may still be verified
+		if n.manyDisputes && isContested {
+			c := concern{Link: n.Link("/claims/" + one.Name())}
+			c.Sentence, c.Actor = "Decide the disputes about "+n.Amount(one.Amounts.Contested)+" in claim "+one.Name(), waiting.Admins
+			n.add(n.isAdmin(), c)
+		}
 		if waits {
 			c := concern{Link: n.Link("/claims/" + one.Name())}
 			c.Sentence, c.Actor = "Claim "+one.Name()+": "+one.Sentence, one.Actor
@@ -122,7 +142,7 @@ func (n *nowView) addConditions(list []api.Condition) {
 	for _, c := range list {
 		own := c.Who != "" && c.Who == n.Reader.Principal
 		switch {
-		case n.Reader.Everything && slices.Contains(named, c.Condition):
+		case n.Reader.Everything && n.isListed(c):
 		case n.personal() && !own && !n.concernsParty(c):
 		case own || c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor):
 			c.Who, c.WhoName, c.Actor = "", "", ""
@@ -133,6 +153,14 @@ func (n *nowView) addConditions(list []api.Condition) {
 	}
 	slices.SortStableFunc(others, func(a, b api.Condition) int { return cmp.Compare(rank(a), rank(b)) })
 	n.Mine, n.Others = append(n.Mine, n.Concerns(mine)...), append(n.Others, n.Concerns(others)...)
+}
+
+// isListed reports whether the objects of a condition have rows of their own.
+func (n *nowView) isListed(c api.Condition) bool {
+	if c.Condition == "dispute_overdue" && n.manyDisputes {
+		return false
+	}
+	return slices.Contains(named, c.Condition)
 }
 
 // concernsParty reports whether a condition matters to the provider or payer who reads, although others must act. Nodes send

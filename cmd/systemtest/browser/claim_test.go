@@ -29,6 +29,8 @@ func TestClaims(t *testing.T) {
 		}
 	}
 
+	t.Run("roles", func(t *testing.T) { lookAtFund(t, own, month) })
+
 	own.typed(t, "claim proof grant/mwanga/"+month+" --out mwanga-proof --key ann.key")
 	// The proof adds the receipts up with its own script. Each of its lines must be one of the node's page.
 	var file []byte
