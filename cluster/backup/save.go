@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Names in the directory of a backup. A node's directory has the same names for its journal and checkpoint.
@@ -123,7 +124,7 @@ func claimGenesis(dir string, g *genesis.Signed) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := private.MkdirAll(dir); err != nil {
 		return fmt.Errorf("create the backup: %w", err)
 	}
 	entries, err := os.ReadDir(dir)

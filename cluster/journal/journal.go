@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 
+	"github.com/gofrs/flock"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -20,7 +20,7 @@ import (
 type Journal struct {
 	dir     string
 	access  access
-	lock    *os.File
+	lock    *flock.Flock
 	codec   *codec
 	failure failure
 

@@ -107,7 +107,7 @@ func view(path string, withFreelist bool, read func(*bbolt.Tx) error) error {
 	var file *os.File
 	defer func() {
 		if file != nil {
-			_ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN) // it fails if bbolt has closed the file
+			unlock(file)
 		}
 	}()
 	options := &bbolt.Options{ReadOnly: true, Timeout: time.Nanosecond, PreLoadFreelist: withFreelist, FreelistType: bbolt.FreelistMapType}

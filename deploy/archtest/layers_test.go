@@ -20,6 +20,8 @@ type layer struct {
 
 // layers are all layers, the lowest first.
 var layers = [][]layer{
+	{{path: "internal/filename", what: "the names that Windows forbids"}},
+	{{path: "internal/private", what: "files that only their owner can use"}},
 	{{path: "internal/durable", what: "files that survive a power cut"}},
 	{{path: "internal/dryrun", what: "openings that change no file"}},
 	{{path: "internal/testdisk", what: "the free space that tests give the program"}},
@@ -76,6 +78,7 @@ var layers = [][]layer{
 	{{path: "transport/internal/reads", what: "the routes of the reads"}},
 	{{path: "transport", what: "the API server"}},
 	{{path: "cmd/internal/lazyregexp", what: "regular expressions that are compiled at their first use"}},
+	{{path: "cmd/internal/terminal", what: "the size of a terminal, and prose that fits it"}},
 	{{path: "cmd/internal/doubt", what: "the questions of readers"}},
 	{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},
@@ -90,7 +93,6 @@ var layers = [][]layer{
 	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
 	{{path: "cmd/internal/words", what: "text for the terminal"}},
 	{{path: "cmd/internal/customers", what: "a company's list of customers"}},
-	{{path: "cmd/internal/terminal", what: "the size of a terminal, and prose that fits it"}},
 	{
 		{path: "cmd/internal/notify", what: "messages for other systems"},
 		{path: "cmd/internal/claimcheck", what: "the checks of a claim's units"},

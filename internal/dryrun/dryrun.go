@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // A Disk makes the changes of an opening. In a dry run it makes none.
@@ -25,7 +26,7 @@ func (d Disk) Replace(path string, data []byte, mode fs.FileMode) error {
 // MkdirAll creates a private directory with its parents. A dry run fails too if a file or a broken link is in the way.
 func (d Disk) MkdirAll(path string) error {
 	if !d.Dry {
-		return os.MkdirAll(path, 0o700)
+		return private.MkdirAll(path)
 	}
 	info, err := os.Stat(path)
 	switch {

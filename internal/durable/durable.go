@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // TempSuffix ends the name of the file that [Replace] writes first. A crash can leave it behind, and the next
@@ -21,7 +23,7 @@ const Private fs.FileMode = 0o600
 // Replace writes a file, which may exist. After a crash the file has the old content or the new one, and the new
 // one once Replace has returned. Only one writer may replace a path at a time.
 func Replace(path string, data []byte, mode fs.FileMode) error {
-	f, err := os.OpenFile(path+TempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, Private)
+	f, err := private.OpenFile(path+TempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, Private)
 	if err == nil {
 		err = Fill(f, bytes.NewReader(data))
 	}
@@ -51,17 +53,8 @@ func Close(f *os.File) error { return errors.Join(f.Sync(), f.Close()) }
 
 // Rename gives a file that is on disk another name in its directory, and puts that name on disk.
 func Rename(from, to string) error {
-	if err := os.Rename(from, to); err != nil {
+	if err := Move(from, to); err != nil {
 		return err
 	}
 	return SyncDir(filepath.Dir(to))
-}
-
-// SyncDir puts the new, changed and removed names in a directory on disk.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return Close(d)
 }

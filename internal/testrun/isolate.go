@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/internal/testdisk"
@@ -32,7 +31,6 @@ func Isolated(m *testing.M) int {
 // Isolate is the part of [Isolated] that keeps HOME, for tests whose other programs need it. The settings
 // of the program are then below dir.
 func Isolate(dir string) error {
-	syscall.Umask(0o022)
 	for _, entry := range os.Environ() {
 		name, _, _ := strings.Cut(entry, "=")
 		if !isSetting(name) {
@@ -43,7 +41,7 @@ func Isolate(dir string) error {
 		}
 	}
 	return errors.Join(
-		os.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, ".config")),
+		isolateFiles(filepath.Join(dir, ".config")),
 		os.Setenv(testdisk.Variable, FreePercent),
 	)
 }

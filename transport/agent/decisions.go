@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Default and maximum sizes of a decision log.
@@ -145,7 +146,7 @@ func (d *Decisions) claim(cluster, oracle string) ([]Decision, error) {
 
 // open opens the newest file, and writes the head if the file is empty.
 func (d *Decisions) open() error {
-	file, err := os.OpenFile(d.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	file, err := private.OpenFile(d.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("opening the decision log: %w", err)
 	}
@@ -205,8 +206,8 @@ func (d *Decisions) write(data []byte) error {
 	}
 	if err != nil {
 		// A partial write may have happened, so the file goes back to its last
-		// known size.
-		return errors.Join(fmt.Errorf("writing the decision log: %w", err), d.file.Truncate(d.size))
+		// known size. Windows cannot shorten a file through a handle that appends.
+		return errors.Join(fmt.Errorf("writing the decision log: %w", err), os.Truncate(d.path, d.size))
 	}
 	d.size += int64(len(data))
 	return nil
@@ -220,7 +221,7 @@ func (d *Decisions) rotate() error {
 		return fmt.Errorf("rotating the decision log: %w", err)
 	}
 	for n := d.options.Files - 1; n > 0; n-- {
-		if err := os.Rename(numbered(d.path, n-1), numbered(d.path, n)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := durable.Move(numbered(d.path, n-1), numbered(d.path, n)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("rotating the decision log: %w", err)
 		}
 	}

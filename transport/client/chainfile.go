@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -45,7 +46,7 @@ func (f *chainFile) write(chain string, newest version) {
 
 // replaceShared replaces a file that other programs may replace at the same time.
 func replaceShared(path, text string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := private.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
 	temporary, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+durable.TempSuffix)

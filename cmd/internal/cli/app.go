@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -123,6 +125,9 @@ func addSharedFlags(c *cli.Command, name string) {
 	}
 	c.Before = func(ctx *cli.Context) error {
 		shell.Begin(ctx)
+		if err := checkSystem(name); err != nil {
+			return shell.ExplainError(ctx, err)
+		}
 		if c.Name != useName {
 			if err := shell.Configure(ctx); err != nil {
 				return err
@@ -135,4 +140,16 @@ func addSharedFlags(c *cli.Command, name string) {
 		return shell.ExplainError(ctx, err)
 	}
 	c.Action = func(ctx *cli.Context) error { return shell.ExplainError(ctx, action(ctx)) }
+}
+
+// nodeVerbs run a node, or open its files as a node does.
+var nodeVerbs = []string{"serve", "dev", "demo", "bench", "node doctor", "recover start", "recover retire"}
+
+// checkSystem refuses a command that this operating system cannot run.
+func checkSystem(name string) error {
+	if runtime.GOOS != "windows" || !slices.Contains(nodeVerbs, strings.TrimPrefix(name, "tallyvault ")) {
+		return nil
+	}
+	return shell.WithAdvice(errors.New("a node does not run on Windows"),
+		"Run this command on Linux. The commands of admins, providers, oracles and auditors work here (runbooks/laptop.md).")
 }

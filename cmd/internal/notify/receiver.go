@@ -50,10 +50,9 @@ func Program(line string, output io.Writer) Receiver {
 	return func(ctx context.Context, m Message) error {
 		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
-		program := exec.CommandContext(ctx, "/bin/sh", "-c", line)
+		program := inShell(ctx, line)
 		program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(m.Body), output, output
 		program.Env, program.WaitDelay = append(os.Environ(), m.Env...), time.Second
-		endWithChildren(program)
 		err := program.Run()
 		switch {
 		case err == nil, errors.Is(err, exec.ErrWaitDelay):

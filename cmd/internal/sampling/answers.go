@@ -13,6 +13,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/filename"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // KeySuffix follows the name of a key in that of the folder in which older releases keep its answers.
@@ -24,7 +26,9 @@ type Store struct {
 	Key string // path of her key
 }
 
-func (st Store) folder(kind, name string) string { return filepath.Join(st.Dir, kind, name) }
+func (st Store) folder(kind, name string) string {
+	return filepath.Join(st.Dir, kind, filename.OfID(name))
+}
 
 func fileName(s *claim.Sample) string { return s.ReadingsHash()[:16] + ".json" }
 
@@ -103,7 +107,7 @@ func (st Store) Answer(request *claim.Sample, key crypto.Signer, redraw bool) (*
 		return nil, err
 	}
 	folder := st.folder("answers", s.Claim)
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+	if err := private.MkdirAll(folder); err != nil {
 		return nil, err
 	}
 	return s, smallfile.Create(filepath.Join(folder, fileName(s)), Text(s))

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 const recordFormat = "tallyvault sample record v1"
@@ -63,7 +64,7 @@ func readRecord(path string) (r record, err error) {
 }
 
 func savePrivately(path string, content *bytes.Reader) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := private.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
 	return smallfile.Replace(path, content, 0o600)

@@ -16,9 +16,9 @@ const (
 // Patterns of the parts of a line that stay together.
 const (
 	quotation = `"(?:[^"\\]|\\.)*"`
-	argument  = `(?:--[\w-]+ (?:` + quotation + `|\.+)|[.,;:]*(?:\\'|'[^']*'|\$\([^)]*\)|[^ ".,;:(]))+`
+	argument  = `(?:` + systemArgument + `--[\w-]+ (?:` + quotation + `|\.+)|[.,;:]*(?:\\'|'[^']*'|\$\([^)]*\)|[^ ".,;:(]))+`
 	// program lists the beginnings of the commands that messages suggest.
-	program      = `tallyvault|sudo|chmod|curl|df|ss|openssl|age -d|age-keygen|ssh-add|ssh-keygen`
+	program      = `tallyvault|sudo|chmod|icacls|curl|df|ss|openssl|age -d|age-keygen|ssh-add|ssh-keygen`
 	substitution = `(?:echo|eval) "\w{0,8}\$\([\w -]{1,30}\)"`
 	// A command reaches to the end of its clause.
 	command = `(?:<?\(?(?:` + program + `)(?: (?:` + argument + `))+|` + substitution + `)[^ "]*`

@@ -1,10 +1,11 @@
-// Package terminal measures a terminal, and breaks prose into rows that fit it.
+// Package terminal opens and measures a terminal, and breaks prose into rows that fit it.
 //
 // The code that prints a finished text calls [Width.Fold] once. Data that people copy, such as JSON, keys and sheets,
 // must not go through it. Pipes and files have the width [None], and their bytes never depend on a window.
 package terminal
 
 import (
+	"errors"
 	"io"
 	"os"
 
@@ -34,4 +35,26 @@ func Size(stream io.Writer) (width Width, height int, ok bool) {
 func WidthOf(stream io.Writer) Width {
 	width, _, _ := Size(stream)
 	return width
+}
+
+// A Console is the terminal of this process. It works even if the standard streams are pipes.
+type Console struct{ Keyboard, Screen *os.File }
+
+// Open opens the terminal of this process, and fails if there is none.
+func Open() (Console, error) {
+	keyboard, err := os.OpenFile(keyboardPath, os.O_RDWR, 0)
+	if err != nil {
+		return Console{}, err
+	}
+	screen, err := os.OpenFile(screenPath, os.O_RDWR, 0)
+	if err != nil {
+		return Console{}, errors.Join(err, keyboard.Close())
+	}
+	return Console{keyboard, screen}, nil
+}
+
+// Close closes both files. A terminal has no buffer that could be lost.
+func (c Console) Close() {
+	_ = c.Keyboard.Close()
+	_ = c.Screen.Close()
 }

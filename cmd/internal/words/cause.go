@@ -44,12 +44,15 @@ const (
 // NextVia is the next step for a program that reaches none of the members that it knows.
 const NextVia = "If all known nodes were replaced, give the address of one current node once, with --via URL."
 
-// reasons translates errors of the system and of libraries. The first row that matches
-// counts. The text follows the name of a file or the address of a machine.
-var reasons = []struct {
+// A knownError has the words for some errors, and their next step.
+type knownError struct {
 	match      func(err error) bool
 	text, next string
-}{
+}
+
+// reasons translates errors of the system and of libraries. The first row that matches
+// counts. The text follows the name of a file or the address of a machine.
+var reasons = []knownError{
 	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Give --genesis the file of the cluster at that address, or use --api with another address."},
 	{is(client.ErrOldSeats), "it is of a new era that leaves out a change of the committee which this program has seen", nextOldSeats},
 	{is(client.ErrTLSOpened), "its certificate is not the one that the node has signed, so a proxy or a scanner on the way opens TLS", nextOpensTLS},
@@ -64,7 +67,7 @@ var reasons = []struct {
 	{as[*net.DNSError], "the name could not be looked up, because no DNS server answered", nextNetwork},
 	{is(syscall.ECONNREFUSED), "nothing listens at this address", nextNode},
 	{is(syscall.EHOSTUNREACH, syscall.ENETUNREACH), "there is no route to this address", nextNetwork},
-	{is(syscall.EADDRINUSE), "another program uses this address already", "If this node is running already, use that one. Otherwise ss -ltnp shows the program; stop it, or choose another address."},
+	{is(syscall.EADDRINUSE), "another program uses this address already", "If this node is running already, use that one. Otherwise " + listPorts + " shows the program; stop it, or choose another address."},
 	{is(syscall.EADDRNOTAVAIL), "this machine does not have this address", "Listen at an address of this machine, or at 0.0.0.0 for all of them."},
 	{is(syscall.ENOSPC, syscall.EDQUOT), "the disk is full", "Free some space there, then run the same command again."},
 	{is(syscall.EROFS), "the file system is mounted read-only", "Name a place that can be written to, or mount it again for writing."},
@@ -73,7 +76,7 @@ var reasons = []struct {
 	{is(syscall.EMFILE, syscall.ENFILE), "too many files are open", "Raise the limit for open files (ulimit -n, or LimitNOFILE in the systemd unit)."},
 	{is(fs.ErrNotExist), "no such file or directory", nextPath},
 	{mayNotListen, "this user may not listen at this port", "Use a port from 1024 on. For a lower one, write CapabilityBoundingSet=CAP_NET_BIND_SERVICE and AmbientCapabilities=CAP_NET_BIND_SERVICE in the systemd unit."},
-	{is(fs.ErrPermission), "this user has no permission for it", "Run the command as the owner (ls -l shows who that is), or change the permissions."},
+	{is(fs.ErrPermission), "this user has no permission for it", nextPermission},
 	{is(syscall.ECONNRESET, syscall.EPIPE, io.ErrUnexpectedEOF, io.EOF), "the connection ended before the answer was complete", nextAgain},
 	{tooSlow, fmt.Sprintf("the transfer stayed below the least rate of %d kbit/s", transfer.ClientRate*8/1000), nextLink},
 	{is(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "it did not answer in time", nextNode + " A longer --timeout helps if it is only slow."},
@@ -82,7 +85,7 @@ var reasons = []struct {
 
 func is(targets ...error) func(error) bool {
 	return func(err error) bool {
-		return slices.ContainsFunc(targets, func(t error) bool { return errors.Is(err, t) })
+		return slices.ContainsFunc(targets, func(t error) bool { return isSame(err, t) })
 	}
 }
 
@@ -238,7 +241,7 @@ func reasonFor(err error) (text, next string, ok bool) {
 		text, next = proxyText(through)
 		return text, next, true
 	}
-	for _, r := range reasons {
+	for _, r := range slices.Concat(systemReasons, reasons) {
 		if r.match(err) {
 			return r.text, r.next, true
 		}

@@ -59,7 +59,7 @@ func proxyUnreached(err error) (text, next string) {
 		return "has a certificate that this machine does not trust", nextTrust
 	case as[tls.RecordHeaderError](err):
 		return "does not speak TLS", "Begin HTTPS_PROXY with http:// instead of https://."
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case isSame(err, syscall.ECONNREFUSED):
 		return "is not running at that address", nextProxy
 	}
 	reason, _, known := reasonFor(err)

@@ -5,24 +5,24 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"strings"
 	"syscall"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // maxSize limits the size of a key file. The largest valid file, an encrypted key, is under a
 // kilobyte.
 const maxSize = 16 << 10
 
-// Read reads a key file. With private set, it rejects a file that others than the owner can
+// Read reads a key file. With secret set, it rejects a file that others than the owner can
 // read or write; set it for private keys and passphrases. Read takes mode and type from the
 // opened file, not from the path: nobody can exchange the file in between, and a symbolic link
-// counts as its target. Windows has no such modes, so Read does not check them there.
-func Read(path string, private bool) ([]byte, error) {
+// counts as its target. On Windows the access list takes the place of the mode.
+func Read(path string, secret bool) ([]byte, error) {
 	// Without O_NONBLOCK opening a named pipe would wait for its writer.
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -36,10 +36,6 @@ func Read(path string, private bool) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	if mode := info.Mode().Perm(); private && runtime.GOOS != "windows" && mode&0o077 != 0 {
-		return nil, fmt.Errorf("%s can be read or changed by others (mode %04o): make it yours alone with: chmod 600 %s",
-			path, mode, phrase.Quote(path))
-	}
 	content, err := io.ReadAll(io.LimitReader(file, maxSize+1))
 	if err != nil {
 		return nil, err
@@ -47,7 +43,32 @@ func Read(path string, private bool) ([]byte, error) {
 	if len(content) > maxSize {
 		return nil, fmt.Errorf("%s is larger than the %d bytes that such a file can have", path, maxSize)
 	}
+	if !secret {
+		return content, nil
+	}
+	others, err := private.Others(file)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSecret(path, content, others); err != nil {
+		return nil, err
+	}
 	return content, nil
+}
+
+// checkSecret rejects a secret that others can use. On a drive without permissions only a passphrase protects a key.
+func checkSecret(path string, content []byte, others private.Access) error {
+	if others.Unknown && !Encrypted(content) {
+		return fmt.Errorf("%s is on a drive without permissions, such as a stick with FAT, where others can read it: move it into your own folder", path)
+	}
+	if !others.Use {
+		return nil
+	}
+	var remedy []string
+	for _, word := range others.Remedy {
+		remedy = append(remedy, phrase.Quote(word))
+	}
+	return fmt.Errorf("%s can be read or changed by others (%s): make it yours alone with: %s", path, others.Reason, strings.Join(remedy, " "))
 }
 
 // ReadSigningKey reads the file of a private signing key, as tallyvault key new writes it

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -114,7 +115,7 @@ func Open(c Config) (*Outbox, error) {
 	}
 	_, err := os.Stat(c.Path)
 	fresh := errors.Is(err, fs.ErrNotExist)
-	db, err := bbolt.Open(c.Path, 0o600, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType, NoFreelistSync: true})
+	db, err := bbolt.Open(c.Path, 0o600, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType, NoFreelistSync: true, OpenFile: private.OpenFile})
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, fmt.Errorf("outbox %s is open in another process", c.Path)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 func sampleFlag(purpose string) cli.Flag {
@@ -115,7 +116,7 @@ func (r *run) samples(claims []string) (list []*claim.Sample, drawn map[string]b
 func recordsRoot(c *cli.Context) string {
 	saved, err := settings.SavedFile()
 	root := filepath.Join(filepath.Dir(saved), "samples")
-	if err != nil || os.MkdirAll(root, 0o700) != nil {
+	if err != nil || private.MkdirAll(root) != nil {
 		return c.String("key") + sampling.KeySuffix
 	}
 	return root

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/filename"
 )
 
 // A draft is a request for a sample before it is written.
@@ -180,7 +181,7 @@ func (r *run) addRequest(folder string, present []sampling.File, d draft) error 
 		r.say("%s has the request for %s already.\n", present[i].Path, d)
 		return nil
 	}
-	name := fmt.Sprintf("%s-%s-%s-%.8s.json", d.claim.Provider, d.claim.Month, d.rows[0].Market, d.sample.Commitment)
+	name := fmt.Sprintf("%s-%s-%s-%.8s.json", filename.OfID(d.claim.Provider), d.claim.Month, d.rows[0].Market, d.sample.Commitment)
 	path := filepath.Join(folder, name)
 	for _, f := range present {
 		switch {

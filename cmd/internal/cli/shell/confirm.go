@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 var ErrDeclined = errors.New("not signed")
@@ -29,12 +30,12 @@ func Confirm(c *cli.Context, question string) error {
 	}
 	in := c.App.Reader
 	if slices.Contains(c.Args().Slice(), "-") {
-		terminal, err := os.Open("/dev/tty")
+		console, err := terminal.Open()
 		if err != nil {
 			return WithAdvice(fmt.Errorf("there is no terminal to ask for confirmation: %w", err), "Read the command from a file, or check it and add --yes.")
 		}
-		defer terminal.Close() // nothing is written to it
-		in = terminal
+		defer console.Close()
+		in = console.Keyboard
 	}
 	PrintMessage(c, "%s [yes/no] ", question)
 	said, err := awaitAnswer(c.Context, in)

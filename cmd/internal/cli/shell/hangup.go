@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 // Hangups are the SIGHUP signals of this process. Operators send them to make a node read its
@@ -43,11 +45,11 @@ func (h *Hangups) Handle(ctx context.Context, reload, end func()) {
 
 // hasTerminal reports whether the process has a controlling terminal.
 func hasTerminal() bool {
-	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+	console, err := terminal.Open()
 	if err != nil {
 		return false
 	}
-	_ = terminal.Close() // nothing was written
+	console.Close()
 	return true
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -24,8 +25,10 @@ var (
 	nextWord = regexp.MustCompile(`^ ((?:[.,:]*(?:'[^'\n]*'|\\'|[^\s'.,:;()]))+)`)
 )
 
-// WithOwnFlags adds to each command in a text the flags that this person needs to run it.
-func WithOwnFlags(c *cli.Context, text string) string {
+// WithOwnFlags adds to each command in a text the flags that this person needs to run it, and quotes it for her shell.
+func WithOwnFlags(c *cli.Context, text string) string { return terminal.ForShell(addOwnFlags(c, text)) }
+
+func addOwnFlags(c *cli.Context, text string) string {
 	if !strings.Contains(text, "tallyvault ") || c.Context.Value(invocationKey{}) == nil {
 		return text
 	}
@@ -161,10 +164,15 @@ func (p Printed) isForAnother(c *cli.Context) bool {
 	return forNextAdmin || p.needsOtherKey(c)
 }
 
-// ForOutput is [WithOwnFlags] for standard output. Programs may read a pipe or JSON, so these stay as they are.
+// ForOutput is [WithOwnFlags] for standard output. Programs may read a pipe, so it gets no flags. Data stays as it is.
 func ForOutput(c *cli.Context, text string) string {
-	if c.Bool("json") || !OnTerminal(c.App.Writer) {
+	switch format := c.String("format"); {
+	case c.Bool("json"):
 		return text
+	case OnTerminal(c.App.Writer):
+		return WithOwnFlags(c, text)
+	case format == "" || format == "text":
+		return terminal.ForShell(text) // a person may copy a command from a pager
 	}
-	return WithOwnFlags(c, text)
+	return text
 }

@@ -72,12 +72,13 @@ func TestOnlyTheReaderRepeatsADeclinedTouch(t *testing.T) {
 }
 
 func TestEntranceInAPrivateFile(t *testing.T) {
-	path, remove := hideInFile("http://127.0.0.1:8080/DOOR")
+	t.Setenv("TMPDIR", t.TempDir())
+	path, err := hideInFile("http://127.0.0.1:8080/DOOR")
+	if err != nil {
+		t.Fatal(err)
+	}
 	info, err := os.Stat(path)
 	if text, _ := os.ReadFile(path); err != nil || info.Mode().Perm() != 0o600 || !strings.Contains(string(text), "url=http://127.0.0.1:8080/DOOR") {
 		t.Errorf("%v: %s", err, text)
-	}
-	if remove(); os.Remove(path) == nil {
-		t.Error("the file is left")
 	}
 }

@@ -108,7 +108,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 		_ = server.Close() // nothing is lost
 	}()
 	defer lead(c, site+door.path, shown)()
-	if err := server.Serve(ownListener{listener}); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(ownListener{listener, c}); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serving the pages: %w", err)
 	}
 	return nil

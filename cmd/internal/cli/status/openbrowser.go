@@ -2,13 +2,17 @@ package status
 
 import (
 	"context"
+	"html"
+	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // lead prints the address of the pages, and opens a browser at their entrance. The caller must call done.
@@ -25,21 +29,49 @@ func lead(c *cli.Context, entrance, pages string) (done func()) {
 	if done = func() {}; c.Bool("no-browser") {
 		return done
 	}
-	if !knowsUsers {
-		entrance, done = hideInFile(entrance)
+	if knowsUsers() {
+		openBrowser(c.Context, entrance)
+		return done
 	}
-	openBrowser(c.Context, entrance)
-	return done
+	path, err := hideInFile(entrance)
+	if err != nil {
+		shell.PrintMessage(c, "No browser was opened: %v\nOpen %s yourself. This address works once.\n", err, entrance)
+		return done
+	}
+	shell.PrintMessage(c, "The browser starts with the file %s\n", path)
+	openBrowser(c.Context, path)
+	return func() { _ = os.Remove(path) } // its address ends with the program
 }
 
-// openBrowser opens an address, if it finds a browser.
-func openBrowser(ctx context.Context, address string) {
-	program := map[string][]string{"darwin": {"open"}, "windows": {"rundll32", "url.dll,FileProtocolHandler"}}[runtime.GOOS]
-	if program == nil {
-		program = []string{"xdg-open"}
-	}
-	command := exec.CommandContext(ctx, program[0], append(program[1:], address)...) //nolint:gosec // our own address
+// hideInFile writes a private file that leads a browser to an address. It is for systems on which other users could
+// read that address in the arguments of a process, and use it first.
+func hideInFile(address string) (path string, err error) {
+	page := `<!doctype html><meta http-equiv="refresh" content="0; url=` + html.EscapeString(address) + `"><title>Tallyvault</title>`
+	path = private.TempPath("tallyvault-open-*.html")
+	return path, private.WriteFile(path, []byte(page))
+}
+
+// openBrowser opens an address or a file, if it finds a browser.
+func openBrowser(ctx context.Context, target string) {
+	line := browserCommand(ctx, target)
+	command := exec.CommandContext(ctx, line[0], line[1:]...) //nolint:gosec // our own address
 	if command.Start() == nil {
 		go func() { _ = command.Wait() }() // the address is printed too
 	}
+}
+
+func browserCommand(ctx context.Context, target string) []string {
+	switch {
+	case runtime.GOOS == "darwin":
+		return []string{"open", target}
+	case runtime.GOOS == "windows":
+		return []string{"rundll32", "url.dll,FileProtocolHandler", target}
+	case underWSL():
+		explorer, missing := exec.LookPath("explorer.exe")
+		inWindows, err := exec.CommandContext(ctx, "wslpath", "-w", target).Output()
+		if missing == nil && err == nil {
+			return []string{explorer, strings.TrimSpace(string(inWindows))}
+		}
+	}
+	return []string{"xdg-open", target}
 }

@@ -2,14 +2,13 @@ package status
 
 import (
 	"crypto/rand"
-	"fmt"
-	"html"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -87,20 +86,12 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, e.to, http.StatusSeeOther)
 }
 
-// hideInFile returns a private file that leads a browser to an address, for systems on which other users could use
-// that address first. Without a file it returns "", and no browser gets the address.
-func hideInFile(address string) (path string, remove func()) {
-	file, err := os.CreateTemp("", "tallyvault-open-*.html")
-	if err != nil {
-		return "", func() {}
-	}
-	_, _ = fmt.Fprintf(file, `<!doctype html><meta http-equiv="refresh" content="0; url=%s"><title>Tallyvault</title>`, html.EscapeString(address)) // the person sees an empty page
-	_ = file.Close()
-	return file.Name(), func() { _ = os.Remove(file.Name()) }
-}
-
 // ownListener accepts only connections from programs of this program's user, where the system names the user.
-type ownListener struct{ net.Listener }
+// It reports each other one on the terminal.
+type ownListener struct {
+	net.Listener
+	c *cli.Context
+}
 
 // Accept implements net.Listener.
 func (l ownListener) Accept() (net.Conn, error) {
@@ -109,9 +100,13 @@ func (l ownListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if isOwn(conn) {
+		cause := whyForeign(conn)
+		if cause == "" {
 			return conn, nil
 		}
+		shell.PrintMessage(l.c, "Refused a connection from %s: %s.\n"+
+			"  If that was your browser, run it and this program as the same user, without sudo or a relay. For another computer, use --link.\n",
+			conn.RemoteAddr(), cause)
 		_ = conn.Close()
 	}
 }

@@ -1,20 +1,41 @@
 package status
 
 import (
+	"bytes"
+	"fmt"
 	"net"
 	"os"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 )
 
-// knowsUsers says whether isOwn can tell the users apart.
-const knowsUsers = true
+// knowsUsers reports whether whyForeign keeps all other users out.
+func knowsUsers() bool { return !underWSL() }
 
-// isOwn reports whether a program of this program's user opened a loopback connection. A connection whose user
-// cannot be found is not.
-func isOwn(conn net.Conn) bool {
+// underWSL reports whether this Linux runs inside of Windows. sudo and ssh drop the variable, but the kernel's name stays.
+func underWSL() bool {
+	if os.Getenv("WSL_DISTRO_NAME") != "" {
+		return true
+	}
+	var system unix.Utsname
+	return unix.Uname(&system) == nil && bytes.Contains(bytes.ToLower(system.Release[:]), []byte("microsoft"))
+}
+
+// whyForeign returns why a loopback connection is refused, or "" if it may come from this user's browser.
+func whyForeign(conn net.Conn) string {
 	user, known := userOf(conn)
-	return known && user == os.Getuid()
+	// A browser of Windows arrives through a relay of root. In WSL 1 and with mirrored networking, Linux lists no other end.
+	fromWindows := underWSL() && (!known || user == 0)
+	switch {
+	case fromWindows:
+		return ""
+	case !known:
+		return "the system does not name its user"
+	case user != os.Getuid():
+		return fmt.Sprintf("it belongs to user %d, and you are user %d", user, os.Getuid())
+	}
+	return ""
 }
 
 // userOf returns the id of the user whose program opened a loopback connection. The kernel lists it with the

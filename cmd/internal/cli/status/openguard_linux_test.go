@@ -37,7 +37,7 @@ func TestOnlyOwnProgramsConnect(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			if isOwn(conn) != own {
+			if accepted := whyForeign(conn) == ""; accepted != own {
 				t.Errorf("%s: a connection of user %d is accepted: %t", c.name, user, !own)
 			}
 		}

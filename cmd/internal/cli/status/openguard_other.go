@@ -4,8 +4,10 @@ package status
 
 import "net"
 
-// knowsUsers says whether isOwn can tell the users apart.
-const knowsUsers = false
+// knowsUsers reports whether whyForeign keeps all other users out.
+func knowsUsers() bool { return false }
 
-// isOwn accepts every connection, since it cannot find the user at the other end on this system.
-func isOwn(net.Conn) bool { return true }
+func underWSL() bool { return false }
+
+// whyForeign refuses no connection, since it cannot find the user at the other end on this system.
+func whyForeign(net.Conn) string { return "" }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/notify"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -121,7 +121,7 @@ func positionFiles(c *cli.Context, cluster string) (position, handover string, e
 	}
 	saved, err := settings.SavedFile()
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(saved), 0o700)
+		err = private.MkdirAll(filepath.Dir(saved))
 	}
 	if err != nil {
 		return "", "", shell.Usage("--position must be given, since there is no configuration directory for it: %v", err)

@@ -286,9 +286,9 @@ func filesOf(paths []string, suffix string) ([]string, error) {
 	return files, nil
 }
 
-// escapeGlob quotes the pattern characters in a directory's name.
+// escapeGlob quotes the pattern characters in a directory's name. On Windows a backslash cannot quote, but brackets can.
 func escapeGlob(path string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
+	return strings.NewReplacer(`\`, `\\`, `*`, `[*]`, `?`, `[?]`, `[`, `[[]`).Replace(filepath.ToSlash(path))
 }
 
 // verifyFile verifies the data of a file, unless reading it has failed.

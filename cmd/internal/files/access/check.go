@@ -6,8 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
 )
 
 // Files in a node's directory, by their use. The node replaces most small files as a whole,
@@ -26,9 +24,9 @@ var (
 
 // Rights to a directory: to list it, to change it, and to use the files in it.
 const (
-	canRead  = unix.R_OK
-	canWrite = unix.W_OK
-	canEnter = unix.X_OK
+	canRead  = 0o4
+	canWrite = 0o2
+	canEnter = 0o1
 )
 
 // A check collects what a user cannot use.

@@ -2,12 +2,10 @@ package access
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"os/user"
 	"strconv"
 	"strings"
-	"syscall"
 )
 
 // A User is an account of this machine with its groups.
@@ -76,14 +74,6 @@ func Owner(path string) (User, error) {
 		return User{}, err
 	}
 	return ownerOf(info), nil
-}
-
-func ownerOf(info fs.FileInfo) User {
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return Current()
-	}
-	return numbered(int(stat.Uid), int(stat.Gid))
 }
 
 // Do runs f with the user's rights to files.

@@ -27,6 +27,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 const (
@@ -156,7 +157,7 @@ func (w *writer) checkNotBehind(size uint64) error {
 // open locks the directory, and reads or creates its state.
 func (w *writer) open(g *genesis.Signed) (*flock.Flock, error) {
 	wanted := state{Genesis: hex.EncodeToString(g.Hash[:]), Recipients: namesOf(w.recipients)}
-	if err := cmp.Or(os.MkdirAll(w.dir, 0o700), w.checkEmpty()); err != nil {
+	if err := cmp.Or(private.MkdirAll(w.dir), w.checkEmpty()); err != nil {
 		return nil, err
 	}
 	lock := flock.New(filepath.Join(w.dir, lockName))
@@ -165,7 +166,7 @@ func (w *writer) open(g *genesis.Signed) (*flock.Flock, error) {
 	}
 	err := w.load(wanted)
 	if err == nil {
-		err = os.MkdirAll(filepath.Join(w.dir, partsName), 0o700)
+		err = private.MkdirAll(filepath.Join(w.dir, partsName))
 	}
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())

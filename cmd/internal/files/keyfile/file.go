@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
@@ -116,7 +117,7 @@ func ReadPublic(path string) (Public, error) {
 // create writes a new file for its owner only, and syncs it and its directory. After an error
 // it removes the file. After a crash the file may be incomplete, which [Read] detects.
 func create(path string, content []byte) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := private.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("the file exists already and is never overwritten: %w", err)
 	}

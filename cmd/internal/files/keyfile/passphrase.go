@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
@@ -31,7 +32,7 @@ type Passphrases struct {
 
 	// Terminal opens the terminal for the question. Nil means the controlling terminal, which
 	// works even if standard input is a pipe.
-	Terminal func() (*os.File, error)
+	Terminal func() (terminal.Console, error)
 }
 
 // Ask returns the passphrase of an existing file. It fits the ask argument of [Read].
@@ -79,15 +80,15 @@ func (p Passphrases) unattended() (passphrase string, found bool, err error) {
 func (p Passphrases) atTerminal(prompts ...string) (answer string, err error) {
 	open := p.Terminal
 	if open == nil {
-		open = func() (*os.File, error) { return os.OpenFile("/dev/tty", os.O_RDWR, 0) }
+		open = terminal.Open
 	}
-	terminal, err := open()
+	console, err := open()
 	if err != nil {
 		return "", fmt.Errorf("there is no terminal to ask for a passphrase (set %s or use --passphrase-file): %w", PassphraseEnv, err)
 	}
-	defer func() { err = errors.Join(err, terminal.Close()) }()
+	defer console.Close()
 	for i, prompt := range prompts {
-		next, err := askOnce(terminal, prompt)
+		next, err := askOnce(console, prompt)
 		if err != nil {
 			return "", err
 		}
@@ -99,16 +100,16 @@ func (p Passphrases) atTerminal(prompts ...string) (answer string, err error) {
 	return answer, nil
 }
 
-func askOnce(terminal *os.File, prompt string) (string, error) {
-	if _, err := fmt.Fprint(terminal, prompt); err != nil {
+func askOnce(console terminal.Console, prompt string) (string, error) {
+	if _, err := fmt.Fprint(console.Screen, prompt); err != nil {
 		return "", fmt.Errorf("asking for a passphrase: %w", err)
 	}
-	answer, err := term.ReadPassword(int(terminal.Fd()))
+	answer, err := term.ReadPassword(int(console.Keyboard.Fd()))
 	if err != nil {
 		return "", fmt.Errorf("reading a passphrase from the terminal: %w", err)
 	}
 	// The terminal did not echo the line end.
-	if _, err := fmt.Fprintln(terminal); err != nil {
+	if _, err := fmt.Fprintln(console.Screen); err != nil {
 		return "", fmt.Errorf("asking for a passphrase: %w", err)
 	}
 	return string(answer), nil

@@ -6,9 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
-func noTerminal() (*os.File, error) { return nil, errors.New("no terminal here") }
+func noTerminal() (terminal.Console, error) {
+	return terminal.Console{}, errors.New("no terminal here")
+}
 
 func TestPassphrasePrecedence(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "passphrase")

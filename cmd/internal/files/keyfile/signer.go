@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto"
 	"fmt"
-	"os"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
 	"github.com/tallyvault/tallyvault/internal/keysign"
@@ -36,7 +35,7 @@ func Open(ctx context.Context, path string, ask func(prompt string) (string, err
 		if err != nil {
 			return Signer{}, fmt.Errorf("%s: %w", path, err)
 		}
-		inAgent := sshkey.AgentKey{Context: ctx, Key: key, Socket: os.Getenv(sshkey.SocketEnv), Waiting: waiting}
+		inAgent := sshkey.AgentKey{Context: ctx, Key: key, Socket: sshkey.Socket(), Waiting: waiting}
 		public, err := keysign.Public(inAgent)
 		return Signer{Signer: inAgent, Key: Public{Kind: Ed25519, Key: public}, InAgent: true}, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -33,7 +34,11 @@ func TestAsksAtTheTerminal(t *testing.T) {
 			person, open := pseudoTerminal(t)
 			seen := make(chan string, 1)
 			go func() { seen <- play(person, c.answers) }()
-			got, err := c.ask(Passphrases{Getenv: func(string) string { return "" }, Terminal: open})
+			console := func() (terminal.Console, error) {
+				file, err := open()
+				return terminal.Console{Keyboard: file, Screen: file}, err
+			}
+			got, err := c.ask(Passphrases{Getenv: func(string) string { return "" }, Terminal: console})
 			if c.refused == "" && (err != nil || got != c.want) {
 				t.Errorf("got %q, %v, want %q", got, err, c.want)
 			}

@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // The files that prove the tiles.
@@ -170,13 +171,13 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	if len(files) == 0 {
 		return proof.Checkpoint{}, nil
 	}
-	private, err := m.isPrivate(files)
+	isPrivate, err := m.isPrivate(files)
 	switch {
 	case err != nil:
 		return proof.Checkpoint{}, err
-	case private && !m.Entries:
+	case isPrivate && !m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: give --entries, or name another directory", m.Dir)
-	case !private && m.Entries:
+	case !isPrivate && m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries. "+
 			"If it is a private one that has lost tile/entries, create that directory again", m.Dir)
 	}
@@ -207,11 +208,11 @@ func (m *Mirror) isPrivate(files []fs.DirEntry) (bool, error) {
 		return false, fmt.Errorf("%s has other files and is no mirror: name a new or empty directory", m.Dir)
 	}
 	// The kind is lost with the tiles. Entries may go only into a directory that nobody else can read.
-	info, err := os.Stat(m.Dir)
+	others, err := private.OthersAt(m.Dir)
 	if err != nil {
 		return false, err
 	}
-	return m.Entries && info.Mode().Perm()&0o077 == 0, nil
+	return m.Entries && !others.Use && !others.Unknown, nil
 }
 
 // create makes the directory of the tiles, if there is none. It shows the kind of the mirror.
@@ -222,10 +223,10 @@ func (m *Mirror) create() error {
 	if !m.Entries {
 		return os.MkdirAll(m.path("tile"), m.mode())
 	}
-	if err := os.MkdirAll(m.path("tile/entries"), m.mode()); err != nil {
+	if err := private.MkdirAll(m.path("tile/entries")); err != nil {
 		return err
 	}
-	return os.Chmod(m.Dir, m.mode())
+	return private.RestrictDir(m.Dir)
 }
 
 // mode returns the permissions of directories.

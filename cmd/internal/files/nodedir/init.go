@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Names in a node's directory.
@@ -92,7 +93,7 @@ func prepare(dir string) error {
 		}
 	}
 	for _, path := range []string{dir, filepath.Join(dir, keysDir)} {
-		if err := os.MkdirAll(path, 0o700); err != nil {
+		if err := private.MkdirAll(path); err != nil {
 			return fmt.Errorf("creating the node's directory: %w", err)
 		}
 	}

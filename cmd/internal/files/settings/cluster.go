@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"os"
 	"path/filepath"
+
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // ClusterDir returns the directory for the genesis and the keys that a person has chosen in the browser. It lies
@@ -25,5 +27,5 @@ func MakeClusterDir(genesisHash [32]byte) (string, error) {
 	if err := checkHome(dir); err != nil {
 		return "", err
 	}
-	return dir, os.MkdirAll(dir, 0o700)
+	return dir, private.MkdirAll(dir)
 }

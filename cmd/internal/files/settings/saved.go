@@ -11,11 +11,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Saved is the cluster that "tallyvault use" has saved, with the key of the person
@@ -100,15 +101,15 @@ func ReadSavedIn(dir string) (Saved, error) {
 		return Saved{}, err
 	}
 	defer file.Close() //nolint:errcheck // opened for reading only
-	info, err := file.Stat()
+	others, err := private.Others(file)
 	if err != nil {
 		return Saved{}, err
 	}
-	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
+	if others.Own {
 		return Saved{}, nil
 	}
-	if info.Mode().Perm()&0o022 != 0 {
-		return Saved{}, fmt.Errorf("other users can change %s (mode %04o)", path, info.Mode().Perm())
+	if others.Change {
+		return Saved{}, fmt.Errorf("other users can change %s (%s)", path, others.Reason)
 	}
 	text, err := limited.Read(file, path, maxSize)
 	if err != nil {
@@ -138,10 +139,8 @@ func checkHome(path string) error {
 		return nil
 	}
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
-		if info, err := os.Stat(dir); err == nil {
-			if owner, ok := info.Sys().(*syscall.Stat_t); ok && owner.Uid != 0 {
-				return fmt.Errorf("%s %w", dir, ErrOthersHome)
-			}
+		if owner, err := access.Owner(dir); err == nil && owner.UID != 0 {
+			return fmt.Errorf("%s %w", dir, ErrOthersHome)
 		}
 		if dir == filepath.Dir(dir) {
 			return nil
@@ -167,7 +166,7 @@ func replace(path string, check format.Check, text []byte) error {
 	if err := cmp.Or(checkHome(path), check(path)); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := private.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
 	return smallfile.Replace(path, bytes.NewReader(text), 0o600)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/internal/durable"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Create writes a new file of any size. It does not overwrite a file: it returns
@@ -26,7 +27,7 @@ func Create(path string, content io.Reader) error {
 		if _, there := os.Lstat(path); !errors.Is(there, fs.ErrNotExist) {
 			return fs.ErrExist
 		}
-		return os.Rename(temporary, path)
+		return durable.Move(temporary, path)
 	})
 }
 
@@ -37,7 +38,7 @@ func Replace(path string, content io.Reader, mode fs.FileMode) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	return write(path, content, mode, func(temporary string) error { return os.Rename(temporary, path) })
+	return write(path, content, mode, func(temporary string) error { return durable.Move(temporary, path) })
 }
 
 // write writes a complete temporary file beside the path. Then give renames it.
@@ -48,7 +49,7 @@ func write(path string, content io.Reader, mode fs.FileMode, give func(temporary
 		}
 	}()
 	temporary := fmt.Sprintf("%s.new-%s", path, rand.Text()[:8])
-	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	file, err := private.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}

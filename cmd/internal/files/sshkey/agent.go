@@ -8,7 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
+	"os"
 	"slices"
 	"time"
 
@@ -18,6 +18,9 @@ import (
 
 // SocketEnv is the environment variable with the path of the agent's socket.
 const SocketEnv = "SSH_AUTH_SOCK"
+
+// Socket returns the socket or named pipe of the user's agent, or "" if she has none.
+func Socket() string { return cmp.Or(os.Getenv(SocketEnv), usualSocket) }
 
 const (
 	// noticeAfter is the time from which an agent probably waits for its owner.
@@ -63,9 +66,9 @@ func (k AgentKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte
 	}
 	ctx, cancel := context.WithTimeout(k.Context, answerWithin)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.Socket)
+	conn, err := dial(ctx, k.Socket)
 	if err != nil {
-		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("no ssh-agent answers at %s: start it again, and set %s to its socket", k.Socket, SocketEnv))
+		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("no ssh-agent answers at %s: %s", k.Socket, startAgent))
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()

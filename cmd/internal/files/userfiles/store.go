@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
@@ -81,7 +82,7 @@ func (Disk) Replace(path string, content io.Reader) error {
 
 // Scratch implements [Store].
 func (Disk) Scratch() (Scratch, error) {
-	file, err := os.CreateTemp("", "tallyvault-import-")
+	file, err := private.OpenFile(private.TempPath("tallyvault-import-*"), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}

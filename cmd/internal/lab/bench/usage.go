@@ -2,8 +2,6 @@ package bench
 
 import (
 	"errors"
-	"syscall"
-	"time"
 
 	"github.com/prometheus/procfs"
 )
@@ -47,15 +45,6 @@ func (p *phase) nodes() []Node {
 		})
 	}
 	return out
-}
-
-// ownCPUSeconds returns the processor time of this process so far.
-func ownCPUSeconds() float64 {
-	var r syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &r) != nil {
-		return 0
-	}
-	return float64(r.Utime.Nano()+r.Stime.Nano()) / float64(time.Second)
 }
 
 // loadAverage returns the machine's load in the last minute, or 0 if the system cannot tell.

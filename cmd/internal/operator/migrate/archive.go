@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -109,7 +110,7 @@ func saveArchive(ctx context.Context, path string, node reader, s Source) (_ *Ar
 	if other, err := ReadOldGenesis(filepath.Join(path, GenesisName)); err == nil && other.Hash != s.Genesis.Hash {
 		return nil, fmt.Errorf("%s is the archive of another cluster, %+q: name a new directory", path, other.Name)
 	}
-	if err := os.MkdirAll(path, 0o700); err != nil {
+	if err := private.MkdirAll(path); err != nil {
 		return nil, err
 	}
 	if a.journal, err = journal.Open(filepath.Join(path, journalName)); err != nil {

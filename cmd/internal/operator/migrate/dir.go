@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // Names in the directory of a migration.
@@ -106,7 +107,7 @@ func (d *Dir) save() error {
 		return fmt.Errorf("%s is for the migration %s, but the old cluster has changed, and its state is now %s. "+
 			"If no new node has started, delete that file and run this again. Otherwise both clusters have been in use: see runbooks/migrate.md", path, IDIn(g), d.ID())
 	}
-	if err := os.MkdirAll(filepath.Join(d.Path, ProofsName), 0o700); err != nil {
+	if err := private.MkdirAll(filepath.Join(d.Path, ProofsName)); err != nil {
 		return err
 	}
 	if err := writeFile(filepath.Join(d.Path, stateName), d.State); err != nil {

@@ -1,0 +1,38 @@
+//go:build unix
+
+package private
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// OpenFile is [os.OpenFile]. A file that it creates is private if the mode gives others no right.
+func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
+	return os.OpenFile(path, flag, mode)
+}
+
+// MkdirAll creates a private directory and its missing parents. It does not change one that exists.
+func MkdirAll(path string) error { return os.MkdirAll(path, 0o700) }
+
+// RestrictDir makes an existing directory private.
+func RestrictDir(path string) error { return os.Chmod(path, 0o700) } //nolint:gosec // a directory needs the right to enter
+
+// Others returns the rights of other users to an open file.
+func Others(file *os.File) (Access, error) {
+	info, err := file.Stat()
+	if err != nil {
+		return Access{}, err
+	}
+	mode := info.Mode().Perm()
+	owner, known := info.Sys().(*syscall.Stat_t)
+	return Access{
+		Use:    mode&0o077 != 0,
+		Change: mode&0o022 != 0,
+		Own:    known && int(owner.Uid) != os.Geteuid(),
+		Reason: fmt.Sprintf("mode %04o", mode),
+		Remedy: []string{"chmod", "600", file.Name()},
+	}, nil
+}
