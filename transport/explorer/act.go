@@ -50,11 +50,12 @@ type Content func(Visitor) (template.HTML, error)
 
 // A Visitor is the reader of a [Content].
 type Visitor struct {
-	Reader    api.Reader // empty if no node answers
-	Prefix    string     // of all paths
-	Token     string     // for forms
-	Now       time.Time
-	HasClaims bool // the cluster pays for monthly claims, or may do so
+	Reader api.Reader // empty if no node answers
+	Prefix string     // of all paths
+	Token  string     // for forms
+	Now    time.Time
+	// HasClaims reports whether the cluster is a fund, or has an agreement that she may read.
+	HasClaims func() bool
 	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
 	Names func(kind string) []string
 }
@@ -86,7 +87,8 @@ func (v *visit) draw(f frame, content Content) template.HTML {
 	if content == nil {
 		return ""
 	}
-	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: true, Names: v.names})
+	hasClaims := func() bool { return f.IsFund() || len(newer(v, api.GetAgreements, stale("limit", "1")).Agreements) > 0 }
+	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Names: v.names})
 	if err != nil {
 		v.lack("a part of itself", err)
 		return ""

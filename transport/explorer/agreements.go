@@ -256,3 +256,25 @@ func (c claimView) MayProve() bool {
 
 // Quantity writes units of a market as people count them.
 func (frame) Quantity(units, of string) string { return unit.ForPeople(units, of) }
+
+// NextSteps returns the reader's buttons for the stage of the claim, or else the command that a node suggests.
+// A verdict and a decision have their forms beside the sheet.
+func (c claimView) NextSteps() (steps []*suggestion) {
+	name, month := c.Claim.Name(), c.Claim.Month
+	switch c.Claim.Stage {
+	case api.ClaimVerifying:
+		steps = append(steps,
+			c.Command("tallyvault claim submit FILE --month %s --payer %s", month, c.Claim.Payer),
+			c.Command("tallyvault claim sample --month %s --count NUMBER --out FILE", month),
+			c.Command("tallyvault claim sample FILE"),
+			c.Command("tallyvault claim sheet %s --sample FILE --out FILE", name))
+	case api.ClaimSent:
+		steps = append(steps, c.Command("tallyvault claim pay %s --out FILE", name))
+	}
+	steps = slices.DeleteFunc(steps, func(s *suggestion) bool { return s.Button == "" })
+	isBesideSheet := c.Token != "" && (c.Claim.Stage == api.ClaimVerifying || c.Claim.Stage == api.ClaimContested)
+	if next := c.Suggestion(c.Claim.Command); next.Text != "" && next.IsShown() && !isBesideSheet {
+		steps = append(steps, next)
+	}
+	return steps
+}

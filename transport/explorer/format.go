@@ -30,6 +30,7 @@ func (f frame) entries(used bool) (out []choice) {
 		opens, used bool
 	}{
 		{"Now", "/", true, true},
+		{tasks, ActPath, f.HasButtons(), true},
 		{"Claims", "/claims", f.IsFund(), true},
 		{"Agreements", "/agreements", f.IsFund(), true},
 		{"Treasury", "/treasury", r.Treasury, f.showsTreasury()},

@@ -50,3 +50,6 @@ func (f frame) Suggestion(text string) *suggestion {
 	}
 	return out
 }
+
+// IsShown reports whether the reader gets a button or a text.
+func (s *suggestion) IsShown() bool { return !s.HasForm || s.Button != "" }

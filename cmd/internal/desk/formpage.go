@@ -57,7 +57,7 @@ type tasksPage struct {
 func (d *Desk) showTasks(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
 	pages.ShowContent(w, r, http.StatusOK, "Tasks", func(v explorer.Visitor) (template.HTML, error) {
 		own := slices.DeleteFunc(forms.All(), func(f forms.Form) bool {
-			return f.Group == "" || !f.IsFor(v.Reader.Role) || f.IsAboutClaims() && !v.HasClaims
+			return f.Group == "" || !f.IsFor(v.Reader.Role) || f.IsAboutClaims() && !v.HasClaims()
 		})
 		return render("tasks", tasksPage{v, words.GroupBy(own, func(f forms.Form) string { return f.Group })})
 	})

@@ -20,7 +20,7 @@ const (
 const approval = "It takes effect when enough admins have approved it on their page Now."
 
 func companyForms() []Form {
-	payer := Field{Name: "payer", Label: "Payer", Hint: "Only if you have agreements with several.", Seldom: true}
+	payer := Field{Name: "payer", Label: "Payer", Hint: "Only if you have agreements with several.", Optional: true}
 	results := Field{Name: "sheet", Label: "Your sheet or export", Kind: File, Use: Argument}
 	return []Form{{
 		ID: "template", Title: "Download a sheet with your meters", Group: groupMonth, Roles: companies,

@@ -2,7 +2,6 @@ package settings
 
 import (
 	"encoding/hex"
-	"os"
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/internal/private"
