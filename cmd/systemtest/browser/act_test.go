@@ -134,6 +134,7 @@ func (p *person) signs(button, words string, outcome ...string) {
 	}
 	p.look(button + "-question")
 	p.press("sign", outcome...)
+	usedForms.Store(button, true)
 	p.look(button + "-outcome")
 }
 

@@ -92,7 +92,12 @@ func testWith(m *testing.M, chromium string) int {
 		return 1
 	}
 	defer chromedp.Cancel(shared.browser) //nolint:errcheck // all tests have ended
-	return m.Run()
+	status := m.Run()
+	if unused := unusedForms(); status == 0 && len(unused) > 0 {
+		fmt.Println("FAIL: no test has used the forms", unused)
+		return 1
+	}
+	return status
 }
 
 // begin starts a demo and a browser.
