@@ -41,20 +41,25 @@ build: ## build the static binary, bin/tallyvault
 # A release depends only on the commit and the Go version, so all Go settings of the
 # machine are replaced here. (An empty GOFLAGS would mean the value of "go env -w".)
 # Symbols stay in the binary for govulncheck -mode=binary; debug information does not.
-RELEASES  = amd64 arm64 armv7
+# A name in RELEASES is SYSTEM-PROCESSOR, or only a processor for Linux.
+RELEASES  = amd64 arm64 armv7 windows-amd64 windows-arm64 darwin-amd64 darwin-arm64
 VERSION   = $(shell .ci/version)
 DIST      = dist
-DEBS      = $(filter amd64 arm64,$(RELEASES))
-release-env = env -u GOEXPERIMENT -u GOFIPS140 CGO_ENABLED=0 GOWORK=off GOFLAGS=-mod=readonly GOOS=linux GOARCH=$(patsubst armv%,arm,$(1)) GOAMD64=v1 GOARM64=v8.0 GOARM=7
+PLATFORMS = $(foreach name,$(RELEASES),$(if $(findstring -,$(name)),,linux-)$(name))
+DEBS      = $(patsubst linux-%,%,$(filter linux-amd64 linux-arm64,$(PLATFORMS)))
+system-of    = $(firstword $(subst -, ,$(1)))
+processor-of = $(patsubst armv%,arm,$(lastword $(subst -, ,$(1))))
+program-of   = tallyvault-$(1)$(if $(filter windows-%,$(1)),.exe)
+release-env = env -u GOEXPERIMENT -u GOFIPS140 CGO_ENABLED=0 GOWORK=off GOFLAGS=-mod=readonly GOOS=$(call system-of,$(1)) GOARCH=$(call processor-of,$(1)) GOAMD64=v1 GOARM64=v8.0 GOARM=7
 
 .PHONY: release
 release: export SOURCE_DATE_EPOCH ?= $(shell git -c safe.directory='$(CURDIR)' log -1 --format=%ct)
-release: $(NFPM) ## build Linux binaries for RELEASES (amd64 arm64 armv7), Debian packages and checksums, in dist
+release: $(NFPM) ## build the programs for RELEASES (all of Linux, Windows and macOS), Debian packages and checksums, in dist
 	@[[ -n "$(VERSION)" && -n $$SOURCE_DATE_EPOCH ]] || { echo "without a clone, name the commit and its time: make release VERSION=NUMBER+COMMIT SOURCE_DATE_EPOCH=..."; exit 1; }
 	mkdir -p '$(DIST)'
 	rm -f '$(DIST)'/tallyvault-* '$(DIST)/SHA256SUMS'
-	$(foreach a,$(RELEASES),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/tallyvault-linux-$(a)' ./cmd/tallyvault &&) true
-	NFPM='$(abspath $(NFPM))' deploy/debian/build '$(VERSION)' '$(DIST)' $(DEBS)
+	$(foreach a,$(PLATFORMS),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/$(call program-of,$(a))' ./cmd/tallyvault &&) true
+	$(if $(DEBS),NFPM='$(abspath $(NFPM))' deploy/debian/build '$(VERSION)' '$(DIST)' $(DEBS))
 	cd '$(DIST)' && sha256sum tallyvault-* >SHA256SUMS && cat SHA256SUMS
 
 .PHONY: release-check

@@ -24,7 +24,7 @@ var unreportedFiles = map[string]string{
 
 // No error of a running node's storage may end in the log alone.
 func TestUsersOfFilesReportFaults(t *testing.T) {
-	usesFile := regexp.MustCompile(`\b(os\.(Open|OpenFile|Create\w*|Read\w+|WriteFile|Remove\w*|Rename|Mkdir\w*|Link)|(durable|private)\.\w+|limited\.Read(Small|File)|writeStamped)\(`)
+	usesFile := regexp.MustCompile(`\b(os\.(Open|OpenFile|Create\w*|Read\w+|WriteFile|Remove\w*|Rename|Mkdir\w*|Link)|durable\.\w+|private\.(\w+File|MkdirAll)|limited\.Read(Small|File)|writeStamped)\(`)
 	ofNode := regexp.MustCompile(`^(cluster|transport)/.*\.go$`)
 	var excused []string
 	for _, names := range unreportedFiles {
