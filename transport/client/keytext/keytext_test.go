@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 func newKey(t *testing.T, kind Kind) Key {
@@ -126,4 +128,14 @@ func bare(text string) string {
 		}
 	}
 	return rest.String()
+}
+
+func TestKeyOnADriveWithoutPermissionsNeedsAPassphrase(t *testing.T) {
+	stick := private.Access{Unknown: true}
+	if err := checkSecret("ann.key", []byte("plain"), stick); err == nil || !strings.Contains(err.Error(), "your own folder") {
+		t.Errorf("without a passphrase: %v", err)
+	}
+	if err := checkSecret("ann.key", []byte("-----BEGIN AGE ENCRYPTED FILE-----\n"), stick); err != nil {
+		t.Errorf("with a passphrase: %v", err)
+	}
 }
