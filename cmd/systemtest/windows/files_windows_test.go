@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/filename"
 	"github.com/tallyvault/tallyvault/internal/private"
+	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
 func must(t *testing.T, err error) {
@@ -92,6 +93,9 @@ func TestSharedKeyIsRefused(t *testing.T) {
 		share(t, path, rights)
 		if _, err := keyfile.Read(path, nil); err == nil || !strings.Contains(err.Error(), "/remove:g '*S-1-1-0'") {
 			t.Errorf("with %s: %v", rights, err)
+		}
+		if _, err := keytext.ReadSigningKey(path); err != nil {
+			t.Errorf("with %s, a program of an earlier release loses its key: %v", rights, err)
 		}
 		if others := othersAt(t, path); others.Change != change {
 			t.Errorf("with %s: %+v", rights, others)

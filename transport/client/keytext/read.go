@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"strings"
 	"syscall"
 
@@ -21,8 +22,15 @@ const maxSize = 16 << 10
 // Read reads a key file. With secret set, it rejects a file that others than the owner can
 // read or write; set it for private keys and passphrases. Read takes mode and type from the
 // opened file, not from the path: nobody can exchange the file in between, and a symbolic link
-// counts as its target. On Windows the access list takes the place of the mode.
+// counts as its target. Windows has no such modes, so Read checks nothing there; [ReadSecret] does.
 func Read(path string, secret bool) ([]byte, error) {
+	return read(path, secret && runtime.GOOS != "windows")
+}
+
+// ReadSecret is [Read] for a private key or a passphrase, and checks the file's access list on Windows.
+func ReadSecret(path string) ([]byte, error) { return read(path, true) }
+
+func read(path string, secret bool) ([]byte, error) {
 	// Without O_NONBLOCK opening a named pipe would wait for its writer.
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -48,7 +48,7 @@ func WriteSheet(path, text string) error {
 // Read opens a private key file, also one of OpenSSH. If it is encrypted, Read calls ask once with a prompt for
 // the passphrase. ask may be nil if there is no person to ask.
 func Read(path string, ask func(prompt string) (string, error)) (Key, error) {
-	content, err := keytext.Read(path, true)
+	content, err := keytext.ReadSecret(path)
 	if err != nil {
 		return Key{}, fmt.Errorf("reading the key file: %w", notPrivate(path, err))
 	}

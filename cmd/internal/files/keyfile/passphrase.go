@@ -55,7 +55,7 @@ func (p Passphrases) AskNew(prompt string) (string, error) {
 // unattended returns the passphrase from the file or the environment, if there is one.
 func (p Passphrases) unattended() (passphrase string, found bool, err error) {
 	if p.File != "" {
-		content, err := keytext.Read(p.File, true)
+		content, err := keytext.ReadSecret(p.File)
 		if err != nil {
 			return "", false, fmt.Errorf("reading the passphrase file: %w", err)
 		}

@@ -10,9 +10,9 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // A Store has files by their paths. Its errors are those of package fs.
