@@ -39,8 +39,12 @@ admins' delay.` + signing.ThresholdHelp,
 }
 
 func correct(r *run) error {
-	sheet, a, err := r.readFilled(fund.CorrectionColumns)
+	sheet, err := r.readSheet(fund.CorrectionColumns) // a page quotes no row, since the command names its meters
 	if err != nil {
+		return err
+	}
+	var a fund.Answers
+	if a.Rows, err = r.rows(sheet.Claims()); err != nil {
 		return err
 	}
 	if err := r.addPooledClaims(&a, sheet.Claims()); err != nil {
