@@ -22,7 +22,7 @@ func dispute(b *fsm.Dispute) []string {
 		return fmt.Sprintf("Settlement %d: only %s register units are owed.", d.Settlement, phrase.Number(d.Owed))
 	}), maxNumbers)...)
 	lines = append(lines, "Only the difference is disputed and stays held. A provider or payer deposits a bond for each settlement:",
-		"1 % of the disputed price, and at least the dispute_bond of the market (tallyvault market show).")
+		"1 % of the disputed price, and at least the market's smallest bond (dispute_bond).")
 	if b.Reason == oracle.WronglyExcluded {
 		lines = append(lines, "A settlement with the price of an agreement takes no bond for this reason.")
 	}

@@ -186,8 +186,11 @@ func (p *paying) withoutPosted(due []fsm.PayoutRow) []fsm.PayoutRow {
 		before := len(rest)
 		rest = slices.DeleteFunc(rest, func(row fsm.PayoutRow) bool { return slices.Contains(rows, row) })
 		if len(rest) < before {
-			p.say("Posted before: %s. The next admin signs with: tallyvault command approve %s\n",
-				count(before-len(rest), "transfer"), phrase.Quote(posted.Identity().String()[:12]))
+			next := "signs with: tallyvault command approve " + phrase.Quote(posted.Identity().String()[:12])
+			if shell.InPage(p.c) {
+				next = "approves that on her page Now."
+			}
+			p.say("Posted before: %s. The next admin %s\n", count(before-len(rest), "transfer"), next)
 		}
 	}
 	return rest
@@ -199,9 +202,12 @@ func (p *paying) writeApproved() error {
 	if err != nil {
 		return err
 	}
+	next := "propose it with --post, or find it with tallyvault command pending"
+	if shell.InPage(p.c) {
+		next = "the page Now shows who must act"
+	}
 	for _, t := range ready {
-		p.left = append(p.left, fmt.Sprintf("%s: the admins have not approved %s yet; propose it with --post, or find it with tallyvault command pending",
-			t.Withdrawal.Account, p.money.Amount(t.Withdrawal.Amount)))
+		p.left = append(p.left, fmt.Sprintf("%s: the admins have not approved %s yet; %s", t.Withdrawal.Account, p.money.Amount(t.Withdrawal.Amount), next))
 	}
 	return p.write(nil)
 }

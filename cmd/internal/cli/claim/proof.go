@@ -88,7 +88,7 @@ func writeProof(r *run) error {
 	if p.report.Complete {
 		r.say("%s\n", p.report.CompletenessWords())
 	}
-	r.say("%s\n", howToCheck(name+".json", p.verifier))
+	r.sayHowToCheck(name+".json", p.verifier)
 	r.warnOf(p)
 	return nil
 }
@@ -110,14 +110,17 @@ func (r *run) warnOf(p proven) {
 	}
 }
 
-// howToCheck returns the commands that check a proof offline. The genesis alone knows only the founding nodes.
-func howToCheck(path string, verifier *receipt.Verifier) string {
+// sayHowToCheck prints the commands that check a proof offline. The genesis alone knows only the founding nodes.
+// A page leaves the usual command out, since the proof shows it to its reader.
+func (r *run) sayHowToCheck(path string, verifier *receipt.Verifier) {
 	check := "Anybody can check them: tallyvault receipt verify " + phrase.Quote(path) + " --genesis genesis.json"
-	if len(verifier.History.Versions()) == 1 {
-		return check
+	switch {
+	case len(verifier.History.Versions()) > 1:
+		r.say("The committee has changed, so pass its chain on with them: tallyvault policy get --chain --out chain.json\n")
+		r.say("%s --policy-chain chain.json\n", check)
+	case !shell.InPage(r.c):
+		r.say("%s\n", check)
 	}
-	return "The committee has changed, so pass its chain on with them: tallyvault policy get --chain --out chain.json\n" +
-		check + " --policy-chain chain.json"
 }
 
 // A proven is the verified proof of a claim.

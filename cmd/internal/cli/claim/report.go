@@ -90,7 +90,8 @@ func (r *run) saveReport(dir string, heading claimreport.Heading, claims []api.C
 	if err := r.files().Replace(path, bytes.NewReader(page)); err != nil {
 		return err
 	}
-	r.say("Wrote %s, beside the proofs of %s.\n%s\n", path, report.Summary(r.money), howToCheck(dir, verifier))
+	r.say("Wrote %s, beside the proofs of %s.\n", path, report.Summary(r.money))
+	r.sayHowToCheck(dir, verifier)
 	return nil
 }
 

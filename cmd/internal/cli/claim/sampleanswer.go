@@ -46,7 +46,9 @@ func (r *run) answer(files []sampling.File, key crypto.Signer) error {
 	if err := eachSample(own, func(f sampling.File) error { return r.answerOne(f, open[claimOf(f)], store, key) }); err != nil {
 		return err
 	}
-	r.say("Send %s back to the verifier.\n", r.c.Args().First())
+	if !shell.InPage(r.c) { // the form names the next step
+		r.say("Send %s back to the verifier.\n", r.c.Args().First())
+	}
 	return nil
 }
 

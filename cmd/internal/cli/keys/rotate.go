@@ -262,7 +262,9 @@ func writeNextKey(c *cli.Context, path string, next keyfile.Key) error {
 	if err := keyfile.Write(path, next, passphrase); err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "Wrote %s, the new private key. It is valid when the cluster has accepted it.\n", path)
+	if !shell.InPage(c) { // a page shows this only with the outcome, which names the file
+		shell.PrintMessage(c, "Wrote %s, the new private key. It is valid when the cluster has accepted it.\n", path)
+	}
 	return nil
 }
 
@@ -279,7 +281,7 @@ func (r *rotation) printNextStep(o api.Outcome) error {
 		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
 			r.public.Role, r.public.Principal, r.path, r.c.String("key"), words.Time(o.At+left))
 	}
-	if r.publicPath != "" {
+	if r.publicPath != "" && !shell.InPage(r.c) {
 		shell.PrintMessage(r.c, "%s is the public key file of the new key. Earlier ones still name the old key.\n", r.publicPath)
 	}
 	if err := shell.UseKeyInPage(r.c, r.path); err != nil {

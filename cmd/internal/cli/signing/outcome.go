@@ -69,7 +69,7 @@ func printOutcome(c *cli.Context, s submitResult) error {
 			proof = ", according to the only node in --api\n  Before you sign a new command, another node can confirm that: tallyvault explain " + phrase.Quote(s.ID) + " --api URL"
 		}
 		return shell.Prosef(c, "%s  refused before it was logged%s\n", words.Refusal(shell.KnownMoney(c), s.Code, s.Cause, s.Recovery, s.Fields), proof)
-	case shell.Brief(c, c.App.Writer):
+	case shell.Brief(c, c.App.Writer), shell.InPage(c): // a page lists the receipts itself
 		return shell.Prosef(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome)+waits)
 	}
 	return shell.Prosef(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome)+waits)
