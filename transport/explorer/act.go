@@ -135,7 +135,8 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 	v := p.visit(r)
 	var out actionView
 	v.run(func() { out = v.action(a) })
-	if v.err != nil {
+	isBetweenKeys := a.State == ActionRuns && lacksRight(v.err) // a rotation ends the old key before the pages have the new one
+	if v.err != nil && !isBetweenKeys {
 		v.lack("the state of the cluster", v.err)
 	}
 	if a.State == ActionRuns {

@@ -87,8 +87,11 @@ func (a *Action) change(f func()) {
 // takeOutput returns the messages so far, and forgets them.
 func (a *Action) takeOutput() string {
 	defer a.output.Reset()
-	return strings.TrimSpace(a.output.String())
+	return trimLines(a.output.String())
 }
+
+// trimLines removes the empty lines around a text. The first line keeps its indent, since it may head a table.
+func trimLines(text string) string { return strings.TrimLeft(strings.TrimRight(text, " \n"), "\n") }
 
 func (a *Action) end(status int, downloads []forms.Download) {
 	a.change(func() {
@@ -138,7 +141,7 @@ func (a *Action) await(ctx context.Context, longest time.Duration) view {
 			return now
 		}
 		if ctx.Err() != nil {
-			now.Messages = strings.TrimSpace(soFar)
+			now.Messages = trimLines(soFar)
 			return now
 		}
 		select {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
@@ -26,7 +27,16 @@ func showAction(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, n
 	}
 	shown := now.Action
 	shown.Headline, shown.Details = now.headline(), now.details
+	if now.isRefusedForRows() {
+		shown.Messages = "" // they are not the cause, so the details have them below the rows
+	}
 	pages.ShowAction(w, r, shown)
+}
+
+// isRefusedForRows reports whether open rows of a file have ended the action before any signature.
+func (v view) isRefusedForRows() bool {
+	hasOpenRows := slices.ContainsFunc(v.rows, func(rows words.Rows) bool { return rows.Open })
+	return v.State == explorer.ActionRefused && !v.Signed && hasOpenRows
 }
 
 // headline returns the title of an outcome with files or open rows, or else "".
@@ -39,6 +49,8 @@ func (v view) headline() string {
 		return "The download is not complete."
 	case (done || refused) && v.form.OnlyReads:
 		return "There is no download."
+	case v.isRefusedForRows():
+		return "Your file needs attention. Nothing was signed."
 	}
 	return ""
 }
@@ -82,6 +94,7 @@ type details struct {
 	Progress  *progress
 	Downloads []forms.Download
 	Tables    []table
+	Notes     string
 	Steps     []step
 }
 
@@ -119,6 +132,9 @@ func (v view) details(visitor explorer.Visitor) (template.HTML, error) {
 				d.Tables = append(d.Tables, d.tableOf(rows, ended))
 			}
 		}
+	}
+	if v.isRefusedForRows() {
+		d.Notes = v.Messages
 	}
 	if ended {
 		d.Steps = append(d.stepsAfter(v), words.Each(v.steps, d.stepOf)...)

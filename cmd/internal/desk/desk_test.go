@@ -32,6 +32,7 @@ type rig struct {
 	lines   chan forms.Line
 	verb    func(context.Context, *Action, forms.Line) int
 	role    string // of the reader; without one, no node answers
+	refusal error  // of each read
 }
 
 func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return r.verb(ctx, a, line) }
@@ -39,6 +40,9 @@ func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return 
 func (*rig) Usage(_ []string, flag string) string { return "the help of " + flag }
 
 func (r *rig) read(context.Context, string, url.Values) ([]byte, error) {
+	if r.refusal != nil {
+		return nil, r.refusal
+	}
 	if r.role == "" {
 		return nil, explorer.ErrNoAnswer
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/forms"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func (r *rig) upload(verb string, sheet []byte) *http.Request {
@@ -91,7 +92,7 @@ func TestEachStepShowsItsOwnWords(t *testing.T) {
 	}
 	path, first := r.ask(r.upload("agreements", []byte("a")))
 	_, second := r.ask(r.request(path, first))
-	r.has(r.page(path), "Sets meters.", "!Registers sola.")
+	r.has(r.page(path), "Sets meters.", "!Registers sola.", "Cancel does not undo", "!Nothing is signed yet")
 	second.Set("answer", "cancel")
 	r.send(r.request(path, second))
 	r.has(r.page(path), "It was not completed.", "Registers sola.", "!Sets meters.")
@@ -135,6 +136,32 @@ func TestOpenRowsGetButtonsAfterTheQuestion(t *testing.T) {
 	r.has(r.page(path), "Line 3", `&lt;i&gt;odd\u202e`, "These are the first 500.", "!/act/new/recall")
 	r.send(r.request(path, form))
 	r.has(r.page(path), "if it came back:", prefix+"/act/new/recall?object=1f", "<code>tallyvault explain 1f</code>")
+}
+
+func TestOpenRowsComeBeforeNotes(t *testing.T) {
+	r := newRig(t)
+	r.verb = func(_ context.Context, a *Action, _ forms.Line) int {
+		fmt.Fprint(a, "\n      rows\nread     2\n")
+		a.List(words.Rows{Title: "Problems", Open: true, List: []words.Row{{Line: 3, Text: "no number"}}})
+		return 1
+	}
+	above, below, _ := strings.Cut(r.page(r.send(r.upload("sign-sheet", []byte("a"))).Header().Get("Location")), "Line 3")
+	r.has(above, "Your file needs attention. Nothing was signed.", "!<pre>")
+	r.has(below, "<pre>      rows\nread     2</pre>")
+}
+
+func TestAnEndedKeyIsReportedOnlyAfterTheWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, finish := newRig(t), make(chan int)
+		r.refusal = &api.Problem{Status: http.StatusUnauthorized, Cause: "The key has ended."}
+		r.verb = func(context.Context, *Action, forms.Line) int { return <-finish }
+		form := r.form("rotate")
+		form.Set("overlap", "0s")
+		path := r.send(r.request(act, form)).Header().Get("Location")
+		r.has(r.send(r.request(path, nil)).Body.String(), "One moment.", "!The key has ended.")
+		finish <- 1
+		r.has(r.page(path), "The key has ended.")
+	})
 }
 
 func TestLongWorkShowsItsProgress(t *testing.T) {
