@@ -130,6 +130,9 @@ func (n *nowView) readClaims(v *visit) {
 		if waits {
 			c := concern{Link: n.Link("/claims/" + one.Name())}
 			c.Sentence, c.Actor = "Claim "+one.Name()+": "+one.Sentence, one.Actor
+			if mine && n.offer(one.Command).Button != "" {
+				c.Command = one.Command
+			}
 			n.add(mine, c)
 		}
 	}
