@@ -4,6 +4,7 @@ package browser
 
 import (
 	"bytes"
+	"context"
 	"flag"
 	"image"
 	"image/color"
@@ -21,7 +22,7 @@ import (
 
 var overview = flag.String("overview", "", "PNG file for the top of the first page")
 
-// The picture heads README.md.
+// The size of a picture in the manual.
 const (
 	overviewWidth, overviewHeight = 1200, 836
 	overviewBytes                 = 150_000
@@ -33,14 +34,20 @@ func TestOverviewPicture(t *testing.T) {
 		t.Skip("make picture runs this")
 	}
 	ctx := shared.tab(t)
+	do(t, ctx, chromedp.Navigate(shared.pagesOf(t, admin)))
+	if text := value[string](t, ctx, `document.body.innerText`); strings.Contains(text, shared.dir) {
+		t.Fatalf("the page shows the directory of the demo:\n%s", text)
+	}
+	writePicture(t, ctx, *overview)
+}
+
+// writePicture writes the top of a tab's page as a picture for the manual.
+func writePicture(t *testing.T, ctx context.Context, path string) {
+	t.Helper()
 	do(t, ctx, chromedp.EmulateViewport(overviewWidth, overviewHeight))
 	light := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "light"}}}
 	if _, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, light); err != nil {
 		t.Fatal(err)
-	}
-	do(t, ctx, chromedp.Navigate(shared.pagesOf(t, admin)))
-	if text := value[string](t, ctx, `document.body.innerText`); strings.Contains(text, shared.dir) {
-		t.Fatalf("the page shows the directory of the demo:\n%s", text)
 	}
 	picture, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	if err != nil {
@@ -50,7 +57,7 @@ func TestOverviewPicture(t *testing.T) {
 	if len(picture) > overviewBytes {
 		t.Fatalf("the picture has %d bytes, more than %d", len(picture), overviewBytes)
 	}
-	if err := os.WriteFile(*overview, picture, 0o644); err != nil {
+	if err := os.WriteFile(path, picture, 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -32,7 +32,7 @@ var (
 
 const (
 	patience = time.Minute // for something to appear on a page
-	tabLife  = 5 * time.Minute
+	tabLife  = 20 * time.Minute
 )
 
 // Names of the demo.
@@ -46,6 +46,7 @@ const (
 type site struct {
 	dir      string
 	logs     string // directory
+	checked  string // what "genesis verify" prints
 	browser  context.Context
 	programs []*rig.Process // run until the site ends
 

@@ -70,11 +70,19 @@ func (n newcomer) pick(path string) {
 	do(n.t, n.tab, chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{path}))
 }
 
+// checkGenesis returns the text from which an operator reads the short hash aloud.
+func (s *site) checkGenesis(t *testing.T) string {
+	if s.checked == "" {
+		s.checked = s.shell(t).Expect(0, "genesis verify genesis.json")
+	}
+	return s.checked
+}
+
 func (n newcomer) chooseGenesis(s *site) {
 	n.t.Helper()
 	n.pick(filepath.Join(s.dir, "genesis.json"))
 	n.press("genesis", "Compare the short hash.")
-	s.shell(n.t).Expect(0, "genesis verify genesis.json", "read aloud: "+value[string](n.t, n.tab, `document.querySelector("#hash").textContent`))
+	includes(n.t, s.checkGenesis(n.t), "read aloud: "+value[string](n.t, n.tab, `document.querySelector("#hash").textContent`))
 	n.look("start-compare")
 	n.press("same", "Create or choose your key.")
 }

@@ -38,6 +38,7 @@ func newFund(t *testing.T, people, flags string) *site {
 	in.Await("rules show --key ann.key --genesis genesis.json", "rules 1")
 	s.typed(t, "rules raise --newest --key ann.key --key ben.key --submit --yes")
 	in.Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
+	s.checkGenesis(t)
 	return s
 }
 
