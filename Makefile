@@ -299,8 +299,9 @@ browser: build $(AXE_CORE) ## click through the pages in Chromium, and check rec
 	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js $(BUILT) go -C cmd/systemtest/browser test -tags system -count 1 -timeout 30m
 
 .PHONY: picture
-picture: build ## write docs/overview.png, the first page of a demo as an admin sees it; needs Chromium
+picture: build ## write docs/overview.png and runbooks/fund.png, an admin's first page of a demo and of a fund; needs Chromium
 	$(BUILT) go -C cmd/systemtest/browser test -tags system -count 1 -run OverviewPicture -days 60 -overview '$(CURDIR)/docs/overview.png'
+	$(BUILT) go -C cmd/systemtest/browser test -tags system -count 1 -timeout 30m -run MonthWithoutATerminal -fund-picture '$(CURDIR)/runbooks/fund.png'
 
 .PHONY: dashboards
 dashboards: ## write the Grafana dashboards and the observability map anew
