@@ -271,7 +271,7 @@ func (c claimView) NextSteps() (steps []*suggestion) {
 	case api.ClaimSent:
 		steps = append(steps, c.Command("tallyvault claim pay %s --out FILE", name))
 	}
-	steps = slices.DeleteFunc(steps, func(s *suggestion) bool { return s.Button == "" })
+	steps = buttons(steps...)
 	isBesideSheet := c.Token != "" && (c.Claim.Stage == api.ClaimVerifying || c.Claim.Stage == api.ClaimContested)
 	if next := c.Suggestion(c.Claim.Command); next.Text != "" && next.IsShown() && !isBesideSheet {
 		steps = append(steps, next)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/sentence"
@@ -91,10 +92,37 @@ func (f findView) Page() string {
 	return ""
 }
 
+// Buttons returns the reader's buttons for a settlement or a withdrawal. These have no page of their own.
+func (f findView) Buttons() []*suggestion {
+	name, isSettlement := strings.CutPrefix(f.Found.Object, api.KindSettlement+"/")
+	if isSettlement && slices.ContainsFunc(f.Found.Waits, isBeforeRelease) {
+		return buttons(f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
+	}
+	return f.TransferButtons(f.Found.Withdrawal)
+}
+
+func isBeforeRelease(w api.Wait) bool { return w.For == api.WaitWindow || w.For == api.WaitFunds }
+
+// hasButtonsFor reports whether buttons take the place of the command that ends a wait.
+func (f findView) hasButtonsFor(w api.Wait) bool {
+	return w.For == api.WaitPayout && len(f.Buttons()) > 0
+}
+
+// Lead describes the object. A node's sentence about an open transfer has a command, so a reader with buttons gets another one.
+func (f findView) Lead() string {
+	w := f.Found.Withdrawal
+	if w == nil || !slices.ContainsFunc(f.Found.Waits, f.hasButtonsFor) {
+		return f.Found.Sentence
+	}
+	return fmt.Sprintf("%s to %+q, for %s.", f.Amount(w.Amount), w.Payee, f.Owner(*w))
+}
+
 // Waits lists what the object waits for. The sentence above has most of it.
 func (f findView) Waits() (list []api.Wait) {
 	for _, w := range f.Found.Waits {
-		if strings.Contains(f.Found.Sentence, w.Sentence) {
+		if f.hasButtonsFor(w) {
+			w.Do = ""
+		} else if strings.Contains(f.Found.Sentence, w.Sentence) {
 			w.Sentence = ""
 		}
 		if w.Sentence != "" || len(w.Who) > 0 {

@@ -79,6 +79,7 @@ type readingRow struct {
 	Register string
 	fate
 	Amount string // of its settlement, at the newest reading of it
+	Link   string // to that settlement
 	Leaf   *api.Uint64
 }
 
@@ -118,6 +119,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 			row.Why = ""
 			if !said[r.Paid.Settlement] {
 				row.Amount, row.Why = f.settled(*r.Paid), f.Measured(r.Paid.Units, page.Unit)+f.cut(r.Paid.Cut, page.Unit)
+				row.Link = f.object(api.KindSettlement, page.Market+"/"+decimalText(r.Paid.Settlement))
 				if r.Paid.Readings > 1 {
 					row.Why += " with " + phrase.Count(uint64(r.Paid.Readings)-1, "reading") + " before it"
 				}

@@ -17,6 +17,8 @@ type paymentView struct {
 	Why     api.Explanation
 	After   []api.Disbursement // payments that must be final first
 	Before  []api.Disbursement // payments that wait for this one
+
+	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons
 }
 
 // maxNamed bounds the related payments whose titles a page reads.
@@ -36,6 +38,11 @@ func paymentPage(v *visit) any {
 	out.Steps = append(past.steps, out.future()...)
 	out.After = v.named(d.Deps)
 	out.Before = v.named(d.Dependents)
+	if out.HasButtons() && out.Transfer() != nil {
+		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
+			out.Withdrawal = transfer.Withdrawal
+		}
+	}
 	return out
 }
 

@@ -123,3 +123,29 @@ func TestReceiptsOfANewerRelease(t *testing.T) {
 		contains(t, a.page(t, "/journal/5"), notUnderstood, want)
 	}
 }
+
+func TestButtonsOfATransfer(t *testing.T) {
+	anyForm := func(command string, _ api.Reader) (Button, bool) { return Button{Title: command}, true }
+	f := frame{Token: "t", visit: &visit{pages: &Pages{config: Config{ButtonFor: anyForm}}}}
+	const iban = "Acme, AT611904300234573201"
+	for _, test := range []struct {
+		transfer api.Withdrawal
+		first    string
+	}{
+		{api.Withdrawal{State: "requested", Payee: iban}, "payouts --post"},
+		{api.Withdrawal{State: "requested", Payee: "account 5"}, "payouts --by-hand --post"},
+		{api.Withdrawal{State: "failed", Payee: iban}, "payouts --retry --post"},
+		{api.Withdrawal{State: "failed", NotSent: true, ID: "1f"}, "recall 1f --post"},
+		{api.Withdrawal{State: "unknown", Reference: "r"}, "record-payout --statement FILE --post"},
+		{api.Withdrawal{State: "unknown"}, ""},
+		{api.Withdrawal{State: "paid", Reference: "r"}, ""},
+	} {
+		first := ""
+		if list := f.TransferButtons(&test.transfer); len(list) > 0 {
+			first = strings.TrimPrefix(list[0].Button, "tallyvault treasury ")
+		}
+		if first != test.first {
+			t.Errorf("%+v: the first button is for %q, want %q", test.transfer, first, test.first)
+		}
+	}
+}

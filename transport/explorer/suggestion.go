@@ -1,6 +1,9 @@
 package explorer
 
-import "regexp"
+import (
+	"regexp"
+	"slices"
+)
 
 // suggestion is a text of a node that should be a command. One node that lies could otherwise make a reader
 // run its code with a click and a paste.
@@ -30,6 +33,11 @@ func (f frame) offer(command string) *suggestion {
 		out.HasForm, out.Button, out.Link = hasForm, button.Title, f.Link(button.Path)
 	}
 	return out
+}
+
+// buttons returns those of some commands for which the reader has a button.
+func buttons(commands ...*suggestion) []*suggestion {
+	return slices.DeleteFunc(commands, func(s *suggestion) bool { return s.Button == "" })
 }
 
 // known matches one simple command of those that nodes suggest, with their flags only. So --yes and --exec are
