@@ -48,7 +48,7 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	if r.Statement, err = readStatement(c, path, r.money); err != nil {
 		return r, err
 	}
-	if err := r.Check(); err != nil {
+	if err := r.checkRows(c); err != nil {
 		return r, shell.WithAdvice(fmt.Errorf("nothing is recorded from %s:\n  %w", path, err),
 			"Download the file again, whole and unchanged, or in another format. If a line of a table is no movement, leave it out with --ignore-line. "+
 				"If the bank wrote it so, ask the bank, and record single movements by hand.")
@@ -65,6 +65,21 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	ledger.RecordLost = c.Bool("all-lost")
 	r.results = matching.Match(r.Statement, ledger)
 	return r, nil
+}
+
+// checkRows returns why nothing may be recorded. A page gets the rows that are not understood as a table.
+func (r recording) checkRows(c *cli.Context) error {
+	table := words.Rows{Title: "Rows that are not understood", Open: true}
+	for _, u := range r.Unread {
+		if !u.Foreign {
+			table.List = append(table.List, words.Row{Line: u.Line, Subject: words.Line(strings.Join(u.Cells, " | ")), Text: u.Problem})
+		}
+	}
+	if len(table.List) == 0 || !shell.ListInPage(c, table) {
+		return r.Check()
+	}
+	r.Unread = nil // the table has them, and other problems remain
+	return errors.Join(fmt.Errorf("the program does not understand %s", phrase.Count(uint64(len(table.List)), "row")), r.Check())
 }
 
 // with returns the movements with an outcome.
@@ -276,10 +291,13 @@ func (r recording) end(c *cli.Context) error {
 	if len(r.Rejections) > 0 {
 		shell.PrintMessage(c, "%s", words.Columns(reportRows(matching.ReportSumsOf(r.results), r.money, now), 1, 2))
 	}
-	if len(r.with(matching.Open))+len(r.Unread) > 0 {
-		return errUnrecorded
+	switch {
+	case len(r.with(matching.Open))+len(r.Unread) == 0:
+		return nil
+	case shell.InPage(c):
+		return errors.New("not everything is recorded: see the rows below")
 	}
-	return nil
+	return errUnrecorded
 }
 
 // sumRows returns a table of the sums, with a name for the first outcome.
