@@ -44,15 +44,20 @@ func payingForms() []Form {
 	}, {
 		ID: "payouts-list", Title: "Download a list by its ID", Group: groupPaying, Roles: admins,
 		About: "For withdrawals and repeated transfers. Make each transfer once.",
-		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: []Field{fileID},
+		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
+		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: []Field{fileID("TV2612233F9A")},
 	}, {
 		ID: "payouts-sepa", Title: "Download a SEPA file by its ID", Group: groupPaying, Roles: admins,
 		About: "The same in euros, as a file for the bank. Upload it only once.",
-		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true, Fields: append([]Field{fileID}, payingAccount()...),
+		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
+		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
+		Fields: append([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount()...),
 	}}
 }
 
-var fileID = Field{Name: "again", Label: "ID", Hint: "The reference of one of its transfers without the last number, such as TV2612233F9A"}
+func fileID(example string) Field {
+	return Field{Name: "again", Label: "ID", Hint: "The reference of one of its transfers without the last number, such as " + example}
+}
 
 func moneyForms() []Form {
 	return []Form{{

@@ -15,7 +15,7 @@ import (
 // followUps are what happens after some commands were accepted.
 var followUps = map[string]string{
 	"vote":     "if this vote decides, the status changes within seconds",
-	"withdraw": "the money is reserved; next, the admins record a reference (tallyvault treasury payout) and make the bank transfer under it",
+	"withdraw": "the money is reserved; next, the admins record a reference and make the bank transfer under it",
 }
 
 // NextCommand returns the line with the command that follows an accepted step of a disbursement, or "".

@@ -111,8 +111,8 @@ func reverseDeposit(c *cli.Context) error {
 	if err := runDebit(c, fsm.Debit{Account: d.Account, Amount: amount, Reference: back, Note: cmp.Or(c.String("note"), "reversal of the deposit "+d.Reference)}); err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "If the bank has the money, record it rightly once the reversal has taken effect: tallyvault deposit --account ACCOUNT --amount AMOUNT --reference %s --post\n",
-		phrase.Quote(payouts.Encode(payouts.CorrectionOf+d.Reference)))
+	shell.Advise(c, "If the bank has the money, record it rightly once the reversal has taken effect:",
+		"tallyvault deposit --account ACCOUNT --amount AMOUNT --reference "+phrase.Quote(payouts.Encode(payouts.CorrectionOf+d.Reference))+" --post")
 	return nil
 }
 
