@@ -10,15 +10,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -98,9 +95,20 @@ func (p *person) sees(path string, texts ...string) string {
 	}
 }
 
+// skipAhead moves the focus to the stop before the next element that matches a selector. Each key is slow, and a page
+// without scripts cannot trap the focus on the way.
+const skipAhead = `(selector => {
+	const stops = [...document.querySelectorAll("a[href], button, input, select, summary")].filter(e => e.checkVisibility());
+	const here = stops.indexOf(document.activeElement);
+	const next = stops.findIndex((e, i) => i >= here && e.matches(selector));
+	if (next > here) stops[next - 1]?.focus();
+	return true;
+})(%q)`
+
 // tabTo presses Tab until an element has the focus.
 func (p *person) tabTo(selector string) {
 	p.t.Helper()
+	value[bool](p.t, p.tab, fmt.Sprintf(skipAhead, selector))
 	for range 200 {
 		if value[bool](p.t, p.tab, fmt.Sprintf("document.activeElement.matches(%q)", selector)) {
 			return
@@ -159,12 +167,10 @@ func (p *person) allowScripts(allowed bool) {
 // upload downloads the sheet of the claim on the page, changes it, and chooses it in the form.
 func (p *person) upload(name string, change func(csv string) string) {
 	p.t.Helper()
-	dir := p.t.TempDir()
-	_, err := chromedp.Call(p.tab, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
-	must(p.t, err)
-	p.enter("button[value=csv]", kb.Enter)
-	filled := filepath.Join(dir, "filled.csv")
-	must(p.t, os.WriteFile(filled, []byte(change(string(awaitFile(p.t, filepath.Join(dir, name))))), 0o600))
+	saved := p.downloads("csv", "Save "+name)
+	filled := filepath.Join(filepath.Dir(saved), "filled.csv")
+	must(p.t, os.WriteFile(filled, []byte(change(string(awaitFile(p.t, saved)))), 0o600))
+	p.follow("a.up", "The sheet")
 	do(p.t, p.tab, chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{filled}))
 }
 
@@ -172,6 +178,7 @@ const accepted = "Signed and accepted."
 
 // act lets the people of a fund do their work without a terminal.
 func act(t *testing.T, s *site, month string) {
+	s.typed(t, "market set --market mwh --dispute-window 1h --dispute-time 1h --key ann.key --key ben.key --submit --yes") // time for the contest
 	ann, ben := arrive(t, s, "ann"), arrive(t, s, "ben", "--no-browser", "--act")
 	approveAndDecline(t, s, ann, ben)
 	pay(t, s, ann, ben)
@@ -271,6 +278,7 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 	must(t, os.WriteFile(filepath.Join(s.dir, "tana.csv"), []byte("Meter,kWh\ntana-1,11\ntana-2,22\ntana-3,33\n"), 0o600))
 	s.typed(t, "key new --principal tana --role provider --out tana.key")
 	s.typed(t, "agreement set deal.csv --meters more.csv --key ann.key --key ben.key --submit --yes")
+	s.shell(t).Await("market show mwh --key ann.key --genesis genesis.json", "dispute window 3,600 blocks")
 	s.typed(t, "claim submit tana.csv --key tana.key --yes --month "+month)
 	vera, tana := arrive(t, s, "vera"), arrive(t, s, "tana")
 	page, file := "claims/grant/tana/"+month, "grant-tana-"+month+".csv"
@@ -279,9 +287,9 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 	vera.sees(page, "Check the verdicts")
 	vera.look("claim")
 	vera.upload(file, replace("22,22,", "22,23,"))
-	vera.press("sign-sheet", "Nothing was signed.", "filled.csv:", "line 3")
+	vera.press("sign-sheet", "Nothing was signed.", "filled.csv", "Line 3")
 	vera.look("bad-sheet")
-	leaveQuestion(t, arrive(t, s, "vera"), page, file)
+	leaveQuestion(t, vera, page, file)
 	vera.sees(page, "Check the verdicts")
 	vera.upload(file, replace("22,22,", "22,0,not_found", "33,33,", "33,30,not_working"))
 	vera.signs("sign-sheet", "tana-2, claimed 22 kWh, eligible 0 kWh, reason not_found", accepted, "tana earned", "2.50 USD struck out")
@@ -312,23 +320,16 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 	tana.sees(page, "restored after a contest")
 }
 
-// leaveQuestion closes the terminal of open while it asks about a sheet, which may name customers.
+// leaveQuestion leaves a question about a sheet open. The sheet may name customers, so no temporary file has it.
 func leaveQuestion(t *testing.T, p *person, page, file string) {
 	p.sees(page, "Check the verdicts")
 	p.upload(file, strings.TrimSpace)
 	p.press("sign-sheet", "What you sign")
-	sheets, _ := filepath.Glob(filepath.Join(p.temp, "tallyvault-sheet-*", "*"))
-	if len(sheets) != 1 {
-		t.Fatalf("the sheets are %q", sheets)
-	}
-	if signal.Ignored(syscall.SIGHUP) { // as under nohup, which open inherits
-		return
-	}
-	p.open.Signal(t, syscall.SIGHUP)
-	rig.AwaitWithin(t, patience, "the removal of the sheet", func() error {
-		if _, err := os.Stat(sheets[0]); err == nil {
-			return errors.New("it is left")
+	files, err := os.ReadDir(p.temp)
+	must(t, err)
+	for _, f := range files {
+		if f.Name() != "xdg-open" && f.Name() != "address" { // those of arrive
+			t.Errorf("open has written the temporary file %s", f.Name())
 		}
-		return nil
-	})
+	}
 }
