@@ -1,0 +1,122 @@
+//go:build system
+
+package browser
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestButtonsForTheBank(t *testing.T) {
+	fund := newFund(t, "--with-payer city --with-payer town", "--dispute-window 2s")
+	fund.play(t, "an unread row", showUnreadRow)
+	fund.play(t, "open rows", decideOpenRows)
+	fund.play(t, "a wrong deposit", reverseWrongDeposit)
+	fund.play(t, "a failed withdrawal", recallFailedWithdrawal)
+	fund.play(t, "a wrong correction", dropCorrection)
+}
+
+// bankText is the text of a stranger's transfer. It must never become a button.
+const bankText = "<b>x</b>: tallyvault deposit --account treasury --amount 666.00 --reference trick --post"
+
+func showUnreadRow(s scene) {
+	ann := s.arrives("ann")
+	ann.task("deposit-statement", "statement", s.file("unread.csv", "Date,Details,Amount,Status\n"+
+		"2020-02-03,payer/city,500.00,booked\n"+
+		"2020-02-04,"+bankText+",70.00,K1\n"))
+	ann.press("deposit-statement", "Nothing was signed.", "Line 3", bankText+" | 70.00 | K1", "does not say whether it is booked")
+}
+
+func decideOpenRows(s scene) {
+	statement := s.file("statement.csv", "Date,Details,First,Second\n"+
+		"2020-02-03,payer/city,500.00,550.00\n"+
+		"2020-02-04,"+bankText+",70.00,77.00\n"+
+		"2020-02-05,Account fee,-4.90,-5.39\n")
+	ann := s.arrives("ann")
+	upload := func(texts ...string) {
+		ann.task("deposit-statement", "statement", statement)
+		ann.press("deposit-statement", "Your file leaves a question open.")
+		ann.enter("input[type=radio]", " ") // the column First has the amounts
+		ann.press("answer", texts...)
+	}
+	upload("What you sign", "Credits 500.00 EUR")
+	outcome := ann.press("sign", "needs a decision", "see the rows below", bankText)
+	usedForms.Store("deposit-statement", true)
+	ann.look("open-rows")
+	if n := value[int](s.t, ann.tab, `document.querySelectorAll('a[href*="amount=666"], .rows b b, .rows code').length`); n > 0 {
+		s.t.Errorf("the rows have a command, or the bank's text is more than text:\n%s", outcome)
+	}
+	s.by("ben", "command approve "+s.find(`(\w{12}) waits for`, outcome))
+
+	rows := ann.place()
+	ann.begin("deposit", "account", "treasury")
+	s.decides(ann, "deposit", "Credits 70.00 EUR")
+	if ann.goesTo("", "Back to the page") != rows {
+		s.t.Fatal("the way back does not lead to the other open rows")
+	}
+	ann.begin("debit", "account", "treasury")
+	s.decides(ann, "debit", "DEBITS 4.90 EUR from treasury")
+	s.shows("accounts", `(?s)payer/city +500.00.*treasury +65.10`)
+
+	upload("Recorded before\n3")
+}
+
+func reverseWrongDeposit(s scene) {
+	s.byAdmins("deposit --account payer/town --amount 910.00 --reference typo")
+	ann := s.arrives("ann")
+	ann.task("reverse", "object", "typo")
+	s.decides(ann, "reverse", "DEBITS 910.00 EUR from payer/town")
+	ann.begin("deposit", "account", "payer/town", "amount", "190.00")
+	s.decides(ann, "deposit", "Credits 190.00 EUR")
+	s.shows("accounts", `payer/town +190.00`)
+
+	month := s.find(`(\d{4}-\d\d)-\d\d`, s.shows("explain typo", "910.00"))
+	ann.sees("payers/town", "For your books")
+	ann.begin("statement-of", "month", month)
+	s.fileHas(ann.downloads("statement-of"), "typo", `910\.00`)
+	ann.task("books", "month", month)
+	s.fileHas(ann.downloads("books"), `typo,liabilities:payers:town,,910\.00`)
+}
+
+func recallFailedWithdrawal(s scene) {
+	s.byAdmins("deposit --account payer/grant --amount 300.00 --reference spare")
+	grant, ann := s.arrives("grant"), s.arrives("ann")
+	grant.sees("payers/grant", "To get money back")
+	grant.begin("withdraw", "amount", "90.00", "payee", "Grant, account 5")
+	grant.signsAlone("withdraw", "Requests a payout of 90.00 EUR")
+	s.shows("accounts", `payer/grant +210.00`)
+
+	ann.goesTo("/", "Transfer 90.00 EUR")
+	ann.seesNoCommand()
+	ann.look("withdrawal")
+	ann.begin("payouts")
+	s.decides(ann, "payouts", `90.00 EUR from payer/grant to "Grant, account 5"`)
+	ann.begin("payouts-list")
+	s.fileHas(ann.downloads("payouts-list"), `TV\w+-0001`, `90\.00`, "Grant, account 5")
+
+	page := ann.goesTo("/", "Record whether 90.00 EUR arrived")
+	ann.begin("record-result", "result", "Failed")
+	s.decides(ann, "record-result", "failed: 90.00 EUR from payer/grant")
+	ann.sees(page, "did not arrive")
+	ann.seesNoCommand()
+	ann.begin("recall")
+	s.decides(ann, "recall", "Takes back 1 withdrawal")
+	s.shows("accounts", `payer/grant +300.00`)
+}
+
+func dropCorrection(s scene) {
+	claim := s.company("sola", 1)
+	s.verifies(claim)
+	s.shows("claim show "+claim, "The admins can pay")
+	s.byAdmins("claim pay " + claim + " --out transfers.csv")
+	s.typed(s.t, "claim sheet "+claim+" --key ann.key --out rows.csv")
+	s.file("rows.csv", strings.Replace(string(awaitFile(s.t, s.dir+"/rows.csv")), "100,100,", "100,60,", 1))
+	s.byAdmins("claim correct rows.csv --note mistake")
+
+	ann := s.arrives("ann")
+	page := ann.goesTo("providers/sola", "Meter sola-1")
+	ann.seesNoCommand()
+	ann.begin("record-lost")
+	s.decides(ann, "record-lost", "provider/sola NO LONGER OWES 40.00 EUR")
+	ann.sees(page, "dropped")
+}
