@@ -70,7 +70,7 @@ linters:
     rules:
       # Clocks and random numbers are forbidden only in the pure layers, and not in
       # their tests.
-      - path: _test\.go$|^(cluster|transport|cmd|deploy|internal/testrun|internal/loopback|internal/wait|internal/retryafter|internal/storagefault|internal/transfer|internal/slowlink)/
+      - path: _test\.go$|^(cluster|transport|cmd|deploy|internal/testrun|internal/loopback|internal/wait|internal/retryafter|internal/storagefault|internal/transfer|internal/slowlink|internal/private)/
         linters: [forbidigo]
         text: below cluster
       - path: ^cmd/tallyvault/main(_test)?\.go$

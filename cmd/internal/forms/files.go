@@ -3,6 +3,7 @@ package forms
 import (
 	"archive/zip"
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -37,7 +38,7 @@ func (f *Filled) receive(field Field, uploads []*multipart.FileHeader) (paths []
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		fmt.Fprintf(f.uploads, "%q %d %s", name, len(content), content)
+		f.digests = append(f.digests, fmt.Sprintf("%s %x", name, sha256.Sum256(content)))
 		if field.Kind == Samples {
 			paths = []string{field.Name}
 			err = f.addSamples(field.Name, name, content)

@@ -2,10 +2,8 @@ package forms
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"mime/multipart"
 	"net/url"
 	"slices"
@@ -28,13 +26,13 @@ type Filled struct {
 	Line   Line
 	Files  *userfiles.Memory
 
-	uploads hash.Hash // of their content
+	digests []string // of the uploads
 }
 
 // Read turns the values and files of a request into a command line. Its error is for the person. The result has
 // her values even then.
 func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHeader) (*Filled, error) {
-	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles), uploads: sha256.New()}
+	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
 	for _, field := range form.FieldsFor(values) {
 		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() {
 			f.Values.Set(field.Name, value)
@@ -83,7 +81,7 @@ func (f *Filled) add(field Field, uploads []*multipart.FileHeader) (err error) {
 const On = "true"
 
 // Digest is the same for the same command line and files.
-func (f *Filled) Digest() string { return fmt.Sprintf("%q %x", f.Line, f.uploads.Sum(nil)) }
+func (f *Filled) Digest() string { return fmt.Sprintf("%q %q", f.Line, f.digests) }
 
 // plainName returns a name for a file that each system takes.
 func plainName(text string) string {

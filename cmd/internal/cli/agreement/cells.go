@@ -162,7 +162,7 @@ func (p *plan) document(r row) (sum [32]byte) {
 	hash := sha256.New()
 	file, err := shell.Files(p.c).Open(p.path(r, documentCell))
 	if err == nil {
-		defer file.Close()
+		defer file.Close() //nolint:errcheck // it was only read
 		_, err = io.Copy(hash, file)
 	}
 	if err != nil {
