@@ -42,11 +42,29 @@ func (f frame) Concerns(list []api.Condition) (out []concern) {
 		}
 	}
 	for i := range out {
+		if remedy := f.remedyOf(out[i].Condition); remedy.HasForm {
+			out[i].Command = remedy.Text
+		}
 		if c := &out[i]; len(c.Objects) > 1 {
 			c.Sentence += " The same is true of " + phrase.List(c.Objects[1:], "and") + "."
 		}
 	}
 	return out
+}
+
+// remedyOf returns the step that ends a condition whose own command only shows more. It counts if it has a form.
+func (f frame) remedyOf(c api.Condition) *suggestion {
+	switch c.Condition {
+	case "agreement_near_ceiling", "agreement_ending", "units_waiting":
+		if payer, provider, isOne := strings.Cut(c.Object, "/"); isOne {
+			return f.Command("tallyvault agreement set --payer %s --provider %s --post", payer, provider)
+		}
+	case "payer_low":
+		return f.Command("tallyvault deposit --account payer/%s --amount AMOUNT --reference TEXT --post", c.Object)
+	case "payout_unrecorded":
+		return f.Command("tallyvault treasury record-payout --statement FILE --post")
+	}
+	return &suggestion{}
 }
 
 // pageOf returns the page with the details of a condition, or "".

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
@@ -90,6 +91,17 @@ func TestGroupsCoverMoney(t *testing.T) {
 	} {
 		if other == euro {
 			t.Errorf("other %s have the same groups", name)
+		}
+	}
+}
+
+func TestAConditionOffersItsRemedy(t *testing.T) {
+	full := []api.Condition{{Condition: "units_waiting", Object: "grant/sola", Command: "tallyvault explain agreement/grant/sola"}}
+	anyForm := func(string, api.Reader) (Button, bool) { return Button{}, true }
+	for token, want := range map[string]string{"": full[0].Command, "t": "tallyvault agreement set --payer grant --provider sola --post"} {
+		f := frame{Token: token, visit: &visit{pages: &Pages{config: Config{ButtonFor: anyForm}}}}
+		if got := f.Concerns(full)[0].Command; got != want {
+			t.Errorf("with the token %q: %s, want %s", token, got, want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestFormsHaveTheFlagsOfTheirVerbs(t *testing.T) {
 		}
 		ids[f.ID] = true
 		verb := shell.ParsePrinted(commands, " "+strings.Join(f.Verb(nil), " "))
-		flags := append(verb.Flags, "genesis", "key", "timeout", "api", "via")
+		flags := append(verb.Flags, "genesis")
 		if f.Out != "" {
 			flags = append(flags, "out")
 		}

@@ -35,8 +35,11 @@ func showAction(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, n
 
 // isRefusedForRows reports whether open rows of a file have ended the action before any signature.
 func (v view) isRefusedForRows() bool {
-	hasOpenRows := slices.ContainsFunc(v.rows, func(rows words.Rows) bool { return rows.Open })
-	return v.State == explorer.ActionRefused && !v.Signed && hasOpenRows
+	return v.State == explorer.ActionRefused && !v.Signed && v.hasOpenRows()
+}
+
+func (v view) hasOpenRows() bool {
+	return slices.ContainsFunc(v.rows, func(rows words.Rows) bool { return rows.Open })
 }
 
 // headline returns the title of an outcome with files or open rows, or else "".
@@ -49,6 +52,8 @@ func (v view) headline() string {
 		return "The download is not complete."
 	case (done || refused) && v.form.OnlyReads:
 		return "There is no download."
+	case refused && v.Signed && v.hasOpenRows():
+		return "You have signed, but some rows are still open."
 	case v.isRefusedForRows():
 		return "Your file needs attention. Nothing was signed."
 	}

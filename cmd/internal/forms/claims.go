@@ -111,7 +111,7 @@ func decidingForms() []Form {
 		Words: "claim correct --post", Fields: []Field{filledSheet, note},
 	}, {
 		ID: "dispute", Title: "Dispute held money", Roles: []string{genesis.RoleAdmin, genesis.RolePayer},
-		About:  "Money that is still held is taken back by a dispute, without a fine.",
+		About:  "Money that is still held is taken back by a dispute. It does not allege a false reading.",
 		Then:   "The admins decide it next.",
 		Words:  "dispute open --reason=not_owed",
 		Fields: []Field{object("Settlement"), {Name: "owed", Label: "Units that are owed", Hint: "With their unit, such as 40kWh"}, note},
@@ -140,5 +140,9 @@ func reportForms() []Form {
 		About: "A sheet with the units and the money of each claim.",
 		Words: "claim list", Out: "results-{from}-to-{until}.{ending}", OnlyReads: true,
 		Fields: slices.Concat(period, []Field{sheetFormat}, only),
+	}, {
+		ID: "chain", Title: "Download the committee's chain", Group: groupReports, Roles: provers,
+		About: "Once a node was replaced, a donor needs it to check a proof with the program.",
+		Words: "policy get --chain", Out: "chain.json", OnlyReads: true,
 	}}, bookForms()...)
 }

@@ -40,7 +40,7 @@ func decideOpenRows(s scene) {
 		ann.press("answer", texts...)
 	}
 	upload("What you sign", "Credits 500.00 EUR")
-	outcome := ann.press("sign", "needs a decision", "see the rows below", bankText)
+	outcome := ann.press("sign", "needs a decision", "see the open rows", bankText)
 	usedForms.Store("deposit-statement", true)
 	ann.look("open-rows")
 	if n := value[int](s.t, ann.tab, `document.querySelectorAll('a[href*="amount=666"], .rows b b, .rows code').length`); n > 0 {
@@ -74,6 +74,8 @@ func reverseWrongDeposit(s scene) {
 	ann.sees("payers/town", "For your books")
 	ann.begin("statement-of", "month", month)
 	s.fileHas(ann.downloads("statement-of"), "typo", `910\.00`)
+	ann.task("chain")
+	s.fileHas(ann.downloads("chain"), `tallyvault-policy-chain v1`)
 	ann.task("books", "month", month)
 	s.fileHas(ann.downloads("books"), `typo,liabilities:payers:town,,910\.00`)
 }

@@ -116,7 +116,7 @@ func (r *run) sayHowToCheck(path string, verifier *receipt.Verifier) {
 	check := "Anybody can check them: tallyvault receipt verify " + phrase.Quote(path) + " --genesis genesis.json"
 	switch {
 	case len(verifier.History.Versions()) > 1:
-		r.say("The committee has changed, so pass its chain on with them: tallyvault policy get --chain --out chain.json\n")
+		shell.Advise(r.c, "The committee has changed, so pass its chain on with them:", "tallyvault policy get --chain --out chain.json")
 		r.say("%s --policy-chain chain.json\n", check)
 	case !shell.InPage(r.c):
 		r.say("%s\n", check)

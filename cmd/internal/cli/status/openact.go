@@ -50,16 +50,21 @@ func (d dialog) UseKey(path string) error { return d.pages.useKey(path) }
 // Run implements [desk.Program].
 func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 	c := v.pages.present.Load().c
-	shared := []string{"--genesis=" + c.String("genesis"), "--key=" + c.String("key"), "--timeout=" + c.Duration("timeout").String()}
-	for _, flag := range []string{"api", "via"} {
-		for _, url := range c.StringSlice(flag) {
-			shared = append(shared, "--"+flag+"="+url)
+	shared := map[string][]string{
+		"genesis": {c.String("genesis")}, "key": {c.String("key")}, "timeout": {c.Duration("timeout").String()},
+		"api": c.StringSlice("api"), "via": c.StringSlice("via"),
+	}
+	if rows := c.Uint("rows-per-command"); rows > 0 {
+		shared["rows-per-command"] = []string{fmt.Sprint(rows)}
+	}
+	var flags []string
+	for _, flag := range v.command(line.Words).Flags {
+		name := flag.Names()[0]
+		for _, value := range shared[name] {
+			flags = append(flags, "--"+name+"="+value)
 		}
 	}
-	if rows := c.Uint("rows-per-command"); rows > 0 && shell.HasFlag(v.command(line.Words), "rows-per-command") {
-		shared = append(shared, fmt.Sprint("--rows-per-command=", rows))
-	}
-	args := slices.Concat([]string{"tallyvault"}, line.Words, shared, []string{"--"}, line.Arguments)
+	args := slices.Concat([]string{"tallyvault"}, line.Words, flags, []string{"--"}, line.Arguments)
 	return v.nested(shell.Within(ctx, c), args, dialog{a, v.pages})
 }
 

@@ -295,7 +295,7 @@ func (r recording) end(c *cli.Context) error {
 	case len(r.with(matching.Open))+len(r.Unread) == 0:
 		return nil
 	case shell.InPage(c):
-		return errors.New("not everything is recorded: see the rows below")
+		return errors.New("not everything is recorded: see the open rows on this page")
 	}
 	return errUnrecorded
 }
