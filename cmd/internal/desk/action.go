@@ -42,6 +42,7 @@ type Action struct {
 // A view is the state of an action at one moment.
 type view struct {
 	explorer.Action
+	program   Program
 	form      forms.Prefilled
 	doubt     *doubt.Question // the open question, if it is about a file
 	rows      []words.Rows
@@ -59,6 +60,7 @@ func startAction(ctx context.Context, id string, f *forms.Filled, back string, p
 	ctx, cancel := context.WithCancel(ctx)
 	a := &Action{id: id, cancel: cancel, files: f.Files, ended: make(chan struct{}), changed: make(chan struct{})}
 	a.view.Action = explorer.Action{ID: id, Title: f.Title, Back: back, State: explorer.ActionRuns}
+	a.view.program = program
 	a.view.form = forms.Prefilled{Form: f.Form, Values: f.Values}
 	go func() {
 		defer close(a.ended)

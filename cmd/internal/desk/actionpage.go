@@ -95,6 +95,7 @@ func answerWords(a doubt.Answer) string {
 // details are the parts of an action's page that come from its form and its files.
 type details struct {
 	explorer.Visitor
+	program   Program
 	ID        string
 	Progress  *progress
 	Downloads []forms.Download
@@ -125,7 +126,7 @@ type step struct {
 }
 
 func (v view) details(visitor explorer.Visitor) (template.HTML, error) {
-	d := details{Visitor: visitor, ID: v.ID, Downloads: v.downloads}
+	d := details{Visitor: visitor, program: v.program, ID: v.ID, Downloads: v.downloads}
 	if v.State == explorer.ActionRuns {
 		d.Progress = &v.progress
 		return render("details", d)
@@ -165,7 +166,7 @@ func (d details) stepOf(s words.Step) step {
 	if button, _ := ButtonFor(s.Command, d.Reader); button.Path != "" {
 		return step{Text: text, Button: button.Title, Link: d.Prefix + button.Path}
 	}
-	return step{Text: text, Command: phrase.Escape(s.Command)}
+	return step{Text: text, Command: phrase.Escape(d.program.Complete(s.Command))}
 }
 
 // stepsAfter returns the form that follows a success, or the same one after a failure. Both keep the person's values.

@@ -51,6 +51,8 @@ type Program interface {
 	Run(ctx context.Context, a *Action, line forms.Line) int
 	// Usage returns the help for a flag of a verb.
 	Usage(verb []string, flag string) string
+	// Complete returns a command as the person must type it in her shell.
+	Complete(command string) string
 }
 
 // A Desk runs the actions of one browser, one at a time.

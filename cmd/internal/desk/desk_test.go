@@ -37,6 +37,10 @@ type rig struct {
 
 func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return r.verb(ctx, a, line) }
 
+func (*rig) Complete(command string) string {
+	return strings.Replace(command, "explain", "explain --key ann.key", 1)
+}
+
 func (*rig) Usage(_ []string, flag string) string { return "the help of " + flag }
 
 func (r *rig) read(context.Context, string, url.Values) ([]byte, error) {

@@ -135,7 +135,7 @@ func TestOpenRowsGetButtonsAfterTheQuestion(t *testing.T) {
 	path, form := r.ask(r.upload("correct-sheet", []byte("a")))
 	r.has(r.page(path), "Line 3", `&lt;i&gt;odd\u202e`, "These are the first 500.", "!/act/new/recall")
 	r.send(r.request(path, form))
-	r.has(r.page(path), "some rows are still open", "if it came back:", prefix+"/act/new/recall?object=1f", "<code>tallyvault explain 1f</code>")
+	r.has(r.page(path), "some rows are still open", "if it came back:", prefix+"/act/new/recall?object=1f", "<code>tallyvault explain --key ann.key 1f</code>")
 }
 
 func TestOpenRowsComeBeforeNotes(t *testing.T) {

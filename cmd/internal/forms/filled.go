@@ -17,6 +17,8 @@ import (
 type Line struct {
 	Words     []string // the verb and its flags
 	Arguments []string // from a person or a node: they must never count as flags
+
+	Passphrase string // for a new key, or ""
 }
 
 // Filled is a form with a person's values and files.
@@ -34,7 +36,7 @@ type Filled struct {
 func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHeader) (*Filled, error) {
 	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
 	for _, field := range form.FieldsFor(values) {
-		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() {
+		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() && field.Kind != Secret {
 			f.Values.Set(field.Name, value)
 		}
 	}
@@ -43,6 +45,12 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 		f.Line = Line{Words: slices.Clone(f.Line.Words[:end]), Arguments: f.Line.Words[end+1:]}
 	}
 	for _, field := range form.FieldsFor(f.Values) {
+		if field.Kind == Secret {
+			f.Line.Passphrase = values.Get(field.Name)
+			if f.Line.Passphrase != values.Get(field.Name+"-again") {
+				return f, fmt.Errorf("%s: the two differ, so type both again", field.Label)
+			}
+		}
 		if err := f.add(field, uploads[field.Name]); err != nil {
 			return f, fmt.Errorf("%s: %w", cmp.Or(field.Label, field.Name), err)
 		}
@@ -81,7 +89,9 @@ func (f *Filled) add(field Field, uploads []*multipart.FileHeader) (err error) {
 const On = "true"
 
 // Digest is the same for the same command line and files.
-func (f *Filled) Digest() string { return fmt.Sprintf("%q %q", f.Line, f.digests) }
+func (f *Filled) Digest() string {
+	return fmt.Sprintf("%q %q %q", f.Line.Words, f.Line.Arguments, f.digests)
+}
 
 // plainName returns a name for a file that each system takes.
 func plainName(text string) string {

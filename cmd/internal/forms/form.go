@@ -42,7 +42,8 @@ const (
 	Month   Kind = "month"
 	Choice  Kind = "choice"
 	Switch  Kind = "switch"
-	Given   Kind = "given" // by the page that leads to the form; it is shown if it has a value
+	Given   Kind = "given"  // by the page that leads to the form; it is shown if it has a value
+	Secret  Kind = "secret" // a new passphrase, which is typed twice and is in no line, address or page
 	File    Kind = "file"
 	Files   Kind = "files"
 	Samples Kind = "samples" // files or zip archives, which become one folder

@@ -51,6 +51,8 @@ func TestFormsBecomeCommandLines(t *testing.T) {
 		want      string
 	}{
 		{"deposit", "account=treasury&amount=+5+&reference=--yes&yes=true&submit=true&key=b", nil, "deposit|--post|--account=treasury|--amount=5|--reference=--yes -- "},
+		{"rotate", "overlap=0s&passphrase=a&passphrase-again=a", nil, "key|rotate|--overlap=0s -- "},
+		{"pay", "month=2026-10&format=sepa&iban=AT61", nil, "claim|pay|--post|--month=2026-10|--format=sepa|--iban=AT61 -- "},
 		{"reverse", "object=--yes", nil, "deposit|--post -- reverse|--yes"},
 		{"register", "role=oracle", []string{"public", `C:\keys\vic.json`, "{}"}, "oracle|register|--post -- vic.json"},
 		{"pay", "object=a/b/2026-11&month=2026-10&part=2", nil, "claim|pay|--post|--part=2 -- a/b/2026-11"},
@@ -61,6 +63,9 @@ func TestFormsBecomeCommandLines(t *testing.T) {
 		f, err := fill(test.id, test.query, test.files...)
 		if got := strings.Join(f.Line.Words, "|") + " -- " + strings.Join(f.Line.Arguments, "|"); err != nil || got != test.want {
 			t.Errorf("%s: %q, %v; want %q", test.id, got, err, test.want)
+		}
+		if f.Values.Has("passphrase") || (f.Line.Passphrase == "a") != (test.id == "rotate") {
+			t.Errorf("%s: the passphrase is %q, and links would have %v", test.id, f.Line.Passphrase, f.Values)
 		}
 	}
 }
@@ -76,6 +81,7 @@ func TestMistakesNameTheirField(t *testing.T) {
 		want      string
 	}{
 		{"deposit", "account=treasury&amount=+", nil, "Amount: this is missing"},
+		{"rotate", "overlap=0s&passphrase=a&passphrase-again=a+", nil, "the two differ"},
 		{"register", "role=key", []string{"public", "a.json", "{}"}, `Role: "key" is none of its choices`},
 		{"sign-sheet", "sheet=a.csv", nil, "The filled sheet: this is missing"},
 		{"sign-sheet", "", []string{"sheet", "a.csv", ""}, "a.csv: the file is empty"},

@@ -84,6 +84,8 @@ func keyForms() []Form {
 		Words: "key rotate", Fields: []Field{{
 			Name: "overlap", Label: "The old key ends", Kind: Choice,
 			Options: []Option{{"7d", "in seven days"}, {"0s", "at once, because somebody else may have it"}},
+		}, {
+			Name: "passphrase", Label: "New passphrase", Hint: "Leave it empty to keep the present one.", Kind: Secret, Use: Aside, Optional: true,
 		}},
 	}}
 }

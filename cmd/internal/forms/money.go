@@ -16,7 +16,7 @@ func payingForms() []Form {
 		ID: "pay", Title: "Pay claims", Group: groupPaying, Roles: admins,
 		About: "This records a transfer for each claim whose money is released. No claim can be paid twice.",
 		Then:  approval + " Then download the transfers for the bank.", Next: "transfers",
-		Words: "claim pay --post", Fields: claims,
+		Words: "claim pay --post", Fields: slices.Concat(claims, sepaChecks()),
 	}, {
 		ID: "transfers", Title: "Download the list of transfers", Group: groupPaying, Roles: admins,
 		About: "It has each approved transfer that the bank has not confirmed yet, so check which of them you have made.",
@@ -57,6 +57,18 @@ func payingForms() []Form {
 
 func fileID(example string) Field {
 	return Field{Name: "again", Label: "ID", Hint: "The reference of one of its transfers without the last number, such as " + example}
+}
+
+// sepaChecks returns the fields with which a payment leaves out the accounts that a SEPA file cannot have.
+func sepaChecks() []Field {
+	format := Field{Name: "format", Label: "The bank will get", Kind: Choice, Options: []Option{
+		{"", "single transfers"}, {"sepa", "a SEPA file: check the accounts now"},
+	}}
+	fields := append([]Field{format}, payingAccount()...)
+	for i := range fields {
+		fields[i].Seldom = true
+	}
+	return fields
 }
 
 func moneyForms() []Form {

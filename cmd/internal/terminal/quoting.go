@@ -34,20 +34,30 @@ func ForShell(text string) string {
 // because they are text of users.
 func forWindows(text string) string {
 	inCommand := false
-	return shellPart.ReplaceAllStringFunc(text, func(part string) string {
+	remark := "" // for the end of the line
+	converted := shellPart.ReplaceAllStringFunc(text, func(part string) string {
 		switch {
 		case part == "\n":
 			inCommand = false
+			part, remark = remark+part, ""
 		case !inCommand:
 			inCommand = part == "tallyvault" || part == "icacls" || strings.HasPrefix(part, "--")
 		case quotedValue.MatchString(part):
-			return windowsWord(unquoted(part))
+			value := unquoted(part)
+			if strings.Contains(value, `"`) {
+				remark = changedValue
+			}
+			return windowsWord(value)
 		case bareInPOSIX.MatchString(part):
 			return windowsWord(part)
 		}
 		return part
 	})
+	return converted + remark
 }
+
+// changedValue is a comment of PowerShell. Another reference would let one payment count twice.
+const changedValue = " # NOT EXACT: a double quote became an apostrophe. For a bank reference, use the form in the browser."
 
 // unquoted returns the value of a word that matches quotedValue.
 func unquoted(word string) string {

@@ -18,7 +18,6 @@ func TestValuesStayTextOnWindows(t *testing.T) {
 		"’; echo x; ‘":        `"’; echo x; ‘"`,
 		"”; echo x; “„":       "\"`”; echo x; `“`„\"",
 		"$(echo x) `n":        "\"`$(echo x) ``n\"",
-		`a" --yes "b`:         `"a' --yes 'b"`,
 		"a & b | c > d":       `"a & b | c > d"`,
 		"@args":               `"@args"`,
 		"-a.b":                `"-a.b"`,
@@ -41,5 +40,12 @@ func TestProseKeepsItsQuotesOnWindows(t *testing.T) {
 		if got := forWindows(text); got != text {
 			t.Errorf("%s became %s", text, got)
 		}
+	}
+}
+
+func TestAChangedValueIsMarkedOnWindows(t *testing.T) {
+	got := forWindows(`tallyvault deposit --reference 'a" --yes "b' --post` + "\nthe next line")
+	if want := `tallyvault deposit --reference "a' --yes 'b" --post` + changedValue + "\nthe next line"; got != want || forWindows(got) != got {
+		t.Errorf("got %s", got)
 	}
 }

@@ -4,6 +4,7 @@ package browser
 
 import (
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ const passphrase = "five unrelated words at least"
 // A newcomer is a person with a folder of settings of her own. She gives open neither a key nor a genesis.
 type newcomer struct {
 	*person
-	settings string
+	settings, passphrase string
 }
 
 // startWith starts open with a folder of settings, and opens its entrance.
@@ -34,7 +35,7 @@ func startWith(t *testing.T, settings string) newcomer {
 	p.allowScripts(false)
 	do(t, p.tab, chromedp.Navigate(entrance))
 	p.pages = strings.TrimSuffix(value[string](t, p.tab, "location.href"), "start")
-	return newcomer{p, settings}
+	return newcomer{p, settings, passphrase}
 }
 
 // firstStart creates a key in the browser, and returns the path of the downloaded public key file. When the admins
@@ -98,12 +99,12 @@ func (n newcomer) comeIn() {
 func (n newcomer) startAgain(texts ...string) newcomer {
 	n.t.Helper()
 	rig.Stop(n.t, n.open)
-	if strings.Contains(n.open.Output(), passphrase) {
+	if strings.Contains(n.open.Output(), n.passphrase) {
 		n.t.Error("open has printed the passphrase")
 	}
-	n = startWith(n.t, n.settings)
+	n.person = startWith(n.t, n.settings).person
 	n.look("start-unlock")
-	n.enter("input[name=passphrase]", passphrase)
+	n.enter("input[name=passphrase]", n.passphrase)
 	n.press("unlock", texts...)
 	return n
 }
@@ -125,6 +126,7 @@ func TestFirstStart(t *testing.T) {
 	ben.pick(filepath.Join(s.dir, "ben.key"))
 	ben.press("choose", "admin ben")
 	ben.comeIn()
+	ben = moveKey(t, ben)
 	s.typed(t, "provider register "+public+" --key ann.key --post --yes")
 	ben.sees("/", "Approve or decline", "tana")
 	ben.signs("approve", "tana", accepted)
@@ -154,4 +156,19 @@ func checkEntrance(t *testing.T, p *person) {
 			t.Errorf("%s has status %d, want %d", address, status, want)
 		}
 	}
+}
+
+// moveKey moves a person's saved key away, and chooses it at her next start. A script gets an error instead.
+func moveKey(t *testing.T, n newcomer) newcomer {
+	rig.Stop(t, n.open)
+	keys, _ := filepath.Glob(filepath.Join(n.settings, "clusters", "*", "*.key"))
+	moved := filepath.Join(t.TempDir(), "backup.key")
+	must(t, os.Rename(keys[0], moved))
+	rig.Shell{TB: t, Dir: n.temp, Env: []string{"TALLYVAULT_SETTINGS_DIR=" + n.settings}}.Expect(2, "open --no-browser", "the key saved by")
+	n = startWith(t, n.settings)
+	n.sees("", "A file of your last start is missing.", "Create or choose your key.")
+	n.pick(moved)
+	n.press("choose", "You are registered.")
+	n.comeIn()
+	return n
 }

@@ -101,7 +101,7 @@ func (m *matcher) askAboutReversal(r *Result) {
 func (m *matcher) takeDebitBack(r *Result, debits []*Result) []*Result {
 	if len(debits) == 0 {
 		r.settle(Open, fmt.Sprintf("a transfer came back%s, and the bank does not say which one", r.because()),
-			"if it is no fee, find it by its amount with tallyvault treasury withdrawals, and record it as failed\n"+m.ifOther(r))
+			"if it is no fee, record it as failed. Find it by its amount: tallyvault treasury withdrawals\n"+m.ifOther(r))
 		return nil
 	}
 	original := debits[len(debits)-1]

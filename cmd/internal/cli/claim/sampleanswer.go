@@ -34,7 +34,7 @@ func (r *run) answer(files []sampling.File, key crypto.Signer) error {
 	}
 	if !store.HasAnswers(payer) {
 		r.say("This computer has no earlier answers of %s, so it cannot recognise a second draw. If you have answered on another one, "+
-			"copy its records to %s.\n", payer, store.Dir)
+			"copy its records to %s. The folder KEY%s of an older release must lie beside %s.\n", payer, store.Dir, sampling.KeySuffix, store.Key)
 	}
 	step := "Answers these requests with random numbers. You answer once for the same readings."
 	if r.c.Bool("redraw") {

@@ -101,6 +101,9 @@ func keyRotate(c *cli.Context) error {
 		for _, path := range r.written {
 			err = errors.Join(err, os.Remove(path))
 		}
+	case err != nil && len(r.written) > 0 && shell.InPage(c):
+		shell.PrintMessage(c, "Keep both keys: the new one may be valid. At your next start, choose the key %s. The page then says whether it is registered; "+
+			"if not, go back to the old one.\n", r.path)
 	case err != nil && len(r.written) > 0:
 		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. Delete it if not.\n",
 			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
@@ -247,13 +250,15 @@ func writeNextKey(c *cli.Context, path string, next keyfile.Key) error {
 	if err != nil {
 		return err
 	}
-	passphrase := ""
-	if encrypted {
+	passphrase := shell.NewPassphraseInPage(c)
+	switch {
+	case passphrase != "":
+	case encrypted:
 		passphrase, err = shell.Passphrases(c).AskNew("Passphrase for " + path)
 		if err == nil && passphrase == "" {
 			err = errors.New("the passphrase is empty, but the old key has one")
 		}
-	} else {
+	default:
 		passphrase, err = shell.NewPassphrase(c, "Passphrase for "+path)
 	}
 	if err != nil {

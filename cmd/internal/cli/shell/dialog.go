@@ -29,6 +29,8 @@ type Dialog interface {
 	Advise(words.Step)
 	// Progress reports how far the work has come. A total of 0 ends the report.
 	Progress(things string, done, total uint64)
+	// NewPassphrase returns the passphrase that the form has for a new key, or "".
+	NewPassphrase() string
 	// UseKey lets the pages go on with the key that replaces theirs.
 	UseKey(path string) error
 }
@@ -82,6 +84,14 @@ func Files(c *cli.Context) userfiles.Store {
 // ReadFile reads one of [Files], of at most the given number of bytes.
 func ReadFile(c *cli.Context, path string, most int) ([]byte, error) {
 	return userfiles.Read(Files(c), path, most)
+}
+
+// NewPassphraseInPage returns the passphrase that a form has for a new key, or "".
+func NewPassphraseInPage(c *cli.Context) string {
+	if d := dialogOf(c); d != nil {
+		return d.NewPassphrase()
+	}
+	return ""
 }
 
 // UseKeyInPage gives a new key to the pages that have begun the command. It does nothing on the command line.

@@ -29,6 +29,7 @@ type invocation struct {
 	forPages    bool                            // nobody watches the terminal
 	tokens      map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
 	saved       []string
+	missing     error                        // see [MissingSaved]
 	typed       []string                     // the flags on the command line
 	money       atomic.Pointer[phrase.Money] // as a node answered
 	id          string                       // the whole id of the first argument

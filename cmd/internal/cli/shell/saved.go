@@ -59,7 +59,14 @@ func applySaved(c *cli.Context) error {
 	for _, name := range open {
 		values := saved.Values(name)
 		if err := CheckSavedFile(c, saved, name); err != nil {
-			return SavedFileError(name, err)
+			if c.Command.HelpName != "tallyvault open" || !errors.Is(err, fs.ErrNotExist) {
+				return SavedFileError(name, err)
+			}
+			stateOf(c).missing = SavedFileError(name, err)
+			if name == "genesis" {
+				return nil // the other values belong to it
+			}
+			continue
 		}
 		for _, value := range values {
 			if err := c.Set(name, value); err != nil {
@@ -72,6 +79,9 @@ func applySaved(c *cli.Context) error {
 	}
 	return nil
 }
+
+// MissingSaved returns the error for a saved file that is gone. Only open begins without it, since a browser can give it again.
+func MissingSaved(c *cli.Context) error { return stateOf(c).missing }
 
 // addsOwnSignature lists the commands with which one person adds her signature to those of others.
 var addsOwnSignature = []string{"tallyvault sign", "tallyvault command approve", "tallyvault command post"}

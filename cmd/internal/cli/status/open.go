@@ -29,7 +29,7 @@ func OpenCommand(nested shell.Nested) *cli.Command {
 		Usage:     "show the cluster in your browser, and decide there with your key",
 		ArgsUsage: "[OBJECT]",
 		Description: `Serves the pages on this computer until you press Ctrl-C, and opens them in your browser.
-There you can vote, veto, approve, decline, decide disputes and sign the sheets of claims. Your
+There you can vote, veto and approve, and the page Tasks has the routine work of your role. Your
 key stays in this program, which shows you what it will sign. Only the browser that it opens can
 act. While too few nodes run, the pages show the last state of a node that runs.
 OBJECT is anything that "tallyvault explain" accepts, such as a provider, a payment, the
@@ -64,7 +64,7 @@ your key for 8 hours. Revoking the key ends that.`,
 }
 
 func open(c *cli.Context, nested shell.Nested) error {
-	ctx, stop := shell.UntilHangup(c.Context) // a closed terminal must leave no sheet behind
+	ctx, stop := shell.UntilHangup(c.Context) // a closed terminal lets a signed command be sent
 	defer stop()
 	c.Context = ctx
 	if c.Bool("link") {

@@ -15,6 +15,8 @@ import (
 
 func checkOpen(c *cli.Context) error {
 	switch {
+	case shell.MissingSaved(c) != nil && !isFirstStart(c):
+		return shell.MissingSaved(c)
 	case c.Bool("plain-address") && !c.Bool("read-only"):
 		return shell.Usage("--plain-address needs --read-only: only a secret address may act with your key")
 	case !c.Bool("act"), isFirstStart(c):
@@ -41,11 +43,15 @@ type verbs struct {
 // dialog is the [shell.Dialog] of one form.
 type dialog struct {
 	*desk.Action
-	pages *ownPages
+	pages      *ownPages
+	passphrase string
 }
 
 // UseKey implements [shell.Dialog].
-func (d dialog) UseKey(path string) error { return d.pages.useKey(path) }
+func (d dialog) UseKey(path string) error { return d.pages.useKey(path, d.passphrase) }
+
+// NewPassphrase implements [shell.Dialog].
+func (d dialog) NewPassphrase() string { return d.passphrase }
 
 // Run implements [desk.Program].
 func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
@@ -65,7 +71,7 @@ func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 		}
 	}
 	args := slices.Concat([]string{"tallyvault"}, line.Words, flags, []string{"--"}, line.Arguments)
-	return v.nested(shell.Within(ctx, c), args, dialog{a, v.pages})
+	return v.nested(shell.Within(ctx, c), args, dialog{a, v.pages, line.Passphrase})
 }
 
 // Usage implements [desk.Program].
@@ -76,6 +82,11 @@ func (v verbs) Usage(verb []string, flag string) string {
 		}
 	}
 	return ""
+}
+
+// Complete implements [desk.Program].
+func (v verbs) Complete(command string) string {
+	return shell.WithOwnFlags(v.pages.present.Load().c, command)
 }
 
 // command returns the command that the first words name.

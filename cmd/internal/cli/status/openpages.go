@@ -50,10 +50,14 @@ func (o *ownPages) close() {
 	}
 }
 
-// isFirstStart reports whether a person without a cluster has started open. A script gets a usage error instead.
+// isFirstStart reports whether a person has started open without a cluster, or without one of her saved files.
+// A script gets a usage error instead.
 func isFirstStart(c *cli.Context) bool {
+	isChosen := func(flag string) bool {
+		return c.IsSet(flag) && (shell.MissingSaved(c) == nil || !shell.IsSaved(c, flag))
+	}
 	switch {
-	case c.IsSet("genesis"), c.IsSet("api"), c.IsSet("key"), c.Bool("link"), c.Bool("read-only"):
+	case isChosen("genesis"), isChosen("api"), c.IsSet("key"), c.Bool("link"), c.Bool("read-only"):
 		return false
 	case c.Bool("no-browser"):
 		return c.Bool("act")
@@ -106,11 +110,11 @@ func (o *ownPages) connect(c *cli.Context) error {
 	return nil
 }
 
-// useKey goes on with another key file, which has the passphrase of the present one. If the present key is the saved
-// one, the new key is saved in its place.
-func (o *ownPages) useKey(path string) error {
+// useKey goes on with another key file. Without a passphrase, it has that of the present one. If the present key is
+// the saved one, the new key is saved in its place.
+func (o *ownPages) useKey(path, passphrase string) error {
 	old := o.present.Load().c
-	next := shell.As(old, shell.Identity{Genesis: old.String("genesis"), Key: path})
+	next := shell.As(old, shell.Identity{Genesis: old.String("genesis"), Key: path, Passphrase: passphrase})
 	if err := o.connect(next); err != nil {
 		return err
 	}

@@ -72,10 +72,10 @@ func TestOpenGoesOnWithAnotherKey(t *testing.T) {
 		if err := own.connect(c); err != nil {
 			return err
 		}
-		if err := own.useKey(next + ".missing"); err == nil || own.present.Load().c != c {
+		if err := own.useKey(next+".missing", ""); err == nil || own.present.Load().c != c {
 			t.Errorf("a missing file has replaced the key: %v", err)
 		}
-		if err := own.useKey(next); err != nil {
+		if err := own.useKey(next, ""); err != nil {
 			return err
 		}
 		token, err := own.present.Load().access.node.Token()

@@ -79,7 +79,7 @@ func storedKeys(g *genesis.Signed) []string {
 	if err != nil || saved.GenesisHash != hex.EncodeToString(g.Hash[:]) {
 		return paths
 	}
-	if saved.Key != "" && !slices.Contains(paths, saved.Key) {
+	if exists(saved.Key) && !slices.Contains(paths, saved.Key) {
 		paths = append(paths, saved.Key)
 	}
 	return paths

@@ -72,6 +72,9 @@ type view struct {
 
 func (s *Steps) viewOf(r *http.Request, now state) view {
 	v := view{Page: string(now.step), Prefix: s.config.Prefix, Token: s.config.Guard.FormToken(r), Revision: now.revision, Typed: ownerOf(r)}
+	if missing := shell.MissingSaved(s.c); missing != nil && now.revision == 0 {
+		v.Problem = problemOf(mistake("A file of your last start is missing.", "Choose it below, or put it back and start again.", missing))
+	}
 	switch now.step {
 	case stepGenesis:
 	case stepCompare:

@@ -113,16 +113,20 @@ func isEncrypted(path string) bool {
 	return err == nil && encrypted
 }
 
-// New returns the steps that remain for a command, which has a genesis and a key, or neither.
+// New returns the steps that remain for a command, which may lack its key, or its genesis too.
 func New(c *cli.Context, config Config) (*Steps, error) {
 	s := &Steps{c: c, config: config, look: explorer.New(explorer.Config{Prefix: config.Prefix})}
-	if !c.IsSet("key") {
+	if !c.IsSet("genesis") {
 		s.step = stepGenesis
 		return s, nil
 	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return nil, err
+	}
+	if !c.IsSet("key") {
+		s.state = state{step: stepKey, genesis: g, genesisPath: c.String("genesis")}
+		return s, nil
 	}
 	s.state = state{step: stepUnlock, genesis: g, genesisPath: c.String("genesis"), keyPath: c.String("key"), returning: true}
 	if lacksPassphrase(c) {
