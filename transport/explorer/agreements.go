@@ -268,6 +268,10 @@ func (c claimView) NextSteps() (steps []*suggestion) {
 			c.Command("tallyvault claim sample --month %s --count NUMBER --out FILE", month),
 			c.Command("tallyvault claim sample FILE"),
 			c.Command("tallyvault claim sheet %s --sample FILE --out FILE", name))
+	case api.ClaimPayable:
+		if len(c.Claim.Returns) > 0 { // the account may be closed
+			steps = append(steps, c.Command("tallyvault account set %s ADDRESS --post", c.Claim.Provider))
+		}
 	case api.ClaimSent:
 		steps = append(steps, c.Command("tallyvault claim pay %s --out FILE", name))
 	}

@@ -160,8 +160,25 @@ func (n *nowView) readClaims(v *visit) {
 			}
 			n.add(mine, c)
 		}
+		n.addUnseenStep(one)
 	}
 	n.Claims = n.Claims[:min(len(n.Claims), 6)]
+}
+
+// addUnseenStep adds a step of the reader for which the cluster does not wait, and which she could therefore miss.
+func (n *nowView) addUnseenStep(one api.Claim) {
+	c := concern{Link: n.Link("/claims/" + one.Name())}
+	list := n.Command("tallyvault claim pay %s --out FILE", one.Name())
+	isSent := func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() }
+	switch {
+	case list.Button != "" && slices.ContainsFunc(one.Payments, isSent):
+		c.Sentence, c.Command = "Make the transfer for claim "+one.Name()+" at the bank, unless an admin has made it", list.Text
+	case one.Stage == api.ClaimHeld && n.Reader.Principal == one.Provider && n.Some(one.Amounts.Struck) && n.Some(one.Amounts.Held):
+		c.Sentence = "Check the " + n.Amount(one.Amounts.Struck) + " that were struck out of claim " + one.Name() + ". " + one.Sentence
+	default:
+		return
+	}
+	n.add(true, c)
 }
 
 // addConditions adds what the nodes have noticed. A provider or payer reads only about its own affairs.

@@ -191,6 +191,7 @@ func TestEachRoleHasItsTasks(t *testing.T) {
 	for _, f := range forms.All() {
 		r.has(r.page(prefix+formPath+f.ID+`?object="><b>&amount="><b>&back=/"><b>`), `value="`+f.ID+`"`, `!"><b>"`, "!a part of itself")
 	}
+	r.has(r.page(prefix+formPath+"submit"), `name="month" value="" required`)
 	if len(r.lines) > 0 {
 		t.Error("the page of a form has run its verb")
 	}

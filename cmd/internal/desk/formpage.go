@@ -115,11 +115,17 @@ func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor)
 	if field.Label == "" {
 		in.Label, in.Hint = "--"+field.Name, d.program.Usage(f.Verb(f.Values), field.Name)
 	}
-	if field.Kind == forms.Month && in.Value == "" {
-		in.Value = (claim.MonthOf(v.Now.UnixMilli()) - 1).String()
+	if field.Kind == forms.Month { // it has no usual value: a late file would become the claim of another month
+		for ago := range claim.Month(proposedMonths) {
+			in.Names = append(in.Names, (claim.MonthOf(v.Now.UnixMilli()) - ago).String())
+		}
+		in.Hint = "Such as " + in.Names[1]
 	}
 	return in
 }
+
+// proposedMonths is the number of months that a browser proposes, up to the present one.
+const proposedMonths = 6
 
 // namesFor returns the names that a browser proposes for a field.
 func namesFor(kind string, v explorer.Visitor) (names []string) {

@@ -40,12 +40,14 @@ func verifierForms() []Form {
 		Name: "deduct", Label: "Deduct the share that failed the visits", Kind: Switch,
 		Hint: "After a sample: the rows that were not drawn lose the same share. You see it before you sign.",
 	}
+	otherSamples := drawnSamples
+	otherSamples.Hint = "Only if they were drawn on another computer."
 	return append(sampleForms(), Form{
 		ID: "visits", Title: "Download the sheet to verify", Group: groupMonth, Roles: verifiers,
-		About: "It has a row for each claimed meter. With the drawn samples, it marks the meters to visit.",
+		About: "It has a row for each claimed meter. After a draw, it marks the meters to visit.",
 		Then:  "Fill it in, and sign its verdicts.", Next: "sign-sheet",
 		Words: "claim sheet", Out: "verify-{object}{month}.{ending}", OnlyReads: true,
-		Fields: []Field{oneClaim, orMonth, drawnSamples, sheetFormat},
+		Fields: []Field{oneClaim, orMonth, otherSamples, sheetFormat},
 	}, Form{
 		ID: "sign-sheet", Title: "Sign the verdicts of a sheet", Group: groupMonth, Roles: verifiers,
 		About: "To strike units out, lower Eligible and give a Reason: not_found, not_working, duplicate, ineligible or no_evidence. " +
@@ -84,7 +86,7 @@ func sampleForms() []Form {
 	}, {
 		ID: "draw-sample", Title: "Draw the sample", Group: groupMonth, Roles: verifiers,
 		About: "This takes the payer's answer, and shows the meters to visit.",
-		Then:  "Keep this file for your sheet, and send it to the fund for the proofs.", Next: "visits",
+		Then:  "Send this file to the fund, for the proofs of this month.", Next: "visits",
 		Words: "claim sample", Fields: []Field{{Name: "sample-drawn", Label: "The payer's answer", Kind: Samples, Use: Argument}},
 	}}
 }
@@ -98,7 +100,8 @@ func decidingForms() []Form {
 		Fields: []Field{oneClaim, orMonth, sheetFormat},
 	}, {
 		ID: "contest-sheet", Title: "Contest struck rows", Group: groupMonth, Roles: companies,
-		About: "In the rows of your claim, write x or a number of units in the column Contest.",
+		About: "In the rows of your claim, write x or a number of units in the column Contest. " +
+			"If you contest a visit, mark the rows with the reason sample too: they are not restored by themselves.",
 		Then:  "The admins decide it.",
 		Words: "claim contest", Fields: []Field{filledSheet, note},
 	}, {

@@ -76,9 +76,9 @@ func (f Form) valuesIn(command []string) (values url.Values, fits bool) {
 	}
 	for _, field := range f.Fields {
 		isNeedless := values.Has(field.Unless)
-		hasUsualValue := field.Kind == Month || field.Kind == Choice
+		mayStayOpen := field.Kind == Month || field.Kind == Choice
 		switch has := values.Has(field.Name); {
-		case has && isNeedless, !has && field.IsRequired() && !hasUsualValue:
+		case has && isNeedless, !has && field.IsRequired() && !mayStayOpen:
 			return nil, false
 		}
 		if field.IsUpload() || slices.Contains(placeholders, values.Get(field.Name)) {

@@ -6,7 +6,7 @@ import (
 
 func agreementForms() []Form {
 	return []Form{{
-		ID: "agreements", Title: "Set agreements from a sheet", Group: groupSetUp, Roles: admins, Then: approval, Next: "meters",
+		ID: "agreements", Title: "Set agreements from a sheet", Group: groupSetUp, Roles: admins, Then: approval,
 		About: "The rows replace all lines of their payer and company. With a key file and an account, they also register the company.",
 		Example: [][]string{
 			{"payer", "provider", "market", "from", "until", "price", "ceiling", "key file", "account"},
@@ -16,7 +16,7 @@ func agreementForms() []Form {
 		Words: "agreement set --post", Fields: []Field{
 			{Name: "sheet", Label: "Sheet of agreements", Kind: File, Use: Argument},
 			{Name: "named", Label: "Files that the sheet names", Hint: "Public key files and contracts. Choose all at once.", Kind: Files, Use: Aside, Optional: true},
-			{Name: "meters", Label: "Sheet of meters", Kind: File, Optional: true},
+			{Name: "meters", Label: "Sheet of meters", Hint: "The task Register meters has an example.", Kind: File, Optional: true},
 			{Name: "tz", Seldom: true},
 		},
 	}, {
@@ -37,6 +37,10 @@ func agreementForms() []Form {
 			{Name: "ceiling", Label: "Ceiling", Hint: "An amount, or none", Optional: true},
 			{Name: "until", Label: "Last day", Hint: "Such as 2027-10-31, now or none", Optional: true},
 		},
+	}, {
+		ID: "rules", Title: "Activate the newest rules", Roles: admins, Then: approval,
+		About: "A new cluster needs this once, before its first agreement. It cannot be undone, and a node with an older release stops until it is upgraded.",
+		Words: "rules raise --newest --post",
 	}}
 }
 

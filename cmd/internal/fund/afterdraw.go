@@ -39,7 +39,7 @@ func (b *ballot) noteChanges(rows []*visitRow, s Sampled) {
 			counted(len(changed), "row"), beside(changed))
 	}
 	if len(takenBack) > 0 {
-		b.Note("  warning: the company has lowered %s after the draw%s. On the command line, --deduct counts that as failed.",
+		b.Note("  warning: the company has lowered %s after the draw%s. A deduction (--deduct) counts that as failed.",
 			counted(len(takenBack), "drawn row"), beside(takenBack))
 	}
 }

@@ -107,7 +107,7 @@ func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
 	case s.Deduct:
 		b.Note("warning: no row of %s in %s was drawn, so nothing is deducted there.", rows[0].claim, rows[0].Market)
 	case failed > 0 && slices.ContainsFunc(rows, isSpared):
-		b.Note("  warning: no deduction is computed for the other rows. On the command line, --deduct does that.")
+		b.Note("  warning: no deduction is computed for the other rows. For that, give --deduct, or cancel and tick Deduct in the form.")
 	}
 }
 

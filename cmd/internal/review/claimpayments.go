@@ -155,5 +155,9 @@ func (p claimPayment) describe(c api.Claim, money phrase.Money) string {
 			figures = append(figures, money.Amount(one.amount)+" "+one.title)
 		}
 	}
-	return fmt.Sprintf("Claim %s, part %d, gets %s: %s", c.Name(), p.partOf(c), money.Amount(p.Amount.String()), strings.Join(figures, ", "))
+	text := fmt.Sprintf("Claim %s, part %d, gets %s: %s", c.Name(), p.partOf(c), money.Amount(p.Amount.String()), strings.Join(figures, ", "))
+	if slices.ContainsFunc(c.Returns, func(back api.ClaimPayment) bool { return back.Part == p.partOf(c)-1 }) {
+		text += ". The part before CAME BACK, so confirm the account with the company first"
+	}
+	return text
 }

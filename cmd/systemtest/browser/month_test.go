@@ -148,7 +148,7 @@ func (m *fundMonth) submit() {
 			row["Delivered (kWh)"] = "100"
 		}
 	}))
-	m.tana.agrees("submit", accepted, "400.00 EUR claimed")
+	m.tana.agrees("submit", "Your file has 400 kWh and 2 connections", accepted, "400.00 EUR claimed")
 }
 
 func (m *fundMonth) drawSample() {
@@ -167,7 +167,7 @@ func (m *fundMonth) drawSample() {
 
 // verify lets the visit of the first drawn meter fail.
 func (m *fundMonth) verify() {
-	m.vera.begin("visits", "month", m.month, "sample", m.samples, "ending", "CSV")
+	m.vera.begin("visits", "month", m.month, "ending", "CSV") // her computer has the draw
 	result := "not_working"
 	visited := editSheet(m.t, m.vera.fetches("visits"), func(row sheetRow) {
 		includes(m.t, row["Name"], customerName)
@@ -181,11 +181,13 @@ func (m *fundMonth) verify() {
 	})
 	m.tana.task("rows", "month", m.month, "ending", "CSV") // before the time to contest begins
 	m.vera.begin("sign-sheet", "sheet", visited, "deduct", " ")
-	m.vera.agrees("sign-sheet", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
+	m.vera.agrees("sign-sheet", "The column Visit has 4 results.", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
 }
 
 func (m *fundMonth) contest() {
-	m.tana.task("contest-sheet", "note", "photos sent", "sheet", editSheet(m.t, m.tana.fetches("rows"), func(row sheetRow) {
+	rows := m.tana.fetches("rows")
+	m.tana.sees("/", "Check the 100.00 EUR that were struck out")
+	m.tana.task("contest-sheet", "note", "photos sent", "sheet", editSheet(m.t, rows, func(row sheetRow) {
 		if row["Reason"] == "not_working" {
 			row["Contest"] = "x"
 		}
@@ -243,7 +245,7 @@ func (m *fundMonth) pay() {
 
 // transfer sends the open form "pay", and returns the reference of the only transfer in its list.
 // Before the approval, ann asks for that list too early, and ben tries to pay a second time.
-func (m *fundMonth) transfer() (reference string) {
+func (m *fundMonth) transfer(cautions ...string) (reference string) {
 	m.ann.agrees("pay", "330.00 EUR", postedForAll)
 	m.ann.begin("transfers", "ending", "CSV")
 	m.ann.sends("transfers", "There is no download.", "have not approved 330.00 EUR")
@@ -251,7 +253,8 @@ func (m *fundMonth) transfer() (reference string) {
 	m.ben.begin("pay")
 	m.ben.sends("pay", "Nothing was signed.", "Posted before: 1 transfer")
 
-	m.ben.approves("330.00 EUR")
+	m.ben.approves(append(cautions, "330.00 EUR")...)
+	m.ben.sees("/", "Make the transfer for claim", "Download the list of transfers")
 	m.ann.begin("transfers")
 	list := textOfFile(m.t, m.ann.fetches("transfers"))
 	includes(m.t, list, "330.00", "Tana Power Ltd")
@@ -285,10 +288,10 @@ func (m *fundMonth) recordReturn(reference string) {
 
 func (m *fundMonth) payAgain() {
 	m.ann.sees(m.claimPage, "330.00 EUR came back")
-	m.ann.reads("Payable 330.00 EUR")
+	m.ann.reads("Payable 330.00 EUR", "Register a bank account")
 	m.ann.look("month-claim")
 	m.ann.begin("pay")
-	m.recordPaid(m.transfer())
+	m.recordPaid(m.transfer("The part before CAME BACK"))
 	m.tana.reads("Part 2", "Paid 330.00 EUR")
 }
 

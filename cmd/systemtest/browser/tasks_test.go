@@ -21,6 +21,26 @@ import (
 // newFund founds an empty fund with the admins ann, ben and cleo, the payer grant and the verifier vera.
 // people are further flags for the first node, and flags those for the genesis.
 func newFund(t *testing.T, people, flags string) *site {
+	s := foundFund(t, people, flags)
+	s.typed(t, "rules raise --newest --key ann.key --key ben.key --submit --yes")
+	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
+	s.checkGenesis(t)
+	return s
+}
+
+func TestButtonActivatesTheRules(t *testing.T) {
+	s := foundFund(t, "", "--asset-symbol USD")
+	ann, ben := arrive(t, s, "ann"), arrive(t, s, "ben")
+	ann.sees("/", "Activate the newest rules")
+	ann.begin("rules")
+	ann.signs("rules", "rules 3", postedForAll)
+	ben.sees("/", "Approve or decline")
+	ben.signs("approve", "rules 3", accepted)
+	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
+}
+
+// foundFund is newFund, but the committee still follows its first rules.
+func foundFund(t *testing.T, people, flags string) *site {
 	s := &site{dir: t.TempDir()}
 	in, nodes := s.shell(t), []string{"fund", "agency", "verifier"}
 	for i, with := range []string{"--with-admin ann --with-payer grant " + people, "--with-admin ben", "--with-admin cleo --with-oracle vera"} {
@@ -36,9 +56,6 @@ func newFund(t *testing.T, people, flags string) *site {
 		s.programs = append(s.programs, s.shell(t, "TALLYVAULT_GENESIS=genesis.json").Serve(name, ""))
 	}
 	in.Await("rules show --key ann.key --genesis genesis.json", "rules 1")
-	s.typed(t, "rules raise --newest --key ann.key --key ben.key --submit --yes")
-	in.Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
-	s.checkGenesis(t)
 	return s
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -106,8 +107,9 @@ func confirmSamples(c *cli.Context, step string, files []sampling.File) error {
 		return err
 	}
 	lines := words.Each(files, func(f sampling.File) string {
+		first := strings.Join(words.FirstOf(slices.Sorted(maps.Keys(f.Readings)), 1), " ")
 		verifier := words.Describer{Genesis: g}.Signer(f.Verifier.KeyID())
-		return fmt.Sprintf("  %d of %s of %s, requested by %s\n", f.Count, count(len(f.Readings), "meter"), f.Claim, verifier)
+		return fmt.Sprintf("  %d of %s of %s (%s), requested by %s\n", f.Count, count(len(f.Readings), "meter"), f.Claim, words.Line(first), verifier)
 	})
 	return shell.ConfirmInPage(c, step+"\n"+strings.Join(lines, ""))
 }

@@ -50,6 +50,9 @@ func writeSheet(r *run) error {
 		return err
 	}
 	samples, drawn, err := r.samples(words.Each(names, claim.Name.String))
+	if err == nil && len(samples) == 0 && shell.InPage(r.c) {
+		samples, err = r.ownSamples(names, drawn)
+	}
 	if err != nil {
 		return err
 	}

@@ -66,6 +66,9 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
+	if shell.InPage(r.c) {
+		r.quoteVisits(sheet)
+	}
 	sampled, err := r.sampled(sheet.Claims())
 	if err != nil {
 		return err

@@ -98,7 +98,8 @@ func submit(r *run) error {
 		return err
 	}
 	a, n, month := own.Answers, own.name, own.name.Month
-	file, err := r.readCompanyFile(fund.RequestOf(a, month))
+	request := fund.RequestOf(a, month)
+	file, err := r.readCompanyFile(request)
 	if err != nil {
 		return err
 	}
@@ -110,12 +111,18 @@ func submit(r *run) error {
 		r.writeNewHouses(fund.NewHouses(a, file, month))
 		return err
 	}
+	if shell.InPage(r.c) {
+		shell.Describe(r.c, fmt.Sprintf("Your file has %s, for claim %s.\n  %s\n", request.Sum(file), n, aboutRegisters))
+	}
 	if err := r.sendReadings(plan.Payloads); err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}
 	_, err = r.report(n)
 	return err
 }
+
+// aboutRegisters explains the signed readings, which a page shows in full.
+const aboutRegisters = "A reading below is the meter's total until that time, in its smallest steps, such as Wh. A node has stated those steps and the earlier totals."
 
 // addPair reads the further answers that [fund.RequestOf] needs, and returns the claims of the pair.
 func (r *run) addPair(a *fund.Answers, n claim.Name) (claims []api.Claim, err error) {

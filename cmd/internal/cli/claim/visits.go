@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,7 +17,9 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // readCustomers reads the lists of --visits, which must have each claimed meter of some requests. Without any, it returns nil.
@@ -222,4 +225,38 @@ func (r *run) draws(names []claim.Name) ([]sampling.Draw, error) {
 		return store.Draws(samples)
 	}
 	return store.Drawn(claims...)
+}
+
+// quoteVisits adds the results of the visits to the confirmation page. A failed one strikes its row out without a Reason.
+func (r *run) quoteVisits(sheet fund.Sheet) {
+	visits := sheet.Visits(r.c.Bool("deduct"))
+	var lines []string
+	for _, row := range sheet.Rows {
+		if result := visits[row.Line]; result != "" {
+			lines = append(lines, "  "+words.Line(row.Cells[1]+": "+result)+"\n")
+		}
+	}
+	if len(lines) > 0 {
+		shell.Describe(r.c, "The column Visit has "+count(len(lines), "result")+".\n"+strings.Join(lines, ""))
+	}
+}
+
+// ownSamples returns the samples that a verifier has drawn on this computer for some claims, and adds their meters to drawn.
+// Other people get none, since the sheet of a sample can name customers.
+func (r *run) ownSamples(names []claim.Name, drawn map[string]bool) (samples []*claim.Sample, err error) {
+	draws, err := r.draws(names)
+	if err != nil || len(draws) == 0 {
+		return nil, err
+	}
+	key, err := fetch(r, func(ctx context.Context) (api.Key, error) { return shell.KeyOwner(ctx, r.c, r.node) })
+	if err != nil || key.Role != genesis.RoleOracle {
+		return nil, err
+	}
+	for _, d := range draws {
+		samples = append(samples, d.Sample)
+		for _, meter := range d.Meters {
+			drawn[d.Sample.Claim+"/"+meter] = true
+		}
+	}
+	return samples, nil
 }
