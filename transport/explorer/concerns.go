@@ -61,6 +61,8 @@ func (f frame) remedyOf(c api.Condition) *suggestion {
 		}
 	case "payer_low":
 		return f.Command("tallyvault deposit --account payer/%s --amount AMOUNT --reference TEXT --post", c.Object)
+	case commandWaiting:
+		return f.Command("tallyvault command veto %s --reason REASON", c.Object)
 	case "rules_inactive":
 		return f.Command("tallyvault rules raise --newest --post")
 	case "payout_unrecorded":

@@ -59,7 +59,7 @@ func (s *sheet) noValueFor(m Meter) error {
 	case s.closing != nil:
 		return fmt.Errorf("it has 0 values: fill the column %s, or delete the row if the meter was not read", s.closing)
 	}
-	return errors.New("it has 0 values: add the column Delivered (kWh), with 0 if there was nothing")
+	return errors.New("it has 0 values: add or fill the column Delivered (kWh), with 0 if there was nothing")
 }
 
 // energyIn reads the energy of a row. Its counters may be those of the first column, or of the sum.

@@ -46,6 +46,8 @@ func (v view) hasOpenRows() bool {
 func (v view) headline() string {
 	refused, done := v.State == explorer.ActionRefused, v.State == explorer.ActionDone
 	switch {
+	case (done || v.form.OnlyReads) && len(v.downloads) > 0 && v.downloads[0].Content == nil:
+		return "This download has ended."
 	case done && len(v.downloads) > 0:
 		return "Your download is ready."
 	case refused && v.form.OnlyReads && len(v.downloads) > 0:
@@ -180,6 +182,8 @@ func (d details) stepsAfter(v view) []step {
 		if next != (step{}) {
 			return []step{next}
 		}
+	case v.State == explorer.ActionRefused && v.Signed && slices.Contains(v.form.Verb(v.form.Values), "--post"):
+		return []step{{Text: "What you have signed may be posted all the same, and can then be approved.", Button: "See what waits", Link: d.Prefix + "/"}}
 	case !v.Signed && len(v.form.Roles) > 0:
 		values := url.Values{"back": {v.Back}}
 		maps.Copy(values, v.form.Values)

@@ -95,7 +95,7 @@ func TestEachStepShowsItsOwnWords(t *testing.T) {
 	r.has(r.page(path), "Sets meters.", "!Registers sola.", "Cancel does not undo", "!Nothing is signed yet")
 	second.Set("answer", "cancel")
 	r.send(r.request(path, second))
-	r.has(r.page(path), "It was not completed.", "Registers sola.", "!Sets meters.")
+	r.has(r.page(path), "It was not completed.", "may be posted all the same", "Registers sola.", "!Sets meters.")
 }
 
 func TestDownloadsAreForOneBrowserUntilItsNextTask(t *testing.T) {
@@ -116,7 +116,7 @@ func TestDownloadsAreForOneBrowserUntilItsNextTask(t *testing.T) {
 		}
 	}
 	r.send(r.request(act, r.form("proof")))
-	r.has(r.page(path), "proof.html is no longer kept")
+	r.has(r.page(path), "This download has ended.", "proof.html is no longer kept")
 	if w := r.send(r.request(path+"/files/0", nil)); w.Code != http.StatusGone {
 		t.Errorf("an earlier download has status %d", w.Code)
 	}
@@ -192,6 +192,8 @@ func TestEachRoleHasItsTasks(t *testing.T) {
 		r.has(r.page(prefix+formPath+f.ID+`?object="><b>&amount="><b>&back=/"><b>`), `value="`+f.ID+`"`, `!"><b>"`, "!a part of itself")
 	}
 	r.has(r.page(prefix+formPath+"submit"), `name="month" value="" required`)
+	r.role = "provider"
+	r.has(r.page(prefix+formPath+"deposit"), "for another role")
 	if len(r.lines) > 0 {
 		t.Error("the page of a form has run its verb")
 	}

@@ -17,7 +17,7 @@ const (
 )
 
 // approval is the next step of a command that several admins sign.
-const approval = "It takes effect when enough admins have approved it on their page Now."
+const approval = "It takes effect when enough admins have approved it on their page Now, and any delay has passed."
 
 func companyForms() []Form {
 	payer := Field{Name: "payer", Label: "Payer", Hint: "Only if you have agreements with several.", Optional: true}

@@ -160,6 +160,8 @@ func (m *fundMonth) drawSample() {
 	m.vera.agrees("request-sample", "Send this file to the payer.")
 	m.grant.task("answer-sample", "sample-answer", m.vera.save())
 	m.grant.agrees("answer-sample", "Send this file back")
+	m.vera.task("rotate")
+	m.vera.sends("rotate", "cancel and draw it first")
 	m.vera.task("draw-sample", "sample-drawn", m.grant.save())
 	m.vera.agrees("draw-sample", "house-1", "house-2")
 	m.samples = m.vera.save()

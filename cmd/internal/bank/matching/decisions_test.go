@@ -251,7 +251,7 @@ func TestFeesBesideTheirPayouts(t *testing.T) {
 		}
 	}
 	a, late := &admins{t, ledgerOf(payoutsIn("paid", 900)())}, statementOf(first[2:3])
-	if r := a.give(late)[0]; r.Outcome != Open || !a.choose(r, "if it is a fee") {
+	if r := a.give(late)[0]; r.Outcome != Open || !a.choose(r, "if it is a fee in full, and no transfer") {
 		t.Fatalf("a fee without its payout: %v", r)
 	}
 	a.finish(late)

@@ -150,7 +150,7 @@ func (m *matcher) proposeDebit(r *Result) {
 		r.Next = m.feeCommand(r, r.Amount)
 	case r.lessThan != nil:
 		r.settle(Open, m.hasOtherAmount(r.lessThan), "")
-		r.Next = "if it is a fee: " + m.feeCommand(r, r.Amount) + "\nif the bank paid too little, ask the bank: " + r.lessThan[0].Lookup()
+		r.Next = "if it is a fee in full, and no transfer: " + m.feeCommand(r, r.Amount) + "\nif the bank paid too little, ask the bank: " + r.lessThan[0].Lookup()
 	case owner != "" && m.RecordLost:
 		lost := &Record{Reference: payouts.Encode(cmp.Or(r.Order, r.feeReference)), Account: owner, Amount: r.Amount, Payee: payeeOf(r)}
 		r.settle(Open, "money went to "+owner+", and no payout has its reference: the recovery may have lost that", m.lostCommand(lost, treasury.Paid))

@@ -91,7 +91,8 @@ func sample(c *cli.Context) error {
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Payer.KeyID() == key.ID() }):
 		return shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", c.Args().First())
 	}
-	if answered := slices.DeleteFunc(slices.Clone(files), func(f sampling.File) bool { return f.Number == "" }); len(answered) > 0 {
+	cannotDraw := func(f sampling.File) bool { return f.Number == "" || f.Verifier.KeyID() != key.ID() }
+	if answered := slices.DeleteFunc(slices.Clone(files), cannotDraw); len(answered) > 0 {
 		const step = "Reveals your secrets, which draws these samples. A list of customers cannot be changed afterwards."
 		if err := confirmSamples(c, step, answered); err != nil {
 			return err

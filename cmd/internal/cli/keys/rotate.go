@@ -105,7 +105,7 @@ func keyRotate(c *cli.Context) error {
 		shell.PrintMessage(c, "Keep both keys: the new one may be valid. At your next start, choose the key %s. The page then says whether it is registered; "+
 			"if not, go back to the old one.\n", r.path)
 	case err != nil && len(r.written) > 0:
-		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. Delete it if not.\n",
+		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. It can still be registered while the signed command is valid.\n",
 			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
 	}
 	return err
@@ -136,6 +136,10 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 	}
 	if r.c.IsSet("ssh") && isRegistered(ctx, node, r.next.ID()) {
 		return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", r.path), "Take a key that was never used here.")
+	}
+	if old.Role == genesis.RoleOracle && shell.InPage(r.c) {
+		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it has requested. If one is open, cancel and draw it first. "+
+			"Afterwards that takes the old key file, and a terminal.\n")
 	}
 	switch {
 	case !signing.ModeOf(r.c).Check && r.public.Principal == "":

@@ -1,11 +1,13 @@
 package welcome
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -97,6 +99,11 @@ func (s *Steps) checkedOwner(r *http.Request) (publickey.File, error) {
 	if err := owner.CheckOwner(); err != nil {
 		return owner, mistake("A name or the role cannot be used.", "Correct it, and send the form again.", err)
 	}
+	for _, founder := range s.genesis.Principals {
+		if founder.Principal == owner.Principal && founder.Role != owner.Role {
+			return owner, mistake(fmt.Sprintf("This name belongs to the %s %s.", founder.Role, founder.Principal), "Choose another name, or your own role.", nil)
+		}
+	}
 	return owner, nil
 }
 
@@ -131,6 +138,7 @@ func (s *Steps) chooseKey(r *http.Request) error {
 	if err != nil {
 		return shell.WithAdvice(err, next)
 	}
+	content = withPlainLines(content)
 	passphrase := r.PostFormValue("passphrase")
 	key, err := keyfile.Parse(name, content, func(string) (string, error) { return passphrase, nil })
 	switch {
@@ -146,6 +154,18 @@ func (s *Steps) chooseKey(r *http.Request) error {
 		return err
 	}
 	return s.openKey(path, passphrase)
+}
+
+// withPlainLines restores the line ends of a key's text, which an editor or a password manager may have changed.
+func withPlainLines(content []byte) []byte {
+	if !utf8.Valid(content) {
+		return content
+	}
+	var plain []byte
+	for line := range bytes.Lines(bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff")))) {
+		plain = fmt.Appendf(plain, "%s\n", bytes.TrimSpace(line))
+	}
+	return plain
 }
 
 func (s *Steps) chooseStoredKey(r *http.Request) error {

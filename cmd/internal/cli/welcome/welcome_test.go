@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -214,5 +215,19 @@ func TestInterruptedStartAndOtherCluster(t *testing.T) {
 	b.press("choose", fields{"file": plainKey(t, keyfile.Ed25519)})
 	if second := saved(t); second.GenesisHash == first.GenesisHash || second.Key == key || !exists(key) {
 		t.Errorf("saved: %+v", second)
+	}
+}
+
+func TestAFoundersNameAndACopiedKey(t *testing.T) {
+	b := firstStart(t)
+	b.takeGenesis(oneGenesis)
+	founders := b.steps.genesis.Principals
+	admin := founders[slices.IndexFunc(founders, func(p genesis.Principal) bool { return p.Role == genesis.RoleAdmin })]
+	b.press("create", newKey(fields{"principal": admin.Principal}), "This name belongs to the admin")
+
+	key := plainKey(t, keyfile.Ed25519)
+	b.press("choose", fields{"file": "\ufeff" + strings.ReplaceAll(key, "\n", " \r\n") + "\r\n"})
+	if read(t, saved(t).Key) != key {
+		t.Error("the stored key is not the original")
 	}
 }
