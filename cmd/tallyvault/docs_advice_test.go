@@ -82,6 +82,7 @@ func checkAdvice(text string) (faults []string) {
 
 // checkFilledIn returns the fault of a command, unless it passes with one kind of value in its blanks.
 func checkFilledIn(line string) (wrong string) {
+	line = strings.ReplaceAll(line, " NUMBER", " 1")
 	for _, value := range []string{"0", "grant/sola", "grant/sola/2026-11", "2026-11"} {
 		fault := checkProgram(blank.ReplaceAllString(line, value))
 		if fault == "" {

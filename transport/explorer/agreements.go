@@ -265,7 +265,7 @@ func (c claimView) NextSteps() (steps []*suggestion) {
 	case api.ClaimVerifying:
 		steps = append(steps,
 			c.Command("tallyvault claim submit FILE --month %s --payer %s", month, c.Claim.Payer),
-			c.Command("tallyvault claim sample --month %s --count 20 --out FILE", month),
+			c.Command("tallyvault claim sample --month %s --count NUMBER --out FILE", month),
 			c.Command("tallyvault claim sample FILE"),
 			c.Command("tallyvault claim sheet %s --sample FILE --out FILE", name))
 	case api.ClaimPayable:

@@ -65,8 +65,6 @@ func (f frame) remedyOf(c api.Condition) *suggestion {
 		return f.Command("tallyvault command veto %s --reason REASON", c.Object)
 	case "rules_inactive":
 		return f.Command("tallyvault rules raise --newest --post")
-	case "payout_unrecorded":
-		return f.Command("tallyvault treasury record-payout --statement FILE --post")
 	}
 	return &suggestion{}
 }

@@ -79,6 +79,9 @@ func (n *nowView) readTransfers(v *visit) {
 		switch {
 		case w.State == "sent" || w.State == "unknown":
 			c.Sentence = "Record whether " + amount + " arrived at " + to
+			if steps := n.TransferButtons(&w); len(steps) > 0 {
+				c.Command = steps[0].Text
+			}
 		case w.NotSent:
 			c.Sentence = "Recall or pay " + amount + " to " + to + ", which were not sent before a recovery"
 		default:
@@ -169,10 +172,11 @@ func (n *nowView) readClaims(v *visit) {
 func (n *nowView) addUnseenStep(one api.Claim) {
 	c := concern{Link: n.Link("/claims/" + one.Name())}
 	list := n.Command("tallyvault claim pay %s --out FILE", one.Name())
-	isSent := func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() }
+	sent := slices.IndexFunc(one.Payments, func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() })
 	switch {
-	case list.Button != "" && slices.ContainsFunc(one.Payments, isSent):
-		c.Sentence, c.Command = "Make the transfer for claim "+one.Name()+" at the bank, unless an admin has made it", list.Text
+	case list.Button != "" && sent >= 0:
+		c.Sentence = "Check at the bank whether transfer " + one.Payments[sent].Reference + " of claim " + one.Name() + " was made. If not, one admin makes it once"
+		c.Command = list.Text
 	case one.Stage == api.ClaimHeld && n.Reader.Principal == one.Provider && n.Some(one.Amounts.Struck) && n.Some(one.Amounts.Held):
 		c.Sentence = "Check the " + n.Amount(one.Amounts.Struck) + " that were struck out of claim " + one.Name() + ". " + one.Sentence
 	default:

@@ -127,6 +127,7 @@ func TestCommandsFindTheirForms(t *testing.T) {
 		"claim pay a/b/2026-11 --out FILE":                               "transfers?object=a/b/2026-11",
 		"claim submit FILE --month 2026-11":                              "submit?month=2026-11",
 		"claim sheet a/b/2026-11 --out FILE":                             "visits?object=a/b/2026-11",
+		"dispute open mwh/7 --owed NUMBER --reason not_owed":             "dispute?object=mwh/7",
 		"payer register FILE --post":                                     "register?role=payer",
 		"account set sola ADDRESS --post":                                "account?object=sola",
 		"treasury payouts --retry --by-hand --post":                      "payouts?by-hand=true&retry=true",

@@ -47,7 +47,7 @@ func split(command string) []string {
 
 // placeholders stand in printed commands for the values that the reader must fill in.
 var placeholders = []string{
-	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "IBAN", "MONTH", "NAME", "REASON", "REFERENCE", "RESULT", "TEXT", "WITHDRAWAL",
+	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "IBAN", "MONTH", "NAME", "NUMBER", "REASON", "REFERENCE", "RESULT", "TEXT", "WITHDRAWAL",
 }
 
 // valuesIn returns the values that a command gives to the fields, and whether it is this form's command.

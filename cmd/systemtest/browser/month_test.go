@@ -256,7 +256,7 @@ func (m *fundMonth) transfer(cautions ...string) (reference string) {
 	m.ben.sends("pay", "Nothing was signed.", "Posted before: 1 transfer")
 
 	m.ben.approves(append(cautions, "330.00 EUR")...)
-	m.ben.sees("/", "Make the transfer for claim", "Download the list of transfers")
+	m.ben.sees("/", "Check at the bank whether transfer TVC", "Record transfers from a statement", "Download the list of transfers")
 	m.ann.begin("transfers")
 	list := textOfFile(m.t, m.ann.fetches("transfers"))
 	includes(m.t, list, "330.00", "Tana Power Ltd")

@@ -102,8 +102,8 @@ func keyRotate(c *cli.Context) error {
 			err = errors.Join(err, os.Remove(path))
 		}
 	case err != nil && len(r.written) > 0 && shell.InPage(c):
-		shell.PrintMessage(c, "Keep both keys: the new one may be valid. At your next start, choose the key %s. The page then says whether it is registered; "+
-			"if not, go back to the old one.\n", r.path)
+		shell.PrintMessage(c, "Keep both keys: the new one can still be registered while the signed command is valid. "+
+			"If a later start says that your key has ended, press \"Use another key or genesis\" there, and choose %s.\n", r.path)
 	case err != nil && len(r.written) > 0:
 		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. It can still be registered while the signed command is valid.\n",
 			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
