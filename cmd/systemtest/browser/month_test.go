@@ -218,7 +218,7 @@ func (m *fundMonth) decide() {
 func (m *fundMonth) rotate() {
 	m.tana.passphrase = "six other words"
 	m.tana.task("rotate", "overlap", "at", "passphrase", m.tana.passphrase, "passphrase-again", m.tana.passphrase)
-	m.tana.agrees("rotate", accepted, "The old key has ended.", "tana-2.key")
+	m.tana.agrees("rotate", "gets your new passphrase", accepted, "The old key has ended.", "tana-2.key")
 	if outcome := m.tana.reads(); strings.Count(outcome, m.tana.settings) != 1 {
 		m.t.Errorf("want only the path of the file that needs a backup:\n%s", outcome)
 	}

@@ -137,6 +137,9 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 	if r.c.IsSet("ssh") && isRegistered(ctx, node, r.next.ID()) {
 		return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", r.path), "Take a key that was never used here.")
 	}
+	if shell.NewPassphraseInPage(r.c) != "" {
+		shell.PrintMessage(r.c, "The new key gets your new passphrase. The file of the old key stays as it is.\n")
+	}
 	if old.Role == genesis.RoleOracle && shell.InPage(r.c) {
 		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it has requested. If one is open, cancel and draw it first. "+
 			"Afterwards that takes the old key file, and a terminal.\n")
