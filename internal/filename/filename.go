@@ -2,25 +2,11 @@
 package filename
 
 import (
-	"errors"
-	"io/fs"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 )
-
-// ErrForbidden concerns a name under which Windows would write to a device, to another file, or to a hidden part of one.
-var ErrForbidden = errors.New(`a file on Windows cannot have this name: choose one without < > : " | ? *, ` +
-	`without a dot or space at its end, and not that of a device such as con, aux or nul`)
-
-// Check returns [ErrForbidden] if a new file cannot have the last name of a path.
-func Check(path string) error {
-	if runtime.GOOS == "windows" && isForbidden(filepath.Base(path)) {
-		return &fs.PathError{Op: "create", Path: path, Err: ErrForbidden}
-	}
-	return nil
-}
 
 // OfID returns a name for a file or folder from an id, such as that of a provider. An id begins with a letter, so two ids
 // never get the same name. For ids with slashes between them it returns a path.
