@@ -57,7 +57,7 @@ func (f frame) remedyOf(c api.Condition) *suggestion {
 	switch c.Condition {
 	case "agreement_near_ceiling", "agreement_ending", "units_waiting":
 		if payer, provider, isOne := strings.Cut(c.Object, "/"); isOne {
-			return f.Command("tallyvault agreement set --payer %s --provider %s --post", payer, provider)
+			return f.Command("tallyvault agreement set --payer %s --provider %s --ceiling AMOUNT --post", payer, provider)
 		}
 	case "payer_low":
 		return f.Command("tallyvault deposit --account payer/%s --amount AMOUNT --reference TEXT --post", c.Object)

@@ -98,7 +98,7 @@ func TestGroupsCoverMoney(t *testing.T) {
 func TestAConditionOffersItsRemedy(t *testing.T) {
 	full := []api.Condition{{Condition: "units_waiting", Object: "grant/sola", Command: "tallyvault explain agreement/grant/sola"}}
 	anyForm := func(string, api.Reader) (Button, bool) { return Button{}, true }
-	for token, want := range map[string]string{"": full[0].Command, "t": "tallyvault agreement set --payer grant --provider sola --post"} {
+	for token, want := range map[string]string{"": full[0].Command, "t": "tallyvault agreement set --payer grant --provider sola --ceiling AMOUNT --post"} {
 		f := frame{Token: token, visit: &visit{pages: &Pages{config: Config{ButtonFor: anyForm}}}}
 		if got := f.Concerns(full)[0].Command; got != want {
 			t.Errorf("with the token %q: %s, want %s", token, got, want)

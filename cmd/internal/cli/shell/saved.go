@@ -59,7 +59,8 @@ func applySaved(c *cli.Context) error {
 	for _, name := range open {
 		values := saved.Values(name)
 		if err := CheckSavedFile(c, saved, name); err != nil {
-			if c.Command.HelpName != "tallyvault open" || !errors.Is(err, fs.ErrNotExist) {
+			isOpen := c.Command.HelpName == "tallyvault open"
+			if !isOpen || !errors.Is(err, fs.ErrNotExist) {
 				return SavedFileError(name, err)
 			}
 			stateOf(c).missing = SavedFileError(name, err)
