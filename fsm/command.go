@@ -56,7 +56,7 @@ func FromEnvelope(e envelope.Envelope) (*Command, *Refusal) {
 	if n := c.frameLen(); n > MaxCommandBytes {
 		return nil, malformed(fmt.Errorf("command takes %d bytes, more than %d", n, MaxCommandBytes))
 	}
-	c.parse(s, new(strict.Parser))
+	c.parse(s, nil)
 	return c, nil
 }
 
@@ -243,7 +243,7 @@ func FrameType(b []byte) Type {
 }
 
 // ParseFrame decodes a frame. The payload keeps referring to b.
-func ParseFrame(b []byte) (*Command, error) { return parseFrame(b, new(strict.Parser)) }
+func ParseFrame(b []byte) (*Command, error) { return parseFrame(b, nil) }
 
 func parseFrame(b []byte, p *strict.Parser) (*Command, error) {
 	if len(b) < frameHead {

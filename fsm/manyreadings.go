@@ -88,7 +88,7 @@ func (b *SubmitReadings) texts(c *Command) [][]byte { return strict.Elements(c.P
 // The text is the JSON object exactly as the payload has it. So a reading can be shown
 // without the others.
 func ReadingIdentity(command Identity, position int, text []byte) Identity {
-	b := make([]byte, 0, len(command)+2+len(text))
+	b := make([]byte, 0, 256) // most texts fit, and then need no allocation
 	b = binary.BigEndian.AppendUint16(append(b, command[:]...), uint16(position))
 	return sha256.Sum256(append(b, text...))
 }

@@ -19,19 +19,30 @@ func Decode(data []byte, v any) error { return Compile(v).Decode(data, v) }
 
 // Decode fills v, a pointer to a zero struct of the codec's type. Errors name
 // the member that is wrong. After an error v is in an unspecified state.
-func (c *Codec) Decode(data []byte, v any) error { return c.DecodeWith(new(Parser), data, v) }
+func (c *Codec) Decode(data []byte, v any) error { return c.DecodeWith(nil, data, v) }
 
-// DecodeWith is Decode with a parser that can be used again.
+// DecodeWith is Decode with a parser that can be used again. With nil it makes one if it needs one.
 func (c *Codec) DecodeWith(p *Parser, data []byte, v any) error {
 	target := reflect.ValueOf(v).Elem()
 	if target.Type() != c.root.typ {
 		panic(fmt.Sprintf("strict: decoding %v with a codec of %v", target.Type(), c.root.typ))
 	}
-	p.reset(data)
-	if err := c.root.read(p, target); err != nil {
+	if c.root.readCompact(data, target) {
+		return nil
+	}
+	if p == nil {
+		p = new(Parser)
+	}
+	return c.root.readWhole(p, data, target)
+}
+
+// readWhole reads a value that nothing may follow.
+func (p *plan) readWhole(in *Parser, data []byte, v reflect.Value) error {
+	in.reset(data)
+	if err := p.read(in, v); err != nil {
 		return err
 	}
-	if _, err := p.d.ReadToken(); !errors.Is(err, io.EOF) {
+	if _, err := in.d.ReadToken(); !errors.Is(err, io.EOF) {
 		return errors.New("data after the JSON object")
 	}
 	return nil
@@ -102,9 +113,7 @@ func (p *plan) readList(in *Parser, v reflect.Value) error {
 			return fmt.Errorf("list has more than %d elements", MaxList)
 		}
 		if v.Kind() == reflect.Slice {
-			v.Grow(1)
-			v.SetLen(n + 1)
-			v.Index(n).SetZero()
+			appendZero(v, n)
 		} else if n >= v.Len() {
 			return fmt.Errorf("list has more than %d elements", v.Len())
 		}
@@ -117,6 +126,15 @@ func (p *plan) readList(in *Parser, v reflect.Value) error {
 	}
 	_, err := in.d.ReadToken()
 	return syntax(err)
+}
+
+// appendZero makes element n the last one of a slice, and returns it with its zero value.
+func appendZero(slice reflect.Value, n int) reflect.Value {
+	slice.Grow(1)
+	slice.SetLen(n + 1)
+	last := slice.Index(n)
+	last.SetZero()
+	return last
 }
 
 func readBool(in *Parser, v reflect.Value) error {
@@ -139,10 +157,14 @@ func (p *plan) readNumber(in *Parser, v reflect.Value) error {
 	if err != nil {
 		return syntax(err)
 	}
-	var room [20]byte
-	if p.typ.Kind() == reflect.Int64 {
-		n, err := strconv.ParseInt(string(raw), 10, 64)
-		if err != nil || string(strconv.AppendInt(room[:0], n, 10)) != string(raw) {
+	return p.setNumber(raw, v)
+}
+
+// setNumber sets a value that JSON writes as a number.
+func (p *plan) setNumber(raw []byte, v reflect.Value) error {
+	if v.Kind() == reflect.Int64 {
+		n, ok := signedDecimal(raw)
+		if !ok {
 			return fmt.Errorf("number %.40s is not a canonical 64-bit integer", raw)
 		}
 		v.SetInt(n)
@@ -169,11 +191,11 @@ func (p *plan) setText(text []byte, v reflect.Value) error {
 		}
 		v.SetUint(n)
 	case kindAmount:
-		n, err := ParseAmount(string(text))
+		n, err := parseAmount(text)
 		if err != nil {
 			return err
 		}
-		v.Set(reflect.ValueOf(n))
+		*v.Addr().Interface().(*Amount) = n
 	default:
 		return setHex(text, v)
 	}

@@ -27,5 +27,5 @@
 // space, so one value has one encoding.
 //
 // The package github.com/go-json-experiment/json/jsontext reads the tokens and refuses
-// invalid UTF-8.
+// invalid UTF-8. Plain ASCII without white space takes a shorter way to the same result (compact.go).
 package strict

@@ -28,14 +28,40 @@ func Elements(object []byte, member string) [][]byte {
 	if list, err := d.ReadToken(); err != nil || list.Kind() != jsontext.KindBeginArray {
 		return nil
 	}
-	var texts [][]byte
-	for d.PeekKind() != jsontext.KindEndArray {
-		text, err := d.ReadValue()
-		if err != nil {
-			return nil
+	return splitList(object[d.InputOffset():])
+}
+
+// splitList returns the elements in the valid JSON behind the opening bracket of a list.
+func splitList(rest []byte) (texts [][]byte) {
+	depth, from := 0, 0
+	for i := 0; i < len(rest); i++ {
+		switch c := rest[i]; {
+		case c == '"':
+			i = closingQuote(rest, i)
+		case depth == 0 && (c == ',' || c == ']'):
+			if text := bytes.TrimSpace(rest[from:i]); len(text) > 0 {
+				texts = append(texts, text)
+			}
+			if c == ']' {
+				return texts
+			}
+			from = i + 1
+		case c == '{' || c == '[':
+			depth++
+		case c == '}' || c == ']':
+			depth--
 		}
-		end := int(d.InputOffset())
-		texts = append(texts, object[end-len(text):end])
 	}
-	return texts
+	return nil
+}
+
+// closingQuote returns the position of the quote that ends a string.
+func closingQuote(text []byte, opening int) int {
+	i := opening + 1
+	for ; i < len(text) && text[i] != '"'; i++ {
+		if text[i] == '\\' {
+			i++
+		}
+	}
+	return i
 }

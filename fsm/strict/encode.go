@@ -102,6 +102,11 @@ func appendAmount(b []byte, v reflect.Value) []byte {
 }
 
 func appendString(b []byte, s string) []byte {
+	if isPlain(s) {
+		b = append(b, '"')
+		b = append(b, s...)
+		return append(b, '"')
+	}
 	b, err := jsontext.AppendQuote(b, s)
 	if err != nil {
 		panic(fmt.Sprintf("strict: %q: %v", s, err))

@@ -26,12 +26,28 @@ func decimal[T ~[]byte | ~string](s T) (uint64, bool) {
 	return n, true
 }
 
+// signedDecimal reads a canonical decimal that may be negative. "-0" is not canonical.
+func signedDecimal(s []byte) (int64, bool) {
+	if len(s) > 0 && s[0] == '-' {
+		n, ok := decimal(s[1:])
+		return int64(-n), ok && n > 0 && n <= -math.MinInt64
+	}
+	n, ok := decimal(s)
+	return int64(n), ok && n <= math.MaxInt64
+}
+
 func notDecimal[T ~[]byte | ~string](s T) error {
 	return fmt.Errorf("%.40q is not a canonical decimal below 2^64", string(s))
 }
 
 // ParseAmount reads a canonical unsigned decimal below 2^128.
-func ParseAmount(s string) (Amount, error) {
+func ParseAmount(s string) (Amount, error) { return parseAmount(s) }
+
+func parseAmount[T ~[]byte | ~string](text T) (Amount, error) {
+	if n, small := decimal(text); small {
+		return uint128.From64(n), nil
+	}
+	s := string(text)
 	for i := range len(s) {
 		if s[i] < '0' || s[i] > '9' {
 			return Amount{}, fmt.Errorf(`%.40q is not a whole number of minor units: with cents, 400.00 is written "40000"`, s)

@@ -57,6 +57,8 @@ func TestRefusals(t *testing.T) {
 		{"fraction", `-5`, `5.0`, `canonical`},
 		{"exponent", `-5`, `5e0`, `canonical`},
 		{"minus zero", `-5`, `-0`, `canonical`},
+		{"too big for 64 bits", `-5`, `9223372036854775808`, `at: number 9223372036854775808 is not a canonical 64-bit integer`},
+		{"too small for 64 bits", `-5`, `-9223372036854775809`, `at: number -9223372036854775809 is not a canonical 64-bit integer`},
 		{"number as string", `-5`, `"5"`, `at: want a number`},
 		{"too big for 8 bits", `"scale":9`, `"scale":256`, `scale: number 256`},
 		{"decimal as number", `"number":"0"`, `"number":0`, `items: 1: number: want a string`},
