@@ -33,7 +33,7 @@ type replica struct {
 	machine *fsm.Machine
 	gap     *journalGap // not nil while the journal is behind the state
 
-	hasGap      atomic.Bool // for the status, which must not wait for the lock
+	hasGap      atomic.Bool // for readers, which must not wait for the lock
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     atomic.Int64  // time that entries have taken so far, in ns
@@ -228,12 +228,9 @@ func (r *replica) writeJournal(result *fsm.Result, view *fsm.View) error {
 	return writeResult(r.journal, result)
 }
 
-// journalComplete reports whether the journal holds all leaves of the state.
-func (r *replica) journalComplete() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.gap == nil
-}
+// journalComplete reports whether the journal holds all leaves of the state. It does not wait for the entry that is
+// being applied: a gap opens before the view that causes it is stored.
+func (r *replica) journalComplete() bool { return !r.hasGap.Load() }
 
 // setGap opens a gap, or closes it with nil. The caller holds the lock.
 func (r *replica) setGap(gap *journalGap) {
