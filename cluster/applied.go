@@ -32,6 +32,7 @@ func (n *Node) entryApplied(a *appliedEntry) {
 		n.entryRefused(a)
 	}
 	n.watchUseless(a)
+	n.epochTotals.count(r)
 	for i := range r.Outcomes {
 		n.answerCallers(&r.Outcomes[i])
 	}
@@ -129,6 +130,7 @@ func (n *Node) membersChanged(view *fsm.View) error { return n.members.adoptStat
 // entries may be among those that the snapshot replaced.
 func (n *Node) stateReplaced(view *fsm.View) error {
 	n.forwards.clear()
+	n.epochTotals.skipTo(view.Epoch(), view.TreeSize())
 	return n.members.adoptState(view)
 }
 

@@ -5,27 +5,26 @@ import (
 	"errors"
 	"log/slog"
 	"sort"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-const (
-	// epochTotalsEvery is the least time between two looks at new receipts.
-	epochTotalsEvery = 100 * time.Millisecond
-	// epochTotalsRetry is the pause after a failed read.
-	epochTotalsRetry = 30 * time.Second
-)
+// epochTotalsRetry is the pause after a failed read.
+const epochTotalsRetry = 30 * time.Second
 
-// epochTotals sums the settlements that were paid in the current epoch, and the fees that the treasury
-// received. It reads their receipts in the journal, from the beginning of the epoch on. So a restart or a
-// snapshot changes no sum, and nodes have equal ones. A journal that it cannot read or parse is a matter
-// for the auditor, and leaves the node without these sums while that lasts.
+// epochTotals sums the settlements that were paid in the current epoch, and the fees that the treasury received. It gets
+// the receipts of each applied entry as they are, without decoding. Those before a state from a snapshot it reads in the
+// journal, from the beginning of the epoch on. So a restart or a snapshot changes no sum, and nodes have equal ones. A journal
+// that it cannot read or parse is a matter for the auditor, and leaves the node without the sums of that epoch while it lasts.
 type epochTotals struct {
 	leafFollower
-	log    *slog.Logger
-	newest atomic.Pointer[settledEpoch] // nil until the journal was read, and after an error
+	log *slog.Logger
+
+	mu      sync.Mutex
+	sums    settledEpoch
+	skipped uint64 // leaves under the last snapshot if sums lacks their receipts, or else 0
 }
 
 // settledEpoch has the sums of one epoch.
@@ -34,77 +33,116 @@ type settledEpoch struct {
 	volume, fees fsm.Amount // minor units
 }
 
+// add adds a receipt of the epoch.
+func (s *settledEpoch) add(receipt any) {
+	switch r := receipt.(type) {
+	case *fsm.SettlementReceipt:
+		if r.Status == fsm.StatusHeld {
+			s.count++
+			s.volume = s.volume.AddWrap(r.Gross)
+		}
+	case *fsm.ReleaseReceipt:
+		if !r.Rehearsal {
+			s.fees = s.fees.AddWrap(r.Fee)
+		}
+	}
+}
+
 // at returns the sums of the current epoch, unless they are not known yet.
 func (t *epochTotals) at(epoch uint64) (settledEpoch, bool) {
-	newest := t.newest.Load()
-	if newest == nil {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.skipped > 0 {
 		return settledEpoch{}, false
 	}
-	if newest.epoch < epoch {
+	if t.sums.epoch < epoch {
 		return settledEpoch{epoch: epoch}, true
 	}
-	return *newest, true
+	return t.sums, true
 }
 
+// count adds the receipts of an applied entry.
+func (t *epochTotals) count(result *fsm.Result) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if result.Epoch > t.sums.epoch {
+		t.sums = settledEpoch{epoch: result.Epoch}
+		t.skipped = 0
+	}
+	for _, receipt := range result.Receipts {
+		t.sums.add(receipt.Body)
+	}
+}
+
+// skipTo begins again at a state from a snapshot, which has so many leaves.
+func (t *epochTotals) skipTo(epoch, leaves uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.sums = settledEpoch{epoch: epoch}
+	t.skipped = leaves
+}
+
+// run reads the receipts that snapshots have skipped, until ctx ends.
 func (t *epochTotals) run(ctx context.Context) {
 	failing := false
-	for pause(ctx, epochTotalsEvery) {
-		changed := t.replica.viewChanged.next()
-		// The view comes first, as in the auditor.
-		view := t.replica.view.Load()
-		if t.replica.journalComplete() {
-			if err := t.follow(ctx, view.Epoch(), view.TreeSize()); err != nil && ctx.Err() == nil {
-				t.newest.Store(nil)
-				if !failing {
-					t.log.Error("cannot sum the settlements of the epoch; their metrics are missing until the journal can be read", "error", err)
-				}
-				failing = true
-				pause(ctx, epochTotalsRetry)
-				continue
+	for ctx.Err() == nil {
+		changed, filled := t.replica.viewChanged.next(), t.replica.gapChanged.next()
+		if err := t.addSkipped(ctx); err != nil && ctx.Err() == nil {
+			if !failing {
+				t.log.Error("cannot sum the settlements of the epoch; their metrics are missing until the journal can be read", "error", err)
 			}
-			failing = false
+			failing = true
+			pause(ctx, epochTotalsRetry)
+			continue
 		}
-		if !await(ctx, changed) {
-			return
+		failing = false
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-filled:
 		}
 	}
 }
 
-// follow reads the receipts up to a size of the journal, at which the epoch is the current one.
-func (t *epochTotals) follow(ctx context.Context, epoch, size uint64) error {
-	sums, known := t.at(epoch)
-	if !known {
-		start, err := t.startOf(epoch, size)
-		if err != nil {
-			return err
-		}
-		t.read, sums.epoch = start, epoch
+// addSkipped completes the sums, if they lack receipts that the journal has.
+func (t *epochTotals) addSkipped(ctx context.Context) error {
+	t.mu.Lock()
+	epoch, skipped := t.sums.epoch, t.skipped
+	t.mu.Unlock()
+	if skipped == 0 || !t.replica.journalComplete() {
+		return nil
 	}
-	err := t.readTo(ctx, size, func(_ uint64, leaf []byte) error {
+	earlier, err := t.readEpoch(ctx, epoch, skipped)
+	if err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.skipped == skipped { // neither a new epoch nor another snapshot came meanwhile
+		t.sums.count += earlier.count
+		t.sums.volume = t.sums.volume.AddWrap(earlier.volume)
+		t.sums.fees = t.sums.fees.AddWrap(earlier.fees)
+		t.skipped = 0
+	}
+	return nil
+}
+
+// readEpoch sums the receipts of an epoch up to a size of the journal.
+func (t *epochTotals) readEpoch(ctx context.Context, epoch, size uint64) (sums settledEpoch, err error) {
+	if t.read, err = t.startOf(epoch, size); err != nil {
+		return sums, err
+	}
+	err = t.readTo(ctx, size, func(_ uint64, leaf []byte) error {
 		if kind := fsm.ReceiptKind(leaf); kind != fsm.KindSettlement && kind != fsm.KindRelease {
 			return nil
 		}
 		_, body, err := fsm.ParseReceipt(leaf)
-		if err != nil {
-			return err
+		if err == nil && t.epochOf(body.(interface{ Head() fsm.ReceiptHead }).Head().Height) == epoch {
+			sums.add(body)
 		}
-		switch r := body.(type) {
-		case *fsm.SettlementReceipt:
-			if r.Status == fsm.StatusHeld && t.epochOf(r.Height) == sums.epoch {
-				sums.count++
-				sums.volume = sums.volume.AddWrap(r.Gross)
-			}
-		case *fsm.ReleaseReceipt:
-			if !r.Rehearsal && t.epochOf(r.Height) == sums.epoch {
-				sums.fees = sums.fees.AddWrap(r.Fee)
-			}
-		}
-		return nil
+		return err
 	})
-	if err == nil {
-		t.newest.Store(&sums)
-	}
-	return err
+	return sums, err
 }
 
 func (t *epochTotals) epochOf(height uint64) uint64 {

@@ -19,9 +19,6 @@ func TestDamagedReceiptOmitsEpochTotals(t *testing.T) {
 	ahead.commands(h.c.deposits("elsewhere", 3)...)
 	var out bytes.Buffer
 	totals := &epochTotals{leafFollower: leafFollower{replica: h.r, share: 1}, log: slog.New(slog.NewTextHandler(&out, nil))}
-	if err := totals.follow(t.Context(), h.view().Epoch(), h.r.journal.Size()); err != nil {
-		t.Fatal(err)
-	}
 	leaf := []byte(`{"kind":"settlement",`)
 	for size := h.r.journal.Size(); size < ahead.view().TreeSize(); size++ {
 		if err := h.r.journal.Append(size, [][]byte{leaf}, []tlog.Hash{tlog.RecordHash(leaf)}); err != nil {
@@ -29,7 +26,7 @@ func TestDamagedReceiptOmitsEpochTotals(t *testing.T) {
 		}
 	}
 	readable := h.view()
-	h.r.view.Store(ahead.view())
+	totals.skipTo(readable.Epoch(), ahead.view().TreeSize())
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -40,7 +37,7 @@ func TestDamagedReceiptOmitsEpochTotals(t *testing.T) {
 		if sums, known := totals.at(readable.Epoch()); known {
 			t.Errorf("the node still exports %+v", sums)
 		}
-		h.r.view.Store(readable)
+		totals.skipTo(readable.Epoch(), readable.TreeSize())
 		pause(ctx, 2*epochTotalsRetry)
 		if _, known := totals.at(readable.Epoch()); !known {
 			t.Error("the sums do not return")

@@ -45,8 +45,9 @@ func checkEpochTotals(t *testing.T, r *replica, settlement, release uint64) {
 		if epoch == last {
 			want.fees = free.Fee
 		}
+		totals.skipTo(epoch, r.journal.Size())
 		for range 2 { // the second time, there is nothing new
-			if err := totals.follow(t.Context(), epoch, r.journal.Size()); err != nil {
+			if err := totals.addSkipped(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -216,6 +216,7 @@ func (n *Node) openStores() (err error) {
 		n.config.Logger.Info("removing the end of the journal that a crash left, to write it again from Raft's log", "first", n.journal.Size())
 	}
 	n.replica, err = newReplica(n.config.Genesis, n.journal, n.disk, n.verifier, host)
+	n.epochTotals = &epochTotals{leafFollower: leafFollower{replica: n.replica, share: leafShare}, log: n.config.Logger}
 	return err
 }
 
@@ -232,7 +233,6 @@ func (n *Node) openFollowers() (err error) {
 		leafFollower: leafFollower{replica: n.replica, share: leafShare}, path: n.dir.audited(), every: auditEvery * n.config.timeScale(),
 		onCompared: n.booksAudited, fail: n.fail, log: n.config.Logger, storage: n.storage,
 	}
-	n.epochTotals = &epochTotals{leafFollower: leafFollower{replica: n.replica, share: leafShare}, log: n.config.Logger}
 	if err := n.openStatements(); err != nil {
 		return err
 	}
