@@ -120,9 +120,8 @@ func (k *closing) closeUncredited(row liveRow, how Closed) {
 // meter. The identity stays, since ranges may still include the number.
 func (k *closing) remove(row liveRow, meter meterRow) meterRow {
 	k.b.live.Delete(row.sub.number)
-	k.s.moments.Delete(momentKey(meter.spec.id, row.sub.measuredAt))
 	k.b.releaseElectorate(row.sub.electorate)
-	meter.pending--
+	meter.pending = meter.pending.without(row.sub)
 	k.s.meters.Set(meter.spec.id, meter)
 	return meter
 }

@@ -138,7 +138,7 @@ func TestCascadeOfTwoMeters(t *testing.T) {
 		t.Errorf("left are %v", names)
 	}
 	s.CloseMeter(c, "cellar")
-	if n := s.moments.Len(); n != 0 {
+	if n, _ := s.CountOpen(); n != 0 {
 		t.Errorf("%d readings are live", n)
 	}
 	consistent(t, s)

@@ -12,27 +12,23 @@ import (
 // between its tables. It is meant for digests and the end of a load, not for every
 // call.
 func (s *State) CheckConsistency() error {
-	pending := map[string]uint32{}
-	live := 0
+	pending := map[string]int{}
 	spans := s.spansOf()
 	for _, b := range s.books {
 		if err := b.checkConsistency(spans[b]); err != nil {
 			return fmt.Errorf("market %s: %w", b.row.ID, err)
 		}
-		live += b.live.Len()
 		for number, row := range b.live.Scan {
 			pending[row.sub.meter.id]++
-			if n, ok := s.moments.Get(momentKey(row.sub.meter.id, row.sub.measuredAt)); !ok || n != number {
+			meter, _ := s.meters.Get(row.sub.meter.id)
+			if n, ok := meter.pending.numberAt(row.sub.measuredAt); !ok || n != number {
 				return fmt.Errorf("market %s: reading %d is missing in the index of times", b.row.ID, number)
 			}
 		}
 	}
-	if s.moments.Len() != live {
-		return fmt.Errorf("the index of times has %d entries for %d live readings", s.moments.Len(), live)
-	}
 	for id, m := range s.meters.Scan {
-		if m.pending != pending[id] {
-			return fmt.Errorf("meter %s counts %d pending readings and has %d", id, m.pending, pending[id])
+		if len(m.pending) != pending[id] {
+			return fmt.Errorf("meter %s counts %d pending readings and has %d", id, len(m.pending), pending[id])
 		}
 	}
 	return s.checkUsed()

@@ -25,14 +25,12 @@ func loadReading(s *State, r *coder) error {
 	if err := b.checkVotes(row); err != nil {
 		return err
 	}
-	moment := momentKey(meterID, sub.measuredAt)
-	if _, taken := s.moments.Get(moment); taken {
+	if _, taken := meter.pending.find(sub.measuredAt); taken {
 		return errors.New("the meter has another reading of the same time")
 	}
 	sub.meter = meter.spec
 	b.live.Set(sub.number, row)
-	s.moments.Set(moment, sub.number)
-	meter.pending++
+	meter.pending = meter.pending.with(sub)
 	s.meters.Set(meterID, meter)
 	b.retainElectorate(sub.electorate)
 	return nil

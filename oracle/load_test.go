@@ -158,13 +158,20 @@ func TestMissingRows(t *testing.T) {
 // TestConsistentFindsDamage writes values into the tables that no call would write.
 func TestConsistentFindsDamage(t *testing.T) {
 	for want, damage := range map[string]func(s *State, b *book){
-		"is missing in the index of times": func(s *State, _ *book) { s.moments.Delete(momentKey("roof", morning+2*hourMs)) },
-		"3 entries for 2":                  func(s *State, _ *book) { s.moments.Set(momentKey("roof", 5), 3) },
-		"counts 3 pending":                 func(s *State, _ *book) { m, _ := s.meters.Get("roof"); m.pending++; s.meters.Set("roof", m) },
-		"stored under number 5":            func(_ *State, b *book) { r, _ := b.live.Get(3); b.live.Set(5, r) },
-		"votes contradict its state":       func(_ *State, b *book) { r, _ := b.live.Get(3); r.decided = true; b.live.Set(3, r) },
-		"newest electorate 3":              func(_ *State, b *book) { b.newest = 3 },
-		"counts 1 users":                   func(_ *State, b *book) { b.releaseElectorate(2) },
+		"is missing in the index of times": func(s *State, _ *book) {
+			m, _ := s.meters.Get("roof")
+			m.pending = m.pending[1:]
+			s.meters.Set("roof", m)
+		},
+		"counts 3 pending": func(s *State, _ *book) {
+			m, _ := s.meters.Get("roof")
+			m.pending = m.pending.with(&submission{measuredAt: 5, number: 3})
+			s.meters.Set("roof", m)
+		},
+		"stored under number 5":      func(_ *State, b *book) { r, _ := b.live.Get(3); b.live.Set(5, r) },
+		"votes contradict its state": func(_ *State, b *book) { r, _ := b.live.Get(3); r.decided = true; b.live.Set(3, r) },
+		"newest electorate 3":        func(_ *State, b *book) { b.newest = 3 },
+		"counts 1 users":             func(_ *State, b *book) { b.releaseElectorate(2) },
 		"counts 0 users": func(_ *State, b *book) {
 			b.electorates.Set(1, electorateRow{Electorate: newElectorate(1, 0, million, nil)})
 		},

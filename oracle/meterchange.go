@@ -93,8 +93,8 @@ func (s *State) SetMeter(c Clock, ch MeterChange) *Refusal {
 	case resets == "":
 	case row.hasBase && !row.fresh:
 		return refuse(InvalidTransition, Field{"reason", ReasonFixed}, Field{"field", resets})
-	case row.pending > 0:
-		return conflict(ReasonPending, Field{"pending", u64(uint64(row.pending))})
+	case len(row.pending) > 0:
+		return conflict(ReasonPending, Field{"pending", u64(uint64(len(row.pending)))})
 	case ch.Start == nil:
 		row = meterRow{fresh: true}
 	default:
@@ -162,8 +162,8 @@ func checkRebase(row meterRow, measuredAt int64, reason string) *Refusal {
 	if !row.hasBase {
 		return refuse(InvalidTransition, Field{"current", "no_base"}, Field{"allowed", "base"})
 	}
-	if row.pending > 0 {
-		return conflict(ReasonPending, Field{"pending", u64(uint64(row.pending))})
+	if len(row.pending) > 0 {
+		return conflict(ReasonPending, Field{"pending", u64(uint64(len(row.pending)))})
 	}
 	if measuredAt < row.base.measuredAt {
 		return conflict(ReasonClosed, Field{"measured_at", i64(measuredAt)}, Field{"closed_until", i64(row.base.measuredAt)})

@@ -97,18 +97,21 @@ func (s *State) LiveReadingsOfMeter(meter string, from int64, yield func(Reading
 		return
 	}
 	b := s.book(m.spec.market)
-	s.moments.Ascend(momentKey(meter, from), func(key string, number uint64) bool {
-		return momentOf(meter, key) >= 0 && yield(b.mustLive(number).reading())
-	})
+	first, _ := m.pending.find(from)
+	for _, at := range m.pending[first:] {
+		if !yield(b.mustLive(at.number).reading()) {
+			return
+		}
+	}
 }
 
 // NewestReadingOfMeter returns the live reading of a meter that was measured last.
 func (s *State) NewestReadingOfMeter(meter string) (newest Reading, ok bool) {
 	m, known := s.meters.Get(meter)
-	if !known || m.pending == 0 {
+	if !known || len(m.pending) == 0 {
 		return newest, false
 	}
-	_, number, _ := s.moments.Floor(momentKey(meter, maxUnixMs))
+	number := m.pending[len(m.pending)-1].number
 	return s.book(m.spec.market).mustLive(number).reading(), true
 }
 
@@ -166,9 +169,10 @@ func (s *State) Settlement(market string, number uint64) (Settlement, bool) {
 // over all markets. Callers use it to estimate the cost of a walk.
 func (s *State) CountOpen() (readings, settlements int) {
 	for _, b := range s.books {
+		readings += b.live.Len()
 		settlements += b.settlements.Len()
 	}
-	return s.moments.Len(), settlements
+	return readings, settlements
 }
 
 // CountOpenIn is like CountOpen, for one market.

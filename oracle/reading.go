@@ -1,10 +1,11 @@
 package oracle
 
 import (
+	"cmp"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"slices"
 )
 
 // Identity identifies a reading for ever: the identity of the command that
@@ -174,35 +175,58 @@ func RangeHash(identities []Identity) [sha256.Size]byte {
 	return sum
 }
 
-// momentSize is the length of the key's part after the meter's id.
-const momentSize = 1 + 8
-
-// momentKey orders live readings by meter, then by time of measuring. A zero byte,
-// which no id contains, ends the id, so the keys of two meters never mix. Times are
-// not negative here, so their bytes sort correctly.
-func momentKey(meter string, measuredAt int64) string {
-	var room [64 + momentSize]byte
-	key := append(room[:0], meter...)
-	key = append(key, 0)
-	key = binary.BigEndian.AppendUint64(key, uint64(measuredAt))
-	return string(key)
+// A moment is the time of measuring of a live reading, with its number.
+type moment struct {
+	measuredAt int64
+	number     uint64
 }
 
-// momentOf returns the time in a key of the meter, or -1 for a key of another one.
-func momentOf(meter, key string) int64 {
-	if len(key) != len(meter)+momentSize || key[:len(meter)] != meter {
-		return -1
+// moments are the live readings of one meter, in order of measuring. Copies of the state share them, so no change
+// touches the old elements. A meter has few, and copying them costs less than a search among those of all meters.
+type moments []moment
+
+// find returns the position of the first reading that was measured at or after a time, and whether it has that time.
+func (m moments) find(measuredAt int64) (int, bool) {
+	return slices.BinarySearchFunc(m, measuredAt, func(x moment, at int64) int { return cmp.Compare(x.measuredAt, at) })
+}
+
+// numberAt returns the number of the reading of a time.
+func (m moments) numberAt(measuredAt int64) (uint64, bool) {
+	i, found := m.find(measuredAt)
+	if !found {
+		return 0, false
 	}
-	return int64(binary.BigEndian.Uint64([]byte(key[len(meter)+1:])))
+	return m[i].number, true
+}
+
+// around returns the last reading before a time and the first one from it on, as far as they exist.
+func (m moments) around(measuredAt int64) moments {
+	i, _ := m.find(measuredAt)
+	return m[max(i-1, 0):min(i+1, len(m))]
+}
+
+// with adds a reading whose time is new.
+func (m moments) with(sub *submission) moments {
+	i, _ := m.find(sub.measuredAt)
+	return slices.Concat(m[:i], moments{{sub.measuredAt, sub.number}}, m[i:])
+}
+
+// without removes one of the readings.
+func (m moments) without(sub *submission) moments {
+	i, _ := m.find(sub.measuredAt)
+	if i == 0 && len(m) > 1 {
+		return m[1:]
+	}
+	return slices.Concat(m[:i], m[i+1:])
 }
 
 // head returns the earliest live reading of a meter by time of measuring.
 func (s *State) head(b *book, meter string) (liveRow, bool) {
-	key, number, _ := s.moments.Ceiling(meter)
-	if momentOf(meter, key) < 0 {
+	m, _ := s.meters.Get(meter)
+	if len(m.pending) == 0 {
 		return liveRow{}, false
 	}
-	return b.mustLive(number), true
+	return b.mustLive(m.pending[0].number), true
 }
 
 // mustLive returns a reading that another table refers to.

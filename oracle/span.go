@@ -248,7 +248,7 @@ func (s *State) checkSettle(c Clock, row meterRow, measuredAt int64) *Refusal {
 	first, open := s.head(b, row.spec.id)
 	if measuredAt != 0 {
 		var number uint64
-		if number, open = s.moments.Get(momentKey(row.spec.id, measuredAt)); open {
+		if number, open = row.pending.numberAt(measuredAt); open {
 			first = b.mustLive(number)
 		}
 	}

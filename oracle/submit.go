@@ -24,13 +24,12 @@ func (s *State) Submit(c Clock, provider string, r SubmitReading, id Identity) (
 	if ref != nil {
 		return 0, nil, ref
 	}
-	moment := momentKey(r.Meter, r.MeasuredAt)
-	old, replaces, ref := s.checkMoment(b, r, moment)
+	old, replaces, ref := b.checkMoment(meter, r)
 	if ref != nil {
 		return 0, nil, ref
 	}
 	if !replaces {
-		if ref := s.checkSpacing(meter, r, moment); ref != nil {
+		if ref := checkSpacing(meter, r); ref != nil {
 			return 0, nil, ref
 		}
 	}
@@ -53,7 +52,6 @@ func (s *State) Submit(c Clock, provider string, r SubmitReading, id Identity) (
 	}
 	expires := c.Height + b.row.ExpiryBlocks
 	number := s.addReading(b, c, r, id, meter, expires)
-	s.moments.Set(moment, number)
 	return number, append(k.effects, DueExpire{b.row.ID, number, expires}), nil
 }
 
@@ -125,8 +123,8 @@ func (b *book) checkTimes(c Clock, meter meterRow, r SubmitReading) *Refusal {
 
 // checkMoment checks that no live reading has the same meter and time, except the
 // one that this reading supersedes.
-func (s *State) checkMoment(b *book, r SubmitReading, moment string) (old liveRow, replaces bool, ref *Refusal) {
-	number, taken := s.moments.Get(moment)
+func (b *book) checkMoment(meter meterRow, r SubmitReading) (old liveRow, replaces bool, ref *Refusal) {
+	number, taken := meter.pending.numberAt(r.MeasuredAt)
 	if !taken {
 		if r.Supersedes != nil {
 			return old, false, notFound(KindReading, r.Supersedes.String())
@@ -146,7 +144,7 @@ func (s *State) checkMoment(b *book, r SubmitReading, moment string) (old liveRo
 // checkSpacing checks that the reading was measured at least half an interval away from the
 // meter's base and from its other live readings. Each reading costs the committee votes and a
 // receipt, so the meter's interval limits how many there are.
-func (s *State) checkSpacing(meter meterRow, r SubmitReading, moment string) *Refusal {
+func checkSpacing(meter meterRow, r SubmitReading) *Refusal {
 	tooClose := func(other int64) *Refusal {
 		if 2*max(r.MeasuredAt-other, other-r.MeasuredAt) >= meter.spec.intervalMs {
 			return nil
@@ -158,16 +156,9 @@ func (s *State) checkSpacing(meter meterRow, r SubmitReading, moment string) *Re
 			return ref
 		}
 	}
-	if meter.pending == 0 {
-		return nil
-	}
-	before, _, _ := s.moments.Floor(moment)
-	after, _, _ := s.moments.Ceiling(moment)
-	for _, other := range [...]int64{momentOf(r.Meter, before), momentOf(r.Meter, after)} {
-		if other >= 0 {
-			if ref := tooClose(other); ref != nil {
-				return ref
-			}
+	for _, other := range meter.pending.around(r.MeasuredAt) {
+		if ref := tooClose(other.measuredAt); ref != nil {
+			return ref
 		}
 	}
 	return nil
@@ -182,7 +173,7 @@ func (b *book) checkLimits(meter meterRow, replaces bool) *Refusal {
 	if replaces {
 		return nil
 	}
-	if meter.pending >= b.row.MaxPendingPerMeter {
+	if len(meter.pending) >= int(b.row.MaxPendingPerMeter) {
 		return limitExceeded(LimitPendingPerMeter, uint64(b.row.MaxPendingPerMeter))
 	}
 	if b.live.Len() >= int(b.row.MaxLiveReadings) {
@@ -205,7 +196,7 @@ func (s *State) addReading(b *book, c Clock, r SubmitReading, id Identity, meter
 	}
 	b.identities.add(number, id)
 	b.live.Set(number, liveRow{sub: sub})
-	meter.pending++
+	meter.pending = meter.pending.with(sub)
 	s.meters.Set(meter.spec.id, meter)
 	b.retainElectorate(b.newest)
 	return number
