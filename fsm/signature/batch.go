@@ -59,7 +59,7 @@ func (b *Batch) combined(random io.Reader) bool {
 	for i := range b.claims {
 		c, z := &b.claims[i], &factors[1+i]
 		var bits [scalar.ScalarSize]byte
-		copy(bits[:], blinds[blindSize*i:])
+		copy(bits[:blindSize], blinds[blindSize*i:])
 		if _, err := z.SetBits(bits[:]); err != nil {
 			return false
 		}
