@@ -70,6 +70,7 @@ type apply struct {
 	s       *state
 	entry   *Entry
 	result  *Result
+	salter  salter
 	touched []treasury.AccountID
 	caused  []uint64 // receipt leaves of the command in progress
 	source  uint64   // leaf of the command in progress
@@ -207,7 +208,7 @@ func (a *apply) receipt(kind string, body any) {
 // head returns the head of the receipt that will be the next leaf.
 func (a *apply) head(kind string) ReceiptHead {
 	return ReceiptHead{
-		Kind: kind, Entry: a.s.number, Height: a.s.clock.height, At: a.s.clock.now, Salt: a.s.seed.salt(a.s.edge.Size()),
+		Kind: kind, Entry: a.s.number, Height: a.s.clock.height, At: a.s.clock.now, Salt: a.salter.salt(a.s.seed, a.s.edge.Size()),
 	}
 }
 

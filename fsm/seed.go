@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"hash"
 )
 
 // seed is a secret that only readers of the whole journal can compute: a hash chain over
@@ -33,10 +34,22 @@ func (s *seed) mac(b []byte) (sum [32]byte) {
 	return sum
 }
 
-// salt returns the salt of the receipt in a leaf.
-func (s *seed) salt(leaf uint64) [16]byte {
-	sum := s.mac(binary.BigEndian.AppendUint64(nil, leaf))
-	return [16]byte(sum[:16])
+// A salter makes the salts of receipts. All receipts of an entry have the same seed, so it prepares that key once.
+type salter struct {
+	seed seed
+	mac  hash.Hash
+	room [sha256.Size]byte
+}
+
+// salt returns the salt of the receipt in a leaf: the first half of the seed's mac of the leaf's number.
+func (s *salter) salt(key seed, leaf uint64) [16]byte {
+	if s.mac == nil || s.seed != key {
+		s.seed = key
+		s.mac = hmac.New(sha256.New, s.seed[:])
+	}
+	s.mac.Reset()
+	s.mac.Write(binary.BigEndian.AppendUint64(s.room[:0], leaf))
+	return [16]byte(s.mac.Sum(s.room[:0]))
 }
 
 // An OutcomeCheck verifies outcomes that another node has computed. It follows the leaves of a journal, whose receipts

@@ -130,7 +130,9 @@ func (p *plan) readList(in *Parser, v reflect.Value) error {
 
 // appendZero makes element n the last one of a slice, and returns it with its zero value.
 func appendZero(slice reflect.Value, n int) reflect.Value {
-	slice.Grow(1)
+	if n == slice.Cap() {
+		slice.Grow(max(n, 1))
+	}
 	slice.SetLen(n + 1)
 	last := slice.Index(n)
 	last.SetZero()
