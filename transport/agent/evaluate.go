@@ -24,6 +24,7 @@ type Evaluator struct {
 	references map[string]*Series
 	neighbours map[string]*neighbours   // references that are made from readings, by name
 	histories  map[string]*meterHistory // by market and meter
+	current    evaluation               // its memory serves one reading after the other
 }
 
 // NewEvaluator returns an evaluator for a valid policy. The map holds the reference
@@ -102,13 +103,15 @@ type evaluation struct {
 	elapsed    int64
 }
 
+// newEvaluation begins an evaluation, which ends the one before.
 func (e *Evaluator) newEvaluation(c Reading) *evaluation {
 	t := e.histories[c.Market+"/"+c.Meter]
 	if t == nil {
 		rule, number := e.policy.RuleFor(c.Market, c.Meter)
 		t = &meterHistory{limits: rule, rule: number}
 	}
-	s := &evaluation{Reading: c, policy: &e.policy}
+	s := &e.current
+	*s = evaluation{Reading: c, policy: &e.policy}
 	if c.Base != nil && c.Base.MeasuredAt < c.MeasuredAt {
 		s.base = &pastReading{Register: *c.Base, vote: Accept, total: c.BaseExcluded, refunded: c.BaseRefunded}
 		t = t.adopt(s.base)

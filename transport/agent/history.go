@@ -101,6 +101,9 @@ func (t *meterHistory) before(at int64) *pastReading {
 }
 
 func (t *meterHistory) find(at int64) (int, bool) {
+	if n := len(t.readings); n == 0 || t.readings[n-1].MeasuredAt < at { // as for most readings
+		return n, false
+	}
 	return slices.BinarySearchFunc(t.readings, at, func(p pastReading, at int64) int { return cmp.Compare(p.MeasuredAt, at) })
 }
 

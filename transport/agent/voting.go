@@ -36,7 +36,8 @@ func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []
 		}
 		b, known := w.decided[uint64(r.Number)]
 		if !known || b.identity != oracle.Identity(id) {
-			v := w.evaluator.Evaluate(w.reading(*r))
+			reading := w.reading(*r)
+			v := w.evaluator.Evaluate(reading)
 			waits := len(waiting) < maxWaiting && (delayed[r.Meter] || v.Until > w.agent.now().UnixMilli())
 			if w.dispute = w.compareBases(r, v, waits); w.dispute != nil {
 				break
@@ -46,6 +47,7 @@ func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []
 				waiting = append(waiting, *r)
 				continue
 			}
+			w.evaluator.Record(reading, v)
 			d := w.decide(r, v)
 			b = d.ballot()
 			w.decided[b.number] = b
@@ -67,6 +69,9 @@ func (w *marketVoter) observe(readings []api.Reading) []*api.Reading {
 		order = append(order, &readings[i])
 	}
 	slices.SortStableFunc(order, func(a, b *api.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
+	if len(w.evaluator.neighbours) == 0 {
+		return order
+	}
 	for _, r := range order {
 		if r.Register != nil {
 			w.evaluator.Observe(w.reading(*r))
@@ -120,9 +125,8 @@ func (w *marketVoter) reading(r api.Reading) Reading {
 	return c
 }
 
-// decide records a verdict in the history, the metrics and the log.
+// decide records a verdict in the metrics and the log.
 func (w *marketVoter) decide(r *api.Reading, v Verdict) Decision {
-	w.evaluator.Record(w.reading(*r), v)
 	w.agent.metrics.verdicts.WithLabelValues(w.market, string(v.Vote), string(v.Reason)).Inc()
 	w.logVerdict(r, v)
 	if v.Vote == Accept {
