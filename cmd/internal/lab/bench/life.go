@@ -73,6 +73,7 @@ func (l *Life) writeText(say func(format string, args ...any), meters int) {
 		say("  %-22s %7.2f s %7.2f s  %.1f times", job.Name, job.Seconds, long.Jobs[i].Seconds, long.Jobs[i].Seconds/job.Seconds)
 	}
 	say("%s at the real pace: %s in %.0f s, final within %.0f ms (p99)", phrase.Count(uint64(meters), "meter"), phrase.Count(uint64(p.Readings), "reading"), p.Seconds, p.FinalP99Ms)
+	say("  answered within %.0f ms (p99)", p.P99Ms)
 	if p.Readings < enoughReadings {
 		say("  too few readings to compute the cost of one: give a longer --for")
 	} else {

@@ -37,6 +37,7 @@ const (
 type Pace struct {
 	Readings   int     `json:"readings"`
 	Seconds    float64 `json:"seconds"`
+	P99Ms      float64 `json:"p99_ms"`
 	FinalP99Ms float64 `json:"final_p99_ms"`
 	// For each reading: the leaves and bytes that stay in the journal, and all bytes written.
 	Leaves           float64 `json:"leaves_per_reading"`
@@ -175,6 +176,7 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 	if err = cmp.Or(err, late); err != nil {
 		return err
 	}
+	out.P99Ms = milliseconds(sum.latency.quantile(99))
 	out.FinalP99Ms = milliseconds(final.quantile(99))
 	out.to, err = awaitFinal(ctx, p.watchers[0])
 	return err
