@@ -169,6 +169,32 @@ func TestOneSnapshotIsEnoughWhileTheJournalArrives(t *testing.T) {
 	})
 }
 
+// All trailing entries are newer than the snapshot, so Raft would delete the snapshot's last entry. The leader takes
+// further snapshots while that one is under way.
+func TestOneSnapshotIsEnoughIfTheLogWasAheadOfIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const trailing = 2
+		f := newFarFollower(t, 3, func(c *Config) { c.TrailingLogs = trailing })
+		leader := f.members[f.leads]
+		library := leader.raft.Load()
+		f.net.cut(1-f.leads, f.leads) // the next entries stay uncommitted
+		for range trailing {
+			library.Barrier(0)
+		}
+		synctest.Wait()
+		mustSucceed(t, library.Snapshot().Error())
+		f.net.heal()
+		f.catchUp(1, func(*slowlink.Link) {
+			if _, sending := leader.guard.FirstNeeded(); sending && f.installed.Load() == 0 {
+				mustSucceed(t, library.Snapshot().Error())
+			}
+		})
+		if f.installed.Load() != 1 {
+			t.Errorf("%d snapshots were installed", f.installed.Load())
+		}
+	})
+}
+
 // All connections freeze, also the idle ones that an election needs.
 func TestACommitteeRecoversFromFrozenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

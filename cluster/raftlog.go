@@ -89,6 +89,8 @@ func (r *recentLog) forget() { r.logs, r.bytes = nil, 0 }
 type guardedLog struct {
 	*recentLog
 	diverged atomic.Bool // the log belongs to another history than the newest snapshot
+	// snapshotEnd is the last entry of the newest snapshot that this run of Raft has stored, or 0.
+	snapshotEnd atomic.Uint64
 	// floor returns the index of the last entry that this node knows to be applied; nil stands for 0.
 	floor func() uint64
 	term  func() uint64
@@ -149,7 +151,13 @@ func (g *guardedLog) DeleteRange(from, to uint64) error {
 const maxKeptEntries = 1 << 16
 
 // lastUnneeded returns the last entry, up to an index, that no follower needs to continue from its snapshot.
+//
+// A follower may still receive the newest snapshot, so its last entry stays too. Once there is a newer snapshot, Raft
+// needs the term of that entry from the log to send the entries after it.
 func (g *guardedLog) lastUnneeded(index uint64) uint64 {
+	if end := g.snapshotEnd.Load(); end > 0 {
+		index = min(index, end-1)
+	}
 	if g.guard == nil {
 		return index
 	}

@@ -45,7 +45,7 @@ func (k *snapshotSink) Close() error {
 	}
 	k.done = true
 	if k.own {
-		if err := k.store.finish(k.SnapshotSink); err != nil {
+		if err := k.finish(); err != nil {
 			return err
 		}
 		return k.store.log.trim(k.index, trailingBytes)
@@ -59,7 +59,7 @@ func (k *snapshotSink) Close() error {
 	if err != nil {
 		return errors.Join(err, k.SnapshotSink.Cancel())
 	}
-	if err := k.store.finish(k.SnapshotSink); err != nil {
+	if err := k.finish(); err != nil {
 		return err
 	}
 	k.store.rememberVerified(k.ID(), x)
@@ -74,6 +74,15 @@ func (k *snapshotSink) Close() error {
 		return nil
 	}
 	return k.store.log.chain.FollowSnapshot(k.index)
+}
+
+// finish makes the snapshot the newest, for the log too. Raft compacts the log next.
+func (k *snapshotSink) finish() error {
+	if err := k.store.finish(k.SnapshotSink); err != nil {
+		return err
+	}
+	k.store.log.snapshotEnd.Store(k.index)
+	return nil
 }
 
 // verify verifies the received snapshot.
