@@ -107,6 +107,7 @@ func (w *simWorld) checkStart(start simEraStart, r simRuins) map[fsm.Identity]fs
 // replay checks an entry of a start. No node may have applied it yet, so the replicated time counts.
 func (s *simInvariants) replay(view *fsm.View, result *fsm.Result, kept map[fsm.Identity]fsm.Outcome) error {
 	if result.Leaves[0][0] == fsm.LeafEra {
+		s.countEra(result)
 		return nil
 	}
 	entry := &fsm.Entry{}
@@ -122,6 +123,16 @@ func (s *simInvariants) replay(view *fsm.View, result *fsm.Result, kept map[fsm.
 	}
 	s.checkEntry(-1, &appliedEntry{entry: entry, result: result, view: view}, time.UnixMilli(view.Now()))
 	return nil
+}
+
+// countEra counts the receipts of an era's file, such as the notice that a waiting correction has lapsed. They belong to
+// no entry, so checkEntry never receives them.
+func (s *simInvariants) countEra(result *fsm.Result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, receipt := range result.Receipts {
+		s.rules.reached.count(receipt.Body)
+	}
 }
 
 // contains reports whether some entry has led to a state.
@@ -166,6 +177,11 @@ func (w *simWorld) beginEra(start simEraStart, nodes int) {
 	for i, n := range e.Nodes {
 		w.must("begin the era", BeginEra(context.Background(), w.nodeDir(i), n, old, e, start.Start, noProgress))
 	}
+	machine, _, err := start.Rerun(context.Background(), next.genesis, noProgress, func(*fsm.Result) error { return nil })
+	w.must("apply the start", err)
+	began, err := machine.BeginEra(e)
+	w.must("apply the era's file", err)
+	w.invariants.countEra(began)
 }
 
 // history verifies the policy chain of a node with the genesis alone. It returns nil after a failure.
