@@ -3,7 +3,7 @@ package api
 // Page is the common part of all lists.
 type Page struct {
 	Facts
-	Next string `json:"next,omitempty" doc:"pass it as after= to get the next page; absent on the last page"`
+	Next string `json:"next,omitempty" doc:"pass it as after= or before=, whichever the endpoint has, to get the next page; absent on the last page"`
 }
 
 // Paged is a page of a list of T.
