@@ -52,7 +52,7 @@ func verifierForms() []Form {
 		ID: "sign-sheet", Title: "Sign the verdicts of a sheet", Group: groupMonth, Roles: verifiers,
 		About: "To strike units out, lower Eligible and give a Reason: not_found, not_working, duplicate, ineligible or no_evidence. " +
 			"The column Visit takes pass or a reason. A verdict is final.",
-		Words: "claim sign", Fields: []Field{filledSheet, deduct},
+		Words: "claim sign", Fields: []Field{filledSheet, deduct, otherSamples},
 	}, Form{
 		ID: "approve-claim", Title: "Repeat another oracle's verdicts", Group: groupMonth, Roles: verifiers,
 		About: "If two oracles must sign, the second can accept the verdicts of the first.",

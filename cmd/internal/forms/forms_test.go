@@ -58,6 +58,8 @@ func TestFormsBecomeCommandLines(t *testing.T) {
 		{"pay", "object=a/b/2026-11&month=2026-10&part=2", nil, "claim|pay|--post|--part=2 -- a/b/2026-11"},
 		{"transfers", "month=../../x&ending=csv&out=y", nil, "claim|pay|--month=../../x|--out=transfers-..-..-x.csv -- "},
 		{"sign-sheet", "deduct=true&sheet=other.csv", []string{"sheet", "-", "a"}, "claim|sign|--deduct=true -- file"},
+		{"sign-sheet", "deduct=true", []string{"sheet", "a.csv", "a", "sample", "b.json", "{}"}, "claim|sign|--deduct=true|--sample=sample -- a.csv"},
+		{"payouts-sepa", "again=TV-1&not-at-bank=true", nil, "treasury|payouts|--format=sepa|--again=TV-1|--not-at-bank=true|--out=TV-1.xml -- "},
 		{"agreements", "", []string{"sheet", "a.csv", "a", "named", "b.json", "b", "meters", "m.csv", "m"}, "agreement|set|--post|--meters=m.csv -- a.csv"},
 	} {
 		f, err := fill(test.id, test.query, test.files...)

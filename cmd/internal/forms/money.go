@@ -51,7 +51,10 @@ func payingForms() []Form {
 		About: "The same in euros, as a file for the bank. Upload it only once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
-		Fields: append([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount()...),
+		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), []Field{{
+			Name: "not-at-bank", Label: "The bank never got this file (--not-at-bank)", Kind: Switch, Seldom: true,
+			Hint: "The file then leaves out the transfers that were recorded as failed. If the bank did get it, the others can be paid twice.",
+		}}),
 	}}
 }
 
