@@ -161,7 +161,7 @@ func (m *fundMonth) drawSample() {
 	m.grant.task("answer-sample", "sample-answer", m.vera.save())
 	m.grant.agrees("answer-sample", "Send this file back")
 	m.vera.task("rotate")
-	m.vera.sends("rotate", "cancel and draw it first")
+	m.vera.sends("rotate", "draw it before you rotate")
 	m.vera.task("draw-sample", "sample-drawn", m.grant.save())
 	m.vera.agrees("draw-sample", "house-1", "house-2")
 	m.samples = m.vera.save()

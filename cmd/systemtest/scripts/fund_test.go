@@ -157,6 +157,7 @@ func TestMistakesInAClaim(t *testing.T) {
 
 	f.run("claim sample %s --count 2 --out sample.json --key vera.key", name)
 	f.run("claim sample %s --count 3 --out second.json --key vera.key", name)
+	f.expect(0, "key rotate --check --key vera.key", "warning: only your present key can draw a sample")
 	f.expect(1, "claim sample sample.json --key sola.key", "only the payer answers")
 	f.expect(1, "claim sheet "+name+" --sample sample.json --out x.csv --key vera.key", "not drawn yet")
 	f.run("claim sample sample.json --key grant.key")

@@ -140,9 +140,9 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 	if shell.NewPassphraseInPage(r.c) != "" {
 		shell.PrintMessage(r.c, "The new key gets your new passphrase. The file of the old key stays as it is.\n")
 	}
-	if old.Role == genesis.RoleOracle && shell.InPage(r.c) {
-		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it has requested. If one is open, cancel and draw it first. "+
-			"Afterwards that takes the old key file, and a terminal.\n")
+	if old.Role == genesis.RoleOracle {
+		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it has requested. If one is open, draw it before you rotate. "+
+			"Afterwards that takes the old key, and a terminal.\n")
 	}
 	switch {
 	case !signing.ModeOf(r.c).Check && r.public.Principal == "":
