@@ -118,7 +118,8 @@ func (p panel) runbook() string {
 }
 
 const mapHead = `# Which question, which figure, which page?
-` + "`tallyvault status`" + ` shows every condition that is raised, from any one node, and names the OBJECT of each command below.
+` + "`tallyvault status`" + ` shows every condition that is raised, and names the OBJECT of each command below.
+Any one node reports them all, except ` + "`certificate_ending`" + `: a node checks only its own certificate.
 Each condition has an alert in [tallyvault.rules.yml](../deploy/prometheus/tallyvault.rules.yml). An alert ends a minute after its
 condition, so that trouble which comes and goes is one message. While Prometheus reaches no node at all, the alert ` + "`NoNodeAnswers`" + `
 replaces all others. [monitoring.md](monitoring.md) sets up alerts and dashboards.

@@ -79,7 +79,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Which member misbehaves? A node got a message for Raft that no honest program sends."
+          summary: "Which member misbehaves? A member sent messages for Raft, or logged entries, that no honest program writes."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/alarms.md#a-hostile-member"
@@ -151,7 +151,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do all oracles vote? Readings were decided without the oracle for 5 s."
+          summary: "Do all oracles vote? Readings were decided without the oracle for 5 s, plus up to a minute in a market that settles in batches."
           who_can_act: "the oracle"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#an-oracle-is-silent"

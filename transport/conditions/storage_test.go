@@ -35,6 +35,7 @@ func TestStorageOfAPeer(t *testing.T) {
 	}{
 		{withFault(storagefault.Fault{Part: storagefault.OpenFile}), "file_lost", "acknowledged commands. Do not stop or restart it"},
 		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "its next start needs"},
+		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "if only members.json is lost, restart"},
 		{cluster.Status{SnapshotOffered: 9_000, SnapshotRoom: 2_000}, "snapshot_failing", "a snapshot of 9,000 bytes or more, but its free disk space allows only 2,000"},
 		{withFault(storagefault.Fault{Part: storagefault.Journal}), "journal_unreadable", "node-b cannot read a part of its journal. Its log"},
 		{withFault(storagefault.Fault{Part: storagefault.Inbox, Cause: "input/output error"}), "storage_error", "signatures: input/output error."},
