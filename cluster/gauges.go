@@ -97,8 +97,8 @@ var (
 	descInflow   = describe("economics_epoch_treasury_inflow_block", "Fees that the treasury received in the current epoch, minor units.")
 
 	descAgreements = describe("energy_agreements", "Agreements of payers and providers, also those that have ended.")
-	descOwedCount  = describe("treasury_owed_payouts", "Lost payouts and debits for which their account lacks the money.")
-	descOwed       = describe("treasury_owed_amount", "Sum of the owed payouts and debits of all accounts.")
+	descOwedCount  = describe("treasury_owed_payouts", "Lost payouts and debits for which their account lacks the money. Corrections are left out.")
+	descOwed       = describe("treasury_owed_amount", "Sum of the owed payouts and debits of all accounts. Corrections are left out.")
 	descSetAside   = describe("treasury_set_aside_amount", "Owed by the treasury itself. Disbursements reserve only the money beyond it.")
 	descDebited    = describe("treasury_debited_amount", "Sum of all debits that the treasury has paid.")
 	descAdmins     = describe("tallyvault_admins", "Admins who can sign threshold commands with a key whose end is not set.")
