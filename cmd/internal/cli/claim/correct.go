@@ -1,7 +1,6 @@
 package claim
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -71,7 +70,10 @@ func correct(r *run) error {
 	}
 	rows := words.Each(plan.Left, func(advice string) words.Row { return words.Row{Steps: shell.StepsIn(advice)} })
 	if shell.ListInPage(r.c, words.Rows{Title: "Not corrected", Open: true, List: rows}) {
-		return cmp.Or(err, error(shell.ExitStatus(shell.ExitRefused)))
+		if err != nil {
+			return err
+		}
+		return shell.ExitStatus(shell.ExitRefused)
 	}
 	left := "  " + strings.Join(plan.Left, "\n  ") // all of them, since each has a command of its own
 	if err != nil {                                // its status and advice come first
