@@ -129,8 +129,8 @@
 // the clock that the market allows. This room is the same for one reading and for
 // the last six together. A rate counts for the market's longest gap at most, and for
 // a meter without six movements only for a day, two of its intervals, or twice its longest
-// movement. So a meter cannot claim the energy of a year with its second reading. The time
-// since a start that the admins stated counts in full.
+// movement. So a meter cannot claim the energy of a year with its second reading. Only the
+// market's longest gap limits the time since a start that the admins stated.
 //
 // The admins can change a meter's capacity. The agent reads it again before it votes on a reading
 // above it, and every ten minutes. It does not exclude a jump that the new capacity allows.

@@ -49,11 +49,12 @@ Submit a meter reading:   tallyvault energy submit-reading --help
 Import a file of them:    tallyvault energy import --help
 Verify a receipt:         tallyvault receipt verify --help
 
-You can set every flag with an environment variable as well: --ops-addr is
+You can set a flag with an environment variable as well: --ops-addr is
 TALLYVAULT_OPS_ADDR. Or write "name: value" lines to a file and name it with --config.
 A flag takes precedence over the variable, the variable over the file, and the file
-over the values saved with "tallyvault use". Write durations as 90m or 14d. The first
-digits of an id are enough.
+over the values saved with "tallyvault use". The flags --yes, --vetoed, --open and --act
+count on the command line only. Write durations as 90m or 14d. The first digits of an id
+are enough.
 
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		Flags:  []cli.Flag{shell.ConfigFlag(), versionFlag(), cli.HelpFlag}, // the library omits --help if there is a command help

@@ -65,7 +65,7 @@ func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most in
 	}
 	for _, meter := range slices.Sorted(maps.Keys(unpaid)) {
 		k.Note("warning: meter %s has false units above the ceiling, which were never paid. If they still wait, its next reading credits them: "+
-			"retire or rebase it, or correct this sheet again then.", meter)
+			`drop them with "meter retire" or "meter exchange", or correct this sheet again then.`, meter)
 	}
 	for _, pair := range slices.Sorted(maps.Keys(k.rows)) {
 		k.addCommands(pair, note, min(most, oracle.MaxCorrectionRows))

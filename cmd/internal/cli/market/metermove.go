@@ -32,8 +32,9 @@ once. In a market of another unit the register is converted, and counts the same
 
 With --post, run the same command again after the first approval. You can always run it again: it
 goes on where it stopped. A file has the column "meter", and may have columns for the flags
-successor, to market, to provider and to payer. A meter with units that wait below a ceiling moves
-only with --drop-waiting. Afterwards the gateway must send under the id of the successor.` + signing.ThresholdHelp,
+successor, to market, to provider and to payer. A meter with units that wait for room below a
+ceiling moves only with --drop-waiting. Afterwards the gateway must send under the id of the
+successor.` + signing.ThresholdHelp,
 		Flags: meterListFlags(
 			&cli.StringFlag{Name: "to-market", Usage: "`ID` of the successor's market"},
 			&cli.StringFlag{Name: "to-provider", Usage: "`NAME` of the successor's provider"},
@@ -41,7 +42,7 @@ only with --drop-waiting. Afterwards the gateway must send under the id of the s
 			&cli.StringFlag{Name: "successor", Usage: "`ID` of the successor (default: the old one, a dot, and the new market or party, such as roof-1.mwh)"},
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
 			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
-			&cli.BoolFlag{Name: "drop-waiting", Usage: "give up the units that wait below a ceiling; they are never paid"},
+			&cli.BoolFlag{Name: "drop-waiting", Usage: "give up the units that wait for room below a ceiling; they are never paid"},
 			&cli.BoolFlag{Name: "no-handover", Usage: "change a party without a reading near the end; the new one gets all units since the last reading"},
 			&cli.DurationFlag{Name: "wait-for", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
 		),

@@ -61,7 +61,7 @@ func meterRetireCommand() *cli.Command {
 		ArgsUsage: "[METER...]",
 		Usage:     "create the command that retires meters",
 		Description: `Readings that are measured after --until are refused. Earlier ones are still accepted and paid.
-Units that wait below a ceiling need a reading, so they are never paid afterwards.
+Units that wait for room below a ceiling need a reading, so they are never paid afterwards.
 
    tallyvault meter retire --meter roof-1 --key ann.key --genesis genesis.json --post
    tallyvault meter retire --file meters.csv --until 2036-12-31 --key ann.key --genesis genesis.json --post

@@ -77,8 +77,8 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 // checkLosses refuses a move that takes units from the old parties, unless a flag allows it. Before its end, a meter can still send.
 func (m move) checkLosses(c *cli.Context, now int64) error {
 	if m.old.Waiting > 0 && !c.Bool("drop-waiting") {
-		return fmt.Errorf("meter %s has %s that wait below a ceiling, and are never paid after a move. Raise the ceiling and let a reading claim them, "+
-			"or give them up with --drop-waiting", m.old.Meter, review.QuantityOf(m.old, m.old.Waiting))
+		return fmt.Errorf("meter %s has %s that wait for room below a ceiling, and are never paid after a move. "+
+			"Raise the ceiling and let a reading claim them, or give them up with --drop-waiting", m.old.Meter, review.QuantityOf(m.old, m.old.Waiting))
 	}
 	if gap := review.HandoverGap(m.old, m.successor, m.until); gap != "" && m.until <= now && !c.Bool("no-handover") {
 		return fmt.Errorf("%s. Send a reading of its end first, or give --no-handover", gap)

@@ -179,7 +179,7 @@ func Decimals(counted string, decimals uint8) (int, error) {
 	return int(decimals) + size, nil
 }
 
-// MarkOf returns the mark of a meter. Units that wait below a ceiling have lowered its base, but not its register.
+// MarkOf returns the mark of a meter. Units that wait for room below a ceiling have lowered its base, but not its register.
 func MarkOf(m api.Meter) *Mark {
 	switch {
 	case m.Newest != nil:

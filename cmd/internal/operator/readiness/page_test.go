@@ -26,7 +26,7 @@ dashboards work. Name both:
 
 One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
 
-Advice follows the rows. It changes no colour and no exit status, and names three gaps: an [old protocol version](upgrade.md#rules-2), no
+Advice follows the rows. It changes no colour and no exit status, and names three gaps: an [old protocol version](upgrade.md), no
 [delay](treasury-rules.md#set-a-delay) of the admins, and providers without a [registered account](agreements.md).
 
 The rows ` + "`" + `providers` + "`" + `, ` + "`" + `markets` + "`" + `, ` + "`" + `economics` + "`" + ` and ` + "`" + `governor` + "`" + ` do not apply while no market has a meter. They count as green then, so ask again
