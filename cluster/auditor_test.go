@@ -160,15 +160,22 @@ func TestAuditorKeepsItsBooks(t *testing.T) {
 // A reader of the journal rests only while the node is busy and nobody waits for it.
 func TestFollowersRestOnlyOnABusyNode(t *testing.T) {
 	for _, c := range []struct {
-		load   time.Duration // in 100 ms
+		load   time.Duration // between two pauses of 100 ms
 		urgent bool
 		want   time.Duration
-	}{{2 * time.Millisecond, false, 0}, {50 * time.Millisecond, true, 0}, {50 * time.Millisecond, false, (leafShare - 1) * time.Second}} {
+	}{
+		{2 * time.Millisecond, false, 0},
+		{50 * time.Millisecond, true, 0},
+		{50 * time.Millisecond, false, (leafShare - 1) * time.Second},
+		{5 * time.Second, false, (leafShare - 1) * time.Second},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := leafFollower{replica: new(replica), share: leafShare, urgent: func() bool { return c.urgent }, looked: time.Now()}
 			go func() {
 				for pause(t.Context(), 100*time.Millisecond) {
-					f.replica.working.Add(int64(c.load))
+					end := f.replica.working.begin()
+					pause(t.Context(), c.load)
+					end()
 				}
 			}()
 			sleepInBubble(time.Second)

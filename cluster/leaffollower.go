@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -12,6 +13,8 @@ const (
 	leafShare = 30
 	// busyShare is the part of the time that entries must take for a node to be busy, as a divisor.
 	busyShare = 20
+	// busyOver is the least time over which that part is measured. Under load, entries come in bursts.
+	busyOver = time.Second
 	// leafStretch is how many bytes of leaves a leafFollower reads without a pause.
 	leafStretch = 1 << 20
 )
@@ -33,8 +36,8 @@ type leafFollower struct {
 func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
 	const look = 250 * time.Millisecond
 	for left := work * (r.share - 1); ; left -= look {
-		if since := time.Since(r.looked); since >= look {
-			working := time.Duration(r.replica.working.Load())
+		if since := time.Since(r.looked); since >= busyOver {
+			working := r.replica.working.total()
 			r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
 		}
 		if left <= 0 || !r.busy || r.urgent != nil && r.urgent() {
@@ -68,6 +71,36 @@ func (r *leafFollower) readTo(ctx context.Context, size uint64, use func(i uint6
 		return &unreadableError{err}
 	}
 	return wrong
+}
+
+// A stopwatch adds up the time of one goroutine's work.
+type stopwatch struct {
+	mu    sync.Mutex
+	ended time.Duration
+	began time.Time // of the work in progress, or zero
+}
+
+// begin begins some work, and returns the function that ends it.
+func (s *stopwatch) begin() (end func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.began = time.Now()
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.ended += time.Since(s.began)
+		s.began = time.Time{}
+	}
+}
+
+// total includes the work in progress. Without it, a node would seem idle during its longest entries.
+func (s *stopwatch) total() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.began.IsZero() {
+		return s.ended
+	}
+	return s.ended + time.Since(s.began)
 }
 
 // An unreadableError reports that leaves could not be read, which says nothing about their

@@ -36,7 +36,7 @@ type replica struct {
 	hasGap      atomic.Bool // for readers, which must not wait for the lock
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
-	working     atomic.Int64  // time that entries have taken so far, in ns
+	working     stopwatch     // of the time that entries take
 	digesting   atomic.Int32  // digests in progress
 	places      places
 	viewChanged signal // fires when view has changed
@@ -113,7 +113,7 @@ type decoded struct {
 // ApplyBatch implements raft.BatchingFSM. The result of an entry is an *fsm.Result or an
 // error, and nil for a configuration entry.
 func (r *replica) ApplyBatch(logs []*raft.Log) []any {
-	defer func(began time.Time) { r.working.Add(int64(time.Since(began))) }(time.Now())
+	defer r.working.begin()()
 	batch := r.decode(logs)
 	results := make([]any, len(logs))
 	for i, l := range logs {
