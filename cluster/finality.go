@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,6 +76,31 @@ func (f *finality) run(ctx context.Context) {
 			return
 		case <-cut:
 		case <-opened:
+		}
+	}
+}
+
+// flushAfter is how long a checkpoint must stay the newest before its further cosignatures are written.
+const flushAfter = 2 * cutEvery
+
+// flushAtRest writes all cosignatures of a checkpoint that no other one follows, until ctx ends and once more then.
+func (f *finality) flushAtRest(ctx context.Context) {
+	rested := time.NewTimer(flushAfter)
+	defer rested.Stop()
+	changed := f.published.Changed()
+	for ended := false; !ended; {
+		select {
+		case <-changed:
+			changed = f.published.Changed()
+			rested.Reset(flushAfter)
+			continue
+		case <-rested.C:
+		case <-ctx.Done():
+			ended = true
+		}
+		if err := f.published.Flush(); err != nil {
+			f.fail(err)
+			return
 		}
 	}
 }
@@ -181,7 +207,7 @@ func (f *finality) publish(n cosign.FinalCheckpoint) error {
 	if root != n.Root {
 		return divergedError(proof.Checkpoint{Origin: f.origin, Size: n.Size, Root: root}, n.Checkpoint, n.Cosigners)
 	}
-	news, err := f.published.Publish(n)
+	news, err := f.published.Advance(n)
 	if news {
 		f.newestChanged.fire()
 		err = errors.Join(f.signatures.add(cosign.ValidCosignatures(f.members.policyAt, n.Note)), f.completeEvidence(n))
@@ -240,8 +266,9 @@ func (f *finality) newest() cosign.FinalCheckpoint {
 // computation, whether or not the note meets the policy: a dishonest leader may show two
 // roots to two nodes. It checks only sizes that this node has reached.
 func (f *finality) findContradictions(note []byte) {
-	cp, signed := cosign.ValidCosignatures(f.members.policyAt, note)
-	if len(signed) == 0 || cp.Size > f.replica.view.Load().TreeSize() || !f.replica.journalComplete() {
+	text, _, _ := strings.Cut(string(note), "\n\n")
+	cp, err := proof.ParseCheckpoint(text + "\n")
+	if err != nil || cp.Size > f.replica.view.Load().TreeSize() || !f.replica.journalComplete() {
 		return
 	}
 	root, err := f.replica.journal.Root(cp.Size)
@@ -249,6 +276,7 @@ func (f *finality) findContradictions(note []byte) {
 		return
 	}
 	ours := proof.Checkpoint{Origin: f.origin, Size: cp.Size, Root: root}
+	_, signed := cosign.ValidCosignatures(f.members.policyAt, note)
 	for _, s := range signed {
 		f.recordContradiction(cosign.Evidence{Node: s.Witness.Name, Key: s.Witness.Key, Signed: cp, Cosignature: s.Cosignature, Computed: ours})
 	}

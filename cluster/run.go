@@ -175,6 +175,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.watchEra)
 	begin(n.auditor.run)
 	begin(n.epochTotals.run)
+	begin(n.finality.flushAtRest)
 	begin(n.statements.run)
 	begin(n.economy.run)
 }

@@ -293,3 +293,33 @@ func TestPublication(t *testing.T) {
 		t.Error("a file that does not meet the policy is opened")
 	}
 }
+
+func TestFurtherCosignaturesWaitForAFlush(t *testing.T) {
+	c, path := newCommittee(t), filepath.Join(t.TempDir(), "checkpoint")
+	p, err := OpenPublication(path, c.policyAt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cp := grown("a", "b").checkpoint(t, 2)
+	final, full := c.note(t, cp, 0, 1), c.note(t, cp, 0, 1, 2)
+	stored := func(want []byte) {
+		t.Helper()
+		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("the file has\n%s\nwant\n%s\n%v", got, want, err)
+		}
+	}
+	for _, note := range [][]byte{final, full} {
+		verified, err := VerifyCheckpoint(c.policyAt, note)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if news, err := p.Advance(verified); !news || err != nil || !bytes.Equal(p.Newest().Note, note) {
+			t.Errorf("news %t, %v", news, err)
+		}
+		stored(final)
+	}
+	if err := p.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	stored(full)
+}

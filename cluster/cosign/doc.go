@@ -39,7 +39,8 @@
 //
 // A [Publication] keeps the newest final checkpoint in memory and in a file that is
 // replaced atomically. It never goes back to a smaller size. A note with the same size and
-// root replaces the current one if it has more cosignatures.
+// root replaces the current one if it has more cosignatures. A new size is on disk before anybody
+// sees it; further cosignatures may follow later ([Publication.Advance]).
 //
 // # Evidence
 //

@@ -24,7 +24,8 @@ type FinalCheckpoint struct {
 type Publication struct {
 	path string
 
-	writing sync.Mutex // held by Publish; readers do not wait for the disk
+	writing sync.Mutex // readers do not wait for the disk
+	unsaved bool       // the file lacks cosignatures of newest
 
 	mu     sync.Mutex
 	newest FinalCheckpoint
@@ -115,15 +116,28 @@ func (p *Publication) Changed() <-chan struct{} {
 // Publish stores a final checkpoint if it is newer than the current one, and reports
 // whether it did. Another root at the same size is an error: some nodes cosigned both.
 func (p *Publication) Publish(n FinalCheckpoint) (bool, error) {
+	news, err := p.Advance(n)
+	if err != nil {
+		return false, err
+	}
+	return news, p.Flush()
+}
+
+// Advance is like Publish, but further cosignatures of the current checkpoint reach the file only with
+// [Publication.Flush]. The checkpoint is final without them, and the next one usually follows within a second.
+func (p *Publication) Advance(n FinalCheckpoint) (bool, error) {
 	p.writing.Lock()
 	defer p.writing.Unlock()
-	switch old := p.Newest(); {
+	old := p.Newest()
+	switch {
 	case n.Size < old.Size, n.Size == old.Size && n.Root == old.Root && len(n.Cosigners) <= len(old.Cosigners):
 		return false, nil
 	case n.Size == old.Size && n.Root != old.Root:
 		return false, fmt.Errorf("publish a checkpoint: two checkpoints of size %d with different roots meet the policy", n.Size)
 	}
-	if err := durable.Replace(p.path, n.Note, durable.Private); err != nil {
+	if n.Size == old.Size {
+		p.unsaved = true
+	} else if err := p.save(n); err != nil {
 		return false, err
 	}
 	p.mu.Lock()
@@ -132,4 +146,23 @@ func (p *Publication) Publish(n FinalCheckpoint) (bool, error) {
 	close(p.moved)
 	p.moved = make(chan struct{})
 	return true, nil
+}
+
+// Flush writes the cosignatures that the file lacks.
+func (p *Publication) Flush() error {
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	if !p.unsaved {
+		return nil
+	}
+	return p.save(p.Newest())
+}
+
+// save writes the file. The caller holds writing.
+func (p *Publication) save(n FinalCheckpoint) error {
+	if err := durable.Replace(p.path, n.Note, durable.Private); err != nil {
+		return err
+	}
+	p.unsaved = false
+	return nil
 }

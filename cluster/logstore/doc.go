@@ -81,7 +81,7 @@
 //     many. The mark is in the system's cache, which outlives the process.
 //   - After a power cut or a kernel crash: every loss of term, vote or candidate, and every
 //     loss across a deletion. A loss of entries is detected unless it is limited to those
-//     appended in the last tenth of a second, or, if nothing was appended after them, in the
+//     appended in the last second, or, if nothing was appended after them, in the
 //     thirty seconds that the system takes to write its cache. Such a loss requires a disk
 //     that reported bolt's own syncs as done without doing them.
 //   - If both files are replaced by copies from the same earlier time: no loss. Only peers

@@ -19,7 +19,7 @@ const (
 	slots      = 2
 	// syncAfter is the age of the newest mark on disk at which an append syncs the next
 	// one.
-	syncAfter = 100 * time.Millisecond
+	syncAfter = time.Second
 )
 
 // A markFile stores marks in two slots. It never overwrites the newest synced mark, so
