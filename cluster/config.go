@@ -71,6 +71,10 @@ type Config struct {
 	// DiskTimeout is how long one write or sync in Dir may take before the node
 	// disconnects from its peers and ends. The default is 10 s.
 	DiskTimeout time.Duration
+	// CollectFor is the longest time for which this node, while it leads, lets readings wait for further ones. They do so only
+	// while several clients send steadily, and then share the writes to disk. With zero nothing waits.
+	CollectFor time.Duration
+
 	// Limits are the rate limits of commands while this node leads. An empty table limits
 	// nothing.
 	Limits ratelimit.Table
@@ -113,6 +117,9 @@ const (
 	defaultRaftTimeout = time.Second
 )
 
+// maxCollectFor bounds CollectFor. The entry of the next cut takes all waiting readings along.
+const maxCollectFor = cutEvery
+
 // RaftTimeoutFor returns the least RaftTimeout that suits a round trip between nodes: the default suits 400 ms. A request
 // for votes on a new connection takes three round trips, and must be answered within the silence limit.
 func RaftTimeoutFor(roundTrip time.Duration) time.Duration { return roundTrip * 5 / 2 }
@@ -151,6 +158,9 @@ func (c Config) withDefaults() (Config, error) {
 	c.DiskTimeout = cmp.Or(c.DiskTimeout, defaultDiskTimeout)
 	if c.DiskTimeout < minDiskTimeout || c.DiskTimeout > maxDiskTimeout {
 		return c, fmt.Errorf("disk timeout %s: it must be between %s and %s", c.DiskTimeout, minDiskTimeout, maxDiskTimeout)
+	}
+	if c.CollectFor < 0 || c.CollectFor > maxCollectFor {
+		return c, fmt.Errorf("collecting readings for %s: the time must be between 0s and %s", c.CollectFor, maxCollectFor)
 	}
 	if c.SnapshotInterval < 0 {
 		return c, errors.New("the snapshot interval is negative")

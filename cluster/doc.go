@@ -78,7 +78,8 @@
 //     of an entry that their commands use. One goroutine packs waiting commands into an
 //     entry, gives it the next number and hands it to Raft. Only a few entries are proposed
 //     at a time, so that under load many commands share one. Entries that only travel to far
-//     followers do not count (package flight).
+//     followers do not count (package flight). Readings that several clients send steadily
+//     wait up to [Config.CollectFor] for further ones (package linger).
 //  4. Once k nodes have stored the entry, every node applies it: it decodes the entry,
 //     verifies signatures that it has not verified yet, calls Apply, and writes leaves,
 //     outcomes and index rows to the journal. The leader keeps its own entries parsed and
@@ -152,7 +153,7 @@
 //
 // There are two cuts a second, more among large entries and in a far committee, and only if
 // something was added since the last one. A cut covers the leaves before its entry. That is a
-// tick, an entry with commands, or an empty one, and it does not wait until the earlier entries
+// tick, an entry with little work, or an empty one, and it does not wait until the earlier entries
 // are applied. Every node that has applied the cut compares its root with its journal and cosigns
 // it (the rules are in package cosign). The leader collects the cosignatures, publishes the
 // checkpoint when k nodes agree, and pushes it to all nodes. So a command is final after two

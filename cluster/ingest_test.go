@@ -42,7 +42,6 @@ func TestQueuePacks(t *testing.T) {
 		}
 		next, entries := 0, 0
 		for q.len() > 0 {
-			<-q.wake
 			e := &fsm.Entry{Number: 1}
 			for _, item := range q.take() {
 				if want := fmt.Sprintf("%08d", next); !bytes.HasPrefix(item.command.Payload, []byte(want)) {

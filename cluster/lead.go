@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/internal/flight"
+
+	"github.com/tallyvault/tallyvault/cluster/internal/linger"
 )
 
 // runRaft leads whenever this node is elected, and reopens Raft when an installed
@@ -121,7 +123,7 @@ func (n *Node) newLeadership(ctx context.Context, run *raftRun) *leadership {
 	l := &leadership{
 		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.config.Clock, clocks: n.clocks,
 		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick, roundTrip: n.guard.QuorumRoundTrip,
-		queue: newQueue(), ticks: make(chan *tick), tickNow: make(chan struct{}, 1),
+		queue: newQueue(), linger: linger.New(n.config.CollectFor), ticks: make(chan *tick), tickNow: make(chan struct{}, 1),
 		window:  flight.NewWindow(workingEntries, n.guard.QuorumRoundTrip),
 		confirm: run.confirm, raftStopped: run.stopped, ended: make(chan struct{}),
 	}

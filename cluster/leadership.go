@@ -13,6 +13,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/internal/flight"
 	"github.com/tallyvault/tallyvault/fsm"
+
+	"github.com/tallyvault/tallyvault/cluster/internal/linger"
 )
 
 // workingEntries is how many entries the leader proposes before the first of them is applied, besides those that
@@ -45,6 +47,7 @@ type leadership struct {
 	roundTrip func() time.Duration
 
 	queue       *queue
+	linger      *linger.Schedule
 	ticks       chan *tick
 	tickNow     chan struct{}   // holds the request for a tick at once
 	window      *flight.Window  // of the proposed entries that are not applied yet
@@ -103,14 +106,17 @@ func (l *leadership) propose(ctx context.Context) {
 func (l *leadership) proposeNext(ctx context.Context) {
 	applied := l.replica.viewChanged.next()
 	var cutDue <-chan time.Time
-	if wait, needed := l.untilCut(l.replica.view.Load(), 0); needed {
+	if wait, needed := l.untilCut(l.replica.view.Load()); needed {
 		cutDue = time.After(wait)
 	}
 	wake := l.queue.wake
 	var relief <-chan struct{}
+	var collected <-chan time.Time
 	if l.monitor.shouldWait(l.proposed.Load(), time.Now()) {
 		// Followers have to catch up first; only ticks and cuts continue.
 		relief, wake = l.monitor.changed.next(), nil
+	} else if l.queue.len() > 0 {
+		collected = time.After(l.untilCollected())
 	}
 	select {
 	case <-ctx.Done():
@@ -118,7 +124,8 @@ func (l *leadership) proposeNext(ctx context.Context) {
 	case <-relief:
 	case t := <-l.ticks:
 		l.proposeEntry(&fsm.Entry{ClockStatements: t.statements}, nil, t)
-	case <-wake:
+	case <-wake: // the next call looks at the queue
+	case <-collected:
 		l.proposeCommands(l.queue.take())
 	case <-cutDue:
 		var taken []queuedCommand
@@ -129,13 +136,26 @@ func (l *leadership) proposeNext(ctx context.Context) {
 	}
 }
 
-// proposeCommands proposes an entry with commands. Without any, the entry is of use only as a cut.
+// untilCollected returns how much longer the queued commands wait for further ones.
+func (l *leadership) untilCollected() time.Duration {
+	readings, others := l.queue.content()
+	if others > 0 {
+		return 0
+	}
+	return l.linger.Wait(readings, l.roundTrip())
+}
+
+// proposeCommands proposes commands, and a cut if one is due.
 func (l *leadership) proposeCommands(taken []queuedCommand) {
 	e := &fsm.Entry{}
 	for _, item := range taken {
 		e.Commands = append(e.Commands, item.command)
 	}
-	if len(taken) > 0 || l.isCut(l.replica.view.Load(), e) {
+	if !sharesCut(e.Commands) && l.isCut(l.replica.view.Load()) {
+		l.proposeEntry(&fsm.Entry{}, nil, nil)
+	}
+	if len(taken) > 0 {
+		l.linger.Proposed()
 		l.proposeEntry(e, taken, nil)
 	}
 }
@@ -149,7 +169,7 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 	// value out of range would make all nodes refuse the entry.
 	e.At = min(max(l.clock().UnixMilli(), 0), maxClock)
 	view := l.replica.view.Load()
-	e.Cut = l.isCut(view, e)
+	e.Cut = l.isCut(view)
 	if t != nil && len(view.Alarms()) == 0 {
 		e.Cosigned = l.collector.forHeader(view)
 	}

@@ -70,8 +70,10 @@ type queue struct {
 	arrivals uint64
 	count    int
 	bytes    int
+	readings int // in all commands
+	others   int // commands without readings
 	closed   bool
-	wake     chan struct{} // holds a token while the queue is not empty
+	wake     chan struct{} // holds a token after a command was added
 }
 
 func newQueue() *queue {
@@ -100,10 +102,38 @@ func (q *queue) put(item queuedCommand) error {
 		heap.Push(&q.next, b)
 	}
 	q.arrivals++
-	q.count++
-	q.bytes += size
+	q.account(item.command, 1)
 	offer(q.wake, struct{}{})
 	return nil
+}
+
+// account adds a command to the queue's sums, or removes it with the sign -1.
+func (q *queue) account(c *fsm.Command, sign int) {
+	q.count += sign
+	q.bytes += sign * frameBytes(c)
+	if n := readingsIn(c); n > 0 {
+		q.readings += sign * n
+	} else {
+		q.others += sign
+	}
+}
+
+// readingsIn returns the number of readings that a command submits.
+func readingsIn(c *fsm.Command) int {
+	switch b := c.Body().(type) {
+	case *fsm.SubmitReading:
+		return 1
+	case *fsm.SubmitReadings:
+		return len(b.Readings)
+	}
+	return 0
+}
+
+// content returns the number of waiting readings, and that of other commands.
+func (q *queue) content() (readings, others int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.readings, q.others
 }
 
 // take removes the next commands, as many as fit into one entry.
@@ -122,9 +152,6 @@ func (q *queue) take() []queuedCommand {
 		}
 		taken = append(taken, q.pop(b))
 	}
-	if q.count > 0 {
-		offer(q.wake, struct{}{})
-	}
 	return taken
 }
 
@@ -135,8 +162,7 @@ func (q *queue) pop(b *backlog) queuedCommand {
 	b.items = b.items[1:]
 	size := frameBytes(item.command)
 	b.bytes -= size
-	q.bytes -= size
-	q.count--
+	q.account(item.command, -1)
 	q.turn = b.turn
 	b.turn += item.share()
 	if len(b.items) > 0 {
@@ -158,6 +184,7 @@ func (q *queue) close() []queuedCommand {
 		left = append(left, b.items...)
 	}
 	q.backlogs, q.next, q.count, q.bytes = nil, nil, 0, 0
+	q.readings, q.others = 0, 0
 	return left
 }
 

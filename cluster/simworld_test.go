@@ -193,7 +193,7 @@ func (w *simWorld) start(i int) {
 		Dir: w.nodeDir(i), Genesis: w.genesis, NodeKey: w.keys[i].node, CosignerKey: w.keys[i].cosigner, SealingKey: w.keys[i].sealing,
 		PeerListener: w.net.listen(i), Clock: w.nodes[i].clock.now,
 		dial:        w.net.dialer(i),
-		RaftTimeout: w.pace.raft, idleTick: w.pace.idle, DiskTimeout: maxDiskTimeout,
+		RaftTimeout: w.pace.raft, idleTick: w.pace.idle, DiskTimeout: maxDiskTimeout, CollectFor: maxCollectFor,
 		SnapshotThreshold: w.pace.threshold, SnapshotInterval: w.pace.interval, TrailingLogs: w.pace.trailing,
 	}
 	if os.Getenv("TALLYVAULT_TESTLOG") != "" {

@@ -154,6 +154,10 @@ func allUnknown(commands []*fsm.Command) []Answer {
 // submitAsLeader accepts commands on the leader. It verifies them, refuses those that
 // fail the checks before logging, queues the others, and waits for their outcomes.
 func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fsm.Command) []Answer {
+	if slices.ContainsFunc(commands, func(c *fsm.Command) bool { return readingsIn(c) > 0 }) {
+		l.linger.Arrived()
+		defer l.linger.Answered()
+	}
 	view := n.replica.view.Load()
 	if len(commands) < minBatch && n.pending.len() >= sharingThreshold {
 		n.verifier.verifyShared(view.Keys(), commands)

@@ -135,13 +135,14 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 	}
 }
 
-// cutEvery is the least time between two cuts. Each cut costs every node a signature that it
-// syncs to disk. That is little beside an entry of largeEntry bytes, and under such a load cosignatures
-// take longer, so it can be a cut after cutUnderLoad.
+// cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
+// beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
+// A committee is far from a round trip of farRoundTrip on.
 const (
 	cutEvery     = 500 * time.Millisecond
-	cutUnderLoad = 150 * time.Millisecond
-	largeEntry   = 32 << 10
+	cutUnderLoad = 250 * time.Millisecond
+	muchWork     = 256
+	farRoundTrip = 150 * time.Millisecond
 )
 
 // maxOpenCuts limits the cuts that are proposed and not applied.
@@ -153,7 +154,7 @@ type cutSchedule struct {
 	ticked    bool      // the first tick of the leadership is proposed
 	last      time.Time // of the newest cut
 	open      []uint64  // numbers of the entries with cuts that may not be applied yet
-	uncovered bool      // no cut covers the newest commands
+	uncovered int       // work units of the commands that no cut covers
 }
 
 // record adds an entry that is being proposed. A cut covers only the entries before it.
@@ -162,9 +163,23 @@ func (s *cutSchedule) record(e *fsm.Entry) {
 	if e.Cut {
 		s.last = time.Now()
 		s.open = append(s.open, e.Number)
-		s.uncovered = false
+		s.uncovered = 0
 	}
-	s.uncovered = s.uncovered || len(e.Commands) > 0
+	s.uncovered += workOf(e.Commands)
+}
+
+// workOf returns the work units of commands. Each has at least one.
+func workOf(commands []*fsm.Command) (units int) {
+	for _, c := range commands {
+		units += c.Work()
+	}
+	return units
+}
+
+// sharesCut reports whether the entry of some commands may mark a cut too. Nodes sign a cut after they have applied all of its
+// entry. So it gets one of its own before commands that take long.
+func sharesCut(commands []*fsm.Command) bool {
+	return len(commands) > 0 && workOf(commands) < muchWork
 }
 
 // needed reports whether something waits for a cut. The state does not show the cuts that are still open.
@@ -174,41 +189,40 @@ func (s *cutSchedule) needed(view *fsm.View) bool {
 	case !s.ticked || len(view.Alarms()) > 0 || len(s.open) >= maxOpenCuts:
 		return false
 	case len(s.open) > 0:
-		return s.uncovered
+		return s.uncovered > 0
 	}
-	return s.uncovered || view.NeedsCut()
+	return s.uncovered > 0 || view.NeedsCut()
 }
 
 // isCut reports whether the next entry is to be a cut.
-func (l *leadership) isCut(view *fsm.View, e *fsm.Entry) bool {
-	bytes := 0
-	for _, c := range e.Commands {
-		bytes += len(c.Payload)
-	}
-	wait, needed := l.untilCut(view, bytes)
+func (l *leadership) isCut(view *fsm.View) bool {
+	wait, needed := l.untilCut(view)
 	return needed && wait <= 0
 }
 
-// untilCut reports whether a cut is needed, and how long it must wait if its entry has so many bytes of commands.
-func (l *leadership) untilCut(view *fsm.View, bytes int) (wait time.Duration, needed bool) {
+// untilCut reports whether a cut is needed, and how long it must wait.
+func (l *leadership) untilCut(view *fsm.View) (wait time.Duration, needed bool) {
 	if !l.cuts.needed(view) {
 		return 0, false
 	}
-	return l.cutInterval(view, bytes) - time.Since(l.cuts.last), true
+	return l.cutInterval(view) - time.Since(l.cuts.last), true
 }
 
 // cutInterval returns the least time since the last cut.
-func (l *leadership) cutInterval(view *fsm.View, bytes int) time.Duration {
+func (l *leadership) cutInterval(view *fsm.View) time.Duration {
+	interval := cutEvery
 	if l.replica.digesting.Load() > 0 {
-		return cutEvery // digests are due after a number of cuts
+		return interval // digests are due after a number of cuts
 	}
-	// An early cut is of use only if the last one is final.
-	if bytes >= largeEntry && len(l.cuts.open) == 0 && l.collector.signaturesOf(view.Cut().Number) != nil {
-		return cutUnderLoad
+	// An early cut is of use only if the cosignatures keep pace.
+	applied := view.Cut().Number
+	keepPace := l.collector.signaturesOf(applied) != nil || l.collector.signaturesOf(applied-1) != nil
+	if l.cuts.uncovered >= muchWork && keepPace {
+		interval = cutUnderLoad
 	}
 	// Finality takes a far committee two round trips. Commands wait at most one more for their cut.
-	if trip := l.roundTrip(); trip >= cutUnderLoad && l.cuts.uncovered {
-		return min(trip, cutEvery)
+	if trip := l.roundTrip(); trip >= farRoundTrip && l.cuts.uncovered > 0 {
+		interval = min(trip, interval)
 	}
-	return cutEvery
+	return interval
 }

@@ -37,7 +37,7 @@ func TestIntervalOfCuts(t *testing.T) {
 	const never = time.Hour
 	h := newHistory(t, newCommittee(t))
 	h.commands(h.c.deposits("bank", 3)...)
-	large, last := h.c.deposits("many", 256), &fsm.Cosigned{Cut: h.view().Cut().Number}
+	large, last := h.c.deposits("many", muchWork), &fsm.Cosigned{Cut: h.view().Cut().Number}
 	for name, c := range map[string]struct {
 		commands  []*fsm.Command
 		cosigned  *fsm.Cosigned
@@ -50,7 +50,7 @@ func TestIntervalOfCuts(t *testing.T) {
 		"with a small entry":     {commands: large[:1], cosigned: last, want: cutEvery},
 		"before any is final":    {commands: large, want: cutEvery},
 		"another cut was final":  {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut + 1}, want: cutEvery},
-		"behind an open cut":     {commands: large, cosigned: last, open: 1, want: cutEvery},
+		"behind an open cut":     {commands: large, cosigned: last, open: 1, want: cutUnderLoad},
 		"during a digest":        {commands: large, cosigned: last, digesting: true, want: cutEvery},
 		"in one country":         {roundTrip: 20 * time.Millisecond, want: cutEvery},
 		"on three continents":    {roundTrip: 300 * time.Millisecond, open: 1, want: 300 * time.Millisecond},
@@ -70,13 +70,22 @@ func TestIntervalOfCuts(t *testing.T) {
 			for i := range c.open + 1 { // the first of them is applied
 				l.cuts.record(&fsm.Entry{Number: h.view().Number() + uint64(i), Cut: true, Commands: large[:1]})
 			}
-			e := &fsm.Entry{Commands: c.commands}
+			l.cuts.record(&fsm.Entry{Commands: c.commands})
 			sleepInBubble(c.want - 1)
-			early := l.isCut(h.view(), e)
+			early := l.isCut(h.view())
 			sleepInBubble(1)
-			if due := l.isCut(h.view(), e); early || due != (c.want != never) {
+			if due := l.isCut(h.view()); early || due != (c.want != never) {
 				t.Errorf("%s: the entry is a cut before %s: %t, and then: %t", name, c.want, early, due)
 			}
 		})
+	}
+}
+
+func TestOnlyLittleWorkSharesTheEntryOfACut(t *testing.T) {
+	many := newCommittee(t).deposits("many", muchWork)
+	for commands, want := range map[int]bool{0: false, 1: true, muchWork - 1: true, muchWork: false} {
+		if got := sharesCut(many[:commands]); got != want {
+			t.Errorf("%d commands: %t", commands, got)
+		}
 	}
 }

@@ -94,6 +94,7 @@ func serveFlags() []cli.Flag {
 		&cli.IntFlag{Name: "streams", Usage: "open event streams in total (default 256)"},
 		&cli.IntFlag{Name: "streams-per-address", Usage: "open event streams per client address (default 64)"},
 		&cli.DurationFlag{Name: "raft-timeout", Value: time.Second, Usage: "how late a heartbeat of the leader may be before an election begins; at least 2.5 round trips between nodes"},
+		&cli.DurationFlag{Name: "collect-for", Value: 125 * time.Millisecond, Usage: "longest time for which a leader collects the readings of several steady clients, so that the nodes write less; up to 500ms, or 0 for none"},
 		&cli.Uint64Flag{Name: "snapshot-threshold", Usage: "log entries between two snapshots (default 256)"},
 		&cli.DurationFlag{Name: "snapshot-interval", Usage: "how often to check whether a snapshot is due (default 30s)"},
 		&cli.Uint64Flag{Name: "trailing-logs", Usage: "log entries to keep after a snapshot, for slow followers (default 10240)"},

@@ -197,7 +197,7 @@ func (s *nodeProcess) openNode(c *cli.Context) error {
 		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
 		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
 		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"),
-		DryRun: s.dry != nil,
+		CollectFor: c.Duration("collect-for"), DryRun: s.dry != nil,
 	})
 	if err != nil {
 		return fmt.Errorf("opening the node: %w", err)
