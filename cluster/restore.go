@@ -151,6 +151,7 @@ func (r *replica) install(x *restoredState) error {
 		return err
 	}
 	r.viewChanged.fire()
+	r.gapChanged.fire() // after the view, which those who wake read without the lock
 	return nil
 }
 
@@ -161,7 +162,6 @@ func (r *replica) connectJournal(x *restoredState, view *fsm.View) error {
 	if x.gap != nil {
 		x.gap.before = r.view.Load().OutcomeCheck()
 		r.setGap(x.gap)
-		defer r.gapChanged.fire()
 		if t := r.gap.target; r.journal.Size() < t.TreeSize() || r.journal.OutcomeCount() < t.Commands() {
 			return nil
 		}
