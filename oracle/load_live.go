@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 func loadReading(s *State, r *coder) error {
@@ -25,12 +26,13 @@ func loadReading(s *State, r *coder) error {
 	if err := b.checkVotes(row); err != nil {
 		return err
 	}
-	if _, taken := meter.pending.find(sub.measuredAt); taken {
+	place, taken := meter.pending.find(sub.measuredAt)
+	if taken {
 		return errors.New("the meter has another reading of the same time")
 	}
 	sub.meter = meter.spec
 	b.live.Set(sub.number, row)
-	meter.pending = meter.pending.with(sub)
+	meter.pending = slices.Insert(meter.pending, place, moment{sub.measuredAt, sub.number}) // no copy of the state shares it yet
 	s.meters.Set(meterID, meter)
 	b.retainElectorate(sub.electorate)
 	return nil

@@ -182,7 +182,8 @@ type moment struct {
 }
 
 // moments are the live readings of one meter, in order of measuring. Copies of the state share them, so no change
-// touches the old elements. A meter has few, and copying them costs less than a search among those of all meters.
+// touches the old elements. Up to some hundred, copying them costs less than a search among those of all meters.
+// At MaxPendingPerMeter, a new reading copies 160 kB.
 type moments []moment
 
 // find returns the position of the first reading that was measured at or after a time, and whether it has that time.
