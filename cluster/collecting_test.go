@@ -10,14 +10,17 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+
+	"github.com/tallyvault/tallyvault/internal/slowlink"
 )
 
 // The readings of several clients share entries. Other commands do not wait, and neither does a single client.
 func TestLeaderCollectsSteadyReadings(t *testing.T) {
 	const limit, gap = 125 * time.Millisecond, 18 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3, calmRaft, func(c *Config) { c.CollectFor = limit }).startAll()
-		c.registerMeter()
+		c := newCommitteeInMemory(t, 3, func(c *Config) { c.RaftTimeout, c.CollectFor = time.Second, limit })
+		c.net.spread(3, slowlink.Shape{RoundTrip: gap / 3})
+		c.startAll().registerMeter()
 		i := c.leader()
 		node, measured := c.members[i].Node, time.Now().Add(-time.Hour)
 		reading := func() *fsm.Command {
@@ -36,11 +39,11 @@ func TestLeaderCollectsSteadyReadings(t *testing.T) {
 			sleepInBubble(gap)
 		}
 
-		schedule := node.leadership.Load().linger
-		schedule.Arrived() // Commits take no time here, so requests would never overlap.
-		defer schedule.Answered()
 		before := node.View().Number()
 		var clients sync.WaitGroup
+		overtaken := reading()
+		clients.Go(func() { within(gap, overtaken) })
+		sleepInBubble(time.Millisecond)
 		for n := range 100 {
 			command := reading()
 			clients.Go(func() { within(limit+gap, command) })
@@ -58,7 +61,7 @@ func TestLeaderCollectsSteadyReadings(t *testing.T) {
 	})
 }
 
-// A cut is signed and published while Apply holds its lock for a later entry.
+// The checks before signing and publishing would hang here if they took the lock of Apply.
 func TestFinalityNeedsNoLockOfApply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCommitteeInMemory(t, 3).startAll()

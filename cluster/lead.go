@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/internal/flight"
-
 	"github.com/tallyvault/tallyvault/cluster/internal/linger"
 )
 

@@ -12,9 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/internal/flight"
-	"github.com/tallyvault/tallyvault/fsm"
-
 	"github.com/tallyvault/tallyvault/cluster/internal/linger"
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // workingEntries is how many entries the leader proposes before the first of them is applied, besides those that
@@ -102,7 +101,7 @@ func (l *leadership) propose(ctx context.Context) {
 	}
 }
 
-// proposeNext waits for commands, a tick or a cut, and proposes at most one entry.
+// proposeNext waits for commands, a tick or a cut, and proposes them. A cut in an entry of its own may exceed the window.
 func (l *leadership) proposeNext(ctx context.Context) {
 	applied := l.replica.viewChanged.next()
 	var cutDue <-chan time.Time
@@ -111,20 +110,25 @@ func (l *leadership) proposeNext(ctx context.Context) {
 	}
 	wake := l.queue.wake
 	var relief <-chan struct{}
-	var collected <-chan time.Time
+	var collected, lookAgain <-chan time.Time
 	if l.monitor.shouldWait(l.proposed.Load(), time.Now()) {
 		// Followers have to catch up first; only ticks and cuts continue.
 		relief, wake = l.monitor.changed.next(), nil
 	} else if l.queue.len() > 0 {
-		collected = time.After(l.untilCollected())
+		if wait := l.untilCollected(); wait > 0 {
+			lookAgain = time.After(wait)
+		} else {
+			collected = time.After(0)
+		}
 	}
 	select {
 	case <-ctx.Done():
 	case <-applied:
 	case <-relief:
 	case t := <-l.ticks:
-		l.proposeEntry(&fsm.Entry{ClockStatements: t.statements}, nil, t)
-	case <-wake: // the next call looks at the queue
+		l.proposeEntry(&fsm.Entry{ClockStatements: t.statements, Cut: l.isCut(l.replica.view.Load())}, nil, t)
+	case <-wake:
+	case <-lookAgain:
 	case <-collected:
 		l.proposeCommands(l.queue.take())
 	case <-cutDue:
@@ -147,16 +151,17 @@ func (l *leadership) untilCollected() time.Duration {
 
 // proposeCommands proposes commands, and a cut if one is due.
 func (l *leadership) proposeCommands(taken []queuedCommand) {
-	e := &fsm.Entry{}
+	var commands []*fsm.Command
 	for _, item := range taken {
-		e.Commands = append(e.Commands, item.command)
+		commands = append(commands, item.command)
 	}
-	if !sharesCut(e.Commands) && l.isCut(l.replica.view.Load()) {
-		l.proposeEntry(&fsm.Entry{}, nil, nil)
+	ahead, entry := entriesFor(commands, l.isCut(l.replica.view.Load()))
+	if ahead != nil {
+		l.proposeEntry(ahead, nil, nil)
 	}
-	if len(taken) > 0 {
+	if entry != nil {
 		l.linger.Proposed()
-		l.proposeEntry(e, taken, nil)
+		l.proposeEntry(entry, taken, nil)
 	}
 }
 
@@ -169,7 +174,6 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 	// value out of range would make all nodes refuse the entry.
 	e.At = min(max(l.clock().UnixMilli(), 0), maxClock)
 	view := l.replica.view.Load()
-	e.Cut = l.isCut(view)
 	if t != nil && len(view.Alarms()) == 0 {
 		e.Cosigned = l.collector.forHeader(view)
 	}

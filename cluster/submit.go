@@ -154,10 +154,6 @@ func allUnknown(commands []*fsm.Command) []Answer {
 // submitAsLeader accepts commands on the leader. It verifies them, refuses those that
 // fail the checks before logging, queues the others, and waits for their outcomes.
 func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fsm.Command) []Answer {
-	if slices.ContainsFunc(commands, func(c *fsm.Command) bool { return readingsIn(c) > 0 }) {
-		l.linger.Arrived()
-		defer l.linger.Answered()
-	}
 	view := n.replica.view.Load()
 	if len(commands) < minBatch && n.pending.len() >= sharingThreshold {
 		n.verifier.verifyShared(view.Keys(), commands)
@@ -167,6 +163,7 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 	answers := make([]Answer, len(commands))
 	waiting := make([]*pendingCommand, len(commands))
 	admission := admission{limiter: n.limiter, queue: l.queue, view: view, deferred: map[string]error{}}
+	senders := map[fsm.KeyID]func(){} // of readings, each with the end of its request
 	for i, c := range commands {
 		answers[i].ID = c.Identity()
 		refusal := view.Check(c)
@@ -182,6 +179,9 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 			answers[i] = n.answerRefused(c, refusal)
 			continue
 		}
+		if key := c.KeyIDs[0]; readingsIn(c) > 0 && senders[key] == nil {
+			senders[key] = l.linger.Arrived(key)
+		}
 		waiting[i] = admission.join(n.pending, c)
 	}
 	for i, p := range waiting {
@@ -194,6 +194,9 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 		case <-ctx.Done():
 			answers[i].Err = &UnknownOutcome{ID: p.id}
 		}
+	}
+	for _, answered := range senders {
+		answered()
 	}
 	return answers
 }

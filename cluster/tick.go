@@ -137,7 +137,7 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// A committee is far from a round trip of farRoundTrip on.
+// A committee counts as far if its round trip is at least farRoundTrip.
 const (
 	cutEvery     = 500 * time.Millisecond
 	cutUnderLoad = 250 * time.Millisecond
@@ -176,10 +176,16 @@ func workOf(commands []*fsm.Command) (units int) {
 	return units
 }
 
-// sharesCut reports whether the entry of some commands may mark a cut too. Nodes sign a cut after they have applied all of its
-// entry. So it gets one of its own before commands that take long.
-func sharesCut(commands []*fsm.Command) bool {
-	return len(commands) > 0 && workOf(commands) < muchWork
+// entriesFor returns the entry of some commands, and one that goes ahead of it with a cut. Either may be nil. Nodes sign a cut
+// after they have applied all of its entry, so it shares none with commands that take long.
+func entriesFor(commands []*fsm.Command, cut bool) (ahead, entry *fsm.Entry) {
+	if cut && (len(commands) == 0 || workOf(commands) >= muchWork) {
+		ahead = &fsm.Entry{Cut: true}
+	}
+	if len(commands) > 0 {
+		entry = &fsm.Entry{Commands: commands, Cut: cut && ahead == nil}
+	}
+	return ahead, entry
 }
 
 // needed reports whether something waits for a cut. The state does not show the cuts that are still open.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"reflect"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,8 @@ func TestQuietCommitteeNeedsOneBareCut(t *testing.T) {
 func TestIntervalOfCuts(t *testing.T) {
 	const never = time.Hour
 	h := newHistory(t, newCommittee(t))
+	h.cut()
+	h.cut()
 	h.commands(h.c.deposits("bank", 3)...)
 	large, last := h.c.deposits("many", muchWork), &fsm.Cosigned{Cut: h.view().Cut().Number}
 	for name, c := range map[string]struct {
@@ -50,6 +53,8 @@ func TestIntervalOfCuts(t *testing.T) {
 		"with a small entry":     {commands: large[:1], cosigned: last, want: cutEvery},
 		"before any is final":    {commands: large, want: cutEvery},
 		"another cut was final":  {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut + 1}, want: cutEvery},
+		"one is not final yet":   {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut - 1}, want: cutUnderLoad},
+		"two are not final yet":  {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut - 2}, want: cutEvery},
 		"behind an open cut":     {commands: large, cosigned: last, open: 1, want: cutUnderLoad},
 		"during a digest":        {commands: large, cosigned: last, digesting: true, want: cutEvery},
 		"in one country":         {roundTrip: 20 * time.Millisecond, want: cutEvery},
@@ -81,11 +86,22 @@ func TestIntervalOfCuts(t *testing.T) {
 	}
 }
 
-func TestOnlyLittleWorkSharesTheEntryOfACut(t *testing.T) {
+func TestCutGoesAheadOfMuchWork(t *testing.T) {
 	many := newCommittee(t).deposits("many", muchWork)
-	for commands, want := range map[int]bool{0: false, 1: true, muchWork - 1: true, muchWork: false} {
-		if got := sharesCut(many[:commands]); got != want {
-			t.Errorf("%d commands: %t", commands, got)
+	few, bare := many[1:], &fsm.Entry{Cut: true}
+	for _, c := range []struct {
+		commands     []*fsm.Command
+		cut          bool
+		ahead, entry *fsm.Entry
+	}{
+		{nil, false, nil, nil},
+		{nil, true, bare, nil},
+		{few, true, nil, &fsm.Entry{Commands: few, Cut: true}},
+		{many, true, bare, &fsm.Entry{Commands: many}},
+		{many, false, nil, &fsm.Entry{Commands: many}},
+	} {
+		if ahead, entry := entriesFor(c.commands, c.cut); !reflect.DeepEqual(ahead, c.ahead) || !reflect.DeepEqual(entry, c.entry) {
+			t.Errorf("%d commands, cut %t: %+v and %+v", len(c.commands), c.cut, ahead, entry)
 		}
 	}
 }

@@ -1,21 +1,24 @@
 // Package linger decides whether a leader lets readings wait for further ones, so that they share an entry of the log.
 // Each entry costs every node several synced pages, however small it is.
 //
-// Waiting helps only if further readings come meanwhile. So readings wait only while all of this holds:
+// Waiting helps only if further readings come meanwhile, and it slows a client that sends more after each answer. So readings
+// wait only while all of this holds:
 //
 //   - Requests arrive steadily. A lone one does not wait.
-//   - They come from several clients: lately one has arrived while another had no answer yet. A client that sends one
-//     request after the other does not wait.
-//   - The last waits have collected something. Clients that each wait for their answer arrive together, and then fall
-//     silent. After a few such waits a pause follows, which doubles with each further one.
-//   - Only readings wait, and too few to fill the pages of an entry.
+//   - None is of a key that sends one request right after the answer to the other.
+//   - Requests keep coming during the wait. Several clients with one key that await their answers fall silent instead. If a few
+//     waits in a row end that way, a pause follows, which doubles with each further one.
+//   - The readings are too few to fill the pages of an entry.
 //
 // The limit counts from the last entry with commands, and includes the round trip of a commit. So a far committee does not wait.
 package linger
 
 import (
+	"maps"
 	"sync"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 const (
@@ -24,100 +27,135 @@ const (
 	// Requests are steady if the last steadyRequests have come within steadyLimits times the limit.
 	steadyRequests = 32
 	steadyLimits   = 16
-	// patience is the number of waits in a row that may collect nothing.
+	// promptReturns is how often in a row a key must follow its answer with a request to count as a single client:
+	// within a quarter of the limit, or before any other key sends.
+	promptReturns = 3
+	// silentGaps is the silence that ends a wait, in mean gaps between two requests. Half of the limit always does.
+	silentGaps = 4
+	// patience is the number of waits in a row that may end in silence.
 	patience = 3
-	// The first pause is firstPause times the limit. It doubles at most maxDoublings times.
-	firstPause   = 10
-	maxDoublings = 6
+	// The first pause is firstPause times the limit. It doubles up to pauseDoublings times.
+	firstPause     = 10
+	pauseDoublings = 6
 )
 
 // A Schedule follows the requests and the entries of one leadership. Its methods are safe for concurrent use.
 type Schedule struct {
 	limit time.Duration
 
-	mu         sync.Mutex
-	arrivals   []time.Time // of the last steadyRequests requests
-	unanswered int
-	overlapped time.Time // when a request last found another one unanswered
+	mu       sync.Mutex
+	arrivals []time.Time           // of the last steadyRequests requests
+	senders  map[fsm.KeyID]*sender // those with a request, or with an answer within the limit
+	last     *sender               // of the newest request
+	awaited  int                   // unanswered requests of single clients
 
 	proposed time.Time // of the last entry with commands
-	first    time.Time // of the first request since then
-	due      time.Time // the end of the present wait, or zero
+	waiting  bool      // readings have had to wait since then
 
-	fruitless  int // waits in a row
+	silences   int // waits in a row that ended in silence
 	pauseUntil time.Time
 }
 
-// New returns a schedule that delays no reading by more than limit. Without a positive limit nothing waits.
-func New(limit time.Duration) *Schedule { return &Schedule{limit: limit} }
+// A sender is the recent past of one key.
+type sender struct {
+	unanswered int
+	answered   time.Time // its last request
+	returns    int       // requests in a row that came soon after the answer to the one before
+}
 
-// Arrived records a request with readings. The caller must call Answered before the client gets its answer.
-func (s *Schedule) Arrived() {
+// New returns a schedule that delays no reading by more than limit. Without a positive limit nothing waits.
+func New(limit time.Duration) *Schedule {
+	return &Schedule{limit: limit, senders: map[fsm.KeyID]*sender{}}
+}
+
+// Arrived records a request with readings of a key. The caller must call answered before the client gets its answer.
+func (s *Schedule) Arrived(key fsm.KeyID) (answered func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := time.Now()
-	if s.unanswered > 0 {
-		s.overlapped = now
-	}
-	s.unanswered++
-	if s.first.IsZero() {
-		s.first = now
-	}
 	if len(s.arrivals) == steadyRequests {
 		s.arrivals = s.arrivals[1:]
 	}
-	s.arrivals = append(s.arrivals, now)
+	s.arrivals = append(s.arrivals, time.Now())
+
+	from := s.senders[key]
+	if from == nil {
+		from = new(sender)
+		s.senders[key] = from
+	}
+	prompt := from == s.last || time.Since(from.answered) < s.limit/4
+	s.last = from
+	if from.unanswered == 0 && prompt {
+		from.returns++
+	} else {
+		from.returns = 0
+	}
+	from.unanswered++
+	single := from.returns >= promptReturns
+	if single {
+		s.awaited++
+	}
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		from.unanswered--
+		from.answered = time.Now()
+		if single {
+			s.awaited--
+		}
+	}
 }
 
-// Answered records the end of a request.
-func (s *Schedule) Answered() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unanswered--
-}
-
-// Wait returns how much longer so many readings are to wait, or 0. A commit spends roundTrip in the network.
+// Wait returns how much longer so many queued readings are to wait, or 0. A commit spends roundTrip in the network. The
+// caller asks again after that time, and whenever a command is added.
 func (s *Schedule) Wait(readings int, roundTrip time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now, due := time.Now(), s.proposed.Add(s.limit-roundTrip)
-	if readings >= enoughReadings || !now.Before(due) || now.Before(s.pauseUntil) || !s.isStream(now) {
+	now := time.Now()
+	if s.awaited > 0 || now.Before(s.pauseUntil) || !s.isSteady(now) {
 		return 0
 	}
-	s.due = due
-	return due.Sub(now)
+	untilLimit, untilSilence := s.proposed.Add(s.limit-roundTrip).Sub(now), s.silentFrom().Sub(now)
+	if wait := min(untilLimit, untilSilence); wait > 0 && readings < enoughReadings {
+		s.waiting = true
+		return wait
+	}
+	if s.waiting {
+		s.endWait(now, untilSilence <= 0)
+	}
+	return 0
 }
 
-// isStream reports whether several clients send steadily.
-func (s *Schedule) isStream(now time.Time) bool {
-	lately := now.Add(-steadyLimits * s.limit)
-	return len(s.arrivals) == steadyRequests && s.arrivals[0].After(lately) && s.overlapped.After(lately)
+func (s *Schedule) isSteady(now time.Time) bool {
+	return len(s.arrivals) == steadyRequests && now.Sub(s.arrivals[0]) < steadyLimits*s.limit
 }
 
-// Proposed records an entry with the commands that have waited.
+// silentFrom returns the time at which the next of some steady requests is overdue.
+func (s *Schedule) silentFrom() time.Time {
+	last := s.arrivals[steadyRequests-1]
+	meanGap := last.Sub(s.arrivals[0]) / (steadyRequests - 1)
+	return last.Add(min(silentGaps*meanGap, s.limit/2))
+}
+
+// endWait begins a pause if too many waits have ended in silence.
+func (s *Schedule) endWait(now time.Time, silent bool) {
+	s.waiting = false
+	if !silent {
+		s.silences = 0
+		return
+	}
+	s.silences++
+	if s.silences >= patience {
+		s.pauseUntil = now.Add(firstPause * s.limit << min(s.silences-patience, pauseDoublings))
+	}
+}
+
+// Proposed records an entry with commands.
 func (s *Schedule) Proposed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := time.Now()
-	if !s.due.IsZero() && !s.first.IsZero() {
-		s.judgeWait(now)
-	}
-	s.proposed = now
-	s.first = time.Time{}
-	s.due = time.Time{}
-}
-
-// judgeWait counts a wait as fruitless if all its requests came in its first quarter. One that ended early proves
-// nothing unless it lasted half of the time allowed.
-func (s *Schedule) judgeWait(now time.Time) {
-	waited, collected := now.Sub(s.first), s.arrivals[len(s.arrivals)-1].Sub(s.first)
-	switch {
-	case 4*collected > waited:
-		s.fruitless = 0
-	case 2*now.Sub(s.proposed) >= s.due.Sub(s.proposed):
-		s.fruitless++
-		if s.fruitless >= patience {
-			s.pauseUntil = now.Add(firstPause * s.limit << min(s.fruitless-patience, maxDoublings))
-		}
-	}
+	s.proposed = time.Now()
+	s.waiting = false
+	maps.DeleteFunc(s.senders, func(_ fsm.KeyID, from *sender) bool {
+		return from.unanswered == 0 && s.proposed.Sub(from.answered) >= s.limit
+	})
 }

@@ -6,90 +6,114 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 const (
-	limit  = 125 * time.Millisecond
-	commit = 5 * time.Millisecond
+	ms     = time.Millisecond
+	limit  = 125 * ms
+	commit = 5 * ms
 )
 
-// A scene is two minutes of a leader's work, in steps of a millisecond.
+// A scene is half a minute of a leader's work, in steps of a millisecond.
 type scene struct {
 	limit, roundTrip time.Duration
-	perSecond        int           // requests that come at random times, whatever the answers
-	clients          int           // each of them waits for its answer,
-	think            time.Duration // and then so long
+	perSecond        int             // requests that come at random times, whatever the answers
+	keys             int             // of these requests
+	clients          []time.Duration // Each awaits its answer, and then takes so long. They share a further key.
 }
 
 type outcome struct {
-	requests, entries int
-	longest           time.Duration // of the waits in the queue
+	requests, ofClients, entries int
+	longest                      time.Duration // of the waits in the queue
 }
 
 func (c scene) play(t *testing.T) (out outcome) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
 		s, random := New(c.limit), rand.New(rand.NewPCG(1, 2))
-		arrivals, answers := map[time.Duration]int{0: c.clients}, map[time.Duration]int{}
-		var queue []time.Duration
-		for now := time.Duration(0); now < 2*time.Minute; now += time.Millisecond {
-			for range answers[now] {
-				s.Answered()
+		events := map[time.Duration][]func(){}
+		var now, oldest time.Duration
+		var queue []func()
+		request := func(key fsm.KeyID, then func()) {
+			if len(queue) == 0 {
+				oldest = now
 			}
-			if c.clients > 0 {
-				arrivals[now+c.think] += answers[now]
-			} else if random.IntN(1_000) < c.perSecond {
-				arrivals[now]++
+			out.requests++
+			answered := s.Arrived(key)
+			queue = append(queue, func() { answered(); then() })
+		}
+		for _, think := range c.clients {
+			var send func()
+			send = func() {
+				out.ofClients++
+				request(fsm.KeyID{1}, func() { events[now+think] = append(events[now+think], send) })
 			}
-			for range arrivals[now] {
-				s.Arrived()
-				queue = append(queue, now)
+			send()
+		}
+		for ; now < 30*time.Second; now += ms {
+			for _, event := range events[now] {
+				event()
+			}
+			if random.IntN(1_000) < c.perSecond {
+				request(fsm.KeyID{2, byte(random.IntN(c.keys))}, func() {})
 			}
 			if len(queue) > 0 && s.Wait(len(queue), c.roundTrip) == 0 {
 				s.Proposed()
-				answers[now+commit+c.roundTrip] += len(queue)
-				out = outcome{out.requests + len(queue), out.entries + 1, max(out.longest, now-slices.Min(queue))}
+				applied := now + commit + c.roundTrip
+				events[applied] = append(events[applied], queue...)
+				out.entries++
+				out.longest = max(out.longest, now-oldest)
 				queue = nil
 			}
-			<-time.After(time.Millisecond)
+			<-time.After(ms)
 		}
 	})
 	return out
 }
 
 func TestSteadyReadingsShareEntries(t *testing.T) {
-	got := scene{limit: limit, perSecond: 56}.play(t)
-	if got.entries*6 > got.requests || got.longest > limit {
-		t.Errorf("%+v", got)
+	for _, keys := range []int{1, 5, 50, 256} {
+		got := scene{limit: limit, perSecond: 56, keys: keys}.play(t)
+		if got.entries*5 > got.requests || got.longest > limit {
+			t.Errorf("with %d keys: %+v", keys, got)
+		}
 	}
 }
 
 func TestEnoughReadingsEndTheWait(t *testing.T) {
-	got := scene{limit: limit, perSecond: 1_000}.play(t)
-	if want := (enoughReadings - 1) * time.Millisecond; got.longest != want {
+	got := scene{limit: limit, perSecond: 1_000, keys: 1}.play(t)
+	if want := (enoughReadings - 1) * ms; got.longest != want {
 		t.Errorf("%+v, want a wait of %s", got, want)
 	}
 }
 
 func TestNobodyWaitsInVain(t *testing.T) {
 	for name, c := range map[string]scene{
-		"rare readings":           {limit: limit, perSecond: 5},
-		"a single client":         {limit: limit, clients: 1},
-		"one that takes its time": {limit: limit, clients: 1, think: 20 * time.Millisecond},
-		"a far committee":         {limit: limit, perSecond: 56, roundTrip: limit},
-		"no limit":                {perSecond: 56},
+		"rare readings":           {limit: limit, perSecond: 5, keys: 5},
+		"a single client":         {limit: limit, clients: []time.Duration{ms}},
+		"one that takes its time": {limit: limit, clients: []time.Duration{40 * ms}},
+		"a far committee":         {limit: limit, perSecond: 56, keys: 5, roundTrip: limit},
+		"no limit":                {perSecond: 56, keys: 5},
 	} {
-		if got := c.play(t); got.longest != 0 || got.requests < 500 {
+		if got := c.play(t); got.longest != 0 || got.requests < 100 {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
 
 func TestClientsThatAwaitAnswersKeepTheirPace(t *testing.T) {
-	for _, clients := range []int{2, 16} {
-		with, without := scene{limit: limit, clients: clients}.play(t), scene{clients: clients}.play(t)
-		if with.requests*100 < without.requests*98 {
-			t.Errorf("%d clients send %d requests instead of %d", clients, with.requests, without.requests)
+	for name, c := range map[string]scene{
+		"two in step":          {clients: []time.Duration{ms, ms}},
+		"sixteen in step":      {clients: slices.Repeat([]time.Duration{ms}, 16)},
+		"four at four paces":   {clients: []time.Duration{2 * ms, 10 * ms, 20 * ms, 40 * ms}},
+		"one among the meters": {clients: []time.Duration{ms}, perSecond: 56, keys: 5},
+	} {
+		without := c.play(t)
+		c.limit = limit
+		if with := c.play(t); with.ofClients*100 < without.ofClients*98 {
+			t.Errorf("%s: %d requests instead of %d", name, with.ofClients, without.ofClients)
 		}
 	}
 }
