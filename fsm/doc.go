@@ -137,7 +137,7 @@
 // is in no outcome; [RefSubject] finds it. The activation converts nothing. New tables start empty, and a
 // new field of an older row is written only if it is not zero.
 // The event cut states the units that a settlement leaves out because of an agreement. The events owed and
-// dropped begin and end a debit or lost payout that its account cannot pay. The others are about the delay.
+// dropped begin and end a debit, correction or lost payout that its account cannot pay. The others are about the delay.
 //
 // set_admin_rules replaces the threshold and the delay, also for later eras. When the threshold falls,
 // commands that were issued before are refused (Expired, threshold_changed). With a delay, set_treasury,
