@@ -50,6 +50,7 @@ DEBS      = $(patsubst linux-%,%,$(filter linux-amd64 linux-arm64,$(PLATFORMS)))
 system-of    = $(firstword $(subst -, ,$(1)))
 processor-of = $(patsubst armv%,arm,$(lastword $(subst -, ,$(1))))
 program-of   = tallyvault-$(1)$(if $(filter windows-%,$(1)),.exe)
+profile-of   = $(if $(filter linux-%64,$(1)),deploy/release.pgo,off)
 release-env = env -u GOEXPERIMENT -u GOFIPS140 CGO_ENABLED=0 GOWORK=off GOFLAGS=-mod=readonly GOOS=$(call system-of,$(1)) GOARCH=$(call processor-of,$(1)) GOAMD64=v1 GOARM64=v8.0 GOARM=7
 
 .PHONY: release
@@ -58,9 +59,17 @@ release: $(NFPM) ## build the programs for RELEASES (all of Linux, Windows and m
 	@[[ -n "$(VERSION)" && -n $$SOURCE_DATE_EPOCH ]] || { echo "without a clone, name the commit and its time: make release VERSION=NUMBER+COMMIT SOURCE_DATE_EPOCH=..."; exit 1; }
 	mkdir -p '$(DIST)'
 	rm -f '$(DIST)'/tallyvault-* '$(DIST)/SHA256SUMS'
-	$(foreach a,$(PLATFORMS),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/$(call program-of,$(a))' ./cmd/tallyvault &&) true
+	$(foreach a,$(PLATFORMS),$(call release-env,$(a)) go build -pgo=$(call profile-of,$(a)) -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/$(call program-of,$(a))' ./cmd/tallyvault &&) true
 	$(if $(DEBS),NFPM='$(abspath $(NFPM))' deploy/debian/build '$(VERSION)' '$(DIST)' $(DEBS))
 	cd '$(DIST)' && sha256sum tallyvault-* >SHA256SUMS && cat SHA256SUMS
+
+.PHONY: profile
+profile: ## write the profile with which releases are optimized, from benchmarks in the new directory DIR
+	mkdir '$(DIR)'
+	CGO_ENABLED=0 go build -trimpath -o '$(DIR)/tallyvault' ./cmd/tallyvault
+	cd '$(DIR)' && ./tallyvault bench --dir each --for 8s --profiles profiles/each
+	cd '$(DIR)' && ./tallyvault bench --dir shared --for 8s --profiles profiles/shared --batch 1024 --per-signature 512
+	cd '$(DIR)' && go tool pprof -proto -output '$(CURDIR)/deploy/release.pgo' tallyvault profiles/*/node-?.pprof profiles/*/settle/*.pprof
 
 .PHONY: release-check
 release-check: $(NFPM) ## build the release of the last commit twice, and compare every byte
@@ -320,8 +329,9 @@ bench-distance: build ## measure in turns with etcd, with RTT (250ms) and BANDWI
 	go -C cmd/internal/lab/bench/etcd run . -program '$(abspath $(PROGRAM))' -dir '$(abspath $(DIR))' -rtt '$(RTT)' -bandwidth '$(BANDWIDTH)' $(FLAGS)
 
 .PHONY: bench-compare
-bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with v1.0.0 and etcd, in the new directory DIR; takes 40 minutes
-	cmd/internal/lab/bench/compare.sh bin/tallyvault-dbe36273 bin/tallyvault '$(DIR)'
+bench-compare: bin/tallyvault-65fe5e51 ## measure a release of this source in turns with v1.1.1 and etcd, in the new directory DIR; takes an hour
+	$(MAKE) release RELEASES=$$(go env GOARCH) DIST=bin/measured
+	cmd/internal/lab/bench/compare.sh bin/tallyvault-65fe5e51 bin/measured/tallyvault-linux-$$(go env GOARCH) '$(DIR)'
 
 .PHONY: clean
 clean: ## delete everything built, including tools

@@ -14,11 +14,11 @@ measure() {
 	rm -r "$dir/run"
 }
 
-for ((round = 0; round < ${ROUNDS:-3}; round++)); do
+for ((round = 0; round < ${ROUNDS:-5}; round++)); do
 	for program in "$old" "$new"; do
 		measure "$program, shared signatures" "$program" bench --for 6s --batch 1024 --per-signature 512
+		measure "$program and etcd" "$dir/beside-etcd" -program "$program" -for 4s
 	done
-	measure etcd "$dir/beside-etcd" -program "$new" -for 4s
 done
 for program in "$old" "$new"; do
 	measure "$program and etcd, 250 ms apart" "$dir/beside-etcd" -program "$program" -rtt 250ms -bandwidth 10Mbit
