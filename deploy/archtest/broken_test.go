@@ -81,9 +81,9 @@ func TestArrowsAreNoticed(t *testing.T) {
 
 func TestConfinedLibrariesAreNoticed(t *testing.T) {
 	fset := token.NewFileSet()
-	file := parse(t, fset, "a.go", `package a; import (_ "github.com/tidwall/btree"; _ "github.com/urfave/cli/v2")`)
-	expect(t, checkLayers(fset, source{pkg: "oracle", file: file}), "only internal/sorted", "only cmd/internal/cli")
-	expect(t, checkLayers(fset, source{pkg: "cmd/internal/cli/node", file: file}), "only internal/sorted")
+	file := parse(t, fset, "a.go", `package a; import _ "github.com/urfave/cli/v2"`)
+	expect(t, checkLayers(fset, source{pkg: "oracle", file: file}), "only cmd/internal/cli")
+	expect(t, checkLayers(fset, source{pkg: "cmd/internal/cli/node", file: file}))
 }
 
 func TestImportsAreNoticed(t *testing.T) {
@@ -111,7 +111,7 @@ func TestImportsAreNoticed(t *testing.T) {
 		"errors":                   "",
 		"math/bits":                "",
 		"networks":                 "",
-		"github.com/tidwall/btree": "",
+		"lukechampine.com/uint128": "",
 		module + "/oracle":         "",
 
 		module + "/internal/loopback": impureReason,

@@ -3,8 +3,8 @@
 //
 //   - Imports point down only: from cmd to transport, cluster, fsm, and then oracle
 //     and treasury. The parts of a package (fsm/..., cluster/..., transport/...) are
-//     just below it. No package depends on a higher layer. The B-tree and the flag
-//     library stay in their packages. (layers_test.go)
+//     just below it. No package depends on a higher layer. The flag
+//     library stays in its packages. (layers_test.go)
 //   - A package has few files, and the large ones do not grow. (sizes_test.go)
 //   - The exported names of importable packages are in a list, so that a review shows
 //     each new one and none disappears. (exported_test.go)

@@ -163,7 +163,6 @@ func layerOf(pkg string) (height int, on layer, found bool) {
 
 // confined are libraries that only one tree of packages may import, each with the reason.
 var confined = map[string]struct{ tree, reason string }{
-	"github.com/tidwall/btree": {"internal/sorted", "the compiler generates its functions again in every package that can reach it"},
 	"github.com/urfave/cli/v2": {"cmd/internal/cli", "other packages take values, so that they can be used and tested without a command line"},
 }
 

@@ -51,7 +51,6 @@ var banned = map[string]string{
 // approved are the modules outside the standard library that pure code may import. Each
 // was checked for clocks, random numbers and map order.
 var approved = map[string]string{
-	"github.com/tidwall/btree":                             "sorted maps with copy-on-write, which hold the state",
 	"lukechampine.com/uint128":                             "sums of money",
 	"golang.org/x/crypto/cryptobyte":                       "the binary codec, with its bounds checked",
 	"golang.org/x/mod/sumdb/note":                          "signed notes",
