@@ -3,6 +3,7 @@ package fsm
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -50,6 +51,14 @@ type Result struct {
 
 	// Deprecated: use NeedsCut.
 	Dirty bool
+}
+
+// reserve makes room for so many credited readings with a receipt each. Long lists would be copied several times as they grow.
+func (r *Result) reserve(readings int) {
+	r.Credited = slices.Grow(r.Credited, readings)
+	r.Receipts = slices.Grow(r.Receipts, readings)
+	r.Leaves = slices.Grow(r.Leaves, readings)
+	r.Hashes = slices.Grow(r.Hashes, readings)
 }
 
 // Reasons for refusing a whole entry. The journal contains these numbers.

@@ -53,6 +53,7 @@ func (b *Attest) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if refusal != nil {
 		return nil, fromOracle(refusal)
 	}
+	a.result.reserve(len(effects) / 2) // most readings have two effects
 	a.applyEffects(effects)
 	return []Field{
 		number("counted", uint64(r.Counted)), number("late", uint64(r.Late)), number("repeated", uint64(r.Repeated)),

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -60,10 +61,18 @@ func (a *apply) recordTreasury(effects []treasury.Effect) {
 // to pay its receivables.
 func (a *apply) trackTransfers(legs []treasury.Leg) {
 	for _, l := range legs {
-		a.touched = append(a.touched, l.From, l.To)
+		a.touch(l.From)
+		a.touch(l.To)
 		a.s.resumePayer(l.To)
 		a.s.resumeFines(l.To)
 		a.s.resumeOwedPayouts(l.To)
+	}
+}
+
+// touch remembers an account for the check at the end of the entry. Settlements in a row mostly have the same few.
+func (a *apply) touch(id treasury.AccountID) {
+	if newest := a.touched[max(len(a.touched)-4, 0):]; !slices.Contains(newest, id) {
+		a.touched = append(a.touched, id)
 	}
 }
 

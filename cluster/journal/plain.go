@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 )
 
 const (
@@ -115,7 +116,11 @@ func (p *plain) end(i int) int64 {
 // append writes records behind the existing ones, with one write call. The caller has
 // checked that they fit.
 func (p *plain) append(records [][]byte) error {
-	p.buf = p.buf[:0]
+	size := 0
+	for _, record := range records {
+		size += recordHeader + len(record)
+	}
+	p.buf = slices.Grow(p.buf[:0], size)
 	start := p.end(p.used - 1)
 	for k, record := range records {
 		head := len(p.buf)
