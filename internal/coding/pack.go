@@ -21,7 +21,7 @@ const (
 var (
 	zstdEncoders = sync.Pool{New: func() any {
 		return must(zstd.NewWriter(nil,
-			zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(packWindow), zstd.WithZeroFrames(true)))
+			zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(packWindow), zstd.WithZeroFrames(true)))
 	}}
 	deflateEncoders = sync.Pool{New: func() any { return must(flate.NewWriter(nil, deflateLevel)) }}
 )

@@ -25,6 +25,7 @@ const maxWaiting = 10_000
 func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []api.Reading, decided []Decision) {
 	w.dispute, ballots, decided = nil, make([]ballot, 0, len(readings)), make([]Decision, 0, len(readings))
 	delayed := map[string]bool{} // meters with a waiting reading; their later readings wait too
+	now := w.agent.now().UnixMilli()
 	for _, r := range w.observe(readings) {
 		id, err := envelope.ParseIdentity(r.Identity)
 		if err != nil || r.Register == nil {
@@ -38,7 +39,7 @@ func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []
 		if !known || b.identity != oracle.Identity(id) {
 			reading := w.reading(*r)
 			v := w.evaluator.Evaluate(reading)
-			waits := len(waiting) < maxWaiting && (delayed[r.Meter] || v.Until > w.agent.now().UnixMilli())
+			waits := len(waiting) < maxWaiting && (delayed[r.Meter] || v.Until > now)
 			if w.dispute = w.compareBases(r, v, waits); w.dispute != nil {
 				break
 			}
@@ -48,7 +49,7 @@ func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []
 				continue
 			}
 			w.evaluator.Record(reading, v)
-			d := w.decide(r, v)
+			d := w.decide(r, v, now)
 			b = d.ballot()
 			w.decided[b.number] = b
 			decided = append(decided, d)
@@ -126,13 +127,13 @@ func (w *marketVoter) reading(r api.Reading) Reading {
 }
 
 // decide records a verdict in the metrics and the log.
-func (w *marketVoter) decide(r *api.Reading, v Verdict) Decision {
+func (w *marketVoter) decide(r *api.Reading, v Verdict, now int64) Decision {
 	w.agent.metrics.verdicts.WithLabelValues(w.market, string(v.Vote), string(v.Reason)).Inc()
 	w.logVerdict(r, v)
 	if v.Vote == Accept {
 		w.warnOfClaim(r)
 	}
-	return decisionOn(r, v, w.agent.now().UnixMilli())
+	return decisionOn(r, v, now)
 }
 
 // warnOfClaim warns once that a policy judges registers only. A gateway may send any words, so they change no vote.

@@ -186,6 +186,7 @@ func (k *call) start(answerBytes int64) (response *http.Response, by string, err
 	response, err = x.Do(nodeconn.Request{
 		Method: r.method, Path: r.path, Header: header, Body: r.body, AnswerBytes: answerBytes, UsualBytes: r.usualBytes(),
 		Delay: r.delay, Quiet: r.holds, Endless: r.endless, Admit: k.node.admission(x, &by), Turn: k.awaitTurn,
+		Frequent: strings.HasPrefix(r.path, string(api.GetFeed)),
 	})
 	k.node.noteAttempt(x.Context(), err)
 	if err != nil {

@@ -44,6 +44,8 @@ type Request struct {
 	// Delay is how long the server may hold the request. If Quiet, it may have nothing to say, so that does not make it late.
 	Delay time.Duration
 	Quiet bool
+	// Frequent marks answers that are too many to be worth packing for a near client.
+	Frequent bool
 	// Endless marks a stream of events. Call [Exchange.Heard] for each sign of life.
 	Endless bool
 	// Admit, if set, checks the server before it gets a byte of the request. It may use [Exchange.Get] for that.
@@ -51,6 +53,17 @@ type Request struct {
 	Admit func(*Conn) error
 	// Turn, if set, is called when the request is ready to leave, and may delay it. That time does not count.
 	Turn func(context.Context)
+}
+
+// nearRoundTrip is shorter than that of mobile and satellite links. It includes half of the time to compute a handshake.
+const nearRoundTrip = 20 * time.Millisecond
+
+// codings returns the codings that the answer may have on a connection with a round trip.
+func (r *Request) codings(roundTrip time.Duration) string {
+	if r.Frequent && roundTrip < nearRoundTrip {
+		return "identity"
+	}
+	return coding.Accepted
 }
 
 // A DoubtError is an error of Request.Admit that may concern one connection only, as after a change of the certificate.
@@ -200,7 +213,7 @@ func (x *Exchange) send(conn *Conn, r Request, sent *atomic.Bool, closed func())
 	if r.Header != nil {
 		request.Header = r.Header.Clone()
 	}
-	request.Header.Set("Accept-Encoding", coding.Accepted)
+	request.Header.Set("Accept-Encoding", r.codings(conn.roundTrip))
 	defer x.attachBody(request, conn, r.Body)()
 	x.progress.sending(conn, r, request.ContentLength)
 	heard := conn.meter.reads.Load()
