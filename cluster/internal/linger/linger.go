@@ -6,8 +6,8 @@
 //
 //   - Requests arrive steadily. A lone one does not wait.
 //   - None is of a key that sends one request right after the answer to the other.
-//   - Requests keep coming during the wait. Several clients with one key that await their answers fall silent instead. If a few
-//     waits in a row end that way, a pause follows, which doubles with each further one.
+//   - Requests keep coming during the wait. Several clients with one key that await their answers fall silent instead, unless others send too.
+//     If a few waits in a row end that way, a pause follows, which doubles with each further one.
 //   - The readings are too few to fill the pages of an entry.
 //
 // The limit counts from the last entry with commands, and includes the round trip of a commit. So a far committee does not wait.
@@ -30,8 +30,9 @@ const (
 	// promptReturns is how often in a row a key must follow its answer with a request to count as a single client:
 	// within a quarter of the limit, or before any other key sends.
 	promptReturns = 3
-	// silentGaps is the silence that ends a wait, in mean gaps between two requests. Half of the limit always does.
-	silentGaps = 4
+	// silentGaps is the silence that ends a wait, in mean gaps between two requests. Among independent senders, one gap in a
+	// thousand is that long. Half of the limit always ends a wait.
+	silentGaps = 8
 	// patience is the number of waits in a row that may end in silence.
 	patience = 3
 	// The first pause is firstPause times the limit. It doubles up to pauseDoublings times.

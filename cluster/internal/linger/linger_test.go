@@ -82,6 +82,14 @@ func TestSteadyReadingsShareEntries(t *testing.T) {
 	}
 }
 
+func TestChanceGapsBeginNoPause(t *testing.T) {
+	for _, perSecond := range []int{150, 300} {
+		if got := (scene{limit: limit, perSecond: perSecond, keys: 256}).play(t); got.entries*15 > got.requests {
+			t.Errorf("at %d a second: %+v", perSecond, got)
+		}
+	}
+}
+
 func TestEnoughReadingsEndTheWait(t *testing.T) {
 	got := scene{limit: limit, perSecond: 1_000, keys: 1}.play(t)
 	if want := (enoughReadings - 1) * ms; got.longest != want {
