@@ -65,8 +65,7 @@ func TestLeaderCollectsSteadyReadings(t *testing.T) {
 func TestFinalityNeedsNoLockOfApply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCommitteeInMemory(t, 3).startAll()
-		c.must(0, c.deposit("final"))
-		c.awaitAllFinal(0)
+		c.awaitFinal(0, c.must(0, c.deposit("final"))[0].Outcome.Leaf+1)
 		f := c.members[0].finality
 		f.replica.mu.Lock()
 		defer f.replica.mu.Unlock()
@@ -81,8 +80,7 @@ func TestFinalityNeedsNoLockOfApply(t *testing.T) {
 func TestAllCosignaturesReachTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCommitteeInMemory(t, 3).startAll()
-		c.must(0, c.deposit("last"))
-		c.awaitAllFinal(0)
+		c.awaitFinal(0, c.must(0, c.deposit("last"))[0].Outcome.Leaf+1)
 		sleepInBubble(2 * flushAfter)
 		for _, m := range c.members {
 			stored, err := os.ReadFile(m.dir.checkpoint())
