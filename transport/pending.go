@@ -31,7 +31,7 @@ func (srv *Server) pendingRoutes() {
 		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: give it to every node, and submit the command yourself when no signature is missing. " +
 			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 4 MiB on a node.\n\nOnly admins can do this.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.Posting{})},
-		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PostingAnswer{})),
+		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PendingCommand{})),
 	}, srv.postPending)
 }
 
@@ -112,7 +112,8 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if in.Short {
 		kept.Payload = ""
 	}
-	return writeJSON(w, api.PostingAnswer{PendingCommand: kept, Further: srv.postFurther(r, view, reader.Principal, in.Further)})
+	kept.Further = srv.postFurther(r, view, reader.Principal, in.Further)
+	return writeJSON(w, kept)
 }
 
 // postFurther keeps commands until one fails. The client learns the reason when it posts that one alone.

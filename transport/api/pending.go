@@ -28,6 +28,8 @@ type PendingCommand struct {
 	Size      uint32 `json:"size,omitempty" doc:"bytes of the payload"`
 	IssuedAt  int64  `json:"issued_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
 	ExpiresAt int64  `json:"expires_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
+
+	Further []PendingCommand `json:"further,omitempty" doc:"only in the answer to a posting: the first of its further commands, as many as the node has kept, without payloads"`
 }
 
 // Missing returns how many more admins must sign.
@@ -76,10 +78,4 @@ type FurtherPosting struct {
 	Envelope   Envelope    `json:"envelope,omitzero" required:"false"`
 	ID         string      `json:"id,omitempty"`
 	Signatures []Signature `json:"signatures,omitempty" maxItems:"64"`
-}
-
-// PostingAnswer has the commands of a [Posting] as the node has them now.
-type PostingAnswer struct {
-	PendingCommand
-	Further []PendingCommand `json:"further,omitempty" doc:"the first of the further commands, as many as the node has kept, without payloads"`
 }

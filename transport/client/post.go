@@ -129,11 +129,11 @@ func (c *Client) PostSeveral(ctx context.Context, list []envelope.Envelope) ([]P
 
 // severalIn returns the first commands of a list that a node keeps.
 func severalIn(t attempt, list []envelope.Envelope) (all []kept) {
-	var answer api.PostingAnswer
+	var answer api.PendingCommand
 	if !t.succeeded() || json.Unmarshal(t.answer.body, &answer) != nil {
 		return nil
 	}
-	rows := append([]api.PendingCommand{answer.PendingCommand}, answer.Further...)
+	rows := append([]api.PendingCommand{answer}, answer.Further...)
 	for i := range min(len(rows), len(list)) {
 		one, err := keptOf(rows[i], list[i])
 		if err != nil {

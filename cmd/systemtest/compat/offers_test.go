@@ -23,9 +23,12 @@ func TestOffers(t *testing.T) {
 	}
 	for _, commit := range releases(t) {
 		t.Run(commit, func(t *testing.T) {
-			released := surfaceOf(t, commit)
+			released, offered := surfaceOf(t, commit), today
+			if commit == needsMigration {
+				offered = withOldSchemaNames(released, today)
+			}
 			inGo := apiBreaks(t, stored(commit, "api.zip.zst"), api)
-			breaks := append(surfaceBreaks(released, today), sortedKeys(inGo)...)
+			breaks := append(surfaceBreaks(released, offered), sortedKeys(inGo)...)
 			allowed := blocks(string(page), "exceptions "+commit)
 			if commit != needsMigration && len(allowed) > 0 {
 				t.Fatalf("%s lists exceptions for %s, but only %s may have any", exceptionsPage, commit, needsMigration)
@@ -57,7 +60,7 @@ func advice(commit string) string {
 // surfaceBreaks returns the released lines that are gone, and the new requirements of things that existed.
 // A line that only continues another lost one, such as an argument of a function, is left out.
 func surfaceBreaks(released, today []string) (breaks []string) {
-	for _, line := range without(released, withOldSchemaNames(released, today)) {
+	for _, line := range without(released, today) {
 		continues := slices.ContainsFunc(breaks, func(lost string) bool { return strings.HasPrefix(line, lost+" ") })
 		if !continues && !strings.HasPrefix(line, "required ") { // a member may become optional
 			breaks = append(breaks, line)
@@ -153,11 +156,18 @@ func TestChangedRoutesAreNoticed(t *testing.T) {
 	}
 }
 
-// A schema with a new name is one break, as long as it has all members.
+// A client that was generated from the OpenAPI document names the types of answers.
+func TestAnswerOfAnotherSchemaIsNoticed(t *testing.T) {
+	released := []string{"field A object", "field A.id string", "field POST:/v1/a:200 A"}
+	today := []string{"field A object", "field A.id string", "field B object", "field B.id string", "field POST:/v1/a:200 B"}
+	expectBreaks(t, released, today, "field POST:/v1/a:200 A")
+}
+
+// Among the exceptions for v0.1.0, a schema with a new name is one break, as long as it has all members.
 func TestRenamedSchemaIsNoticed(t *testing.T) {
 	released := []string{"field A object", "field A.b B", "field B object", "field B.c C", "field C object", "field C.d string", "field C.e string"}
 	today := []string{"field A object", "field A.b X", "field X object", "field X.c Y", "field Y object", "field Y.d string"}
-	expectBreaks(t, released, today, "field B object", "field C object", "field C.e string")
+	expectBreaks(t, released, withOldSchemaNames(released, today), "field B object", "field C object", "field C.e string")
 }
 
 func TestChangedMetricsAreNoticed(t *testing.T) {
