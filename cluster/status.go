@@ -125,7 +125,7 @@ func (n *Node) ownStatus() Status {
 	v := n.View()
 	s := Status{
 		Node: n.self.Name, Version: n.config.Version, Role: RoleStopped, Entry: v.Number(), Height: v.Height(), Now: v.Now(),
-		Rules: v.Rules(), Release: v.Release(), KnownRules: fsm.NewestRules().Number, TreeSize: v.TreeSize(), FinalSize: final, ReceiptsReady: !n.replica.hasGap.Load(),
+		Rules: v.Rules(), Release: v.Release(), KnownRules: fsm.NewestRules().Number, TreeSize: v.TreeSize(), FinalSize: final, ReceiptsReady: n.replica.journalComplete(),
 		AppliedIndex: n.replica.index.Load(), Alarms: slices.Clone(v.Alarms()), LocalAlarms: n.alarms.list(), Suspects: n.alarms.suspects(),
 		ClockErrorMs: n.ClockError().Milliseconds(), BackupAt: n.backupAt.Load(), LastTickMs: -1,
 	}
