@@ -4,13 +4,16 @@
 #   d, e, g  the nodes of a second era. They were killed, and their last command is only in Raft's log.
 #   f        the node that g has replaced
 #   w        a node of another cluster, which is a required witness
+#
+# They follow the newest rules, and a provider still owes a correction of the first era.
 WORLD=$(realpath "${1:?usage: eras.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage: eras.sh WORLD OUT}")
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
+. "$SCRIPTS/corrections.sh"
 resume "$WORLD"
 
-await 120 admins rules raise
-await 120 says '"active": 2' tv rules show --json
+raise_rules
+corrections
 admins deposit --account treasury --amount 1.00 --reference "the end of the first era" --wait-final
 LAST=$(newest energy)
 stop a b c

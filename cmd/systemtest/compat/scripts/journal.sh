@@ -4,13 +4,8 @@
 WORLD=$(realpath "${1:?usage: journal.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage: journal.sh WORLD OUT}")
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
+. "$SCRIPTS/corrections.sh"
 resume "$WORLD"
-
-# signed NAME BODY submits a threshold command that has no shortcut.
-signed() {
-	tv command template "$1" | jq ".payload += $2" >"$SCRATCH/draft.json"
-	admins sign "$SCRATCH/draft.json"
-}
 
 step "people and keys"
 tv key new --principal otto --role oracle --genesis genesis.json --out keys/otto.key
@@ -88,9 +83,9 @@ stop e f || true # they end by themselves, and report why
 admins witness set --witness "witness.example.org+1971be39+BFehVbfTiR6PNla8/4TgxsK6dUCleOWJRMFO6/mqteeS@https://127.0.0.1:$((PORTS + 19))" --required 0
 admins witness set --none
 
-step "rules 2"
-admins rules raise
-await 60 says '"active": 2' tv rules show --json
+step "the newest rules"
+raise_rules
+corrections
 admins meter register --market energy --meter agreed-1 --provider sunny --payer city --capacity 50 --counts-from "48h ago"
 admins agreement set --payer city --provider sunny --market energy --from "$(ago 270)" --price 0.31 --ceiling 4.00
 admins meter set --meter agreed-1 --capacity 60
@@ -112,6 +107,8 @@ admins auditor remove vera
 admins admin rules --delay 4s
 admins account set windy Windy,DE89370400440532013000
 await 60 says DE89 tv accounts --json
+correct 3 5
+await 60 owes 5
 await 120 says '^\[\]$' tv settlements --market energy --json
 admins deposit --account payer/city --amount 1.00 --reference "the end" --wait-final
 stop a b c

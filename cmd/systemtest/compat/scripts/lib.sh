@@ -10,6 +10,8 @@ set -euo pipefail
 umask 077
 : "${BIN:?}" "${SOURCE:?}" "${GO_GATEWAY:?}" "${PORTS:?}"
 
+# shellcheck disable=SC2034 # other scripts find their further parts here
+SCRIPTS=$(realpath "$(dirname "$0")")
 SCRATCH=$(mktemp -d)
 declare -A RUNNING
 
@@ -99,6 +101,18 @@ resume() {
 	unpack "$1"
 	for n in a b c; do serve $n "${@:2}"; done
 	await 120 tv accounts
+}
+
+# signed NAME BODY submits a threshold command that has no shortcut.
+signed() {
+	tv command template "$1" | jq ".payload += $2" >"$SCRATCH/draft.json"
+	admins sign "$SCRATCH/draft.json"
+}
+
+# raise_rules activates the newest rules.
+raise_rules() {
+	await 120 admins rules raise --newest
+	await 120 says '"active": 3' tv rules show --json
 }
 
 # reading MARKET METER REGISTER MINUTES [KEY]
