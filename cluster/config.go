@@ -137,9 +137,6 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Genesis == nil {
 		return c, errors.New("no genesis is given")
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
 	if c.Registry == nil {
 		c.Registry = prometheus.NewRegistry()
 	}
@@ -148,6 +145,20 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if network, ok := c.PeerListener.(peerNetwork); ok {
 		c.dial = network.DialInMemory
+	}
+	return c.withTuning()
+}
+
+// CheckTuning reports a timeout, an interval or a setting of snapshots that [New] would refuse. It needs no other field.
+func (c Config) CheckTuning() error {
+	_, err := c.withTuning()
+	return err
+}
+
+// withTuning is the part of withDefaults that needs neither files nor keys.
+func (c Config) withTuning() (Config, error) {
+	if c.Logger == nil {
+		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	c.RaftTimeout = cmp.Or(c.RaftTimeout, defaultRaftTimeout)
 	if c.RaftTimeout < minRaftTimeout || c.RaftTimeout > maxRaftTimeout {
@@ -160,7 +171,7 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("disk timeout %s: it must be between %s and %s", c.DiskTimeout, minDiskTimeout, maxDiskTimeout)
 	}
 	if c.CollectFor < 0 || c.CollectFor > maxCollectFor {
-		return c, fmt.Errorf("collecting readings for %s: the time must be between 0s and %s", c.CollectFor, maxCollectFor)
+		return c, fmt.Errorf("collect-for %s: it must be between 0s and %s", c.CollectFor, maxCollectFor)
 	}
 	if c.SnapshotInterval < 0 {
 		return c, errors.New("the snapshot interval is negative")

@@ -2,6 +2,8 @@ package transport
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"math"
 	"net"
 	"net/http"
@@ -46,6 +48,20 @@ func (l Limits) withDefaults() Limits {
 		ChecksPerSecond: cmp.Or(l.ChecksPerSecond, 5000), ChecksBurst: cmp.Or(l.ChecksBurst, 10_000),
 		Streams: cmp.Or(l.Streams, 256), StreamsPerAddress: cmp.Or(l.StreamsPerAddress, 64),
 	}
+}
+
+// Check reports a limit that [New] would refuse.
+func (l Limits) Check() error {
+	l = l.withDefaults()
+	switch {
+	case l.ChecksBurst < maxBatchLines:
+		return fmt.Errorf("the burst limit of an address must allow at least one batch: it is %d, the minimum is %d", l.ChecksBurst, maxBatchLines)
+	case l.ChecksPerSecond < 0:
+		return errors.New("the checks per second must not be negative")
+	case min(l.Connections, l.ConnectionsPerAddress, l.Streams, l.StreamsPerAddress) < 0:
+		return errors.New("limits of connections and streams must not be negative")
+	}
+	return nil
 }
 
 // Prices in signature checks, by approximate processor time. The price of a request

@@ -163,13 +163,10 @@ func (c Config) normal() (Config, error) {
 	if c.PublicReads && !c.Genesis.PublicRecords {
 		return c, errRecordsNotPublic
 	}
+	if err := c.Limits.Check(); err != nil {
+		return c, err
+	}
 	c.Limits = c.Limits.withDefaults()
-	if c.Limits.ChecksBurst < maxBatchLines || c.Limits.ChecksPerSecond <= 0 {
-		return c, fmt.Errorf("the burst limit of an address must allow at least one batch: it is %d, the minimum is %d", c.Limits.ChecksBurst, maxBatchLines)
-	}
-	if min(c.Limits.Connections, c.Limits.ConnectionsPerAddress, c.Limits.Streams, c.Limits.StreamsPerAddress) < 0 {
-		return c, errors.New("limits of connections and streams must not be negative")
-	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -93,6 +93,9 @@ func (s *nodeProcess) readSettings(c *cli.Context) (err error) {
 	if c.Bool("witness-ml-dsa") && len(c.StringSlice("witness-for")) == 0 {
 		return shell.Usage("--witness-ml-dsa is for a node that witnesses another cluster: give --witness-for too")
 	}
+	if err := errors.Join(tuned(c, cluster.Config{}).CheckTuning(), limits(c).Check()); err != nil {
+		return shell.Usage("%v", err)
+	}
 	s.opsHosts = shell.OpsHosts(c)
 	return nil
 }
@@ -190,15 +193,12 @@ func (s *nodeProcess) openNode(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	node, err := cluster.New(cluster.Config{
+	node, err := cluster.New(tuned(c, cluster.Config{
 		Dir: s.dir.Path, StartFiles: s.dir.Files(), Genesis: s.genesis, Join: join,
 		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
 		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Build(), Logger: s.log, Registry: s.registry,
-		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
-		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
-		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"),
-		CollectFor: c.Duration("collect-for"), DryRun: s.dry != nil,
-	})
+		Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"), DryRun: s.dry != nil,
+	}))
 	if err != nil {
 		return fmt.Errorf("opening the node: %w", err)
 	}
@@ -217,6 +217,17 @@ func (s *nodeProcess) openNode(c *cli.Context) error {
 		return errors.Join(fmt.Errorf("opening the API: %w", err), node.Close())
 	}
 	return nil
+}
+
+// tuned adds the timeouts and the settings of snapshots to a configuration.
+func tuned(c *cli.Context, config cluster.Config) cluster.Config {
+	config.RaftTimeout = c.Duration("raft-timeout")
+	config.DiskTimeout = c.Duration("disk-timeout")
+	config.CollectFor = c.Duration("collect-for")
+	config.SnapshotThreshold = c.Uint64("snapshot-threshold")
+	config.SnapshotInterval = c.Duration("snapshot-interval")
+	config.TrailingLogs = c.Uint64("trailing-logs")
+	return config
 }
 
 // join returns how a replacement node joins, and nil for a node that the genesis names.
