@@ -132,3 +132,21 @@ func (s *story) strangeStatements(t *testing.T) {
 		t.Errorf("before the beginning: %+v", past)
 	}
 }
+
+// An idle committee records the time and cuts no checkpoint for it. Its statements are final all the same.
+func TestSystemIdleStatementIsFinal(t *testing.T) {
+	s := twoHouseholds(t)
+	node := s.Nodes[0].Cluster
+	var statement api.Statement
+	s.Until("a statement of an entry behind the last checkpoint", func() bool {
+		final, view := node.FinalSize(), node.View()
+		if !view.IsFinal(final) || view.TreeSize() == final {
+			return false
+		}
+		s.get(t, "/v1/statements/sunny", nil, &statement)
+		return uint64(statement.Index) == view.Number()
+	})
+	if !statement.Final {
+		t.Errorf("the statement of entry %d is not final", statement.Index)
+	}
+}

@@ -143,7 +143,9 @@ func readStatements(ctx context.Context, s State, read func(*statements.Reader) 
 	facts := s.Facts()
 	err := s.Node.Statements(ctx, s.Number(), func(r *statements.Reader) error {
 		at, err := r.Position()
-		facts = api.Facts{Index: api.Uint64(at.Entry), Final: at.Leaves <= s.FinalSize}
+		// Only the view of the same entry knows whether the leaves behind the checkpoint merely record the time.
+		final := at.Leaves <= s.FinalSize || at.Entry == s.Number() && s.AllFinal()
+		facts = api.Facts{Index: api.Uint64(at.Entry), Final: final}
 		return errors.Join(err, read(r))
 	})
 	return facts, err
