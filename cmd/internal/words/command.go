@@ -136,8 +136,8 @@ const summaryLines = 6
 // whole writes the effects of commands below a title. It adds their consequences, and the cluster, order, lifetime and
 // signers of the first one, which is c.
 func (d Describer) whole(title string, effects []string, c *fsm.Command, list ...envelope.Envelope) string {
-	if d.Summary && !d.Verbose {
-		effects = FirstOf(effects, summaryLines)
+	if more := len(effects) - summaryLines; more > 0 && d.Summary && !d.Verbose {
+		effects = append(effects[:summaryLines:summaryLines], "and "+phrase.Count(uint64(more), "more line"))
 	}
 	b := new(strings.Builder)
 	b.WriteString(strings.Join(append([]string{title}, effects...), "\n  ") + "\n" + notes(list))

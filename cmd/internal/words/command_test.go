@@ -219,6 +219,19 @@ func TestInvalidNodeFileIsReported(t *testing.T) {
 	}
 }
 
+// A bare number below rows of readings would be taken for more readings.
+func TestSummaryCountsLines(t *testing.T) {
+	b := fsm.SubmitReadings{Header: single, Market: "energy"}
+	for meter := range strings.FieldsSeq("m-1 m-2 m-3 m-4 m-5 m-6 m-7") {
+		b.Readings = append(b.Readings, fsm.ReadingRow{Meter: meter, MeasuredAt: single.IssuedAt})
+	}
+	d := reader()
+	d.Summary = true
+	if text, err := d.Command(draft(t, "submit_readings", b)); err != nil || !strings.Contains(text, "and 2 more lines\n") {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
+
 // reader describes amounts as one node writes them.
 func reader() Describer {
 	return Describer{Now: time.UnixMilli(1_760_000_000_000), Money: phrase.Money{Symbol: "EUR", Decimals: 2}}
