@@ -82,7 +82,7 @@ func AddCompanies(ctx context.Context, sh Shell, month string) error {
 func (c Company) rows(place int, from string) (meters, results [][]string) {
 	results = [][]string{{"Meter", "Customer", "Delivered (kWh)", "Connections"}}
 	for i := 1; i <= fundMeters; i++ {
-		id, customer := fmt.Sprintf("%s-%04d", c.Name, i), fmt.Sprint("Household ", i)
+		id, customer := fmt.Sprintf("%s-%04d", c.Name, i), fmt.Sprint("Household ", place*fundMeters+i)
 		delivered := fmt.Sprintf("%d.%d", 8+(i*37+place*11)%50, i%10)
 		meters = append(meters, []string{id, "mwh", c.Name, "grant", "2kW", "1h", "6", from, "0", ""})
 		results = append(results, []string{id, customer, delivered, ""})
