@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/schema"
 )
@@ -45,7 +46,7 @@ func (decimalText) Schema(huma.Registry) *huma.Schema {
 
 // document is the description of the API, and the documents generated from it.
 type document struct {
-	openAPI    []byte
+	openAPI    packing.Fixed
 	components map[string]json.RawMessage
 	listed     []api.SchemaName // the schemas at /v1/schemas
 	standalone map[string][]byte
@@ -71,12 +72,12 @@ func (srv *Server) documentRoutes() {
 	}, srv.serveSchema)
 }
 
-func (srv *Server) serveOpenAPI(w http.ResponseWriter, _ *http.Request) error {
+func (srv *Server) serveOpenAPI(w http.ResponseWriter, r *http.Request) error {
 	doc, err := srv.document()
 	if err != nil {
 		return err
 	}
-	return writeDocument(w, openAPIJSON, doc.openAPI)
+	return writeDocument(w, openAPIJSON, doc.openAPI.For(acceptedCodings(r), w.Header()))
 }
 
 func (srv *Server) serveSchemas(w http.ResponseWriter, _ *http.Request) error {
@@ -108,7 +109,7 @@ func writeDocument(w http.ResponseWriter, mediaType string, text []byte) error {
 // Document returns the OpenAPI 3.1 description of the API.
 func (srv *Server) Document() ([]byte, error) {
 	doc, err := srv.document()
-	return doc.openAPI, err
+	return doc.openAPI.Plain(), err
 }
 
 // Schemas returns the self-contained schemas by name.
@@ -153,9 +154,11 @@ func (srv *Server) makeDocument() (doc document, err error) {
 	if top["components"], err = json.Marshal(components); err != nil {
 		return doc, err
 	}
-	if doc.openAPI, err = indented(top); err != nil {
+	text, err := indented(top)
+	if err != nil {
 		return doc, err
 	}
+	doc.openAPI = packing.NewFixed(text)
 	return doc, doc.makeStandalone()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/reference"
 	"github.com/tallyvault/tallyvault/transport/schema"
@@ -43,23 +44,29 @@ func (srv *Server) index(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
+// A referencePage is a [reference.Page] as it is served.
+type referencePage struct {
+	html   packing.Fixed
+	policy string
+}
+
 // serveReference serves the page with a policy that blocks all other content.
-func (srv *Server) serveReference(w http.ResponseWriter, _ *http.Request) error {
+func (srv *Server) serveReference(w http.ResponseWriter, r *http.Request) error {
 	page, err := srv.page()
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Content-Security-Policy", page.Policy)
+	w.Header().Set("Content-Security-Policy", page.policy)
 	w.Header().Set("Referrer-Policy", "no-referrer")
-	return writeDocument(w, htmlText, page.HTML)
+	return writeDocument(w, htmlText, page.html.For(acceptedCodings(r), w.Header()))
 }
 
-func (srv *Server) renderReference() (reference.Page, error) {
+func (srv *Server) renderReference() (referencePage, error) {
 	doc, err := srv.document()
 	if err != nil {
-		return reference.Page{}, err
+		return referencePage{}, err
 	}
-	source := reference.Source{OpenAPI: doc.openAPI, Address: srv.config.Node.Self().APIAddress}
+	source := reference.Source{OpenAPI: doc.openAPI.Plain(), Address: srv.config.Node.Self().APIAddress}
 	for _, f := range fsm.CommandSpecs() {
 		source.Commands = append(source.Commands, reference.Command{
 			Name: f.Name, PayloadType: f.PayloadType, Scope: f.Scope, Threshold: f.Threshold, Schema: schema.PayloadName(f.Name),
@@ -84,5 +91,6 @@ func (srv *Server) renderReference() (reference.Page, error) {
 	} {
 		source.Accounts = append(source.Accounts, reference.Account{Name: string(id), Purpose: id.Purpose()})
 	}
-	return reference.Render(source)
+	page, err := reference.Render(source)
+	return referencePage{html: packing.NewFixed(page.HTML), policy: page.Policy}, err
 }

@@ -32,7 +32,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/pacing"
 	"github.com/tallyvault/tallyvault/transport/internal/packing"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
-	"github.com/tallyvault/tallyvault/transport/reference"
 )
 
 // Time limits of a connection. Those of bodies and answers move with their bytes (package pacing).
@@ -95,7 +94,7 @@ type Server struct {
 	audiences   map[string]rights.Audience // by operation; one without an entry needs a key that reads everything
 	mux         *http.ServeMux
 	document    func() (document, error)       // generated once, on the first request
-	page        func() (reference.Page, error) // likewise
+	page        func() (referencePage, error) // likewise
 	pages       func() *explorer.Pages         // likewise
 	streams     *quota                         // open streams of events
 	exports     *quota                         // exports being written

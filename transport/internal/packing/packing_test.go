@@ -94,3 +94,27 @@ func TestAFlushDeliversAllThatWasWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestAFixedBodyIsPackedOnce(t *testing.T) {
+	fixed := NewFixed(lines(1000))
+	for accepted, want := range map[string]string{"gzip, zstd": coding.Zstd, "gzip": coding.Gzip, "br": "", "": ""} {
+		w := httptest.NewRecorder()
+		a := New(1).Answer(w, accepted)
+		a.Header().Set("Content-Type", "application/json")
+		body := fixed.For(accepted, a.Header())
+		if _, err := a.Write(body); err != nil {
+			t.Fatal(err)
+		}
+		a.Finish()
+		header := w.Result().Header
+		if header.Get("Content-Encoding") != want || !slices.Equal(header.Values("Vary"), []string{"Accept-Encoding"}) {
+			t.Errorf("%q: the header is %v, want the coding %q", accepted, header, want)
+		}
+		if got, err := io.ReadAll(unpacked(t, w)); err != nil || !bytes.Equal(got, lines(1000)) {
+			t.Errorf("%q: got %d bytes, %v", accepted, len(got), err)
+		}
+		if again := fixed.For(accepted, header); &again[0] != &body[0] {
+			t.Errorf("%q: the body was packed again", accepted)
+		}
+	}
+}
