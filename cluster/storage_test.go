@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -190,9 +191,15 @@ func TestAuditorReportsItsLag(t *testing.T) {
 	h.commands(h.c.deposits("audited", 3)...)
 	synctest.Test(t, func(t *testing.T) {
 		proceed := make(chan struct{})
+		var falsify atomic.Bool
 		a := &auditor{
 			leafFollower: leafFollower{replica: h.r, share: 1}, path: filepath.Join(t.TempDir(), "audited"), every: time.Minute,
-			onCompared: func(error) { <-proceed },
+			onCompared: func(error) {
+				<-proceed
+				if falsify.Load() { // here, since no other goroutine may change a view that the auditor reads
+					h.view().Ledger().Post([]treasury.Leg{{From: treasury.External("BLOCK"), To: "payer/city", Amount: fsm.Amount{Lo: 1}}})
+				}
+			},
 		}
 		after := func(d time.Duration) Status {
 			sleepInBubble(d)
@@ -219,9 +226,7 @@ func TestAuditorReportsItsLag(t *testing.T) {
 		if s := after(time.Hour); s.AuditLateMs != 0 || s.AuditLag != 0 || s.AuditStopped {
 			t.Errorf("working: %+v", s)
 		}
-		h.r.mu.Lock() // the auditor takes it before it reads the view, which only this test changes
-		h.view().Ledger().Post([]treasury.Leg{{From: treasury.External("BLOCK"), To: "payer/city", Amount: fsm.Amount{Lo: 1}}})
-		h.r.mu.Unlock()
+		falsify.Store(true)
 		if s := after(time.Hour); !s.AuditStopped {
 			t.Errorf("after an error: %+v", s)
 		}
