@@ -277,9 +277,12 @@ var (
 	omissions  = flag.Bool("omissions", false, "play histories without each check")
 )
 
+// In the history of halfVerifiedSeed, the company replaces a row's part after a change of price while a verdict is on its way.
+const halfVerifiedSeed = 4403319046730489860
+
 func TestHistories(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	seeds := testrun.Histories(t, *fixedSeeds)
+	seeds := append(testrun.Histories(t, *fixedSeeds), halfVerifiedSeed)
 	if *onlySeeds != "" {
 		seeds = seedsIn(t, *onlySeeds)
 	}

@@ -84,6 +84,9 @@ type row struct {
 	decided    bool
 	counts     int64 // units: the verdict, with all later decisions
 	roundings  int64 // the receipts that can have rounded its amount
+
+	// early is its part before a change of price, while only that is credited.
+	early *statement
 }
 
 // A statement is a line of the company's sheet that was sent.
@@ -91,7 +94,7 @@ type statement struct {
 	row      rowName
 	at       int64
 	units    int64
-	eligible *int64 // of the whole row, in the first verdict that was sent
+	eligible *int64 // of the row up to this line, in the first verdict that was sent
 }
 
 func (r *row) stated() (units int64) {
@@ -99,6 +102,26 @@ func (r *row) stated() (units int64) {
 		units += s.units
 	}
 	return units
+}
+
+// mostEligible returns the units that are not yet struck out for good.
+func (r *row) mostEligible() int64 {
+	if r.early == nil {
+		return r.stated()
+	}
+	return r.stated() - r.early.units + *r.early.eligible
+}
+
+// share returns what a verdict on the row means for each statement: they lose units in proportion.
+func (r *row) share(eligible int64) map[*statement]int64 {
+	shares := map[*statement]int64{}
+	for _, s := range r.statements {
+		shares[s] = eligible
+		if s.at != s.row.month.End() {
+			shares[s] = s.units - (r.stated()-eligible)*s.units/max(r.stated(), 1)
+		}
+	}
+	return shares
 }
 
 // A transfer is a payment of a claim at the bank.
@@ -159,17 +182,22 @@ func (h *history) observe(result *fsm.Result) {
 	}
 }
 
-// credit counts the verdict of a row with its last reading.
+// credit counts the verdict on a statement. The last one of a row decides it.
 func (h *history) credit(r oracle.Reading) {
 	s := h.readings[fsm.NumberKey(r.Market, r.Number)]
-	if s.at != s.row.month.End() {
-		return
-	}
 	if s.eligible == nil {
 		h.fail("invariant 1: %v counts without a verdict", s.row)
 	}
 	w := h.row(s.row)
-	w.decided, w.counts = true, w.counts+*s.eligible
+	w.counts += *s.eligible
+	if w.early != nil {
+		w.counts -= *w.early.eligible
+	}
+	if s.at != s.row.month.End() {
+		w.early = s
+		return
+	}
+	w.decided, w.early = true, nil
 	h.count("decided row")
 	if isHouse(r.Meter) && *s.eligible > 0 && h.wasDecidedBefore(s.row) {
 		h.count("repaired house")

@@ -2,6 +2,7 @@ package twin
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -50,7 +51,7 @@ func (h *history) sign(n claim.Name) {
 			return nil
 		}
 		stated := h.row(rowName{w.Meter, n.Month})
-		eligible, reason := stated.stated(), ""
+		eligible, reason := stated.mostEligible(), ""
 		switch {
 		case h.oneIn(15), stated.statements[n.Month.End()] == nil: // the cluster has refused a part, and the company says so
 			return cells{"Reason": api.Resubmit}
@@ -62,7 +63,7 @@ func (h *history) sign(n claim.Name) {
 		if eligible < stated.stated() {
 			reason = "not_working"
 		}
-		verdicts[stated.statements[n.Month.End()]] = eligible
+		maps.Copy(verdicts, stated.share(eligible))
 		return cells{"Eligible": cell(w.Meter, eligible), "Reason": reason}
 	})
 	plan := fund.Sign(a, sheet, fund.Sampled{}, verifier, math.MaxInt)
