@@ -71,3 +71,28 @@ func TestARowBehindAReturnedMonthStopsNoApproval(t *testing.T) {
 		t.Errorf("%s cents are accepted", accepted)
 	}
 }
+
+// The company replaces the part after a change of price while the verdict is on its way, so only the first part is decided.
+func TestAVerdictCannotChangeTheDecidedPartOfARow(t *testing.T) {
+	w := newWorld(t, "vera")
+	n := december
+	n.Month += 2
+	w.passUntil(n)
+	carryOut(w, "sola", w.submit(n, "Meter,Date,kWh", "e-1,2028-02-10,100", "e-1,2028-02-20,300"))
+	verdict := w.sign(n, "e-1 Eligible=320 Reason=sample")
+	carryOut(w, "sola", w.submit(n, "Meter,Date,kWh", "e-1,2028-02-10,100", "e-1,2028-02-20,50"))
+	carryOut(w, "vera", verdict)
+
+	for _, eligible := range []string{"79", "131"} {
+		wantProblem(t, w.sign(n, "e-1 Reason=sample Eligible="+eligible).Findings, "a part of meter e-1 is decided.* from 80 kWh to 130 kWh")
+	}
+	for _, changes := range [][]string{nil, {"e-1 Eligible=130 Reason=sample"}} {
+		if plan := w.sign(n, changes...); len(plan.Problems) > 0 {
+			t.Errorf("%q: %q", changes, plan.Problems)
+		}
+	}
+	carryOut(w, "vera", w.sign(n, "e-1 Eligible=80 Reason=sample"))
+	if r := w.answers().rowsOf(n)[0]; r.unitsOf(r.Owed) != 80*kWh {
+		t.Errorf("want 80 kWh owed: %+v", r)
+	}
+}

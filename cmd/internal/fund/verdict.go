@@ -235,6 +235,11 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. The company can contest too little, and the fund can dispute too much",
 			w.Meter, w.quantity(w.claimed-before.struck))
 	case !awaits:
+	case struck < w.struck || struck > w.struck+w.open:
+		most := w.claimed - min(w.claimed, w.struck)
+		b.Problem(w.line, "a part of meter %s is decided, and a verdict is final: from %s to %s can be eligible, not %s. "+
+			"Sign that; then the company can contest too little, and the fund can dispute too much",
+			w.Meter, w.quantity(most-min(most, w.open)), w.quantity(most), w.quantity(eligible))
 	case struck > 0 && !oracle.ValidExclusionReason(reason):
 		b.Problem(w.line, "meter %s loses %s, and the reason is %.30q: want %s", w.Meter, w.quantity(struck), w.cells["reason"], Reasons)
 	case struck > 0:
