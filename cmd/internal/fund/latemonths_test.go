@@ -4,7 +4,9 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -84,14 +86,19 @@ func TestAVerdictCannotChangeTheDecidedPartOfARow(t *testing.T) {
 	carryOut(w, "vera", verdict)
 
 	for _, eligible := range []string{"79", "131"} {
-		wantProblem(t, w.sign(n, "e-1 Reason=sample Eligible="+eligible).Findings, "a part of meter e-1 is decided.* from 80 kWh to 130 kWh")
+		wantProblem(t, w.sign(n, "e-1 Reason=sample Eligible="+eligible).Findings, "a part of meter e-1 is decided.* between 80 kWh and 130 kWh")
 	}
 	for _, changes := range [][]string{nil, {"e-1 Eligible=130 Reason=sample"}} {
 		if plan := w.sign(n, changes...); len(plan.Problems) > 0 {
 			t.Errorf("%q: %q", changes, plan.Problems)
 		}
 	}
-	carryOut(w, "vera", w.sign(n, "e-1 Eligible=80 Reason=sample"))
+	a := w.answers()
+	sample := &claim.Sample{Claim: n.String(), Readings: sampling.OpenRows(n.Month, a.Rows[n], a.openByMeter()).Readings()}
+	visited := visitWorld{world: w, n: n, draws: []sampling.Draw{{Sample: sample, Meters: []string{"e-1"}, Units: map[string]uint64{"e-1": 150 * kWh}}}}
+	failed := visited.deduct(visited.sheet("e-1 Visit=not_found Eligible=0 Reason="))
+	wantNote(t, failed.Findings, "warning: a part of meter e-1 is decided, so it counts 80 kWh, although the visits leave 0 kWh")
+	carryOut(w, "vera", failed)
 	if r := w.answers().rowsOf(n)[0]; r.unitsOf(r.Owed) != 80*kWh {
 		t.Errorf("want 80 kWh owed: %+v", r)
 	}

@@ -235,11 +235,7 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. The company can contest too little, and the fund can dispute too much",
 			w.Meter, w.quantity(w.claimed-before.struck))
 	case !awaits:
-	case struck < w.struck || struck > w.struck+w.open:
-		most := w.claimed - min(w.claimed, w.struck)
-		b.Problem(w.line, "a part of meter %s is decided, and a verdict is final: from %s to %s can be eligible, not %s. "+
-			"Sign that; then the company can contest too little, and the fund can dispute too much",
-			w.Meter, w.quantity(most-min(most, w.open)), w.quantity(most), w.quantity(eligible))
+	case !b.checkDecidedPart(w, struck):
 	case struck > 0 && !oracle.ValidExclusionReason(reason):
 		b.Problem(w.line, "meter %s loses %s, and the reason is %.30q: want %s", w.Meter, w.quantity(struck), w.cells["reason"], Reasons)
 	case struck > 0:
@@ -250,6 +246,26 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		return verdict{}, true
 	}
 	return verdict{}, false
+}
+
+// checkDecidedPart reports whether a verdict may be signed although a part of its row may be decided. A verdict that follows from
+// visits cannot be edited without changing the sample's result, so it is signed as far as the row is open.
+func (b *ballot) checkDecidedPart(w row, struck uint64) bool {
+	if w.struck <= struck && struck <= w.struck+w.open {
+		return true
+	}
+	const remedy = "The company can contest too little, and the fund can dispute too much"
+	most := w.claimed - min(w.claimed, w.struck)
+	least := most - min(most, w.open)
+	if w.derived == nil {
+		b.Problem(w.line, "a part of meter %s is decided, and a verdict is final: set Eligible to between %s and %s. %s",
+			w.Meter, w.quantity(least), w.quantity(most), remedy)
+		return false
+	}
+	eligible := w.claimed - struck
+	b.Note("warning: a part of meter %s is decided, so it counts %s, although the visits leave %s. %s.",
+		w.Meter, w.quantity(min(max(eligible, least), most)), w.quantity(eligible), remedy)
+	return true
 }
 
 // add adds the votes on the readings of a row, or records a problem.
