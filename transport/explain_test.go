@@ -149,17 +149,17 @@ func (s *waitingStory) names(t *testing.T) {
 
 // readings: one collects votes, another waits for it, and both close.
 func (s *waitingStory) readings(t *testing.T) {
-	node := s.Nodes[0].Cluster
-	before := node.View().TreeSize()
-	s.send(t, 1_000, base)
+	first := s.send(t, 1_000, base)
 	s.send(t, 3_500, base.Add(time.Hour))
 	e := s.explained(t, "energy/1", "pending", `^Reading energy/1 of meter-a is waiting for 65 % of the oracle weight: accepted by 0 %, no vote yet from oracle-a, oracle-b, oracle-c; without a quorum it closes with QuorumFailed in 3,[56][0-9]{2} blocks, about 60 min\.$`)
 	if len(e.Waits) != 1 || e.Waits[0].For != api.WaitQuorum || fmt.Sprint(e.Waits[0].Who) != "[oracle/oracle-a oracle/oracle-b oracle/oracle-c]" ||
 		e.Waits[0].Need != "20" || e.Waits[0].Have != "0" || e.Waits[0].Short != "20" || e.Reading == nil {
 		t.Errorf("%+v", e)
 	}
-	if final := node.FinalSize(); e.Final && final <= before {
-		t.Errorf("the answer is final with %d final leaves, and %d came before the reading", final, before)
+	var outcome api.Outcome
+	s.get(t, "/v1/commands/"+first.Identity().String(), nil, &outcome)
+	if e.Final && !outcome.Final {
+		t.Errorf("the explanation is final before its reading: %+v", outcome)
 	}
 	s.vote(t, "oracle-a", 1, true)
 	s.vote(t, "oracle-b", 1, false)

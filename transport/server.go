@@ -93,14 +93,14 @@ type Server struct {
 	api         huma.API
 	audiences   map[string]rights.Audience // by operation; one without an entry needs a key that reads everything
 	mux         *http.ServeMux
-	document    func() (document, error)       // generated once, on the first request
+	document    func() (document, error)      // generated once, on the first request
 	page        func() (referencePage, error) // likewise
-	pages       func() *explorer.Pages         // likewise
-	streams     *quota                         // open streams of events
-	exports     *quota                         // exports being written
-	bodies      *quota                         // bytes of request bodies in memory
-	answers     *quota                         // bytes of long answers that may take their time
-	patience    time.Duration                  // of an answer
+	pages       func() *explorer.Pages        // likewise
+	streams     *quota                        // open streams of events
+	exports     *quota                        // exports being written
+	bodies      *quota                        // bytes of request bodies in memory
+	answers     *quota                        // bytes of long answers that may take their time
+	patience    time.Duration                 // of an answer
 	packer      *packing.Packer
 	conditions  *conditions.Watcher
 	missed      missed.Views
