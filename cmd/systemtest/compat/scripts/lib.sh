@@ -109,7 +109,7 @@ signed() {
 	admins sign "$SCRATCH/draft.json"
 }
 
-# raise_rules activates the newest rules.
+# raise_rules activates the newest rules, which must be rules 3: later ones need their own commands in these scripts.
 raise_rules() {
 	await 120 admins rules raise --newest
 	await 120 says '"active": 3' tv rules show --json
