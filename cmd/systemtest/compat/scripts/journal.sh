@@ -4,6 +4,7 @@
 WORLD=$(realpath "${1:?usage: journal.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage: journal.sh WORLD OUT}")
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
+# shellcheck source-path=SCRIPTDIR
 . "$SCRIPTS/corrections.sh"
 resume "$WORLD"
 
