@@ -232,8 +232,8 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	case eligible > w.claimed:
 		b.Problem(w.line, "meter %s has %s as eligible, but claims only %s", w.Meter, w.quantity(eligible), w.quantity(w.claimed))
 	case !awaits && differs:
-		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. The company can contest too little, and the fund can dispute too much",
-			w.Meter, w.quantity(w.claimed-before.struck))
+		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. %s",
+			w.Meter, w.quantity(w.claimed-before.struck), afterAVerdict)
 	case !awaits:
 	case !b.checkDecidedPart(w, struck):
 	case struck > 0 && !oracle.ValidExclusionReason(reason):
@@ -248,23 +248,25 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	return verdict{}, false
 }
 
+// afterAVerdict tells a verifier who can still change what is decided.
+const afterAVerdict = "If that is too little, the company can contest it; if it is too much, the fund can dispute it"
+
 // checkDecidedPart reports whether a verdict may be signed although a part of its row may be decided. A verdict that follows from
 // visits cannot be edited without changing the sample's result, so it is signed as far as the row is open.
 func (b *ballot) checkDecidedPart(w row, struck uint64) bool {
 	if w.struck <= struck && struck <= w.struck+w.open {
 		return true
 	}
-	const remedy = "The company can contest too little, and the fund can dispute too much"
 	most := w.claimed - min(w.claimed, w.struck)
 	least := most - min(most, w.open)
 	if w.derived == nil {
 		b.Problem(w.line, "a part of meter %s is decided, and a verdict is final: set Eligible to between %s and %s. %s",
-			w.Meter, w.quantity(least), w.quantity(most), remedy)
+			w.Meter, w.quantity(least), w.quantity(most), afterAVerdict)
 		return false
 	}
 	eligible := w.claimed - struck
 	b.Note("warning: a part of meter %s is decided, so it counts %s, although the visits leave %s. %s.",
-		w.Meter, w.quantity(min(max(eligible, least), most)), w.quantity(eligible), remedy)
+		w.Meter, w.quantity(min(max(eligible, least), most)), w.quantity(eligible), afterAVerdict)
 	return true
 }
 
