@@ -24,8 +24,8 @@ type check struct {
 var checks = []check{
 	{"internal/claim/stated.go", "misfits", 99},
 	{"internal/claim/debits.go", "Replacement", 100},
-	{"transport/internal/waiting/ballots.go", "isStranded", 142},
-	{"cmd/internal/claimcheck/votes.go", "Misfits", 83},
+	{"transport/internal/waiting/ballots.go", "isStranded", 595},
+	{"cmd/internal/claimcheck/votes.go", "Misfits", 777},
 	{"cmd/internal/claimcheck/votes.go", "StaleTotals", 98},
 	{"cmd/internal/claimcheck/decisions.go", "OpenVotes", 177},
 	{"cmd/internal/claimcheck/decisions.go", "Excesses", 170},
@@ -33,9 +33,9 @@ var checks = []check{
 	{"cmd/internal/fund/verdict.go", "changedVerdict", 15},
 	{"cmd/internal/review/claimpayments.go", "notNextPart", 0},
 	{"cmd/internal/review/claimpayments.go", "abovePayable", 399},
-	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 71},
+	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 183},
 	{"cmd/internal/review/corrections.go", "rowObjection", 0},
-	{"cmd/internal/review/corrections.go", "lostRows", 148},
+	{"cmd/internal/review/corrections.go", "lostRows", 112},
 }
 
 // Each check is left out in turn, and then one of the histories must fail. The compiler gets the changed file as an
