@@ -32,11 +32,11 @@ func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
 		if market, number, some := o.FirstReading(); some {
 			out.Result = map[string]string{"first": fsm.NumberKey(market, number)}
 		}
-		out.Refused = refusedOf(o.RefusedReadings())
+		out.Refused = refusedOf(o.Type, o.RefusedReadings())
 		return out
 	}
 	if refused := o.RefusedPayments(); len(refused) > 0 {
-		out.Result, out.Refused = fieldsOf(o.Result[:1]), refusedOf(refused)
+		out.Result, out.Refused = fieldsOf(o.Result[:1]), refusedOf(o.Type, refused)
 		return out
 	}
 	if o.Refusal == nil {
@@ -49,12 +49,21 @@ func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
 }
 
 // refusedOf converts the refused elements of a command's list.
-func refusedOf(list []fsm.RefusedElements) (out []api.RefusedReadings) {
+func refusedOf(command fsm.Type, list []fsm.RefusedElements) (out []api.RefusedReadings) {
 	for _, r := range list {
-		cause, recovery := WordingOf(&fsm.Refusal{Code: r.Code, Fields: []fsm.Field{{Name: "reason", Value: r.Reason}}})
+		cause, recovery := WordingOf(refusalInList(command, r))
 		out = append(out, api.RefusedReadings{Code: string(r.Code), Reason: r.Reason, Cause: cause, Recovery: recovery, Positions: r.Positions})
 	}
 	return out
+}
+
+// refusalInList restores a refusal as far as its wording needs it. A list keeps only the code and the reason.
+func refusalInList(command fsm.Type, r fsm.RefusedElements) *fsm.Refusal {
+	fields := []fsm.Field{{Name: "reason", Value: r.Reason}}
+	if command == fsm.TypeSubmitReadings && r.Code == fsm.InvalidTransition { // only one check of a reading has this code
+		fields = append(fields, fsm.Field{Name: "current", Value: noElectorate})
+	}
+	return &fsm.Refusal{Code: r.Code, Fields: fields}
 }
 
 // WholeOutcome is OutcomeOf with the facts in this node's journal that explain a refusal. Who enters a

@@ -110,6 +110,9 @@ func fieldsOf(list []fsm.Field) map[string]string {
 	return fields
 }
 
+// noElectorate is the state of a market in which no oracle's weight counts.
+const noElectorate = "no_electorate"
+
 // WordingOf returns the cause of a refusal and the next step. The sentences of the code
 // apply to all refusals with that code; some refusals allow more exact ones.
 func WordingOf(r *fsm.Refusal) (cause, recovery string) {
@@ -136,7 +139,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 		case fields["disbursement"] != "" && hasPassed(fields["current"]):
 			return "The vote has passed, and the disbursement is " + fields["current"] + ". That does not allow this step.",
 				howToStop(fields["disbursement"], fields["current"])
-		case fields["current"] == "no_electorate":
+		case fields["current"] == noElectorate:
 			return "The market has no oracles yet. Their weights count from the next epoch on.",
 				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1 --post."
 		case fields["provider"] != "":

@@ -254,8 +254,12 @@ func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 		}
 		return nil
 	}})
-	if err == nil && len(refused) > 0 {
-		return fmt.Errorf("the cluster refused %d of %s, and has the others:\n%s", len(refused), count(sent, "reading"), listed(refused))
+	if err != nil || len(refused) == 0 {
+		return err
 	}
-	return err
+	others := ""
+	if len(refused) < sent {
+		others = ", and has the others"
+	}
+	return fmt.Errorf("the cluster refused %d of %s%s:\n%s", len(refused), count(sent, "reading"), others, listed(refused))
 }
