@@ -33,7 +33,7 @@ for row in mwh:meter:MWh connections:house:connection; do
 		--max-reading-age 87600h --max-gap 4320h --expiry 14d --dispute-window-blocks 4
 	admins oracle weight --market "$market" --oracle vera --weight 1
 done
-for market in mwh connections; do await 120 says "^$market .* of 1 " tv market list; done # a weight counts from the next epoch
+await_weights
 {
 	echo "payer,provider,market,from,price,ceiling,account"
 	echo "grant,sola,mwh,$PAID-01,0.1250/kWh,5000.00,\"Sola Ltd, AT61 1904 3002 3457 3201\""

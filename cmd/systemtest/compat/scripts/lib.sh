@@ -58,6 +58,17 @@ await() {
 # says PATTERN COMMAND... succeeds if the command prints the pattern, whatever its status.
 says() { grep -E "$1" <<<"$("${@:2}" 2>&1)"; }
 
+# epoch prints the highest epoch that a node states, also if "status" has a warning.
+epoch() { jq -e '[.. | .epoch? // empty | tonumber] | max' <<<"$(tv status --json)"; }
+has_epoch() { (($(epoch) >= $1)); }
+
+# await_weights waits until the weights of oracles count, which is from the next epoch on. "market list" shows them earlier.
+await_weights() {
+	local now
+	now=$(epoch)
+	await 120 has_epoch $((now + 1))
+}
+
 # start NAME COMMAND... runs a process in the background, with its output in NAME.log.
 start() {
 	"${@:2}" <&0 >>"$SCRATCH/$1.log" 2>&1 3>&- &
