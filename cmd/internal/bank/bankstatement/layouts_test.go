@@ -125,7 +125,16 @@ func (e *export) hasTwin() bool {
 	goesAlone := !slices.ContainsFunc(later, func(amount int64) bool { return amount > 0 == (oldest > 0) })
 	looksLikeCredits := oldest < 0 && (e.titles == "known" || e.opening == -2*oldest)
 	looksLikeOneOfTwo := e.has("empty") && len(later) > 0
-	return goesAlone && (looksLikeCredits || looksLikeOneOfTwo)
+	return goesAlone && (looksLikeCredits || looksLikeOneOfTwo) || e.looksLikeCreditsBackwards()
+}
+
+// looksLikeCreditsBackwards reports whether the rows are equal debits of one day under a known title. Their twin has equal
+// credits in the other order.
+func (e *export) looksLikeCreditsBackwards() bool {
+	debit := min(e.amounts[0], -e.amounts[0])
+	later := e.amounts[1:]
+	allEqual := len(later) > 0 && slices.Min(later) == debit && slices.Max(later) == debit
+	return allEqual && e.titles == "known" && e.days[0].Equal(e.days[len(e.days)-1])
 }
 
 // drawMovements prefers what misleads a reader: few rows, one direction, and round or equal amounts.
