@@ -42,3 +42,12 @@ func openTerminal(t testing.TB) (person, program *os.File) {
 	}
 	return person, program
 }
+
+// echoes reports whether a terminal shows what is typed.
+func echoes(person *os.File) (bool, error) {
+	settings, err := unix.IoctlGetTermios(int(person.Fd()), unix.TCGETS)
+	if err != nil {
+		return false, fmt.Errorf("reading the settings of the terminal: %w", err)
+	}
+	return settings.Lflag&unix.ECHO != 0, nil
+}

@@ -3,6 +3,7 @@
 package rig
 
 import (
+	"errors"
 	"os"
 	"syscall"
 	"testing"
@@ -14,3 +15,5 @@ func openTerminal(t testing.TB) (person, program *os.File) {
 	t.Skip("the rig opens pseudo terminals only on Linux")
 	return nil, nil
 }
+
+func echoes(*os.File) (bool, error) { return false, errors.ErrUnsupported }

@@ -3,6 +3,7 @@
 package rig
 
 import (
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -61,6 +62,19 @@ func (term *Terminal) Type(t testing.TB, keys string) {
 	if _, err := term.keyboard.WriteString(keys); err != nil {
 		t.Fatalf("typing into %s: %v", term, err)
 	}
+}
+
+// TypeSecret presses keys once the echo is off. A program turns it off just after its prompt, sooner than a person can type.
+func (term *Terminal) TypeSecret(t testing.TB, keys string) {
+	t.Helper()
+	Await(t, "typing a secret", func() error {
+		on, err := echoes(term.keyboard)
+		if on {
+			return errors.New("the terminal would show it")
+		}
+		return err
+	})
+	term.Type(t, keys)
 }
 
 // Interrupt presses Ctrl-C, waits for the end of the process, and returns its result.

@@ -147,7 +147,7 @@ func TestPassphraseUnderWine(t *testing.T) {
 		if _, err := window.Printed(prompt); err != nil {
 			t.Fatal(err)
 		}
-		window.Type(t, "correct horse bättery\r")
+		window.TypeSecret(t, "correct horse bättery\r")
 	}
 	if err := window.Wait(t); err != nil || strings.Contains(window.Output(), "horse") {
 		t.Fatalf("%v: %s", err, window.Output())
