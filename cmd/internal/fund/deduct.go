@@ -141,7 +141,8 @@ func (b *ballot) takeOff(v *visitRow, lost uint64) {
 			v.Meter, v.quantity(v.own.struck), v.quantity(lost))
 	case lost == 0:
 	case !awaits && !v.unseenRepair && struck != v.signedStrike():
-		b.Problem(v.line, "meter %s is signed without this deduction, and a verdict is final. Sign the other rows without --deduct; if this one counts too much, the fund can dispute it", v.Meter)
+		b.Problem(v.line, "meter %s is signed without this deduction, and a verdict is final. If it counts too much, the fund can dispute it. "+
+			"Deduct from the open rows by hand with the reason sample, and sign without --deduct", v.Meter)
 	case (v.own.struck > 0) != (v.own.reason != ""): // filledVerdict records that
 	default:
 		v.derived = &verdict{struck, cmp.Or(v.own.reason, oracle.ExcludedSample)}

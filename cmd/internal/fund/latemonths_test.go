@@ -98,8 +98,47 @@ func TestAVerdictCannotChangeTheDecidedPartOfARow(t *testing.T) {
 	visited := visitWorld{world: w, n: n, draws: []sampling.Draw{{Sample: sample, Meters: []string{"e-1"}, Units: map[string]uint64{"e-1": 150 * kWh}}}}
 	failed := visited.deduct(visited.sheet("e-1 Visit=not_found Eligible=0 Reason="))
 	wantNote(t, failed.Findings, "warning: a part of meter e-1 is decided, so it counts 80 kWh, although the visits leave 0 kWh")
+	wantNote(t, failed.Findings, "struck out as not_found: 70 kWh on 1 row")
 	carryOut(w, "vera", failed)
 	if r := w.answers().rowsOf(n)[0]; r.unitsOf(r.Owed) != 80*kWh {
 		t.Errorf("want 80 kWh owed: %+v", r)
+	}
+}
+
+func TestAnInterruptedDeductionContinuesBesideADecidedPart(t *testing.T) {
+	w := newWorld(t, "vera")
+	n := nameOf("2028-02")
+	w.passUntil(n)
+	carryOut(w, "sola", w.submit(n, "Meter,Date,kWh", "e-1,2028-02-10,100", "e-1,2028-02-20,300"))
+	verdict := w.sign(n)
+	carryOut(w, "sola", w.submit(n, "Meter,Date,kWh", "e-1,2028-02-10,100", "e-1,2028-02-20,50", "e-2,2028-02-10,30", "e-2,2028-02-20,30"))
+	carryOut(w, "vera", verdict)
+
+	a := w.answers()
+	sample := &claim.Sample{Claim: n.String(), Readings: sampling.OpenRows(n.Month, a.Rows[n], a.openByMeter()).Readings()}
+	visited := visitWorld{world: w, n: n, draws: []sampling.Draw{{Sample: sample, Meters: []string{"e-1"}, Units: map[string]uint64{"e-1": 150 * kWh}}}}
+	sheet := visited.sheet("e-1 Visit=not_found")
+	interrupted := visited.deduct(sheet)
+	if len(interrupted.Payloads) < 2 {
+		t.Fatalf("want a command of its own for e-1: %+v", interrupted)
+	}
+	interrupted.Payloads = interrupted.Payloads[:len(interrupted.Payloads)-1]
+	carryOut(w, "vera", interrupted)
+	carryOut(w, "vera", visited.deduct(sheet))
+
+	rows := w.answers().rowsOf(n)
+	if rows[0].struck != 50*kWh || rows[1].struck != 60*kWh {
+		t.Errorf("want the open 50 kWh of e-1 and all 60 kWh of e-2 struck out: %+v", rows)
+	}
+}
+
+func TestAnotherReasonForASignedRowIsNamed(t *testing.T) {
+	w := newWorld(t, "vera")
+	w.sendSheet(december, delivered, "e-1,40")
+	carryOut(w, "vera", w.sign(december, "e-1 Eligible=30 Reason=not_working"))
+	changed := w.sign(december, "e-1 Reason=duplicate")
+	wantNote(t, changed.Findings, `warning: meter e-1 keeps its signed reason, and does not get "duplicate"`)
+	if same := w.sign(december); len(same.Notes) != len(changed.Notes)-1 {
+		t.Errorf("the signed reason gives %q", same.Notes)
 	}
 }

@@ -65,12 +65,13 @@ type ballot struct {
 	readings []api.Reading            // to vote on
 	rejects  map[string]bool          // by identity
 	totals   map[string]fsm.Exclusion // likewise
+	limited  map[string]bool          // the meters on which a decided part limits the verdict
 }
 
 func newBallot(a Answers, voter string) *ballot {
 	return &ballot{
 		voter: voter, money: a.Money, agreement: a.Agreement, meters: a.Meters, open: a.openByMeter(),
-		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{},
+		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{}, limited: map[string]bool{},
 	}
 }
 
@@ -112,7 +113,7 @@ func (b *ballot) noteReasons(signed []row, verdicts map[string]verdict) {
 		if reason := verdicts[group[0].Meter].reason; reason == api.Resubmit {
 			b.Note("  %s, returned to the provider: %s", group[0].Market, counted(len(group), "row"))
 		} else {
-			struck := sumOf(group, func(w row) uint64 { return verdicts[w.Meter].struck })
+			struck := sumOf(group, func(w row) uint64 { return w.withinOpen(verdicts[w.Meter].struck) })
 			b.Note("  %s, struck out as %s: %s on %s", group[0].Market, reason, struck, counted(len(group), "row"))
 		}
 	}
@@ -157,6 +158,9 @@ func (w row) openAmount() string {
 
 // strikes returns the open units that a verdict strikes out. An interrupted run has signed the others.
 func (w row) strikes(v verdict) uint64 { return v.struck - min(v.struck, w.struck) }
+
+// withinOpen returns the units that a row has lost after a verdict, which cannot change a part that is decided.
+func (w row) withinOpen(struck uint64) uint64 { return min(max(struck, w.struck), w.struck+w.open) }
 
 // leave records a row that gets no vote.
 func (b *ballot) leave(w row, format string, args ...any) {
@@ -235,6 +239,9 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. %s",
 			w.Meter, w.quantity(w.claimed-before.struck), afterAVerdict)
 	case !awaits:
+		if before.struck > 0 && reason != "" && !w.isStruckAs(reason) {
+			b.Note("warning: meter %s keeps its signed reason, and does not get %.30q: a verdict is final.", w.Meter, reason)
+		}
 	case !b.checkDecidedPart(w, struck):
 	case struck > 0 && !oracle.ValidExclusionReason(reason):
 		b.Problem(w.line, "meter %s loses %s, and the reason is %.30q: want %s", w.Meter, w.quantity(struck), w.cells["reason"], Reasons)
@@ -248,13 +255,18 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	return verdict{}, false
 }
 
+// isStruckAs reports whether a vote on the row has a reason.
+func (w row) isStruckAs(reason string) bool {
+	return w.Proposed.Reason == reason || slices.ContainsFunc(w.Reasons, func(r api.ClaimReason) bool { return r.Reason == reason })
+}
+
 // afterAVerdict tells a verifier who can still change what is decided.
 const afterAVerdict = "If that is too little, the company can contest it; if it is too much, the fund can dispute it"
 
 // checkDecidedPart reports whether a verdict may be signed although a part of its row may be decided. A verdict that follows from
 // visits cannot be edited without changing the sample's result, so it is signed as far as the row is open.
 func (b *ballot) checkDecidedPart(w row, struck uint64) bool {
-	if w.struck <= struck && struck <= w.struck+w.open {
+	if w.withinOpen(struck) == struck {
 		return true
 	}
 	most := w.claimed - min(w.claimed, w.struck)
@@ -264,6 +276,7 @@ func (b *ballot) checkDecidedPart(w row, struck uint64) bool {
 			w.Meter, w.quantity(least), w.quantity(most), afterAVerdict)
 		return false
 	}
+	b.limited[w.Meter] = true
 	eligible := w.claimed - struck
 	b.Note("warning: a part of meter %s is decided, so it counts %s, although the visits leave %s. %s.",
 		w.Meter, w.quantity(min(max(eligible, least), most)), w.quantity(eligible), afterAVerdict)
@@ -354,13 +367,28 @@ func (b *ballot) vote(r api.Reading) {
 	}
 }
 
-// plan divides the votes into commands.
+// plan divides the votes into commands. A limited verdict differs from the sheet once it is signed, so it comes last:
+// the same sheet then continues an interrupted run, with the same failed share.
 func (b *ballot) plan(most int) Plan[*fsm.Attest] {
-	slices.SortFunc(b.readings, func(x, y api.Reading) int {
+	var first, last []api.Reading
+	for _, r := range b.readings {
+		if b.limited[r.Meter] {
+			last = append(last, r)
+		} else {
+			first = append(first, r)
+		}
+	}
+	payloads := slices.Concat(b.commands(first, most), b.commands(last, most))
+	return Plan[*fsm.Attest]{payloads, b.Findings}
+}
+
+// commands returns the votes on some readings, by market and number.
+func (b *ballot) commands(readings []api.Reading, most int) []*fsm.Attest {
+	slices.SortFunc(readings, func(x, y api.Reading) int {
 		return cmp.Or(strings.Compare(x.Market, y.Market), cmp.Compare(x.Number, y.Number))
 	})
 	var payloads []*fsm.Attest
-	for _, list := range words.GroupBy(b.readings, func(r api.Reading) string { return r.Market }) {
+	for _, list := range words.GroupBy(readings, func(r api.Reading) string { return r.Market }) {
 		all := fsm.Attest{Market: list[0].Market}
 		for _, r := range list {
 			if total, stated := b.totals[r.Identity]; stated {
@@ -377,5 +405,5 @@ func (b *ballot) plan(most int) Plan[*fsm.Attest] {
 			payloads = append(payloads, &parts[i])
 		}
 	}
-	return Plan[*fsm.Attest]{payloads, b.Findings}
+	return payloads
 }
