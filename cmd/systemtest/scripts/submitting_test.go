@@ -49,6 +49,19 @@ func TestALateCompany(t *testing.T) {
 	f.expect(0, "mwh submit-reading --meter m-000123 --register 900kWh --measured-at "+oldest+"-28T10:00:00Z --key sola.key", "claims the device's history")
 }
 
+func TestAClaimInAMarketWithoutOracles(t *testing.T) {
+	t.Parallel()
+	f, month := newFund(t, "", ""), monthAgo(1)
+	f.run("market set --market heat --noun meter --unit MWh --unit-price 0 --fee-bps 0 --mode real_time --max-reading-age 2160h --max-gap 2160h" + desk)
+	f.run("key new --principal sola --role provider --out sola.key")
+	f.write("agreements.csv", agreementTitles, "grant|sola|heat|"+month+"-01||100.00|none|sola.json|")
+	f.write("meters.csv", meterTitles, strings.Replace(energyMeter("roof", "sola", month+"-01"), "mwh", "heat", 1))
+	f.run("agreement set agreements.csv --meters meters.csv" + desk)
+	f.write("in.csv", "Meter|kWh", "roof|80")
+	f.expect(1, "claim submit in.csv --key sola.key --yes --month "+month, "refused 1 of 1 reading:", "roof: The market has no oracles", "submit the file again")
+	f.expect(1, "claim sheet --out sheet.csv --key vera.key --month "+month, "a weight in all markets")
+}
+
 // The first sheets are given again after an account, a ceiling and a capacity have changed.
 func TestOldSheetsPutNothingBackUnnoticed(t *testing.T) {
 	t.Parallel()

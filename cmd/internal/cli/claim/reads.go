@@ -35,9 +35,12 @@ func (r *run) claim(n claim.Name) (api.Claim, error) {
 	return one.Claim, err
 }
 
+// whereClaimsAre is the advice if a key finds no claim.
+const whereClaimsAre = "A verifier sees a claim only with a weight in all markets of the agreement. This lists yours: tallyvault claim list"
+
 func noClaim(n claim.Name) error {
 	err := fmt.Errorf("there is no claim %s that your key may read", n)
-	return shell.WithAdvice(err, "It begins when its company submits. This lists yours: tallyvault claim list")
+	return shell.WithAdvice(err, "It begins when its company submits. "+whereClaimsAre)
 }
 
 // typedNames returns the claims that the command line names, each once.
@@ -58,7 +61,7 @@ func (r *run) claims() ([]api.Claim, error) {
 	}
 	list, err := readAll(r, api.GetClaims, url.Values{"month": {r.c.String("month")}})
 	if err == nil && len(list) == 0 {
-		err = shell.WithAdvice(fmt.Errorf("there is no claim for %s that your key may read", r.c.String("month")), "This lists yours: tallyvault claim list")
+		err = shell.WithAdvice(fmt.Errorf("there is no claim for %s that your key may read", r.c.String("month")), whereClaimsAre)
 	}
 	return list, err
 }

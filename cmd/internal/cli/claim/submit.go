@@ -261,5 +261,6 @@ func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 	if len(refused) < sent {
 		others = ", and has the others"
 	}
-	return fmt.Errorf("the cluster refused %d of %s%s:\n%s", len(refused), count(sent, "reading"), others, listed(refused))
+	err = fmt.Errorf("the cluster refused %d of %s%s:\n%s", len(refused), count(sent, "reading"), others, listed(refused))
+	return shell.WithAdvice(err, "When the cause is gone, submit the file again. That sends only what is missing.")
 }
