@@ -161,6 +161,7 @@ func (s *waitingStory) readings(t *testing.T) {
 	if e.Final && !outcome.Final {
 		t.Errorf("the explanation is final before its reading: %+v", outcome)
 	}
+	s.Until("a final explanation", func() bool { return s.explained(t, "energy/1", "pending", "").Final })
 	s.vote(t, "oracle-a", 1, true)
 	s.vote(t, "oracle-b", 1, false)
 	s.explained(t, "reading/energy/1", "pending", `accepted by 33\.3333 %, rejected by 33\.3333 %, no vote yet from oracle-c; without a quorum`)
