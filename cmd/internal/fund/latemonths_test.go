@@ -134,10 +134,11 @@ func TestAnInterruptedDeductionContinuesBesideADecidedPart(t *testing.T) {
 
 func TestAnotherReasonForASignedRowIsNamed(t *testing.T) {
 	w := newWorld(t, "vera")
-	w.sendSheet(december, delivered, "e-1,40")
+	w.sendSheet(december, delivered, "e-1,40", "e-2,10")
 	carryOut(w, "vera", w.sign(december, "e-1 Eligible=30 Reason=not_working"))
 	changed := w.sign(december, "e-1 Reason=duplicate")
-	wantNote(t, changed.Findings, `warning: meter e-1 keeps its signed reason, and does not get "duplicate"`)
+	wantNote(t, changed.Findings, `warning: meter e-1 stays as it is signed, and does not get the reason "duplicate"`)
+	wantNote(t, w.sign(december, "e-2 Reason=duplicate").Findings, "warning: meter e-2 stays as it is signed")
 	if same := w.sign(december); len(same.Notes) != len(changed.Notes)-1 {
 		t.Errorf("the signed reason gives %q", same.Notes)
 	}

@@ -239,8 +239,8 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 		b.Problem(w.line, "meter %s is signed with %s eligible, and a verdict is final. %s",
 			w.Meter, w.quantity(w.claimed-before.struck), afterAVerdict)
 	case !awaits:
-		if before.struck > 0 && reason != "" && !w.isStruckAs(reason) {
-			b.Note("warning: meter %s keeps its signed reason, and does not get %.30q: a verdict is final.", w.Meter, reason)
+		if reason != "" && !w.isStruckAs(reason) {
+			b.Note("warning: meter %s stays as it is signed, and does not get the reason %.30q: a verdict is final.", w.Meter, reason)
 		}
 	case !b.checkDecidedPart(w, struck):
 	case struck > 0 && !oracle.ValidExclusionReason(reason):
