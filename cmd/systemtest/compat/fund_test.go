@@ -55,10 +55,11 @@ func (w *world) continueFund() {
 }
 
 // signClaim uses the stored sample and sheets. The payer's stored answer prevents a second sample.
+// Up to v1.1.1 it is beside her key, and later in her settings.
 func (w *world) signClaim(claim string) {
 	w.expect("", w.tv("claim sample fund/open-sample.json"))
 	w.run(w.tv("claim sample --count 3 --out second-sample.json --key keys/olga.key", claim))
-	w.refuses(w.tv("claim sample second-sample.json --key keys/grant.key"), `grant\.key\.samples`)
+	w.refuses(w.tv("claim sample second-sample.json --key keys/grant.key"), `grant\.key\.samples|samples/\w+/answers`)
 	w.expect("", w.tv("claim sign fund/open-sheet.xlsx --key keys/olga.key --check"))
 	w.run(w.tv("claim sign fund/open-sheet.csv --key keys/olga.key --yes"))
 	w.awaitOutput(`"stage": "payable"`, "claim show --json "+claim)

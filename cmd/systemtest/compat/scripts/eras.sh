@@ -38,7 +38,7 @@ new_node g 4
 admins node replace g/node.json --old node-f --dir d --out "$SCRATCH/replace.json"
 serve g --genesis genesis.json --join "$SCRATCH/replace.json"
 await 180 says 'node-g' tv policy get
-await 120 says 'replaced' cat "$SCRATCH/f.log"
+await 120 says 'was replaced by' cat "$SCRATCH/f.log"
 stop f || true # it ends by itself, and reports why
 tv policy get --out witnessed.policy
 
