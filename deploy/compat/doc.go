@@ -12,7 +12,7 @@
 //	eras.tar.zst      a second era, a replaced node, a witness, and a crash
 //	sealed.tar.patch  a backup with a sealed segment, as far as its bytes differ from eras.tar.zst of v1.1.0
 //
-// Its journal is in deploy/journals.
+// Its journal is in deploy/journals. From v1.2.0 on, that journal and eras.tar.zst have corrections.
 //
 // The releases up to v1.1.0 are stored whole: surface.txt, the API of all packages, world.tar.gz without a fund,
 // and from v1.0.0 on eras.tar.zst with sealed segments. The scripts of v1.1.0 are those of v1.1.1, which has their members.

@@ -70,7 +70,8 @@ func TestChangedJournalsAreNoticed(t *testing.T) {
 
 // A rule that no command in the journal reaches could change unnoticed.
 func TestFirstJournalHasEveryCommand(t *testing.T) {
-	for commit, last := range map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget} { // the first with their rules
+	firstWithTheirRules := map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget, "b7c60890": fsm.TypeCorrect}
+	for commit, last := range firstWithTheirRules {
 		j, err := journal.OpenReadOnly(filepath.Join(copyJournal(t, commit), "journal"))
 		must(t, err)
 		found := map[fsm.Type]bool{}
