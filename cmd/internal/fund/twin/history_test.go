@@ -238,7 +238,7 @@ func newStage(t *testing.T) stage {
 	return stage{server, listening.URL, authority}
 }
 
-// begin founds the fund of a seed.
+// begin founds the fund of a seed. The caller must end the history.
 func (s stage) begin(t *testing.T, seed uint64) *history {
 	h := &history{
 		model: newModel(), t: t, random: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}, now: founded, answers: &answers{},
@@ -254,12 +254,13 @@ func (s stage) begin(t *testing.T, seed uint64) *history {
 		URLs: []string{s.url}, CA: s.authority, Key: keyOf("ann"), Cluster: g.ClusterID(), NoRetry: true, Patience: time.Hour, Timeout: time.Hour,
 		Clock: func() time.Time { return h.now },
 	}))
-	t.Cleanup(func() {
-		h.client.Close()
-		h.check(h.node.Close())
-	})
-	h.setUp()
 	return h
+}
+
+// end closes the client and the node. With t.Cleanup, each history would stay in memory until the last one is over.
+func (h *history) end() {
+	h.client.Close()
+	h.check(h.node.Close())
 }
 
 // situations must all occur, or the histories would prove less than they seem to.
@@ -323,6 +324,8 @@ func playAll(t *testing.T, seeds []uint64) map[string]int {
 					return // that flag does not stop parallel tests
 				}
 				h := s.begin(t, seed)
+				defer h.end()
+				h.setUp()
 				h.play()
 				lock.Lock()
 				defer lock.Unlock()
