@@ -368,7 +368,7 @@ func (b *ballot) vote(r api.Reading) {
 }
 
 // plan divides the votes into commands. A limited verdict differs from the sheet once it is signed, so it comes last:
-// the same sheet then continues an interrupted run, with the same failed share.
+// until one has taken effect, the same sheet continues an interrupted run, with the same failed share.
 func (b *ballot) plan(most int) Plan[*fsm.Attest] {
 	var first, last []api.Reading
 	for _, r := range b.readings {
