@@ -17,6 +17,30 @@ const KWh = "kWh"
 // energy matches the sizes of a watt-hour whose letter case leaves no doubt. A small m means milli.
 var energy = regexp.MustCompile(`^([kKMgGtT]?)[wW][hH]$`)
 
+var (
+	// typedNumber matches a number that people type, and the unit after it.
+	typedNumber = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
+
+	hourly = regexp.MustCompile(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
+	watts  = regexp.MustCompile(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
+)
+
+// IsNumber reports whether a text is digits with at most one point, which a unit may follow.
+func IsNumber(text string) bool { return typedNumber.MatchString(text) }
+
+// Split separates a number from the unit after it, if there is one.
+func Split(text string) (number, typed string) {
+	if m := typedNumber.FindStringSubmatch(text); m != nil {
+		return m[1], strings.TrimSpace(m[2])
+	}
+	return text, ""
+}
+
+// InAnHour returns the unit that a rate adds in an hour: kWh for kW, kWp and kWh/h. Other units stay as they are.
+func InAnHour(rate string) string {
+	return hourly.ReplaceAllString(watts.ReplaceAllString(rate, "${1}${2}h"), "")
+}
+
 // spelled returns the usual spelling of a unit of energy, and any other unit unchanged.
 func spelled(unit string) string {
 	if m := energy.FindStringSubmatch(unit); m != nil {

@@ -15,24 +15,14 @@ import (
 )
 
 var (
-	// typedNumber matches a number that people type, and the unit after it.
-	typedNumber = lazyregexp.New(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
-
 	// divisor matches the end of a price or a rate, such as "/kWh" or "per hour".
 	divisor = lazyregexp.New(`(?i)\s*(?:/|\bper\b)\s*(.*)$`)
-	hourly  = lazyregexp.New(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
-	watts   = lazyregexp.New(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
 
 	errNumber = errors.New("want digits with at most one decimal point, like 1234.5")
 )
 
 // SplitQuantity separates a number from the unit after it, if there is one.
-func SplitQuantity(text string) (number, typed string) {
-	if m := typedNumber.FindStringSubmatch(text); m != nil {
-		return m[1], strings.TrimSpace(m[2])
-	}
-	return text, ""
-}
+func SplitQuantity(text string) (number, typed string) { return unit.Split(text) }
 
 // sizeOf returns n if a typed unit is 10^n times the unit of a market. No unit means that of the market.
 func sizeOf(typed, market string) (int, error) {
@@ -81,14 +71,14 @@ func (o Origin) Quantity(text, market string, decimals uint8) (uint64, error) {
 func (o Origin) Capacity(text, market string, decimals uint8) (uint64, error) {
 	number, typed := SplitQuantity(text)
 	if _, err := sizeOf(typed, market); err != nil {
-		typed = hourly.ReplaceAllString(watts.ReplaceAllString(typed, "${1}${2}h"), "")
+		typed = unit.InAnHour(typed)
 	}
 	return o.registerUnits(text, number, typed, market, decimals)
 }
 
 func (o Origin) registerUnits(text, number, typed, market string, decimals uint8) (uint64, error) {
 	n, err := sizeOf(typed, market)
-	if !typedNumber.MatchString(number) {
+	if !unit.IsNumber(number) {
 		err = errNumber
 	}
 	if err != nil {
@@ -118,7 +108,7 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	if m := divisor.FindStringSubmatch(rest); m != nil && m[1] != "" {
 		rest, typed = strings.TrimSuffix(rest, m[0]), m[1]
 	}
-	if !typedNumber.MatchString(number) || rest != "" && !strings.EqualFold(rest, money.Symbol) {
+	if !unit.IsNumber(number) || rest != "" && !strings.EqualFold(rest, money.Symbol) {
 		return 0, fmt.Errorf("%.64q: want an amount in digits without commas, of %s, such as %s or %[3]s/%s", text,
 			cmp.Or(money.Symbol, "minor units"), money.Plain("25"), phrase.Escape(cmp.Or(market, unit.KWh)))
 	}

@@ -21,7 +21,7 @@ const longestCell = 400
 func ExactQuantity(text, market string, decimals uint8) (*big.Rat, error) {
 	digits, negative := strings.CutPrefix(text, "-")
 	number, typed := SplitQuantity(digits)
-	if len(text) > longestCell || !typedNumber.MatchString(number) {
+	if len(text) > longestCell || !unit.IsNumber(number) {
 		return nil, fmt.Errorf("%.64q: %w", text, errNumber)
 	}
 	n, err := sizeOf(typed, market)
@@ -100,7 +100,7 @@ func SumOfCells(cells []string) string {
 	sums := map[string]*big.Rat{}
 	for _, cell := range cells {
 		number, typed := SplitQuantity(cell)
-		if len(cell) > longestCell || !typedNumber.MatchString(number) {
+		if len(cell) > longestCell || !unit.IsNumber(number) {
 			continue
 		}
 		value, _ := new(big.Rat).SetString(number) // it is a number
