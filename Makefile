@@ -115,7 +115,7 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 MATHS   = $(addprefix crypto/internal/fips140/,edwards25519 nistec mlkem sha3) github.com/cloudflare/circl github.com/oasisprotocol/curve25519-voi
 RACE    = -race -tags system $(MATHS:%=-gcflags=%/...=-race=false)
 PURE    = /fsm|/treasury$$
-LONG    = ^Test(System)?(HostileMember|ManyCallsOfOneMember|AuditFindsAlterations|IdleLeaderElectedAgain|HonestLeaderIsNotBlamed|FlippedBytes|StalePages|CrashAtEveryStep|EveryFlippedByteIsNamed|RandomHistories|FalseRegisters|DeadArraysAreNoticed|AgreementTwin|BooksFollowRules2|InboxLimitsBytes)$$
+LONG    = ^Test(System)?(HostileMember|ManyCallsOfOneMember|AuditFindsAlterations|IdleLeaderElectedAgain|HonestLeaderIsNotBlamed|FlippedBytes|StalePages|CrashAtEveryStep|EveryFlippedByteIsNamed|RandomHistories|Score[A-Za-z]+|DeadArraysAreNoticed|AgreementTwin|BooksFollowRules2|InboxLimitsBytes)$$
 BUBBLES = $$(grep -rl '"testing/synctest"' --include=*_test.go cluster transport | xargs dirname | sort -u | sed 's,^,./,')
 .PHONY: race
 race: ## run the tests of the packages with concurrency below cmd with the race detector

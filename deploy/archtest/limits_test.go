@@ -38,7 +38,7 @@ var internalLimits = []internalGroup{
 		ratelimit.maxBuckets statements.mostHours statements.mostSpans witness.longestPause witness.longestHearsay witness.maxAttempts
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
-		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
+		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRowAge client.longestPause
 		client.maxStalls client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
 		cmd/internal/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},

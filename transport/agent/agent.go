@@ -64,7 +64,7 @@ type Agent struct {
 	signer     command.Signer
 	metrics    *metrics
 	references *SeriesCache
-	blockMs    int64  // 0 if it gathers no votes
+	blockMs    int64  // the cluster's time for a block
 	oracle     string // the key's principal; empty until a node returns it
 
 	mu         sync.Mutex
@@ -95,7 +95,7 @@ func New(c Config) (*Agent, error) {
 func (a *Agent) now() time.Time { return a.config.Client.Now() }
 
 // Run attests until ctx ends. It logs and retries problems with nodes. An error
-// means a problem on this machine, a key that does not belong to an oracle, or a policy that needs newer rules.
+// means a problem on this machine, a key that does not belong to an oracle, or a policy that does not fit the cluster.
 func (a *Agent) Run(ctx context.Context) error {
 	a.config.Client.BeginAnywhere()
 	a.config.Client.Connect(ctx) // each page of readings needs two nodes
@@ -117,10 +117,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := a.checkRules(status); err != nil && ctx.Err() == nil {
 		return err
 	}
-	if !a.config.VoteAtOnce {
-		a.blockMs = status.BlockMs
+	if err := a.checkPolicy(ctx); err != nil {
+		return err
 	}
-	a.oracle = owner.Principal
+	a.oracle, a.blockMs = owner.Principal, status.BlockMs
 	var past []Decision
 	if a.config.Decisions != nil {
 		var err error
@@ -132,12 +132,14 @@ func (a *Agent) Run(ctx context.Context) error {
 	parts.Go(func() { a.references.Run(ctx) })
 	for i, market := range a.config.Policy.Markets() {
 		w := &marketVoter{
-			agent: a, market: market, lane: strconv.Itoa(i), decided: map[uint64]ballot{}, facts: map[string]*Facts{},
+			agent: a, market: market, lane: strconv.Itoa(i), decided: map[uint64]ballot{}, facts: map[string]*Facts{}, past: past,
 			evaluator: NewEvaluator(a.config.Policy, a.references.Current()),
 			log:       a.config.Logger.With("market", market, "oracle_key", a.signer.KeyID().String()),
 		}
-		w.restore(past)
-		parts.Go(func() { w.run(ctx) })
+		parts.Go(func() {
+			w.start(ctx)
+			w.run(ctx)
+		})
 	}
 	parts.Wait()
 	return nil
@@ -182,6 +184,26 @@ func (a *Agent) checkRules(status api.Status) error {
 	return fmt.Errorf("starting the oracle agent: exclude in rule %d needs rules 2, and the committee follows rules 1; the admins activate them with tallyvault rules raise", at+1)
 }
 
+// checkPolicy logs the warnings about the policy, and refuses quantities that its markets cannot count.
+func (a *Agent) checkPolicy(ctx context.Context) error {
+	policy := a.config.Policy
+	for _, warning := range policy.Warnings() {
+		a.config.Logger.Warn("the policy may be wrong", "explanation", warning)
+	}
+	if !slices.ContainsFunc(policy.Rules, func(r Rule) bool { return r.quantities != nil }) {
+		return nil
+	}
+	var list api.Markets
+	a.retry(ctx, "the units of the markets", func() (err error) {
+		list, err = client.Read(ctx, a.config.Client, api.GetMarkets, url.Values{"limit": {strconv.Itoa(pageSize)}})
+		return err
+	})
+	if err := policy.CheckUnits(list.Markets); err != nil {
+		return fmt.Errorf("starting the oracle agent: %w", err)
+	}
+	return nil
+}
+
 // retry repeats a request until it succeeds or ctx ends.
 func (a *Agent) retry(ctx context.Context, what string, request func() error) {
 	for ctx.Err() == nil {
@@ -203,8 +225,11 @@ type marketVoter struct {
 	lane      string
 	log       *slog.Logger
 	evaluator *Evaluator
+	past      []Decision // of earlier runs, until they are restored
 
 	recoveries []client.Recovery // that the cursor belongs to
+
+	warned map[warning]time.Time // when each was last logged
 
 	sawClaim  bool              // it has warned of a reading with stated units
 	caughtUp  bool              // with the readings that were live at the agent's start
@@ -225,13 +250,24 @@ type marketVoter struct {
 	rowAt      time.Time         // when they were requested
 }
 
+// start restores the history. That needs the facts about the meters, and so does the warning about rates.
+func (w *marketVoter) start(ctx context.Context) {
+	if len(w.past) > 0 || w.evaluator.policy.limitsRates() {
+		w.agent.retry(ctx, "the meters of market "+w.market, func() error { return w.fetchAllFacts(ctx) })
+	}
+	w.restore(w.past)
+	w.past = nil
+}
+
 // restore loads the decisions of earlier runs.
 func (w *marketVoter) restore(past []Decision) {
 	for _, d := range past {
 		if d.Market == w.market {
 			w.decided[uint64(d.Number)] = d.ballot()
-			w.evaluator.Observe(d.reading())
-			w.evaluator.Record(d.reading(), d.verdict())
+			reading := d.reading()
+			reading.Facts = w.factsOf(d.Meter)
+			w.evaluator.Observe(reading)
+			w.evaluator.Record(reading, d.verdict())
 		}
 	}
 }

@@ -39,7 +39,7 @@
 // enough if the agent was killed before it knew an attestation's outcome, because
 // the vote may take effect later. So an agent keeps a log of its [Decisions]: a
 // decision is on disk before its vote is sent, and is repeated from then on. The
-// log also holds the history for runs and outliers. Without a log, an agent that
+// log also holds the history of each meter. Without a log, an agent that
 // is killed at that moment may contradict itself. One oracle must not be run by
 // two agents, so the log belongs to one oracle and is locked.
 //
@@ -53,9 +53,9 @@
 //
 // # The policy file
 //
-// A policy is one JSON object; [Schema] describes its members. Register units are
-// decimal strings, and durations look like "90m" or "26h". Unknown members, null
-// and duplicate members are errors, reported with line and column. The first rule
+// A policy is one JSON object; [Schema] describes its members. Quantities look like
+// "6 kW" or "0.5 kWh", or are whole steps of the register. Durations look like "90m"
+// or "26h". Unknown members, null and duplicate members are errors, reported with line and column. The first rule
 // whose market and meter pattern match a reading applies. In a pattern, * matches
 // any characters.
 //
@@ -70,28 +70,25 @@
 //	    {
 //	      "market": "energy",
 //	      "meter": "pv-*",
-//	      "max_delta_per_hour": "6000",
-//	      "max_register_step": "40000",
 //	      "max_staleness": "26h",
 //	      "site": {"latitude": 48.14, "longitude": 11.58},
 //	      "dark": {"sun_below": -3, "max_delta": "0"},
 //	      "stale_run": {"readings": 8, "sun_above": 15},
-//	      "repeated_deltas": {"readings": 12, "tolerance": "1", "hold": true}
+//	      "repeated_deltas": {"readings": 12, "tolerance": "1 Wh"}
 //	    },
 //	    {
 //	      "market": "energy",
 //	      "meter": "*",
-//	      "max_delta_per_hour": "15000",
-//	      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+10:00", "max_delta": "9000"},
-//	      "outlier": {"steps": 96, "deviations": 12, "margin_per_hour": "4000"},
-//	      "reference": {"series": "grid", "tolerance": "20", "tolerance_ppm": "20000", "wait": "10m"}
+//	      "max_delta_per_hour": "15 kW",
+//	      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+10:00", "max_delta": "9 kWh"},
+//	      "outlier": {"steps": 96, "deviations": 12, "margin_per_hour": "4 kW"},
+//	      "reference": {"series": "grid", "tolerance": "20 Wh", "tolerance_ppm": "20000", "wait": "10m"}
 //	    }
 //	  ]
 //	}
 //
-// Limits apply in the order of [Reasons], and the first exceeded one decides. It
-// rejects the reading, or abstains if its vote member says so. The physical limits
-// (rate, step, night, dark) also exclude what exceeds them. A reading without a
+// The first exceeded limit decides, and those that exclude units come early. It
+// rejects the reading, or abstains if its vote member says so. A reading without a
 // matching rule gets the vote in default: abstain (also if default is absent),
 // accept or reject. With reject_unknown_meters the agent rejects readings of meters
 // that two nodes do not know, regardless of the rules. An agent without a
@@ -99,68 +96,58 @@
 //
 // # Excluded units
 //
-// A register is cumulative, so a rejection alone keeps nothing out: the next
-// accepted reading would bring the false units along. So the agent decides about
-// units:
+// A register is cumulative, so a rejection only delays: the next accepted reading brings the units
+// along. To keep false units out, a vote states the meter's excluded total. Four rules hold:
 //
-//   - A register that jumps beyond a physical limit is doubtful, and the reading is rejected.
-//   - If the next register has fallen back, it is accepted as if nothing had happened.
-//   - If it has not, it is accepted too, and the jump is excluded. Only the meter's usual rate
-//     counts for its time: the median of the last six movements, at most the limit. A new meter
-//     has no usual rate.
-//   - If the register falls back later, the excluded total falls as well.
+//  1. The total is the committee's total at the base, plus the false units since. It falls only with
+//     the register, because it also holds the decisions of verifiers and disputes.
+//  2. Plausible units are never excluded to make them fit the capacity. The committee closes such a
+//     reading as over_capacity, and credits a later one. Only the market's longest gap cuts them.
+//  3. The total depends on the base, the policy, the facts and the readings, never on earlier
+//     verdicts. With one of three oracles down, the others must agree to the unit.
+//  4. Excluded units return by a dispute, not by a corrected policy.
 //
-// The vote then states the meter's excluded total: all units of its register that
-// do not count. The committee's total at the base holds, and the agent adds what is
-// new. Agents with the same policy and the same readings state the same total. The
-// decision log has what is necessary for that after a restart.
+// The evaluator walks from the base through the recorded readings (walk.go). It skips those that expired
+// more than a day ago, so that agents with different histories agree again. For each step:
 //
-//	10:00  register 10,000, limit 4,000 an hour, usually 100 in 15 minutes
+//   - A fall that undoes a spike drops the spike. Any other fall is rejected, unless it lasts and is
+//     within the excluded total.
+//   - The limit is the rate times the time since the register reached its last value (physical.go).
+//     Nights and the rest around them do not count, if the meter's history confirms them (night.go).
+//   - Within the limit, all counts. Up to twice the limit, the limit counts if the step before was
+//     too fast too. Otherwise nothing does.
+//   - Beyond the tolerance of a reference, the reference's step counts, plus the units by which the
+//     meter fell behind it (reference.go).
+//   - A run of equal rates is rejected once it is too long. If it reaches the night, those steps are
+//     excluded. If it ends before, as at an export limit, they count (runs.go).
+//
+// The first reading with false units is rejected, so a single false register needs no exclusion:
+//
+//	10:00  register 10,000, limit 4,000 an hour
 //	10:15  register 28,100: rejected, above_rate
-//	10:30  register 28,200: accepted, 18,000 units excluded
+//	10:30  register 28,200: accepted, 18,100 units excluded, 100 count
 //	10:45  register 28,300: accepted, 100 units count
-//	11:00  register 10,400: accepted, nothing is excluded any more, 100 units count
-//
-// A jump at night is excluded only if the meter was quiet in the nights before.
-// Otherwise the hours or the place in the policy are probably wrong, and the limit
-// only rejects.
-//
-// The physical limits leave room for one step of the register and for the error of
-// the clock that the market allows. This room is the same for one reading and for
-// the last six together. A rate counts for the market's longest gap at most, and for
-// a meter without six movements only for a day, two of its intervals, or twice its longest
-// movement. So a meter cannot claim the energy of a year with its second reading. Only the
-// market's longest gap limits the time since a start that the admins stated.
+//	11:00  register 10,400: rejected, decrease
+//	11:15  register 10,500: accepted, the total falls to 300
 //
 // The admins can change a meter's capacity. The agent reads it again before it votes on a reading
-// above it, and every ten minutes. It does not exclude a jump that the new capacity allows.
+// above it, and every ten minutes. The next walk uses it for all steps since the base.
 //
 // A rule with exclude states a verifier's finding, such as not_working. The agent accepts the
 // readings of its meters, and excludes all their new units for that reason.
 //
-// A register below one that the agent accepted is rejected once. If the next one
-// confirms it, the accepted one was false, and the committee may have rejected it.
-// Only the base is a firm lower limit.
-//
 // # Refunded and waiting units
 //
 // The committee lowers a meter's base after a dispute about a false reading, and by units that wait
-// for room below the ceiling of an agreement. The next register may
-// have the refunded units again or not, and both are plausible. So they are left out of all limits and
-// of the history until the base moves on, and a register may fall by as many without a rejection. If
-// that register jumps beyond a limit nevertheless, the refunded units are excluded with the jump.
-// A reading that repeats the register claims them again, so it is no standstill and no outlier.
+// for room below the ceiling of an agreement. The next register may have these units or not, and both
+// are plausible. So they are no growth, and only exclude covers them. A reading that repeats the
+// register claims them again, so it is no standstill and no outlier.
 //
-// # Runs
+// # Checks that only reject
 //
-// All other limits only reject. They compare the units that count with those of the
-// last accepted register. A run of repeated deltas looks plausible once it is over.
-// With hold, the agent rejects all readings of that meter until the committee's base
-// is behind the run. That takes other oracles, or a rebase by the admins.
-//
-// Runs and outliers use all readings of a meter in order of measuring, also
-// rejected ones. So a third repetition counts even if the second was rejected, and a
-// meter whose use changes for good does not stay an outlier for ever.
+// Standstills, outliers and differences from neighbours can be the weather, so they only delay. With
+// hold, the agent rejects all readings after a run until the committee's base is behind it. That takes
+// other oracles, a rebase by the admins, or a policy without hold.
 //
 // # References
 //
@@ -169,12 +156,13 @@
 // of a file, it is the median of other meters of the market, in proportion to their
 // capacity. The agent compares
 // the quantities that both added since the earlier register, so the two registers
-// need not start at the same value. With over, it compares the quantities of about
-// that period, which reveals small but lasting differences. Between two registers
+// need not start at the same value. With over, the tolerance is zero while the sum of
+// that period exceeds it, which reveals small but lasting differences. Between two registers
 // of the series that are at most max_gap apart, the series is interpolated.
 //
 // If the series is older than max_age, or has no data for the time, the reading
-// waits for up to wait and then gets the vote in missing. An answer that is too
+// waits for up to wait and then gets the vote in missing. Unless that is accept, the next
+// reading with data is compared for the whole time. An answer that is too
 // long, late, malformed or contradictory is ignored: the previous series stays valid
 // for max_age.
 package agent

@@ -114,33 +114,10 @@ func TestFirstMatchingRuleDecides(t *testing.T) {
 	}
 }
 
-// The history keeps the newest readings in order of measuring. One with the same time replaces
-// the previous one.
-func TestHistory(t *testing.T) {
-	var track meterHistory
-	accept := func(value uint64, at int64) { track.add(pastReading{Register: Register{value, at}, vote: Accept}, 0) }
-	accept(300, 3000)
-	accept(200, 2000)
-	accept(201, 2000) // superseded
-	track.add(pastReading{Register: Register{9000, 2500}, vote: Reject, doubtful: true}, 0)
-	if p := track.previous(3000); p.Value != 9000 {
-		t.Errorf("the previous reading is %+v", p)
-	}
-	if p := track.before(3000); p.Value != 201 {
-		t.Errorf("the previous plausible reading is %+v", p)
-	}
-	for i := range maxRemembered + 10 {
-		accept(uint64(i), 10_000+int64(i))
-	}
-	if len(track.readings) != maxRemembered || track.readings[0].MeasuredAt != 10_010 {
-		t.Errorf("%d readings kept from %d on", len(track.readings), track.readings[0].MeasuredAt)
-	}
-}
-
 // The last accepted register stays available, however many rejected readings follow.
 func TestPlausibleRegistersAreKept(t *testing.T) {
 	j := evaluatorFor(Rule{RepeatedDeltas: &RepeatedDeltas{Readings: 3}})
-	for i := range int64(maxRemembered + 10) {
+	for i := range int64(1000) {
 		v := j.Decide(Reading{Market: "energy", Meter: "m", Register: Register{100 + 7*uint64(i), quarter * i}})
 		if i > 3 && (v.Reason != Repeated || v.Earlier.Value != 114) {
 			t.Fatalf("reading %d: %+v, compared with %+v", i, v, v.Earlier)

@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -24,6 +27,23 @@ type Facts struct {
 	SkewMs     int64  // greatest error of the clock
 	MaxGapMs   int64  // longest time between two readings for which the capacity counts
 	StartedAt  int64  // time of the start that the admins stated, while that is the base
+	ExpiryMs   int64  // time after which an undecided reading expires
+
+	// MarketUnit and Decimals convert the quantities of a policy. Without MarketUnit, the market counts
+	// kWh, and Unit gives the decimals. Without that too, the register counts Wh.
+	MarketUnit string
+	Decimals   uint8
+}
+
+// expiry returns the expiry in ms, or that of the profile production if it is unknown.
+func (f *Facts) expiry() int64 { return cmp.Or(f.ExpiryMs, hourMs) }
+
+// mostUnits returns the most units that the committee allows the meter in a time, whatever the longest gap is.
+func (f *Facts) mostUnits(ms int64) uint64 {
+	if f.Capacity == 0 {
+		return math.MaxUint64
+	}
+	return oracle.MostUnits(f.Capacity, ms, ms)
 }
 
 // FactsOf returns the facts about a meter of a market.
@@ -54,6 +74,7 @@ func (t *meterTerms) facts(market api.MarketRow) *Facts {
 	}
 	f := Facts{
 		Capacity: t.capacity, Unit: 1, IntervalMs: t.intervalMs, StartedAt: t.startedAt, SkewMs: market.SkewMs, MaxGapMs: market.MaxGapMs,
+		MarketUnit: market.Unit, Decimals: uint8(t.decimals),
 	}
 	size, _ := unit.Power(unit.KWh, market.Unit)
 	for range t.decimals + min(size, 0) {
@@ -79,6 +100,18 @@ func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error 
 		clear(w.facts)
 		w.factsAt = now
 	}
+	return w.fetchTerms(ctx, slices.Sorted(maps.Keys(w.uncertainMeters(page))))
+}
+
+// fetchAllFacts requests the facts about all meters of the market.
+func (w *marketVoter) fetchAllFacts(ctx context.Context) error {
+	w.factsAt = time.Now()
+	return w.fetchTerms(ctx, []string{"!", "~"}) // every id lies between these two
+}
+
+// fetchTerms requests the terms of sorted meters and of those between them, and the market's parameters if they are old.
+func (w *marketVoter) fetchTerms(ctx context.Context, ids []string) error {
+	now := time.Now()
 	var row *api.MarketRow
 	var rowErr error
 	var beside sync.WaitGroup
@@ -89,7 +122,7 @@ func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error 
 	}
 	meters := map[string]*meterTerms{}
 	store := func(id string, terms *meterTerms) { meters[id] = terms }
-	err := requestTwice(ctx, slices.Sorted(maps.Keys(w.uncertainMeters(page))), w.metersFrom, store)
+	err := requestTwice(ctx, ids, w.metersFrom, store)
 	beside.Wait()
 	if rowErr != nil {
 		return fmt.Errorf("requesting the parameters of market %s: %w", w.market, rowErr)
@@ -100,6 +133,7 @@ func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error 
 	}
 	for id, terms := range meters {
 		w.facts[id] = terms.facts(w.row)
+		w.warnOfRate(id)
 	}
 	if err != nil {
 		return fmt.Errorf("requesting the registration of meters: %w", err)
@@ -135,12 +169,26 @@ func (e *Evaluator) registerBefore(r api.Reading) (before Register, known bool) 
 	if r.Base != nil {
 		before, known = Register{uint64(r.Base.Register + r.Base.Refunded), r.Base.MeasuredAt}, true
 	}
-	if t := e.histories[r.Market+"/"+r.Meter]; t != nil {
-		if p := t.before(r.MeasuredAt); p != nil && p.MeasuredAt > before.MeasuredAt {
-			return p.Register, true
+	history := e.histories[meterKey{r.Market, r.Meter}]
+	if history == nil {
+		return before, known
+	}
+	earlier := history.samples.upTo(r.MeasuredAt - 1)
+	for i := len(earlier) - 1; i >= 0 && earlier[i].MeasuredAt > before.MeasuredAt; i-- {
+		if !earlier[i].doubtful {
+			return earlier[i].Register, true
 		}
 	}
 	return before, known
+}
+
+// factsOf returns the facts about a meter as they were last read.
+func (w *marketVoter) factsOf(meter string) (f Facts) {
+	if known := w.facts[meter]; known != nil {
+		f = *known
+	}
+	f.ExpiryMs = int64(w.row.ExpiryBlocks) * w.agent.blockMs
+	return f
 }
 
 // useRow applies the market's parameters to all meters.

@@ -18,6 +18,9 @@ const (
 
 // gatherTime returns for how long the voter gathers votes, or 0.
 func (w *marketVoter) gatherTime() time.Duration {
+	if w.agent.config.VoteAtOnce {
+		return 0
+	}
 	return api.GatherTime(w.row.Mode, uint64(w.row.ExpiryBlocks), uint64(w.row.BatchIntervalBlocks), w.agent.blockMs)
 }
 

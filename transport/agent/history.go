@@ -11,185 +11,181 @@ type Register struct {
 	MeasuredAt int64 // unix ms
 }
 
-// maxRemembered is how many readings of a meter are kept, unless its rule needs
-// more.
-const maxRemembered = 256
+// Limits of a meter's history.
+const (
+	memoryMs      = dayMs // after its expiry, a reading is part of the walk for this long
+	leastWalked   = 2     // readings that are part of the walk however old they are, for meters that send rarely
+	recent        = 6     // steps before a reading that the physical limits need
+	maxBehindBase = 256   // readings before the base, unless the rule's outlier needs more
+	maxSinceBase  = 8_192 // readings after a base that does not move
+)
 
-// pastReading is an evaluated reading.
-type pastReading struct {
+// sample is a recorded reading.
+type sample struct {
 	Register
-	vote Vote
+	acceptedAt int64
 
-	total    uint64 // the meter's excluded total with this reading
-	cause    string // reason code of the newest exclusion, or of the limit that makes it doubtful
-	stated   bool   // the vote stated the total
-	doubtful bool   // a physical limit rejected the register
-	assumed  bool   // a part of added is not measured, but the meter's usual rate
-	refunded uint64 // units by which disputes lowered this register; only a base has some
+	// These fields follow from the registers up to this one; see [evaluation.follow].
+	reached int64  // when the register first had this value
+	number  uint32 // position among all recorded readings of the meter
+	still   int32  // readings in a row that did not move although they had to
+	run     run
+	fallen  bool // the register fell, and has not risen since
 
-	interval int64  // ms since the previous reading
-	added    uint64 // added since the previous reading, whatever the vote on that was
-
-	still       int32 // consecutive readings up to this one that did not move although they had to
-	same        int32 // consecutive readings up to this one that added the same in the same time
-	least, most uint64
-	spacing     int64 // the range of these quantities, and the time of each in ms
+	// The verdict serves the checks that only reject. It never changes an excluded total.
+	accepted, doubtful bool
+	total              uint64
 }
 
-// counted returns the part of the register that counts.
-func (p *pastReading) counted() uint64 { return p.Value - min(p.Value, p.total) }
+// counted returns the part of the register that counted in the verdict.
+func (p *sample) counted() uint64 { return minus(p.Value, p.total) }
 
-// growth returns the growth of the part that counts up to a later one. The later one may have the
-// refunded units again, so they are left out.
-func (p *pastReading) growth(counted uint64) uint64 {
-	growth := counted - min(counted, p.counted())
-	return growth - min(growth, p.refunded)
-}
+// samples are readings of one meter in order of measuring.
+type samples []sample
 
-// shown returns the register that the meter had, before disputes lowered it.
-func (p *pastReading) shown() uint64 { return p.Value + p.refunded }
-
-// totalAt returns the excluded total at another register. If the register falls, the total falls
-// by as much.
-func (p *pastReading) totalAt(register uint64) uint64 {
-	return p.total - min(p.total, p.Value-min(p.Value, register))
-}
-
-// meterHistory holds the evaluated readings of one meter in order of measuring.
-type meterHistory struct {
-	limits      Rule
-	rule        int // number from 1; 0 if no rule matches the meter
-	readings    []pastReading
-	lastDropped *pastReading // newest plausible reading that is no longer among the others
-	marks       []Register   // counted units at intervals, for comparisons over a period
-	heldSince   int64        // time of measuring from which the meter is held; 0 for never
-}
-
-// adopt returns the history with the committee's excluded total at the base. Later totals change
-// by as much. The committee's total replaces the one that the agent stated.
-func (t *meterHistory) adopt(base *pastReading) *meterHistory {
-	i, found := t.find(base.MeasuredAt)
-	if !found || t.readings[i].Value != base.shown() || t.readings[i].total == base.total {
-		return t
+// after returns the index of the first sample that was measured after a moment.
+func (all samples) after(at int64) int {
+	if n := len(all); n == 0 || all[n-1].MeasuredAt <= at { // as for most readings
+		return n
 	}
-	own, adopted := t.readings[i].total, *t
-	adopted.readings, adopted.marks = slices.Clone(t.readings), nil
-	for k := i; k < len(adopted.readings); k++ {
-		p := &adopted.readings[k]
-		p.total = min(p.Value, p.total+base.total-min(own, p.total+base.total))
-	}
-	return &adopted
+	i, _ := slices.BinarySearchFunc(all, at+1, func(p sample, at int64) int { return cmp.Compare(p.MeasuredAt, at) })
+	return i
 }
 
-// previous returns the last reading measured before a moment.
-func (t *meterHistory) previous(at int64) *pastReading {
-	i, _ := t.find(at)
-	if i == 0 {
+// upTo returns the samples that were measured up to a moment.
+func (all samples) upTo(at int64) samples { return all[:all.after(at)] }
+
+// last returns the newest sample, or nil.
+func (all samples) last() *sample {
+	if len(all) == 0 {
 		return nil
 	}
-	return &t.readings[i-1]
+	return &all[len(all)-1]
 }
 
-// before returns the last reading measured before a moment whose register is not doubtful. It
-// may be a rejected one.
-func (t *meterHistory) before(at int64) *pastReading {
-	p := t.previous(at)
-	for p != nil && p.doubtful {
-		p = t.previous(p.MeasuredAt)
+// has reports whether a register was recorded.
+func (all samples) has(r Register) bool {
+	p := all.upTo(r.MeasuredAt).last()
+	return p != nil && p.Register == r
+}
+
+// acceptedFrom returns the index of the first sample that the cluster accepted at a moment or later.
+func (all samples) acceptedFrom(at int64) int {
+	for i := range all {
+		if all[i].acceptedAt >= at {
+			return i
+		}
 	}
-	return p
+	return len(all)
 }
 
-func (t *meterHistory) find(at int64) (int, bool) {
-	if n := len(t.readings); n == 0 || t.readings[n-1].MeasuredAt < at { // as for most readings
-		return n, false
+// remembered returns the index of the first sample that a walk with this horizon includes.
+func (all samples) remembered(horizon int64) int {
+	return all[:max(0, len(all)-leastWalked)].acceptedFrom(horizon)
+}
+
+// reached returns the time at which the meter first showed a register that follows these samples.
+// Spikes and dips do not end a standstill.
+func (all samples) reached(r Register) int64 {
+	for i := len(all) - 1; i >= 0; i-- {
+		p := &all[i]
+		switch {
+		case p.Value < r.Value && !p.fallen:
+			return r.MeasuredAt
+		case p.Value != r.Value:
+		case i > 0 && followsGap(all[i-1].Register, p.Register, r):
+			return min(p.reached, all[i-1].MeasuredAt)
+		default:
+			return p.reached
+		}
 	}
-	return slices.BinarySearchFunc(t.readings, at, func(p pastReading, at int64) int { return cmp.Compare(p.MeasuredAt, at) })
+	return r.MeasuredAt
 }
 
-// add inserts a reading, or replaces one with the same time.
-func (t *meterHistory) add(p pastReading, room int) {
-	i, found := t.find(p.MeasuredAt)
-	if found {
-		t.readings[i] = p
+// followsGap reports whether readings are missing between the first two of three. A standstill may have
+// begun at any time in that gap.
+func followsGap(first, second, third Register) bool {
+	gap, usual := second.MeasuredAt-first.MeasuredAt, third.MeasuredAt-second.MeasuredAt
+	return usual > 0 && gap > max(hourMs, 2*usual)
+}
+
+// meterHistory holds all that the evaluator knows about one meter.
+type meterHistory struct {
+	rule      int // number from 1; 0 if no rule matches the meter
+	samples   samples
+	profile   profile
+	walked    *cachedWalk // nil while the base follows each reading
+	marks     []Register  // accepted units at intervals, for comparisons with neighbours
+	heldSince int64       // time of measuring from which the meter is held; 0 for never
+}
+
+// follow derives the fields of a sample from those before it.
+func (s *evaluation) follow(p *sample, before samples) {
+	p.reached = before.reached(p.Register)
+	last := before.last()
+	if last == nil {
 		return
 	}
-	t.readings = slices.Insert(t.readings, i, p)
-	over := max(0, len(t.readings)-max(room, maxRemembered))
-	for _, old := range t.readings[:over] {
-		if old.vote == Accept {
-			t.lastDropped = &old
-		}
-	}
-	t.readings = t.readings[over:] // cheaper than moving the others each time
+	p.number = last.number + 1
+	p.fallen = p.Value < last.Value || p.Value == last.Value && last.fallen
+	p.still = s.stillReadings(last, p.Register)
+	p.run = s.continueRun(last, p.Register)
 }
 
-// movements returns the last measured movements before a moment, without those of rejected
-// readings.
-func (t *meterHistory) movements(before int64, most int) []movement {
-	moved := make([]movement, 0, most)
-	i, _ := t.find(before)
-	for i--; i >= 0 && len(moved) < most; i-- {
-		if p := &t.readings[i]; p.interval > 0 && p.vote != Reject && !p.assumed {
-			moved = append(moved, movement{p.added, p.interval})
-		}
+// remember adds the reading to the history, or replaces one with the same time.
+func (s *evaluation) remember() {
+	if s.limits.needsProfile() {
+		s.profile = s.profile.with(s.Register)
 	}
-	return moved
+	i := len(s.before)
+	if i < len(s.samples) {
+		s.walked = nil
+	}
+	s.samples = slices.Replace(s.samples, i, s.samples.after(s.MeasuredAt), s.sample)
+	for i++; i < len(s.samples); i++ {
+		s.follow(&s.samples[i], s.samples[:i])
+	}
 }
 
-// rates returns the hourly rates of the last readings before a moment. They include
-// rejected readings: otherwise a meter whose use changes for good would never be
-// plausible again.
-func (t *meterHistory) rates(before int64, most int) []uint64 {
-	var rates []uint64
-	for i := len(t.readings) - 1; i >= 0 && len(rates) < most; i-- {
-		if p := t.readings[i]; p.interval > 0 && p.MeasuredAt < before && !p.doubtful {
-			rates = append(rates, perHour(p.added, p.interval))
-		}
+// forget drops the parts of the history that no later reading needs.
+func (s *evaluation) forget() {
+	needed := recent + 1
+	if s.limits.Outlier != nil {
+		needed = max(needed, s.limits.Outlier.Steps+1)
 	}
-	return rates
+	first := s.firstAfterBase()
+
+	// The first reading after the base stays, because it shows since when the base is stuck.
+	end := first + s.samples[first:].remembered(s.horizon()) - needed
+	if len(s.samples)-first > maxSinceBase {
+		end = max(end, len(s.samples)-max(needed, maxSinceBase/2))
+	}
+	if end > first+1 {
+		s.samples = slices.Delete(s.samples, first+1, end)
+	}
+
+	// Readings before the base stay until they expire, because the next node may return an older base.
+	live := s.samples[:first].acceptedFrom(s.sample.acceptedAt - s.Facts.expiry())
+	if old := min(max(live, first-maxBehindBase), first-needed); old > 0 {
+		s.samples = s.samples[old:] // cheaper than moving the others each time
+	}
+
+	if len(s.profile) > 0 {
+		oldest := s.samples[s.samples.remembered(s.horizon())]
+		s.profile = s.profile.from(oldest.MeasuredAt - s.limits.lookBack())
+	}
 }
 
-// marksPerSpan is the number of registers kept for a comparison over a period.
-const marksPerSpan = 16
-
-// mark keeps a plausible register for comparisons over a period.
-func (t *meterHistory) mark(r Register, over int64) {
-	if n := len(t.marks); n == 0 || r.MeasuredAt-t.marks[n-1].MeasuredAt >= over/marksPerSpan {
-		t.marks = append(t.marks, r)
-	}
-	t.marks = slices.DeleteFunc(t.marks, func(m Register) bool { return m.MeasuredAt < r.MeasuredAt-over })
-}
-
-// evaluated reports whether the register is one that the agent evaluated. Otherwise
-// the committee may have set it by a rebase.
-func (t *meterHistory) evaluated(r Register) bool {
-	if t.lastDropped != nil && t.lastDropped.Register == r {
-		return true
-	}
-	i, found := t.find(r.MeasuredAt)
-	return found && t.readings[i].Value == r.Value
-}
-
-// since returns the oldest mark at which a comparison over a period may begin, or else the units
-// that the earlier register counted.
-func (t *meterHistory) since(earlier *pastReading, at, over int64) Register {
-	counted := Register{earlier.counted(), earlier.MeasuredAt}
-	if over == 0 || !t.evaluated(earlier.Register) {
-		return counted
-	}
-	for _, m := range t.marks {
-		if m.MeasuredAt >= at-over && m.MeasuredAt < earlier.MeasuredAt && m.Value <= counted.Value {
-			return m
-		}
-	}
-	return counted
-}
-
-// room returns the number of readings that a meter's rule needs.
-func (r Rule) room() int {
-	if r.Outlier == nil {
+// firstAfterBase returns the index of the first sample after the base.
+func (s *evaluation) firstAfterBase() int {
+	if !s.hasBase {
 		return 0
 	}
-	return r.Outlier.Steps + 1
+	return s.samples.after(s.base.MeasuredAt)
+}
+
+// horizon returns the time of acceptance before which the walk skips readings. So agents with different
+// histories agree again. It moves in whole hours, because each move invalidates the cached walk.
+func (s *evaluation) horizon() int64 {
+	return (s.sample.acceptedAt - s.Facts.expiry() - memoryMs) / hourMs * hourMs
 }

@@ -111,3 +111,66 @@ func (n *neighbours) expected(s *evaluation, since int64, gap time.Duration) (ad
 	median, _ := middleOf(all)
 	return median, ""
 }
+
+// compareNeighbours compares the units since the last accepted register, or those of the period in over,
+// with the neighbours'. It only rejects: agents see different neighbours, and could not agree on a total.
+func (s *evaluation) compareNeighbours() *Verdict {
+	if s.neighbours == nil {
+		return nil
+	}
+	ref, since := s.limits.Reference, s.oldestMark()
+	expected, why := s.neighbours.expected(s, since.MeasuredAt, ref.gap())
+	if why != "" {
+		return s.noReference(why)
+	}
+	expected = ref.scale(expected)
+	growth := minus(s.walk.last.counted(), since.Value)
+	if growth < expected && s.earlier.previous == nil {
+		growth = min(expected, plus(growth, s.base.refunded)) // the register may lack the refunded units
+	}
+	if ref.Report {
+		s.walk.observed = new(plus(minus(s.Value, growth), expected))
+	}
+	if tolerance := ref.tolerance(expected); distance(growth, expected) > tolerance {
+		return ref.differs(growth, s.MeasuredAt-since.MeasuredAt, expected, tolerance)
+	}
+	return nil
+}
+
+// oldestMark returns the units that counted when the comparison with the neighbours begins.
+func (s *evaluation) oldestMark() Register {
+	earlier := Register{s.earlier.counted(), s.earlier.MeasuredAt}
+	if !s.marksHold() {
+		return earlier
+	}
+	from := s.MeasuredAt - time.Duration(s.limits.Reference.Over).Milliseconds()
+	for _, m := range s.marks {
+		if m.MeasuredAt >= from && m.MeasuredAt < earlier.MeasuredAt && m.Value <= earlier.Value {
+			return m
+		}
+	}
+	return earlier
+}
+
+// marksHold reports whether the base is a recorded reading with the agent's own total. Otherwise an
+// exchange or a dispute may have changed it, and the marks are not comparable.
+func (s *evaluation) marksHold() bool {
+	if !s.hasBase || len(s.marks) == 0 || s.marks[0].MeasuredAt > s.base.MeasuredAt {
+		return true
+	}
+	p := s.before.upTo(s.base.MeasuredAt).last()
+	return p != nil && p.Register == s.base.Register && p.total == s.base.excluded
+}
+
+// mark keeps the units of an accepted reading for comparisons over a period.
+func (s *evaluation) mark() {
+	const marksPerPeriod = 16
+	if !s.marksHold() {
+		s.marks = nil
+	}
+	over := time.Duration(s.limits.Reference.Over).Milliseconds()
+	if n := len(s.marks); n == 0 || s.MeasuredAt-s.marks[n-1].MeasuredAt >= over/marksPerPeriod {
+		s.marks = append(s.marks, Register{s.sample.counted(), s.MeasuredAt})
+	}
+	s.marks = slices.DeleteFunc(s.marks, func(m Register) bool { return m.MeasuredAt < s.MeasuredAt-over })
+}

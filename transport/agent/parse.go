@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // Limits of a policy file. A valid one has fewer levels.
@@ -73,8 +74,8 @@ func ParsePolicy(text []byte) (Policy, error) {
 	if err != nil {
 		return Policy{}, policyErrorOf(text, err)
 	}
-	var p Policy
-	if err := json.Unmarshal(text, &p, json.RejectUnknownMembers(true)); err != nil {
+	p, err := decode(text)
+	if err != nil {
 		return Policy{}, policyErrorOf(text, err)
 	}
 	p.Default = cmp.Or(p.Default, Abstain)
@@ -91,6 +92,35 @@ func ParsePolicy(text []byte) (Policy, error) {
 		return Policy{}, joinErrors(found)
 	}
 	return p, nil
+}
+
+// decode reads the members of a policy, and keeps the units of each rule's limits.
+func decode(text []byte) (p Policy, err error) {
+	quantities := map[string][]quantity{} // by index of the rule
+	readLimit := func(in *jsontext.Decoder, field *api.Uint64) error {
+		if in.PeekKind() != jsontext.KindString {
+			return errors.ErrUnsupported // the default decoder reports it
+		}
+		token, err := in.ReadToken()
+		if err != nil {
+			return err
+		}
+		value := token.String()
+		rule, member, _ := strings.Cut(strings.TrimPrefix(string(in.StackPointer()), "/rules/"), "/")
+		if err := field.UnmarshalText([]byte(value)); err == nil || strings.HasSuffix(member, "_ppm") {
+			return err
+		}
+		q, err := parseQuantity(member, value)
+		*field, quantities[rule] = q.parsed, append(quantities[rule], q)
+		return err
+	}
+	err = json.Unmarshal(text, &p, json.RejectUnknownMembers(true), json.WithUnmarshalers(json.UnmarshalFromFunc(readLimit)))
+	for i := range p.Rules {
+		if found := quantities[strconv.Itoa(i)]; found != nil {
+			p.Rules[i].quantities = &found
+		}
+	}
+	return p, err
 }
 
 // requireMembers adds an error for every missing member that is not optional. The
@@ -111,6 +141,9 @@ func (in *validation) requireMembers(found offsets, v reflect.Value, at jsontext
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
+			if !v.Type().Field(i).IsExported() {
+				continue
+			}
 			name, rest, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
 			member := at.AppendToken(name)
 			if _, there := found[member]; !there && rest == "" {

@@ -1,9 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 	"math"
-	"math/bits"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -22,132 +22,173 @@ func Findings() []string {
 	return []string{oracle.ExcludedNotFound, oracle.ExcludedNotWorking, oracle.ExcludedDuplicate, oracle.ExcludedIneligible, oracle.ExcludedNoEvidence, oracle.ExcludedSample}
 }
 
-// exclusionCauses has the physical limits. All others only reject.
-var exclusionCauses = map[Reason]string{AboveRate: causeRate, AboveStep: causeStep, AtNight: causeNight, InTheDark: causeDark}
+// exclusionCauses has the limits with a reason code of their own. The set of codes is closed, so
+// all other exclusions state causeRate.
+var exclusionCauses = map[Reason]string{AboveStep: causeStep, AtNight: causeNight, InTheDark: causeDark}
 
-// exceeds returns the physical limit that the growth since an earlier register exceeds, or nil.
-// The limits leave room for one step of the register and for the error of the clock. steps is the
-// number of readings since then: the room is the same for several readings together, so nobody
-// can use it with each of them.
-func (s *evaluation) exceeds(since *Register, growth, steps uint64) *Verdict {
-	beyond := growth - min(growth, s.resolution())
-	for _, limit := range []func(*evaluation, *Register, uint64, uint64, uint64) *Verdict{(*evaluation).step, (*evaluation).rate, (*evaluation).night, (*evaluation).dark} {
-		if v := limit(s, since, growth, beyond, steps); v != nil {
-			return v
+// step is the growth of a meter from one register to a later one that is not below it.
+type step struct {
+	from, to Register
+	reached  int64   // when the register first had the value of from
+	readings uint64  // more than one if the walk skipped some
+	before   samples // the readings before to
+}
+
+func (st step) growth() uint64 { return st.to.Value - st.from.Value }
+func (st step) elapsed() int64 { return st.to.MeasuredAt - st.from.MeasuredAt }
+func (st step) String() string { return added(st.growth(), st.elapsed()) }
+
+// assessment is the result of the limits for one step.
+type assessment struct {
+	units    uint64   // the part of the growth that counts
+	most     uint64   // the most that the physical limits let count
+	excess   *Verdict // the limit that the other part exceeds; nil if all counts
+	delay    *Verdict // a reason to wait for a later reading, which excludes nothing
+	open     bool     // the step cannot be assessed, so the next one covers its time
+	observed *uint64  // the register according to the reference, if the vote reports it
+}
+
+// physical applies the limits of rate, step and night. Within them, all units count. Beyond them the
+// register is false and nothing counts, unless the meter keeps exceeding them a little: then the limit is
+// probably too low, and counts itself.
+func (s *evaluation) physical(st step) assessment {
+	growth := st.growth()
+	a := assessment{units: growth, most: growth}
+	if growth == 0 {
+		return a
+	}
+	most, night := s.nightLimit(st.from.MeasuredAt, st.to.MeasuredAt)
+	if night != "" && !s.profile.confirmsNight(st.to.MeasuredAt) {
+		unknown := !s.profile.reaches(st.to.MeasuredAt - confirmationMs)
+		if unknown && growth > plus(atMost(most, st.readings), s.room(st, night)) {
+			a.delay = s.describeExcess(st, night)
+		}
+		night = ""
+	}
+	limit, reason := s.limit(st, most, night)
+	if growth <= limit || growth <= plus(limit, s.room(st, reason)) {
+		return a
+	}
+	a = assessment{most: limit, excess: s.describeExcess(st, reason)}
+	if growth <= atMost(limit, 2) && s.fastSteps(st.before) > 0 {
+		a.units = limit
+	}
+	return a
+}
+
+// limit returns the most units of a step, and the reason for exceeding them. For a step in a confirmed
+// night, it takes the results of nightLimit.
+func (s *evaluation) limit(st step, atNight uint64, night Reason) (uint64, Reason) {
+	rate := s.ratePerHour()
+	limit, reason := unitsAt(rate, st.elapsed()), AboveRate
+	if night != "" {
+		if most := atMost(atNight, st.readings); most < limit {
+			limit, reason = most, night
+		}
+	} else if ms, most := s.nightTime(st.from.MeasuredAt, st.to.MeasuredAt); ms > 0 && ms < st.elapsed() {
+		readings := uint64(ms/cmp.Or(s.Facts.IntervalMs, quarterMs)) + 1
+		limit = min(limit, plus(unitsAt(rate, st.elapsed()-ms), atMost(most, readings)))
+	}
+	if st.growth() > limit && st.reached < st.from.MeasuredAt {
+		limit = plus(limit, unitsAt(rate, s.frozenTime(st)))
+	}
+	if m := s.limits.MaxRegisterStep; m != nil {
+		if most := atMost(uint64(*m), st.readings); most < max(limit, st.growth()) {
+			return min(limit, most), AboveStep
 		}
 	}
-	return nil
+	return limit, reason
 }
 
-func (s *evaluation) step(_ *Register, growth, beyond, steps uint64) *Verdict {
-	most := s.limits.MaxRegisterStep
-	if most == nil || beyond <= atMost(uint64(*most), steps) {
-		return nil
+// unitsAt returns the units of a time at an hourly rate. The greatest rate stands for none.
+func unitsAt(rate uint64, ms int64) uint64 {
+	if rate == math.MaxUint64 && ms > 0 {
+		return rate
 	}
-	return exceeded(Reject, AboveStep, decimal(growth), decimal(uint64(*most)), "the register rose by %d; the limit is %d", growth, *most)
+	return share(rate, ms, hourMs)
 }
 
-func (s *evaluation) rate(since *Register, growth, beyond, steps uint64) *Verdict {
-	most, elapsed := s.ratePerHour(), s.MeasuredAt-since.MeasuredAt
-	counting := min(elapsed, s.longestGap()*int64(steps))
-	if !aboveRate(beyond, most, counting+s.Facts.SkewMs) {
-		return nil
+// room returns the units by which an honest meter can exceed a limit: one step of a coarse register, and
+// the error of its clock. Neither adds up, so a meter gets no room while it keeps using it.
+func (s *evaluation) room(st step, reason Reason) uint64 {
+	if reason == AtNight || reason == InTheDark {
+		if n := len(st.before); n > 1 && st.before[n-1].Value > st.before[n-2].Value {
+			return 0
+		}
+		return s.resolution(st)
 	}
-	words := fmt.Sprintf("%d an hour", most)
-	if counting < elapsed {
-		words += " for at most " + phrase.Duration(counting)
+	switch fast := s.fastSteps(st.before); {
+	case fast == recent:
+		return 0
+	case fast == 0 && reason == AboveRate:
+		return plus(s.resolution(st), unitsAt(s.ratePerHour(), s.Facts.SkewMs))
 	}
-	return exceeded(Reject, AboveRate, added(growth, elapsed), words, "the meter added %s; the limit is %s", added(growth, elapsed), words)
+	return s.resolution(st)
 }
 
-func (s *evaluation) night(since *Register, growth, beyond, steps uint64) *Verdict {
-	n := s.limits.Night
-	if n == nil || beyond <= atMost(uint64(n.MaxDelta), steps) || !n.hours().covers(since.MeasuredAt-s.Facts.SkewMs, s.MeasuredAt+s.Facts.SkewMs) {
-		return nil
+// resolution returns the step of the register: the greatest power of ten that divides its recent
+// values, and at most [Facts.Unit].
+func (s *evaluation) resolution(st step) uint64 {
+	size := max(s.Facts.Unit, 1)
+	divide := func(value uint64) {
+		for size > 1 && value%size != 0 {
+			size /= 10
+		}
 	}
-	value := added(growth, s.MeasuredAt-since.MeasuredAt)
-	return exceeded(Reject, AtNight, value, fmt.Sprintf("%d from %s", n.MaxDelta, n.hours()), "the meter added %s at night, from %s; the limit is %d", value, n.hours(), n.MaxDelta)
+	divide(st.from.Value)
+	divide(st.to.Value)
+	for _, p := range st.before[max(0, len(st.before)-recent):] {
+		divide(p.Value)
+	}
+	return size
 }
 
-func (s *evaluation) dark(since *Register, growth, beyond, steps uint64) *Verdict {
-	d := s.limits.Dark
-	if d == nil || beyond <= atMost(uint64(d.MaxDelta), steps) {
-		return nil
+// fastSteps returns how many of the recent steps in a row were above the rate.
+func (s *evaluation) fastSteps(before samples) (n int) {
+	for i := len(before) - 1; i > 0 && n < recent && s.fast(before[i-1].Register, before[i].Register); i-- {
+		n++
 	}
-	highest := s.limits.Site.highest(since.MeasuredAt-s.Facts.SkewMs, s.MeasuredAt+s.Facts.SkewMs)
-	if highest >= hundredths(d.SunBelow) {
-		return nil
-	}
-	value := added(growth, s.MeasuredAt-since.MeasuredAt)
-	return exceeded(Reject, InTheDark, value+" with the sun at "+degrees(highest), fmt.Sprintf("%d with the sun below %s", d.MaxDelta, degrees(hundredths(d.SunBelow))),
-		"the meter added %s while the sun was at most at %s, below %s; the limit is %d", value, degrees(highest), degrees(hundredths(d.SunBelow)), d.MaxDelta)
+	return n
 }
 
-// most returns the greatest growth that the physical limits allow between two moments.
-func (s *evaluation) most(from, to int64) uint64 {
-	most := share(s.ratePerHour(), min(to-from, s.longestGap()), hourMs)
-	if m := s.limits.MaxRegisterStep; m != nil {
-		most = min(most, uint64(*m))
-	}
-	if n := s.limits.Night; n != nil && n.hours().covers(from, to) {
-		most = min(most, uint64(n.MaxDelta))
-	}
-	if d := s.limits.Dark; d != nil && s.limits.Site.highest(from, to) < hundredths(d.SunBelow) {
-		most = min(most, uint64(d.MaxDelta))
-	}
-	return most
+func (s *evaluation) fast(from, to Register) bool {
+	return aboveRate(minus(to.Value, from.Value), s.ratePerHour(), to.MeasuredAt-from.MeasuredAt)
 }
 
 // ratePerHour is the limit of the policy or that of the committee, 1.2 times the meter's registered
 // capacity. The lower one applies: the committee rejects what is above its own, and would credit it
 // later, when more time has passed.
 func (s *evaluation) ratePerHour() uint64 {
-	most := uint64(math.MaxUint64)
+	most := s.Facts.mostUnits(hourMs)
 	if s.limits.MaxDeltaPerHour != nil {
-		most = uint64(*s.limits.MaxDeltaPerHour)
-	}
-	if s.Facts.Capacity > 0 {
-		most = min(most, oracle.MostUnits(s.Facts.Capacity, hourMs, hourMs))
+		most = min(most, uint64(*s.limits.MaxDeltaPerHour))
 	}
 	return most
 }
 
-// longestGap is the longest time between two readings for which a rate counts. Nothing is known
-// about the use of a new meter, so it cannot claim the energy of many days at once,
-// unless the admins stated its start or it has been read so rarely before.
-func (s *evaluation) longestGap() int64 {
-	gap := int64(math.MaxInt64 / maxRun)
-	if s.Facts.MaxGapMs > 0 {
-		gap = s.Facts.MaxGapMs
-	}
-	if len(s.moved) >= recent || s.Facts.StartedAt != 0 && s.base != nil && s.base.MeasuredAt == s.Facts.StartedAt {
-		return gap
-	}
-	usual := s.Facts.IntervalMs
-	for _, m := range s.moved {
-		usual = max(usual, m.interval)
-	}
-	return min(gap, max(dayMs, 2*usual))
-}
-
-// resolution is the step of the register: the greatest power of ten that divides its recent
-// values, and at most [Facts.Unit].
-func (s *evaluation) resolution() uint64 {
-	step := max(s.Facts.Unit, 1)
-	divide := func(value uint64) {
-		for value%step != 0 {
-			step /= 10
+// describeExcess returns the verdict for a step that exceeds a physical limit.
+func (s *evaluation) describeExcess(st step, reason Reason) *Verdict {
+	switch reason {
+	case AboveStep:
+		most := uint64(*s.limits.MaxRegisterStep)
+		return exceeded(Reject, reason, decimal(st.growth()), decimal(most), "the register rose by %d; the limit is %d", st.growth(), most)
+	case AtNight:
+		n := s.limits.Night
+		return exceeded(Reject, reason, st.String(), fmt.Sprintf("%d from %s", n.MaxDelta, n.hours()),
+			"the meter added %s at night, from %s; the limit is %d", st, n.hours(), n.MaxDelta)
+	case InTheDark:
+		d := s.limits.Dark
+		sun := degrees(s.limits.Site.highest(st.from.MeasuredAt-s.Facts.SkewMs, st.to.MeasuredAt+s.Facts.SkewMs))
+		below := degrees(hundredths(d.SunBelow))
+		return exceeded(Reject, reason, st.String()+" with the sun at "+sun, fmt.Sprintf("%d with the sun below %s", d.MaxDelta, below),
+			"the meter added %s while the sun was at most at %s, below %s; the limit is %d", st, sun, below, d.MaxDelta)
+	default:
+		limit := fmt.Sprintf("%d an hour", s.ratePerHour())
+		if !s.fast(st.from, st.to) {
+			limit += " by day"
 		}
+		return exceeded(Reject, reason, st.String(), limit, "the meter added %s; the limit is %s", st, limit)
 	}
-	divide(s.Value)
-	n := 0
-	for p := range s.plausible() {
-		if n++; step == 1 || n > recent {
-			break
-		}
-		divide(p.shown())
-	}
-	return step
 }
 
 // exceeded returns the verdict for an exceeded limit.
@@ -161,31 +202,3 @@ func added(growth uint64, elapsed int64) string {
 }
 
 func decimal(n uint64) string { return fmt.Sprint(n) }
-
-// atMost multiplies, and caps the result at the greatest uint64.
-func atMost(n, times uint64) uint64 { return share(n, int64(times), 1) }
-
-// share is fraction for times. A negative one counts as zero.
-func share(n uint64, part, whole int64) uint64 {
-	return fraction(n, uint64(max(part, 0)), uint64(max(whole, 0)))
-}
-
-// fraction returns n x part / whole, rounded down and capped at the greatest uint64.
-func fraction(n, part, whole uint64) uint64 {
-	high, low := bits.Mul64(n, part)
-	if high >= whole {
-		return math.MaxUint64
-	}
-	out, _ := bits.Div64(high, low, whole)
-	return out
-}
-
-// aboveRate reports whether delta in elapsed ms exceeds most an hour, computed in 128 bits.
-func aboveRate(delta, most uint64, elapsed int64) bool {
-	leftHigh, leftLow := bits.Mul64(delta, hourMs)
-	rightHigh, rightLow := bits.Mul64(most, uint64(max(elapsed, 0)))
-	return leftHigh > rightHigh || (leftHigh == rightHigh && leftLow > rightLow)
-}
-
-// perHour returns an hourly rate, rounded down and capped at the greatest uint64.
-func perHour(delta uint64, elapsed int64) uint64 { return share(delta, hourMs, elapsed) }

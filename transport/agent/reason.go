@@ -24,10 +24,11 @@ const (
 	OutlierRate      Reason = "outlier"
 	OffReference     Reason = "off_reference"
 	NoReference      Reason = "no_reference"
+	WrongUnit        Reason = "wrong_unit"
 )
 
-// ReasonMeaning describes a reason. Effect is what an exceeded limit does: "excludes" if the units
-// beyond the meter's usual rate never count, "rejects" if only the reading is rejected, and empty
+// ReasonMeaning describes a reason. Effect is what an exceeded limit does: "excludes" if the false
+// units never count, "rejects" if only the reading is rejected, and empty
 // if the reason is no limit.
 type ReasonMeaning struct {
 	Reason        Reason
@@ -44,7 +45,7 @@ const (
 func Reasons() []ReasonMeaning {
 	return []ReasonMeaning{
 		{Plausible, "", "within all limits of the rule"},
-		{Excluded, "", "the register keeps a jump that was rejected before, or the rule has exclude; these units do not count"},
+		{Excluded, "", "the register keeps units that exceed a limit or the market's longest gap, or the rule has exclude; they do not count"},
 		{FirstRegister, "", "the meter's first register, within min_register and max_register; there is no earlier one to compare it with"},
 		{NoRule, "", "no rule matches; the policy's default decides"},
 		{UnknownMeter, "", "the node's list of meters lacks the meter"},
@@ -57,11 +58,12 @@ func Reasons() []ReasonMeaning {
 		{AtNight, excludes, "the register rose too much at night; see night"},
 		{InTheDark, excludes, "the register rose too much while the sun was low; see dark"},
 		{Stale, rejects, "the register did not move although it had to; see stale_run"},
-		{Repeated, rejects, "the meter added the same quantity too many times in a row; see repeated_deltas"},
+		{Repeated, rejects, "the meter added the same quantity too many times in a row; a run that reaches the night is excluded; see repeated_deltas"},
 		{Held, rejects, "the time since the earlier register includes such a repetition; see hold in repeated_deltas"},
 		{OutlierRate, rejects, "the hourly rate differs too much from the meter's recent rates; see outlier"},
-		{OffReference, rejects, "the quantity differs too much from an independent series; see reference"},
+		{OffReference, excludes, "the meter added more than an independent series; a difference from other meters only rejects; see reference"},
 		{NoReference, "", "the independent series has no data for the time; missing in reference decides"},
+		{WrongUnit, "", "a quantity of the rule does not fit the unit of the market; the agent abstains"},
 	}
 }
 
@@ -75,7 +77,7 @@ type Verdict struct {
 	Explanation string // the same as a sentence
 
 	Excluded uint64 // the meter's excluded total with this reading
-	Cause    string // reason code of its newest exclusion: rate, step, night, dark or one of [Findings]
+	Cause    string // reason code of its newest exclusion since the base: rate, step, night, dark or one of [Findings]
 	Jump     uint64 // units that this reading adds to the total
 	Stated   bool   // the vote states the total
 	Doubtful bool   // the register may be false; the next reading shows whether it stays

@@ -3,10 +3,9 @@ package agent
 import (
 	"cmp"
 	"fmt"
-	"math"
+	"slices"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -29,13 +28,13 @@ type Reference struct {
 	Series       string     `json:"series" doc:"name of one of the policy's references"`
 	Meter        string     `json:"meter,omitempty" doc:"name of the meter in the series (the meter's id when absent)"`
 	ScalePPM     api.Uint64 `json:"scale_ppm,omitempty" pattern:"^(0|[1-9][0-9]*)$" doc:"factor for the increase of the series in millionths, for a series in another unit or of a plant of another size (1000000 when absent)"`
-	Tolerance    api.Uint64 `json:"tolerance" pattern:"^(0|[1-9][0-9]*)$" doc:"greatest difference between the two increases, in register units"`
+	Tolerance    api.Uint64 `json:"tolerance" pattern:"^(0|[1-9][0-9]*|[0-9]+([.][0-9]+)? *[^ 0-9.,].*)$" doc:"greatest difference between the two increases"`
 	TolerancePPM api.Uint64 `json:"tolerance_ppm,omitempty" pattern:"^(0|[1-9][0-9]*)$" doc:"additional tolerance, in millionths of the increase of the series"`
-	Over         Duration   `json:"over,omitempty" doc:"compare the increases of about this period before the reading, as far as the agent has the history; this reveals small but lasting differences (since the earlier register when absent)"`
+	Over         Duration   `json:"over,omitempty" doc:"the tolerance also applies to the sum of about this period before the reading, as far as the agent has the history; this reveals small but lasting differences"`
 	MaxGap       Duration   `json:"max_gap,omitempty" doc:"longest time between two registers of the series over which it is interpolated (1h when absent)"`
 	Missing      Vote       `json:"missing,omitempty" enum:"abstain,accept,reject" doc:"vote when the series cannot be read or has no data for the time (abstain when absent)"`
 	Wait         Duration   `json:"wait,omitempty" doc:"how long after the reading's acceptance to wait for the series before that vote (0s when absent)"`
-	Report       bool       `json:"report,omitempty" doc:"report the register computed from the series in the attestation, for the committee's median"`
+	Report       bool       `json:"report,omitempty" doc:"report the register computed from the series in the attestation, for the committee's median; not for a shortfall, nor for a surplus that the vote excludes"`
 }
 
 const (
@@ -43,63 +42,131 @@ const (
 	wholePPM   = 1_000_000
 )
 
-// compareReference is the last limit, since it needs data from outside the cluster.
-func (s *evaluation) compareReference() Verdict {
-	fine := Verdict{Vote: Accept, Reason: Plausible, Explanation: "within all limits"}
+func (r *Reference) gap() time.Duration { return cmp.Or(time.Duration(r.MaxGap), defaultGap) }
+
+// scale converts units of the series to units of the meter.
+func (r *Reference) scale(n uint64) uint64 {
+	return fraction(n, cmp.Or(uint64(r.ScalePPM), wholePPM), wholePPM)
+}
+
+// tolerance returns the allowed difference from a growth of the series.
+func (r *Reference) tolerance(expected uint64) uint64 {
+	return plus(fraction(expected, uint64(r.TolerancePPM), wholePPM), uint64(r.Tolerance))
+}
+
+// differs returns the verdict for a growth that is too far from the expected one.
+func (r *Reference) differs(growth uint64, elapsed int64, expected, tolerance uint64) *Verdict {
+	value := added(growth, elapsed)
+	return exceeded(Reject, OffReference, value, fmt.Sprintf("%d ± %d", expected, tolerance),
+		"%s differs by %d from the %d of reference %s; the limit is %d", value, distance(growth, expected), expected, r.Series, tolerance)
+}
+
+// noReference returns the verdict for a reading whose reference has no data.
+func (s *evaluation) noReference(why string) *Verdict {
 	ref := s.limits.Reference
-	if ref == nil {
-		return fine
-	}
-	since := s.since(s.earlier, s.MeasuredAt, time.Duration(ref.Over).Milliseconds())
-	added, why := s.expected(since)
-	if why != "" {
-		v := Verdict{Vote: cmp.Or(ref.Missing, Abstain), Reason: NoReference, Explanation: "reference " + ref.Series + " " + why}
-		if ref.Wait > 0 {
-			v.Until = s.AcceptedAt + time.Duration(ref.Wait).Milliseconds()
-		}
-		return v
-	}
-	allowed := scaled(added, uint64(ref.TolerancePPM), uint64(ref.Tolerance))
-	v := fine
-	grown := s.counted - min(s.counted, since.Value)
-	mine := min(grown, max(added, grown-min(grown, s.earlier.refunded))) // with or without the refunded units
-	if off := distance(mine, added); off > allowed {
-		value := fmt.Sprintf("%d in %s", mine, phrase.Duration(s.MeasuredAt-since.MeasuredAt))
-		v = *exceeded(Reject, OffReference, value, fmt.Sprintf("%d ± %d", added, allowed),
-			"%s differs by %d from the %d of reference %s; the limit is %d", value, off, added, ref.Series, allowed)
-	}
-	if observed := since.Value + s.total + grown - mine + added; ref.Report && observed >= added {
-		v.Observed = &observed
+	v := &Verdict{Vote: cmp.Or(ref.Missing, Abstain), Reason: NoReference, Explanation: "reference " + ref.Series + " " + why}
+	if ref.Wait > 0 {
+		v.Until = s.AcceptedAt + time.Duration(ref.Wait).Milliseconds()
 	}
 	return v
 }
 
-// expected returns the quantity that the reference added since a register, or the
-// reason why that is unknown.
-func (s *evaluation) expected(since Register) (added uint64, why string) {
-	ref := s.limits.Reference
-	meter, gap := cmp.Or(ref.Meter, s.Meter), cmp.Or(time.Duration(ref.MaxGap), defaultGap)
-	scale := cmp.Or(uint64(ref.ScalePPM), wholePPM)
-	if s.neighbours != nil {
-		added, why := s.neighbours.expected(s, since.MeasuredAt, gap)
-		return scaled(added, scale, 0), why
+// compareSeries corrects the assessment of a step by an independent series. A surplus beyond the
+// tolerance does not count. A shortfall is accepted, since it costs the payer nothing.
+func (s *evaluation) compareSeries(st step, a assessment) assessment {
+	ref, growth := s.limits.Reference, st.growth()
+	expected, why := s.seriesGrowth(st.from.MeasuredAt, st.to.MeasuredAt)
+	if why != "" {
+		a.delay, a.open = cmp.Or(a.delay, s.noReference(why)), ref.Missing != Accept
+		return a
 	}
+	tolerance := ref.tolerance(expected)
+	if growth > expected && s.toleranceUsedUp(st.to) {
+		tolerance = 0
+	}
+	if growth > plus(expected, tolerance) {
+		expected = min(growth, max(expected, s.withArrears(st)))
+	}
+	if ref.Report && expected <= plus(growth, tolerance) { // the committee would reject a shortfall
+		a.observed = new(plus(st.from.Value, expected))
+	}
+	surplus := minus(growth, plus(expected, tolerance))
+	switch {
+	case a.excess != nil:
+		a.units = min(expected, a.most)
+	case surplus == 0:
+	case !s.provesSurplus(st, surplus):
+		a.delay, a.open = ref.differs(growth, st.elapsed(), expected, tolerance), true
+	default:
+		a.units, a.excess = expected, ref.differs(growth, st.elapsed(), expected, tolerance)
+	}
+	return a
+}
+
+// provesSurplus reports whether a surplus is more than an error of the interpolation. Only the first
+// reading after each register of the series can show that.
+func (s *evaluation) provesSurplus(st step, surplus uint64) bool {
+	now := st.to.MeasuredAt
+	left, right, _ := s.series.around(s.seriesMeter(), now)
+	if last := st.before.last(); last != nil && last.MeasuredAt >= left.MeasuredAt {
+		return false
+	}
+	stillToCome, _ := s.seriesGrowth(now, right.MeasuredAt)
+	return surplus > min(stillToCome, unitsAt(s.ratePerHour(), now-left.MeasuredAt))
+}
+
+// withArrears returns the growth of the series in a step, plus the units by which the meter fell behind it
+// during its standstill or in the day before.
+func (s *evaluation) withArrears(st step) uint64 {
+	most, _ := s.seriesGrowth(st.reached, st.to.MeasuredAt)
+	lowest := st.from.Value
+	day := s.profile.between(st.from.MeasuredAt-dayMs, st.from.MeasuredAt)
+	for i, p := range slices.Backward(day) {
+		if p.Value > lowest {
+			continue // a spike, or another device
+		}
+		lowest = p.Value
+		after := p.MeasuredAt - quarterMs
+		if i > 0 {
+			after = day[i-1].MeasuredAt
+		}
+		if measured, _, _ := s.series.around(s.seriesMeter(), p.MeasuredAt); measured.MeasuredAt <= after {
+			continue // the error of the interpolation would count as arrears
+		}
+		expected, _ := s.seriesGrowth(p.MeasuredAt, st.to.MeasuredAt)
+		most = max(most, minus(expected, st.from.Value-p.Value))
+	}
+	return most
+}
+
+// toleranceUsedUp reports whether the meter exceeded the series by more than the tolerance in the period
+// of over that ends at a register.
+func (s *evaluation) toleranceUsedUp(to Register) bool {
+	ref := s.limits.Reference
+	period := s.profile.between(to.MeasuredAt-time.Duration(ref.Over).Milliseconds(), to.MeasuredAt-1)
+	if len(period) == 0 {
+		return false
+	}
+	expected, why := s.seriesGrowth(period[0].MeasuredAt, to.MeasuredAt)
+	return why == "" && minus(to.Value, period[0].Value) > plus(expected, ref.tolerance(expected))
+}
+
+func (s *evaluation) seriesMeter() string { return cmp.Or(s.limits.Reference.Meter, s.Meter) }
+
+// seriesGrowth returns the units that the series added between two moments, or the reason why that is unknown.
+func (s *evaluation) seriesGrowth(from, to int64) (units uint64, why string) {
 	if s.series == nil {
 		return 0, "cannot be read"
 	}
-	from, ok := s.series.at(meter, since.MeasuredAt, gap)
+	ref, meter := s.limits.Reference, s.seriesMeter()
+	first, ok := s.series.at(meter, from, ref.gap())
 	if !ok {
-		return 0, "has no data for " + meter + " at " + moment(since.MeasuredAt)
+		return 0, "has no data for " + meter + " at " + moment(from)
 	}
-	to, ok := s.series.at(meter, s.MeasuredAt, gap)
+	last, ok := s.series.at(meter, to, ref.gap())
 	if !ok {
-		return 0, "has no data for " + meter + " at " + moment(s.MeasuredAt)
+		return 0, "has no data for " + meter + " at " + moment(to)
 	}
-	return scaled(to-from, scale, 0), ""
-}
-
-// scaled returns plus + n x ppm / 10^6, capped at the greatest uint64.
-func scaled(n, ppm, plus uint64) uint64 {
-	product := fraction(n, ppm, wholePPM)
-	return product + min(plus, math.MaxUint64-product)
+	// Scaling the difference instead would round each step down.
+	return minus(ref.scale(last), ref.scale(first)), ""
 }

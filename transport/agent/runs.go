@@ -3,61 +3,128 @@ package agent
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// describe computes how a reading continues the runs of its meter. Runs include
-// rejected readings: a third repetition is one even if the second was rejected.
-func (s *evaluation) describe() pastReading {
-	p := pastReading{Register: s.Register, total: s.total, cause: s.cause, stated: s.stated, doubtful: s.doubtful, assumed: s.jump > 0}
-	last, from := s.meterHistory.before(s.MeasuredAt), s.earlier
-	if last != nil && (from == nil || last.MeasuredAt > from.MeasuredAt) {
-		from = last
-	}
-	if from == nil {
-		return p
-	}
-	p.interval = s.MeasuredAt - from.MeasuredAt
-	p.added = s.counted - min(s.counted, from.counted())
-	if p.added >= from.refunded { // otherwise the register has fallen back
-		p.added -= from.refunded
-	}
-	if last == nil {
-		last = &pastReading{}
-	}
-	if run := s.limits.StaleRun; run != nil {
-		switch {
-		case !run.counts(s.limits.Site, from.MeasuredAt, s.MeasuredAt):
-			p.still = last.still
-		case p.added <= uint64(run.MaxDelta) && s.counted >= from.counted():
-			p.still = last.still + 1
-		}
-	}
-	if s.limits.RepeatedDeltas != nil {
-		s.repeat(&p, from)
-	}
-	return p
+// run is a series of steps at the same rate, up to a reading. It is measured in rates and time, because
+// clocks jitter, and an agent misses the readings that the others decide first.
+type run struct {
+	began       int64  // time of measuring before its first step
+	spacing     int64  // its shortest step in ms
+	least, most uint64 // its rates; see fineRate
+	steps       int32
+	even        int32 // its last steps that all took exactly the shortest time
+	atNight     bool  // one of its steps exceeded the limit of a confirmed night
 }
 
-// repeat continues a run of equal increases. A stuck meter repeats itself at night too, so the
-// registers count as they are, even doubtful ones.
-func (s *evaluation) repeat(p, from *pastReading) {
-	last := s.previous(s.MeasuredAt)
-	if last == nil || last.MeasuredAt < from.MeasuredAt {
-		last = from
+// fineRate returns a rate in units per thousand hours, which is exact enough for single units.
+func fineRate(units uint64, ms int64) uint64 { return share(units, 1000*hourMs, ms) }
+
+// withoutJitter returns the whole minutes that a time is close to, or else the time.
+func withoutJitter(ms int64) int64 {
+	whole := (ms + minuteMs/2) / minuteMs * minuteMs
+	if max(ms-whole, whole-ms) > ms/20 {
+		return ms
 	}
-	if s.Value <= last.Value {
-		return
+	return whole
+}
+
+// continueRun returns the run that ends with the step from a sample to a register. Runs include
+// rejected readings: a third repetition is one even if the second was rejected.
+func (s *evaluation) continueRun(last *sample, to Register) run {
+	limit := s.limits.RepeatedDeltas
+	if limit == nil || to.Value <= last.Value {
+		return run{}
 	}
-	added := s.Value - last.Value
-	p.same, p.least, p.most, p.spacing = 1, added, added, s.MeasuredAt-last.MeasuredAt
-	least, most := min(added, last.least), max(added, last.most)
-	if last.same > 0 && last.spacing == p.spacing && most-least <= uint64(s.limits.RepeatedDeltas.Tolerance) {
-		p.same, p.least, p.most = last.same+1, least, most
+	growth, ms := to.Value-last.Value, to.MeasuredAt-last.MeasuredAt
+	atNight, _ := s.nightLimit(last.MeasuredAt, to.MeasuredAt)
+
+	// A stuck device repeats either its power or its increase, so the step may have either rate.
+	exact, nominal := fineRate(growth, ms), fineRate(growth, withoutJitter(ms))
+	alone := run{
+		began: last.MeasuredAt, spacing: ms, least: max(exact, nominal), most: min(exact, nominal), steps: 1, even: 1,
+		atNight: growth > atNight && s.profile.confirmsNight(to.MeasuredAt),
 	}
+	if last.run.steps == 0 {
+		return alone
+	}
+	joined := last.run.join(alone)
+	if minus(joined.most, joined.least) > plus(fineRate(uint64(limit.Tolerance), joined.spacing), 1) {
+		return alone
+	}
+	return joined
+}
+
+// join appends a run of one step.
+func (r run) join(next run) run {
+	switch {
+	case next.spacing == r.spacing:
+		r.even++
+	case next.spacing < r.spacing:
+		r.spacing, r.even = next.spacing, 1
+	default:
+		r.even = 0
+	}
+	r.least, r.most = min(r.least, next.least), max(r.most, next.most)
+	r.atNight = r.atNight || next.atNight
+	r.steps++
+	return r
+}
+
+// repeatsExactly reports whether a sample ends too many equal steps of exactly the same time.
+func (s *evaluation) repeatsExactly(p *sample) bool {
+	limit := s.limits.RepeatedDeltas
+	return limit != nil && int(p.run.even) >= limit.Readings
+}
+
+// repetition returns the verdict for a sample that ends too long a run, or nil. Only a night can prove
+// a run false. Without one, a steady plant would wait for ever, so its steps must repeat exactly.
+func (s *evaluation) repetition(p *sample) *Verdict {
+	if p.run.steps < shortestRepeat || !s.limits.hasNight() && !s.repeatsExactly(p) {
+		return nil
+	}
+	limit, spacing := s.limits.RepeatedDeltas, withoutJitter(p.run.spacing)
+	readings := max(int64(p.run.steps), (p.MeasuredAt-p.run.began+spacing/2)/spacing)
+	if readings < int64(limit.Readings) {
+		return nil
+	}
+	value := fmt.Sprintf("%d readings of about %d in %s each", readings, share(p.run.least, spacing, 1000*hourMs), phrase.Duration(spacing))
+	return exceeded(cmp.Or(limit.Vote, Reject), Repeated, value, fmt.Sprintf("%d readings", limit.Readings),
+		"the meter repeated itself: %s; the rule allows fewer than %d", value, limit.Readings)
+}
+
+// repeats delays the units of a run until it ends, or until it reaches the night and the walk excludes them.
+func (s *evaluation) repeats() *Verdict {
+	if s.sample.run.atNight {
+		return nil
+	}
+	return s.repetition(&s.sample)
+}
+
+// held rejects readings that would credit the time of a rejected run, until the
+// committee's base is behind that run.
+func (s *evaluation) held() *Verdict {
+	at := s.heldSince
+	if at == 0 || s.MeasuredAt < at || s.Base != nil && s.Base.MeasuredAt >= at {
+		return nil
+	}
+	return exceeded(Reject, Held, moment(s.earlier.MeasuredAt), moment(at),
+		"the meter is held since it repeated itself at %s; if its register is correct, remove hold from the policy", moment(at))
+}
+
+// stillReadings returns the length of the standstill after the step from a sample to a register.
+// Readings outside the configured hours neither continue nor end one.
+func (s *evaluation) stillReadings(last *sample, to Register) int32 {
+	switch limit := s.limits.StaleRun; {
+	case limit == nil:
+		return 0
+	case !limit.counts(s.limits.Site, last.MeasuredAt, to.MeasuredAt):
+		return last.still
+	case to.Value >= last.Value && to.Value-last.Value <= uint64(limit.MaxDelta):
+		return last.still + 1
+	}
+	return 0
 }
 
 // counts reports whether a register must move between two moments.
@@ -81,96 +148,12 @@ func (r StaleRun) when() string {
 	return ""
 }
 
-// standstill rejects a reading that continues a standstill. Readings outside the
-// configured hours neither continue nor end one.
+// standstill rejects a reading that continues too long a standstill.
 func (s *evaluation) standstill() *Verdict {
-	run := s.limits.StaleRun
-	if run == nil {
+	limit, still := s.limits.StaleRun, s.sample.still
+	if limit == nil || int(still) < limit.Readings || still == s.before.last().still {
 		return nil
 	}
-	p, last := s.describe(), s.meterHistory.before(s.MeasuredAt)
-	if int(p.still) >= run.Readings && (last == nil || p.still != last.still) {
-		return exceeded(cmp.Or(run.Vote, Reject), Stale, fmt.Sprintf("%d readings", p.still), fmt.Sprintf("%d readings", run.Readings),
-			"the register has not moved for %d readings%s; the rule allows fewer than %d", p.still, run.when(), run.Readings)
-	}
-	return nil
-}
-
-func (s *evaluation) repeats() *Verdict {
-	run := s.limits.RepeatedDeltas
-	if run == nil {
-		return nil
-	}
-	p := s.describe()
-	if int(p.same) < run.Readings {
-		return nil
-	}
-	value := fmt.Sprintf("%d readings of %d to %d in %s each", p.same, p.least, p.most, phrase.Duration(p.spacing))
-	return exceeded(cmp.Or(run.Vote, Reject), Repeated, value, fmt.Sprintf("%d readings", run.Readings), "the meter repeated itself: %s; the rule allows fewer than %d", value, run.Readings)
-}
-
-// held rejects readings that would credit the time of a rejected run, until the
-// committee's base is behind that run.
-func (s *evaluation) held() *Verdict {
-	at := s.heldSince
-	if at == 0 || s.MeasuredAt < at || s.Base != nil && s.Base.MeasuredAt >= at {
-		return nil
-	}
-	return exceeded(Reject, Held, moment(s.earlier.MeasuredAt), moment(at),
-		"the meter is held since it repeated itself at %s; rebase it if its register is correct", moment(at))
-}
-
-// outlier compares the rate with the meter's recent rates.
-//
-// A high rate is measured since the last plausible register: otherwise a rejected
-// quantity would enter with the next reading. A low rate is measured since the
-// previous reading: otherwise the time of rejected readings would make all later
-// rates too low.
-func (s *evaluation) outlier() *Verdict {
-	limit := s.limits.Outlier
-	if limit == nil {
-		return nil
-	}
-	rates := s.meterHistory.rates(s.MeasuredAt, limit.Steps)
-	if len(rates) < limit.least() {
-		return nil
-	}
-	middle, spread := middleOf(rates)
-	allowed := max(uint64(limit.MarginPerHour), times(spread, limit.Deviations))
-	rate, p := perHour(s.delta, s.elapsed), s.describe()
-	switch last := perHour(p.added, p.interval); {
-	case rate > middle && rate-middle > allowed:
-	case limit.Low && last < middle && middle-last > allowed:
-		rate = last
-	default:
-		return nil
-	}
-	return exceeded(cmp.Or(limit.Vote, Reject), OutlierRate, fmt.Sprintf("%d an hour", rate), fmt.Sprintf("%d ± %d an hour", middle, allowed),
-		"%d an hour differs by more than %d from %d, the median of the last %d readings (MAD %d)", rate, allowed, middle, len(rates), spread)
-}
-
-// middleOf returns the median and the MAD. Each is the lower one of an even number.
-func middleOf(numbers []uint64) (median, spread uint64) {
-	median = lowerMedian(numbers, cmp.Compare[uint64])
-	distances := make([]uint64, len(numbers))
-	for i, n := range numbers {
-		distances[i] = distance(n, median)
-	}
-	return median, lowerMedian(distances, cmp.Compare[uint64])
-}
-
-func lowerMedian[T any](all []T, compare func(a, b T) int) T {
-	sorted := slices.SortedFunc(slices.Values(all), compare)
-	return sorted[(len(sorted)-1)/2]
-}
-
-func distance(a, b uint64) uint64 { return max(a, b) - min(a, b) }
-
-// times multiplies, rounds down, and caps the result at the greatest uint64.
-func times(n uint64, factor float64) uint64 {
-	product := float64(n) * factor
-	if product >= math.MaxUint64 {
-		return math.MaxUint64
-	}
-	return uint64(product)
+	return exceeded(cmp.Or(limit.Vote, Reject), Stale, fmt.Sprintf("%d readings", still), fmt.Sprintf("%d readings", limit.Readings),
+		"the register has not moved for %d readings%s; the rule allows fewer than %d", still, limit.when(), limit.Readings)
 }

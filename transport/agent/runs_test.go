@@ -118,7 +118,7 @@ func TestHeldMetersAreReleased(t *testing.T) {
 		t.Fatal(got)
 	}
 	next := Reading{Market: "energy", Meter: "m", Register: Register{1050, start + 5*quarter}}
-	if v := j.Evaluate(next); v.Reason != Held || !strings.Contains(v.Explanation, "rebase") {
+	if v := j.Evaluate(next); v.Reason != Held || !strings.Contains(v.Explanation, "remove hold") {
 		t.Errorf("%+v", v)
 	}
 	next.Base = &Register{1041, start + 4*quarter}
@@ -183,8 +183,8 @@ func TestRoomForSteps(t *testing.T) {
 	for i := range uint64(3000) {
 		j.Decide(Reading{Market: "energy", Meter: "m", Register: Register{i, int64(i) * quarter}})
 	}
-	track := j.histories["energy/m"]
-	if len(track.readings) != 1001 || len(track.rates(3000*quarter, 1000)) != 1000 {
-		t.Errorf("%d points", len(track.readings))
+	track := j.histories[meterKey{"energy", "m"}]
+	if len(track.samples) != 1002 || len(track.samples.rates(1000)) != 1000 {
+		t.Errorf("%d points", len(track.samples))
 	}
 }

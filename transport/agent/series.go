@@ -150,19 +150,28 @@ func (b *Series) readJSON(input io.Reader) error {
 // at returns a meter's register at a moment. If none was measured then, it
 // interpolates between two registers that are no further apart than gap.
 func (b *Series) at(meter string, moment int64, gap time.Duration) (uint64, bool) {
-	rows := b.rows[meter]
-	i, found := slices.BinarySearchFunc(rows, moment, byTime)
-	if found {
-		return rows[i].Value, true
+	left, right, ok := b.around(meter, moment)
+	if left == right {
+		return left.Value, ok
 	}
-	if i == 0 || i == len(rows) {
-		return 0, false
-	}
-	left, right := rows[i-1], rows[i]
 	if time.Duration(right.MeasuredAt-left.MeasuredAt)*time.Millisecond > gap || right.Value < left.Value {
 		return 0, false
 	}
 	return left.Value + fraction(right.Value-left.Value, uint64(moment-left.MeasuredAt), uint64(right.MeasuredAt-left.MeasuredAt)), true
+}
+
+// around returns the registers of a meter between which the series is interpolated at a moment. Both are
+// the same if one was measured then, and zero outside the series.
+func (b *Series) around(meter string, moment int64) (left, right Register, ok bool) {
+	rows := b.rows[meter]
+	i, found := slices.BinarySearchFunc(rows, moment, byTime)
+	switch {
+	case found:
+		return rows[i], rows[i], true
+	case i == 0 || i == len(rows):
+		return left, right, false
+	}
+	return rows[i-1], rows[i], true
 }
 
 func byTime(r Register, at int64) int { return cmp.Compare(r.MeasuredAt, at) }

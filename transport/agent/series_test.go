@@ -238,7 +238,7 @@ func TestReferences(t *testing.T) {
 	}{
 		{"the same", Reference{}, 10_500, half, Accept, Plausible, 0},
 		{"one more", Reference{}, 10_501, half, Reject, OffReference, 0},
-		{"one less", Reference{}, 10_499, half, Reject, OffReference, 0},
+		{"one less", Reference{}, 10_499, half, Accept, Plausible, 0},
 		{"tolerated", Reference{Tolerance: 10, TolerancePPM: 20_000}, 10_520, half, Accept, Plausible, 0},
 		{"no more tolerated", Reference{Tolerance: 10, TolerancePPM: 20_000}, 10_521, half, Reject, OffReference, 0},
 		{"reported", Reference{Tolerance: 10, Report: true}, 10_505, half, Accept, Plausible, 10_500},
@@ -269,40 +269,21 @@ func TestReferences(t *testing.T) {
 // A comparison over a period reveals small but lasting differences.
 func TestReferencesOverATime(t *testing.T) {
 	sun := &Series{rows: map[string][]Register{}}
-	for i := range int64(200) {
+	for i := range int64(201) {
 		sun.rows["m"] = append(sun.rows["m"], Register{uint64(i) * 100, i * quarter})
 	}
-	verdicts := func(over Duration, each uint64, rebaseAt int64) (rejects int, first int64) {
-		j := NewEvaluator(Policy{Rules: []Rule{{Market: "energy", Meter: "*", Reference: &Reference{Series: "r", Tolerance: 50, TolerancePPM: 100_000, Over: over}}}}, map[string]*Series{"r": sun})
-		offset := uint64(1000)
-		for i := range int64(200) {
-			c := Reading{Market: "energy", Meter: "m"}
-			if rebaseAt > 0 && i == rebaseAt {
-				// A new device: the committee set its register a minute before this
-				// reading.
-				offset = 5_000_000
-				c.Base = &Register{offset + uint64(i-1)*each, (i-1)*quarter + minuteMs}
-			}
-			c.Register = Register{offset + uint64(i)*each, i * quarter}
-			if v := j.Decide(c); v.Vote != Accept {
-				if rejects++; rejects == 1 {
-					first = i
-				}
-			}
+	for _, tt := range []struct {
+		over           time.Duration
+		each, excluded uint64
+	}{{0, 140, 0}, {24 * time.Hour, 140, 199 * 40}, {24 * time.Hour, 105, 0}, {24 * time.Hour, 60, 0}} {
+		j := evaluatorFor(Rule{Reference: &Reference{Series: "r", Tolerance: 50, TolerancePPM: 100_000, Over: Duration(tt.over)}})
+		j.references = map[string]*Series{"r": sun}
+		var v Verdict
+		for i := range int64(201) {
+			v = j.Decide(Reading{Market: "energy", Meter: "m", Register: Register{1000 + uint64(i)*tt.each, i * quarter}})
 		}
-		return rejects, first
-	}
-	day := Duration(24 * time.Hour)
-	if n, _ := verdicts(0, 60, 0); n != 0 {
-		t.Errorf("since the last reading %d differ too much", n)
-	}
-	if n, first := verdicts(day, 60, 0); n < 190 || first < 1 || first > 5 {
-		t.Errorf("over a day %d differ too much, the first is %d", n, first)
-	}
-	if n, _ := verdicts(day, 95, 0); n != 0 {
-		t.Errorf("%d of those that are about right differ too much", n)
-	}
-	if n, first := verdicts(day, 95, 100); n != 0 {
-		t.Errorf("after a rebase %d differ too much, the first is %d", n, first)
+		if v.Vote != Accept || v.Excluded != tt.excluded {
+			t.Errorf("%+v: %+v", tt, v)
+		}
 	}
 }

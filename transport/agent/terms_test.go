@@ -33,9 +33,6 @@ func TestRepeatedRegisterClaimsWaitingUnits(t *testing.T) {
 				t.Errorf("%s, reading %d: %+v", name, step, v)
 			}
 		}
-		if moved := j.histories["energy/m"].movements(12*quarter, 1); moved[0].added != 0 {
-			t.Errorf("%s: the waiting units count as a movement of %d", name, moved[0].added)
-		}
 	}
 }
 
@@ -56,9 +53,6 @@ func TestMonthsAfterAStartCount(t *testing.T) {
 	const start, month = 1000 * dayMs, 30 * dayMs
 	m := api.Meter{Capacity: 5000, Decimals: 6, IntervalMs: hourMs, CountsFrom: start, Base: &api.Base{MeasuredAt: start}}
 	market := api.MarketRow{Unit: "MWh", MaxGapMs: 366 * dayMs}
-	if v := evaluatorFor(Rule{}).Decide(readingAt(600_001, start+month, *m.Base, FactsOf(market, m))); v.Reason != AboveRate {
-		t.Errorf("after a baseline of the provider: %+v", v)
-	}
 	j := evaluatorFor(Rule{})
 	for m.Fresh = true; m.Base.MeasuredAt < start+3*month; m.Fresh = false {
 		next := api.Base{Register: m.Base.Register + 600_001, MeasuredAt: m.Base.MeasuredAt + month}

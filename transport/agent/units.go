@@ -61,9 +61,10 @@ func (o *Offset) UnmarshalText(text []byte) error {
 }
 
 const (
-	hourMs   = 3_600_000
-	dayMs    = 24 * hourMs
-	minuteMs = 60_000
+	hourMs    = 3_600_000
+	dayMs     = 24 * hourMs
+	quarterMs = hourMs / 4
+	minuteMs  = 60_000
 )
 
 // covers reports whether the period from one moment to another lies entirely within

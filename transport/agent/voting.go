@@ -117,10 +117,7 @@ func (w *marketVoter) voted(r *api.Reading) bool {
 func (w *marketVoter) reading(r api.Reading) Reading {
 	c := Reading{
 		Market: r.Market, Meter: r.Meter, Register: Register{uint64(*r.Register), r.MeasuredAt}, AcceptedAt: r.AcceptedAt,
-		Unknown: w.agent.config.Policy.RejectUnknownMeters && w.facts[r.Meter] == nil,
-	}
-	if facts := w.facts[r.Meter]; facts != nil {
-		c.Facts = *facts
+		Facts: w.factsOf(r.Meter), Unknown: w.agent.config.Policy.RejectUnknownMeters && w.facts[r.Meter] == nil,
 	}
 	c.setBase(r.Base)
 	return c
@@ -130,6 +127,7 @@ func (w *marketVoter) reading(r api.Reading) Reading {
 func (w *marketVoter) decide(r *api.Reading, v Verdict, now int64) Decision {
 	w.agent.metrics.verdicts.WithLabelValues(w.market, string(v.Vote), string(v.Reason)).Inc()
 	w.logVerdict(r, v)
+	w.warnOfUnchecked(r.Meter, v)
 	if v.Vote == Accept {
 		w.warnOfClaim(r)
 	}

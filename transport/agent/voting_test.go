@@ -165,10 +165,10 @@ func TestVotesWaitForReferences(t *testing.T) {
 		t.Fatalf("votes %s, %d waiting", votesOf(got), len(waiting))
 	}
 	w.evaluator.references = map[string]*Series{"grid": {rows: map[string][]Register{
-		"m": {{500, 0}, {510, now - 2000}, {520, now - 1000}}, "n": {{500, 0}, {520, now - 1000}},
+		"m": {{500, 0}, {510, now - 2000}, {520, now - 1000}}, "n": {{500, 0}, {505, now - 1000}},
 	}}}
 	got, waiting, decided := w.vote(waiting)
-	if votesOf(got) != "1 accept;2 accept;3 reject;" || len(waiting) != 0 || *got[0].observed != 1010 || *got[2].observed != 1020 {
+	if votesOf(got) != "1 accept;2 accept;3 reject;" || len(waiting) != 0 || *got[0].observed != 1010 || *got[2].observed != 1005 {
 		t.Errorf("votes %s, %d waiting: %+v", votesOf(got), len(waiting), decided)
 	}
 }

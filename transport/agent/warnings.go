@@ -5,6 +5,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // Warnings returns the parts of a valid policy that have no effect or are probably
@@ -24,6 +27,9 @@ func (p Policy) Warnings() []string {
 			out = append(out, fmt.Sprintf("rule %d never applies: rule %d already has the same market and meter pattern", number, patterns[this]))
 		case r.limitless():
 			out = append(out, fmt.Sprintf("rule %d has no limits: only the registered capacity of its meters applies", number))
+		case r.RepeatedDeltas != nil && r.RepeatedDeltas.Hold:
+			out = append(out, fmt.Sprintf("rule %d has hold, which stops all payment to a plant that runs at its export limit; "+
+				"remove it, since night or dark excludes the units of a stuck meter", number))
 		}
 		if r.Meter == "*" && all[r.Market] == 0 {
 			all[r.Market] = number
@@ -43,8 +49,64 @@ func (p Policy) Warnings() []string {
 	return out
 }
 
-// limitless reports whether the rule has no limit that could be exceeded.
+// limitless reports whether the rule has no limit that could be exceeded. That is usual for a rule for
+// all other meters of a market, so it does not count.
 func (r Rule) limitless() bool {
 	bare := Rule{Comment: r.Comment, Market: r.Market, Meter: r.Meter, AllowDecrease: r.AllowDecrease, Site: r.Site}
-	return reflect.DeepEqual(r, bare)
+	return r.Meter != "*" && reflect.DeepEqual(r, bare)
+}
+
+func (p Policy) limitsRates() bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.MaxDeltaPerHour != nil })
+}
+
+// RateWarning returns a warning if the rule for a meter allows less than its registered capacity, or else "".
+// It also returns the number of that rule.
+func (e *Evaluator) RateWarning(market, meter string, f Facts) (warning string, rule int) {
+	_, rule = e.policy.RuleFor(market, meter)
+	limits := e.ruleInSteps(rule, f).limits
+	if limits == nil || limits.MaxDeltaPerHour == nil || uint64(*limits.MaxDeltaPerHour) >= f.Capacity {
+		return "", rule
+	}
+	counts, decimals := f.scale()
+	allowed := unit.ForPeople(unit.Plain(uint64(*limits.MaxDeltaPerHour), decimals), counts)
+	capacity := unit.ForPeople(unit.Plain(f.Capacity, decimals), counts)
+	return fmt.Sprintf("rule %d allows %s an hour, below the capacity of meter %s, %s an hour, so it can exclude real units; "+
+		"raise or remove max_delta_per_hour", rule, allowed, meter, capacity), rule
+}
+
+// warning identifies a message that concerns many meters or readings of one rule.
+type warning struct {
+	rule   int
+	reason Reason
+}
+
+// due reports whether a warning was not logged in the last hour, and notes it as logged.
+func (w *marketVoter) due(about warning) bool {
+	if time.Since(w.warned[about]) < time.Hour {
+		return false
+	}
+	if w.warned == nil {
+		w.warned = map[warning]time.Time{}
+	}
+	w.warned[about] = time.Now()
+	return true
+}
+
+// warnOfRate warns of a rule that allows a meter less than its capacity.
+func (w *marketVoter) warnOfRate(meter string) {
+	text, rule := w.evaluator.RateWarning(w.market, meter, w.factsOf(meter))
+	if text != "" && w.due(warning{rule, AboveRate}) {
+		w.log.Warn("the policy may be wrong", "meter", meter, "explanation", text)
+	}
+}
+
+// warnOfUnchecked warns of a verdict that only the oracle can correct. Its meter is either not paid, or
+// paid without the check.
+func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
+	unchecked := v.Reason == NoReference || v.Reason == WrongUnit
+	if unchecked && w.due(warning{v.Rule, v.Reason}) {
+		w.log.Warn("readings cannot be checked", "meter", meter, "rule", v.Rule, "reason", string(v.Reason), "explanation", v.Explanation,
+			"next", "correct the reference or the policy; tallyvault oracle explain lists the readings")
+	}
 }

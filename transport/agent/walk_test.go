@@ -1,40 +1,21 @@
 package agent
 
 import (
+	"reflect"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// The agent accepted a register that the committee then rejected. It must not vote down the
-// correct ones after it.
-func TestARejectedRegisterIsForgotten(t *testing.T) {
-	most := uint64(1000)
-	j := evaluatorFor(Rule{MaxDeltaPerHour: limitOf(4 * most)})
-	base := &Register{10_000, 0}
-	var votes string
-	for i, register := range []uint64{10_100, 10_900, 10_300, 10_400, 10_500, 10_600} {
-		v := j.Decide(Reading{Market: "energy", Meter: "m", Register: Register{register, int64(i+1) * quarter}, Base: base})
-		votes += string(v.Vote[0])
-		if i != 1 && v.Vote == Accept {
-			base = &Register{register, int64(i+1) * quarter} // the committee rejected 10,900
+// A new meter whose first register is 0, dated 300 days ago, claims 3,900 kWh with the second one.
+func TestOnlyTheLongestGapCounts(t *testing.T) {
+	for facts, excluded := range map[Facts]uint64{{Capacity: 5000, MaxGapMs: 7 * dayMs}: 3_900_000 - 7*24*6000, {Capacity: 5000}: 0, {MaxGapMs: dayMs}: 0} {
+		if v := evaluatorFor(Rule{}).Decide(readingAt(3_900_000, 300*dayMs, api.Base{}, facts)); v.Vote != Accept || v.Excluded != excluded {
+			t.Errorf("%+v: %+v, want %d excluded", facts, v, excluded)
 		}
-	}
-	if votes != "aaraaa" {
-		t.Errorf("votes %s, want one rejection and then agreement", votes)
-	}
-}
-
-// A meter whose first register is 0, dated 300 days ago, claims 3,900 kWh with the second one.
-func TestEnergyNeedsAHistory(t *testing.T) {
-	j := shipped(t, "oracle_policy.json")
-	now := at(t, "2026-12-01T12:00:00Z")
-	first, second := Register{0, now - 300*dayMs}, Register{3_900_000, now}
-	if v := j.Decide(Reading{Market: "energy", Meter: "home-1", Register: first, AcceptedAt: now}); v.Vote != Accept {
-		t.Errorf("first: %+v", v)
-	}
-	if v := j.Decide(Reading{Market: "energy", Meter: "home-1", Register: second, AcceptedAt: now, Base: &first}); v.Vote == Accept {
-		t.Errorf("3,900 kWh of which nothing is known were accepted: %+v", v)
 	}
 }
 
@@ -56,9 +37,10 @@ func TestExcludedUnits(t *testing.T) {
 		reason                   Reason
 	}{
 		{28_100, 0, 0, Reject, AboveRate},
-		{28_200, 18_000, 18_000, Accept, Excluded},
-		{28_300, 18_000, 0, Accept, Plausible},
-		{10_400, 0, 0, Accept, Plausible},
+		{28_200, 18_100, 18_100, Accept, Excluded},
+		{28_300, 18_100, 0, Accept, Plausible},
+		{10_400, 200, 0, Reject, Decrease},
+		{10_500, 300, 0, Accept, Plausible},
 	} {
 		v := decide(int64(i)+1, want.register)
 		if v.Vote != want.vote || v.Reason != want.reason || v.Excluded != want.excluded || v.Jump != want.jump || v.Stated != (v.Vote == Accept) {
@@ -79,7 +61,7 @@ func TestAWrongNightExcludesNothing(t *testing.T) {
 			switch {
 			case name == "by day": // 22:00 to 03:00 UTC is the afternoon in California
 				register += max(0, float64(site.elevation(now))/10)
-			case step > 3*96+88: // the first night in which it counts
+			case step%96 > 24 && step%96 < 72, step > 3*96+88: // each day, and the last night
 				register += 500
 			}
 			v := j.Decide(Reading{Market: "energy", Meter: "m", Register: Register{uint64(register), now}})
@@ -102,7 +84,7 @@ func TestRefundedUnitsAreNoGrowth(t *testing.T) {
 	}{
 		"rate, kept":                  {Rule{MaxDeltaPerHour: limitOf(4000)}, []uint64{13_100, 13_200}, "aa"},
 		"rate, corrected":             {Rule{MaxDeltaPerHour: limitOf(4000)}, []uint64{10_100, 10_200}, "aa"},
-		"rate, corrected later":       {Rule{MaxDeltaPerHour: limitOf(4000)}, []uint64{13_100, 10_200, 10_300}, "aaa"},
+		"rate, corrected later":       {Rule{MaxDeltaPerHour: limitOf(4000)}, []uint64{13_100, 10_200, 10_300}, "arr"},
 		"rate, more than refunded":    {Rule{MaxDeltaPerHour: limitOf(4000)}, []uint64{14_400}, "r"},
 		"step, kept":                  {Rule{MaxRegisterStep: limitOf(200)}, []uint64{13_100, 13_200}, "aa"},
 		"night, kept":                 {Rule{Night: &Night{From: 0, To: 60, MaxDelta: 100}}, []uint64{13_100, 13_200}, "aa"},
@@ -127,8 +109,73 @@ func TestRefundedUnitsAreNoGrowth(t *testing.T) {
 		if votes != tt.votes {
 			t.Errorf("%s: votes %s, want %s", name, votes, tt.votes)
 		}
-		if moved := j.histories["energy/m"].movements(quarter+1, 1); tt.votes[0] == 'a' && moved[0].added != 100 {
-			t.Errorf("%s: the history has a movement of %d", name, moved[0].added)
+	}
+}
+
+// Whatever the registers and their order are, neither the cached walk nor an earlier verdict changes a
+// total, and no total takes back units of the base.
+func TestTotalsFollowFromReadingsAlone(t *testing.T) {
+	rule := shipped(t, "oracle_policy.json").policy.Rules[0]
+	rule.RepeatedDeltas.Readings = 3
+	property.Check(t, func(t *rapid.T) {
+		cached, other := evaluatorFor(rule), evaluatorFor(rule)
+		base := api.Base{Register: 1_000_000, Excluded: 5000, MeasuredAt: dayMs}
+		facts := Facts{Capacity: 5000, Unit: 1000, MaxGapMs: dayMs, ExpiryMs: hourMs}
+		register, now := uint64(base.Register), base.MeasuredAt
+		for range 100 {
+			now += quarter * rapid.Int64Range(1, 4).Draw(t, "time")
+			register += uint64(rapid.SampledFrom([]int64{0, 701, 701, 2500, 20_000, -3000}).Draw(t, "growth"))
+			c := readingAt(register, now, base, facts)
+			switch c.AcceptedAt = now; rapid.IntRange(0, 20).Draw(t, "fault") {
+			case 19:
+				c.MeasuredAt = max(base.MeasuredAt+1, now-hourMs)
+			case 20:
+				c.Value = rapid.Uint64().Draw(t, "garbage")
+			}
+			if h := other.histories[meterKey{"energy", "m"}]; h != nil {
+				h.walked = nil
+			}
+			first, want := cached.Evaluate(c), other.Evaluate(c)
+			other.Record(c, Verdict{Vote: Reject})
+			v := cached.Decide(c)
+			if !reflect.DeepEqual(first, v) || !v.sameVote(want) {
+				t.Fatalf("%+v differs from %+v or %+v", v, first, want)
+			}
+			if v.Vote != Accept {
+				continue
+			}
+			if minus(c.Value, v.Excluded) < uint64(base.Register-base.Excluded) || v.Stated && v.Cause == "" {
+				t.Fatalf("%+v after the base %+v", v, base)
+			}
+			if rapid.IntRange(0, 9).Draw(t, "credited") == 9 {
+				base = api.Base{Register: api.Uint64(c.Value), Excluded: api.Uint64(v.Excluded), MeasuredAt: c.MeasuredAt}
+			}
+		}
+	})
+}
+
+func TestHistoryIsBounded(t *testing.T) {
+	for name, tt := range map[string]struct {
+		every, accepted int64 // time between two readings: of measuring, and of acceptance
+		stuck           bool
+		most            int
+	}{
+		"the base follows":       {quarter, quarter, false, recent + 2},
+		"an import":              {quarter, 1, false, maxBehindBase + 1},
+		"the base is stuck":      {quarter, quarter, true, 26*4 + recent + 2},
+		"stuck, and each second": {1000, 1000, true, maxSinceBase},
+	} {
+		j, base := evaluatorFor(Rule{Night: &Night{To: 1}}), api.Base{}
+		for i := int64(1); i < maxSinceBase+100; i++ {
+			c := readingAt(uint64(i), i*tt.every, base, Facts{})
+			c.AcceptedAt = i * tt.accepted
+			if j.Decide(c); !tt.stuck {
+				base = api.Base{Register: api.Uint64(i), MeasuredAt: c.MeasuredAt}
+			}
+			h := j.histories[meterKey{"energy", "m"}]
+			if len(h.samples) > tt.most || len(h.profile) > tt.most+profileMs/quarter {
+				t.Fatalf("%s: %d samples and a profile of %d", name, len(h.samples), len(h.profile))
+			}
 		}
 	}
 }
