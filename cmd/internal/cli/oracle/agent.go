@@ -31,9 +31,10 @@ level debug the value.
 The policy is a JSON file (tallyvault oracle policy --help):
 
    {"default": "abstain", "rules": [
-     {"market": "energy", "meter": "pv-*", "max_delta_per_hour": "6000",
-      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+00:00", "max_delta": "0"}},
-     {"market": "energy", "meter": "*", "max_delta_per_hour": "15000"}]}
+     {"market": "energy", "meter": "pv-*",
+      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+00:00", "max_delta": "0 kWh"},
+      "repeated_deltas": {"readings": 16, "tolerance": "1 Wh"}},
+     {"market": "energy", "meter": "*"}]}
 
    tallyvault oracle agent --policy policy.json --key oracle-a.key --genesis genesis.json \
       --decision-log /var/lib/tallyvault-agent/decisions --ops-addr 127.0.0.1:9501

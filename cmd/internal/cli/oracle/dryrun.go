@@ -25,12 +25,13 @@ import (
 // dryRunFlags select the readings of a dry run.
 func dryRunFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.BoolFlag{Name: "dry-run", Usage: "check past readings, count the votes by meter and reason, and send nothing"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "check past readings, show the votes and the energy that would be paid, and send nothing"},
 		&cli.IntFlag{Name: "readings", Value: 10_000, Usage: "with --dry-run: number of readings to check per market, the newest first"},
 		&cli.StringFlag{Name: "input", Usage: "with --dry-run: check a `FILE` of interval values instead"},
 		&cli.StringFlag{Name: "market", Usage: "with --input: market whose rules apply (default: that of the policy, if it has only one)"},
 		&cli.StringSliceFlag{Name: "meter", Usage: "with --input: `NAME[=ID]` of a meter in the file and its id in the policy, repeatable (default: all meters)"},
 		&cli.IntFlag{Name: "decimals", Value: 3, Usage: "with --input: decimals of the registers; without --genesis, of a kWh (default: those for Wh)"},
+		&cli.StringFlag{Name: "capacity", Usage: "with --input: registered capacity of the meters, such as 5kW (default: the one that an import proposes)"},
 		shell.JSONFlag(),
 	}, importer.FormatFlags()...)
 }
@@ -44,6 +45,9 @@ func oracleDryRun(c *cli.Context, policy agent.Policy) error {
 	library := agent.NewSeriesCache(policy, log)
 	if err := library.Load(c.Context); err != nil {
 		shell.PrintMessage(c, "Some references cannot be read: %v\n", err)
+	}
+	for _, warning := range policy.Warnings() {
+		shell.PrintMessage(c, "Warning: %s.\n", warning)
 	}
 	run := agent.NewDryRun(policy, library.Current())
 	if c.IsSet("input") {
@@ -66,6 +70,9 @@ func dryRunFile(c *cli.Context, policy agent.Policy, run *agent.DryRun) error {
 	if market == "" {
 		return shell.Usage("--market must be given: the policy has rules for %s", strings.Join(policy.Markets(), ", "))
 	}
+	if err := policy.CheckUnits([]api.Market{{MarketRow: api.MarketRow{Market: market, Unit: unit.KWh}}}); err != nil {
+		return err
+	}
 	file, err := importer.ReadIntervals(c, c.String("input"), intervals.Limit{})
 	if err != nil {
 		return err
@@ -83,13 +90,36 @@ func dryRunFile(c *cli.Context, policy agent.Policy, run *agent.DryRun) error {
 		}
 		size, _ := unit.Power(unit.KWh, counted)
 		decimals += size
-		shell.PrintMessage(c, "The registers and the limits count steps of %s kWh.\n", unit.Shift("1", -max(min(decimals, 20), -20)))
+		shell.PrintMessage(c, "The registers and the limits without a unit count steps of %s kWh.\n", unit.Shift("1", -max(min(decimals, 20), -20)))
 	}
 	past, err := fileReadings(named, file.Summary.Meters, market, decimals)
 	if err != nil {
 		return err
 	}
+	if err := useCapacity(c, past, decimals); err != nil {
+		return err
+	}
 	run.Run(past)
+	return nil
+}
+
+// useCapacity applies --capacity to the readings of a file, and says which limits a file lacks.
+func useCapacity(c *cli.Context, past []agent.PastReading, decimals int) error {
+	shell.PrintMessage(c, "The market's longest gap is unknown for a file, so it limits nothing here.\n")
+	if !c.IsSet("capacity") {
+		shell.PrintMessage(c, "The registered capacity is unknown too: each meter gets one above its highest value. Pass --capacity to find jumps.\n")
+		return nil
+	}
+	capacity, err := words.FromFlag.Capacity(c.String("capacity"), unit.KWh, uint8(decimals))
+	if err != nil {
+		return shell.Usage("--capacity %v", err)
+	}
+	if capacity == 0 {
+		return shell.Usage("--capacity must be above zero")
+	}
+	for i := range past {
+		past[i].Facts.Capacity = capacity
+	}
 	return nil
 }
 
@@ -134,6 +164,9 @@ func dryRunCluster(c *cli.Context, policy agent.Policy, run *agent.DryRun) error
 	markets, err := shell.FetchMarkets(ctx, node)
 	if err != nil {
 		return fmt.Errorf("requesting the markets: %w", err)
+	}
+	if err := policy.CheckUnits(markets); err != nil {
+		return err
 	}
 	for _, name := range policy.Markets() {
 		row := api.MarketRow{Market: name} // of an unknown market there are no readings
@@ -228,36 +261,4 @@ func pastReadings(ctx context.Context, c *cli.Context, node *client.Client, mark
 	readings = slices.DeleteFunc(readings, func(r api.Reading) bool { return r.Register == nil })
 	slices.SortStableFunc(readings, func(a, b api.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
 	return readings, nil
-}
-
-// dryRunWords formats the counts as a table, followed by the first rejection of each meter.
-func dryRunWords(counts []agent.MeterCount) string {
-	rows := [][]string{{"market", "meter", "rule", "readings", "accept", "reject", "abstain", "excluded", "why"}}
-	var notes strings.Builder
-	var readings, accept, reject, abstain, against, despite int
-	excluded := uint64(0)
-	for _, n := range counts {
-		var why []string
-		for _, r := range agent.Reasons() {
-			if number := n.Reasons[r.Reason]; number > 0 && r.Reason != agent.Plausible {
-				why = append(why, strings.TrimSpace(fmt.Sprintf("%s %d %s", r.Reason, number, r.Effect)))
-			}
-		}
-		rows = append(rows, []string{n.Market, n.Meter, strconv.Itoa(n.Rule), strconv.Itoa(n.Readings), strconv.Itoa(n.Accept), strconv.Itoa(n.Reject), strconv.Itoa(n.Abstain), strconv.FormatUint(n.Excluded, 10), strings.Join(why, ", ")})
-		if n.FirstExplanation != "" {
-			fmt.Fprintf(&notes, "%s: first rejection, measured %s: %s\n", n.Meter, words.Time(n.FirstMeasuredAt), n.FirstExplanation)
-		}
-		readings, accept, reject, abstain = readings+n.Readings, accept+n.Accept, reject+n.Reject, abstain+n.Abstain
-		against, despite = against+n.WouldReject, despite+n.WouldAccept
-		excluded = max(excluded, n.Excluded)
-	}
-	text := shell.Table(rows) + notes.String()
-	text += fmt.Sprintf("%d readings of %d meters: %d accepted, %d rejected, %d abstentions. Nothing was sent.\n", readings, len(counts), accept, reject, abstain)
-	if excluded > 0 {
-		text += "Excluded units are part of the register and never count. If they are real, correct the limits that exclude (most often the hours or the place) before an agent uses the policy.\n"
-	}
-	if against+despite > 0 {
-		text += fmt.Sprintf("The cluster accepted %d of the readings rejected here, and rejected %d of those accepted here.\n", against, despite)
-	}
-	return text
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/agent"
 )
 
@@ -128,7 +129,7 @@ func decisionWords(d agent.Decision) string {
 		fmt.Fprintf(&b, "; before it %d at %s", d.Earlier.Register, words.Time(d.Earlier.MeasuredAt))
 	}
 	if d.Excluded > 0 {
-		fmt.Fprintf(&b, "; %d units of it do not count (%s)", d.Excluded, d.Cause)
+		fmt.Fprintf(&b, "; %d units of it do not count%s", d.Excluded, unit.Beside(d.Cause))
 	}
 	if d.Observed != nil {
 		fmt.Fprintf(&b, "; observed %d", *d.Observed)

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,8 +9,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/agent"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func oraclePolicyCommand() *cli.Command {
@@ -17,8 +22,8 @@ func oraclePolicyCommand() *cli.Command {
 		Name:  "policy",
 		Usage: "check the policy of an oracle agent, or print an example or the schema",
 		Description: `A policy is a JSON object with a list of rules. The first rule that matches the market
-and the meter of a reading decides. Register values are strings. The schema documents
-every member, and editors can use it:
+and the meter of a reading decides. Quantities are strings such as "6 kW" or "0.5 kWh".
+The schema documents every member, and editors can use it:
 
    tallyvault oracle policy example --out policy.json
    tallyvault oracle policy schema > oracle_policy.schema.json
@@ -61,16 +66,16 @@ func oraclePolicyCheckCommand() *cli.Command {
 		Name:      "check",
 		Usage:     "check a policy and summarise it",
 		ArgsUsage: "FILE",
-		Description: `Reports errors with line and column, and warns of rules that never apply or have no
-limits. --meter shows which rule applies to a meter.
+		Description: `Reports errors with line and column, and warns of rules that never apply, have no limits or
+use hold. With a cluster, it also checks the units, and warns of a rate below a meter's
+capacity. --meter shows which rule applies to a meter.
 
    tallyvault oracle policy check policy.json
    tallyvault oracle policy check policy.json --market energy --meter roof-1`,
-		Flags: []cli.Flag{
+		Flags: shell.ReadFlags(
 			shell.MarketFlag(),
 			&cli.StringFlag{Name: "meter", Usage: "show the rule for the meter with this `ID`"},
-			shell.JSONFlag(),
-		},
+		),
 		Action: oraclePolicyCheck,
 	}
 }
@@ -94,12 +99,62 @@ func oraclePolicyCheck(c *cli.Context) error {
 	report := policyReport{
 		Rules: len(p.Rules), Markets: p.Markets(), References: []string{}, Default: string(p.Default), Warnings: append([]string{}, p.Warnings()...),
 	}
+	rates, err := compareWithCluster(c, p)
+	if err != nil {
+		return fmt.Errorf("policy %s: %w", file, err)
+	}
+	report.Warnings = append(report.Warnings, rates...)
 	report.References = append(report.References, slices.Sorted(maps.Keys(p.References))...)
 	if meter := c.String("meter"); meter != "" {
 		_, rule := p.RuleFor(c.String("market"), meter)
 		report.Rule = &rule
 	}
 	return shell.Print(c, report, report.words(file, c.String("market"), c.String("meter")))
+}
+
+// compareWithCluster checks the units of a policy, and returns the warnings about its rates. The check of a
+// file needs no cluster, so an unreachable one is only reported.
+func compareWithCluster(c *cli.Context, p agent.Policy) (warnings []string, _ error) {
+	var markets []api.Market
+	err := importer.AskOnce(c, func(ctx context.Context, node *client.Client) (err error) {
+		if markets, err = shell.FetchMarkets(ctx, node); err != nil {
+			return err
+		}
+		for _, market := range markets {
+			if !slices.Contains(p.Markets(), market.Market) {
+				continue
+			}
+			meters, err := shell.FetchMeters(ctx, node, market.Market)
+			if err != nil {
+				return err
+			}
+			warnings = append(warnings, rateWarnings(p, market.MarketRow, meters)...)
+		}
+		return nil
+	})
+	if err != nil {
+		cause, _ := words.Cause(err)
+		shell.PrintMessage(c, "Units and rates were not compared with the registered meters, which needs --genesis and --key: %s\n", cause)
+	}
+	return warnings, p.CheckUnits(markets)
+}
+
+// rateWarnings returns one warning for each rule that allows some meters less than their capacity.
+func rateWarnings(p agent.Policy, market api.MarketRow, meters []api.Meter) (warnings []string) {
+	evaluator, byRule := agent.NewEvaluator(p, nil), map[int][]string{}
+	for _, m := range meters {
+		if warning, rule := evaluator.RateWarning(m.Market, m.Meter, agent.FactsOf(market, m)); warning != "" {
+			byRule[rule] = append(byRule[rule], warning)
+		}
+	}
+	for _, rule := range slices.Sorted(maps.Keys(byRule)) {
+		warning := byRule[rule][0]
+		if n := len(byRule[rule]); n > 1 {
+			warning += fmt.Sprintf(" (this concerns %d meters)", n)
+		}
+		warnings = append(warnings, warning)
+	}
+	return warnings
 }
 
 func (r policyReport) words(file, market, meter string) string {
