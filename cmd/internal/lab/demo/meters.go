@@ -32,7 +32,7 @@ func (m *meter) market() string { return m.preset.Market.Market }
 // latitudeMilli is where the generated homes are: 48 degrees north, with times in UTC.
 const latitudeMilli = 48_000
 
-// Hours in which no PV plant can feed in there, at any time of the year.
+// Hours in which no PV plant can feed in there, at any time of the year. They are the night of the example policy.
 const (
 	nightFrom = 22
 	nightTo   = 3

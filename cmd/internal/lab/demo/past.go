@@ -186,7 +186,7 @@ const liveEvery = 15 * time.Minute
 func (p *past) goOn(ctx context.Context, config Config) error {
 	ctx, stop := context.WithTimeout(ctx, config.For)
 	defer stop()
-	agents, ctx, err := p.startAgents(ctx, p.meters)
+	agents, ctx, err := p.startAgents(ctx)
 	if err != nil {
 		return err
 	}

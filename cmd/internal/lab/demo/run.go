@@ -6,17 +6,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/sandbox"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/agent"
-	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // Time limits of the steps before and after the readings. A healthy cluster needs a
@@ -118,7 +115,7 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 func (c *committee) runMarket(ctx context.Context, config Config, meters []*meter, seen *counts, s *Summary) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	agents, agentCtx, err := c.startAgents(ctx, meters)
+	agents, agentCtx, err := c.startAgents(ctx)
 	if err != nil {
 		return err
 	}
@@ -164,7 +161,7 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 }
 
 // startAgents starts the agents of all oracles. They run until ctx ends.
-func (c *committee) startAgents(ctx context.Context, meters []*meter) (*errgroup.Group, context.Context, error) {
+func (c *committee) startAgents(ctx context.Context) (*errgroup.Group, context.Context, error) {
 	agents, ctx := errgroup.WithContext(ctx)
 	for _, name := range oracles {
 		api, err := c.client(name)
@@ -172,7 +169,7 @@ func (c *committee) startAgents(ctx context.Context, meters []*meter) (*errgroup
 			return nil, nil, err
 		}
 		oracle, err := agent.New(agent.Config{
-			Client: api, Key: c.key(name), Cluster: c.Genesis.Cluster, Policy: policyFor(meters, c.Genesis.Markets), Logger: c.agentLog(name),
+			Client: api, Key: c.key(name), Cluster: c.Genesis.Cluster, Policy: sandbox.AnyMeter(c.Genesis.Markets), Logger: c.agentLog(name),
 		})
 		if err != nil {
 			return nil, nil, err
@@ -189,23 +186,6 @@ func (c *committee) agentLog(name string) *slog.Logger {
 		return slog.New(slog.DiscardHandler)
 	}
 	return slog.New(slog.NewTextHandler(f, nil))
-}
-
-// policyFor gives the agents each meter's capacity, and the hours of the night. They judge
-// the meters that a visitor registers as the agents of the sandbox do.
-func policyFor(meters []*meter, markets []genesis.Market) agent.Policy {
-	var own []agent.Rule
-	for _, m := range meters {
-		most := api.Uint64(m.capacity)
-		rule := agent.Rule{Market: m.market(), Meter: m.id, MaxDeltaPerHour: &most, AllowDecrease: m.swapped != 0}
-		if m.implausible != nil && m.provider == sunCoop {
-			rule.Night = &agent.Night{From: agent.Clock(nightFrom * 60), To: agent.Clock(nightTo * 60)}
-		}
-		own = append(own, rule)
-	}
-	p := sandbox.AnyMeter(markets)
-	p.Rules = slices.Concat(own, p.Rules)
-	return p
 }
 
 // showProgress shows the figures until ctx ends.

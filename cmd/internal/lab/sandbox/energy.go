@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/deploy/examples"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/agent"
@@ -81,11 +82,21 @@ func (energy) nextSteps(ctx context.Context, sh Shell, node *client.Client) (ste
 	}}, nil
 }
 
-// AnyMeter returns a policy under which an agent judges every meter of these markets by its registered capacity.
+// AnyMeter returns the example policy basic. In the markets that it lacks, an agent judges every meter by
+// its registered capacity.
 func AnyMeter(markets []genesis.Market) agent.Policy {
-	policy := agent.Policy{Comment: "every meter, within its registered capacity", Default: agent.Abstain}
+	text, _ := examples.Files.ReadFile("oracle_policy.json") // ParsePolicy reports an empty text
+	example, err := agent.ParsePolicy(text)
+	if err != nil {
+		panic(fmt.Sprintf("sandbox: the embedded example policy is invalid: %v", err))
+	}
+	policy := agent.Policy{Comment: example.Comment, Default: example.Default}
 	for _, m := range markets {
-		policy.Rules = append(policy.Rules, agent.Rule{Market: m.Market, Meter: "*"})
+		if slices.Contains(example.Markets(), m.Market) {
+			policy.Rules = append(policy.Rules, example.Rules...)
+		} else {
+			policy.Rules = append(policy.Rules, agent.Rule{Market: m.Market, Meter: "*"})
+		}
 	}
 	return policy
 }
