@@ -160,7 +160,7 @@ func (s *season) checkPlant(b *fsm.SettlementReceipt) error {
 		}
 		step := (b.ToMeasuredAt - s.since.UnixMilli()) / quarterHour.Milliseconds()
 		have, want := b.ToRegister-b.ExcludedAfter, firstRegister+delivered(uint64(step))
-		if have < want || have > want+p.tolerance {
+		if have+p.lost < want || have > want+p.tolerance {
 			return fmt.Errorf("settlement %d of meter %s counts up to %d in step %d, want %d", b.Settlement, b.Meter, have, step, want)
 		}
 	}
@@ -173,13 +173,13 @@ func (s *season) checkUnits(meters map[string]*credited) error {
 	var all credited
 	for _, site := range []*site{s.plants, s.online, s.offline, s.exchanged} {
 		for i, d := range site.counters {
-			want := credited{units: d.units}
+			least, most := d.units, d.units
 			if site == s.plants {
-				want.excluded = plants[i].excluded
+				least, most = least-plants[i].lost, most+plants[i].tolerance
 			}
 			have := meters[d.name]
-			if have == nil || have.units != want.units || have.excluded != want.excluded {
-				errs = append(errs, fmt.Errorf("meter %s: credited %+v, want %d units and %d excluded", d.name, have, want.units, want.excluded))
+			if have == nil || have.units < least || have.units > most {
+				errs = append(errs, fmt.Errorf("meter %s: credited %+v, want %d to %d units", d.name, have, least, most))
 				continue
 			}
 			all.units, all.excluded = all.units+have.units, all.excluded+have.excluded

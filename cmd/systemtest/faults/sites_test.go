@@ -14,12 +14,12 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// Solar plants report what they measured in the past 20 hours, a quarter of an hour in each
+// Solar plants report what they measured in the past 23 hours, a quarter of an hour in each
 // step of the drill.
 const (
 	quarterHour = 15 * time.Minute
-	steps       = 80
-	dusk, dawn  = 44, 58 // steps without sun
+	steps       = 92
+	dusk, dawn  = 56, 70 // steps without sun; 14 hours of history confirm a night
 	bySun       = 1_071  // units in a quarter of an hour
 	jumped      = 50_000
 
@@ -31,16 +31,16 @@ const (
 var plants = []struct {
 	name      string
 	extra     func(step uint64) uint64
-	excluded  uint64 // at the end
-	tolerance uint64 // units that may be credited too early
+	lost      uint64 // true units of the steps in which the register jumped or fell
+	tolerance uint64 // false units that may be credited
 }{
 	{"roof-right", func(uint64) uint64 { return 0 }, 0, 0},
-	{"roof-jump-stays", func(step uint64) uint64 { return jumped * within(step, 8, steps) }, jumped, 0},
+	{"roof-jump-stays", func(step uint64) uint64 { return jumped * within(step, 8, steps) }, bySun, 0},
 	{"roof-jump-falls-back", func(step uint64) uint64 { return jumped * within(step, 8, 9) }, 0, 0},
-	{"roof-jump-falls-back-later", func(step uint64) uint64 { return jumped * within(step, 66, 71) }, 0, 0},
-	{doubted, func(step uint64) uint64 { return jumped * within(step, doubtFrom, steps) }, jumped, 0},
-	{"roof-at-night", func(step uint64) uint64 { return 900 * min(step-min(step, 47), 3) }, 2_700, 0},
-	{"slow-inflation", func(step uint64) uint64 { return 32 * (step - min(step, 8)) * within(step, 8, 32) }, 0, 200}, // 3 %
+	{"roof-jump-falls-back-later", func(step uint64) uint64 { return jumped * within(step, 78, 83) }, 3 * bySun, 0},
+	{doubted, func(step uint64) uint64 { return jumped * within(step, doubtFrom, steps) }, bySun, 0},
+	{"roof-at-night", func(step uint64) uint64 { return 900 * min(step-min(step, dusk+3), 3) }, 0, 0},
+	{"slow-inflation", func(step uint64) uint64 { return 32 * (step - min(step, 8)) }, 0, 200}, // 3 %
 }
 
 // within is 1 from one step until before another, and 0 otherwise.

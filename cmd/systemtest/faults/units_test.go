@@ -25,10 +25,10 @@ const (
 	metersNow   = 20 // of each of the two sites that measure now
 	perStep     = 97 // units
 	offlineFrom = 12
-	offlineTill = 55
+	offlineTill = 67
 
 	// An oracle is silent from a step on. Later the register of a plant jumps.
-	silentFrom, doubtFrom = 12, 20
+	silentFrom, doubtFrom = 24, 32
 	doubted               = "roof-jump-while-one-is-silent"
 
 	longExpiry, shortExpiry = 60, 4 // blocks
@@ -199,7 +199,7 @@ func (s *season) exchange() {
 }
 
 // Sites deliver while everything that readings and settlements must survive happens. At the
-// end each meter was credited exactly what it delivered.
+// end each meter was credited what it delivered, except in the steps in which its register jumped.
 func TestTrueUnits(t *testing.T) {
 	requireFull(t)
 	s := newSeason(t)
