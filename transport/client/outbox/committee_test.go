@@ -63,7 +63,7 @@ type committee struct {
 	nonce    uint64 // of the oracles
 }
 
-func newCommittee(t testing.TB, meters int) *committee {
+func newCommittee(t testing.TB, meters int, edits ...func(*genesis.Market)) *committee {
 	t.Helper()
 	g, err := genesis.Preset(genesis.ProfileDemo)
 	if err != nil {
@@ -72,6 +72,9 @@ func newCommittee(t testing.TB, meters int) *committee {
 	g.Name, g.CreatedAt, g.AdminThreshold = "committee", time.Now().UnixMilli(), 1
 	g.Markets[0].MaxPendingPerMeter = 3
 	g.Markets = g.Markets[:1] // energy
+	for _, edit := range edits {
+		edit(&g.Markets[0])
+	}
 	for i := range 3 {
 		name := fmt.Sprintf("node-%c", 'a'+i)
 		g.Nodes = append(g.Nodes, nodeOf(name, i))

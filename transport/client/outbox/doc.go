@@ -55,6 +55,17 @@
 // again. [Status] counts the open disputes, also while the undisputed rest is paid. After an upheld
 // dispute it states how many register units of the settlement were refunded or restored.
 //
+// # First readings
+//
+// Units from before a meter's baseline are never paid. So until the file shows that a meter has a base,
+// its oldest expired measurement returns from quorum_failed to stored, after every expiry. If it is
+// then rejected, or refused as too old, the next expired one takes its place. Later measurements
+// are sent as usual. After a start or an outage, the outbox first waits up to 10 seconds for the events
+// that it has missed, if a first reading was open.
+//
+// Oracles can still accept a later reading while the first one is not open, for example while the gateway
+// is off. The earlier units are then lost. A meter that is registered with a start has no such risk.
+//
 // # A new key
 //
 // After a rotation, open the same file with the new key. Commands that the old key has signed are sent until their
@@ -79,8 +90,8 @@
 //   - A stored measurement, or one without a known outcome, is signed for the new cluster. Each meter
 //     starts there from its last credited reading. So if the old cluster has paid for the measurement,
 //     the new one refuses it with SettlementConflict and the reason "closed".
-//   - A stored measurement with an invalid ClockSync or MeterStatus becomes refused. The next reading of
-//     its meter covers its units.
+//   - A stored measurement with an invalid ClockSync or MeterStatus becomes refused. If its meter has
+//     a baseline, the next credited reading includes its units.
 //
 // # Limits
 //

@@ -65,6 +65,7 @@ func (o *Outbox) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	o.setApplied(position)
 	events := make(chan api.Event, pageSize)
 	var ended error // set before events is closed
 	go func() {
@@ -106,6 +107,7 @@ func (o *Outbox) applyAll(eras []client.Recovery, events <-chan api.Event) error
 			if err := o.applyEvents(eras, page); err != nil {
 				return err
 			}
+			o.setApplied(uint64(page[len(page)-1].Leaf))
 		}
 	}
 }

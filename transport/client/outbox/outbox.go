@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -88,11 +89,14 @@ type Outbox struct {
 	stored     chan struct{} // receives a value when the sender should look for measurements
 	positioned chan struct{} // closed once the position in the journal is known
 	rewound    chan struct{} // receives a value after the position was moved back
+	applied    atomic.Uint64 // the last leaf whose event was applied; the position on disk can be behind it
+	advanced   chan struct{} // receives a value after applied has changed
 
 	// Used by the sender only.
-	signer command.Signer // in the newest era that the outbox knows
-	pauses pauses
-	next   string // the meter at which pick continues
+	signer  command.Signer // in the newest era that the outbox knows
+	pauses  pauses
+	next    string // the meter at which pick continues
+	resumed bool   // resume has run since the start, and since the last outage
 
 	notifying sync.Mutex // held during calls of OnChange
 }
@@ -124,6 +128,7 @@ func Open(c Config) (*Outbox, error) {
 	}
 	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}}
 	o.rewound = make(chan struct{}, 1)
+	o.advanced = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {
 		return nil, errors.Join(fmt.Errorf("opening outbox %s: %w", c.Path, err), db.Close())
 	}
@@ -305,12 +310,17 @@ func (o *Outbox) Run(ctx context.Context) error {
 }
 
 // update changes records in one transaction, and then calls OnChange for those whose stage
-// or disputes have changed.
+// or disputes have changed. An expired baseline is stored again in the same transaction, so that
+// neither a crash nor an eviction can lose it.
 func (o *Outbox) update(fn func(t table, changed change) error) error {
 	var updated, staged []Status
 	err := o.db.Update(func(tx *bbolt.Tx) error {
 		t := table{tx}
-		return fn(t, func(before, after *record) error {
+		failed := map[string]bool{} // by meter
+		changed := func(before, after *record) error {
+			if before.Stage != after.Stage && after.needsSuccessor() {
+				failed[after.Meter] = true
+			}
 			moved := before.Stage != after.Stage || before.Final != after.Final
 			if moved || before.Disputes != after.Disputes {
 				updated = append(updated, after.Status)
@@ -319,7 +329,16 @@ func (o *Outbox) update(fn func(t table, changed change) error) error {
 				staged = append(staged, after.Status)
 			}
 			return t.put(before, after)
-		})
+		}
+		if err := fn(t, changed); err != nil {
+			return err
+		}
+		for meter := range failed {
+			if _, err := t.resendBaseline(meter, changed); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 	if err != nil {
 		return err

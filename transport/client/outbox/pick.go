@@ -187,11 +187,14 @@ func (p *picker) ready(key []byte) (list []*record, err error) {
 	return list, nil
 }
 
-// isRegistered reports whether the cluster has decided an earlier measurement of the meter, and has
+// isRegistered reports whether the cluster has decided this or an earlier measurement of the meter, and has
 // not refused this one for its meter or market since. r is the oldest open measurement of the meter.
 func (t table) isRegistered(r *record) bool {
 	if r.Code == string(fsm.MeterMismatch) || r.Code == string(fsm.NotFound) {
 		return false
+	}
+	if r.Decided > 0 {
+		return true
 	}
 	c := t.bucket(bucketRecords).Cursor()
 	c.Seek(r.key())

@@ -28,7 +28,7 @@ const (
 	Paid         Stage = "paid" // its money is available
 )
 
-// rank orders the stages. Only a recovery returns a measurement to a lower rank.
+// rank orders the stages. Only a recovery or an expired baseline returns a measurement to a lower rank.
 func (s Stage) rank() int {
 	switch s {
 	case Stored, Sent:
@@ -127,7 +127,8 @@ type Archived struct {
 
 func (f Status) isArchived() bool { return f.Archived.Cluster != "" }
 
-// Done reports whether the status will never change again.
+// Done reports whether the status will never change again. The exception is an expired
+// measurement of a meter without a baseline: it is sent again if all older ones fail.
 func (f Status) Done() bool { return f.isArchived() || f.Stage.last() && f.Final && f.Disputes == 0 }
 
 // followsSettlement reports whether receipts of the settlement can still change the status.

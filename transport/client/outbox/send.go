@@ -31,6 +31,7 @@ func (o *Outbox) send(ctx context.Context) error {
 			continue
 		case errors.Is(err, errUnreachable):
 			// Stored measurements are safe while the cluster is unreachable.
+			o.resumed = false
 			wait = min(max(2*wait, firstPause), longestPause)
 			o.config.Logger.Warn("the cluster cannot be reached", "error", err, "again_in", wait)
 		case err != nil:
@@ -71,6 +72,12 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 	eras, err := o.enterEra(ctx)
 	if err != nil {
 		return false, err
+	}
+	if !o.resumed {
+		if err := o.resume(ctx); err != nil {
+			return false, err
+		}
+		o.resumed = true
 	}
 	next, err := o.pick(o.next)
 	if err != nil || len(next.again)+len(next.fresh) == 0 {
