@@ -57,6 +57,7 @@ import argparse
 import base64
 import contextlib
 import dataclasses
+import decimal
 import email.utils
 import fcntl
 import functools
@@ -228,11 +229,11 @@ def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return members
 
 
-def _json(data: bytes | str) -> Any:
+def _json(data: bytes | str, parse_float: Callable[[str], Any] = float) -> Any:
     """Parses JSON as strictly as the cluster: UTF-8, no duplicate member, no NaN."""
     text = data.decode("utf-8") if isinstance(data, bytes) else data
     try:
-        return json.loads(text, object_pairs_hook=_unique, parse_constant=_no_constant)
+        return json.loads(text, object_pairs_hook=_unique, parse_constant=_no_constant, parse_float=parse_float)
     except RecursionError:
         raise ValueError("the JSON is nested too deeply") from None
 
@@ -324,13 +325,27 @@ def _compact(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
+def _register(value: object) -> int:
+    """Returns a register as an integer. It refuses a fraction, which is probably in kWh instead of the meter's steps."""
+    try:
+        number = decimal.Decimal(int(value) if isinstance(value, str) else str(value))
+    except (ValueError, decimal.InvalidOperation):
+        number = decimal.Decimal("NaN")
+    if not number.is_finite() or number != number.to_integral_value():
+        raise Error(f"register {value} is not a whole number: pass it in the meter's smallest unit, "
+                    "such as 412637 for 412.637 kWh with 3 decimals")
+    if not 0 <= number < 1 << 64:
+        raise Error(f"register {value} does not fit into 64 bits")
+    return int(number)
+
+
 def reading_payload(*, cluster: str, era: str, lane: str, nonce: int, issued_at: int, expires_at: int, signer: str,
                     market: str, meter: str, register: int, measured_at: int,
                     clock_sync: str = "ntp", meter_status: str = "ok", supersedes: str | None = None) -> bytes:
     """The payload of a submit_reading command. Times are unix milliseconds; 64-bit numbers become strings."""
     members: dict[str, Any] = {
         "cluster": cluster, "era": era, "lane": lane, "nonce": str(nonce), "issued_at": issued_at, "expires_at": expires_at,
-        "signer": signer, "market": market, "meter": meter, "register": str(register), "measured_at": measured_at,
+        "signer": signer, "market": market, "meter": meter, "register": str(_register(register)), "measured_at": measured_at,
         "quality": {"clock_sync": clock_sync, "meter_status": meter_status},
     }
     if supersedes is not None:
@@ -347,7 +362,7 @@ def readings_payload(*, cluster: str, era: str, lane: str, nonce: int, issued_at
     """
     rows, quality = [], {"clock_sync": "ntp", "meter_status": "ok"}
     for meter, register, measured_at, clock_sync, meter_status in readings:
-        row: dict[str, Any] = {"meter": meter, "register": str(register), "measured_at": measured_at}
+        row: dict[str, Any] = {"meter": meter, "register": str(_register(register)), "measured_at": measured_at}
         own = {"clock_sync": clock_sync, "meter_status": meter_status}
         rows.append(row if own == quality else {**row, "quality": own})
     return _compact({
@@ -2560,8 +2575,7 @@ class Outbox:
 
     def _add(self, db: sqlite3.Connection, market: str, meter: str, register: int, measured_at: int | None,
              clock_sync: str, meter_status: str) -> int:
-        if not 0 <= register < 1 << 64:
-            raise Error(f"register {register} does not fit into 64 bits")
+        register = _register(register)
         correction = None
         if measured_at is None:
             measured_at, correction = self.clock.now_ms(), self.clock.correction_ms
@@ -3198,12 +3212,14 @@ def _add(args: argparse.Namespace, clock: Clock) -> int:
             if not line.strip():
                 continue
             try:
-                m = _json(line)
+                m = _json(line, parse_float=decimal.Decimal)  # a float would round a large register
                 at = m.get("measured_at")
-                rows.append((m.get("market", args.market), _string(m["meter"]), int(m["register"]), at if at is None else _time(str(at)),
+                rows.append((m.get("market", args.market), _string(m["meter"]), _register(m["register"]), at if at is None else _time(str(at)),
                              m.get("clock_sync", "ntp"), m.get("meter_status", "ok")))
             except KeyError as error:
                 raise Error(f"line {number}: {error} is missing") from error
+            except Error as error:
+                raise Error(f"line {number}: {error}") from error
             except (ValueError, TypeError, AttributeError) as error:
                 raise Error(f'line {number}: it must be like {{"meter": ..., "register": ..., "measured_at": ...}}: {error}') from error
     outbox = Outbox(args.outbox, clock)
