@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func MeterCommand() *cli.Command {
@@ -50,10 +51,14 @@ A long list becomes several commands, which take one question and have one id fo
 that are registered or posted with the same terms are left out, so you can give a list again.
 
 Units are paid from the registration on. To pay for a backlog from before, name the time of
-the first reading with --counts-from.` + signing.ThresholdHelp,
+the first reading with --counts-from.
+
+The first reading that oracles accept is the baseline, and earlier units are never paid. With
+--start, or a column start, units are paid from that register on. It is the register at
+--counts-from, which then defaults to now in trials too. A start needs a node and rules 2.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
-			shell.RowsFlag(), shell.DecimalFlag(),
+			shell.RowsFlag(), shell.DecimalFlag(), startFlag(),
 		}, termFlags()...)...),
 		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,
@@ -77,7 +82,12 @@ func termFlags() []cli.Flag {
 }
 
 func checkMeterFlags(c *cli.Context) error {
+	if err := shell.RefuseEmpty(c, "start"); err != nil {
+		return err
+	}
 	switch {
+	case c.IsSet("file") && c.IsSet("start"):
+		return shell.Usage("--start is the register of one meter: with --file, add a column start")
 	case c.IsSet("file"):
 		return nil
 	case usualInterval(c.String("market")) == "":
@@ -107,8 +117,18 @@ func meterRegister(c *cli.Context) error {
 		}
 		return err
 	}
+	if list.hasStart() {
+		return withoutTimeout(func(c *cli.Context, node *client.Client) error {
+			return list.registerWithStart(c, node, from)
+		})(c)
+	}
+	return list.register(c, rows, from)
+}
+
+// register signs and sends the rows of meters without a start. from is the time of the flags.
+func (l meterList) register(c *cli.Context, rows []fsm.MeterRow, from int64) error {
 	mode := signing.ModeOf(c)
-	sendsFile := list.path != "" && mode.Addressed()
+	sendsFile := l.path != "" && mode.Addressed()
 	if sendsFile || mode.MayRepeat() {
 		switch rest, waiting := withoutKnown(c, rows, from); {
 		case len(rest) > 0:
@@ -116,12 +136,12 @@ func meterRegister(c *cli.Context) error {
 		case mode.MayRepeat():
 			return reportKnown(c, rows, waiting)
 		case mode.Submit && !c.Bool("json"): // A program gets the cluster's refusal.
-			return list.named(errors.New("it has no new meter"))
+			return l.named(errors.New("it has no new meter"))
 		}
 	}
 	parts := splitRegistrations(c, rows)
-	return list.send(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
-		return &fsm.RegisterMeters{ThresholdHeader: h, Market: market, Meters: parts[i]}
+	return l.send(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
+		return &fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: parts[i]}
 	}, func(i, row int) string { return parts[i][row].Meter })
 }
 
@@ -131,12 +151,12 @@ func splitRegistrations(c *cli.Context, rows []fsm.MeterRow) [][]fsm.MeterRow {
 }
 
 func registerColumns(counted string) []table.Column {
-	return meterColumns(len(importer.MeterColumns), counted, slices.Concat(importer.MeterColumns, []string{"market", "counts from", "unit"})...)
+	return meterColumns(len(importer.MeterColumns), counted, slices.Concat(importer.MeterColumns, []string{"market", "counts from", "start", "unit"})...)
 }
 
 // metersToRegister returns the meters of the file, or the one of the flags.
 func metersToRegister(c *cli.Context, market, counted string) (l meterList, err error) {
-	cells := map[string]string{}
+	cells := map[string]string{"start": c.String("start")}
 	for _, name := range importer.MeterColumns {
 		if cells[name] = c.String(name); c.IsSet(name) && c.IsSet("file") {
 			shell.PrintMessage(c, "not read: --%s, because the file has its own\n", name)

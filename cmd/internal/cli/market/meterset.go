@@ -46,7 +46,7 @@ With --start, the first reading is paid from this register on. Without it, that 
 baseline. A meter with --start 0 --highest 1 --decimals 0 is paid once.` + signing.ThresholdHelp,
 		Flags: meterListFlags(append(termFlags(),
 			&cli.StringFlag{Name: "market", Usage: "`ID` of the market (default for a new meter: energy)"},
-			&cli.StringFlag{Name: "start", Usage: "register at --counts-from, such as 1200.5kWh"},
+			startFlag(),
 			&cli.StringFlag{Name: "highest", Usage: "highest register that is accepted, or none"},
 			untilFlag(", or none"),
 		)...),
