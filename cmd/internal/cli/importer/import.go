@@ -2,10 +2,12 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -178,7 +180,10 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	if d.meters, err = intake.Meters(ctx, node, ids); err != nil {
 		return d, err
 	}
-	within := intake.BoundsOf(d.market, time.Now())
+	beginnings, err := intake.Beginnings(ctx, node, market.Market, d.meters)
+	if err != nil {
+		return d, err
+	}
 	for i, n := range named {
 		out := &d.Meters[i]
 		m, ok := d.meters[n.ID]
@@ -193,27 +198,39 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 			continue
 		}
 		out.meter = m
-		decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
-		if err != nil {
+		if err := d.planMeter(out, n.Series, beginnings[n.ID]); err != nil {
 			return d, err
 		}
-		within.Every = 0
-		if 2*n.Series.Shortest() < m.IntervalMs { // The file has a value every few seconds or minutes.
-			within.Every = m.IntervalMs
-		}
-		plan, err := intake.NewPlan(n.Series, n.ID, decimals, intake.MarkOf(m), within)
-		if err != nil {
-			return d, err
-		}
-		out.LeftOut = cutAtLimits(&plan, m)
-		out.Warnings = warnings(plan, m, d.market.MaxGapMs)
-		out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
-		d.plans = append(d.plans, plan)
 	}
 	if !c.Bool("skip-rejected") {
 		err = d.holdBack(ctx, node)
 	}
 	return d, err
+}
+
+// planMeter decides which readings of one registered meter to send.
+func (d *importPlan) planMeter(out *importedMeter, series intervals.Series, beginning intake.Beginning) error {
+	m := out.meter
+	decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
+	if err != nil {
+		return err
+	}
+	within := intake.BoundsOf(d.market, time.Now())
+	if 2*series.Shortest() < m.IntervalMs { // The file has a value every few seconds or minutes.
+		within.Every = m.IntervalMs
+	}
+	resumed := beginning.Resume(m, out.From, within.Oldest, d.market.MaxGapMs)
+	plan, err := intake.NewPlan(series, m.Meter, decimals, resumed.Mark, within)
+	if err != nil {
+		return err
+	}
+	out.LeftOut = cutAtLimits(&plan, m)
+	out.Warnings = warnings(plan, m, d.market.MaxGapMs)
+	out.addResumption(resumed)
+	plan.Readings = slices.Insert(plan.Readings, 0, resumed.Resend...)
+	out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
+	d.plans = append(d.plans, plan)
+	return nil
 }
 
 // send sends the planned readings and prints the result.
@@ -261,7 +278,7 @@ func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *clie
 	spans := map[string]intake.Span{}
 	for _, m := range d.Meters {
 		if m.Wrong == "" {
-			spans[m.Meter] = intake.Span{From: m.From, To: m.To, IsFirst: m.Mark == nil, Earlier: d.market.LastReading}
+			spans[m.Meter] = intake.Span{From: cmp.Or(m.resentFrom, m.From), To: m.To, IsFirst: m.meter.Base == nil, Earlier: d.market.LastReading}
 		}
 	}
 	if len(spans) == 0 {

@@ -112,7 +112,8 @@ type importedMeter struct {
 	LeftOut  []string `json:"left_out,omitempty"`
 	planned
 
-	meter api.Meter
+	meter      api.Meter
+	resentFrom int64 // replaces From if an expired reading is sent again
 }
 
 // planned is the output for an [intake.Plan].
@@ -319,7 +320,8 @@ func (i imported) report(c *cli.Context) error {
 func (r importResult) counts(there int) string {
 	text := fmt.Sprintf("%d readings received", r.Accepted)
 	v := r.Oracles
-	if v != nil && v.Open == 0 && v.Rejected > 0 && v.Rejected < min(r.Accepted+1, intake.MaxListed) && there+r.Refused == 0 {
+	allNew := v != nil && !v.HasEarlier && there+r.Refused == 0
+	if allNew && v.Open == 0 && v.Rejected > 0 && v.Rejected < min(r.Accepted+1, intake.MaxListed) {
 		return fmt.Sprintf("%s: %d accepted by the oracles, %d rejected.\n", text, r.Accepted-v.Rejected, v.Rejected)
 	}
 	return fmt.Sprintf("%s, %d already in the cluster, %d refused.\n", text, there, r.Refused)

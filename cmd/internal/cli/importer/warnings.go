@@ -45,7 +45,7 @@ func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 
 // warnings names the readings of a plan that the cluster will reject.
 func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
-	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= m.CountsFrom-m.IntervalMs }); m.Base == nil && n > 0 {
+	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= intake.EarliestBaseline(m) }); m.Base == nil && n > 0 {
 		energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
 		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
 			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), unit.Quantity(energy, m.Decimals, m.Unit)))
@@ -70,6 +70,22 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 		before, refunded = &intake.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
 	}
 	return list
+}
+
+// addResumption reports the expired reading that is sent again, and the units that it cannot save.
+func (m *importedMeter) addResumption(r intake.Resumption) {
+	if len(r.Resend) > 0 {
+		at := r.Resend[0].MeasuredAt
+		m.resentFrom = min(at, m.From)
+		m.Warnings = append(m.Warnings, fmt.Sprintf("meter %s has no baseline, so its expired reading of %s is sent again. "+
+			"If the oracles miss it again, repeat the import", m.Meter, words.Time(at)))
+	}
+	if r.Lost > 0 {
+		m.LeftOut = append(m.LeftOut, fmt.Sprintf("meter %s: its first %s will never be paid: those readings expired, "+
+			"and are too old or too far from the later ones to be its baseline. "+
+			"Settle them with the payer; meter register --start prevents this for new meters",
+			m.Meter, unit.Quantity(r.Lost, m.meter.Decimals, m.meter.Unit)))
+	}
 }
 
 func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {

@@ -30,6 +30,12 @@
 // each meter and time, and none at or before the base. The register counts every interval
 // once.
 //
+// # Expired first readings
+//
+// Units from before a meter's baseline are never paid. While a meter has no base, an import
+// therefore begins with its oldest expired reading that can still be the baseline, also if that came
+// from an earlier file: see [Beginning.Resume]. The file's readings follow without waiting for it.
+//
 // # Which readings are left out
 //
 //   - An interval that begins before the mark and ends after it, because the counted

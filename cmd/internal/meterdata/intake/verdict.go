@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -29,6 +30,8 @@ type Verdict struct {
 	Cause    string `json:"cause,omitempty"`
 	Open     int    `json:"open"`     // without a decision yet
 	Credited bool   `json:"credited"` // at least one meter has energy from the time of the file
+	// HasEarlier means that Rejected includes readings that came before the import.
+	HasEarlier bool `json:"-"`
 }
 
 // AllRejected reports whether the file has changed nothing, and will not.
@@ -40,8 +43,9 @@ func (v Verdict) LeavesEnergyOut() bool { return v.AllRejected() || v.Early+v.Le
 // Span is the time that a file covers for one meter, in unix ms.
 type Span struct {
 	From, To int64
-	IsFirst  bool       // the meter had no reading before
+	IsFirst  bool       // the meter had no base before
 	Earlier  api.Uint64 // readings up to this number came before the import
+	baseline int64      // the result of baselineTime
 }
 
 // AwaitVerdict waits until the oracles have decided about all readings of some meters, but no
@@ -61,7 +65,7 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 			v.Credited = v.Credited || m.Base != nil && m.Base.MeasuredAt > spans[id].From
 		}
 		if v.Open == 0 || time.Now().After(until) {
-			err := EachRejected(ctx, node, market, spans, func(r api.Reading) { v.add(r, meters[r.Meter], spans[r.Meter]) })
+			err := v.addRejected(ctx, node, market, spans, meters)
 			return v, err
 		}
 	}
@@ -91,19 +95,50 @@ func EachRejected(ctx context.Context, node *client.Client, market string, spans
 	return nil
 }
 
+// addRejected counts the rejected readings within the spans.
+func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, meters map[string]api.Meter) error {
+	lists, err := rejectedByMeter(ctx, node, market, spans)
+	if err != nil {
+		return err
+	}
+	baselines, err := narrow.Each(ctx, lists, func(ctx context.Context, rejected []api.Reading) (int64, error) {
+		return baselineTime(ctx, node, meters[rejected[0].Meter], rejected)
+	})
+	if err != nil {
+		return err
+	}
+	for i, rejected := range lists {
+		for _, r := range rejected {
+			file := spans[r.Meter]
+			file.baseline = baselines[i]
+			v.add(r, meters[r.Meter], file)
+		}
+	}
+	return nil
+}
+
 // add counts a rejected reading.
 func (v *Verdict) add(r api.Reading, m api.Meter, file Span) {
-	if file.IsFirst && r.Number <= file.Earlier {
-		return // This import has sent it again.
+	early := r.MeasuredAt < file.baseline
+	if file.IsFirst && r.Number <= file.Earlier && !early {
+		return // This import has sent it again, or a reading before it.
+	}
+	if r.MeasuredAt == file.baseline {
+		return // It was sent again, and has not failed since.
 	}
 	baseline := r.MeasuredAt == file.From
-	if baseline && !file.IsFirst && (r.Register == nil || *r.Register > 0) {
+	if baseline && !early && !file.IsFirst && (r.Register == nil || *r.Register > 0) {
 		return // It is the last reading of the file before.
 	}
 	v.Rejected++
+	v.HasEarlier = v.HasEarlier || r.Number <= file.Earlier
 	v.Meter, v.At, v.Cause = r.Meter, r.MeasuredAt, r.Cause
+	if r.Status == string(oracle.QuorumFailed) && r.Reason == "" {
+		// Older nodes add that the next reading covers its units, which is false before a baseline.
+		v.Cause = "it expired before enough oracles had accepted it"
+	}
 	switch newest := MarkOf(m); {
-	case r.Reason == string(oracle.Unobserved), baseline && newest != nil && newest.MeasuredAt > r.MeasuredAt:
+	case early, r.Reason == string(oracle.Unobserved), baseline && file.baseline == 0 && newest != nil && newest.MeasuredAt > r.MeasuredAt:
 		v.Early++
 	case newest == nil || newest.MeasuredAt < r.MeasuredAt:
 		v.Left++
