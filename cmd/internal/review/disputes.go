@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -291,6 +292,7 @@ func (r *reviewer) decisions(ctx context.Context) error {
 	for _, m := range markets {
 		rates[m.Market] = m.SlashingRateBps
 	}
+	var again []string
 	r.Words.Decimals = map[string]uint8{}
 	for _, b := range bodies[fsm.Resolve](r) {
 		for _, decision := range b.Resolutions {
@@ -298,9 +300,22 @@ func (r *reviewer) decisions(ctx context.Context) error {
 			d := disputes[key]
 			r.Words.Decimals[key] = d.Decimals
 			r.remark("%s%s", r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
+			if isCreditedAgain(d, decision) {
+				again = append(again, key)
+			}
 		}
 	}
+	if len(again) > 0 {
+		r.add(Caution, "%s: after false_reading, the refunded units are CREDITED AGAIN if the meter's next reading still has them. "+
+			"If the register keeps them, decide with --reason not_owed.", strings.Join(words.FirstOf(again, words.ShownProblems), ", "))
+	}
 	return nil
+}
+
+// isCreditedAgain reports whether a decision lowers the base below the register of a device. The
+// register of a claim continues from the base instead.
+func isCreditedAgain(d api.Dispute, decision fsm.Resolution) bool {
+	return decision.Upheld > 0 && cmp.Or(decision.Reason, d.Reason) == oracle.FalseReading && d.Claim == ""
 }
 
 func (r *reviewer) decisionText(d api.Dispute, upheld uint64) string {

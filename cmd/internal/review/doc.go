@@ -35,5 +35,6 @@
 //	cautions.go                houses and accounts
 //	raise.go                   the nodes that new rules stop, and the wait for their activation
 //	markets.go                 markets and meters, with marketstate.go, meters.go, meterfacts.go and exchange.go
+//	pricecuts.go, behind.go    lower prices and rehearsals, and the meters whose backlog they reach
 //	votes.go, disputes.go      votes, decisions and the removal of an oracle, with the reads in claimstate.go
 package review

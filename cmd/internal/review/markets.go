@@ -14,8 +14,12 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if m.Exists {
-			r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
+		if !m.Exists {
+			continue
+		}
+		r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
+		if err := r.marketCut(ctx, m, b.Market, b.ActivationEpoch); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -29,6 +33,12 @@ func (r *reviewer) marketRollbacks(ctx context.Context) error {
 		}
 		if m.Exists {
 			r.note(cmp.Or(m.Rollback(b.ActivationEpoch), "The cluster will refuse this command: this change can no longer be rolled back.\n"))
+		}
+		if m.Previous == nil || b.ActivationEpoch != uint64(m.Previous.ChangedEpoch) {
+			continue
+		}
+		if err := r.marketCut(ctx, m, m.Previous.MarketRow.Parameters(), uint64(m.Cluster.Epoch)+1); err != nil {
+			return err
 		}
 	}
 	return nil

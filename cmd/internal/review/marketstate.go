@@ -55,13 +55,22 @@ func (m MarketState) EpochAfter(span time.Duration) uint64 {
 
 // EpochStart estimates when an epoch begins.
 func (m MarketState) EpochStart(epoch uint64) string {
-	const farthest = 1_000_000 // epochs; beyond that, an estimate means nothing
-	if epoch > uint64(m.Cluster.Epoch)+farthest {
+	at, known := m.epochTime(epoch)
+	if !known {
 		return "some year"
 	}
+	return words.Time(at)
+}
+
+// epochTime is [MarketState.EpochStart] in unix ms.
+func (m MarketState) epochTime(epoch uint64) (at int64, known bool) {
+	const farthest = 1_000_000 // epochs; beyond that, an estimate means nothing
+	if epoch > uint64(m.Cluster.Epoch)+farthest {
+		return 0, false
+	}
 	blocks := int64(epoch*m.Words.Genesis.EpochBlocks) - int64(m.Cluster.Height)
-	at := m.Cluster.Now + blocks*int64(m.Words.Genesis.BlockMs)
-	return words.Time(at - at%1000)
+	at = m.Cluster.Now + blocks*int64(m.Words.Genesis.BlockMs)
+	return at - at%1000, true
 }
 
 // Changes describes what a new row changes from an epoch on, or returns "" if that is nothing. Epoch 0 means from the start.

@@ -85,7 +85,7 @@ var rows = map[fsm.Type]row{
 		cautions: (*reviewer).rebases, unread: unreadParameters,
 	},
 	fsm.TypeSetAgreement: {
-		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: (*reviewer).revertedAgreements,
+		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: (*reviewer).agreementCautions,
 		replaces: of(func(b *fsm.SetAgreement) []object { return named("agreement", b.Payer+"/"+b.Provider) }),
 	},
 

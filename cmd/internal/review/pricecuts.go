@@ -1,0 +1,119 @@
+package review
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// A priceCut is a fall of a price, or the start of a rehearsal. A reading has the lowest price since
+// its meter's base, so a cut also reaches earlier units that are not credited yet.
+type priceCut struct {
+	market        api.Market
+	at            int64
+	before, after uint64 // the market's price
+	rehearsal     bool
+	lines         map[string][]oracle.Line // of the agreements, by pair
+}
+
+// loss returns by how much the cut lowers the unit price of a meter's earlier units.
+func (c priceCut) loss(m api.Meter) uint64 {
+	lines := c.lines[m.Payer+"/"+m.Provider]
+	earlier, _ := oracle.LineAt(lines, c.market.Market, c.at)
+	later, agreed := oracle.LineAt(lines, c.market.Market, c.at+1)
+	was, is := earlier.Price(c.before), later.Price(c.after)
+	if c.rehearsal {
+		return was
+	}
+	if is == 0 && (agreed || later.Priced) {
+		return 0 // Under an agreement, a time without a price leaves the price of other times alone.
+	}
+	return was - min(was, is)
+}
+
+func (c priceCut) deadline() string {
+	if c.rehearsal {
+		return fmt.Sprintf("Units that are not credited by about %s fall into the rehearsal, and are NEVER PAID.", words.Time(c.at))
+	}
+	return fmt.Sprintf("Earlier units get the LOWER PRICE too, unless a reading that is measured before about %s credits them.", words.Time(c.at))
+}
+
+// marketCut cautions of the meters that are behind, if a row lowers the price or begins a rehearsal.
+func (r *reviewer) marketCut(ctx context.Context, m MarketState, row genesis.Market, epoch uint64) error {
+	at, known := m.epochTime(epoch)
+	if epoch <= uint64(m.Cluster.Epoch) || !known {
+		return nil
+	}
+	before := m.RowAt(epoch - 1)
+	c := priceCut{
+		market: m.Market, at: at, before: before.UnitPrice, after: row.UnitPrice,
+		rehearsal: row.Stage == string(oracle.StageRehearsal), lines: map[string][]oracle.Line{},
+	}
+	isCut := c.rehearsal || c.after < c.before
+	if !isCut || before.Stage == string(oracle.StageRehearsal) {
+		return nil
+	}
+	agreements, err := r.readAgreements(ctx)
+	if err != nil {
+		return err
+	}
+	for pair, a := range agreements {
+		c.lines[pair] = words.LinesOf(a)
+	}
+	return r.cautionBehind(ctx, c, url.Values{})
+}
+
+func (r *reviewer) agreementCautions(ctx context.Context) error {
+	if err := r.revertedAgreements(ctx); err != nil {
+		return err
+	}
+	markets, err := r.readMarkets(ctx)
+	if err != nil {
+		return err
+	}
+	agreements, err := r.readAgreements(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range markets {
+		if g := r.Words.Genesis; g != nil && claim.IsMonthlyExpiry(g, uint64(m.ExpiryBlocks)) {
+			continue // Each month of a claim has its own reading, however late it is sent.
+		}
+		for _, b := range bodies[fsm.SetAgreement](r) {
+			for _, c := range agreedCuts(m, words.LinesOf(agreements[b.Payer+"/"+b.Provider]), b) {
+				if err := r.cautionBehind(ctx, c, url.Values{"payer": {b.Payer}, "provider": {b.Provider}}); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// agreedCuts returns the cuts in one market that an agreement adds to its old lines.
+func agreedCuts(m api.Market, old []oracle.Line, b *fsm.SetAgreement) (cuts []priceCut) {
+	lines := b.Agreement().Lines
+	slices.SortFunc(lines, func(x, y oracle.Line) int { return cmp.Compare(x.From, y.From) })
+	price := uint64(m.UnitPrice)
+	byPair := map[string][]oracle.Line{b.Payer + "/" + b.Provider: lines}
+	for _, l := range lines {
+		was, _ := oracle.LineAt(old, m.Market, l.From+1)
+		if l.Market != m.Market || was.Price(price) == l.Price(price) {
+			continue
+		}
+		c := priceCut{market: m, at: l.From, before: price, after: price, lines: byPair}
+		if c.loss(api.Meter{Payer: b.Payer, Provider: b.Provider}) > 0 {
+			cuts = append(cuts, c)
+		}
+	}
+	return cuts
+}
