@@ -431,7 +431,7 @@
 //	span.go settlement.go                          credited readings, and the amounts owed
 //	dispute*.go part.go correction.go              disputes about settlements, and corrections after them
 //	reputation.go record.go                        how reliable providers and oracles were
-//	effect.go refusal.go query.go                  results of calls, and reads
+//	effect.go refusal.go query.go unpaid.go        results of calls, and reads
 //	image.go row.go load*.go consistent.go         the state as rows
 //	deprecated.go                                  names of earlier releases
 //

@@ -49,9 +49,13 @@ func baselineRejection(m Market, meter *meterSpec, row liveRow, e *Electorate) R
 // exceedsCapacity reports whether the growth from the base to a point, without refunded units, is above
 // tenths / 10 x capacity per hour x elapsed.
 func (m *meterRow) exceedsCapacity(to point, maxGapMs int64, tenths uint64) bool {
-	growth := to.counted() - m.base.counted()
-	credited := growth - min(growth, m.refund.units)
-	return credited > unitsIn(m.spec.capacity, min(to.measuredAt-m.base.measuredAt, maxGapMs), tenths)
+	return m.growth(to) > unitsIn(m.spec.capacity, min(to.measuredAt-m.base.measuredAt, maxGapMs), tenths)
+}
+
+// growth returns the units that count from the base to a point, without refunded ones.
+func (m *meterRow) growth(to point) uint64 {
+	all := to.counted() - m.base.counted()
+	return all - min(all, m.refund.units)
 }
 
 // MostUnits returns the most register units that a reading can add to the one before it: 1.2 times the capacity
