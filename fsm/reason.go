@@ -31,11 +31,11 @@ const (
 // generated documentation use it.
 var reasonTable = map[Code][]Reason{
 	SettlementConflict: {
-		{oracle.ReasonClosed, "A later reading of the meter is closed already.", "No units are lost: that reading covered them. Submit newer readings."},
-		{oracle.ReasonTooOld, "The measurement is older than the market accepts.", "Submit a newer reading, which covers its units."},
+		{oracle.ReasonClosed, "A later reading of the meter is closed already.", "That reading covered the units since the meter's baseline; earlier ones are not paid. Submit newer readings."},
+		{oracle.ReasonTooOld, "The measurement is older than the market accepts.", "Submit a newer reading. It covers the units if the meter has a baseline; otherwise the admins first set a start (meter set --start)."},
 		{oracle.ReasonDuplicate, "The meter has an open reading of the same time.", "To correct that reading, name it in supersedes."},
 		{oracle.ReasonDecided, "The reading has its quorum, so it cannot be replaced any more.", "Submit a newer reading."},
-		{oracle.ReasonTooClose, "The meter has another reading less than half its interval away (interval_ms).", "No units are lost: submit the next reading later, and it covers them."},
+		{oracle.ReasonTooClose, "The meter has another reading less than half its interval away (interval_ms).", "Submit the next reading later. It covers all units since the meter's baseline."},
 		{oracle.ReasonRangeHash, "The range contains other readings than the oracle has seen.", "Read the open readings again, and sign another vote."},
 		{oracle.ReasonPending, "The meter has open readings.", "Wait until the oracles have closed them: tallyvault explain METER."},
 		{oracle.ReasonUnknown, "There is no such meter or reading, or it is none of yours.", "Check the id and the time; tallyvault meter list shows your meters."},
@@ -47,7 +47,7 @@ var reasonTable = map[Code][]Reason{
 		{oracle.ReasonFoundOwed, "The admins have found at least so many units owed.", "Only units beyond them can be disputed."},
 		{oracle.ReasonCredited, "Oracles have credited the excluded units since.", "See the newest settlements of the meter: tallyvault explain METER."},
 		{oracle.ReasonRestored, "The settlement is the result of a dispute, which is decided.", "No further step is possible."},
-		{oracle.ReasonExpired, "Nobody submitted such a reading in time.", "No units are lost: the next reading covers them."},
+		{oracle.ReasonExpired, "Nobody submitted such a reading in time.", "Submit a reading. It covers the units if the meter has a baseline."},
 		{oracle.ReasonNotSettled, "The meter's market has no settlement with this number yet.", "Take the number from the claim's sheet, and write the correction again."},
 		{oracle.ReasonStillOpen, "The settlement is not released yet, or it has an open dispute.", "Dispute it while its money is held. Otherwise correct it after its release and the end of its disputes."},
 		{oracle.ReasonRetired, "The meter is retired, and the reading was measured after that.", "Submit a reading of its last moment (until), and later ones for its successor: tallyvault explain METER."},
