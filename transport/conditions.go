@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -74,12 +75,13 @@ func (srv *Server) sight() *conditions.Sight {
 		View: s.View, Node: node.Name(), Version: srv.config.Version, FinalSize: s.FinalSize, Status: node.Status(), Refused: node.RefusedEntries(),
 		CheckpointAt: node.CheckpointTime(), Cosigners: len(node.Cosigners()), SnapshotAt: node.SnapshotTime(), CertificateEnds: srv.identity.operatorsEnd(),
 		Clock: node.Clock(), ClockError: node.ClockError(), Disk: node.Space(), Witnesses: node.Witnesses(),
-		Rejected: func(meter string) (api.Reading, bool) {
-			newest, err := query.RejectedOf(s, meter, 1)
-			if err != nil || len(newest) == 0 {
-				return api.Reading{}, false // the condition is found without it
-			}
-			return newest[0], true
+		Uncredited: func(meter string, most int) []api.Reading {
+			newest, _ := query.RejectedOf(s, meter, most) // the condition is found without them
+			return newest
+		},
+		Exclusions: func(market string, settlement uint64) []oracle.CreditedReading {
+			changes, _ := query.ExclusionsOf(s, market, settlement) // the same
+			return changes
 		},
 		Mistakes: func() []api.Dispute {
 			found, _ := query.Mistakes(context.Background(), s) // an index that is being made again has none yet

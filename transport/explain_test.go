@@ -185,11 +185,11 @@ func (s *waitingStory) readings(t *testing.T) {
 	// The missing vote decides: the first reading is outvoted, and the second becomes the
 	// baseline.
 	s.vote(t, "oracle-c", 1, false)
-	s.explained(t, "energy/1", "rejected", `^Reading energy/1 of meter-a is rejected \(most oracles rejected it; ask one of them for the reason\) and credits nothing`)
+	s.explained(t, "energy/1", "rejected", `^Reading energy/1 of meter-a is rejected \(most oracles found it implausible; the meter counts from .*, and later readings cover no units before that\) and credits nothing`)
 	s.explained(t, "energy/2", "baseline", `^Reading energy/2 of meter-a is its meter's baseline`)
 	var list api.RejectedReadings
 	s.get(t, "/v1/readings/rejected", url.Values{"market": {energy}}, &list)
-	if len(list.Readings) != 1 || list.Readings[0].Number != 1 || list.Readings[0].Cause != "most oracles rejected it; ask one of them for the reason" || list.Readings[0].Meter != meterA {
+	if len(list.Readings) != 1 || list.Readings[0].Number != 1 || !strings.Contains(list.Readings[0].Cause, "cover no units before") || list.Readings[0].Meter != meterA {
 		t.Errorf("rejected readings: %+v", list)
 	}
 	s.explained(t, "tally/energy/1", "rejected", `^The tally of reading energy/1 has ended\. Reading energy/1`)

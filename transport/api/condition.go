@@ -11,6 +11,11 @@ const (
 	MeterSilent      = "meter_silent"       // its readings have stopped
 	ClaimOverdue     = "claim_overdue"      // a claim is missing, or has a market and waits too long for its verdict
 	MeterNotCounting = "meter_not_counting" // its readings earn nothing, or not for all units
+
+	UnitsExcluded      = "units_excluded"      // its provider can still dispute excluded units
+	ExclusionsRepeated = "exclusions_repeated" // its payer can still dispute the other units
+	MeterStalled       = "meter_stalled"       // oracles disagree on its readings, or abstain
+	ProviderDisputed   = "provider_disputed"   // a settlement of it is disputed; the object is the dispute
 )
 
 // Condition is something that needs somebody.

@@ -214,7 +214,7 @@ type Reading struct {
 	Identity       string   `json:"identity" doc:"identity of its submit_reading, or for a reading of a submit_readings SHA-256 of the identity of that command (32 bytes), position (2 bytes, big-endian) and text"`
 	Status         string   `json:"status" doc:"pending, accepted (waiting for an earlier reading of its meter), or the result: credited (its units count, and its settlement follows), settled, baseline, rejected, quorum_failed, superseded"`
 	Reason         string   `json:"reason,omitempty" doc:"why the reading was rejected"`
-	Cause          string   `json:"cause,omitempty" doc:"the reason in words; only in lists of closed readings"`
+	Cause          string   `json:"cause,omitempty" doc:"why a closed reading credits nothing, in words"`
 	Meter          string   `json:"meter,omitempty"`
 	Register       *Uint64  `json:"register,omitempty"`
 	MeasuredAt     int64    `json:"measured_at,omitempty"`

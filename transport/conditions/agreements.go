@@ -3,6 +3,7 @@ package conditions
 import (
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -44,11 +45,25 @@ func (s *Sight) waitingUnits() []Finding {
 			return ""
 		}
 		if full := warnings[api.CeilingReached]; full != "" {
-			return full
+			return full + s.waitingOn(a)
 		}
 		return fmt.Sprintf("The ceiling has room again. Units for %s wait until %s sends a reading of their meters.",
-			s.Money().Phrase().Amount(waiting.Agreement(s.View, a).Waiting), s.Called(a.Provider))
+			s.Money().Phrase().Amount(waiting.Agreement(s.View, a).Waiting), s.Called(a.Provider)) + s.waitingOn(a)
 	})
+}
+
+// waitingOn continues a text with the waiting units of an agreement's first meters.
+func (s *Sight) waitingOn(a oracle.Agreement) string {
+	var parts []string
+	s.Oracle().WaitingMeters(a.Payer, a.Provider, func(m oracle.Meter) bool {
+		part := waiting.Units(s.View, m, m.Waiting) + " of meter " + m.ID
+		if m.Until != 0 {
+			part += " (which counts until " + waiting.Date(m.Until) + ")"
+		}
+		parts = append(parts, part)
+		return len(parts) < maxNamed
+	})
+	return " They include " + phrase.List(parts, "and") + "."
 }
 
 // canClaim reports whether an agreement has waiting units that a reading can still claim.

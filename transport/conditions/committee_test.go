@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +35,12 @@ func newMachine(t *testing.T) *fsm.Machine { return newMachineOf(t, 3) }
 // newMachineOf returns the state of a committee of n nodes, with the admin ann and other principals.
 func newMachineOf(t *testing.T, n int, others ...genesis.Principal) *fsm.Machine {
 	t.Helper()
+	return newMachineWith(t, n, func(*genesis.Genesis) {}, others...)
+}
+
+// newMachineWith is newMachineOf with a change of the genesis.
+func newMachineWith(t testing.TB, n int, shape func(*genesis.Genesis), others ...genesis.Principal) *fsm.Machine {
+	t.Helper()
 	g, err := genesis.Preset(genesis.ProfileDemo)
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +58,7 @@ func newMachineOf(t *testing.T, n int, others ...genesis.Principal) *fsm.Machine
 	key := ed25519.NewKeyFromSeed(seed[:])
 	possession := genesis.Possession{Principal: "ann", Role: genesis.RoleAdmin, Key: publicKey("ann")}
 	g.Principals = append([]genesis.Principal{{Principal: "ann", Role: genesis.RoleAdmin, PublicKey: publicKey("ann"), Proof: possession.Prove(key)}}, others...)
+	shape(&g)
 	signed, err := genesis.Assemble(rand.Reader, g)
 	if err != nil {
 		t.Fatal(err)
@@ -290,13 +296,6 @@ func TestOracleHistory(t *testing.T) {
 		if (h.silentSince != 0) != step.silent {
 			t.Errorf("step %d: silent since %d", i, h.silentSince)
 		}
-	}
-}
-
-func TestExcludedUnitsPointToTheirMeter(t *testing.T) {
-	f := exclusionFinding(oracle.Meter{ID: "roof", Decimals: 3}, "kWh", 700)
-	if f.Advice.Command != "tallyvault explain meter/roof" || !strings.Contains(f.Sentence, "excluded 0.700 kWh") {
-		t.Errorf("%s Next: %+v", f.Sentence, f.Advice)
 	}
 }
 

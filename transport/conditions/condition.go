@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -107,7 +108,7 @@ func (f Found) Who() string {
 	switch f.Actor {
 	case waiting.Provider:
 		return f.Records.Provider
-	case waiting.Payer, waiting.PayerAndAdmins:
+	case waiting.Payer, waiting.PayerAndAdmins, waiting.PayerOrAdmins:
 		return f.Records.Payer
 	case waiting.Oracle, waiting.OracleAndAdmins, waiting.OwnerAndAdmins, waiting.Operator:
 		return f.Object
@@ -136,7 +137,11 @@ type Sight struct {
 	SnapshotAt                    int64     // when the newest snapshot was written, in unix ms; 0 if there is none
 	Clock                         time.Time // this node's own clock
 	ClockError                    time.Duration
-	// Rejected returns the reading of a meter that was rejected last, if there is one.
+	// Uncredited returns a meter's last rejected or expired readings, the newest first.
+	Uncredited func(meter string, most int) []api.Reading
+	// Exclusions returns the readings of a settlement that changed the excluded total.
+	Exclusions func(market string, settlement uint64) []oracle.CreditedReading
+	// Rejected returns the reading of a meter that was rejected last. It stands for all of them if Uncredited is nil.
 	Rejected func(meter string) (r api.Reading, known bool)
 	// Mistakes returns the corrections that contradict their settlements.
 	Mistakes func() []api.Dispute

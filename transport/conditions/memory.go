@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // memory is what a node remembers from one check to the next.
@@ -12,6 +13,10 @@ type memory struct {
 	oracles map[string]*oracleHistory // by market and oracle
 	found   map[rowObject]firstSight  // when each was first found
 	meters  map[string]meterHistory   // those with units or readings that did not count
+
+	uncredited journalCache[waiting.Uncredited]     // by meter
+	settled    journalCache[oracle.CreditedReading] // by settlement
+	excluded   map[string]*exclusions               // by meter; computed once in a round
 }
 
 // patience is the time after which a patient condition is raised: at its second check.
@@ -96,6 +101,9 @@ type oracleHistory struct {
 
 // look updates the memory before the conditions are checked.
 func (m *memory) look(s *Sight) {
+	m.uncredited.beginRound()
+	m.settled.beginRound()
+	m.excluded = nil
 	kept := map[string]*oracleHistory{}
 	for market := range s.Oracle().Markets {
 		newest, _ := s.Oracle().Electorate(market.ID, 0)

@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -76,6 +77,10 @@ func (f frame) pageOf(c api.Condition) string {
 		if strings.Contains(c.Object, "/") { // otherwise it only counts further ones
 			return f.object(api.KindAgreement, c.Object)
 		}
+	case api.ProviderDisputed:
+		if strings.Contains(c.Object, "/") {
+			return f.object(api.KindDispute, c.Object)
+		}
 	case api.ClaimOverdue:
 		return f.Link("/claims")
 	case commandWaiting:
@@ -90,4 +95,11 @@ func (f frame) pageOf(c api.Condition) string {
 func alike(a, b api.Condition) bool {
 	plain := func(c api.Condition, text string) string { return strings.ReplaceAll(text, c.Object, "\x00") }
 	return strings.Contains(a.Sentence, a.Object) && plain(a, a.Sentence) == plain(b, b.Sentence) && a.Command == b.Command && a.Actor == b.Actor
+}
+
+// conditionsFor reads the conditions of meters on which a provider or payer can act. Its list of meters shows the silent ones.
+func (v *visit) conditionsFor(party string) []api.Condition {
+	return slices.DeleteFunc(read(v, api.GetConditions, nil).Conditions, func(c api.Condition) bool {
+		return c.Who != party || c.Market == "" || c.Condition == api.MeterSilent
+	})
 }

@@ -68,11 +68,11 @@ func marketIn(list api.Markets, name string) (m api.Market, known bool) {
 	return m, false
 }
 
-// readConditions reads what needs somebody. Meters have a list of their own.
+// readConditions reads what needs somebody. Idle meters and disputes have lists of their own.
 func (m *marketView) readConditions(v *visit) {
 	found := read(v, api.GetConditions, url.Values{"market": {m.Market.Market}})
 	m.Conditions = slices.DeleteFunc(found.Conditions, func(c api.Condition) bool {
-		return c.Condition == api.MeterSilent || c.Condition == api.MeterNotCounting
+		return c.Condition == api.MeterSilent || c.Condition == api.MeterNotCounting || c.Condition == api.ProviderDisputed
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
@@ -109,6 +110,9 @@ func (m *meterRow) describe(f frame) {
 	case m.Condition != api.MeterNotCounting:
 	case closed != nil && closed.Paid == nil && (m.Base == nil || closed.MeasuredAt > m.Base.MeasuredAt):
 		m.fate = fate{"Earns nothing", "no", sentence.Of(closed.Cause)}
+		if closed.Reason == string(oracle.OverCapacity) {
+			m.Word, m.Class = "Units wait", "wait"
+		}
 	default:
 		m.fate = fate{"Counts in part", "no", "The oracles excluded units of its last reading."}
 	}

@@ -21,6 +21,7 @@ type payerView struct {
 	Counts   api.MeterCounts // of all its meters
 	// MoreMeters is the address of the page with the next ones.
 	MoreMeters string
+	Conditions []api.Condition // on which the payer can act
 }
 
 // payerMeter is a meter with its cost in this month.
@@ -51,6 +52,7 @@ func payerPage(v *visit) any {
 	})
 	out.Chart = out.bars(out.Months, "Spent each month. The table below has the figures.")
 	out.readMeters(v, name)
+	out.Conditions = v.conditionsFor(name)
 	return out
 }
 

@@ -20,6 +20,7 @@ type providerView struct {
 	Idle       []api.Meter // some of those that earn nothing
 	Months     []month     // the newest first
 	Chart      template.HTML
+	Conditions []api.Condition // on which the provider can act
 }
 
 // month is one row of the months of a provider or payer.
@@ -42,6 +43,7 @@ func providerPage(v *visit) any {
 		return out
 	}
 	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
+	out.Conditions = v.conditionsFor(name)
 	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
 		switch s.Reason {

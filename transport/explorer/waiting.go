@@ -13,7 +13,7 @@ import (
 )
 
 // named are conditions about votes, bank transfers and disputes, which the first page lists one by one.
-var named = []string{"vote_lapsing", "payout_unrecorded", "payout_not_sent", "dispute_overdue"}
+var named = []string{"vote_lapsing", "payout_unrecorded", "payout_not_sent", "dispute_overdue", api.ProviderDisputed}
 
 // shownPayments bounds the payments in the overview.
 const shownPayments = 6
@@ -193,7 +193,7 @@ func (n *nowView) addConditions(list []api.Condition) {
 		switch {
 		case n.Reader.Everything && n.isListed(c):
 		case n.personal() && !own && !n.concernsParty(c):
-		case own || c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor):
+		case own || n.actsByRole(c):
 			c.Who, c.WhoName, c.Actor = "", "", ""
 			mine = append(mine, c)
 		default:
@@ -202,6 +202,17 @@ func (n *nowView) addConditions(list []api.Condition) {
 	}
 	slices.SortStableFunc(others, func(a, b api.Condition) int { return cmp.Compare(rank(a), rank(b)) })
 	n.Mine, n.Others = append(n.Mine, n.Concerns(mine)...), append(n.Others, n.Concerns(others)...)
+}
+
+// actsByRole reports whether the reader can act on a condition as an admin or oracle.
+func (n *nowView) actsByRole(c api.Condition) bool {
+	switch c.Condition {
+	case api.MeterStalled:
+		return n.Reader.Role == genesis.RoleOracle
+	case api.ExclusionsRepeated:
+		return n.isAdmin()
+	}
+	return c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor)
 }
 
 // isListed reports whether the objects of a condition have rows of their own.

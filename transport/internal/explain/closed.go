@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 func explainClosed(s state, market string, number uint64) (*api.Explanation, error) {
@@ -38,7 +39,7 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 		out.Sentence += fmt.Sprintf(" by %s: %s gross, %s of it fee", settlement, s.Amount(b.Gross.String()), s.Sum(b.Fee.String()))
 	case *fsm.ReadingReceipt:
 		if b.Status == string(oracle.QuorumFailed) {
-			out.Sentence += ": " + query.RejectionCause(b)
+			out.Sentence += ": " + closed.Cause
 		}
 	}
 	awaitFinality(s, out, uint64(closed.Receipt.Leaf), query.ReceiptTime(query.BodyOf(closed.Receipt)))
@@ -74,21 +75,6 @@ func spanWait(s state, m oracle.Meter) api.Wait {
 	return w
 }
 
-// exclusionReasons describe why oracles exclude units.
-var exclusionReasons = map[string]string{
-	oracle.ExcludedRate:  "the register rose faster than the meter can count",
-	oracle.ExcludedStep:  "the register jumped",
-	oracle.ExcludedNight: "the register rose at night",
-	oracle.ExcludedDark:  "the register rose without sun",
-
-	oracle.ExcludedNotFound:   "the installation was not at its place",
-	oracle.ExcludedNotWorking: "the installation did not work",
-	oracle.ExcludedDuplicate:  "the units were claimed twice",
-	oracle.ExcludedIneligible: "the units are not eligible",
-	oracle.ExcludedNoEvidence: "there is no evidence for the units",
-	oracle.ExcludedSample:     "a sample of the claimed units had faults",
-}
-
 // exclusionText describes the units that do not count from a reading on, if oracles changed them
 // with it, and the way out.
 func exclusionText(s state, m oracle.Meter, r api.Reading) string {
@@ -96,6 +82,6 @@ func exclusionText(s state, m oracle.Meter, r api.Reading) string {
 		return ""
 	}
 	return fmt.Sprintf(". From this reading on, %s of the register do not count, since the oracles found that %s. "+
-		"If that is wrong, ask them: as soon as they state a lower total with a later reading, the units are credited",
-		unitsOf(s, m, uint64(r.Excluded)), exclusionReasons[r.ExcludedFor])
+		"If that is wrong, the provider disputes the settlement before its release: tallyvault dispute open SETTLEMENT --reason excluded",
+		unitsOf(s, m, uint64(r.Excluded)), waiting.Exclusion(r.ExcludedFor))
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -25,7 +24,7 @@ func explainMeter(s state, name string) (*api.Explanation, error) {
 	if m.Span.Readings > 0 {
 		out.Waits = append(out.Waits, spanWait(s, m))
 	}
-	switch head, open := headOf(s, m); {
+	switch head, open := waiting.FirstOpen(s.View, m.ID); {
 	case open:
 		explainHead(s, m, head, out)
 	case waiting.IsRetired(m, s.Now()):
@@ -37,12 +36,40 @@ func explainMeter(s state, name string) (*api.Explanation, error) {
 	default:
 		awaitReading(s, m, out)
 	}
+	if err := addBacklog(s, m, out); err != nil {
+		return nil, err
+	}
 	out.Sentence += limitsText(s, m)
 	addWaitingUnits(s, out, m)
 	if number, owed := oldestReceivable(s, m); owed {
 		return out, addMoney(s, out, m.Market, number)
 	}
 	return out, nil
+}
+
+// addBacklog adds why the newest readings of a meter credited nothing. It suggests no exchange
+// for a meter with waiting units, which a rebase would forfeit, unless the register fell.
+func addBacklog(s state, m oracle.Meter, out *api.Explanation) error {
+	closed, err := query.RejectedOf(s.State, m.ID, int(min(m.Uncredited, waiting.BacklogReadings)))
+	if err != nil {
+		return err
+	}
+	b := waiting.BacklogOf(s.View, m, waiting.UncreditedOf(closed...))
+	head, open := waiting.FirstOpen(s.View, m.ID)
+	claimed := claim.IsClaimed(s.View, m)
+	switch {
+	case b.Readings > 0 && !claimed:
+		out.Sentence += ". " + b.Text()
+		if b.Obstacle == waiting.Fell {
+			suggestExchange(out, m.ID)
+		}
+	case open && m.HasBase && head.Register < m.BaseRegister:
+		out.Sentence += ". The register of reading " + fsm.NumberKey(head.Market, head.Number) + " is lower than the last one that counts"
+		suggestExchange(out, m.ID)
+	case out.Status == "overdue" && !claimed && m.Waiting == 0:
+		suggestExchange(out, m.ID)
+	}
+	return nil
 }
 
 // limitsText describes the readings that a meter refuses because of its end or its highest register.
@@ -100,9 +127,6 @@ func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
 	}
 	addWait(out, " and ", w)
 	out.Sentence += unsettled(s, m)
-	if out.Status == "overdue" && !claim.IsClaimed(s.View, m) {
-		suggestExchange(out, m.ID)
-	}
 }
 
 // standing describes up to where a meter is settled.
@@ -132,7 +156,7 @@ func unsettled(s state, m oracle.Meter) string {
 
 // unitsOf writes register units of a meter in the unit of its market.
 func unitsOf(s state, m oracle.Meter, n uint64) string {
-	return unit.Quantity(n, m.Decimals, query.UnitOf(s.State, m.Market))
+	return waiting.Units(s.View, m, n)
 }
 
 // explainHead completes the explanation of a meter with open readings, of which head was measured
@@ -149,10 +173,6 @@ func explainHead(s state, m oracle.Meter, head oracle.Reading, out *api.Explanat
 	}
 	out.Sentence += fmt.Sprintf(" and has %s: %s", phrase.Count(uint64(m.Pending), "open reading"), inner.Sentence)
 	out.Sentence += unsettled(s, m)
-	if m.HasBase && head.Register < m.BaseRegister {
-		out.Sentence += fmt.Sprintf(". The register of reading %s is lower than the last one that counts", name)
-		suggestExchange(out, m.ID)
-	}
 }
 
 // exchangeRunbook is the page about meters whose register starts anew.
@@ -161,16 +181,6 @@ const exchangeRunbook = "runbooks/meter-exchange.md"
 // suggestExchange adds to an explanation the way out for a register that fell. All later
 // readings of the meter would be rejected.
 func suggestExchange(out *api.Explanation, meter string) {
-	out.Sentence += ". If the device was exchanged or its register rolled over, the admins start the register anew: tallyvault meter exchange --meter " + phrase.Quote(meter) +
-		" --register FIRST_VALUE --measured-at TIME --post"
+	out.Sentence += ". If the device was exchanged or its register rolled over, the admins start the register anew: " + waiting.ExchangeCommand(meter)
 	out.Runbook = exchangeRunbook
-}
-
-// headOf returns the open reading of a meter that was measured first.
-func headOf(s state, m oracle.Meter) (head oracle.Reading, open bool) {
-	s.Oracle().LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
-		head, open = r, true
-		return false
-	})
-	return head, open
 }

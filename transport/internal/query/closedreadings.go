@@ -45,6 +45,9 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 		return out, err
 	}
 	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) error {
+		if b, uncredited := f.Body.(*fsm.ReadingReceipt); uncredited {
+			closed[0].Cause = causeOf(s, b)
+		}
 		paid, err := paidBy(s, f.Body)
 		for _, one := range slices.Backward(closed) {
 			out.Readings = append(out.Readings, api.ClosedReading{Reading: one, Paid: paid})
@@ -56,7 +59,24 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 	}
 	// A reading can be rejected before the earlier ones are settled.
 	slices.SortStableFunc(out.Readings, func(a, b api.ClosedReading) int { return cmp.Compare(b.MeasuredAt, a.MeasuredAt) })
+	explainFalls(m, out.Readings)
 	return out, err
+}
+
+// explainFalls gives their cause to outvoted readings below the last one that counted. The meter's base
+// shows such a fall only until the meter counts again. The list has the newest reading first.
+func explainFalls(m oracle.Meter, list []api.ClosedReading) {
+	var counted api.ClosedReading
+	for i, r := range slices.Backward(list) {
+		switch {
+		case r.Paid != nil || r.Status == string(oracle.Baseline):
+			counted = r
+		case r.Reason != string(oracle.Outvoted), counted.Register == nil, r.MeasuredAt > m.BaseMeasuredAt:
+		case counted.MeasuredAt < m.RebasedAt && m.RebasedAt < r.MeasuredAt: // another device
+		case *r.Register < *counted.Register:
+			list[i].Cause = "the counter was lower than before"
+		}
+	}
 }
 
 // paidBy returns the money of the settlement that a receipt states, or nil if it states none.
@@ -141,7 +161,7 @@ func closedBy(f Found, all *submissions) ([]api.Reading, error) {
 	proof := f.withoutBody()
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
-		r := closedWithout(b)
+		r := closedWithout(b, statedCause(b))
 		r.Receipt = proof
 		return []api.Reading{r}, nil
 	case *fsm.SettlementReceipt:

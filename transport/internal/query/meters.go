@@ -158,7 +158,7 @@ func closedLast(s State, f Found) (*api.ClosedReading, error) {
 	out := &api.ClosedReading{Paid: paid}
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
-		out.Reading = closedWithout(b)
+		out.Reading = closedWithout(b, causeOf(s, b))
 	case *fsm.SettlementReceipt:
 		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
 		describeSettled(&out.Reading, b)

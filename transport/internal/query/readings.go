@@ -198,6 +198,7 @@ func ClosedReading(s State, reader rights.Reader, market string, number uint64) 
 		switch b := r.Body.(type) {
 		case *fsm.ReadingReceipt:
 			out.Identity, out.Status, out.Reason = b.Identity.String(), b.Status, b.Reason
+			out.Cause = causeOf(s, b)
 			out.Meter, out.Register, out.MeasuredAt = b.Meter, new(api.Uint64(b.Register)), b.MeasuredAt
 		case *fsm.SettlementReceipt:
 			if r, err = newestOf(s, b, r); err != nil {

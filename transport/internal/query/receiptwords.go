@@ -122,7 +122,7 @@ func closedCause(b *fsm.ReadingReceipt) string {
 	if b.Status == string(oracle.Superseded) {
 		return "a later command replaced it"
 	}
-	return RejectionCause(b)
+	return statedCause(b)
 }
 
 func (s State) disputed(b *fsm.DisputeReceipt) api.Happening {

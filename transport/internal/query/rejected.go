@@ -1,13 +1,14 @@
 package query
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 type rejectedInput struct {
@@ -69,7 +70,7 @@ func RejectedOf(s State, meter string, most int) ([]api.Reading, error) {
 		if !ok {
 			return nil, errOtherKind
 		}
-		closed := closedWithout(b)
+		closed := closedWithout(b, causeOf(s, b))
 		closed.Receipt = &f.Shown
 		list = append(list, closed)
 	}
@@ -77,25 +78,24 @@ func RejectedOf(s State, meter string, most int) ([]api.Reading, error) {
 }
 
 // closedWithout returns a reading that closed without a settlement.
-func closedWithout(b *fsm.ReadingReceipt) api.Reading {
+func closedWithout(b *fsm.ReadingReceipt, cause string) api.Reading {
 	return api.Reading{
 		Market: b.Market, Number: api.Uint64(b.Number), Identity: b.Identity.String(), Status: b.Status, Reason: b.Reason,
-		Cause: RejectionCause(b), Meter: b.Meter, Register: new(api.Uint64(b.Register)), MeasuredAt: b.MeasuredAt,
+		Cause: cause, Meter: b.Meter, Register: new(api.Uint64(b.Register)), MeasuredAt: b.MeasuredAt,
 	}
 }
 
-// RejectionCause returns the reason for which a reading credits nothing, and the remedy.
-func RejectionCause(b *fsm.ReadingReceipt) string {
+// statedCause returns why a reading credits nothing by its receipt alone, so that a statement never changes.
+func statedCause(b *fsm.ReadingReceipt) string {
+	return cmp.Or(waiting.StatedCause(b), ClosedText(api.Reading{Status: b.Status}))
+}
+
+// causeOf is statedCause with the facts and the remedy that follow from the meter's present state.
+func causeOf(s State, b *fsm.ReadingReceipt) string {
 	if b.Status == string(oracle.Baseline) || b.Status == string(oracle.Superseded) {
-		return ClosedText(api.Reading{Status: b.Status})
+		return statedCause(b)
 	}
-	if b.Reason == string(oracle.UnclearExclusion) {
-		return "oracles excluded different numbers of units, and missing votes could have decided between them"
-	}
-	if b.Status == string(oracle.QuorumFailed) {
-		return fmt.Sprintf("oracles with weight %d accepted it in time, and %d were needed; the next reading covers its units too", b.Actual, b.Required)
-	}
-	return rejectionText[oracle.Reason(b.Reason)]
+	return waiting.Cause(s.View, b)
 }
 
 // ClosedText describes how a reading closed.
@@ -108,20 +108,27 @@ func ClosedText(r api.Reading) string {
 	case oracle.Superseded:
 		return "superseded by a later command for the same moment"
 	case oracle.QuorumFailed:
-		return "closed with QuorumFailed and credits nothing; the meter's base is unchanged, so the next reading covers this period too"
+		return "closed with QuorumFailed and credits nothing"
 	case oracle.Rejected:
-		return "rejected (" + rejectionText[oracle.Reason(r.Reason)] + ") and credits nothing; the meter's base is unchanged"
+		return "rejected (" + cmp.Or(r.Cause, waiting.Rejection(oracle.Reason(r.Reason))) + ") and credits nothing"
 	}
 	return r.Status
 }
 
-// rejectionText says why a reading was rejected, and what its provider can do.
-var rejectionText = map[oracle.Reason]string{
-	oracle.Outvoted:     "most oracles rejected it; ask one of them for the reason",
-	oracle.Decreasing:   "the counter was lower than before; if the meter was replaced, ask an admin to record it",
-	oracle.OverCapacity: "more units than the meter can count in that time; compare the value with the meter's display",
-	oracle.Deviation:    "too far from the values that the oracles observed; compare it with the meter's display",
-	oracle.Unobserved:   "measured before its meter's units count, and not enough oracles observed the register; a later reading will count",
-	oracle.Retired:      "measured after its meter was retired; submit it for the meter's successor",
-	oracle.AboveHighest: "the counter is above the highest one that the admins allow for the meter; compare it with the meter's display",
+// ExclusionsOf returns the readings of a settlement that changed the excluded total.
+func ExclusionsOf(s State, market string, settlement uint64) (list []oracle.CreditedReading, err error) {
+	receipts, err := ReceiptsAbout(s, fsm.RefSettlement, fsm.NumberKey(market, settlement))
+	if err != nil || len(receipts) == 0 {
+		return nil, err
+	}
+	first, ok := receipts[0].Body.(*fsm.SettlementReceipt)
+	if !ok {
+		return nil, errOtherKind
+	}
+	for _, r := range first.Readings.List {
+		if r.Reason != "" {
+			list = append(list, oracle.CreditedReading{Number: r.Number, Excluded: r.Excluded, Reason: r.Reason})
+		}
+	}
+	return list, nil
 }

@@ -25,13 +25,17 @@ const (
 	OracleAndAdmins  = "the oracle, and the admins, who set weights"
 	OwnerAndAdmins   = "its owner, and the admins, who register another key"
 	PayerAndAdmins   = "the payer, and the admins, who record deposits"
+	PayerOrAdmins    = "the payer, or the admins"
 	VotersAndAdmins  = "the voters, and the admins"
 	AdminsOrProvider = "the admins, who raise the ceiling, and the provider"
 )
 
 // ForAdmins reports whether the admins are among an actor.
 func ForAdmins(actor string) bool {
-	return slices.Contains([]string{Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OwnerAndAdmins, PayerAndAdmins, VotersAndAdmins, AdminsOrProvider}, actor)
+	return slices.Contains([]string{
+		Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OwnerAndAdmins,
+		PayerAndAdmins, PayerOrAdmins, VotersAndAdmins, AdminsOrProvider,
+	}, actor)
 }
 
 // ForOperators reports whether an actor runs machines.
