@@ -42,7 +42,8 @@ func readingListCommand() *cli.Command {
 			}
 			return []string{fmt.Sprintf("%s/%d", r.Market, r.Number), r.Meter, words.Time(r.MeasuredAt), r.Status, reason}
 		})
-	list.Description += "\n\nThe next accepted reading of a meter covers the time of a rejected one, unless that was its first.\nWhile a reading is open, \"tallyvault explain tally/energy/17\" shows the votes."
+	list.Description += "\n\nThe next accepted reading of a meter covers the time of a rejected one only if the meter had a baseline.\n" +
+		"While a reading is open, \"tallyvault explain tally/energy/17\" shows the votes."
 	return list
 }
 

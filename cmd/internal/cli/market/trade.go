@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/readonce"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -300,8 +301,12 @@ func printReading(c *cli.Context, r api.OneReading, open bool) error {
 	if r.Receipt != nil {
 		text += "; receipt at leaf " + shell.Number(r.Receipt.Leaf)
 	}
+	uncredited := r.Status == "rejected" || r.Status == "quorum_failed"
+	if uncredited && r.Cause != "" {
+		text += "\n" + sentence.Of(words.Line(r.Cause))
+	}
 	err := shell.PrintProse(c, r, text+"\n")
-	if err == nil && (r.Status == "rejected" || r.Status == "quorum_failed") {
+	if err == nil && uncredited {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
 	return err

@@ -168,7 +168,8 @@ type seenCondition struct {
 	index api.Uint64 // the log entry of the committee when it was seen last
 	// sources are the URLs of the nodes that have reported it. The others may never see it.
 	sources []string
-	absent  int // looks since then that would have shown it
+	absent  int            // looks since then that would have shown it
+	raised  conditionEvent // the last report
 }
 
 // clearedAfter is the number of looks without a condition after which it counts as cleared, since a
@@ -193,13 +194,17 @@ func (set conditionSet) next(s committeeStatus) []conditionEvent {
 		if c.Since == 0 { // for the conditions of this program
 			c.Since = at
 		}
-		sources := reporting[key]
-		if known := set[key]; known != nil {
-			sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(sources, known.sources))))
-		} else {
-			events = append(events, conditionEvent{"raised", at, c})
+		known, seen := set[key]
+		if !seen {
+			known = &seenCondition{}
+			set[key] = known
 		}
-		set[key] = &seenCondition{Condition: c, index: index, sources: sources}
+		if !seen || known.hasNews(c, at) {
+			known.raised = conditionEvent{"raised", at, c}
+			events = append(events, known.raised)
+		}
+		known.Condition, known.index, known.absent = c, index, 0
+		known.sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(reporting[key], known.sources))))
 	}
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		if known := set[key]; known.absent >= clearedAfter {
@@ -276,6 +281,9 @@ func printCondition(c *cli.Context, e conditionEvent) ([]byte, error) {
 		return nil, fmt.Errorf("writing the result: %w", err)
 	}
 	text := fmt.Sprintf("%s  %-7s  %-8s  %s  %s: %s", words.Time(e.At-e.At%1000), e.Event, e.Severity, e.Condition.Condition, e.Object, e.Sentence)
+	if e.Event == "raised" && isLoss(e.Condition) {
+		text += " Next: " + e.Command
+	}
 	if c.Bool("json") {
 		text = string(line)
 	}

@@ -68,3 +68,32 @@ func TestConditionSet(t *testing.T) {
 		}
 	}
 }
+
+// A lasting condition of a meter hides neither a further loss nor another remedy.
+func TestFurtherLossIsReported(t *testing.T) {
+	set := conditionSet{}
+	for i, step := range []struct {
+		later             bool
+		sentence, command string
+		want              int
+	}{
+		{false, "5 kWh", "explain", 2},
+		{false, "6 kWh", "explain", 0},
+		{true, "6 kWh", "explain", 1},
+		{false, "it fell", "exchange", 1},
+		{true, "it fell", "exchange", 0},
+	} {
+		for _, known := range set {
+			if step.later {
+				known.raised.At -= repeatAfter.Milliseconds()
+			}
+		}
+		events := set.next(committeeStatus{Conditions: []api.Condition{
+			{Condition: api.MeterNotCounting, Object: "roof", Sentence: step.sentence, Command: step.command},
+			{Condition: "payer_low", Object: "city", Sentence: step.sentence, Command: step.command},
+		}})
+		if len(events) != step.want {
+			t.Errorf("look %d: %+v", i, events)
+		}
+	}
+}
