@@ -151,7 +151,7 @@ func TestSystemViewsOfAnAgreement(t *testing.T) {
 
 	v.deliver(t, "sunny", meterA, 12_500, base.Add(2*time.Hour))
 	v.condition("agreement_near_ceiling", "")
-	v.condition("units_waiting", parties, "Units for 250 BLOCK wait on 1 meter until it is raised", "2.500 kWh of meter")
+	v.condition("units_waiting", parties, "Units for 250 BLOCK wait on 1 meter until it is raised", "2.491 kWh of meter")
 	const raise = "tallyvault agreement set --payer city --provider sunny --ceiling AMOUNT --post"
 	expectText(t, "the agreement's waits", waitsOf(v.explain("ada", "agreement/city/sunny", api.CeilingReached, raise)), "[ceiling "+allAdmins+"]")
 	cut := []string{"Agreement city/sunny cut the settlement: 2.491 kWh were above its ceiling of 1,000 BLOCK", "now has 2.491 kWh for 250 BLOCK", raise}

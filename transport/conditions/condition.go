@@ -40,6 +40,8 @@ const (
 	patient
 	// A walk over many records, such as all meters, does not delay the other conditions.
 	walk
+	// A survey of meters can read the journal and describe each meter, so it does not delay the walks.
+	survey
 )
 
 // OfNode reports whether the condition is one of a single node, whose operator can act.

@@ -10,19 +10,20 @@ import (
 )
 
 // disputedProviders finds the open disputes that can cost a provider money. A claim shows those of its meters.
-func (s *Sight) disputedProviders() (found []Finding) {
+func (s *Sight) disputedProviders() []Finding {
+	list := newShortlist("dispute", byProvider)
 	for market := range s.Oracle().Markets {
 		s.Oracle().Disputes(market.ID, 0, func(d oracle.Dispute) bool {
 			if d.Reason == oracle.WronglyExcluded || d.ProviderAgrees || d.Rehearsal {
 				return true
 			}
 			if m, _ := s.Oracle().Meter(d.Meter); !claim.IsClaimed(s.View, m) {
-				found = append(found, s.disputeFinding(m, d))
+				list.add(fsm.NumberKey(d.Market, d.Number), m, func() Finding { return s.disputeFinding(m, d) })
 			}
 			return true
 		})
 	}
-	return limited(found, "dispute", byProvider)
+	return list.findings()
 }
 
 func (s *Sight) disputeFinding(m oracle.Meter, d oracle.Dispute) Finding {
@@ -39,10 +40,7 @@ func (s *Sight) disputeFinding(m oracle.Meter, d oracle.Dispute) Finding {
 	}
 	ends := waiting.TimeOf(s.View, s.WindowEnd(d.Market, d.Ends))
 	text += " Agree, or send the admins your evidence now: they can decide at any time until " + waiting.Date(ends) + "."
-	return Finding{
-		Object: name, Since: d.OpenedAt, Sentence: text,
-		Records: Records{d.Market, d.Provider, d.Payer},
-	}
+	return Finding{Since: d.OpenedAt, Sentence: text}
 }
 
 // overdueDisputes counts the disputes that the admins should have decided.

@@ -91,10 +91,8 @@ func (x *exclusions) count(total uint64, readings []oracle.CreditedReading) {
 
 // excludedUnits finds meters with excluded units that their provider can still dispute.
 func (s *Sight) excludedUnits() []Finding {
-	return s.eachExcluded(byProvider, func(m oracle.Meter, x *exclusions) string {
-		if x.claimable == 0 {
-			return ""
-		}
+	claimable := func(x *exclusions) bool { return x.claimable > 0 }
+	return s.eachExcluded(newShortlist("meter", byProvider), claimable, func(m oracle.Meter, x *exclusions) string {
 		return fmt.Sprintf("Meter %s is not paid for %s, worth %s: the oracles excluded them%s. "+
 			"If they were delivered, dispute %s.",
 			m.ID, waiting.Units(s.View, m, x.claimable), s.amount(x.claim.gross), x.because(), s.deadline(x.claim))
@@ -103,10 +101,8 @@ func (s *Sight) excludedUnits() []Finding {
 
 // suspectMeters finds meters with repeated exclusions whose payer can still dispute the other units.
 func (s *Sight) suspectMeters() []Finding {
-	return s.eachExcluded(byPayer, func(m oracle.Meter, x *exclusions) string {
-		if x.readings < repeatedExclusions || x.held.gross.IsZero() {
-			return ""
-		}
+	suspect := func(x *exclusions) bool { return x.readings >= repeatedExclusions && !x.held.gross.IsZero() }
+	return s.eachExcluded(newShortlist("meter", byPayer), suspect, func(m oracle.Meter, x *exclusions) string {
 		return fmt.Sprintf("Meter %s has repeated exclusions: the oracles excluded %s of %s%s. "+
 			"Its other units may be false too, and %s for them are not paid out yet. "+
 			"If the meter is faulty, dispute %s, with the reason not_owed.",
@@ -117,19 +113,18 @@ func (s *Sight) suspectMeters() []Finding {
 
 func (s *Sight) amount(a oracle.Amount) string { return s.Money().Phrase().Amount(a.String()) }
 
-// eachExcluded returns a finding for each meter with exclusions about which there is a sentence.
-func (s *Sight) eachExcluded(owner ownerOf, say func(oracle.Meter, *exclusions) string) []Finding {
+// eachExcluded returns a finding for each meter whose exclusions are selected.
+func (s *Sight) eachExcluded(list *shortlist, selects func(*exclusions) bool, say func(oracle.Meter, *exclusions) string) []Finding {
 	if s.memory.excluded == nil {
 		s.memory.excluded = s.sumExclusions()
 	}
-	var found []Finding
 	for _, id := range slices.Sorted(maps.Keys(s.memory.excluded)) {
-		m, _ := s.Oracle().Meter(id)
-		if text := say(m, s.memory.excluded[id]); text != "" {
-			found = append(found, Finding{Object: id, Sentence: text, Records: Records{m.Market, m.Provider, m.Payer}})
+		if x := s.memory.excluded[id]; selects(x) {
+			m, _ := s.Oracle().Meter(id)
+			list.add(id, m, func() Finding { return Finding{Sentence: say(m, x)} })
 		}
 	}
-	return limited(found, "meter", owner)
+	return list.findings()
 }
 
 // sumExclusions returns the sums of the meters with exclusions. The sheet of a claim shows those of its meters.

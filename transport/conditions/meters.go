@@ -1,7 +1,6 @@
 package conditions
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -12,13 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-const (
-	// maxFindings bounds the findings of one kind about one provider or payer in a market. The others are counted.
-	maxFindings = 50
-
-	// missing is the number of expected readings without which a meter is silent.
-	missing = 4
-)
+// missing is the number of expected readings without which a meter is silent.
+const missing = 4
 
 // metersNotCounting finds meters that send readings which credit nothing, or not all of their units.
 func (s *Sight) metersNotCounting() []Finding {
@@ -115,39 +109,13 @@ func (s *Sight) missingReadings(m oracle.Meter) int64 {
 }
 
 // eachMeter returns the findings of meters, limited for each provider.
-func (s *Sight) eachMeter(find func(oracle.Meter) (Finding, bool)) (found []Finding) {
+func (s *Sight) eachMeter(find func(oracle.Meter) (Finding, bool)) []Finding {
+	list := newShortlist("meter", byProvider)
 	s.Oracle().Meters("", func(m oracle.Meter) bool {
 		if f, bad := find(m); bad {
-			f.Object, f.Records = m.ID, Records{m.Market, m.Provider, m.Payer}
-			found = append(found, f)
+			list.add(m.ID, m, func() Finding { return f })
 		}
 		return true
 	})
-	return limited(found, "meter", byProvider)
-}
-
-// ownerOf reduces the records of a finding to the party that must act.
-type ownerOf func(Records) Records
-
-func byProvider(r Records) Records { return Records{Market: r.Market, Provider: r.Provider} }
-func byPayer(r Records) Records    { return Records{Market: r.Market, Payer: r.Payer} }
-
-// limited keeps the first findings of each owner, and counts the others.
-func limited(all []Finding, noun string, ownerOf ownerOf) (found []Finding) {
-	named, unnamed := map[Records]int{}, map[Records][]string{}
-	for _, f := range all {
-		owner := ownerOf(f.Records)
-		if named[owner] < maxFindings {
-			named[owner]++
-			found = append(found, f)
-		} else {
-			unnamed[owner] = append(unnamed[owner], f.Object)
-		}
-	}
-	for owner, objects := range unnamed {
-		name := cmp.Or(owner.Provider, owner.Payer)
-		text := fmt.Sprintf("The same is true of %s of %s more.", phrase.Count(uint64(len(objects)), noun), name)
-		found = append(found, Finding{Object: name, Sentence: text, More: objects, Records: owner})
-	}
-	return sorted(found)
+	return list.findings()
 }

@@ -20,7 +20,7 @@ const (
 // Watcher checks all conditions again and again.
 type Watcher struct {
 	look   func() *Sight
-	rounds [2]*round // the conditions that are quickly checked, and those that walk over many records
+	rounds [3]*round // the conditions that are quickly checked, the walks, and the surveys
 }
 
 // Report is the result of the checks.
@@ -31,14 +31,14 @@ type Report struct {
 	Meters map[string]string
 }
 
+// roundOf has the position of each pace among the rounds.
+var roundOf = map[pace]int{quick: 0, patient: 0, walk: 1, survey: 2}
+
 // NewWatcher returns a watcher that looks at a node with a function.
 func NewWatcher(look func() *Sight) *Watcher {
-	w := &Watcher{look: look, rounds: [2]*round{{}, {}}}
+	w := &Watcher{look: look, rounds: [3]*round{{}, {}, {}}}
 	for i := range table {
-		r := w.rounds[0]
-		if table[i].pace == walk {
-			r = w.rounds[1]
-		}
+		r := w.rounds[roundOf[table[i].pace]]
 		r.rows = append(r.rows, &table[i])
 	}
 	return w
@@ -46,11 +46,11 @@ func NewWatcher(look func() *Sight) *Watcher {
 
 // Run checks until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
-	var both sync.WaitGroup
+	var all sync.WaitGroup
 	for _, r := range w.rounds {
-		both.Go(func() { r.repeat(ctx, w.look) })
+		all.Go(func() { r.repeat(ctx, w.look) })
 	}
-	both.Wait()
+	all.Wait()
 }
 
 // Check checks all conditions now.
@@ -65,13 +65,17 @@ func (w *Watcher) Check() Report {
 // Latest returns the results of the last checks, the most serious first. It does not wait for the next
 // ones.
 func (w *Watcher) Latest() Report {
-	quick, walks := w.rounds[0].latest.Load(), w.rounds[1].latest.Load()
-	if quick == nil || walks == nil {
-		return w.Check()
-	}
-	all := Report{Sight: quick.Sight, Found: slices.Concat([]Found{}, quick.Found, walks.Found), Meters: walks.Meters}
-	if walks.Sight.Number() < quick.Sight.Number() {
-		all.Sight = walks.Sight
+	all := Report{Found: []Found{}}
+	for _, r := range w.rounds {
+		part := r.latest.Load()
+		if part == nil {
+			return w.Check()
+		}
+		if all.Sight == nil || part.Sight.Number() < all.Sight.Number() {
+			all.Sight = part.Sight
+		}
+		all.Found = append(all.Found, part.Found...)
+		all.Meters = part.Meters // the surveys come last
 	}
 	slices.SortStableFunc(all.Found, func(a, b Found) int { return severityOrder[a.Severity] - severityOrder[b.Severity] })
 	return all
