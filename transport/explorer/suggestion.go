@@ -45,9 +45,10 @@ func buttons(commands ...*suggestion) []*suggestion {
 var known = func() *regexp.Regexp {
 	const (
 		flag = `--(dir|genesis|help|journal|market|measured-at|meter|post|principal|reference|register|result|retry|scope|stage|status)`
+		pair = `--reason excluded|--decision-log FILE`                                            // with no other value
 		word = `([A-Za-z0-9_./:=@%+,]|'[^'\pC-][^'\pC]*')([A-Za-z0-9_./:=@%+,-]|\\'|'[^'\pC]*')*` // never a flag, also not behind a quote
 	)
-	return regexp.MustCompile(`^(timedatectl|(tallyvault|df -h|openssl x509 -enddate -noout -in)( (` + flag + `|` + word + `))+)$`)
+	return regexp.MustCompile(`^(timedatectl|(tallyvault|df -h|openssl x509 -enddate -noout -in)( (` + flag + `|` + pair + `|` + word + `))+)$`)
 }()
 
 // Suggestion checks the text of a command that a node suggests.

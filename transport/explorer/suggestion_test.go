@@ -45,6 +45,7 @@ func TestSuggestions(t *testing.T) {
 		"tallyvault watch ''--exec id":                        false,
 		"tallyvault watch --ex'ec' id":                        false,
 		"tallyvault command approve 9f --yes":                 false,
+		"tallyvault command veto 9f --reason x":               false,
 		"df -h DIR; id":                                       false,
 		"timedatectl set-time 2000-01-01":                     false,
 		"openssl engine dynamic -pre SO_PATH:x":               false,
