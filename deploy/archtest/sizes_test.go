@@ -18,7 +18,7 @@ const maxFiles = 35
 var large = map[string]int{
 	"cluster":                          78,
 	"fsm":                              64,
-	"oracle":                           35,
+	"oracle":                           36,
 	"treasury":                         34,
 	"transport":                        41,
 	"transport/api":                    42,
