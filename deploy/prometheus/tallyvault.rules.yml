@@ -178,10 +178,46 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do my readings count? The last three readings of the meter credited nothing, or oracles excluded units of the last one; not for claims."
+          summary: "Do my readings count? The last three readings of the meter credited nothing, its first one expired, or oracles excluded units of the last one; a catch-up or standstill must take over two hours; not for claims."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-sends-and-nothing-counts"
+      - alert: UnitsExcluded
+        expr: "max by (condition) (tallyvault_condition{condition=\"units_excluded\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Were units of mine excluded? Oracles excluded units that the provider can still dispute; not for claims."
+          who_can_act: "the provider"
+          next_step: "tallyvault status"
+          runbook: "runbooks/energy-stalled.md#units-are-excluded"
+      - alert: ExclusionsRepeated
+        expr: "max by (condition) (tallyvault_condition{condition=\"exclusions_repeated\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do I pay for a faulty meter? Oracles excluded units of three readings of a meter whose money is not released yet; not for claims."
+          who_can_act: "the payer, or the admins"
+          next_step: "tallyvault dispute open --help"
+          runbook: "runbooks/energy-stalled.md#a-meter-has-repeated-exclusions"
+      - alert: MeterStalled
+        expr: "max by (condition) (tallyvault_condition{condition=\"meter_stalled\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do the oracles decide on every meter? Oracles disagree on a reading or pass it over for a quarter of its time, or fail to agree on excluded units; not for claims."
+          who_can_act: "the oracles"
+          next_step: "tallyvault status"
+          runbook: "runbooks/energy-stalled.md#a-meter-stalls"
+      - alert: ProviderDisputed
+        expr: "max by (condition) (tallyvault_condition{condition=\"provider_disputed\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Is my money disputed? A dispute against a provider is open, and the provider has not agreed; not for claims."
+          who_can_act: "the provider"
+          next_step: "tallyvault dispute list"
+          runbook: "runbooks/disputes.md#you-were-accused"
       - alert: MeterSilent
         expr: "max by (condition) (tallyvault_condition{condition=\"meter_silent\"}) > 0"
         keep_firing_for: 1m
