@@ -127,6 +127,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		if past, err = a.config.Decisions.claim(hex.EncodeToString(a.config.Cluster[:]), a.oracle); err != nil {
 			return err
 		}
+		a.warnOfShortLog(past)
 	}
 	var parts sync.WaitGroup
 	parts.Go(func() { a.references.Run(ctx) })

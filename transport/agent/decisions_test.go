@@ -2,6 +2,7 @@ package agent
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -244,5 +245,22 @@ func TestDecisionsRotateAgain(t *testing.T) {
 	}
 	if _, past := open(t, path, o); len(past) != int(n) {
 		t.Errorf("%d decisions were written, and %d are remembered", n, len(past))
+	}
+}
+
+func TestAFullLogOfFewHoursGetsAWarning(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "decisions")
+	d, _ := open(t, path, LogOptions{Files: 2})
+	warns := func(span int64) bool {
+		var logged strings.Builder
+		a := Agent{config: Config{Decisions: d, Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
+		a.warnOfShortLog([]Decision{{At: 0}, {At: span}})
+		return logged.Len() > 0
+	}
+	if warns(hourMs) {
+		t.Error("a new log gets the warning")
+	}
+	if err := d.rotate(); err != nil || !warns(hourMs) || warns(3*dayMs) {
+		t.Errorf("a full log: %t for an hour, %t for three days, %v", warns(hourMs), warns(3*dayMs), err)
 	}
 }

@@ -108,7 +108,8 @@
 //  4. Excluded units return by a dispute, not by a corrected policy.
 //
 // The evaluator walks from the base through the recorded readings (walk.go). It skips those that expired
-// more than a day ago, so that agents with different histories agree again. For each step:
+// more than a day ago, so that agents with different histories agree again, unless a catch-up is
+// still waiting. For each step:
 //
 //   - A fall that undoes a spike drops the spike. Any other fall is rejected, unless it lasts and is
 //     within the excluded total.

@@ -26,7 +26,7 @@ type Facts struct {
 	IntervalMs int64  // expected time between two readings
 	SkewMs     int64  // greatest error of the clock
 	MaxGapMs   int64  // longest time between two readings for which the capacity counts
-	StartedAt  int64  // time of the start that the admins stated, while that is the base
+	StartedAt  int64  // time of the start that the admins stated, while that is the base; no limit depends on it
 	ExpiryMs   int64  // time after which an undecided reading expires
 
 	// MarketUnit and Decimals convert the quantities of a policy. Without MarketUnit, the market counts

@@ -26,7 +26,8 @@ type sample struct {
 	acceptedAt int64
 
 	// These fields follow from the registers up to this one; see [evaluation.follow].
-	reached int64  // when the register first had this value
+	reached int64  // when the register may first have had this value
+	since   int64  // from when the limit of the next step counts
 	number  uint32 // position among all recorded readings of the meter
 	still   int32  // readings in a row that did not move although they had to
 	run     run
@@ -89,24 +90,25 @@ func (all samples) remembered(horizon int64) int {
 func (all samples) reached(r Register) int64 {
 	for i := len(all) - 1; i >= 0; i-- {
 		p := &all[i]
-		switch {
-		case p.Value < r.Value && !p.fallen:
-			return r.MeasuredAt
-		case p.Value != r.Value:
-		case i > 0 && followsGap(all[i-1].Register, p.Register, r):
-			return min(p.reached, all[i-1].MeasuredAt)
-		default:
+		if p.Value == r.Value {
 			return p.reached
+		}
+		if p.Value < r.Value && !p.fallen {
+			break
 		}
 	}
 	return r.MeasuredAt
 }
 
-// followsGap reports whether readings are missing between the first two of three. A standstill may have
-// begun at any time in that gap.
-func followsGap(first, second, third Register) bool {
-	gap, usual := second.MeasuredAt-first.MeasuredAt, third.MeasuredAt-second.MeasuredAt
-	return usual > 0 && gap > max(hourMs, 2*usual)
+// missesReadings reports whether a moment follows these samples much later than they follow each other.
+func (all samples) missesReadings(at int64) bool {
+	gap := at - all.last().MeasuredAt
+	for i := max(1, len(all)-recent); i < len(all); i++ {
+		if usual := all[i].MeasuredAt - all[i-1].MeasuredAt; gap > usual+usual/2 {
+			return true
+		}
+	}
+	return false
 }
 
 // meterHistory holds all that the evaluator knows about one meter.
@@ -122,6 +124,7 @@ type meterHistory struct {
 // follow derives the fields of a sample from those before it.
 func (s *evaluation) follow(p *sample, before samples) {
 	p.reached = before.reached(p.Register)
+	p.since = p.reached
 	last := before.last()
 	if last == nil {
 		return
@@ -129,7 +132,23 @@ func (s *evaluation) follow(p *sample, before samples) {
 	p.number = last.number + 1
 	p.fallen = p.Value < last.Value || p.Value == last.Value && last.fallen
 	p.still = s.stillReadings(last, p.Register)
-	p.run = s.continueRun(last, p.Register)
+	p.run = s.continueRun(before, p.Register)
+	if p.Value <= last.Value || p.reached < p.MeasuredAt {
+		return
+	}
+	switch {
+	case before.missesReadings(p.MeasuredAt): // the value may be from any time of the gap
+		p.reached = s.earliest(last, p.Register)
+		p.since = p.reached
+	case s.fast(last.Register, p.Register): // a catch-up may take several readings in a row
+		p.since = s.earliest(last, p.Register)
+	}
+}
+
+// earliest returns when the meter could have reached a register after a sample, at its highest rate.
+func (s *evaluation) earliest(last *sample, r Register) int64 {
+	needed := fraction(r.Value-last.Value, hourMs, s.ratePerHour())
+	return last.since + int64(min(needed, uint64(r.MeasuredAt-last.since)))
 }
 
 // remember adds the reading to the history, or replaces one with the same time.
@@ -153,10 +172,13 @@ func (s *evaluation) forget() {
 	if s.limits.Outlier != nil {
 		needed = max(needed, s.limits.Outlier.Steps+1)
 	}
-	first := s.firstAfterBase()
+	first, walked := s.firstAfterBase(), s.firstRemembered(s.samples)
+	if len(s.profile) > 0 {
+		s.profile = s.profile.from(s.profileStart(min(walked, s.samples.remembered(s.horizon()))))
+	}
 
 	// The first reading after the base stays, because it shows since when the base is stuck.
-	end := first + s.samples[first:].remembered(s.horizon()) - needed
+	end := walked - needed
 	if len(s.samples)-first > maxSinceBase {
 		end = max(end, len(s.samples)-max(needed, maxSinceBase/2))
 	}
@@ -169,11 +191,6 @@ func (s *evaluation) forget() {
 	if old := min(max(live, first-maxBehindBase), first-needed); old > 0 {
 		s.samples = s.samples[old:] // cheaper than moving the others each time
 	}
-
-	if len(s.profile) > 0 {
-		oldest := s.samples[s.samples.remembered(s.horizon())]
-		s.profile = s.profile.from(oldest.MeasuredAt - s.limits.lookBack())
-	}
 }
 
 // firstAfterBase returns the index of the first sample after the base.
@@ -182,6 +199,26 @@ func (s *evaluation) firstAfterBase() int {
 		return 0
 	}
 	return s.samples.after(s.base.MeasuredAt)
+}
+
+// firstRemembered returns the index of the first of some samples that a walk from the base includes.
+func (s *evaluation) firstRemembered(all samples) int {
+	first := s.firstAfterBase()
+	next := first + all[first:].remembered(s.horizon())
+	if next > first && s.catchesUp(all[next].Register) {
+		return first
+	}
+	return next
+}
+
+// catchesUp reports whether the base lies in a standstill, and a register does not fit the capacity since. The
+// base is then stuck although the agents agree, and skipping readings would merge a jump with the catch-up.
+func (s *evaluation) catchesUp(r Register) bool {
+	elapsed := r.MeasuredAt - s.base.MeasuredAt
+	if !s.hasBase || elapsed > cmp.Or(s.Facts.MaxGapMs, elapsed) {
+		return false
+	}
+	return s.baseLink().since < s.base.MeasuredAt-hourMs && minus(r.Value, s.base.shown()) > s.Facts.mostUnits(elapsed)
 }
 
 // horizon returns the time of acceptance before which the walk skips readings. So agents with different

@@ -68,7 +68,7 @@ func (s *evaluation) nightTime(from, to int64) (ms int64, most uint64) {
 // A plant that rests from dusk to dawn must not save up its capacity. So a rest counts only for the hours
 // in which the register moved on the day before, or as one hour at dawn, for devices that update hourly.
 func (s *evaluation) frozenTime(st step) int64 {
-	began, ended := st.reached, st.from.MeasuredAt
+	began, ended := st.since, st.from.MeasuredAt
 	_, stepAtNight := s.nightLimit(ended, st.to.MeasuredAt)
 	var night int64
 	if stepAtNight == "" || s.profile.confirmsNight(st.to.MeasuredAt) {

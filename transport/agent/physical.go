@@ -29,7 +29,7 @@ var exclusionCauses = map[Reason]string{AboveStep: causeStep, AtNight: causeNigh
 // step is the growth of a meter from one register to a later one that is not below it.
 type step struct {
 	from, to Register
-	reached  int64   // when the register first had the value of from
+	since    int64   // when the register may first have had the value of from
 	readings uint64  // more than one if the walk skipped some
 	before   samples // the readings before to
 }
@@ -89,8 +89,12 @@ func (s *evaluation) limit(st step, atNight uint64, night Reason) (uint64, Reaso
 		readings := uint64(ms/cmp.Or(s.Facts.IntervalMs, quarterMs)) + 1
 		limit = min(limit, plus(unitsAt(rate, st.elapsed()-ms), atMost(most, readings)))
 	}
-	if st.growth() > limit && st.reached < st.from.MeasuredAt {
+	switch {
+	case st.growth() <= limit:
+	case st.since < st.from.MeasuredAt:
 		limit = plus(limit, unitsAt(rate, s.frozenTime(st)))
+	case night == "":
+		limit = plus(limit, s.lateUpdate(st))
 	}
 	if m := s.limits.MaxRegisterStep; m != nil {
 		if most := atMost(uint64(*m), st.readings); most < max(limit, st.growth()) {
@@ -98,6 +102,21 @@ func (s *evaluation) limit(st step, atNight uint64, night Reason) (uint64, Reaso
 		}
 	}
 	return limit, reason
+}
+
+// lateUpdate returns the unused limit of the step before, if this one is at most about twice as large. A device
+// that updates at a pace of its own sometimes has two updates in one reading.
+func (s *evaluation) lateUpdate(st step) uint64 {
+	n := len(st.before)
+	if n < 2 || st.before[n-1].Register != st.from {
+		return 0
+	}
+	earlier := st.before[n-2].Register
+	growth := minus(st.from.Value, earlier.Value)
+	if st.growth() > fraction(growth, 9, 4) {
+		return 0
+	}
+	return minus(unitsAt(s.ratePerHour(), st.from.MeasuredAt-earlier.MeasuredAt), growth)
 }
 
 // unitsAt returns the units of a time at an hourly rate. The greatest rate stands for none.

@@ -86,7 +86,7 @@ type StaleRun struct {
 // RepeatedDeltas finds meters, or people, that repeat the last value.
 type RepeatedDeltas struct {
 	Readings  int        `json:"readings" minimum:"3" maximum:"10000" doc:"number of increases in a row at the same rate that exceeds the limit; readings without an increase do not count"`
-	Tolerance api.Uint64 `json:"tolerance,omitempty" pattern:"^(0|[1-9][0-9]*|[0-9]+([.][0-9]+)? *[^ 0-9.,].*)$" doc:"greatest difference between equal increases, like 1 Wh, for rounding (0 when absent)"`
+	Tolerance api.Uint64 `json:"tolerance,omitempty" pattern:"^(0|[1-9][0-9]*|[0-9]+([.][0-9]+)? *[^ 0-9.,].*)$" doc:"greatest difference between equal increases, like 1 Wh, for rounding (0 when absent); with a night and without hold, at least 0.5 % or the rounding of a coarse register"`
 	Hold      bool       `json:"hold,omitempty" doc:"keep rejecting the meter's readings until the committee's base is behind the run. Not recommended: it also stops a plant at its export limit"`
 	Vote      Vote       `json:"vote,omitempty" enum:"reject,abstain" doc:"vote when the limit is exceeded (reject when absent)"`
 }

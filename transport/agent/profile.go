@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -15,12 +16,15 @@ type profile []Register
 
 func (r *Rule) needsProfile() bool { return r.hasNight() || r.Reference != nil }
 
-// lookBack returns the length of the profile that the rule needs.
-func (r *Rule) lookBack() int64 {
-	if r.Reference == nil {
-		return profileMs
+// profileStart returns the time from which the steps to a sample and to all later ones need the profile.
+// A reference also needs all since the register reached the base, as far as the committee could credit it.
+func (s *evaluation) profileStart(oldest int) int64 {
+	length, at := int64(profileMs), s.samples[oldest].MeasuredAt
+	if ref := s.limits.Reference; ref != nil {
+		behind := at - s.samples[max(0, s.firstAfterBase()-1)].since
+		length = max(length, time.Duration(ref.Over).Milliseconds(), min(behind, cmp.Or(s.Facts.MaxGapMs, behind)))
 	}
-	return max(profileMs, time.Duration(r.Reference.Over).Milliseconds())
+	return at - length
 }
 
 // with adds a register, unless its quarter of an hour has an earlier one.

@@ -104,11 +104,15 @@ func (s *evaluation) compareSeries(st step, a assessment) assessment {
 }
 
 // provesSurplus reports whether a surplus is more than an error of the interpolation. Only the first
-// reading after each register of the series can show that.
+// reading after each register of the series can show that, and not while the series stands still: it may be frozen.
 func (s *evaluation) provesSurplus(st step, surplus uint64) bool {
 	now := st.to.MeasuredAt
 	left, right, _ := s.series.around(s.seriesMeter(), now)
-	if last := st.before.last(); last != nil && last.MeasuredAt >= left.MeasuredAt {
+	before := st.from.MeasuredAt
+	if last := st.before.last(); last != nil {
+		before = max(before, last.MeasuredAt)
+	}
+	if moved, why := s.seriesGrowth(before, now); before >= left.MeasuredAt || moved == 0 && why == "" {
 		return false
 	}
 	stillToCome, _ := s.seriesGrowth(now, right.MeasuredAt)
@@ -118,9 +122,9 @@ func (s *evaluation) provesSurplus(st step, surplus uint64) bool {
 // withArrears returns the growth of the series in a step, plus the units by which the meter fell behind it
 // during its standstill or in the day before.
 func (s *evaluation) withArrears(st step) uint64 {
-	most, _ := s.seriesGrowth(st.reached, st.to.MeasuredAt)
+	var most uint64
 	lowest := st.from.Value
-	day := s.profile.between(st.from.MeasuredAt-dayMs, st.from.MeasuredAt)
+	day := s.profile.from(min(st.since, st.from.MeasuredAt-dayMs)).before(st.from.MeasuredAt + 1)
 	for i, p := range slices.Backward(day) {
 		if p.Value > lowest {
 			continue // a spike, or another device

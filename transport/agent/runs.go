@@ -30,10 +30,10 @@ func withoutJitter(ms int64) int64 {
 	return whole
 }
 
-// continueRun returns the run that ends with the step from a sample to a register. Runs include
+// continueRun returns the run that ends with the step from the last sample to a register. Runs include
 // rejected readings: a third repetition is one even if the second was rejected.
-func (s *evaluation) continueRun(last *sample, to Register) run {
-	limit := s.limits.RepeatedDeltas
+func (s *evaluation) continueRun(before samples, to Register) run {
+	limit, last := s.limits.RepeatedDeltas, before.last()
 	if limit == nil || to.Value <= last.Value {
 		return run{}
 	}
@@ -49,8 +49,13 @@ func (s *evaluation) continueRun(last *sample, to Register) run {
 	if last.run.steps == 0 {
 		return alone
 	}
-	joined := last.run.join(alone)
-	if minus(joined.most, joined.least) > plus(fineRate(uint64(limit.Tolerance), joined.spacing), 1) {
+	joined, tolerance := last.run.join(alone), uint64(limit.Tolerance)
+	if s.limits.hasNight() && !limit.Hold { // a run then stops no sound meter
+		noise := share(growth, joined.spacing, ms) / 200
+		rounding := min(growth/4, s.resolution(step{from: last.Register, to: to, before: before}))
+		tolerance = max(tolerance, noise, rounding)
+	}
+	if minus(joined.most, joined.least) > plus(fineRate(tolerance, joined.spacing), 1) {
 		return alone
 	}
 	return joined

@@ -76,6 +76,9 @@ func TestScoreCommittees(t *testing.T) {
 					want.check(t, b)
 				})
 				t.Logf("%d trials, %d paid over 1 %% too much", trials, overpaid)
+				if overpaid > max(1, trials/7) {
+					t.Error("that is more than a seventh")
+				}
 			})
 		}
 	})

@@ -66,7 +66,7 @@ func (b *Series) add(meter, measuredAt, register string) error {
 	}
 	value, err := strconv.ParseUint(register, 10, 64)
 	if err != nil {
-		return fmt.Errorf("register %q is not a whole number below 2^64", register)
+		return fmt.Errorf("register %q is not a whole number below 2^64; write it in the steps of the meter, such as Wh", register)
 	}
 	if b.count++; b.count > maxSeriesRows {
 		return fmt.Errorf("more than %d registers", maxSeriesRows)

@@ -5,8 +5,8 @@ import "github.com/tallyvault/tallyvault/fsm/phrase"
 // link is a register on the way from the base to a reading. It never changes, so walks can share it.
 type link struct {
 	Register
-	acceptedAt, reached int64
-	number              uint32
+	acceptedAt, since int64
+	number            uint32
 
 	total    uint64   // the meter's excluded total up to here
 	excess   *Verdict // the limit behind the newest exclusion since the base, or nil
@@ -18,15 +18,12 @@ type link struct {
 
 // newLink returns the link of a sample that excludes nothing new. previous is nil for the first one.
 func newLink(previous *link, p *sample) *link {
-	l := &link{Register: p.Register, acceptedAt: p.acceptedAt, reached: p.reached, number: p.number, previous: previous}
+	l := &link{Register: p.Register, acceptedAt: p.acceptedAt, since: p.since, number: p.number, previous: previous}
 	l.accepted = l
 	if previous == nil {
 		return l
 	}
 	l.total, l.excess = previous.totalAt(p.Value), previous.excess
-	if p.Value == previous.Value {
-		l.reached = min(l.reached, previous.reached)
-	}
 	if !p.accepted {
 		l.accepted = previous.accepted
 	}
@@ -108,8 +105,7 @@ func (s *evaluation) firstWalked() int {
 	if !s.hasBase { // an expired reading cannot become the baseline
 		return s.before.acceptedFrom(s.sample.acceptedAt - s.Facts.expiry())
 	}
-	first := s.firstAfterBase()
-	return first + s.before[first:].remembered(s.horizon())
+	return s.firstRemembered(s.before)
 }
 
 // baseLink returns the link of the base, or nil. Refunded and waiting units were assessed before, so
@@ -122,8 +118,12 @@ func (s *evaluation) baseLink() *link {
 	if s.limits.Exclude == "" {
 		p.Value = s.base.shown()
 	}
-	known := s.before.upTo(p.MeasuredAt)
-	p.reached = known.reached(p.Register)
+	known := s.samples.upTo(p.MeasuredAt)
+	if !known.has(p.Register) { // the agent has missed it, or it is no reading
+		s.follow(&p, known.upTo(p.MeasuredAt-1))
+	} else {
+		p.since = known.last().since
+	}
 	if last := known.last(); last != nil {
 		p.number = last.number
 	}
@@ -185,7 +185,7 @@ func (s *evaluation) maybeSpike(l *link) bool {
 
 // rise continues a walk from a link to a register that is not below it, and excludes the false units.
 func (s *evaluation) rise(last *link, p *sample, before samples) walk {
-	st := step{from: last.Register, to: p.Register, reached: last.reached, before: before}
+	st := step{from: last.Register, to: p.Register, since: last.since, before: before}
 	st.readings = max(1, minus(uint64(p.number), uint64(last.number)))
 	next := newLink(last, p)
 	if finding := s.limits.Exclude; finding != "" {
@@ -227,7 +227,7 @@ func (s *evaluation) endsWithExcess(all samples) bool {
 		return false
 	}
 	from, to := &all[n-2], &all[n-1]
-	return s.assess(step{from: from.Register, to: to.Register, reached: from.reached, readings: 1, before: all[:n-1]}).excess != nil
+	return s.assess(step{from: from.Register, to: to.Register, since: from.since, readings: 1, before: all[:n-1]}).excess != nil
 }
 
 // excludeRun adds up the units of a run that is too long. Once it has reached the night, the meter is

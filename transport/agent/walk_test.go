@@ -173,7 +173,7 @@ func TestHistoryIsBounded(t *testing.T) {
 				base = api.Base{Register: api.Uint64(i), MeasuredAt: c.MeasuredAt}
 			}
 			h := j.histories[meterKey{"energy", "m"}]
-			if len(h.samples) > tt.most || len(h.profile) > tt.most+profileMs/quarter {
+			if len(h.samples) > tt.most || len(h.profile) > tt.most+profileMs/quarter+1 {
 				t.Fatalf("%s: %d samples and a profile of %d", name, len(h.samples), len(h.profile))
 			}
 		}

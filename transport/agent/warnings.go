@@ -110,3 +110,13 @@ func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
 			"next", "correct the reference or the policy; tallyvault oracle explain lists the readings")
 	}
 }
+
+// warnOfShortLog warns if the decision log is full, and still too short to restore the meters' histories.
+func (a *Agent) warnOfShortLog(past []Decision) {
+	log := a.config.Decisions
+	full := exists(numbered(log.path, log.options.Files-1))
+	if full && len(past) > 0 && past[len(past)-1].At-past[0].At < profileMs {
+		a.config.Logger.Warn("the decision log is too short for the history of frozen and stuck meters",
+			"next", "raise --decision-log-files until the log covers three days")
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -96,15 +97,15 @@ func dryRunFile(c *cli.Context, policy agent.Policy, run *agent.DryRun) error {
 	if err != nil {
 		return err
 	}
-	if err := useCapacity(c, past, decimals); err != nil {
+	if err := useCapacity(c, policy, past, decimals); err != nil {
 		return err
 	}
 	run.Run(past)
 	return nil
 }
 
-// useCapacity applies --capacity to the readings of a file, and says which limits a file lacks.
-func useCapacity(c *cli.Context, past []agent.PastReading, decimals int) error {
+// useCapacity says which limits a file lacks. With --capacity, its meters become like registered ones in the profile production.
+func useCapacity(c *cli.Context, policy agent.Policy, past []agent.PastReading, decimals int) error {
 	shell.PrintMessage(c, "The market's longest gap is unknown for a file, so it limits nothing here.\n")
 	if !c.IsSet("capacity") {
 		shell.PrintMessage(c, "The registered capacity is unknown too: each meter gets one above its highest value. Pass --capacity to find jumps.\n")
@@ -117,8 +118,20 @@ func useCapacity(c *cli.Context, past []agent.PastReading, decimals int) error {
 	if capacity == 0 {
 		return shell.Usage("--capacity must be above zero")
 	}
+	production, err := genesis.Preset(genesis.ProfileProduction)
+	if err != nil {
+		return err
+	}
+	evaluator := agent.NewEvaluator(policy, nil)
 	for i := range past {
-		past[i].Facts.Capacity = capacity
+		r := &past[i]
+		r.Facts.Capacity, r.Facts.SkewMs = capacity, production.Markets[0].SkewMs
+		if i > 0 && r.Meter == past[i-1].Meter {
+			continue
+		}
+		if warning, _ := evaluator.RateWarning(r.Market, r.Meter, r.Facts); warning != "" {
+			shell.PrintMessage(c, "Warning: %s.\n", warning)
+		}
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func dryRunWords(counts []agent.MeterCount) string {
 	text := shell.Table(rows) + notes.String() + "\n" + paidTable(counts) + "\n"
 	text += fmt.Sprintf("%d readings of %d meters: %d accepted, %d rejected, %d abstentions. Nothing was sent.\n", readings, len(counts), accept, reject, abstain)
 	if excluded > 0 {
-		text += "Excluded units are part of the register and never count. If they are real, correct the limits that exclude (most often the hours or the place) before an agent uses the policy.\n"
+		text += "Excluded units are part of the register and never count. If they are real, correct the limits that exclude (most often the hours, the place or the unit of a reference) before an agent uses the policy.\n"
 	}
 	if against+despite > 0 {
 		text += fmt.Sprintf("The cluster accepted %d of the readings rejected here, and rejected %d of those accepted here.\n", against, despite)
