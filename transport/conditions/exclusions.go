@@ -60,7 +60,7 @@ func (d *disputable) add(set oracle.Settlement, gross oracle.Amount, ends uint64
 func (s *Sight) deadline(d disputable) string {
 	names := d.names
 	if d.more > 0 {
-		names = append(slices.Clip(names), phrase.Number(d.more)+" more")
+		names = append(slices.Clip(names), phrase.Number(d.more)+" more (tallyvault settlements lists them)")
 	}
 	return phrase.List(names, "and") + " by " + waiting.Date(waiting.TimeOf(s.View, d.ends))
 }
@@ -94,7 +94,7 @@ func (s *Sight) excludedUnits() []Finding {
 	claimable := func(x *exclusions) bool { return x.claimable > 0 }
 	return s.eachExcluded(newShortlist("meter", byProvider), claimable, func(m oracle.Meter, x *exclusions) string {
 		return fmt.Sprintf("Meter %s is not paid for %s, worth %s: the oracles excluded them%s. "+
-			"If they were delivered, dispute %s.",
+			"To claim those that were delivered, dispute %s. Each dispute can take a bond.",
 			m.ID, waiting.Units(s.View, m, x.claimable), s.amount(x.claim.gross), x.because(), s.deadline(x.claim))
 	})
 }
@@ -157,7 +157,7 @@ func (s *Sight) sumExclusions() map[string]*exclusions {
 func (s *Sight) addExclusion(x *exclusions, set oracle.Settlement, ends uint64) {
 	x.units += set.ExcludedAfter - set.ExcludedBefore
 	x.count(set.ExcludedBefore, s.readingsOf(set))
-	if units := s.Oracle().Reclaimable(set, x.claimable); units > 0 {
+	if units := s.Oracle().Reclaimable(set, x.claimable); units > 0 && set.Reclaimed == 0 { // a claim for a part gives up the rest
 		x.claimable += units
 		x.claim.add(set, oracle.PriceOf(units, set.UnitPrice, set.Decimals), ends)
 	}

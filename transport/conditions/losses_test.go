@@ -54,6 +54,15 @@ func TestCatchUpWaits(t *testing.T) {
 	v.expectCause("has covered its time")
 }
 
+func TestSilentMeterStillShowsItsCatchUp(t *testing.T) {
+	v := newVillage(t, nil)
+	v.decide(accept, 1_000)
+	v.decide(accept, 9_000)
+	v.expect(api.MeterSilent)
+	v.tick(600)
+	v.expect(api.MeterSilent, "8.000 kWh for about 200", "not lost")
+}
+
 func TestHourlyUpdatesRaiseNothing(t *testing.T) {
 	v := newVillage(t, nil)
 	for i := range uint64(24) {
@@ -82,9 +91,10 @@ func TestNoReadingCoversUnitsBeforeTheBaseline(t *testing.T) {
 
 func TestExcludedUnitsWhileTheyCanBeDisputed(t *testing.T) {
 	for name, end := range map[string]func(*village){
-		"dispute":       func(v *village) { v.dispute("sunny", oracle.WronglyExcluded, 1, 18_000) },
-		"release":       func(v *village) { v.tick(windowTicks) },
-		"lowered total": func(v *village) { v.decide(accept, 2_000) },
+		"dispute":           func(v *village) { v.dispute("sunny", oracle.WronglyExcluded, 1, 18_000) },
+		"dispute of a part": func(v *village) { v.dispute("sunny", oracle.WronglyExcluded, 1, 900) },
+		"release":           func(v *village) { v.tick(windowTicks) },
+		"lowered total":     func(v *village) { v.decide(accept, 2_000) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := newVillage(t, func(m *genesis.Market) { m.DisputeBond = 1 })

@@ -49,7 +49,7 @@ func (s *Sight) notCounting(m oracle.Meter, lost uint64) Finding {
 	case !read && m.Uncredited >= waiting.BacklogReadings && waiting.IsLongAfterBase(m, s.Now()):
 		f.Sentence = fmt.Sprintf("Meter %s sends, but its last %s credited nothing.", m.ID, phrase.Count(m.Uncredited, "reading"))
 	case lost > 0:
-		f.Sentence = fmt.Sprintf("Meter %s sends more than the oracles believe: they excluded %s of its last reading, which are not paid.",
+		f.Sentence = fmt.Sprintf("Meter %s sends more than the oracles believe: they excluded %s of its latest readings, which are not paid.",
 			m.ID, waiting.Units(s.View, m, lost))
 	}
 	return f
@@ -83,7 +83,11 @@ func (s *Sight) silentMeters() []Finding {
 		if !m.HasBase || s.hasEnded(m) || s.missingReadings(m) < missing || cluster.TakenAway(m.IntervalMs, s.Now()-last) || claim.IsMonthly(s.View, m.Market) {
 			return Finding{}, false
 		}
-		return Finding{Since: last, Sentence: fmt.Sprintf("Meter %s has sent nothing since %s, and should every %s.", m.ID, waiting.Date(last), phrase.Duration(m.IntervalMs))}, true
+		text := fmt.Sprintf("Meter %s has sent nothing since %s, and should every %s.", m.ID, waiting.Date(last), phrase.Duration(m.IntervalMs))
+		if b, _ := s.backlog(m); b.Obstacle == waiting.CatchUp || b.Obstacle == waiting.Fell {
+			text += " " + b.Text() + "."
+		}
+		return Finding{Since: last, Sentence: text}, true
 	})
 }
 

@@ -114,7 +114,7 @@ func (m *meterRow) describe(f frame) {
 			m.Word, m.Class = "Units wait", "wait"
 		}
 	default:
-		m.fate = fate{"Counts in part", "no", "The oracles excluded units of its last reading."}
+		m.fate = fate{"Counts in part", "no", "The oracles excluded units of its latest readings."}
 	}
 }
 

@@ -11,9 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -119,10 +117,5 @@ func (c priceCut) backlogText(m api.Meter, failed api.Reading, now int64, money 
 	}
 	return fmt.Sprintf("%s of %s is credited up to %s: %s. %s %s more, which would lose up to %s.",
 		m.Meter, m.Provider, words.Time(m.Base.MeasuredAt), cause,
-		source, QuantityOf(m, api.Uint64(units)), money.Amount(priceOf(units, c.loss(m), m.Decimals).String()))
-}
-
-// priceOf returns the price of register units, rounded down.
-func priceOf(units, unitPrice uint64, decimals uint8) fsm.Amount {
-	return fsm.Amount{Lo: units}.Mul64(unitPrice).Div64(claim.Scale(claim.Decimals - decimals).Uint64())
+		source, QuantityOf(m, api.Uint64(units)), money.Amount(oracle.PriceOf(units, c.loss(m), m.Decimals).String()))
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -34,6 +35,27 @@ func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 			"The company can claim them again, for a new verdict.\n", m.Meter, k.waiting(m))
 	}
 	return text
+}
+
+// exchangedCatchUp cautions of accepted units that do not fit the capacity yet, because a rebase forfeits them.
+func (r *reviewer) exchangedCatchUp(ctx context.Context, m api.Meter, b *fsm.RebaseMeter) error {
+	if m.Base == nil {
+		return nil
+	}
+	from := m.Base.Register + m.Waiting
+	highest := from
+	spans := map[string]intake.Span{m.Meter: {From: m.Base.MeasuredAt + 1, To: b.MeasuredAt}}
+	err := intake.EachRejected(ctx, r.Node, m.Market, spans, func(one api.Reading) {
+		if one.Reason == string(oracle.OverCapacity) && one.Register != nil {
+			highest = max(highest, *one.Register)
+		}
+	})
+	if highest > from {
+		r.add(Caution, "This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s. "+
+			"Let a later reading of the old register credit them first: tallyvault explain meter/%s",
+			QuantityOf(m, highest-from), m.Meter, phrase.Quote(m.Meter))
+	}
+	return err
 }
 
 // exchangedClaims adds the cautions of a rebase, if its meter has an agreement.

@@ -125,6 +125,8 @@ func windowWait(s state, set oracle.Settlement) api.Wait {
 		w.Sentence = "is held until one dispute window after the pause of the recovery; if the admins end the pause now, that window " + ends
 	case release > set.ReleaseHeight:
 		w.Sentence = "is held for one more dispute window because of a recovery; that window " + ends + ", and no action is needed"
+	case s.Oracle().Reclaimable(set, 0) > 0:
+		w.Sentence = "is held until its dispute window " + ends + "; until then the provider can dispute its excluded units"
 	default:
 		w.Sentence = "is held until its dispute window " + ends + "; no action is needed"
 	}

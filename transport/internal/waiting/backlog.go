@@ -24,6 +24,7 @@ type Obstacle int
 const (
 	Other        Obstacle = iota // the reason of the rejection says all that is known
 	Fell                         // the register is below the base
+	BelowStart                   // that base is a start, which the admins can still correct
 	CatchUp                      // oracles accept more units than fit the capacity yet
 	Jump                         // oracles reject such units
 	Standstill                   // oracles reject a register that does not move
@@ -87,6 +88,8 @@ func BacklogOf(v *fsm.View, m oracle.Meter, closed []Uncredited) Backlog {
 func (b Backlog) obstacle(repeated bool) Obstacle {
 	reason := b.last.Reason
 	switch {
+	case b.outlook.Fell && b.meter.Fresh && b.meter.BaseMeasuredAt == b.meter.CountsFrom:
+		return BelowStart
 	case b.outlook.Fell:
 		return Fell
 	case reason == oracle.UnclearExclusion:
@@ -150,6 +153,8 @@ func (b Backlog) cause() string {
 	switch b.Obstacle {
 	case Fell:
 		return Rejection(oracle.Decreasing)
+	case BelowStart:
+		return "the counter is lower than the meter's start of " + Units(b.view, b.meter, b.meter.BaseRegister)
 	case Jump:
 		return "most oracles rejected a jump of " + Rejection(oracle.OverCapacity)
 	case Standstill:
@@ -171,6 +176,8 @@ func (b Backlog) prospect() string {
 	switch {
 	case !b.meter.HasBase:
 		return b.baselineAdvice()
+	case b.Obstacle == BelowStart:
+		return "if that is wrong, " + startAdvice(b.meter)
 	case b.last.Reason == oracle.Retired:
 		return "this meter does not credit the units"
 	case b.Obstacle == Jump:

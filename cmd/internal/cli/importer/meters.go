@@ -67,6 +67,8 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 		shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s --market %s --counts-from %s --key FILE --post\n",
 			path, phrase.Quote(path), phrase.Quote(c.String("market")), phrase.Quote(time.UnixMilli(from).UTC().Format(time.RFC3339)))
 	}
+	shell.PrintMessage(c, "Each capacity is twice the file's highest power, so a jump or a catch-up inflates it. "+
+		"Oracles pay all that fits the capacity: enter the real one.\n")
 	shell.PrintMessage(c, "With that --counts-from, all energy of this file is paid. Name a later time if the payer owes less: it is fixed with the first accepted reading, the baseline.\n")
 	return nil
 }

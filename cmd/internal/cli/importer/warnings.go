@@ -19,7 +19,8 @@ import (
 // cutAtLimits takes the readings out of a plan that the meter no longer accepts. It names these, and intervals before its start.
 func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 	if p.Covered > 0 && intake.AtStart(m) {
-		leftOut = append(leftOut, fmt.Sprintf("meter %s starts at %s, so %s from before that %s not sent", m.Meter, words.Time(m.CountsFrom),
+		leftOut = append(leftOut, fmt.Sprintf("meter %s starts at %s, so %s from before that %s not sent. "+
+			"Until it credits a reading, the admins can move its start: tallyvault meter set --help", m.Meter, words.Time(m.CountsFrom),
 			phrase.Count(uint64(p.Covered), "interval"), phrase.Verb(uint64(p.Covered), "is", "are")))
 		p.Covered = 0
 	}

@@ -77,7 +77,7 @@ func termFlags() []cli.Flag {
 		&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market or such as 5kW"},
 		&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one in energy, storage, compute and ad; other markets have none)"},
 		&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones of the market, if it has any)"},
-		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23 in UTC, 2026-11-23T10:00:00+03:00, or \"10d ago\" (default: now; in trials, a year ago)"},
+		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23 in UTC, 2026-11-23T10:00:00+03:00, or \"10d ago\" (default: now; in trials without --start, a year ago)"},
 	}
 }
 

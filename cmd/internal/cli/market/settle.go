@@ -113,6 +113,9 @@ func settlementStatus(money phrase.Money, s api.Settlement, counted string) stri
 	case s.Agreed:
 		status += ", under an agreement"
 	}
+	if s.ExcludedAfter > s.ExcludedBefore {
+		status += fmt.Sprintf(", %d register units excluded", s.ExcludedAfter-s.ExcludedBefore)
+	}
 	return status
 }
 

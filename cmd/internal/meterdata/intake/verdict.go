@@ -62,7 +62,7 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 		v = Verdict{}
 		for id, m := range meters {
 			v.Open += int(m.Pending)
-			v.Credited = v.Credited || m.Base != nil && m.Base.MeasuredAt > spans[id].From
+			v.Credited = v.Credited || m.Base != nil && !AtStart(m) && m.Base.MeasuredAt > spans[id].From
 		}
 		if v.Open == 0 || time.Now().After(until) {
 			err := v.addRejected(ctx, node, market, spans, meters)
