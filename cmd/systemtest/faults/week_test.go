@@ -154,7 +154,9 @@ func (w *faultyWeek) writePolicy() (file string) {
 	return file
 }
 
-func (w *faultyWeek) timeOf(step int) time.Time { return w.since.Add(time.Duration(step) * quarterHour) }
+func (w *faultyWeek) timeOf(step int) time.Time {
+	return w.since.Add(time.Duration(step) * quarterHour)
+}
 
 func (w *faultyWeek) measure(step int) {
 	for _, m := range w.all {

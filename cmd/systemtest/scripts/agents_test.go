@@ -203,7 +203,7 @@ func agentsOfOthers(t *testing.T, f, agent *fund) {
 	f.expect(0, "meter register --market mwh --file new.csv --key ann.key --check --rows-per-command 1", "3 commands")
 
 	f.put("policy.json", `{"rules": [{"market": "mwh", "meter": "*", "max_delta_per_hour": "1"}]}`, 0o600)
-	f.expect(0, "oracle policy check policy.json --key vic.key", "below the capacity of meter meter-a", "this concerns 20 meters")
+	f.expect(0, "oracle policy check policy.json --key ann.key", "below the capacity of meter meter-a", "this concerns 20 meters")
 	voter := agent.shell().Start("oracle agent --policy policy.json --key vic.key --rows-per-command 8")
 	f.await("sola must send 20 rows again", "claim show --key ann.key grant/sola/"+monthAgo(1))
 	voter.Kill()

@@ -155,7 +155,7 @@ func TestSandboxGoesOnWithoutANode(t *testing.T) {
 	awaitScreen(t, dev, `node-. is the leader now`)
 
 	// The agents judge: this is more than the meter can count.
-	out, _ := r.run("tallyvault energy submit-reading --meter roof-1 --register 9999999 --key sunny.key --wait-closed")
+	out, _ := r.run("tallyvault energy submit-reading --meter roof-1 --register 99999999 --key sunny.key --wait-closed")
 	if !strings.Contains(out, "rejected") {
 		t.Errorf("an impossible reading:\n%s", out)
 	}
