@@ -89,6 +89,12 @@ func newSeason(t *testing.T) *season {
 		t.Fatal(err)
 	}
 	s.startOracles()
+	// Units before a baseline are never paid, so this reading must not meet the short expiry.
+	s.exchanged.measure(s.exchanged.counters[0], time.Now(), 0, 0)
+	if err := s.exchanged.send(ctx); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitSettled()
 	return s
 }
 
