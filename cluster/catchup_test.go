@@ -106,6 +106,22 @@ func (f *farFollower) catchUp(every int64, fault func(*slowlink.Link)) (received
 	return received
 }
 
+// awaitCurrent waits until the leader knows that the node has all entries. catchUp can end a few entries
+// earlier, or just after a fault, and the leader keeps its log for a minute for such a node.
+func (f *farFollower) awaitCurrent() {
+	f.t.Helper()
+	f.must(f.leads, f.deposit("after the last fault"))
+	f.eventuallyIn(time.Minute, "the far node has all entries", func() error {
+		want := f.members[f.leads].lastApplied()
+		sleepInBubble(time.Second)
+		if has := f.members[f.node].lastApplied(); has < want {
+			return fmt.Errorf("it has entry %d of %d", has, want)
+		}
+		return nil
+	})
+	sleepInBubble(time.Second) // for its response
+}
+
 var lineFaults = map[string]func(*slowlink.Link){"cut": (*slowlink.Link).Cut, "frozen": (*slowlink.Link).Freeze}
 
 // The line breaks again and again before it could carry all entries.
@@ -138,6 +154,7 @@ func TestOneSnapshotIsEnoughOverABreakingLine(t *testing.T) {
 				if f.catchUp(thinLine.BitsPerSecond/2, lineFaults[fault]); f.installed.Load() != 1 {
 					t.Errorf("%d snapshots were installed", f.installed.Load())
 				}
+				f.awaitCurrent()
 				f.stop(f.node)
 				missed := f.members[f.leads].lastApplied()
 				f.eventuallyIn(30*time.Second, "the leader trims its log again", func() error {
