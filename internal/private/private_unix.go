@@ -3,6 +3,7 @@
 package private
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,6 +13,18 @@ import (
 // OpenFile is [os.OpenFile]. A file that it creates is private if the mode gives others no right.
 func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 	return os.OpenFile(path, flag, mode)
+}
+
+// CreateScratch creates a private file that the system removes when it is closed, or when the process dies.
+func CreateScratch(path string) (*os.File, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(path); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 // MkdirAll creates a private directory and its missing parents. It does not change one that exists.

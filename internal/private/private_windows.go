@@ -30,7 +30,7 @@ func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 	if mode&0o077 != 0 {
 		return os.OpenFile(path, flag, mode)
 	}
-	created, err := createFile(path)
+	created, err := createFile(path, windows.GENERIC_READ, 0)
 	switch {
 	case err == nil:
 		// While this handle is open, nobody can put another file at the path.
@@ -41,7 +41,16 @@ func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 	return os.OpenFile(path, flag&^(os.O_CREATE|os.O_EXCL), mode)
 }
 
-func createFile(path string) (windows.Handle, error) {
+// CreateScratch creates a private file that the system removes when it is closed, or when the process dies.
+func CreateScratch(path string) (*os.File, error) {
+	created, err := createFile(path, windows.GENERIC_READ|windows.GENERIC_WRITE, windows.FILE_FLAG_DELETE_ON_CLOSE)
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+	}
+	return os.NewFile(uintptr(created), path), nil
+}
+
+func createFile(path string, access, flags uint32) (windows.Handle, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {
 		return 0, err
@@ -52,7 +61,7 @@ func createFile(path string) (windows.Handle, error) {
 	}
 	const sharing = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE
 	const followNoLink = windows.FILE_ATTRIBUTE_NORMAL | windows.FILE_FLAG_OPEN_REPARSE_POINT
-	return windows.CreateFile(name, windows.GENERIC_READ, sharing, rights, windows.CREATE_NEW, followNoLink, 0)
+	return windows.CreateFile(name, access, sharing, rights, windows.CREATE_NEW, followNoLink|flags, 0)
 }
 
 // MkdirAll creates a private directory and its missing parents. It does not change one that exists.

@@ -161,6 +161,7 @@ func TestChoice(t *testing.T) {
 
 // TestPackedTooDeeply reads an archive that contains archives without end.
 func TestPackedTooDeeply(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
 	text := csv
 	for range maxPacking + 1 {
 		text = gzipOf(text)

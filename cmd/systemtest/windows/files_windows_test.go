@@ -148,3 +148,15 @@ func TestJournalHasOneWriter(t *testing.T) {
 		must(t, first.Close())
 	}
 }
+
+// Windows closes the handles of a killed process, so closing alone must remove the file.
+func TestScratchEndsWithItsHandle(t *testing.T) {
+	path := filepath.Join(tempDir(t), "scratch")
+	file, err := private.CreateScratch(path)
+	must(t, err)
+	_, err = file.WriteString("readings")
+	must(t, errors.Join(err, file.Close()))
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the file is left: %v", err)
+	}
+}

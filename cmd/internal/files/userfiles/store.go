@@ -5,7 +5,6 @@
 package userfiles
 
 import (
-	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -35,7 +34,7 @@ type File interface {
 	io.ReaderAt
 }
 
-// Scratch is a file without a name. Write appends to it, and Close removes it.
+// Scratch is a file without a name. Write appends to it. Close removes it, and so does the death of the process.
 type Scratch interface {
 	io.WriteCloser
 	io.ReaderAt
@@ -82,13 +81,9 @@ func (Disk) Replace(path string, content io.Reader) error {
 
 // Scratch implements [Store].
 func (Disk) Scratch() (Scratch, error) {
-	file, err := private.OpenFile(private.TempPath("tallyvault-import-*"), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := private.CreateScratch(private.TempPath("tallyvault-import-*"))
 	if err != nil {
 		return nil, err
 	}
-	return temporaryFile{file}, nil
+	return file, nil
 }
-
-type temporaryFile struct{ *os.File }
-
-func (f temporaryFile) Close() error { return errors.Join(f.File.Close(), os.Remove(f.Name())) }

@@ -3,6 +3,7 @@ package userfiles
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,5 +49,22 @@ func TestMemoryIsBounded(t *testing.T) {
 	scratch, _ := m.Scratch()
 	if _, err := scratch.Write([]byte("12345")); err == nil {
 		t.Error("a scratch file has no limit")
+	}
+}
+
+// A killed import cannot clean up, so its copy must have no name even while it is in use.
+func TestScratchHasNoName(t *testing.T) {
+	temporary := t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	scratch, err := Disk{}.Scratch()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer scratch.Close()
+	if _, err := scratch.Write([]byte("readings")); err != nil {
+		t.Fatal(err)
+	}
+	if named, err := os.ReadDir(temporary); err != nil || len(named) > 0 {
+		t.Errorf("a killed process would leave %v, %v", named, err)
 	}
 }
