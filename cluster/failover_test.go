@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // writer submits one deposit after the other on changing nodes until stop is closed, and
@@ -58,7 +59,7 @@ func (c *committee) applied(m *member, commands uint64) error {
 // A node that lost its leader while others still follow it soon reports unknown outcomes
 // for its forwarded commands, because no election will bring an answer.
 func TestLeaderlessNodeReportsUnknown(t *testing.T) {
-	c, dir := newSimCommittee(t, 3), simDir(t)
+	c, dir := newSimCommittee(t, 3), testrun.FastDir(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimWorld(t, c, dir, simUsual, 1)
 		for i := range w.nodes {

@@ -141,7 +141,7 @@ func TestSystemConflictingTailOfDeadLeader(t *testing.T) {
 // comes back when the disk works again.
 func TestSystemHungDiskLosesTheLead(t *testing.T) {
 	// It runs alone and in memory: beside other work, a write to a healthy disk can take longer than this timeout.
-	c := &committee{t: t, dir: simDir(t)}
+	c := &committee{t: t, dir: testrun.FastDir(t)}
 	c.found(3, func(config *Config) { config.DiskTimeout = minDiskTimeout })
 	c.startAll()
 	leader := c.leader()

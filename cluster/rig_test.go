@@ -122,7 +122,7 @@ func newCommitteeInMemory(t *testing.T, nodes int, change ...func(*Config)) *com
 	t.Helper()
 	// A bubble's time ends with its test, while goroutines of stopped nodes may still wait.
 	t.Cleanup(func() { sleepInBubble(time.Minute) })
-	c := &committee{t: t, dir: simDir(t), net: newSimNet(maxNodesInMemory)}
+	c := &committee{t: t, dir: testrun.FastDir(t), net: newSimNet(maxNodesInMemory)}
 	c.found(nodes, change...)
 	return c
 }
@@ -134,7 +134,7 @@ func calmRaft(c *Config) { c.RaftTimeout = time.Second }
 func newCommitteeOfSlowBlocks(t *testing.T, nodes int, change ...func(*Config)) *committee {
 	t.Helper()
 	t.Cleanup(func() { sleepInBubble(time.Minute) })
-	c := &committee{t: t, dir: simDir(t), net: newSimNet(maxNodesInMemory), slowBlocks: true}
+	c := &committee{t: t, dir: testrun.FastDir(t), net: newSimNet(maxNodesInMemory), slowBlocks: true}
 	c.found(nodes, change...)
 	return c
 }
@@ -143,7 +143,7 @@ func newCommitteeOfSlowBlocks(t *testing.T, nodes int, change ...func(*Config)) 
 func newTrustingCommittee(t *testing.T, nodes int, change ...func(*Config)) *committee {
 	t.Helper()
 	t.Cleanup(func() { sleepInBubble(time.Minute) })
-	c := &committee{t: t, dir: simDir(t), net: newSimNet(maxNodesInMemory), trusting: true}
+	c := &committee{t: t, dir: testrun.FastDir(t), net: newSimNet(maxNodesInMemory), trusting: true}
 	c.found(nodes, change...)
 	return c
 }

@@ -125,7 +125,7 @@ func eventful(pace simPace) simPace {
 // once their leader is settled enough to believe it. A second time, it waits for the end of the leader's penalty too.
 func TestSimulationOfNodeAhead(t *testing.T) {
 	skipIfShort(t)
-	c, dir := newSimCommittee(t, 5), simDir(t)
+	c, dir := newSimCommittee(t, 5), testrun.FastDir(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimWorld(t, c, dir, simUsual, 1)
 		defer w.end()
@@ -183,7 +183,7 @@ func TestSimulationOfUpgrade(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	seed := firstSeed(t)
-	c, dir := newSimCommittee(t, 3+2*int(seed%2), shortEpochs), simDir(t)
+	c, dir := newSimCommittee(t, 3+2*int(seed%2), shortEpochs), testrun.FastDir(t)
 	pace := simUsual
 	pace.fault, pace.each, pace.threshold, pace.trailing, pace.interval = 8*pace.raft, 6*pace.raft, 16, 8, 8*pace.raft
 	synctest.Test(t, func(t *testing.T) {
@@ -239,7 +239,7 @@ func firstSeed(t *testing.T) uint64 {
 func simulate(t *testing.T, c *simCommittee, pace simPace, seed uint64, lasts time.Duration) {
 	t.Run(fmt.Sprintf("%s/%d nodes/seed %d", pace.name, len(c.keys), seed), func(t *testing.T) {
 		t.Parallel()
-		dir := simDir(t)
+		dir := testrun.FastDir(t)
 		began := time.Now()
 		var w *simWorld
 		synctest.Test(t, func(t *testing.T) {
@@ -322,15 +322,4 @@ func (w *simWorld) ready() error {
 		}
 	}
 	return nil
-}
-
-// simDir returns a directory in memory if possible, because a sync costs nothing there.
-func simDir(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "tallyvault-sim-")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
 }

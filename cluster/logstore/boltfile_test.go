@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 	"pgregory.net/rapid"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
@@ -34,7 +35,7 @@ func rowsOf(path string) (conf, logs map[string]string, err error) {
 // The reader returns the same rows as bolt for any file that bolt writes: with inline
 // buckets, deep trees, long keys, rows over many pages, and other page sizes.
 func TestBoltFilesAreRead(t *testing.T) {
-	dir := fastDir(t)
+	dir := testrun.FastDir(t)
 	property.CheckCostly(t, 30, func(rt *rapid.T) {
 		path := filepath.Join(dir, "any.db")
 		defer os.Remove(path)
@@ -112,7 +113,7 @@ func TestStrangeBoltFilesAreRefused(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			path := filepath.Join(fastDir(t), "strange.db")
+			path := filepath.Join(testrun.FastDir(t), "strange.db")
 			db, err := bbolt.Open(path, 0o600, &bbolt.Options{NoFreelistSync: true})
 			if err != nil {
 				t.Fatal(err)
@@ -133,7 +134,7 @@ func TestStrangeBoltFilesAreRefused(t *testing.T) {
 // Trees that bolt never writes are refused: bolt would panic or loop on them. Each case
 // changes a few bytes of a valid file; the values of its rows do not matter.
 func TestImpossibleTreesAreRefused(t *testing.T) {
-	path := filepath.Join(fastDir(t), "deep.db")
+	path := filepath.Join(testrun.FastDir(t), "deep.db")
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{NoFreelistSync: true, PageSize: 1024})
 	if err != nil {
 		t.Fatal(err)

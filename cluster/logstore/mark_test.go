@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
@@ -120,7 +121,7 @@ func FuzzParseMark(f *testing.F) {
 
 // The newest synced mark survives any damage to later marks that were not synced.
 func TestUnsyncedMarksSpareTheSyncedOne(t *testing.T) {
-	path := filepath.Join(fastDir(t), "log.db")
+	path := filepath.Join(testrun.FastDir(t), "log.db")
 	if err := Create(path); err != nil {
 		t.Fatal(err)
 	}

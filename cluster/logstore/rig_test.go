@@ -11,19 +11,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-)
 
-// fastDir returns a directory in memory if the system has one. These tests sync
-// thousands of times and do not depend on a real disk.
-func fastDir(t testing.TB) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "logstore")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
-}
+	"github.com/tallyvault/tallyvault/internal/testrun"
+)
 
 // A rig is a store in a directory, with its expected content.
 type rig struct {
@@ -63,7 +53,7 @@ func (m model) delete(from, to uint64) {
 
 func newRig(t testing.TB) *rig {
 	t.Helper()
-	r := &rig{t: t, dir: fastDir(t), model: model{make(map[uint64]raft.Log), make(map[string]string)}}
+	r := &rig{t: t, dir: testrun.FastDir(t), model: model{make(map[uint64]raft.Log), make(map[string]string)}}
 	if err := Create(r.path()); err != nil {
 		t.Fatal(err)
 	}

@@ -6,14 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -61,7 +60,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	root, err := filepath.EvalSymlinks(memoryDir(t)) // the tracer sees real paths
+	root, err := filepath.EvalSymlinks(testrun.FastDir(t)) // the tracer sees real paths
 	must(t, err)
 	free, err := trial.LoopbackAddresses(len(nodeNames))
 	must(t, err)
@@ -70,19 +69,6 @@ func newSite(t *testing.T) *site {
 		s.addresses[name] = free[i]
 	}
 	return s
-}
-
-// memoryDir returns a temporary directory, in memory if there is room. The death of a process loses no write on any
-// file system, and a disk would make hundreds of nodes wait for each other's syncs.
-func memoryDir(t *testing.T) string {
-	const memory, needed = "/dev/shm", 1 << 30
-	if space, err := diskspace.Of(memory); err != nil || space.Free < needed {
-		return t.TempDir()
-	}
-	dir, err := os.MkdirTemp(memory, "tallyvault-crashes-")
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	return dir
 }
 
 func (s *site) path(names ...string) string { return filepath.Join(s.root, filepath.Join(names...)) }
