@@ -20,6 +20,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -40,6 +41,7 @@ func TestSystemPaceBesideAttacker(t *testing.T) {
 	if err != nil {
 		t.Skip("TALLYVAULT_PACE_SECONDS is not set")
 	}
+	testrun.NeedsManyHosts(t)
 	for _, attacker := range slices.Sorted(maps.Keys(attackers)) {
 		// A test with a committee is parallel. The outer test waits for it, so that no provider
 		// shares the processors with the committee and the attacker of another case.

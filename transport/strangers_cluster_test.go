@@ -17,6 +17,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -28,6 +29,7 @@ func from(address string) *net.Dialer {
 
 // webFrom is like insecure, for requests from a given loopback address.
 func webFrom(t *testing.T, address string) *http.Client {
+	testrun.NeedsManyHosts(t)
 	web := insecure(t)
 	web.Transport.(*http.Transport).DialContext = from(address).DialContext
 	return web

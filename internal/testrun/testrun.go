@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/loopback"
 )
 
 const (
@@ -34,6 +36,14 @@ func FullOnly(t testing.TB) {
 	t.Helper()
 	if !Full() {
 		t.Skipf("runs only with %s=1", fullVariable)
+	}
+}
+
+// NeedsManyHosts skips a test on a machine that has no loopback address but 127.0.0.1.
+func NeedsManyHosts(t testing.TB) {
+	t.Helper()
+	if !loopback.HasManyHosts() {
+		t.Skip("SKIPPED: this machine has no loopback address but 127.0.0.1")
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/internal/loopback"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Pages show this host and this directory. Each test has others, so the ports of a page are free.
@@ -40,6 +41,7 @@ type bash struct {
 
 func newBash(t *testing.T, programs []string) *bash {
 	t.Helper()
+	testrun.NeedsManyHosts(t) // the pages have fixed ports
 	for _, program := range append(programs, "bash") {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("SKIPPED: no %s here; the examples of the page were NOT run", program)

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"net"
 	"os"
 	"runtime"
@@ -59,6 +60,9 @@ func connectAs(t *testing.T, user int, to net.IP, port int) {
 		family, address = unix.AF_INET, &unix.SockaddrInet4{Port: port, Addr: [4]byte(to)}
 	}
 	socket, err := unix.Socket(family, unix.SOCK_STREAM, 0)
+	if errors.Is(err, unix.EAFNOSUPPORT) {
+		t.Skip("SKIPPED: this kernel has no IPv6")
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
