@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,10 +15,10 @@ import (
 const FreePercent = "50"
 
 // Isolated runs the tests of a package apart from the developer's settings and from the free space of her disk.
-// The tests see no TALLYVAULT_ variables but those for tests, an empty home directory, the umask 022, and a disk
-// that is half free. Call it in TestMain; it returns the exit status.
+// The tests see no proxy, no SSH agent and no TALLYVAULT_ variables but those for tests. They get an empty home directory,
+// [TempRoot], UTC, the umask 022, and a disk that is half free. Call it in TestMain; it returns the exit status.
 func Isolated(m *testing.M) int {
-	home, err := os.MkdirTemp("", "tallyvault-home-")
+	home, err := os.MkdirTemp(TempRoot(), "tallyvault-home-")
 	if err != nil {
 		panic(err)
 	}
@@ -43,8 +44,12 @@ func Isolate(dir string) error {
 	return errors.Join(
 		isolateFiles(filepath.Join(dir, ".config")),
 		os.Setenv(testdisk.Variable, FreePercent),
+		os.Setenv("TZ", "UTC"),
 	)
 }
+
+// foreignSettings are the variables without our prefix that change what the program does. Those of proxies also exist in lower case.
+var foreignSettings = []string{"HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "SSH_AUTH_SOCK", "STATE_DIRECTORY", "WSL_DISTRO_NAME"}
 
 // isSetting reports whether a variable is for the program, and not for its tests.
 func isSetting(name string) bool {
@@ -54,5 +59,5 @@ func isSetting(name string) bool {
 			return false
 		}
 	}
-	return ours
+	return ours || slices.Contains(foreignSettings, strings.ToUpper(name))
 }

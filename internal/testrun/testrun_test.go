@@ -78,6 +78,7 @@ func TestIsolate(t *testing.T) {
 	want := map[string]string{
 		"HOME": "mine", "XDG_CONFIG_HOME": home + "/.config", "TALLYVAULT_TEST_FREE_SPACE": "50",
 		"TALLYVAULT_GENESIS": "", "TALLYVAULT_TESTDATA": "mine", "EDITOR": "mine",
+		"HTTPS_PROXY": "", "http_proxy": "", "SSH_AUTH_SOCK": "", "TZ": "UTC",
 	}
 	for name := range want {
 		t.Setenv(name, "mine")

@@ -44,7 +44,7 @@ func Main(m *testing.M) {
 // Prepare builds the program unless TALLYVAULT_TEST_PROGRAM names one, and sets the environment that all
 // processes of the tests inherit.
 func Prepare() (cleanUp func(), err error) {
-	dir, err := os.MkdirTemp("", "tallyvault-rig-")
+	dir, err := os.MkdirTemp(testrun.TempRoot(), "tallyvault-rig-")
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func newBash(t *testing.T, programs []string) *bash {
 	b := &bash{t: t, dir: t.TempDir(), host: strings.TrimSuffix(loopback.Private(), ":0"), commands: commands}
 	cmd := exec.Command("bash", "-c", commandLoop)
 	cmd.Dir, cmd.ExtraFiles = b.dir, []*os.File{received}
-	cmd.Env = append(cmd.Environ(), rig.CalmRaft, "TERM=xterm", "no_proxy="+b.host,
+	cmd.Env = append(cmd.Environ(), rig.CalmRaft, "TERM=xterm",
 		"XDG_CONFIG_HOME="+b.dir+"/.config", "XDG_STATE_HOME="+b.dir+"/.local/state", "XDG_DATA_HOME="+b.dir+"/.local/share")
 	b.screen = rig.StartInTerminal(t, cmd)
 	return b
