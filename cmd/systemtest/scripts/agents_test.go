@@ -171,7 +171,7 @@ func TestAdminsWithoutKeyFiles(t *testing.T) {
 	dora.expect(1, "key rotate --key dora.pub --yes", "declined") // and leaves no dora-2.key
 	f.must(os.Remove(f.path("away")))
 	dora.expect(0, "key rotate --key dora.pub --overlap 0s --yes", "now signs with dora-2.key")
-	dora = dora.as("XDG_CONFIG_HOME=" + f.path("config"))
+	dora = dora.as("TALLYVAULT_SETTINGS_DIR=" + f.path("config"))
 	dora.run("use --genesis genesis.json --key dora-2.key")
 	dora.expect(0, "key rotate --key dora-2.key --ssh dora-next.pub --overlap 0s --yes", "now signs with dora-next.pub", "tallyvault use --key dora-next.pub")
 	dora.run("accounts --key dora-next.pub")

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -37,8 +38,8 @@ func nodeDir(t *testing.T, user User) string {
 // Root examines the files of a node as the node's user. Every file that this user cannot use
 // is found, with the command that mends it.
 func TestCheckAsAnotherUser(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("SKIPPED: only root can take the rights of another user")
+	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
+		t.Skip("SKIPPED: only root on Linux can take the rights of another user")
 	}
 	user, err := Named(nobody)
 	if err != nil {
@@ -103,8 +104,8 @@ func TestCheckAsAnotherUser(t *testing.T) {
 
 // A certificate elsewhere must be readable.
 func TestCheckFurtherFiles(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("SKIPPED: only root can take the rights of another user")
+	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
+		t.Skip("SKIPPED: only root on Linux can take the rights of another user")
 	}
 	user, err := Named(nobody)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestFormats(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv(DirVariable, t.TempDir())
 	if names, err := FormatNames(); err != nil || len(names) > 0 {
 		t.Errorf("before the first one: %v, %v", names, err)
 	}
@@ -42,7 +42,7 @@ func TestFormats(t *testing.T) {
 }
 
 func TestFormatsOfBanksAndMetersAreApart(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv(DirVariable, t.TempDir())
 	if _, err := WriteBankFormat("city", "decimal comma\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestFormatsOfBanksAndMetersAreApart(t *testing.T) {
 }
 
 func TestFormatOfNewerReleaseIsKept(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv(DirVariable, t.TempDir())
 	path, err := WriteFormat("city", "tz UTC\n")
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -28,7 +29,8 @@ func TestRootLeavesOthersHomesAlone(t *testing.T) {
 	if err := ClearSaved(); !errors.Is(err, ErrOthersHome) {
 		t.Errorf("clearing: %v", err)
 	}
-	if err := os.RemoveAll(filepath.Dir(filepath.Dir(path))); err != nil {
+	top, _, _ := strings.Cut(strings.TrimPrefix(path, home+"/"), "/") // .config, or Library on macOS
+	if err := os.RemoveAll(filepath.Join(home, top)); err != nil {
 		t.Fatal(err)
 	}
 	if err := WriteSaved(Saved{Genesis: "/genesis.json"}); !errors.Is(err, ErrOthersHome) {

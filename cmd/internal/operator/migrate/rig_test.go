@@ -23,7 +23,7 @@ var (
 func TestMain(m *testing.M) { rig.Main(m) }
 
 func (s shell) rig() rig.Shell {
-	return rig.Shell{TB: s.T, Dir: s.dir, Program: s.program, Env: []string{"XDG_CONFIG_HOME=" + s.path("config"), "TZ=UTC"}}
+	return rig.Shell{TB: s.T, Dir: s.dir, Program: s.program, Env: []string{"XDG_CONFIG_HOME=" + s.path("config"), "HOME=" + s.dir}}
 }
 
 func (s shell) want(status int, line string, patterns ...string) string {
