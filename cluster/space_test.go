@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"log/slog"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -22,7 +21,7 @@ func TestGivenFreeSpaceIsLogged(t *testing.T) {
 		if strings.Contains(log.String(), testdisk.Variable) != given {
 			t.Errorf("with %q percent the log is %q", percent, log.String())
 		}
-		if given && runtime.GOOS == "linux" && n.Space().Free != 7<<30 {
+		if given && n.Space().Free != 7<<30 {
 			t.Errorf("the node has %+v", n.Space())
 		}
 	}

@@ -50,9 +50,6 @@ func TestOf(t *testing.T) {
 }
 
 func TestGivenFreeSpace(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux reports the file system")
-	}
 	for percent, free := range map[string]uint64{"0": 0, "7": 7 << 30, "100": 100 << 30} {
 		t.Setenv(testdisk.Variable, percent)
 		if s, err := Of(t.TempDir()); err != nil || s.Free != free || s.Total != testdisk.Total {
