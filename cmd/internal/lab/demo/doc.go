@@ -18,7 +18,7 @@
 //	past       a cluster that stays can begin with a past: pastmeters, pastmoney and
 //	           pastrules make its parts, and pastevents lists what people do once
 //	evidence   every receipt as a proof file, verified by a child process that
-//	           has files and no network
+//	           reads only these files and the policy
 //	finish     equal state digests, and an audit of the journal from genesis
 //
 // The directory of a finished demo has genesis.json, all keys, the nodes' data, the
