@@ -85,8 +85,6 @@ func (t *clerk) rotatePaperKey(ctx context.Context) error {
 
 // awaitDispute disputes the newest settlement, as soon as there is one. It returns the dispute's number.
 func (t *clerk) awaitDispute(ctx context.Context, d complaint) (number uint64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, settleWithin)
-	defer cancel()
 	err = poll(ctx, func() (bool, error) {
 		newest, found := t.newestSettlement(d)
 		if !found {

@@ -21,6 +21,9 @@
 //	           reads only these files and the policy
 //	finish     equal state digests, and an audit of the journal from genesis
 //
+// A slow machine makes the demo longer. Its steps have no deadlines: a watchdog ends
+// the demo only if the nodes apply no command for two minutes.
+//
 // The directory of a finished demo has genesis.json, all keys, the nodes' data, the
 // policy, the checkpoint and receipts/*.tlog-proof, for people to examine.
 package demo

@@ -13,8 +13,6 @@ import (
 // awaitClosed waits until every reading is settled, rejected, or expired without a
 // quorum.
 func (c *committee) awaitClosed(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, settleWithin)
-	defer cancel()
 	return poll(ctx, func() (bool, error) {
 		live, _ := c.members[0].cluster.View().Oracle().CountOpen()
 		return live == 0, fmt.Errorf("%d readings are still open", live)

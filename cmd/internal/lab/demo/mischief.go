@@ -57,8 +57,6 @@ func (c *committee) mischief(ctx context.Context, api *client.Client, meters []*
 // awaitFirstReading waits until the meter has used its first nonce. Before that, the cheat's
 // reading under this nonce would be accepted, and the true one refused.
 func (c *committee) awaitFirstReading(ctx context.Context, m *meter) error {
-	ctx, cancel := context.WithTimeout(ctx, settleWithin)
-	defer cancel()
 	key := c.signer(m.provider).KeyID()
 	return poll(ctx, func() (bool, error) {
 		return c.view().Lane(key, command.MeterLane(m.id)) > 0, fmt.Errorf("meter %s has no reading yet", m.id)

@@ -33,7 +33,7 @@ func TestSystemPastHasEverything(t *testing.T) {
 // checkPast makes a past that ends at an instant.
 func checkPast(t *testing.T, present time.Time) {
 	config := Config{Dir: t.TempDir(), For: MinFor, Stay: true, Days: MinDays, Households: 3, PV: 2, Progress: quiet{t}, Ahead: time.Until(present)}
-	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(startWithin+settleWithin))
+	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(stuckAfter))
 	defer cancel()
 	meters, err := config.allMeters(present)
 	if err != nil {

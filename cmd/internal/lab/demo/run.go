@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -14,13 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/agent"
-)
-
-// Time limits of the steps before and after the readings. A healthy cluster needs a
-// fraction.
-const (
-	startWithin  = 60 * time.Second
-	settleWithin = 60 * time.Second
 )
 
 // Run runs the whole demo. The summary is complete only if the error is nil; Clean
@@ -54,10 +48,7 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 	if c.Stay && (err == nil || ctx.Err() != nil) {
 		return Summary{}, stopped
 	}
-	if err == nil {
-		err = stopped
-	}
-	if err != nil {
+	if err := errors.Join(err, stopped); err != nil {
 		return s, err
 	}
 	c.Progress.Printf("auditing %s from genesis", filepath.Join(c.Dir, nodeNames[0], "journal"))
@@ -70,44 +61,52 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 
 // run does everything that needs running nodes.
 func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *Summary) error {
-	started, cancel := context.WithTimeout(ctx, startWithin)
-	defer cancel()
-	if err := c.awaitReady(started); err != nil {
-		return err
-	}
 	admin, err := c.newClerk(config.Progress.Printf)
 	if err != nil {
 		return err
 	}
 	defer admin.api.Close()
-	if err := c.ActivateRules(started, admin.api); err != nil {
-		return err
-	}
-	if err := c.announce(config); err != nil {
+	err = withWatchdog(ctx, c.commandsApplied, func(ctx context.Context) error { return admin.prepare(ctx, config, meters) })
+	if err != nil {
 		return err
 	}
 	if config.Days > 0 {
 		return admin.runWithPast(ctx, config, meters)
 	}
-	if err := admin.setup(started, meters); err != nil {
-		return err
-	}
 	config.Progress.Printf("%d meters of %d markets are registered; they send readings for %v", len(meters), len(c.Genesis.Markets), config.For)
 	seen := newCounts()
-	if err := c.runMarket(ctx, config, meters, seen, s); err != nil {
-		return err
-	}
 	if config.Stay {
+		if err := c.runMarket(ctx, config, meters, seen, s); err != nil {
+			return err
+		}
 		config.Progress.Printf("%v are over, so the committee stops", config.For)
 		return nil
 	}
-	settled, cancel := context.WithTimeout(ctx, settleWithin)
-	defer cancel()
-	if err := c.awaitFinal(settled, s); err != nil {
+	err = withWatchdog(ctx, c.commandsApplied, func(ctx context.Context) error {
+		if err := c.runMarket(ctx, config, meters, seen, s); err != nil {
+			return err
+		}
+		return c.awaitFinal(ctx, s)
+	})
+	if err != nil {
 		return err
 	}
 	s.Readings.Submitted, s.Readings.Accepted, s.Readings.Refused = seen.submitted, seen.accepted, seen.refused
-	return c.verifyReceipts(settled, config, s)
+	return c.verifyReceipts(ctx, config, s)
+}
+
+// prepare makes the new committee ready for its first reading, or for its past.
+func (t *clerk) prepare(ctx context.Context, config Config, meters []*meter) error {
+	if err := t.awaitReady(ctx); err != nil {
+		return err
+	}
+	if err := t.ActivateRules(ctx, t.api); err != nil {
+		return err
+	}
+	if err := t.announce(config); err != nil || config.Days > 0 {
+		return err
+	}
+	return t.setup(ctx, meters)
 }
 
 // runMarket runs the oracle agents, the providers, the treasury, the disputes and the cheat side

@@ -26,7 +26,7 @@ func TestSystemDemoStays(t *testing.T) {
 		_, err := Run(ctx, Config{Dir: dir, For: MaxFor, Stay: true, Households: 2, PV: 1, Progress: quiet{t}})
 		ended <- err
 	}()
-	within, cancel := context.WithTimeout(ctx, startWithin)
+	within, cancel := context.WithTimeout(ctx, stuckAfter)
 	defer cancel()
 	var targets []target
 	err := poll(within, func() (bool, error) {
@@ -54,7 +54,7 @@ func TestSystemDemoStays(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(startWithin):
+	case <-time.After(stuckAfter):
 		t.Error("the committee does not stop")
 	}
 }
@@ -62,7 +62,7 @@ func TestSystemDemoStays(t *testing.T) {
 // A committee that stays ends by itself when its time is over.
 func TestSystemDemoStaysForItsTime(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(startWithin+settleWithin))
+	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(stuckAfter))
 	defer cancel()
 	s, err := Run(ctx, Config{Dir: t.TempDir(), For: MinFor, Stay: true, Households: 2, PV: 1, Progress: quiet{t}})
 	if err != nil || ctx.Err() != nil || s.Cluster != "" {

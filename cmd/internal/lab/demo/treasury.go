@@ -28,12 +28,14 @@ func (c *committee) treasury(ctx context.Context, config Config) error {
 	if err := t.deposit(ctx, treasury.Treasury, treasuryFunds, "the treasury's opening balance"); err != nil {
 		return fmt.Errorf("depositing money in the treasury: %w", err)
 	}
+	if !config.Stay {
+		return t.decide(ctx)
+	}
 	until := time.Now().Add(config.For)
 	for {
-		err := t.decide(ctx)
-		if !config.Stay {
-			return err
-		}
+		round, cancel := context.WithTimeout(ctx, stuckAfter)
+		err := t.decide(round)
+		cancel()
 		// People who try the cluster may pause the treasury, which delays its payments.
 		if err != nil && ctx.Err() == nil {
 			config.Progress.Printf("treasury: %v", err)
@@ -138,8 +140,6 @@ func (t *clerk) propose(ctx context.Context, proposer string, plan planned) erro
 
 // await waits until a disbursement has this status.
 func (t *clerk) await(ctx context.Context, title string, status treasury.Status) error {
-	ctx, cancel := context.WithTimeout(ctx, settleWithin)
-	defer cancel()
 	err := poll(ctx, func() (bool, error) {
 		d, known := t.members[0].cluster.View().Book().Get(t.payments[title])
 		if !known {
