@@ -85,16 +85,15 @@ func (t *clerk) rotatePaperKey(ctx context.Context) error {
 
 // awaitDispute disputes the newest settlement, as soon as there is one. It returns the dispute's number.
 func (t *clerk) awaitDispute(ctx context.Context, d complaint) (number uint64, err error) {
-	err = poll(ctx, func() (bool, error) {
-		newest, found := t.newestSettlement(d)
-		if !found {
-			return false, errors.New("market " + d.market + " has no settlement to dispute")
-		}
-		// On a slow machine the settlement may be released meanwhile. Then the next one is disputed.
-		number, err = t.disputeSettlement(ctx, newest, d)
-		return err == nil, err
+	var newest oracle.Settlement
+	err = poll(ctx, func() (found bool, _ error) {
+		newest, found = t.newestSettlement(d)
+		return found, errors.New("market " + d.market + " has no settlement to dispute")
 	})
-	return number, err
+	if err != nil {
+		return 0, err
+	}
+	return t.disputeSettlement(ctx, newest, d)
 }
 
 // newestSettlement returns the newest settlement of a payer that costs money and is not released yet.

@@ -63,7 +63,7 @@ func metersOf(provider string, all []*meter) (own []*meter) {
 
 // sendReadings submits all readings of one provider's meters, one round after the other. A slow machine
 // needs longer and leaves none out, since the disputes and the oracles' rejections depend on them.
-func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer command.Signer, meters []*meter, seen *counts) error {
+func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer command.Signer, now func() time.Time, meters []*meter, seen *counts) error {
 	pace := time.NewTicker(c.pace())
 	defer pace.Stop()
 	for round := 0; ; round++ {
@@ -72,7 +72,7 @@ func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer com
 			if round >= len(m.points) {
 				continue
 			}
-			e, err := m.sign(signer, round)
+			e, err := m.sign(signer, round, now())
 			if err != nil {
 				return err
 			}
@@ -95,7 +95,7 @@ func (c Config) sendReadings(ctx context.Context, api batchSubmitter, signer com
 }
 
 // sign signs the meter's n-th reading on the meter's own lane.
-func (m *meter) sign(signer command.Signer, n int) (envelope.Envelope, error) {
+func (m *meter) sign(signer command.Signer, n int, now time.Time) (envelope.Envelope, error) {
 	point := m.points[n]
 	if m.implausible != nil && n == m.implausibleAt {
 		point = m.implausible.Point
@@ -104,5 +104,5 @@ func (m *meter) sign(signer command.Signer, n int) (envelope.Envelope, error) {
 		Market: m.market(), Meter: m.id, Register: point.Register, MeasuredAt: point.MeasuredAt,
 		Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: cmp.Or(point.Quality, "ok")},
 	}
-	return signer.Build(reading, command.MeterLane(m.id), uint64(n+1), time.Now(), time.Hour)
+	return signer.Build(reading, command.MeterLane(m.id), uint64(n+1), now, time.Hour)
 }

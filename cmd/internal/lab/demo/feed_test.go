@@ -40,7 +40,7 @@ func TestSlowMachineSendsAllReadings(t *testing.T) {
 				t.Fatal(err)
 			}
 			seen := newCounts()
-			if err := config.sendReadings(t.Context(), acceptsAfter(answer), signer, metersOf(gridCoop, meters), seen); err != nil {
+			if err := config.sendReadings(t.Context(), acceptsAfter(answer), signer, time.Now, metersOf(gridCoop, meters), seen); err != nil {
 				t.Fatal(err)
 			}
 			const want = 2 * (1 + 10) // a baseline and ten readings of each household

@@ -10,8 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// awaitClosed waits until every reading is settled, rejected, or expired without a
-// quorum.
+// awaitClosed waits until every reading is settled or rejected.
 func (c *committee) awaitClosed(ctx context.Context) error {
 	return poll(ctx, func() (bool, error) {
 		live, _ := c.members[0].cluster.View().Oracle().CountOpen()

@@ -93,20 +93,20 @@ func (c *committee) attempts(own, foreign *meter) []attempt {
 	}
 	return []attempt{
 		{"a reading with a forged signature", fsm.SignatureInvalid, func() (envelope.Envelope, error) {
-			e, err := c.falseReading(own, own.provider, mischiefLane, 1, time.Now())
+			e, err := c.falseReading(own, own.provider, mischiefLane, 1, c.clock.now())
 			if err == nil {
 				e.Signatures[0].Sig[7] ^= 0x40
 			}
 			return e, err
 		}},
 		{"another reading under a used nonce", fsm.NonceReplay, func() (envelope.Envelope, error) {
-			return c.falseReading(own, own.provider, command.MeterLane(own.id), 1, time.Now())
+			return c.falseReading(own, own.provider, command.MeterLane(own.id), 1, c.clock.now())
 		}},
 		{"a reading of another provider's meter", fsm.MeterMismatch, func() (envelope.Envelope, error) {
-			return c.falseReading(foreign, other, mischiefLane, 1, time.Now())
+			return c.falseReading(foreign, other, mischiefLane, 1, c.clock.now())
 		}},
 		{"a reading signed by a clock that is an hour behind", fsm.TimestampSkew, func() (envelope.Envelope, error) {
-			return c.falseReading(own, own.provider, mischiefLane, 2, time.Now().Add(-time.Hour+time.Minute))
+			return c.falseReading(own, own.provider, mischiefLane, 2, c.clock.now().Add(-time.Hour))
 		}},
 	}
 }
@@ -117,5 +117,5 @@ func (c *committee) falseReading(m *meter, signer, lane string, nonce uint64, no
 		Market: m.market(), Meter: m.id, Register: m.points[0].Register + 1, MeasuredAt: now.UnixMilli(),
 		Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
 	}
-	return c.signer(signer).Build(reading, lane, nonce, now, time.Hour)
+	return c.signer(signer).Build(reading, lane, nonce, now, 2*time.Hour) // a late one must not expire on its way
 }

@@ -11,7 +11,7 @@ import (
 // rules returns the genesis without people. In a past, windows of 60 heights last a day; see [heightsPerDay].
 func (c Config) rules() (genesis.Genesis, error) {
 	if c.Days == 0 {
-		return genesis.Preset(genesis.ProfileDemo)
+		return rulesWithoutPast()
 	}
 	g, err := genesis.Preset(genesis.ProfileTrial)
 	g.EpochBlocks = heightsPerDay
@@ -22,6 +22,25 @@ func (c Config) rules() (genesis.Genesis, error) {
 		m.Mode, m.BatchIntervalBlocks = "batch", settleAfter
 		m.DisputeWindowBlocks, m.DisputeEpochs = settleAfter, 3
 	}
+	return g, err
+}
+
+// ampleEpochs is the length of the windows that a vote or a rollback ends early: a day, in epochs of 5 s.
+// The demo never waits for their end, and a slow machine does not miss them.
+const ampleEpochs = heightsOfRealDay / 5
+
+// rulesWithoutPast returns the profile demo, with ample time for the votes of oracles and admins.
+func rulesWithoutPast() (genesis.Genesis, error) {
+	g, err := genesis.Preset(genesis.ProfileDemo)
+	for i := range g.Markets {
+		g.Markets[i].ExpiryBlocks = ampleEpochs * g.EpochBlocks
+	}
+	rules := g.TreasuryRules()
+	rules.GraceEpochs = ampleEpochs
+	for i := range rules.Brackets {
+		rules.Brackets[i].VoteWindowEpochs = ampleEpochs
+	}
+	g.Treasury = &rules
 	return g, err
 }
 

@@ -118,13 +118,17 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 	if err != nil {
 		return err
 	}
+	// The dispute window is short, because the demo waits for its end. So no time passes until the disputes are over.
+	c.clock.standAt(c.clock.now())
 	feeds, feedCtx := errgroup.WithContext(agentCtx)
 	for _, name := range providers {
 		api, err := c.client(name)
 		if err != nil {
 			return err
 		}
-		feeds.Go(func() error { return config.sendReadings(feedCtx, api, c.signer(name), metersOf(name, meters), seen) })
+		feeds.Go(func() error {
+			return config.sendReadings(feedCtx, api, c.signer(name), c.clock.now, metersOf(name, meters), seen)
+		})
 		if name == sunCoop {
 			feeds.Go(func() error {
 				before := min(config.For/3, mischiefAfter)
@@ -143,7 +147,10 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 		}
 	}
 	feeds.Go(func() error { return c.treasury(feedCtx, config) })
-	feeds.Go(func() error { return c.disputes(feedCtx, config.Progress.Printf, s) })
+	feeds.Go(func() error {
+		defer c.clock.showPresent()
+		return c.disputes(feedCtx, config.Progress.Printf, s)
+	})
 	watch, stopWatch := context.WithCancel(feedCtx)
 	defer stopWatch()
 	go c.showProgress(watch, config.Progress, seen)

@@ -79,7 +79,7 @@ func (t *clerk) decide(ctx context.Context) error {
 		{title: mounting, to: gridCoop, amount: 120, votes: "yy", after: inverter},
 		{title: office, to: gridCoop, amount: 900, votes: "nn"},
 		{title: paint, to: gridCoop, amount: 300, stop: "we have paint"},
-		{title: mistake, to: gridCoop, amount: 501, votes: "yy"},
+		{title: mistake, to: gridCoop, amount: 501, votes: "yy", rollback: ampleEpochs},
 	} {
 		if err := t.propose(ctx, admins[0], plan); err != nil {
 			return err
