@@ -14,6 +14,8 @@
 //
 // Its journal is in deploy/journals. From v1.2.0 on, that journal and eras.tar.zst have corrections.
 //
+// Only v1.2.0 has clients.diff, with the names in tallyvault_api.py and api.mjs. Later releases have them in surface.diff.
+//
 // The releases up to v1.1.0 are stored whole: surface.txt, the API of all packages, world.tar.gz without a fund,
 // and from v1.0.0 on eras.tar.zst with sealed segments. The scripts of v1.1.0 are those of v1.1.1, which has their members.
 package compat

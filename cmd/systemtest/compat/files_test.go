@@ -19,6 +19,8 @@ const (
 	needsMigration = "e62c18a4"
 	// longJournal is the release whose 16,384 leaves each later one seals again.
 	longJournal = "93d27a25"
+	// firstAPIClients is the first release with tallyvault_api.py and api.mjs. Their names are not in its surface.diff.
+	firstAPIClients = "b7c60890"
 
 	// maxReleaseBytes limits the files of a release that stores differences, with its journal. About half of it is for
 	// a release that changes most packages of the Go API.
@@ -81,7 +83,11 @@ func surfaceOf(t *testing.T, commit string) []string {
 	if isStoredWhole(commit) {
 		return lines(string(read(t, stored(commit, "surface.txt"))))
 	}
-	return applySurfaceDiff(surfaceOf(t, previous(t, commit)), lines(string(read(t, stored(commit, "surface.diff")))))
+	diff := lines(string(read(t, stored(commit, "surface.diff"))))
+	if commit == firstAPIClients {
+		diff = append(diff, lines(string(read(t, stored(commit, "clients.diff"))))...)
+	}
+	return applySurfaceDiff(surfaceOf(t, previous(t, commit)), diff)
 }
 
 // surfaceDiff returns the lines that are gone, each after a minus, and the new ones, each after a plus.

@@ -183,11 +183,27 @@ func TestChangedLibrariesAreNoticed(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "tallyvault.py"), []byte(python))
 		write(t, filepath.Join(dir, "tallyvault.mjs"), []byte(node))
-		return append(pythonSurface(t, dir), nodeSurface(t, filepath.Join(dir, "tallyvault.mjs"))...)
+		return append(pythonSurface(t, "python", dir, "tallyvault"), nodeSurface(t, "nodejs", filepath.Join(dir, "tallyvault.mjs"))...)
 	}
 	expectBreaks(t,
 		names("from os import getcwd\nLIMIT = 1\ndef gone(a): pass\ndef _own(): pass\nclass C:\n def f(self, a, *, b=1): pass\n",
 			"export const LIMIT = 1; export class C { f() {} static parse() {} }"),
 		names("class C:\n def f(self, a, c, d=1): pass\n", "export class C { f() {} g() {} }"),
 		"nodejs C.parse", "nodejs LIMIT", "python C.f keyword b", "python LIMIT", "python gone", "required python C.f.c")
+}
+
+func TestChangedAPIClientsAreNoticed(t *testing.T) {
+	t.Parallel()
+	source := t.TempDir()
+	rename := strings.NewReplacer("get_bytes", "fetch_bytes", "getBytes", "fetchBytes", "def receipt(self, leaf", "def receipt(self, index")
+	for _, name := range []string{"python/tallyvault.py", "python/tallyvault_api.py", "nodejs/tallyvault.mjs", "nodejs/api.mjs"} {
+		name = filepath.Join("deploy/examples", name)
+		write(t, filepath.Join(source, name), []byte(rename.Replace(string(read(t, root, name)))))
+	}
+	released := slices.DeleteFunc(surfaceOf(t, firstAPIClients), func(line string) bool {
+		return !strings.Contains(line, "python-api ") && !strings.HasPrefix(line, "nodejs-api ")
+	})
+	expectBreaks(t, released, librarySurface(t, source),
+		"nodejs-api ApiClient.getBytes", "python-api ApiClient.get_bytes",
+		"python-api ApiClient.receipt argument 1 leaf", "required python-api ApiClient.receipt.index")
 }

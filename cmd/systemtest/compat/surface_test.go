@@ -25,8 +25,7 @@ func surface(t *testing.T, source string) []string {
 		commandSurface(t, source),
 		routeSurface(t, fullDocument(t, source)),
 		metricSurface(string(read(t, source, metrics))),
-		pythonSurface(t, filepath.Join(source, "deploy/examples/python")),
-		nodeSurface(t, filepath.Join(source, "deploy/examples/nodejs/tallyvault.mjs")),
+		librarySurface(t, source),
 	)
 	slices.Sort(all)
 	return slices.Compact(all)
@@ -93,12 +92,29 @@ func metricSurface(page string) (all []string) {
 	return all
 }
 
+// librarySurface lists the names of the libraries in Python and Node.js. Each file has its own label, which begins its lines.
+func librarySurface(t *testing.T, source string) []string {
+	t.Helper()
+	python, node := filepath.Join(source, "deploy/examples/python"), filepath.Join(source, "deploy/examples/nodejs")
+	all := append(pythonSurface(t, "python", python, "tallyvault"), nodeSurface(t, "nodejs", filepath.Join(node, "tallyvault.mjs"))...)
+	// Releases before v1.2.0 have no API clients.
+	if exists(filepath.Join(python, "tallyvault_api.py")) {
+		all = append(all, pythonSurface(t, "python-api", python, "tallyvault_api")...)
+	}
+	if file := filepath.Join(node, "api.mjs"); exists(file) {
+		all = append(all, nodeSurface(t, "nodejs-api", file)...)
+	}
+	return all
+}
+
 // pythonSurface imports the library, so that names count wherever they are defined. A function that also
 // accepts older arguments has an overload for them, or lists them in its attribute deprecated_arguments.
-func pythonSurface(t *testing.T, dir string) []string {
+func pythonSurface(t *testing.T, label, dir, library string) []string {
 	t.Helper()
 	return lines(run(t, dir, "python3", "-B", "-W", "ignore", "-c", `
-import inspect, sys, tallyvault, typing
+import importlib, inspect, sys, typing
+
+label, library = sys.argv[1], importlib.import_module(sys.argv[2])
 
 def foreign(value):
     origin = getattr(value, "__module__", None) if callable(value) else type(value).__module__
@@ -106,41 +122,42 @@ def foreign(value):
         callable(value) and (origin or "builtins").split(".")[0] in {*sys.stdlib_module_names, "cryptography"})
 
 def show(name, value):
-    print("python", name)
+    print(label, name)
     value = getattr(value, "__func__", value)
     if inspect.isclass(value) and "." not in name:
         for base in reversed([b for b in value.__mro__ if not foreign(b)]):
             for member in {*inspect.get_annotations(base), *vars(base)}:
-                if member == "__init__" or not member.startswith("_"):
+                if member in ("__init__", "__enter__", "__exit__") or not member.startswith("_"):
                     show(f"{name}.{member}", inspect.getattr_static(value, member, None))
     elif inspect.isfunction(value):
         for i, argument in enumerate(getattr(value, "deprecated_arguments", [])):
-            print("python", name, f"argument {i}", argument)
+            print(label, name, f"argument {i}", argument)
         for form in (value, *typing.get_overloads(value)):
             for i, p in enumerate(inspect.signature(form).parameters.values()):
                 if p.name not in ("self", "cls") and p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD):
-                    print("python", name, "keyword" if p.kind == p.KEYWORD_ONLY else f"argument {i}", p.name)
+                    print(label, name, "keyword" if p.kind == p.KEYWORD_ONLY else f"argument {i}", p.name)
                     if p.default is p.empty and form is value:
-                        print(f"required python {name}.{p.name}")
+                        print(f"required {label} {name}.{p.name}")
 
-for name in dir(tallyvault):
-    if not name.startswith("_") and not foreign(getattr(tallyvault, name)):
-        show(name, getattr(tallyvault, name))
-`))
+for name in dir(library):
+    if not name.startswith("_") and not foreign(getattr(library, name)):
+        show(name, getattr(library, name))
+`, label, library))
 }
 
 // nodeSurface lists the exports of the library, and the methods of its classes.
-func nodeSurface(t *testing.T, file string) []string {
+func nodeSurface(t *testing.T, label, file string) []string {
 	t.Helper()
 	return lines(run(t, ".", "node", "--input-type=module", "-e", fmt.Sprintf(`
 import { pathToFileURL } from 'node:url';
+const label = %q;
 const builtIn = ['constructor', 'length', 'name', 'prototype'];
 for (const [name, value] of Object.entries(await import(pathToFileURL(%q)))) {
-  console.log('nodejs', name);
+  console.log(label, name);
   for (let c = value; typeof c === 'function' && /^class\b/.test(c); c = Object.getPrototypeOf(c)) {
     for (const member of [c, c.prototype].flatMap(Object.getOwnPropertyNames)) {
-      if (!builtIn.includes(member) && !member.startsWith('_')) console.log('nodejs', name + '.' + member);
+      if (!builtIn.includes(member) && !member.startsWith('_')) console.log(label, name + '.' + member);
     }
   }
-}`, absolute(t, file))))
+}`, label, absolute(t, file))))
 }
