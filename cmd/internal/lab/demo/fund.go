@@ -15,6 +15,13 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/sandbox"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/wait"
+)
+
+// Bounds of the time to contest. The demo must contest within it, and then waits for its end.
+const (
+	minContestTime = 25 * time.Second
+	maxContestTime = 10 * time.Minute
 )
 
 // A fund types the commands of its first month. It keeps the first error, and does nothing after it.
@@ -24,6 +31,7 @@ type fund struct {
 	nodes  sandbox.Servers
 	screen *Screen
 	month  string
+	extra  time.Duration // added to minContestTime on a slow machine
 	err    error
 }
 
@@ -63,7 +71,7 @@ func (f *fund) startCommittee() error {
 	if err != nil {
 		return err
 	}
-	if err := committee.Found(f.ctx, f.sh, addresses, "--profile demo --dispute-window 25s"); err != nil {
+	if err := committee.Found(f.ctx, f.sh, addresses, "--profile demo --dispute-time 1h --dispute-window "+minContestTime.String()); err != nil {
 		return err
 	}
 	if err := committee.Start(f.ctx, &f.nodes, addresses); err != nil {
@@ -74,10 +82,24 @@ func (f *fund) startCommittee() error {
 
 func (f *fund) agree() {
 	f.heading("== The fund signs agreements with three companies, and they claim %s", f.month)
+	began := time.Now()
 	f.fail(sandbox.AddCompanies(f.ctx, f.sh, f.month))
 	for _, c := range sandbox.Companies() {
 		f.show("claim submit %s.csv --month %s --key %[1]s.key --yes", c.Name, f.month)
 	}
+	f.extendContestTime(time.Since(began))
+}
+
+// extendContestTime gives a slow machine the time that it took for the agreements and claims. A contest needs
+// less than half of that. The fund's nodes are other processes, so the demo cannot stop their clock.
+func (f *fund) extendContestTime(took time.Duration) {
+	window := min(took, maxContestTime).Round(time.Second)
+	if window <= minContestTime {
+		return
+	}
+	f.heading("== This machine is slow, so the admins allow more time to contest")
+	f.run("market set --market mwh --dispute-window %v --from-start"+sandbox.BothAdmins, window)
+	f.extra = window - minContestTime
 }
 
 func (f *fund) verify() {
@@ -106,6 +128,7 @@ func (f *fund) verify() {
 
 func (f *fund) pay() {
 	f.heading("== The time to contest ends. The fund pays, and proves a payment to a donor")
+	f.fail(wait.Sleep(f.ctx, f.extra))
 	for _, c := range sandbox.Companies() {
 		f.await("The admins can pay", "claim show grant/%s/%s --key ann.key", c.Name, f.month)
 	}
