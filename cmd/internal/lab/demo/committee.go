@@ -53,7 +53,7 @@ type committee struct {
 // newCommittee makes the keys and the genesis of three nodes on free ports.
 func newCommittee(config Config) (*committee, error) {
 	dir := config.Dir
-	c := &committee{dir: dir, keys: map[string]keyfile.Key{}, clock: clock{ahead: config.Ahead}}
+	c := &committee{dir: dir, keys: map[string]keyfile.Key{}, clock: clock{ahead: config.Ahead, steady: !config.Stay}}
 	c.File, c.Clock = filepath.Join(dir, "genesis.json"), c.clock.now // by another clock, the pins of a past would have expired
 	if config.Days > 0 {
 		c.clock.standAt(c.clock.now().Add(-config.past()))
