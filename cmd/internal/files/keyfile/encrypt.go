@@ -13,11 +13,11 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
-const (
-	// workFactor is the binary logarithm of scrypt's cost for new files. It takes about a second
-	// on a current machine and is the default of age.
-	workFactor = 18
+// WorkFactor is the binary logarithm of scrypt's cost for new files. It takes about a second on a current
+// machine and is the default of age. Only tests lower it: no flag or setting may weaken a user's key file.
+var WorkFactor = 18
 
+const (
 	// maxWorkFactor bounds the time to open a file from another person.
 	maxWorkFactor = 20
 

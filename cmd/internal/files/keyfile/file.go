@@ -18,7 +18,7 @@ import (
 // Write creates a private key file. It is encrypted unless the passphrase is empty. Write
 // never overwrites a file, and the file is on disk when it returns.
 func Write(path string, key Key, passphrase string) error {
-	return write(path, key, passphrase, workFactor)
+	return write(path, key, passphrase, WorkFactor)
 }
 
 func write(path string, key Key, passphrase string, factor int) error {
