@@ -178,7 +178,7 @@ func (h *busyHistory) must(err error) {
 func TestBooksFollowUnreviewedCorrections(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
-	for _, seed := range testrun.Histories(t, *simHistories*4) {
+	for _, seed := range testrun.Histories(t, *simHistories*testrun.Size(1, 4)) {
 		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) {
 			h := newCorrectedHistory(t, *simSeed+seed, testrun.Size(300, 900), reached)
 			reached["contradicted row"] += h.contradictedRows()

@@ -247,7 +247,7 @@ func (h *busyHistory) postpone() (commands []*fsm.Command) {
 func TestBooksFollowRules2(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
-	for _, seed := range testrun.Histories(t, *simHistories*4) {
+	for _, seed := range testrun.Histories(t, *simHistories*testrun.Size(1, 4)) {
 		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) { newBusyHistory(t, *simSeed+seed, testrun.Size(300, 1_200), reached) })
 	}
 	more := []string{"notice replaced", "recall of treasury", "withdraw of treasury", "beyond a budget", "rollback", "restored", "dispute upheld", "settlement receivable"}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 var compactSamples = []string{
@@ -65,7 +67,9 @@ func TestReadersAgreeAfterEachSmallChange(t *testing.T) {
 	c := Compile(sample{})
 	pieces := []string{"", `\"`, `\\`, "null", `"at":1,`, `{"number":"1"},`}
 	for b := range 256 {
-		pieces = append(pieces, string([]byte{byte(b)}))
+		if testrun.Full() || b%16 == 0 || strings.ContainsRune("\t\n\"\\/,:[]{}+-.19eEu\x7f", rune(b)) {
+			pieces = append(pieces, string([]byte{byte(b)}))
+		}
 	}
 	for _, text := range compactSamples {
 		for i := range len(text) + 1 {

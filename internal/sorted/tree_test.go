@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // A twin is a tree beside a plain map with the same changes.
@@ -79,7 +81,7 @@ func TestTreesAgreeWithPlainMaps(t *testing.T) {
 	for span, runs := range map[int]int{40: 1_000, 300: 1_000, 4_000: 300, 60_000: 30} {
 		random := rand.New(rand.NewPCG(uint64(span), 1))
 		twins := []twin{{New[int, int](), map[int]int{}}, {New[int, int](), map[int]int{}}}
-		for range runs {
+		for range testrun.Size(runs/5, runs) {
 			i := random.IntN(2)
 			key, step := random.IntN(span), []int{1, 1, span - 1, 3, random.IntN(span)}[random.IntN(5)]
 			sets, length := []int{0, 1, 5, 10, 10}[random.IntN(5)], 1+random.IntN(span+span/2)

@@ -89,7 +89,7 @@ func Histories(t testing.TB, n int) (seeds []uint64) {
 		return seeds
 	}
 	first := Seed(t)
-	for i := range uint64(n+3) / 4 {
+	for i := range uint64(max(1, (n+3)/4)) {
 		seeds = append(seeds, first+i)
 	}
 	return seeds

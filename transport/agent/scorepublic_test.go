@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/internal/testrun/curves"
 )
 
@@ -27,7 +28,7 @@ func TestScoreUntouchedData(t *testing.T) {
 		meters, readings, total, paid = meters+1, readings+len(c.True)-1, total+c.Total(), paid+b.paid()
 	}
 	header, rows := curves.Table(t, "citylearn", "citylearn2022_17homes_hourly_solar_w_per_kw.csv")
-	for column := slices.Index(header, "B01"); column < len(header); column++ {
+	for column := slices.Index(header, "B01"); column < len(header); column += testrun.Size(6, 1) {
 		play(curves.Of(len(rows)-1, 5000, true, func(i int) float64 { return 5 * curves.Number(t, rows[i+1][column]) }), hourMs)
 	}
 	_, rows = curves.Table(t, "sgsc", "sgsc_30_households_2013-09-09_8weeks.csv")

@@ -281,7 +281,7 @@ func (l *layout) reaches(r doubt.Reader[File], given []doubt.Flag) bool {
 }
 
 func TestRandomLayoutsGiveTheTruthOrAQuestion(t *testing.T) {
-	first, files := testrun.Seed(t), testrun.Size(250, 4_000)
+	first, files := testrun.Seed(t), testrun.Size(60, 4_000)
 	path := filepath.Join(t.TempDir(), "in.csv")
 	plain, unasked := 0, 0
 	for i := range uint64(files) {

@@ -20,13 +20,14 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
-// figureSeeds is the number of histories of the figures.
-const figureSeeds = 8
+// figureSeeds are the histories of the figures. The default two have all parts between them.
+var figureSeeds = testrun.Size([]uint64{0, 4}, []uint64{0, 1, 2, 3, 4, 5, 6, 7})
 
 // A figureHistory mixes all events that change the units of a claim, on one meter.
 type figureHistory struct {
@@ -255,7 +256,7 @@ func checkPages(t *testing.T, proofs []pageProof) {
 func TestFiguresOfSeededHistories(t *testing.T) {
 	var proofs []pageProof
 	seen := map[string]bool{}
-	for seed := range uint64(figureSeeds) {
+	for _, seed := range figureSeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			h := &figureHistory{rawFund: rawFund{newWorld(t, "vera")}, random: rand.New(rand.NewPCG(seed, 0)), delivered: map[claim.Month]int64{}}
 			h.on("2028-01-05")

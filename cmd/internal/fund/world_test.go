@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -71,7 +72,7 @@ func nameOf(month string) claim.Name { return must(claim.ParseName("grant/sola/"
 func newWorld(t *testing.T, oracles ...string) *world {
 	w := &world{t: t, now: date("2027-12-01"), nonces: map[string]uint64{}}
 	w.genesis = must(genesis.Assemble(rand.Reader, foundFund(w.now, oracles)))
-	w.Memory = must(nodeless.Open(w.genesis, t.TempDir()))
+	w.Memory = must(nodeless.Open(w.genesis, testrun.FastDir(t)))
 	t.Cleanup(func() { _ = w.Close() })
 	w.pass(time.Second)
 	for n := w.View().Rules() + 1; n <= fsm.NewestRules().Number; n++ {

@@ -370,7 +370,7 @@ func (e *export) provesItself() bool {
 
 // A table gives its movements or a question, never another sum.
 func TestRandomLayouts(t *testing.T) {
-	property.Check(t, func(t *rapid.T) {
+	property.CheckCostly(t, 15, func(t *rapid.T) {
 		const exports = 5
 		seed := rapid.Uint64().Draw(t, "seed")
 		for i := range uint64(exports) {

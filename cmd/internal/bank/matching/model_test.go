@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	banks     = flag.Uint64("banks", testrun.Size[uint64](40, 400), "simulate so many banks")
+	banks     = flag.Uint64("banks", testrun.Size[uint64](15, 400), "simulate so many banks")
 	firstBank = flag.Uint64("seed", 0, "begin with this one")
 )
 

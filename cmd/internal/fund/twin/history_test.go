@@ -248,7 +248,7 @@ func (s stage) begin(t *testing.T, seed uint64) *history {
 		h.oracles = append(h.oracles, "officer")
 	}
 	g := found(h.now, h.oracles, uint32(100*h.random.IntN(2)))
-	h.node, h.books = must(nodeless.Open(g, t.TempDir())), audit.NewJournalBooks(g)
+	h.node, h.books = must(nodeless.Open(g, testrun.FastDir(t))), audit.NewJournalBooks(g)
 	s.server.Node, h.node.Checkpoint = h.node, h.checkpoint
 	h.client = must(client.Dial(client.Config{
 		URLs: []string{s.url}, CA: s.authority, Key: keyOf("ann"), Cluster: g.ClusterID(), NoRetry: true, Patience: time.Hour, Timeout: time.Hour,
@@ -273,7 +273,7 @@ var situations = []string{
 }
 
 var (
-	fixedSeeds = flag.Int("histories", 8, "number of fixed seeds; the full run adds a quarter of new ones")
+	fixedSeeds = flag.Int("histories", testrun.Size(0, 8), "number of seeds from 0 on, beside the chosen ones; the full run adds a quarter of new ones")
 	onlySeeds  = flag.String("seeds", "", "play only the seeds FIRST-LAST")
 	omissions  = flag.Bool("omissions", false, "play histories without each check")
 )
@@ -281,9 +281,14 @@ var (
 // In the history of halfVerifiedSeed, the company replaces a row's part after a change of price while a verdict is on its way.
 const halfVerifiedSeed = 4403319046730489860
 
+// chosenSeeds have all situations between them.
+var chosenSeeds = []uint64{2, 4, 7, halfVerifiedSeed}
+
 func TestHistories(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	seeds := append(testrun.Histories(t, *fixedSeeds), halfVerifiedSeed)
+	seeds := append(testrun.Histories(t, *fixedSeeds), chosenSeeds...)
+	slices.Sort(seeds)
+	seeds = slices.Compact(seeds)
 	if *onlySeeds != "" {
 		seeds = seedsIn(t, *onlySeeds)
 	}

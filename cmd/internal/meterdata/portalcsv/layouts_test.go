@@ -342,7 +342,7 @@ func (s sample) leadsToTruth(given []doubt.Flag, depth int) bool {
 func TestRandomLayouts(t *testing.T) {
 	random := rand.New(rand.NewPCG(testrun.Seed(t), 0))
 	proving, unasked := 0, 0
-	for range testrun.Size(600, 5_000) {
+	for range testrun.Size(120, 5_000) {
 		s := newSample(random)
 		isTrue, sum, err := s.read(nil)
 		_, isQuestion := errors.AsType[*doubt.Question](err)
