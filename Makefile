@@ -42,7 +42,9 @@ build: ## build the static binary, bin/tallyvault
 # machine are replaced here. (An empty GOFLAGS would mean the value of "go env -w".)
 # Symbols stay in the binary for govulncheck -mode=binary; debug information does not.
 # A name in RELEASES is SYSTEM-PROCESSOR, or only a processor for Linux.
-RELEASES  = amd64 arm64 armv7 windows-amd64 windows-arm64 darwin-amd64 darwin-arm64
+LINUX     = amd64 arm64 armv7
+DESKTOPS  = windows-amd64 windows-arm64 darwin-amd64 darwin-arm64
+RELEASES  = $(LINUX) $(DESKTOPS)
 VERSION   = $(shell .ci/version)
 DIST      = dist
 PLATFORMS = $(foreach name,$(RELEASES),$(if $(findstring -,$(name)),,linux-)$(name))
@@ -121,6 +123,14 @@ BUBBLES = $$(grep -rl '"testing/synctest"' --include=*_test.go cluster transport
 race: ## run the tests of the packages with concurrency below cmd with the race detector
 	$(call detect-races,-short,$(LONG),/cmd/|/deploy/|$(PURE))
 
+# The gate has time only for the plain tests, and for a few committees on real sockets (SAMPLE).
+SLOW   = ^(Test|Fuzz)System|^Test(BooksF|LogReachesItsByteLimit)
+SAMPLE = ^TestSystem(KillLeader|ReadingToReceipt|ThreeNodes|AgentsAttest|Approvals|FollowThroughLeaderChanges)$$
+.PHONY: race-quick
+race-quick: ## run the quick tests of consensus and API with the race detector
+	$(call detect-races,-short,$(LONG)|$(SLOW),/cmd/|/deploy/|$(PURE))
+	CGO_ENABLED=1 $(GOTEST) $(RACE) -run '$(SAMPLE)' -cpu 1 ./cluster ./transport
+
 .PHONY: race-all
 race-all: ## run all tests below cmd with the race detector
 	$(call detect-races,,^$$,/cmd/|/deploy/)
@@ -144,7 +154,7 @@ gate: ## run the ten steps of the release gate, or only STEPS; see gate-report.j
 	@.ci/gate $(STEPS)
 
 .PHONY: full
-full: ## run all steps, or only STEPS, with new seeds, full sizes and bounds on real time; needs root
+full: ## run all steps that have not passed on this commit, or STEPS, with new seeds, full sizes and bounds on real time; needs root
 	@.ci/full $(STEPS)
 
 .PHONY: gate-treasury
@@ -200,9 +210,10 @@ bin/tallyvault-%:
 	source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; $(GIT) archive '$*' | tar -x -C "$$source"; \
 	CGO_ENABLED=0 go -C "$$source" build -o '$(CURDIR)/$@' ./cmd/tallyvault
 
+NIGHTLY = migration sim sim-eras soak fuzz race-all release-check
 .PHONY: nightly
 nightly: export TALLYVAULT_TEST_FULL = 1
-nightly: migration sim sim-eras soak fuzz race-all release-check ## run for hours what rarely finds anything; needs root
+nightly: $(NIGHTLY) ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint
 lint: fmt workflows vet golangci tidy deadcode ## run all static checks

@@ -22,7 +22,7 @@ var (
 	stepFunction = regexp.MustCompile(`(?ms)^step_([\w-]+)\(\) \{(.*?)^\}`)
 	makeTarget   = regexp.MustCompile(`(?m)^([a-z-]+):(.*\n(?:\t.*\n)*)`)
 	makeVariable = regexp.MustCompile(`(?m)^([A-Z_]+) *[:?]?= *(.*)$`)
-	gateCall     = regexp.MustCompile(`(?m)^\.ci/gate([\w \t-]*)`)
+	defaultSteps = regexp.MustCompile(`\|\| set --(?: --resume)?([\w \t-]*)`)
 	makeCall     = regexp.MustCompile(`((?:\w+=\S+ )*)\bmake ([a-z -]+)`)
 	defaultValue = regexp.MustCompile(`\$\{1:-([^}]*)\}`)
 	goTest       = regexp.MustCompile(`\b(?:cd (\S+) && )?go (?:-C (\S+) )?test\b(.*)`)
@@ -77,7 +77,7 @@ func commandLines(script string) string {
 
 // stepsOf returns the steps that the script of a run names.
 func (r recipes) stepsOf(script string) (steps []string) {
-	for _, call := range gateCall.FindAllStringSubmatch(commandLines(script), -1) {
+	for _, call := range defaultSteps.FindAllStringSubmatch(commandLines(script), -1) {
 		for name := range strings.FieldsSeq(call[1]) {
 			if name == "gate" {
 				steps = append(steps, r.gate...)

@@ -17,7 +17,7 @@ import (
 // The steps of a gate that does nothing. The environment decides how one of them ends.
 const idleSteps = `#!/usr/bin/env bash
 case $1 in
-replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/programs" ;;
+replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/replay.programs" ;;
 dashboards) [[ -z $STARTED ]] || read -r <"$STARTED"; exit "${DASHBOARDS:-0}" ;;
 fuzz) [[ -z $STARTED ]] || (echo >"$STARTED"; sleep 120); echo "$SAYS"; exit "${STATUS:-0}" ;;
 compat) echo SKIPPED ;;
@@ -44,7 +44,7 @@ func idleGate(t *testing.T) string {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		".ci/steps": steps, "cmd/internal/operator/readiness/steps.txt": stepList, ".gitignore": "gate-report*.json",
+		".ci/steps": steps, "cmd/internal/operator/readiness/steps.txt": stepList, ".gitignore": "gate-report*.json\nbin",
 		"internal/format/release.go": `const number = "v1.2.3"`,
 	} {
 		name = filepath.Join(clone, name)
@@ -152,5 +152,48 @@ func TestSystemFullRunNeedsEveryCheck(t *testing.T) {
 		if cmd.ProcessState.ExitCode() != c.status || !strings.Contains(string(out), c.want) {
 			t.Errorf("%s: %v, want status %d and %q:\n%s", c.script, cmd.ProcessState, c.status, c.want, out)
 		}
+	}
+}
+
+// A step is taken from an earlier run only if it passed whole, in the same kind of run, on the same unchanged commit.
+func TestSystemFullRunResumes(t *testing.T) {
+	const all = "replay fuzz race"
+	for _, c := range []struct{ what, before, runs string }{
+		{"a failure", "STATUS=1 .ci/full " + all, "fuzz race"},
+		{"single steps", ".ci/full race; .ci/full replay", "fuzz"},
+		{"a success", ".ci/full " + all, ""},
+		{"a failure after a success", ".ci/full " + all + "; STATUS=1 .ci/full fuzz", "fuzz"},
+		{"a check that did not run", "SAYS=SKIPPED .ci/full " + all, "fuzz"},
+		{"a selection", ".ci/full fuzz=./fsm", all},
+		{"small sizes", ".ci/gate fuzz", all},
+		{"other test data", "TALLYVAULT_TESTDATA= .ci/full fuzz", all},
+		{"another commit", ".ci/full fuzz; git -c user.name=a -c user.email=a@example.com commit -qm b --allow-empty", all},
+		{"changes before", "touch new; .ci/full fuzz", all},
+		{"changes since", ".ci/full fuzz; touch new", all},
+	} {
+		t.Run(c.what, func(t *testing.T) {
+			cmd := exec.Command("bash", "-c", "{ "+c.before+"; } >&2; .ci/full --resume "+all)
+			cmd.Dir = idleGate(t)
+			cmd.Env = append(os.Environ(), "TALLYVAULT_TESTDATA=/data")
+			out, err := cmd.Output()
+			var ran []string
+			for line := range strings.Lines(string(out)) {
+				if step, begins := strings.CutPrefix(line, "=== "); begins {
+					ran = append(ran, strings.TrimSpace(step))
+				}
+			}
+			if err != nil || strings.Join(ran, " ") != c.runs {
+				t.Fatalf("%v; %s ran, want %q:\n%s", err, ran, c.runs, out)
+			}
+			report, err := ReadGate(filepath.Join(cmd.Dir, "gate-report-part.json"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for step := range strings.FieldsSeq(all) {
+				if report.step(step).Result != passed || report.Programs["tallyvault-linux-amd64"] != "cafe" {
+					t.Errorf("the report lacks the step %s or the program: %+v", step, report)
+				}
+			}
+		})
 	}
 }
