@@ -15,27 +15,25 @@ concurrency:
 
 jobs:
   linux:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
-        with:
-          go-version: '1.26'
-          check-latest: true # the newest patch
-          cache-dependency-path: '**/go.sum'
-      - run: sudo env "PATH=$PATH" "HOME=$HOME" .ci/run
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [tests, guards, lint, inventory settlement-audit scripts]
+    uses: ./.github/workflows/step.yml
+    with:
+      command: .ci/run ${{ matrix.steps }}
+      minutes: 60
 
-  # The program also runs on macOS, where only the tests run.
+  # The two commands of README.md. The system tests need Linux.
   macos:
-    runs-on: macos-latest
-    timeout-minutes: 30
+    runs-on: macos-26
+    timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version: '1.26'
           check-latest: true # the newest patch
           cache-dependency-path: '**/go.sum'
+      - run: go run ./cmd/tallyvault demo
       - run: go test ./...
-      - run: make system

@@ -12,19 +12,20 @@ permissions:
 
 jobs:
   gate:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
-        with:
-          go-version: '1.26'
-          check-latest: true # the newest patch
-          cache-dependency-path: '**/go.sum'
-      - run: sudo env "PATH=$PATH" "HOME=$HOME" make gate
-      - uses: actions/upload-artifact@v4
-        if: always()
-        with:
-          name: gate-report
-          path: gate-report.json
-          if-no-files-found: error
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [lint inventory, tests, settlement-audit replay, alerts dashboards fuzz, drills, race]
+    uses: ./.github/workflows/step.yml
+    with:
+      command: .ci/gate ${{ matrix.steps }}
+      minutes: 45
+      keep: ${{ matrix.steps }}
+
+  report:
+    needs: gate
+    uses: ./.github/workflows/step.yml
+    with:
+      command: .ci/gate --resume
+      minutes: 15
+      report: true

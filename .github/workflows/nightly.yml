@@ -10,21 +10,36 @@ permissions:
   contents: read
 
 jobs:
-  linux:
+  full:
     strategy:
       fail-fast: false
       matrix:
-        target: [full, nightly]
-    runs-on: ubuntu-latest
-    timeout-minutes: 350
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the programs of releases are built from the history
-      - uses: actions/setup-go@v5
-        with:
-          go-version: '1.26'
-          check-latest: true # the newest patch
-          cache-dependency-path: '**/go.sum'
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace e2fsprogs iproute2
-      - run: sudo env "PATH=$PATH" "HOME=$HOME" make ${{ matrix.target }}
+        steps: [
+          tests, lint inventory scripts vulnerabilities, alerts dashboards fuzz drills, settlement-audit replay receipts release,
+          race race-long, anywhere, platforms windows, guards compat, tutorial simulation, processes networks-and-disks soak pace,
+          witnesses gateways meter-data, browser, install libraries api-documents, twin,
+        ]
+    uses: ./.github/workflows/step.yml
+    with:
+      command: .ci/full ${{ matrix.steps }}
+      minutes: 200
+      keep: ${{ matrix.steps }}
+
+  # Only the step readiness is left, which needs the results of the gate.
+  report:
+    needs: full
+    uses: ./.github/workflows/step.yml
+    with:
+      command: .ci/full
+      minutes: 60
+      report: true
+
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [migration, sim, sim-eras, soak, fuzz, race-all, release-check]
+    uses: ./.github/workflows/step.yml
+    with:
+      command: make nightly NIGHTLY=${{ matrix.target }}
+      minutes: 350

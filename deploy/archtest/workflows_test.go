@@ -3,6 +3,7 @@ package archtest
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,9 +18,13 @@ func TestWorkflowsInstallNewestPatch(t *testing.T) {
 	}
 	for _, file := range files {
 		name := filepath.Base(file)
-		steps := strings.Split(readFile(t, ".github/workflows/"+name), "uses: actions/setup-go@")[1:]
-		if len(steps) == 0 {
-			t.Errorf("%s does not install Go", name)
+		text := readFile(t, ".github/workflows/"+name)
+		steps := strings.Split(text, "uses: actions/setup-go@")[1:]
+		if len(steps) != strings.Count(text, "runs-on:") {
+			t.Errorf("%s has a job that does not install Go", name)
+		}
+		if moving := regexp.MustCompile(`runs-on: \S*latest`).FindString(text); moving != "" {
+			t.Errorf("%s has %q, whose packages change without notice: name a version", name, moving)
 		}
 		for _, rest := range steps {
 			step, _, _ := strings.Cut(rest, " - ")
@@ -28,6 +33,28 @@ func TestWorkflowsInstallNewestPatch(t *testing.T) {
 					t.Errorf("%s: a step with setup-go lacks %q", name, want)
 				}
 			}
+		}
+	}
+}
+
+// The workflows spread the steps of a run over parallel jobs, so each has its own list.
+func TestWorkflowsHaveEveryStep(t *testing.T) {
+	r := readRecipes(t)
+	inTheLastJob := func(step string) bool { return step == "readiness" }
+	for _, c := range []struct {
+		file, matrix string
+		want         []string
+	}{
+		{"ci.yml", "steps", r.stepsOf(readFile(t, ".ci/run"))},
+		{"fast-mainnet.yml", "steps", r.gate},
+		{"nightly.yml", "steps", slices.DeleteFunc(r.stepsOf(readFile(t, ".ci/full")), inTheLastJob)},
+		{"nightly.yml", "target", strings.Fields(r.variables.Replace("$(NIGHTLY)"))},
+	} {
+		_, list, _ := strings.Cut(readFile(t, ".github/workflows/"+c.file), c.matrix+": [")
+		list, _, _ = strings.Cut(list, "]")
+		got := slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")))
+		if want := slices.Compact(slices.Sorted(slices.Values(c.want))); !slices.Equal(got, want) {
+			t.Errorf("%s runs %s, want %s", c.file, got, want)
 		}
 	}
 }
