@@ -90,8 +90,8 @@ test: ## run the tests that need nothing but Go and start no node process
 	go test ./...
 
 # System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
-# are such tests; in other packages their names begin with TestSystem or FuzzSystem. The former run one package at a time,
-# because they start several committees at once; the latter run one package for each core. The guards of
+# are such tests; in other packages their names begin with TestSystem or FuzzSystem. They often wait, so both kinds run side by side.
+# The full run has bounds on real time, so it runs each package of the former kind alone. The guards of
 # releases have their own targets. If you change this selection, change makeSystem in deploy/archtest too.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
@@ -104,8 +104,11 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1 | grep -v '/cmd/systemtest/compat$$'); do \
 		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
 	done; \
-	[[ -z $$beside ]] || $(SYSTEM) -run '^(Test|Fuzz)System' $$beside; \
-	[[ -z $$apart ]] || $(SYSTEM) -p 1 $$apart
+	named() { [[ -z $$beside ]] || $(SYSTEM) -run '^(Test|Fuzz)System' $$beside; }; \
+	whole() { [[ -z $$apart ]] || $(SYSTEM) -p $$1 $$apart; }; \
+	if [[ $${TALLYVAULT_TEST_FULL:-} == 1 ]]; then named; whole 1; exit; fi; \
+	named & status=0; whole 2 || status=$$?; \
+	wait $$!; exit $$status
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
 # goroutines that read expired timers at the same time share one context of the detector. So
