@@ -24,6 +24,7 @@
 // A slow machine makes the demo longer. Its steps have no deadlines: a watchdog ends
 // the demo only if the nodes apply no command for two minutes. Windows that a vote or a
 // rollback ends early last a day, and the nodes' clock stands until the disputes are over.
+// [Fund] adapts its time to contest, but its commands and waits keep their own time limits.
 //
 // The directory of a finished demo has genesis.json, all keys, the nodes' data, the
 // policy, the checkpoint and receipts/*.tlog-proof, for people to examine.

@@ -114,12 +114,16 @@ func (f *fund) verify() {
 	f.fill("check.csv", drawn[:2], "Visit", "not_found")
 	f.fill("check.csv", drawn[2:3], "Visit", "not_working")
 	f.fill("check.csv", drawn[3:], "Visit", "pass")
+	signed := time.Now()
 	f.show("claim sign check.csv --deduct --key vera.key --yes")
 
 	f.heading("== The company contests two of the visits, and the admins uphold one")
 	f.run("claim sheet --month %s --out contest.csv --key kivu.key", f.month)
 	f.fill("contest.csv", drawn[:2], "Contest", "x")
 	f.show("claim contest contest.csv --key kivu.key --yes")
+	if f.err != nil && time.Since(signed) > minContestTime+f.extra {
+		f.err = fmt.Errorf("this machine stalled for longer than the time to contest; run the demo again: %w", f.err)
+	}
 	f.run("claim sheet grant/kivu/%s --out decide.csv --key ann.key", f.month)
 	f.fill("decide.csv", drawn[:1], "Upheld", "all")
 	f.fill("decide.csv", drawn[1:2], "Upheld", "none")

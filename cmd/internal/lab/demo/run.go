@@ -120,6 +120,9 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 	}
 	// The dispute window is short, because the demo waits for its end. So no time passes until the disputes are over.
 	c.clock.standAt(c.clock.now())
+	if config.Stay { // its users can hold up the disputes, and their commands need the true time
+		defer time.AfterFunc(stuckAfter, c.clock.showPresent).Stop()
+	}
 	feeds, feedCtx := errgroup.WithContext(agentCtx)
 	for _, name := range providers {
 		api, err := c.client(name)
