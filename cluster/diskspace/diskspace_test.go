@@ -4,6 +4,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/internal/testdisk"
@@ -41,8 +42,8 @@ func TestOf(t *testing.T) {
 	if _, err := Of("/no/such/directory"); err == nil {
 		t.Error("a missing directory has free space")
 	}
-	if _, err := os.Stat("/dev/shm"); err != nil {
-		t.Skip("SKIPPED: there is no /dev/shm")
+	if mounts, _ := os.ReadFile("/proc/mounts"); !strings.Contains(string(mounts), " /dev/shm tmpfs ") {
+		t.Skip("SKIPPED: there is no /dev/shm in memory")
 	}
 	if s, err := Of("/dev/shm"); err != nil || !s.Memory {
 		t.Errorf("/dev/shm: %+v, %v", s, err)

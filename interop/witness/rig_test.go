@@ -83,10 +83,13 @@ func (r rig) eventually(attempt func() error) {
 	}
 }
 
-// addresses returns free addresses. Their host is not the one that outgoing connections use.
+// addresses returns free addresses. If the machine has another, their host is not the one that outgoing connections use.
 func (r rig) addresses(n int) (out []string) {
 	for range n {
 		l, err := net.Listen("tcp", "127.23.0.1:0")
+		if err != nil {
+			l, err = net.Listen("tcp", "127.0.0.1:0")
+		}
 		r.check(err)
 		defer l.Close()
 		out = append(out, l.Addr().String())

@@ -4,11 +4,13 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"os"
 	"strings"
 	"testing"
 	"unicode/utf16"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -161,21 +163,34 @@ func TestChoice(t *testing.T) {
 
 // TestPackedTooDeeply reads an archive that contains archives without end.
 func TestPackedTooDeeply(t *testing.T) {
-	t.Setenv("TMPDIR", t.TempDir())
-	text := csv
+	packed := csv
 	for range maxPacking + 1 {
-		text = gzipOf(text)
+		packed = gzipOf(packed)
 	}
-	if _, err := ReadFile(writeFile(t, text), Auto, intervals.Options{}); err == nil || !strings.Contains(err.Error(), "more than 4 levels deep") {
-		t.Error(err)
-	}
-	copies, err := os.ReadDir(os.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range copies {
-		if strings.HasPrefix(f.Name(), "tallyvault-import-") {
-			t.Errorf("%s was not removed", f.Name())
+	disk := &watchedDisk{}
+	for _, text := range []string{packed, gzipOf(zipOf(t, "a.gz", packed))} {
+		if _, err := ReadFrom(disk, writeFile(t, text), Auto, intervals.Options{}); err == nil || !strings.Contains(err.Error(), "more than 4 levels deep") {
+			t.Error(err)
 		}
 	}
+	if len(disk.copies) == 0 {
+		t.Error("no copy was made")
+	}
+	for _, scratch := range disk.copies {
+		if err := scratch.Close(); !errors.Is(err, os.ErrClosed) {
+			t.Errorf("a copy was not removed: %v", err)
+		}
+	}
+}
+
+// watchedDisk remembers its scratch files.
+type watchedDisk struct {
+	userfiles.Disk
+	copies []userfiles.Scratch
+}
+
+func (d *watchedDisk) Scratch() (userfiles.Scratch, error) {
+	scratch, err := d.Disk.Scratch()
+	d.copies = append(d.copies, scratch)
+	return scratch, err
 }

@@ -82,11 +82,19 @@ func build(t *testing.T, source, pkg string, flags ...string) string {
 	return path
 }
 
+// callersProxies are read before the rig removes them. The go command needs them for the modules of releases.
+var callersProxies = slices.DeleteFunc(os.Environ(), func(entry string) bool {
+	return !strings.Contains(strings.ToUpper(entry), "_PROXY=")
+})
+
 // command prepares a process in a directory.
 func command(dir string, line ...string) *exec.Cmd {
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Dir = dir
 	cmd.Env = cmd.Environ()
+	if line[0] == "go" {
+		cmd.Env = append(cmd.Env, callersProxies...)
+	}
 	return cmd
 }
 
