@@ -64,6 +64,8 @@ linters:
           msg: left over from debugging
         - pattern: ^(os\.Exit|log\.Fatal(f|ln)?)$
           msg: return the error; main decides how the process ends
+        - pattern: ^keyfile\.WorkFactor$
+          msg: only tests may weaken the encryption of key files
   exclusions:
     # The default presets would drop some findings.
     presets: []
@@ -76,6 +78,9 @@ linters:
       - path: ^cmd/tallyvault/main(_test)?\.go$
         linters: [forbidigo]
         text: main decides
+      - path: _test\.go$|^cmd/internal/files/keyfile/
+        linters: [forbidigo]
+        text: only tests may
       # Raft's library no longer uses these fields, so they carry signatures (package raftguard).
       - linters: [staticcheck]
         text: use RPCHeader.Addr instead

@@ -15,8 +15,8 @@ jobs:
       fail-fast: false
       matrix:
         steps: [
-          tests, lint inventory scripts vulnerabilities, alerts dashboards fuzz drills, settlement-audit replay receipts release,
-          race race-long, anywhere, platforms windows, guards compat, tutorial simulation, processes networks-and-disks soak pace,
+          tests, lint inventory scripts, alerts dashboards fuzz drills, settlement-audit replay receipts release,
+          race, anywhere, platforms windows, guards compat, tutorial simulation, processes networks-and-disks soak pace,
           witnesses gateways meter-data, browser, install libraries api-documents, twin,
         ]
     uses: ./.github/workflows/step.yml
@@ -25,7 +25,7 @@ jobs:
       minutes: 200
       keep: ${{ matrix.steps }}
 
-  # Only the step readiness is left, which needs the results of the gate.
+  # Two steps are left: vulnerabilities is never resumed, and readiness needs the results of the gate.
   report:
     needs: full
     uses: ./.github/workflows/step.yml

@@ -40,7 +40,7 @@ func TestWorkflowsInstallNewestPatch(t *testing.T) {
 // The workflows spread the steps of a run over parallel jobs, so each has its own list.
 func TestWorkflowsHaveEveryStep(t *testing.T) {
 	r := readRecipes(t)
-	inTheLastJob := func(step string) bool { return step == "readiness" }
+	inTheLastJob := func(step string) bool { return step == "vulnerabilities" || step == "readiness" }
 	for _, c := range []struct {
 		file, matrix string
 		want         []string

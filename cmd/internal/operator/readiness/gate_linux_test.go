@@ -36,6 +36,7 @@ func idleGate(t *testing.T) string {
 		}
 	}
 	t.Setenv("TALLYVAULT_TEST_FULL", "") // the run around this test must not decide which one it tests
+	t.Setenv("TEST_EVERY_PACKAGE", "")
 	clone, steps := filepath.Join(t.TempDir(), "a clone"), idleSteps
 	for _, name := range gateSteps {
 		steps += fmt.Sprintf("step_%s() { :; }\n", name)
@@ -144,7 +145,10 @@ func TestSystemFullRunNeedsEveryCheck(t *testing.T) {
 		{".ci/gate gate compat; cat gate-report.json", `"full": false`, 0},
 		{".ci/full gate; cat gate-report.json", `"full": true`, 0},
 		{".ci/full gate compat", "compat did not check everything", 3},
+		{".ci/full gate compat", "Nothing failed in", 3},
 		{"STATUS=1 .ci/full fuzz", "make full STEPS=fuzz", 1},
+		{"STATUS=1 .ci/run fuzz=./fsm", "that step: .ci/run fuzz=./fsm", 1},
+		{"touch full.log; .ci/full --resume fuzz", "remove them:\n?? full.log", 0},
 	} {
 		cmd := exec.Command("bash", "-ec", c.script)
 		cmd.Dir = clone
@@ -162,7 +166,7 @@ func TestSystemFullRunResumes(t *testing.T) {
 		{"a failure", "STATUS=1 .ci/full " + all, "fuzz race"},
 		{"single steps", ".ci/full race; .ci/full replay", "fuzz"},
 		{"a success", ".ci/full " + all, ""},
-		{"a failure after a success", ".ci/full " + all + "; STATUS=1 .ci/full fuzz", "fuzz"},
+		{"a later failure in the gate", ".ci/full " + all + "; STATUS=1 .ci/gate fuzz", "fuzz"},
 		{"a check that did not run", "SAYS=SKIPPED .ci/full " + all, "fuzz"},
 		{"a selection", ".ci/full fuzz=./fsm", all},
 		{"small sizes", ".ci/gate fuzz", all},
