@@ -18,11 +18,11 @@ func TestClockAfterStanding(t *testing.T) {
 				}
 			}
 			c.standAt(began)
-			time.Sleep(time.Hour)
+			<-time.After(time.Hour)
 			expect(0)
 			c.showPresent()
 			expect(jump)
-			time.Sleep(time.Second)
+			<-time.After(time.Second)
 			expect(jump + time.Second)
 		})
 	}

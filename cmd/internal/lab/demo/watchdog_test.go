@@ -36,7 +36,7 @@ func TestWatchdogLetsSlowWorkEnd(t *testing.T) {
 func TestWatchdogIgnoresPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		paused := func() uint64 {
-			time.Sleep(stuckAfter)
+			<-time.After(stuckAfter)
 			return 0
 		}
 		err := withWatchdog(t.Context(), paused, func(ctx context.Context) error { return wait.Sleep(ctx, 5*stuckAfter) })
