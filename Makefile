@@ -104,10 +104,10 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1 | grep -v '/cmd/systemtest/compat$$'); do \
 		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
 	done; \
-	named() { [[ -z $$beside ]] || $(SYSTEM) -run '^(Test|Fuzz)System' $$beside; }; \
-	whole() { [[ -z $$apart ]] || $(SYSTEM) -p $$1 $$apart; }; \
-	if [[ $${TALLYVAULT_TEST_FULL:-} == 1 ]]; then named; whole 1; exit; fi; \
-	named & status=0; whole 2 || status=$$?; \
+	named() { [[ -z $$beside ]] || $(SYSTEM) "$$@" -run '^(Test|Fuzz)System' $$beside; }; \
+	whole() { [[ -z $$apart ]] || $(SYSTEM) "$$@" $$apart; }; \
+	if [[ $${TALLYVAULT_TEST_FULL:-} == 1 ]]; then named; whole -p 1; exit; fi; \
+	named -p 3 & status=0; whole -p 2 || status=$$?; \
 	wait $$!; exit $$status
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
