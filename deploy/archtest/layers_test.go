@@ -123,6 +123,7 @@ var layers = [][]layer{
 	{{path: "cmd/internal/cli/status", what: "the commands that observe"}},
 	{{path: "cmd/internal/cli/committee", what: "the changes of the committee"}},
 	{{path: "cmd/internal/cli/migrate", what: "the migration"}},
+	{{path: "cmd/internal/cli/serve", what: "the command that runs a node"}},
 	{{path: "cmd/internal/cli/node", what: "the commands of operators"}},
 	{{path: "cmd/internal/cli/oracle", what: "the commands of oracles"}},
 	{{path: "cmd/internal/cli/claim", what: "the commands of claims"}},

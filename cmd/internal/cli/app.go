@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/node"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/oracle"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/status"
@@ -62,7 +63,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		HideVersion: true, HideHelpCommand: true,
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
 		Commands: []*cli.Command{
-			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), node.ServeCommand(),
+			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), serve.Command(),
 			keys.PrincipalCommand("provider"), keys.PrincipalCommand("payer"), oracle.Command(),
 			keys.PrincipalCommand("admin"), keys.PrincipalCommand("auditor"), keys.RenameCommand(),
 			market.MeterCommand(), market.ReadingCommand(), market.Command(), market.GovernorCommand(), market.SettleCommand(), market.AssetCommand(), treasury.DepositCommand(), treasury.Command(), treasury.GovCommand(),

@@ -2,11 +2,11 @@ package node
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -93,7 +93,7 @@ func followChain(c *cli.Context, g *genesis.Signed) (*genesis.Signed, error) {
 
 // followFile returns the founding with the era in --era, once the person has confirmed it.
 func followFile(c *cli.Context, g *genesis.Signed) (*genesis.Signed, error) {
-	e, err := readEra(c.String("era"))
+	e, err := serve.ReadEra(c.String("era"))
 	if err != nil {
 		return nil, err
 	}
@@ -111,13 +111,4 @@ func followFile(c *cli.Context, g *genesis.Signed) (*genesis.Signed, error) {
 		}
 	}
 	return newest, shell.Confirm(c, fmt.Sprintf("These nodes will control the cluster for you. Has somebody you trust read the short hash %s to you?", e.ShortHash()))
-}
-
-// chainAt returns the policy chain that an address serves, unverified.
-func chainAt(ctx context.Context, address string) ([]proof.Step, error) {
-	chain, err := client.FetchChain(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	return proof.ParseChain([]byte(chain.Chain))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	migratecmd "github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
@@ -31,7 +32,7 @@ Compare the short hash with the other operators before you sign.
 
 Operators can sign copies at the same time and combine them with genesis merge.`,
 		Flags: []cli.Flag{
-			dirFlag(), &cli.StringFlag{Name: "key", Usage: "private key `FILE` of the node, instead of --dir"}, shell.YesFlag(), shell.PassphraseFlag(),
+			serve.DirFlag(), &cli.StringFlag{Name: "key", Usage: "private key `FILE` of the node, instead of --dir"}, shell.YesFlag(), shell.PassphraseFlag(),
 			shell.OutFlag("the signed genesis"),
 		},
 		Before: shell.NeedsAnd(checkDirOrKey),

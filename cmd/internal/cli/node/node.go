@@ -1,5 +1,4 @@
-// Package node has the commands that work on the directory of a node: node, genesis, serve, backup
-// and recover.
+// Package node has the commands that work on the directory of a node: node, genesis, backup and recover.
 package node
 
 import (
@@ -15,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
@@ -28,7 +28,7 @@ func Command() *cli.Command {
 		Usage: "set up, examine and replace nodes",
 		Subcommands: []*cli.Command{
 			nodeInitCommand(), nodeShowCommand(), nodeSheetCommand(), committee.NodeReplaceCommand(), committee.NodeAddCommand(), committee.NodeRemoveCommand(), committee.NodeCancelCommand(),
-			committee.NodeStepDownCommand(), nodeDoctorCommand(),
+			committee.NodeStepDownCommand(), serve.DoctorCommand(),
 		},
 	}
 }
@@ -61,7 +61,7 @@ NAME.key and NAME.json in the current directory. Move each private key to its ow
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the node: a lower-case letter, then letters, digits, '-', '_' or '.'"},
 			shell.DisplayNameFlag("the node"),
-			dirFlag(),
+			serve.DirFlag(),
 			&cli.StringFlag{Name: "peer-address", Usage: "`HOST:PORT` at which the other nodes reach this one (default: this machine's name, port 7100)"},
 			&cli.StringFlag{Name: "api-address", Usage: "`URL` (https://) of this node's API (default: the host of --peer-address, port 7200)"},
 			&cli.BoolFlag{Name: "encrypt", Aliases: []string{"passphrase"}, Usage: "encrypt the keys with a passphrase, which serve then needs at every start"},
@@ -74,10 +74,6 @@ NAME.key and NAME.json in the current directory. Move each private key to its ow
 		Before: shell.Needs("name", "dir"),
 		Action: nodeInit,
 	}
-}
-
-func dirFlag() cli.Flag {
-	return &cli.StringFlag{Name: "dir", Usage: "directory `DIR` of the node"}
 }
 
 func nodeInit(c *cli.Context) error {

@@ -9,19 +9,16 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
-	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 func RecoverCommand() *cli.Command {
@@ -153,27 +150,11 @@ func openOwnStart(c *cli.Context) (*startDir, error) {
 	if err != nil {
 		return nil, err
 	}
-	return openStart(c.String("start"), g)
-}
-
-// openStart opens a start that must follow from the operator's genesis. Its own genesis file does not count: the person who
-// made the start could have added an era that no recovery sheet has signed.
-func openStart(dir string, g *genesis.Signed) (*startDir, error) {
-	if err := nodedir.CheckRelease(dir); err != nil {
-		return nil, err
-	}
-	if agebackup.Is(dir) {
-		return nil, shell.WithAdvice(fmt.Errorf("%s is an encrypted backup", dir), "Make a start from it: tallyvault recover start DIR --journal %s --identity FILE", phrase.Quote(dir))
-	}
-	content, err := backup.Load(dir)
+	start, final, err := serve.OpenStart(c.String("start"), g)
 	if err != nil {
 		return nil, err
 	}
-	if err := content.CheckAgainst(g); err != nil {
-		return nil, shell.WithAdvice(fmt.Errorf("the start in %s %w", dir, err), "Do not sign or use it, and do not take a genesis file from the person who made it.")
-	}
-	start := cluster.Start{Journal: backup.Journal(dir), Checkpoint: content.Checkpoint, Chain: content.PolicyChain}
-	return &startDir{Start: start, genesis: g, final: content.Verified.Size}, nil
+	return &startDir{Start: start, genesis: g, final: final}, nil
 }
 
 // rerun applies the whole start again, and returns the state at its end.
@@ -207,18 +188,6 @@ func (s *startDir) summary(e *genesis.SignedEra) string {
 	return text + " All later records are lost, even final ones.\n"
 }
 
-func readEra(path string) (*genesis.SignedEra, error) {
-	data, err := limited.ReadFile(path, genesis.MaxFile)
-	if err != nil {
-		return nil, fmt.Errorf("reading the era: %w", err)
-	}
-	e, err := genesis.ParseEra(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
-	}
-	return e, nil
-}
-
 func recoverVerifyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "verify",
@@ -235,7 +204,7 @@ does. Nothing is written.
 }
 
 func recoverVerify(c *cli.Context) error {
-	e, err := readEra(c.Args().First())
+	e, err := serve.ReadEra(c.Args().First())
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -42,7 +43,7 @@ func recoverRetire(c *cli.Context) error {
 	if err := nodedir.CheckRelease(c.String("old-node")); err != nil {
 		return err
 	}
-	e, err := readEra(c.Args().First())
+	e, err := serve.ReadEra(c.Args().First())
 	if err != nil {
 		return err
 	}

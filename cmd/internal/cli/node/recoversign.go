@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
@@ -43,7 +44,7 @@ is gone.
 The command refuses while the old committee works. Sign only one era: the old directory
 remembers which.`,
 		Flags: []cli.Flag{
-			startFlag(), shell.GenesisFlag(ownGenesis), dirFlag(),
+			startFlag(), shell.GenesisFlag(ownGenesis), serve.DirFlag(),
 			&cli.StringFlag{Name: "sheet", Usage: "`FILE` with the recovery sheet of an old node"},
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
@@ -57,7 +58,7 @@ remembers which.`,
 
 func recoverSign(c *cli.Context) error {
 	path := c.Args().First()
-	e, err := readEra(path)
+	e, err := serve.ReadEra(path)
 	if err != nil {
 		return err
 	}

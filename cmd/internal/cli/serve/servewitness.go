@@ -1,4 +1,4 @@
-package node
+package serve
 
 import (
 	"fmt"
@@ -8,16 +8,16 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // openWitness returns the server that witnesses the logs in --witness-for, or nil if there are none.
 func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Server, error) {
 	var policies []proof.PolicyFile
 	for _, path := range c.StringSlice("witness-for") {
-		text, err := verify.ReadEvidence(path)
+		text, err := limited.ReadFile(path, limited.MaxSmall)
 		if err != nil {
 			return nil, fmt.Errorf("--witness-for: %w", err)
 		}

@@ -1,4 +1,4 @@
-package node
+package serve
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-func nodeDoctorCommand() *cli.Command {
+func DoctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
 		Usage: "check this node's directory, its machine and its connections",
@@ -51,7 +51,7 @@ The exit status is 1 if a check fails. Warnings do not change it.`,
 // doctorFlags returns the doctor's own flags, and all other flags of serve.
 func doctorFlags() []cli.Flag {
 	own := &cli.Command{Flags: []cli.Flag{
-		dirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
+		DirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
 		&cli.StringFlag{Name: "user", Usage: "`NAME` or number of the user that runs the node (default: see above)"},
 		&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free or that the node is ready"},
 	}}

@@ -1,4 +1,6 @@
-package node
+// Package serve has the command that runs a node, and node doctor, which tries the same start without changing a file.
+// Its imports are the code that an auditor of a node must read; see SECURITY.md.
+package serve
 
 import (
 	"errors"
@@ -12,7 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 )
 
-func ServeCommand() *cli.Command {
+func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "serve",
 		Usage: "run this node",
@@ -72,7 +74,7 @@ SIGHUP. A mistake in the settings ends it with status 2. A crash ends it with a 
 
 func serveFlags() []cli.Flag {
 	return append([]cli.Flag{
-		dirFlag(), shell.GenesisFlag(" (first start only)"), shell.PassphraseFlag(),
+		DirFlag(), shell.GenesisFlag(" (first start only)"), shell.PassphraseFlag(),
 		&cli.StringFlag{Name: "join", Usage: "`FILE` with the signed command that admits this node (only at the first start of a node that joins later)"},
 		&cli.StringSliceFlag{Name: "peer-node", Usage: "node `FILE` (node.json) of a current member that the genesis does not name, repeatable; for --join"},
 		&cli.StringFlag{Name: "recovery", Usage: "`FILE` with the signed era in which this node is new (first start only)"},
@@ -144,4 +146,8 @@ func (s *nodeProcess) announce(c *cli.Context) error {
 		text += fmt.Sprintf("ops http://%s\n", s.ops.Addr())
 	}
 	return shell.Printf(c, "%s", text)
+}
+
+func DirFlag() cli.Flag {
+	return &cli.StringFlag{Name: "dir", Usage: "directory `DIR` of the node"}
 }

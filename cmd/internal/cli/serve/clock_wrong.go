@@ -1,6 +1,6 @@
 //go:build wrongclock
 
-package node
+package serve
 
 import (
 	"os"
