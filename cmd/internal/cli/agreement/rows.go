@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -115,7 +116,7 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 		columns = append(columns, table.Column{Title: names[0], Also: names[1:], Units: units, Optional: flags.has(cell) || !slices.Contains(required, cell)})
 	}
 	columns[ceilingCell].Coarse = p.money.Decimals < 3
-	list, err := shell.ReadList(p.c, func(o table.ListOptions) (table.List, error) { return p.readList(file, columns, o) }, sumOf)
+	list, err := importer.ReadList(p.c, func(o table.ListOptions) (table.List, error) { return p.readList(file, columns, o) }, sumOf)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -46,7 +47,7 @@ All rows are checked first. Rows that change nothing are left out, so you can gi
 
 Days are in UTC unless you give --tz. The day in "until" is included.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			shell.RowsFlag(), shell.DecimalFlag(),
+			shell.RowsFlag(), importer.DecimalFlag(),
 			&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
 			&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider"},
 			&cli.StringFlag{Name: "market", Usage: "`ID` of the line's market (default: the only one; with --until alone, all)"},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
@@ -26,7 +27,7 @@ a row, or write a number or a percentage of them. It costs nothing, and is possi
 money of the claim is held.
 
    tallyvault claim contest struck.xlsx --note "photos sent on 14 December" --key sola.key`,
-		Flags: signerFlags("the provider", noteFlag("the admins"), shell.DecimalFlag()), Before: shell.Needs("key", "genesis"),
+		Flags: signerFlags("the provider", noteFlag("the admins"), importer.DecimalFlag()), Before: shell.Needs("key", "genesis"),
 		Action: connected(contest),
 	}
 }
@@ -88,7 +89,7 @@ Every signer sees the opener's note.
 A decision waits while a later month of the meter has only some of its votes.
 
    tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), importer.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connectedToAll(decide),
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
@@ -32,7 +33,7 @@ The ceiling has that room again. Each signer compares the rows with the cosigned
 For money that is still held, it prints the dispute instead. The exit status is 1 until that
 is decided. The same sheet takes nothing a second time. It needs rules 3, and waits for the
 admins' delay.` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), importer.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connectedToAll(correct),
 	}
 }

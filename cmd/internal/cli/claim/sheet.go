@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
@@ -92,7 +93,7 @@ func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 	if err != nil {
 		return fund.Sheet{}, err
 	}
-	sheet, err := shell.ReadList(r.c, func(o table.ListOptions) (fund.Sheet, error) {
+	sheet, err := importer.ReadList(r.c, func(o table.ListOptions) (fund.Sheet, error) {
 		return fund.ReadSheet(r.c.Args().First(), file, columns, o)
 	}, fund.Sheet.Sum)
 	if len(sheet.Unread) > 0 {

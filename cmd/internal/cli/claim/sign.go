@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
@@ -36,7 +37,7 @@ from a drawn row count as failed.
 
    tallyvault claim sign check.xlsx --key vera.key
    tallyvault claim sign check.xlsx --deduct --check --key vera.key`,
-		Flags: signerFlags("the verifier", shell.DecimalFlag(),
+		Flags: signerFlags("the verifier", importer.DecimalFlag(),
 			&cli.BoolFlag{Name: "deduct", Usage: "take the share that failed the visits off the rows that were not drawn"},
 			sampleFlag("--deduct uses it (default: the samples that this computer keeps)")),
 		Before: shell.Needs("key", "genesis"),

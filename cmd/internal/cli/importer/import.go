@@ -1,4 +1,5 @@
-// Package importer has the verbs that read files of meter data and submit their readings.
+// Package importer has the verbs that read files of meter data and submit their readings. Other verbs read
+// their sheets with [ReadList].
 package importer
 
 import (

@@ -58,7 +58,7 @@ The first reading that oracles accept is the baseline, and earlier units are nev
 --counts-from, which then defaults to now in trials too. A start needs a node and rules 2.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
-			shell.RowsFlag(), shell.DecimalFlag(), startFlag(),
+			shell.RowsFlag(), importer.DecimalFlag(), startFlag(),
 		}, termFlags()...)...),
 		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,

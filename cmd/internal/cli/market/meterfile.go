@@ -58,7 +58,7 @@ func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterLi
 	if err != nil {
 		return meterList{}, fmt.Errorf("reading the meters: %w", err)
 	}
-	l, err := shell.ReadList(c, func(o table.ListOptions) (meterList, error) { return readMeters(file, columns, o) }, meterList.sum)
+	l, err := importer.ReadList(c, func(o table.ListOptions) (meterList, error) { return readMeters(file, columns, o) }, meterList.sum)
 	if l.path = path; err != nil {
 		return l, l.named(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -75,7 +76,7 @@ name a time by which all admins have signed. To undo a retirement: meter set --u
 }
 
 func meterListFlags(own ...cli.Flag) []cli.Flag {
-	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag(), shell.DecimalFlag()}, own...)
+	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag(), importer.DecimalFlag()}, own...)
 	return signing.ThresholdFlags(append(own, shell.RowsFlag(), &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
 }
 

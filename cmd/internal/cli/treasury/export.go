@@ -37,7 +37,7 @@ entry. /v1/schemas/TreasuryExport documents the fields.
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "format", Value: formatJSON, Usage: "output `FORMAT`: json, hledger, beancount or csv"},
 			&cli.BoolFlag{Name: "balances", Usage: "with --format csv: one row for each account"},
-		}, shell.PeriodFlags(), shell.ReadFlags(shell.OutFlag("the export"))),
+		}, PeriodFlags(), shell.ReadFlags(shell.OutFlag("the export"))),
 		Action: treasuryExport,
 	}
 }
@@ -47,7 +47,7 @@ func treasuryExport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	period, err := shell.PeriodOf(c)
+	period, err := PeriodOf(c)
 	if err != nil {
 		return err
 	}

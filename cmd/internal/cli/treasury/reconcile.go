@@ -40,7 +40,7 @@ and choose one; --save-bank-format keeps your answers for the next file.
 Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
 
    tallyvault treasury reconcile statement.csv --in-column Inn --out-column Ut --save-bank-format sparebank`,
-		Flags:  slices.Concat(shell.PeriodFlags(), readingFlags(), shell.ReadFlags()),
+		Flags:  slices.Concat(PeriodFlags(), readingFlags(), shell.ReadFlags()),
 		Action: treasuryReconcile,
 	}
 }
@@ -49,7 +49,7 @@ Rows that cannot be read and balances that do not add up are listed, and the exi
 var errUnread = errors.New("not every movement on the statement was read: see the list above")
 
 func treasuryReconcile(c *cli.Context) error {
-	period, err := shell.PeriodOf(c)
+	period, err := PeriodOf(c)
 	if err != nil {
 		return err
 	}

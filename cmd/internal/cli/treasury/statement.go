@@ -40,7 +40,7 @@ month is the present one without --month, --from and --until. Days begin at midn
 --format csv has one row for each movement, for a spreadsheet. With --readings, the
 statement of a provider also lists each reading that closed in that time, and why a rejected
 one credits nothing; the CSV then has the readings only.`,
-		Flags: append(shell.PeriodFlags(), shell.ReadFlags(
+		Flags: append(PeriodFlags(), shell.ReadFlags(
 			&cli.BoolFlag{Name: "readings", Usage: "list the closed readings of a provider"},
 			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json, csv or html"},
 			shell.OutFlag("the statement"),
@@ -61,7 +61,7 @@ func showStatement(c *cli.Context) error {
 	if !known {
 		return shell.Usage("--format %q: want text, json, csv or html", format)
 	}
-	period, err := shell.PeriodOf(c)
+	period, err := PeriodOf(c)
 	if err != nil {
 		return err
 	}
