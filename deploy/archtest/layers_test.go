@@ -92,6 +92,7 @@ var layers = [][]layer{
 	},
 	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
 	{{path: "cmd/internal/words", what: "text for the terminal"}},
+	{{path: "cmd/internal/entered", what: "typed quantities and dates"}},
 	{{path: "cmd/internal/customers", what: "a company's list of customers"}},
 	{
 		{path: "cmd/internal/notify", what: "messages for other systems"},

@@ -48,7 +48,7 @@ var internalLimits = []internalGroup{
 		doubt.mostSums query.maxEvenMoments query.maxSameInvoice query.maxSteps status.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `
 		decimal.maxDigits fsm.maxStatedMs genesis.maxCreatedAt oracle.maxCount oracle.maxUnixMs governor.MostPpm statements.maxDay query.maxLastingBlocks strict.maxFields
-		intervals.maxExponent intervals.maxWrittenExponent greenbutton.maxPower`},
+		intervals.maxExponent intervals.maxWrittenExponent greenbutton.maxPower entered.longestCell`},
 	{"copies of a limit on the page, and limits that another one there reaches first", `
 		journal.MaxRecord oracle.MaxProviders treasury.MaxFloors treasury.MaxProposals agent.maxPayload client.longestWait client.maxBatchBytes
 		outbox.maxIDs intake.MaxListed intake.maxInRequest intervals.MaxDecimals intervals.MaxMeterIDLength intervals.MaxQualityLength

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // An outsider is a row of another month.
@@ -90,7 +90,7 @@ func (s *sheet) chooseStart(m Meter, rows []exact) {
 		return
 	}
 	c := run{meter: m, from: first.Until, until: last.Until, step: dayMs, isDocumented: isDocumented}
-	var rounding words.Rounding
+	var rounding entered.Rounding
 	c.first, _ = rounding.Down(first.steps, m.Unit, m.Decimals) // addMeter names a number that is too large
 	c.last, _ = rounding.Down(last.steps, m.Unit, m.Decimals)
 	if s.startsInFile(c) {

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -165,7 +165,7 @@ type reader struct {
 	file     File
 	names    names
 	unknown  map[string]int // the place of each name in file.Unknown
-	rounding words.Rounding
+	rounding entered.Rounding
 	status   statuses
 	starts   counterStarts
 }
@@ -258,7 +258,7 @@ func (r *reader) addMeter(m Meter, rows []exact) {
 	for i, row := range rows {
 		rounding := &r.rounding
 		if i < len(rows)-1 {
-			rounding = new(words.Rounding) // the next row carries the fraction
+			rounding = new(entered.Rounding) // the next row carries the fraction
 		}
 		d, steps := row.Delivery, row.steps
 		if !d.IsCounter {
@@ -267,7 +267,7 @@ func (r *reader) addMeter(m Meter, rows []exact) {
 		units, err := rounding.Down(steps, m.Unit, m.Decimals)
 		if err == nil && row.previous != nil {
 			d.Previous = new(uint64)
-			*d.Previous, err = new(words.Rounding).Down(row.previous, m.Unit, m.Decimals)
+			*d.Previous, err = new(entered.Rounding).Down(row.previous, m.Unit, m.Decimals)
 		}
 		if err != nil {
 			r.problem(row.Line, "meter %s: the value cannot be claimed: %v", m.Meter.Meter, err)

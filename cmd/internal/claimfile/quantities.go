@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
@@ -27,7 +27,7 @@ func (c *column) quantities() (*table.List, error) {
 		}
 	}
 	list := c.grid.Column(c.place, evidence)
-	if err := words.SettleQuantities(list, 0); err != nil {
+	if err := entered.SettleQuantities(list, 0); err != nil {
 		return nil, err
 	}
 	c.settled = &list
@@ -125,7 +125,7 @@ func (s *sheet) stepsIn(c *column, at int, m Meter) (*big.Rat, error) {
 		return nil, nil
 	}
 	text := c.settled.Rows[at].Cells[0]
-	number, typed := words.SplitQuantity(strings.TrimPrefix(text, "-"))
+	number, typed := entered.SplitQuantity(strings.TrimPrefix(text, "-"))
 	named, own := s.unitOf(c, row), s.unitInRow(row)
 	if !m.isEnergy() {
 		named = cmp.Or(c.unit, own)
@@ -141,7 +141,7 @@ func (s *sheet) stepsIn(c *column, at int, m Meter) (*big.Rat, error) {
 	default:
 		text = strings.TrimSpace(text + " " + named)
 	}
-	return words.ExactQuantity(text, m.Unit, m.Decimals)
+	return entered.ExactQuantity(text, m.Unit, m.Decimals)
 }
 
 // connectionsIn reads a number of connections, or a tick.
@@ -150,7 +150,7 @@ func connectionsIn(cell string, m Meter) (*big.Rat, error) {
 		return nil, errors.New("it counts energy, and a connection has a meter id of its own")
 	}
 	number := connections(cell)
-	units, err := words.ParseQuantity(number, m.Unit, m.Decimals)
+	units, err := entered.ParseQuantity(number, m.Unit, m.Decimals)
 	return new(big.Rat).SetUint64(units), err
 }
 
@@ -166,7 +166,7 @@ func connections(cell string) string {
 
 // lastPlace returns the steps of a meter that the last decimal of a cell stands for, or 0 for a whole number.
 func (s *sheet) lastPlace(c *column, at int, steps *big.Rat) *big.Rat {
-	number, _ := words.SplitQuantity(c.settled.Rows[at].Cells[0])
+	number, _ := entered.SplitQuantity(c.settled.Rows[at].Cells[0])
 	_, decimals, _ := strings.Cut(unit.Shift(number, 0), ".")
 	digits, isNumber := new(big.Rat).SetString(unit.Shift(number, len(decimals)))
 	if decimals == "" || !isNumber || digits.Sign() == 0 {

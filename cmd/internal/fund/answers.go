@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -86,7 +86,7 @@ func (w row) unitsOf(p api.ClaimPart) uint64 {
 	if p.Units == "" {
 		return 0
 	}
-	n, _ := words.ParseQuantity(p.Units, w.Unit, w.Decimals)
+	n, _ := entered.ParseQuantity(p.Units, w.Unit, w.Decimals)
 	return n
 }
 

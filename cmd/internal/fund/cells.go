@@ -7,8 +7,8 @@ import (
 	"math/big"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // withUnit returns a cell with a unit. A bare number has that of the column Unit.
@@ -30,7 +30,7 @@ func (w row) exact(title string, all uint64) (*big.Rat, error) {
 	case !isShare && title != "claimed" && !strings.ContainsAny(text, "0123456789"):
 		return nil, fmt.Errorf("%.40q is no quantity: write a number, a percentage, or x for all", text)
 	case !isShare:
-		return words.ExactQuantity(withUnit(text, cmp.Or(w.cells["unit"], ShownUnit(w.Unit))), w.Unit, w.Decimals)
+		return entered.ExactQuantity(withUnit(text, cmp.Or(w.cells["unit"], ShownUnit(w.Unit))), w.Unit, w.Decimals)
 	case title == "claimed":
 		return nil, errors.New("it is no quantity: change only your own columns, or write the sheet again")
 	case share.Cmp(big.NewRat(1, 1)) > 0:
@@ -97,6 +97,6 @@ func isNone(cell string) bool {
 	if share, isShare := shareIn(cell); isShare {
 		return share.Sign() == 0
 	}
-	number, _ := words.SplitQuantity(cell)
+	number, _ := entered.SplitQuantity(cell)
 	return strings.Trim(number, "0.") == ""
 }

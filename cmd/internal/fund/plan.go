@@ -3,7 +3,7 @@ package fund
 import (
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 )
 
 // Plan has the commands that a verb must still send. Nobody may sign them if it has a problem.
@@ -19,7 +19,7 @@ type Findings struct {
 	// Left has the cause and the next step for each row that the payloads leave out. They are sent, and the verb then fails.
 	Left []string
 
-	rounded words.Rounding // of the cells in a sheet from [SheetOf]
+	rounded entered.Rounding // of the cells in a sheet from [SheetOf]
 }
 
 // Problem is a reason to sign nothing. Its text names the cause and the next step.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -150,7 +151,7 @@ func settleFilled(list *table.List) error {
 		return err
 	}
 	for _, place := range []int{claimedPlace, ownPlace} {
-		if err := words.SettleQuantities(*list, place); err != nil {
+		if err := entered.SettleQuantities(*list, place); err != nil {
 			return err
 		}
 		if err := list.CheckTotals(place); err != nil {
@@ -195,7 +196,7 @@ func (s Sheet) Sum() string {
 	var sums []string
 	for _, place := range []int{claimedPlace, ownPlace} {
 		cells := words.Each(s.Rows, func(r table.Row) string { return withUnit(r.Cells[place], r.Cells[unitPlace]) })
-		sums = append(sums, s.Columns[place].Title+" "+words.SumOfCells(cells))
+		sums = append(sums, s.Columns[place].Title+" "+entered.SumOfCells(cells))
 	}
 	return strings.Join(sums, "; ")
 }

@@ -16,6 +16,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -61,7 +62,7 @@ func OpenRows(month claim.Month, rows []api.ClaimRow, open map[string][]api.Read
 }
 
 func unitsOf(w api.ClaimRow, p api.ClaimPart) uint64 {
-	units, _ := words.ParseQuantity(cmp.Or(p.Units, "0"), w.Unit, w.Decimals) // a part below zero counts as 0
+	units, _ := entered.ParseQuantity(cmp.Or(p.Units, "0"), w.Unit, w.Decimals) // a part below zero counts as 0
 	return units
 }
 

@@ -37,6 +37,9 @@ func (d Describer) amountOf(asset string, a fsm.Amount) string {
 // thousands matches a number whose point many countries read as a separator of thousands.
 var thousands = lazyregexp.New(`^[1-9][0-9]{0,2}\.[0-9]{3}$`)
 
+// MayHaveThousands reports whether a number has the form of 50.000.
+func MayHaveThousands(number string) bool { return thousands.MatchString(number) }
+
 // CheckThousands refuses a typed amount such as 50.000, unless the money has that many digits behind the point.
 func CheckThousands(number string, money phrase.Money) error {
 	if money.Decimals >= 3 || !thousands.MatchString(number) {

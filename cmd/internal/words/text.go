@@ -42,3 +42,6 @@ func name(s string) string {
 }
 
 func names(list []string) []string { return Each(list, name) }
+
+// QuotedName returns an id unchanged and quotes any other text.
+func QuotedName(s string) string { return name(s) }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -68,7 +69,7 @@ func (p *plan) price(r row, marketUnit string, ofMarket uint64) uint64 {
 	if per != "" && !perUnit.MatchString(per) {
 		per = "/" + per
 	}
-	number, own := words.SplitQuantity(text)
+	number, own := entered.SplitQuantity(text)
 	if per != "" && (own == "" || strings.EqualFold(own, p.money.Symbol)) {
 		text = number + " " + per
 	}
@@ -131,8 +132,8 @@ func (p *plan) ceiling(r row) *fsm.Amount {
 	if r.is(ceilingCell, none) || r.is(ceilingCell, "no limit") {
 		return nil
 	}
-	number, symbol := words.SplitQuantity(r.cells[ceilingCell])
-	if r.origin() == words.FromSheet {
+	number, symbol := entered.SplitQuantity(r.cells[ceilingCell])
+	if r.origin() == entered.FromSheet {
 		number = table.WithoutNoise(number, int(p.money.Decimals))
 	}
 	minor, err := words.ParseAmount(number, p.money)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -46,7 +47,7 @@ type plan struct {
 	state
 	c        *cli.Context
 	money    phrase.Money
-	calendar words.Calendar
+	calendar entered.Calendar
 	sheet    string // path, or "" for flags
 
 	payloads  [len(steps)][]any // pointers, with empty headers
@@ -110,7 +111,7 @@ func newPlan(c *cli.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{state: stateOf(g), c: c, calendar: words.Calendar{Now: time.Now().Truncate(time.Second)}}
+	p := &plan{state: stateOf(g), c: c, calendar: entered.Calendar{Now: time.Now().Truncate(time.Second)}}
 	if c.IsSet("tz") {
 		if p.calendar.Zone, err = intervals.ParseZone(c.String("tz")); err != nil {
 			return nil, shell.Usage("--tz: %v", err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -51,7 +52,7 @@ func (f fund) set(flags, sheet string) string {
 	}
 	c := cli.NewContext(&cli.App{Reader: strings.NewReader(sheet), ErrWriter: io.Discard}, set, nil)
 	c.Command = command
-	p := &plan{state: f.state, c: c, money: phrase.Money{Symbol: "USD", Decimals: 2}, calendar: words.Calendar{Now: time.Date(2026, 12, 27, 11, 0, 0, 0, time.UTC)}}
+	p := &plan{state: f.state, c: c, money: phrase.Money{Symbol: "USD", Decimals: 2}, calendar: entered.Calendar{Now: time.Date(2026, 12, 27, 11, 0, 0, 0, time.UTC)}}
 	if err := p.addAgreements(f.Context()); err != nil {
 		return err.Error()
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
@@ -75,7 +76,7 @@ func (r row) has(cell int) bool { return r.cells != nil && r.cells[cell] != "" }
 
 func (r row) is(cell int, word string) bool { return strings.EqualFold(r.cells[cell], word) }
 
-func (r row) origin() words.Origin { return r.line > 0 }
+func (r row) origin() entered.Origin { return r.line > 0 }
 
 // where returns the end of a clause that refers to a row of a sheet.
 func (r row) where() string {
@@ -153,7 +154,7 @@ func (p *plan) readList(file []byte, columns []table.Column, o table.ListOptions
 	}
 	for _, r := range list.Rows {
 		for _, cell := range []int{payerCell, providerCell, marketCell} {
-			r.Cells[cell] = words.NameIn(r.Cells[cell])
+			r.Cells[cell] = entered.NameIn(r.Cells[cell])
 		}
 		r.Cells[accountCell] = table.Western(r.Cells[accountCell])
 	}
@@ -166,7 +167,7 @@ func sumOf(list table.List) string {
 	for _, cell := range []int{priceCell, ceilingCell} {
 		if list.Titles[cell] != "" {
 			cells := words.Each(list.Rows, func(r table.Row) string { return r.Cells[cell] })
-			sums = append(sums, "the "+titles[cell][0]+"s add up to "+words.SumOfCells(cells))
+			sums = append(sums, "the "+titles[cell][0]+"s add up to "+entered.SumOfCells(cells))
 		}
 	}
 	return strings.Join(sums, "; ")
@@ -220,7 +221,7 @@ func settleAmounts(list table.List, asset string) error {
 			r.Cells[cell] = cmp.Or(strings.TrimSpace(strings.TrimPrefix(strings.Trim(r.Cells[cell], sign+table.AnyCurrency), asset)), r.Cells[cell])
 		}
 		list.Remarks[cell] = strings.Replace(list.Remarks[cell], sign, "", 1)
-		if err := words.SettleQuantities(list, cell); err != nil {
+		if err := entered.SettleQuantities(list, cell); err != nil {
 			return fmt.Errorf("column %s, %w", titles[cell][0], err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -91,7 +91,7 @@ func disputeResolve(c *cli.Context) error {
 		case c.Bool("uphold"):
 			upheld = uint64(d.Units)
 		case c.IsSet("upheld"):
-			if _, typed := words.SplitQuantity(c.String("upheld")); typed == "" && shell.InPage(c) { // the page shows kWh for a market in MWh
+			if _, typed := entered.SplitQuantity(c.String("upheld")); typed == "" && shell.InPage(c) { // the page shows kWh for a market in MWh
 				return fmt.Errorf("%+q has no unit: write one, such as 5 kWh", c.String("upheld"))
 			}
 			if upheld, err = typedQuantity(ctx, node, "--upheld", c.String("upheld"), market, d.Decimals); err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -100,7 +100,7 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 		owed = credited + uint64(max(set.ExcludedAfter, set.ExcludedBefore)-set.ExcludedBefore)
 	}
 	if c.IsSet("owed") {
-		if owed, err = words.ParseQuantity(c.String("owed"), meter.Unit, meter.Decimals); err != nil {
+		if owed, err = entered.ParseQuantity(c.String("owed"), meter.Unit, meter.Decimals); err != nil {
 			return 0, shell.Usage("--owed: %v", err)
 		}
 	}

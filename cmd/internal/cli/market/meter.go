@@ -12,8 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -175,7 +175,7 @@ func metersToRegister(c *cli.Context, market, counted string) (l meterList, err 
 
 // registrations reads meters of one market. Their units count from a time, unless they have their own.
 func (l meterList) registrations(market, counted string, from int64) (rows []fsm.MeterRow, err error) {
-	calendar := l.calendar(words.Calendar{Now: time.Now()})
+	calendar := l.calendar(entered.Calendar{Now: time.Now()})
 	err = l.each(func(r listedMeter) error {
 		r.markNew()
 		if err := r.require(importer.MeterColumns...); err != nil {
@@ -197,7 +197,7 @@ func (l meterList) registrations(market, counted string, from int64) (rows []fsm
 }
 
 // calendar returns a calendar that has seen all dates of the list.
-func (l meterList) calendar(c words.Calendar) *words.Calendar {
+func (l meterList) calendar(c entered.Calendar) *entered.Calendar {
 	for _, r := range l.rows {
 		c.Observe(r.cells["counts from"])
 		c.Observe(r.cells["until"])
@@ -222,7 +222,7 @@ func countsFrom(c *cli.Context) (int64, error) {
 	}
 	from, err := timeIn(c, "counts-from", time.Now(), 0)
 	if err != nil { // Released scripts rely on the forms of timeIn.
-		if from, err = (&words.Calendar{Now: time.Now()}).Begin(c.String("counts-from")); err != nil {
+		if from, err = (&entered.Calendar{Now: time.Now()}).Begin(c.String("counts-from")); err != nil {
 			return 0, shell.Usage("--counts-from %q: %v", c.String("counts-from"), err)
 		}
 	}

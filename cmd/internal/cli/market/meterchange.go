@@ -9,10 +9,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -22,7 +22,7 @@ import (
 type meterState struct {
 	meters   map[string]api.Meter
 	market   func(id string) (api.Market, error)
-	calendar *words.Calendar
+	calendar *entered.Calendar
 }
 
 func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time.Location) (s meterState, err error) {
@@ -47,7 +47,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 			marketsAhead(node)(ctx)
 			return nil
 		})
-	s.calendar = l.calendar(words.Calendar{Zone: zone, Now: node.Now()})
+	s.calendar = l.calendar(entered.Calendar{Zone: zone, Now: node.Now()})
 	return s, err
 }
 
@@ -139,7 +139,7 @@ func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
 		case *q.old == 0:
 			*q.into = q.old
 		default:
-			n, err := words.ParseQuantity(carried(m, api.Uint64(*q.old), counted), counted, *ch.Decimals)
+			n, err := entered.ParseQuantity(carried(m, api.Uint64(*q.old), counted), counted, *ch.Decimals)
 			if err != nil {
 				return fmt.Errorf("meter %s cannot keep its %s %w", m.Meter, q.name, err)
 			}

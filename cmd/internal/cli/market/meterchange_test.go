@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -25,7 +25,7 @@ var (
 
 // testMeters returns a state with roofs of 5 kW: fresh has a start, used has credited a reading, and so on.
 func testMeters() meterState {
-	s := meterState{meters: map[string]api.Meter{}, calendar: &words.Calendar{Now: time.UnixMilli(december).Add(48 * time.Hour)}}
+	s := meterState{meters: map[string]api.Meter{}, calendar: &entered.Calendar{Now: time.UnixMilli(december).Add(48 * time.Hour)}}
 	s.market = func(id string) (m api.Market, err error) {
 		if m.MarketRow = (api.MarketRow{Market: id, Unit: testUnits[id]}); m.Unit == "" {
 			err = fmt.Errorf("no market %s", id)

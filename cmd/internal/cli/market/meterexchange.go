@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -71,7 +72,7 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 		return b, shell.WithAdvice(fmt.Errorf("meter %s still has %s", m.Meter, phrase.Count(uint64(m.Pending), "open reading")),
 			"Wait until the oracles have closed them: tallyvault explain meter/%s.", phrase.Quote(m.Meter))
 	}
-	register, err := words.ParseQuantity(c.String("register"), m.Unit, m.Decimals)
+	register, err := entered.ParseQuantity(c.String("register"), m.Unit, m.Decimals)
 	if err != nil {
 		return b, shell.Usage("--register %v", err)
 	}

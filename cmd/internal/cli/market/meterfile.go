@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
@@ -106,7 +107,7 @@ func settleQuantities(list table.List, columns []table.Column) error {
 		if column.Units == nil && !countsTime {
 			continue
 		}
-		if err := words.SettleQuantities(list, i); err != nil {
+		if err := entered.SettleQuantities(list, i); err != nil {
 			return err
 		}
 		if err := list.CheckTotals(i); err != nil && !countsTime {
@@ -129,7 +130,7 @@ func listedIn(r table.Row, columns []table.Column) listedMeter {
 		case "successor":
 			cell = newID(cell)
 		case "market", "provider", "payer", "to market", "to provider", "to payer":
-			cell = words.NameIn(cell)
+			cell = entered.NameIn(cell)
 		}
 		row.cells[column.Title] = cell
 	}
@@ -162,7 +163,7 @@ func (l meterList) sum() string {
 	for _, title := range []string{"capacity", "start", "highest", "interval"} {
 		cells := words.Each(l.rows, func(r listedMeter) string { return r.cells[title] })
 		if strings.Join(cells, "") != "" && (title != "interval" || sums == nil) {
-			sums = append(sums, title+" "+words.SumOfCells(cells))
+			sums = append(sums, title+" "+entered.SumOfCells(cells))
 		}
 	}
 	return strings.Join(sums, "; ")

@@ -12,8 +12,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -145,7 +145,7 @@ func (s meterState) successorOf(old api.Meter, terms map[string]string, counted 
 		}
 	}
 	terms["start"], terms["interval"] = carried(old, old.Base.Register+old.Waiting, counted), strconv.FormatInt(old.IntervalMs, 10)+"ms"
-	if ch, err = parseTerms(listedMeter{cells: terms}, counted, &words.Calendar{}); err != nil {
+	if ch, err = parseTerms(listedMeter{cells: terms}, counted, &entered.Calendar{}); err != nil {
 		return ch, fmt.Errorf("the successor of meter %s: %w", old.Meter, err)
 	}
 	err = carryOver(&ch, old, counted)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -57,9 +58,9 @@ func usualInterval(market string) string {
 }
 
 // parseTerms reads the stated terms of a meter whose market counts in a unit. The cells must have the decimals.
-func parseTerms(r listedMeter, counted string, calendar *words.Calendar) (fsm.MeterChange, error) {
+func parseTerms(r listedMeter, counted string, calendar *entered.Calendar) (fsm.MeterChange, error) {
 	cells := r.cells
-	origin := words.Origin(r.line > 0)
+	origin := entered.Origin(r.line > 0)
 	digit := wholeNumber.FindStringSubmatch(cells["decimals"])
 	if digit == nil {
 		return fsm.MeterChange{}, fmt.Errorf("decimals %.20q: want 0 to %d", cells["decimals"], oracle.MaxDecimals)
@@ -134,7 +135,7 @@ func (p *termParser) quantity(title string, parse func(text, market string, deci
 	case title == "highest" && strings.EqualFold(text, none):
 		return new(uint64)
 	}
-	number, typed := words.SplitQuantity(text)
+	number, typed := entered.SplitQuantity(text)
 	inColumn := strings.TrimSpace(number + " " + p.cells["unit"])
 	if typed == "" {
 		text = inColumn

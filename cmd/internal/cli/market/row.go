@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -103,7 +103,7 @@ func isOtherSize(a, b string) bool {
 // applyAmounts changes the price and the bond of a market, which may be 0, if their flags are set.
 func applyAmounts(c *cli.Context, money phrase.Money, m *genesis.Market) (err error) {
 	if c.IsSet("unit-price") {
-		if m.UnitPrice, err = words.ParsePrice(shell.AmountText(c, money, "unit-price"), money, m.Unit); err != nil {
+		if m.UnitPrice, err = entered.ParsePrice(shell.AmountText(c, money, "unit-price"), money, m.Unit); err != nil {
 			return shell.Usage("--unit-price: %v", err)
 		}
 	}

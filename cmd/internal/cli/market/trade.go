@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -191,7 +192,7 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	if err == nil {
 		warnOfHistory(ctx, c, node, meter, n)
 	}
-	asKWh, unfit := words.ParseQuantity(text+" "+unit.KWh, meter.Unit, meter.Decimals) // this fails if the text has a unit
+	asKWh, unfit := entered.ParseQuantity(text+" "+unit.KWh, meter.Unit, meter.Decimals) // this fails if the text has a unit
 	if err != nil || unfit != nil || asKWh >= n || !isWithinCapacity(meter, asKWh, at, math.MaxInt64) {
 		return n, err
 	}
@@ -239,12 +240,12 @@ func isWithinCapacity(m api.Meter, register uint64, at, maxGapMs int64) bool {
 // typedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.
 func typedQuantity(ctx context.Context, node *client.Client, flag, text, market string, decimals uint8) (n uint64, err error) {
 	var m api.Market
-	if _, typed := words.SplitQuantity(text); typed != "" {
+	if _, typed := entered.SplitQuantity(text); typed != "" {
 		if m, _, err = intake.Market(ctx, node, market); err != nil {
 			return 0, err
 		}
 	}
-	if n, err = words.ParseQuantity(text, m.Unit, decimals); err != nil {
+	if n, err = entered.ParseQuantity(text, m.Unit, decimals); err != nil {
 		return 0, shell.Usage("%s: %v", flag, err)
 	}
 	return n, nil

@@ -14,8 +14,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/agent"
@@ -111,7 +111,7 @@ func useCapacity(c *cli.Context, policy agent.Policy, past []agent.PastReading, 
 		shell.PrintMessage(c, "The registered capacity is unknown too: each meter gets one above its highest value. Pass --capacity to find jumps.\n")
 		return nil
 	}
-	capacity, err := words.FromFlag.Capacity(c.String("capacity"), unit.KWh, uint8(decimals))
+	capacity, err := entered.FromFlag.Capacity(c.String("capacity"), unit.KWh, uint8(decimals))
 	if err != nil {
 		return shell.Usage("--capacity %v", err)
 	}

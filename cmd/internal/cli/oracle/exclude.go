@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -38,7 +38,7 @@ func exclusions(texts []string, b fsm.Attest, list []api.Reading, meters map[str
 			return nil, shell.Usage("--exclude %s: reading %d has a total already", text, number)
 		}
 		meter := meters[list[i].Meter]
-		total, err := words.ParseQuantity(parts[1], meter.Unit, meter.Decimals)
+		total, err := entered.ParseQuantity(parts[1], meter.Unit, meter.Decimals)
 		if err != nil {
 			return nil, shell.Usage("--exclude %s: %v", text, err)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -232,7 +233,7 @@ func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time
 	const day = 24 * time.Hour
 	s := series{title, c.String("every"), c.Int("times"), now.Truncate(day)}
 	if c.IsSet("first") {
-		ms, err := (&words.Calendar{Now: now}).Begin(c.String("first"))
+		ms, err := (&entered.Calendar{Now: now}).Begin(c.String("first"))
 		if err != nil {
 			return s, shell.Usage("--first: %v", err)
 		}

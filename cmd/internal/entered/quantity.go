@@ -1,4 +1,5 @@
-package words
+// Package entered parses the quantities, prices and dates that people type into flags and sheets.
+package entered
 
 import (
 	"cmp"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -33,9 +35,9 @@ func sizeOf(typed, market string) (int, error) {
 	case market == "":
 		return 0, errors.New("the unit of the market is unknown without a node: give --api and a key that may read, or a bare number of the market's unit")
 	case strings.HasPrefix(strings.ToLower(typed), "mw") && typed[0] == 'm':
-		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", name(market), name(typed))
+		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", words.QuotedName(market), words.QuotedName(typed))
 	}
-	return 0, fmt.Errorf("the market counts %s, not %s", name(market), name(typed))
+	return 0, fmt.Errorf("the market counts %s, not %s", words.QuotedName(market), words.QuotedName(typed))
 }
 
 // Origin says whether a number may have the noise of floating point.
@@ -119,13 +121,13 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	minor := o.steps(number, int(money.Decimals)-n)
 	if strings.Contains(minor, ".") {
 		return 0, fmt.Errorf("%s has more than %s behind the point as a price for one %s%s", phrase.Escape(text),
-			phrase.Count(uint64(money.Decimals), "digit"), name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
+			phrase.Count(uint64(money.Decimals), "digit"), words.QuotedName(cmp.Or(market, "unit")), largerMarket(minor, money, market))
 	}
 	price, err := strconv.ParseUint(minor, 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("%.64q: this is too much for a market", text)
 	}
-	return price, CheckThousands(number, money)
+	return price, words.CheckThousands(number, money)
 }
 
 // largerMarket returns the way to a market that holds a price with a fraction of a minor unit.
@@ -160,7 +162,7 @@ func SettleQuantities(list table.List, column int) error {
 	}
 	err := list.SettleNumbers(column)
 	for i, r := range list.Rows {
-		if thousands.MatchString(r.Cells[column]) { // the sheet has shown that these are decimals
+		if words.MayHaveThousands(r.Cells[column]) { // the sheet has shown that these are decimals
 			r.Cells[column] += "0"
 		}
 		r.Cells[column] = strings.TrimSpace(r.Cells[column] + " " + units[i])

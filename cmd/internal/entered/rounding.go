@@ -1,4 +1,4 @@
-package words
+package entered
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
@@ -116,5 +117,5 @@ func SumOfCells(cells []string) string {
 	if len(texts) == 0 {
 		return "nothing"
 	}
-	return phrase.List(FirstOf(texts, ShownProblems), "and")
+	return phrase.List(words.FirstOf(texts, words.ShownProblems), "and")
 }

@@ -1,4 +1,4 @@
-package words
+package entered
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // Calendar reads the dates and times that people type into flags and sheets.
@@ -50,7 +51,7 @@ func (c *Calendar) instant(text string, next int) (int64, error) {
 		return c.Now.UnixMilli(), nil
 	}
 	if span, is := strings.CutSuffix(text, " ago"); is {
-		d, err := ParseDuration(span)
+		d, err := words.ParseDuration(span)
 		return c.Now.Add(-d).UnixMilli(), err
 	}
 	clock := ""
