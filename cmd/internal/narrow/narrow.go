@@ -1,4 +1,5 @@
 // Package narrow reads the parts of long lists that a verb needs, so that its bytes follow from its own subject.
+// [Market] and [Meters] also compare the responses of two nodes, because signers rely on their units.
 //
 // Nodes of v1.1.1 refuse the filters that it adds. The list is then read without them, so a result may have more items
 // than the filters select.

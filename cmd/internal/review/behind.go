@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -58,12 +58,12 @@ func (r *reviewer) cautionBehind(ctx context.Context, c priceCut, query url.Valu
 
 // newestFailed returns each meter's newest rejected or expired reading after its base.
 func (r *reviewer) newestFailed(ctx context.Context, market string, meters []api.Meter) (map[string]api.Reading, error) {
-	spans := map[string]intake.Span{}
+	spans := map[string]narrow.Period{}
 	for _, m := range meters {
-		spans[m.Meter] = intake.Span{From: creditedUntil(m) + 1, To: math.MaxInt64}
+		spans[m.Meter] = narrow.Period{From: creditedUntil(m) + 1, To: math.MaxInt64}
 	}
 	newest := map[string]api.Reading{}
-	err := intake.EachRejected(ctx, r.Node, market, spans, func(one api.Reading) {
+	err := narrow.EachRejected(ctx, r.Node, market, spans, func(one api.Reading) {
 		if one.MeasuredAt > newest[one.Meter].MeasuredAt {
 			newest[one.Meter] = one
 		}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -34,7 +33,7 @@ func (r *reviewer) readAgreements(ctx context.Context) (map[string]api.Agreement
 
 // readMeters returns some meters by id. An id may be repeated.
 func (r *reviewer) readMeters(ctx context.Context, ids []string) (map[string]api.Meter, error) {
-	return intake.Meters(ctx, r.Node, slices.Compact(slices.Sorted(slices.Values(ids))))
+	return narrow.Meters(ctx, r.Node, slices.Compact(slices.Sorted(slices.Values(ids))))
 }
 
 // readOpenOf returns the open readings of some meters of a market. through is a month after which it may leave out those

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -44,8 +44,8 @@ func (r *reviewer) exchangedCatchUp(ctx context.Context, m api.Meter, b *fsm.Reb
 	}
 	from := m.Base.Register + m.Waiting
 	highest := from
-	spans := map[string]intake.Span{m.Meter: {From: m.Base.MeasuredAt + 1, To: b.MeasuredAt}}
-	err := intake.EachRejected(ctx, r.Node, m.Market, spans, func(one api.Reading) {
+	spans := map[string]narrow.Period{m.Meter: {From: m.Base.MeasuredAt + 1, To: b.MeasuredAt}}
+	err := narrow.EachRejected(ctx, r.Node, m.Market, spans, func(one api.Reading) {
 		if one.Reason == string(oracle.OverCapacity) && one.Register != nil {
 			highest = max(highest, *one.Register)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -26,7 +26,7 @@ type MarketState struct {
 // ReadMarket reads a market, which need not exist.
 func ReadMarket(ctx context.Context, node *client.Client, describer words.Describer, id string) (m MarketState, err error) {
 	m.Words = describer
-	if m.Market, m.Exists, err = intake.Market(ctx, node, id); err != nil {
+	if m.Market, m.Exists, err = narrow.Market(ctx, node, id); err != nil {
 		return m, err
 	}
 	if m.Cluster, err = node.Status(ctx); err != nil {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -79,7 +79,7 @@ func MovedEnd(m api.Meter) int64 { return m.Base.MeasuredAt + 1 }
 
 // HandoverGap describes the units that pass to other parties because a meter has no reading near its end, or returns "".
 func HandoverGap(old api.Meter, successor fsm.MeterChange, until int64) string {
-	last := intake.MarkOf(old).MeasuredAt
+	last := narrow.MarkOf(old).MeasuredAt
 	if until-last <= old.IntervalMs || cmp.Or(Unless(successor.Provider, old.Provider), Unless(successor.Payer, old.Payer)) == nil {
 		return ""
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -37,7 +36,7 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 	err = narrow.All(ctx,
 		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return client.ReadAll(ctx, node, api.GetMarkets, nil) }),
 		narrow.Into(&k.agreed, func(ctx context.Context) (AgreedSince, error) { return AgreedMarkets(ctx, node) }),
-		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return intake.Meters(ctx, node, ids) }))
+		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return narrow.Meters(ctx, node, ids) }))
 	k.Units, k.free = map[string]string{}, map[string]bool{}
 	for _, m := range markets {
 		k.Units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0

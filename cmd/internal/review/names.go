@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -160,7 +160,7 @@ func (k *register) read(ctx context.Context, open []mention) error {
 		}
 		ids[m.kind] = append(ids[m.kind], m.id)
 	}
-	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = intake.Meters(ctx, k.Node, ids[kindMeter]) })()
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = narrow.Meters(ctx, k.Node, ids[kindMeter]) })()
 	if ids[kindPrincipal] != nil {
 		if err := k.readPrincipals(ctx); err != nil {
 			return err
@@ -182,7 +182,7 @@ func (k *register) read(ctx context.Context, open []mention) error {
 		}
 		k.known[thing{kindReference, reference}] = len(found.Deposits) > 0
 	}
-	meters, err := intake.Meters(ctx, k.Node, ids[kindMeter])
+	meters, err := narrow.Meters(ctx, k.Node, ids[kindMeter])
 	for id := range meters {
 		k.known[thing{kindMeter, id}] = true
 	}

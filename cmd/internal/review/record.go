@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -90,7 +90,7 @@ func (r *reviewer) recordOfMeters(ctx context.Context) string {
 // because a registration does not bring them back.
 func RegisteredMeters(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) (rows map[string]fsm.MeterRow, warnings []Finding) {
 	ids, rows := words.Each(meters, func(m fsm.MeterRow) string { return m.Meter }), map[string]fsm.MeterRow{}
-	there, _ := intake.Meters(ctx, node, ids) // the cluster refuses a meter that it has
+	there, _ := narrow.Meters(ctx, node, ids) // the cluster refuses a meter that it has
 	for id, m := range there {
 		if m.Market == market {
 			rows[id] = fsm.MeterRow{

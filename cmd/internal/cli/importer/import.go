@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -169,8 +170,8 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	d := importPlan{imported: newImported(file, named)}
 	ids := words.Each(named, func(n NamedSeries) string { return n.ID })
 	ctx = readonce.Ensure(ctx)
-	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = intake.Meters(ctx, node, ids) })()
-	market, known, err := intake.Market(ctx, node, c.String("market"))
+	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = narrow.Meters(ctx, node, ids) })()
+	market, known, err := narrow.Market(ctx, node, c.String("market"))
 	if err != nil {
 		return d, err
 	}
@@ -178,7 +179,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
 	}
 	d.market, d.asked = market, true
-	if d.meters, err = intake.Meters(ctx, node, ids); err != nil {
+	if d.meters, err = narrow.Meters(ctx, node, ids); err != nil {
 		return d, err
 	}
 	beginnings, err := intake.Beginnings(ctx, node, market.Market, d.meters)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -40,7 +40,7 @@ func UnitOf(c *cli.Context, market string) (counted string, err error) {
 		counted = g.Markets[at].Unit
 	}
 	err = AskOnce(c, func(ctx context.Context, node *client.Client) error {
-		m, known, err := intake.Market(ctx, node, market)
+		m, known, err := narrow.Market(ctx, node, market)
 		if known {
 			counted = m.Unit
 		}

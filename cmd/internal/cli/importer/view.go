@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -118,7 +119,7 @@ type importedMeter struct {
 
 // planned is the output for an [intake.Plan].
 type planned struct {
-	Mark   *intake.Mark   `json:"mark,omitempty"`
+	Mark   *narrow.Mark   `json:"mark,omitempty"`
 	ToSend *int           `json:"to_send,omitempty"`
 	There  int            `json:"there,omitempty"`
 	TooOld int            `json:"too_old,omitempty"`

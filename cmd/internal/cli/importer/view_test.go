@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -80,7 +81,7 @@ func TestWarningOfTheCapacity(t *testing.T) {
 	} {
 		reading := intake.Reading{Register: c.register, MeasuredAt: c.hours * hour}
 		meter := api.Meter{Capacity: 1000, Base: &api.Base{Refunded: api.Uint64(c.refunded)}}
-		got := warnings(intake.Plan{Mark: &intake.Mark{}, Readings: []intake.Reading{reading}}, meter, 2*hour)
+		got := warnings(intake.Plan{Mark: &narrow.Mark{}, Readings: []intake.Reading{reading}}, meter, 2*hour)
 		if c.refunded == 0 { // the same holds between two readings of the file
 			got = append(got, warnings(intake.Plan{Readings: []intake.Reading{{}, reading}}, api.Meter{Capacity: 1000}, 2*hour)...)
 		}

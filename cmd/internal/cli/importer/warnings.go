@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -18,7 +19,7 @@ import (
 
 // cutAtLimits takes the readings out of a plan that the meter no longer accepts. It names these, and intervals before its start.
 func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
-	if p.Covered > 0 && intake.AtStart(m) {
+	if p.Covered > 0 && narrow.AtStart(m) {
 		leftOut = append(leftOut, fmt.Sprintf("meter %s starts at %s, so %s from before that %s not sent. "+
 			"Until it credits a reading, the admins can move its start: tallyvault meter set --help", m.Meter, words.Time(m.CountsFrom),
 			phrase.Count(uint64(p.Covered), "interval"), phrase.Verb(uint64(p.Covered), "is", "are")))
@@ -51,7 +52,7 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
 			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), unit.Quantity(energy, m.Decimals, m.Unit)))
 	}
-	if p.Skipped != nil && intake.AtStart(m) {
+	if p.Skipped != nil && narrow.AtStart(m) {
 		list = append(list, fmt.Sprintf("meter %s starts at %s, and the file at %s. The energy between them is not in its readings", m.Meter, words.Time(m.CountsFrom), words.Time(p.Skipped.To)))
 	}
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
@@ -68,7 +69,7 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 				return append(list, overCapacity(m, r.MeasuredAt, elapsed, maxGapMs))
 			}
 		}
-		before, refunded = &intake.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
+		before, refunded = &narrow.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
 	}
 	return list
 }
@@ -101,7 +102,7 @@ func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {
 // holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. After the file's
 // first reading, it could never be added.
 func (d *importPlan) holdBack(ctx context.Context, node *client.Client) error {
-	gaps := map[string]intake.Span{}
+	gaps := map[string]narrow.Period{}
 	for _, p := range d.plans {
 		if p.Skipped != nil {
 			gaps[p.Meter] = *p.Skipped
@@ -111,7 +112,7 @@ func (d *importPlan) holdBack(ctx context.Context, node *client.Client) error {
 		return nil
 	}
 	rejected := map[string]bool{}
-	if err := intake.EachRejected(ctx, node, d.market.Market, gaps, func(r api.Reading) { rejected[r.Meter] = true }); err != nil {
+	if err := narrow.EachRejected(ctx, node, d.market.Market, gaps, func(r api.Reading) { rejected[r.Meter] = true }); err != nil {
 		return err
 	}
 	d.plans = slices.DeleteFunc(d.plans, func(p intake.Plan) bool { return rejected[p.Meter] })

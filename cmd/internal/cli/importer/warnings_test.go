@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -21,7 +22,7 @@ func TestCutAtLimits(t *testing.T) {
 		{api.Meter{Fresh: true, Base: &api.Base{}}, 3, "so 4 intervals from before that are not sent"},
 	} {
 		test.meter.Unit, test.meter.Decimals = "MWh", 6
-		p := intake.Plan{Mark: &intake.Mark{Register: 500}, Covered: 4, Readings: []intake.Reading{
+		p := intake.Plan{Mark: &narrow.Mark{Register: 500}, Covered: 4, Readings: []intake.Reading{
 			{Register: 1000, MeasuredAt: 1000}, {Register: 2000, MeasuredAt: 2000}, {Register: 4000, MeasuredAt: 3000},
 		}}
 		if got := strings.Join(cutAtLimits(&p, test.meter), "\n"); len(p.Readings) != test.sent || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
@@ -32,7 +33,7 @@ func TestCutAtLimits(t *testing.T) {
 
 // A file of intervals goes on from the meter's register. From the lowered base, it would use up the waiting units.
 func TestMarkHasWaitingUnits(t *testing.T) {
-	if mark := intake.MarkOf(api.Meter{Base: &api.Base{Register: 700, Refunded: 300}, Waiting: 300}); mark.Register != 1000 {
+	if mark := narrow.MarkOf(api.Meter{Base: &api.Base{Register: 700, Refunded: 300}, Waiting: 300}); mark.Register != 1000 {
 		t.Errorf("%+v", mark)
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/entered"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -32,7 +31,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 		if !asked {
 			ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 			defer cancel()
-			m, _, err = intake.Market(ctx, node, id)
+			m, _, err = narrow.Market(ctx, node, id)
 		}
 		if markets[id] = m; err == nil && m.Market == "" {
 			err = fmt.Errorf("the cluster has no market %.64q; tallyvault market list shows all", id)
@@ -42,7 +41,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 	ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 	defer cancel()
 	err = narrow.All(ctx,
-		narrow.Into(&s.meters, func(ctx context.Context) (map[string]api.Meter, error) { return intake.Meters(ctx, node, l.ids()) }),
+		narrow.Into(&s.meters, func(ctx context.Context) (map[string]api.Meter, error) { return narrow.Meters(ctx, node, l.ids()) }),
 		func(ctx context.Context) error {
 			marketsAhead(node)(ctx)
 			return nil
@@ -55,7 +54,7 @@ func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time
 func readMetersNamed(c *cli.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
 	ctx, cancel := shell.TimeLimit(shell.ShareReads(c.Context, c), c)
 	defer cancel()
-	return intake.Meters(ctx, node, ids)
+	return narrow.Meters(ctx, node, ids)
 }
 
 // meter returns a listed meter that must exist.
@@ -152,7 +151,7 @@ func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
 // endOf returns the time at which a meter is retired if none is given. Its newest reading still counts, and an earlier end stays.
 func endOf(m api.Meter, now time.Time) int64 {
 	end := now.UnixMilli()
-	if newest := intake.MarkOf(m); newest != nil {
+	if newest := narrow.MarkOf(m); newest != nil {
 		end = max(end, newest.MeasuredAt)
 	}
 	return min(end, cmp.Or(m.Until, end))

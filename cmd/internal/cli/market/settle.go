@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -64,7 +64,7 @@ func settle(c *cli.Context) error {
 
 // meterNamed reads the state of a meter.
 func meterNamed(ctx context.Context, node *client.Client, id string) (api.Meter, error) {
-	meters, err := intake.Meters(ctx, node, []string{id})
+	meters, err := narrow.Meters(ctx, node, []string{id})
 	if err != nil {
 		return api.Meter{}, fmt.Errorf("requesting the state of meter %s: %w", id, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -196,7 +197,7 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	if err != nil || unfit != nil || asKWh >= n || !isWithinCapacity(meter, asKWh, at, math.MaxInt64) {
 		return n, err
 	}
-	if m, _, err := intake.Market(ctx, node, meter.Market); err == nil && !isWithinCapacity(meter, n, at, m.MaxGapMs) {
+	if m, _, err := narrow.Market(ctx, node, meter.Market); err == nil && !isWithinCapacity(meter, n, at, m.MaxGapMs) {
 		shell.PrintMessage(c, "warning: --register %s is sent as %s, which is far over the capacity of meter %s. If you meant kWh, send it again as %[1]skWh.\n",
 			text, review.QuantityOf(meter, api.Uint64(n)), meter.Meter)
 	}
@@ -205,13 +206,13 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 
 // marketsAhead returns a step for [readonce.Ahead] that makes the reads of [intake.Market].
 func marketsAhead(node *client.Client) func(context.Context) {
-	return func(ctx context.Context) { _, _, _ = intake.Market(ctx, node, "") }
+	return func(ctx context.Context) { _, _, _ = narrow.Market(ctx, node, "") }
 }
 
 // warnOfHistory says how much a reading claims if the meter has an agreement, and stands at 0 or at the end of a month.
 // With a start of 0, the register of such a meter is the sum of its claims, and not the device's counter.
 func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m api.Meter, register uint64) {
-	mark := intake.MarkOf(m)
+	mark := narrow.MarkOf(m)
 	if mark == nil || register <= mark.Register {
 		return
 	}
@@ -230,7 +231,7 @@ func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m a
 
 // isWithinCapacity reports whether a meter can have counted from its newest register to another one by some time.
 func isWithinCapacity(m api.Meter, register uint64, at, maxGapMs int64) bool {
-	mark := intake.MarkOf(m)
+	mark := narrow.MarkOf(m)
 	if mark == nil || register < mark.Register {
 		return false
 	}
@@ -241,7 +242,7 @@ func isWithinCapacity(m api.Meter, register uint64, at, maxGapMs int64) bool {
 func typedQuantity(ctx context.Context, node *client.Client, flag, text, market string, decimals uint8) (n uint64, err error) {
 	var m api.Market
 	if _, typed := entered.SplitQuantity(text); typed != "" {
-		if m, _, err = intake.Market(ctx, node, market); err != nil {
+		if m, _, err = narrow.Market(ctx, node, market); err != nil {
 			return 0, err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -122,7 +122,7 @@ func metersOfReadings(ctx context.Context, node *client.Client, list []api.Readi
 	for _, r := range list {
 		ids[r.Meter] = true
 	}
-	meters, err := intake.Meters(ctx, node, slices.Collect(maps.Keys(ids)))
+	meters, err := narrow.Meters(ctx, node, slices.Collect(maps.Keys(ids)))
 	if err != nil {
 		return nil, fmt.Errorf("requesting the meters of the readings: %w", err)
 	}

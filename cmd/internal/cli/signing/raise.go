@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -73,7 +73,7 @@ func rulesNeeded(ctx context.Context, node *client.Client, e envelope.Envelope) 
 		return 1 // the review rejects it
 	}
 	if b, is := parsed.Body().(*fsm.SetMarket); is && b.ActivationEpoch == 0 {
-		if _, exists, _ := intake.Market(ctx, node, b.Market.Market); exists { // without an answer, the cluster decides
+		if _, exists, _ := narrow.Market(ctx, node, b.Market.Market); exists { // without an answer, the cluster decides
 			return 2
 		}
 	}

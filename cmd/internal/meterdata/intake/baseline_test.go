@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func TestResume(t *testing.T) {
 	const maxGapMs = 2 * 3_600_000
-	expired := []Mark{{0, ms(0)}, {100, ms(30)}, {300, ms(60)}}
-	open := []Mark{{600, ms(90)}}
+	expired := []narrow.Mark{{Register: 0, MeasuredAt: ms(0)}, {Register: 100, MeasuredAt: ms(30)}, {Register: 300, MeasuredAt: ms(60)}}
+	open := []narrow.Mark{{Register: 600, MeasuredAt: ms(90)}}
 	for name, c := range map[string]struct {
-		open                     []Mark
+		open                     []narrow.Mark
 		file, oldest, countsFrom int // minutes
 		want                     string
 	}{
@@ -24,9 +25,9 @@ func TestResume(t *testing.T) {
 		"the first one is too old":    {open: open, oldest: 1, want: "[100], 100 lost"},
 		"all are too old":             {file: 90, oldest: 61, want: "[], 300 lost"},
 		"before the meter counts":     {open: open, countsFrom: 30, want: "[100], 0 lost"},
-		"more than a gap allows":      {open: []Mark{{2450, ms(600)}}, want: "[100], 100 lost"},
-		"a file began at 0 again":     {open: []Mark{{0, ms(90)}}, want: "[0], 300 lost"},
-		"another register is open":    {open: []Mark{{8_000_000, ms(90)}}, want: "[], 300 lost"},
+		"more than a gap allows":      {open: []narrow.Mark{{Register: 2450, MeasuredAt: ms(600)}}, want: "[100], 100 lost"},
+		"a file began at 0 again":     {open: []narrow.Mark{{Register: 0, MeasuredAt: ms(90)}}, want: "[0], 300 lost"},
+		"another register is open":    {open: []narrow.Mark{{Register: 8_000_000, MeasuredAt: ms(90)}}, want: "[], 300 lost"},
 	} {
 		m := api.Meter{Capacity: 1000, CountsFrom: ms(c.countsFrom)}
 		for _, r := range c.open {

@@ -4,7 +4,7 @@
 // # Which readings are sent
 //
 // Only the cluster's state decides which intervals are missing; this machine keeps no
-// record. A meter's [Mark] is its newest open reading, or its base if none is open.
+// record. A meter's [narrow.Mark] is its newest open reading, or its base if none is open.
 // Intervals of the file that end at or before the mark are in the cluster already. Each
 // later interval becomes a reading at its end. The reading's register is that of the mark
 // plus everything that the file has counted since:

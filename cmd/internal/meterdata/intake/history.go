@@ -39,7 +39,11 @@ func Beginnings(ctx context.Context, node *client.Client, market string, meters 
 
 // rejectedByMeter returns a list for each meter that has rejected readings within its span.
 func rejectedByMeter(ctx context.Context, node *client.Client, market string, spans map[string]Span) (lists [][]api.Reading, err error) {
-	err = EachRejected(ctx, node, market, spans, func(r api.Reading) {
+	periods := map[string]narrow.Period{}
+	for id, span := range spans {
+		periods[id] = narrow.Period{From: span.From, To: span.To}
+	}
+	err = narrow.EachRejected(ctx, node, market, periods, func(r api.Reading) {
 		if len(lists) == 0 || lists[len(lists)-1][0].Meter != r.Meter {
 			lists = append(lists, nil)
 		}
@@ -66,20 +70,20 @@ func readBeginning(ctx context.Context, node *client.Client, m api.Meter, closed
 
 // marksOf returns the readings with one of the statuses, in order of time. If a time was sent
 // more than once, only its last reading counts.
-func marksOf(readings []api.Reading, statuses ...string) (marks []Mark) {
+func marksOf(readings []api.Reading, statuses ...string) (marks []narrow.Mark) {
 	slices.SortFunc(readings, func(a, b api.Reading) int {
 		return cmp.Or(cmp.Compare(a.MeasuredAt, b.MeasuredAt), cmp.Compare(b.Number, a.Number))
 	})
 	sameTime := func(a, b api.Reading) bool { return a.MeasuredAt == b.MeasuredAt }
 	for _, r := range slices.CompactFunc(readings, sameTime) {
 		if r.Register != nil && slices.Contains(statuses, r.Status) {
-			marks = append(marks, Mark{Register: uint64(*r.Register), MeasuredAt: r.MeasuredAt})
+			marks = append(marks, narrow.Mark{Register: uint64(*r.Register), MeasuredAt: r.MeasuredAt})
 		}
 	}
 	return marks
 }
 
-func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]Mark, error) {
+func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.Mark, error) {
 	if m.Pending == 0 {
 		return nil, nil
 	}
@@ -90,7 +94,7 @@ func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]Mark, e
 	if marks := marksOf(open, "pending", "accepted"); len(marks) > 0 || m.Newest == nil {
 		return marks, nil
 	}
-	return []Mark{*MarkOf(m)}, nil // They have closed since the meter was read.
+	return []narrow.Mark{*narrow.MarkOf(m)}, nil // They have closed since the meter was read.
 }
 
 // eachClosed yields the closed readings of a meter, the newest first, until yield returns false.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -172,7 +173,7 @@ func TestUnits(t *testing.T) {
 		t.Error("bytes were taken for energy")
 	}
 	base, newest := &api.Base{Register: 5, MeasuredAt: 50}, &api.Base{Register: 7, MeasuredAt: 70}
-	if MarkOf(api.Meter{}) != nil || MarkOf(api.Meter{Base: base}).Register != 5 || *MarkOf(api.Meter{Base: base, Newest: newest}) != (Mark{7, 70}) {
+	if narrow.MarkOf(api.Meter{}) != nil || narrow.MarkOf(api.Meter{Base: base}).Register != 5 || *narrow.MarkOf(api.Meter{Base: base, Newest: newest}) != (narrow.Mark{Register: 7, MeasuredAt: 70}) {
 		t.Error("the mark is not the newest register")
 	}
 	b := BoundsOf(api.Market{MarketRow: api.MarketRow{MaxReadingAgeMs: 600_000}}, at(0))

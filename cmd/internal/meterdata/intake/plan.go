@@ -8,14 +8,10 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
-
-// Mark is a meter's register at a time (unix ms).
-type Mark struct {
-	Register   uint64 `json:"register"`
-	MeasuredAt int64  `json:"measured_at"`
-}
 
 // Bounds are the earliest and the latest time of a reading, in unix ms.
 type Bounds struct {
@@ -48,7 +44,7 @@ type Plan struct {
 	Meter string
 	Name  string // as in the file
 	// Mark is the newest register in the cluster; nil for a meter without a reading.
-	Mark     *Mark
+	Mark     *narrow.Mark
 	Readings []Reading
 	// Covered counts intervals that the cluster has. TooOld and Future count those that
 	// get no reading of their own.
@@ -57,12 +53,12 @@ type Plan struct {
 	// out.
 	Straddling *intervals.Gap
 	// Skipped is the time between the mark and a file that begins later, if no reading will have its energy.
-	Skipped *Span
+	Skipped *narrow.Period
 }
 
 // NewPlan selects the readings to send for a meter whose register counts 10^-decimals
 // kWh.
-func NewPlan(s intervals.Series, meter string, decimals int, mark *Mark, within Bounds) (Plan, error) {
+func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, within Bounds) (Plan, error) {
 	p := Plan{Meter: meter, Name: s.Name, Mark: mark}
 	points, err := s.Points(decimals)
 	if err != nil {
@@ -84,7 +80,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *Mark, within 
 		points = p.afterMark(readings, *mark)
 	default:
 		if begin := points[0].MeasuredAt; begin > mark.MeasuredAt {
-			p.Skipped = &Span{From: mark.MeasuredAt + 1, To: begin}
+			p.Skipped = &narrow.Period{From: mark.MeasuredAt + 1, To: begin}
 		}
 		points = p.fromMark(points, *mark)
 	}
@@ -118,7 +114,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *Mark, within 
 
 // fromBaseline makes the first point within the bounds the baseline, and returns the
 // points from there on.
-func (p *Plan) fromBaseline(points []intervals.Point, within Bounds) ([]intervals.Point, *Mark) {
+func (p *Plan) fromBaseline(points []intervals.Point, within Bounds) ([]intervals.Point, *narrow.Mark) {
 	for p.TooOld < len(points) && points[p.TooOld].MeasuredAt < within.Oldest {
 		p.TooOld++
 	}
@@ -133,12 +129,12 @@ func (p *Plan) fromBaseline(points []intervals.Point, within Bounds) ([]interval
 		return nil, nil
 	}
 	p.Readings = append(p.Readings, Reading{MeasuredAt: first.MeasuredAt, Quality: first.Quality})
-	return points, &Mark{MeasuredAt: first.MeasuredAt}
+	return points, &narrow.Mark{MeasuredAt: first.MeasuredAt}
 }
 
 // fromMark returns the points from the mark on. The first one has the file's register at
 // the mark.
-func (p *Plan) fromMark(points []intervals.Point, mark Mark) []intervals.Point {
+func (p *Plan) fromMark(points []intervals.Point, mark narrow.Mark) []intervals.Point {
 	at := 0
 	for at+1 < len(points) && points[at+1].MeasuredAt <= mark.MeasuredAt {
 		at++
@@ -153,7 +149,7 @@ func (p *Plan) fromMark(points []intervals.Point, mark Mark) []intervals.Point {
 
 // continues reports whether the mark is a reading of the register that the file has. Earlier
 // files of the meter may have held intervals, so that its readings began at 0.
-func continues(readings []intervals.Point, mark Mark) bool {
+func continues(readings []intervals.Point, mark narrow.Mark) bool {
 	next := slices.IndexFunc(readings, func(r intervals.Point) bool { return r.MeasuredAt > mark.MeasuredAt })
 	switch {
 	case next < 0:
@@ -182,8 +178,18 @@ const (
 )
 
 // afterMark returns the readings after the mark, which comes first.
-func (p *Plan) afterMark(readings []intervals.Point, mark Mark) []intervals.Point {
+func (p *Plan) afterMark(readings []intervals.Point, mark narrow.Mark) []intervals.Point {
 	next := slices.IndexFunc(readings, func(r intervals.Point) bool { return r.MeasuredAt > mark.MeasuredAt })
 	p.Covered = max(0, next-1)
 	return append([]intervals.Point{{MeasuredAt: mark.MeasuredAt, Register: mark.Register}}, readings[next:]...)
+}
+
+// Decimals returns the decimals of a kWh in a meter's register, given the unit of its
+// market.
+func Decimals(counted string, decimals uint8) (int, error) {
+	size, ok := unit.Power(unit.KWh, counted)
+	if !ok {
+		return 0, fmt.Errorf("the market counts %s, but a file of interval values has energy", counted)
+	}
+	return int(decimals) + size, nil
 }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
@@ -70,28 +71,28 @@ func TestArrange(t *testing.T) {
 		name           string
 		start          int
 		values         []string
-		mark           *Mark
+		mark           *narrow.Mark
 		oldest, latest int
 		want           string
 	}{
 		{"a new meter begins with its baseline", 0, four, nil, -1000, 1000, "0:0 30:100 60:300 90:700 120:1500"},
-		{"a mark before the file", 60, four, &Mark{5000, ms(0)}, -1000, 1000, "90:5100 120:5300 150:5700 180:6500"},
-		{"a mark where the file begins", 0, four, &Mark{5000, ms(0)}, -1000, 1000, "30:5100 60:5300 90:5700 120:6500"},
-		{"a mark within", 0, four, &Mark{5000, ms(60)}, -1000, 1000, "90:5400 120:6200 covered 2"},
-		{"a mark at the end", 0, four, &Mark{5000, ms(120)}, -1000, 1000, "covered 4"},
-		{"a mark after the end", 0, four, &Mark{5000, ms(999)}, -1000, 1000, "covered 4"},
-		{"a mark between the ends of intervals", 0, four, &Mark{5000, ms(70)}, -1000, 1000, "120:5800 covered 2 torn 60-90"},
-		{"a mark in the last interval", 0, four, &Mark{5000, ms(119)}, -1000, 1000, "covered 3 torn 90-120"},
-		{"a mark in the first interval", 0, four, &Mark{5000, ms(1)}, -1000, 1000, "60:5200 90:5600 120:6400 torn 0-30"},
-		{"a mark in a gap", 0, []string{"0.1", "", "", "0.8"}, &Mark{5000, ms(70)}, -1000, 1000, "120:5800 covered 1"},
-		{"readings that are too old, followed by others", 0, four, &Mark{5000, ms(0)}, 80, 1000, "90:5700 120:6500 old 2"},
-		{"all too old, with a mark", 0, four, &Mark{5000, ms(0)}, 500, 1000, "old 4"},
+		{"a mark before the file", 60, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(0)}, -1000, 1000, "90:5100 120:5300 150:5700 180:6500"},
+		{"a mark where the file begins", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(0)}, -1000, 1000, "30:5100 60:5300 90:5700 120:6500"},
+		{"a mark within", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(60)}, -1000, 1000, "90:5400 120:6200 covered 2"},
+		{"a mark at the end", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(120)}, -1000, 1000, "covered 4"},
+		{"a mark after the end", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(999)}, -1000, 1000, "covered 4"},
+		{"a mark between the ends of intervals", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(70)}, -1000, 1000, "120:5800 covered 2 torn 60-90"},
+		{"a mark in the last interval", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(119)}, -1000, 1000, "covered 3 torn 90-120"},
+		{"a mark in the first interval", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(1)}, -1000, 1000, "60:5200 90:5600 120:6400 torn 0-30"},
+		{"a mark in a gap", 0, []string{"0.1", "", "", "0.8"}, &narrow.Mark{Register: 5000, MeasuredAt: ms(70)}, -1000, 1000, "120:5800 covered 1"},
+		{"readings that are too old, followed by others", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(0)}, 80, 1000, "90:5700 120:6500 old 2"},
+		{"all too old, with a mark", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(0)}, 500, 1000, "old 4"},
 		{"readings of a new meter that are too old", 0, four, nil, 80, 1000, "90:0 120:800 old 3"},
 		{"all too old, without a mark", 0, four, nil, 500, 1000, "old 4"},
-		{"the future", 0, four, &Mark{5000, ms(0)}, -1000, 70, "30:5100 60:5300 future 2"},
+		{"the future", 0, four, &narrow.Mark{Register: 5000, MeasuredAt: ms(0)}, -1000, 70, "30:5100 60:5300 future 2"},
 		{"all in the future", 0, four, nil, -1000, -10, "future 4"},
 		{
-			"a register that just fits into 64 bits", 0, four, &Mark{1<<64 - 1501, ms(0)}, -1000, 1000,
+			"a register that just fits into 64 bits", 0, four, &narrow.Mark{Register: 1<<64 - 1501, MeasuredAt: ms(0)}, -1000, 1000,
 			"30:18446744073709550215 60:18446744073709550415 90:18446744073709550815 120:18446744073709551615",
 		},
 	} {
@@ -103,7 +104,7 @@ func TestArrange(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
-	if _, err := NewPlan(series(t, 0, four...), "a", 3, &Mark{1<<64 - 1500, ms(0)}, Bounds{Latest: ms(1000)}); err == nil {
+	if _, err := NewPlan(series(t, 0, four...), "a", 3, &narrow.Mark{Register: 1<<64 - 1500, MeasuredAt: ms(0)}, Bounds{Latest: ms(1000)}); err == nil {
 		t.Error("a register above 64 bits was accepted")
 	}
 }
@@ -114,15 +115,15 @@ func TestDenseValues(t *testing.T) {
 	six := []string{"0.1", "0.2", "0.4", "0.8", "1.6", "3.2"}
 	for _, c := range []struct {
 		every int // minutes
-		mark  *Mark
+		mark  *narrow.Mark
 		want  string
 	}{
 		{30, nil, "0:0 30:100 60:300 90:700 120:1500 150:3100 180:6300"},
 		{60, nil, "0:0 60:300 120:1500 180:6300"},
 		{89, nil, "0:0 60:300 120:1500 180:6300"},
 		{1000, nil, "0:0 180:6300"},
-		{60, &Mark{5000, ms(30)}, "90:5600 150:8000 180:11200 covered 1"},
-		{60, &Mark{5000, ms(-600)}, "30:5100 90:5700 150:8100 180:11300"},
+		{60, &narrow.Mark{Register: 5000, MeasuredAt: ms(30)}, "90:5600 150:8000 180:11200 covered 1"},
+		{60, &narrow.Mark{Register: 5000, MeasuredAt: ms(-600)}, "30:5100 90:5700 150:8100 180:11300"},
 	} {
 		p, err := NewPlan(series(t, 0, six...), "a", 3, c.mark, Bounds{Oldest: ms(-1000), Latest: ms(1000), Every: int64(c.every) * 60_000})
 		if got := show(p); err != nil || got != c.want {
@@ -151,7 +152,7 @@ func TestInterrupted(t *testing.T) {
 		want := new(big.Int).Quo(exact.Num(), exact.Denom())
 
 		every := rapid.Int64Range(0, 3*60*60_000).Draw(t, "every")
-		var mark *Mark
+		var mark *narrow.Mark
 		sent := map[int64]bool{}
 		for range 2 * len(values) {
 			p, err := NewPlan(s, "a", decimals, mark, Bounds{Oldest: ms(-1), Latest: ms(10_000), Every: every})
@@ -167,7 +168,7 @@ func TestInterrupted(t *testing.T) {
 					t.Fatalf("%d was sent twice", r.MeasuredAt)
 				}
 				sent[r.MeasuredAt] = true
-				mark = &Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}
+				mark = &narrow.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}
 			}
 		}
 		if mark.Register != want.Uint64() || len(sent) != len(values)+1 && every < 60*60_000 {
@@ -207,14 +208,14 @@ func TestRegistersAsTheyAre(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		start int
-		mark  *Mark
+		mark  *narrow.Mark
 		want  []Reading
 	}{
 		{"a new meter", 0, nil, []Reading{{Register: 8_350_274, MeasuredAt: ms(0)}, {Register: 8_350_774, MeasuredAt: ms(30)}, {Register: 8_351_774, MeasuredAt: ms(60)}}},
-		{"an overlapping file", 0, &Mark{8_350_774, ms(30)}, []Reading{{Register: 8_351_774, MeasuredAt: ms(60)}}},
-		{"a file that begins later", 60, &Mark{8_350_000, ms(0)}, []Reading{{Register: 8_350_274, MeasuredAt: ms(60)}, {Register: 8_350_774, MeasuredAt: ms(90)}, {Register: 8_351_774, MeasuredAt: ms(120)}}},
-		{"readings that began at 0", 60, &Mark{120_000, ms(0)}, []Reading{{Register: 120_500, MeasuredAt: ms(90)}, {Register: 121_500, MeasuredAt: ms(120)}}},
-		{"readings that began at 0, overlapping", 0, &Mark{120_000, ms(30)}, []Reading{{Register: 121_000, MeasuredAt: ms(60)}}},
+		{"an overlapping file", 0, &narrow.Mark{Register: 8_350_774, MeasuredAt: ms(30)}, []Reading{{Register: 8_351_774, MeasuredAt: ms(60)}}},
+		{"a file that begins later", 60, &narrow.Mark{Register: 8_350_000, MeasuredAt: ms(0)}, []Reading{{Register: 8_350_274, MeasuredAt: ms(60)}, {Register: 8_350_774, MeasuredAt: ms(90)}, {Register: 8_351_774, MeasuredAt: ms(120)}}},
+		{"readings that began at 0", 60, &narrow.Mark{Register: 120_000, MeasuredAt: ms(0)}, []Reading{{Register: 120_500, MeasuredAt: ms(90)}, {Register: 121_500, MeasuredAt: ms(120)}}},
+		{"readings that began at 0, overlapping", 0, &narrow.Mark{Register: 120_000, MeasuredAt: ms(30)}, []Reading{{Register: 121_000, MeasuredAt: ms(60)}}},
 	} {
 		p, err := NewPlan(file(c.start, "8350.274", "0.5", "1"), "a", 3, c.mark, Bounds{Oldest: ms(-1000), Latest: ms(1000)})
 		if err != nil || !slices.Equal(p.Readings, c.want) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/transfer"
@@ -287,7 +288,7 @@ func (s *sender) refreshMeters(ctx context.Context) error {
 	for _, l := range s.unfinished() {
 		ids = append(ids, l.meter)
 	}
-	meters, err := Meters(ctx, s.Client, ids)
+	meters, err := narrow.Meters(ctx, s.Client, ids)
 	if err != nil {
 		return err
 	}

@@ -2,9 +2,7 @@ package intake
 
 import (
 	"context"
-	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"time"
 
@@ -55,14 +53,14 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 	until := time.Now().Add(patience)
 	var v Verdict
 	for range wait.Ticks(ctx, pollPause) {
-		meters, err := Meters(ctx, node, ids)
+		meters, err := narrow.Meters(ctx, node, ids)
 		if err != nil {
 			return Verdict{}, err
 		}
 		v = Verdict{}
 		for id, m := range meters {
 			v.Open += int(m.Pending)
-			v.Credited = v.Credited || m.Base != nil && !AtStart(m) && m.Base.MeasuredAt > spans[id].From
+			v.Credited = v.Credited || m.Base != nil && !narrow.AtStart(m) && m.Base.MeasuredAt > spans[id].From
 		}
 		if v.Open == 0 || time.Now().After(until) {
 			err := v.addRejected(ctx, node, market, spans, meters)
@@ -70,29 +68,6 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 		}
 	}
 	return v, ctx.Err()
-}
-
-// EachRejected calls do for the rejected readings within the spans of some meters.
-func EachRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, do func(api.Reading)) error {
-	queries := []url.Values{{"market": {market}}}
-	if len(spans) <= fewMeters {
-		queries = nil
-		for id := range spans {
-			queries = append(queries, url.Values{"market": {market}, "meter": {id}})
-		}
-	}
-	for _, query := range queries {
-		rejected, err := client.ReadAll(ctx, node, api.GetRejectedReadings, query)
-		if err != nil {
-			return fmt.Errorf("reading the rejected readings: %w", err)
-		}
-		for _, r := range rejected {
-			if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
-				do(r)
-			}
-		}
-	}
-	return nil
 }
 
 // addRejected counts the rejected readings within the spans.
@@ -137,7 +112,7 @@ func (v *Verdict) add(r api.Reading, m api.Meter, file Span) {
 		// Older nodes add that the next reading covers its units, which is false before a baseline.
 		v.Cause = "it expired before enough oracles had accepted it"
 	}
-	switch newest := MarkOf(m); {
+	switch newest := narrow.MarkOf(m); {
 	case early, r.Reason == string(oracle.Unobserved), baseline && file.baseline == 0 && newest != nil && newest.MeasuredAt > r.MeasuredAt:
 		v.Early++
 	case newest == nil || newest.MeasuredAt < r.MeasuredAt:

@@ -1,4 +1,4 @@
-package intake
+package narrow
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -24,7 +22,7 @@ func Meters(ctx context.Context, node *client.Client, ids []string) (map[string]
 }
 
 func metersOneByOne(ctx context.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	lists, err := narrow.Each(ctx, ids, func(ctx context.Context, id string) ([]api.Meter, error) {
+	lists, err := Each(ctx, ids, func(ctx context.Context, id string) ([]api.Meter, error) {
 		page, err := meterRows(ctx, node, url.Values{"meter": {id}, "consistency": {"linearizable"}})
 		switch {
 		case client.IsCode(err, "NotFound"):
@@ -112,7 +110,7 @@ func falseRows(format string, args ...any) error {
 // on with one, and neither is a filter that the other node does not know.
 func readToCompare[T any](ctx context.Context, node *client.Client, route api.Route[T], query url.Values) ([]client.Stated[T], error) {
 	stated, err := client.ReadToCompare(ctx, node, route, query)
-	if len(stated) > 0 && ctx.Err() == nil && !narrow.IsRefusedFilter(err) {
+	if len(stated) > 0 && ctx.Err() == nil && !IsRefusedFilter(err) {
 		return stated, nil
 	}
 	return stated, err
@@ -125,7 +123,7 @@ func listMeters(ctx context.Context, node *client.Client, ids []string) (map[str
 	// A node without the filter lists all from the first of these meters to the last.
 	slices.Sort(ids)
 	query := url.Values{"limit": {"1000"}, "consistency": {"linearizable"}, "after": {justBefore(ids[0])}}
-	pages, err := narrow.Read(ctx, query, narrow.ByMeters(ids, nil), func(ctx context.Context, query url.Values) ([]comparedRows, error) {
+	pages, err := Read(ctx, query, ByMeters(ids, nil), func(ctx context.Context, query url.Values) ([]comparedRows, error) {
 		return meterRowsUpTo(ctx, node, query, ids[len(ids)-1])
 	})
 	if err != nil {
@@ -168,29 +166,3 @@ func meterRowsUpTo(ctx context.Context, node *client.Client, query url.Values, l
 
 // justBefore returns a text that sorts shortly before an id.
 func justBefore(id string) string { return id[:len(id)-1] }
-
-// Decimals returns the decimals of a kWh in a meter's register, given the unit of its
-// market.
-func Decimals(counted string, decimals uint8) (int, error) {
-	size, ok := unit.Power(unit.KWh, counted)
-	if !ok {
-		return 0, fmt.Errorf("the market counts %s, but a file of interval values has energy", counted)
-	}
-	return int(decimals) + size, nil
-}
-
-// MarkOf returns the mark of a meter. Units that wait for room below a ceiling have lowered its base, but not its register.
-func MarkOf(m api.Meter) *Mark {
-	switch {
-	case m.Newest != nil:
-		return &Mark{Register: uint64(m.Newest.Register), MeasuredAt: m.Newest.MeasuredAt}
-	case m.Base != nil:
-		return &Mark{Register: uint64(m.Base.Register + m.Waiting), MeasuredAt: m.Base.MeasuredAt}
-	}
-	return nil
-}
-
-// AtStart reports whether a meter has no register but the start that the admins stated.
-func AtStart(m api.Meter) bool {
-	return m.Fresh && m.Base != nil && m.Base.MeasuredAt == m.CountsFrom && m.Newest == nil
-}
