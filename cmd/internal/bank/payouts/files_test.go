@@ -90,7 +90,7 @@ func TestATextBeginsWithItsReference(t *testing.T) {
 		t.Errorf("%v\n%s", err, file)
 	}
 	for _, columns := range []Columns{OfClaims, OfWithdrawals} {
-		if rows := List(ready, euro, columns).Rows; len(rows[0]) != int(columns) || len(rows[1]) != int(columns) || rows[1][5] != text {
+		if rows := List(ready, euro, columns); len(rows[0]) != int(columns) || len(rows[1]) != int(columns) || rows[1][5] != text {
 			t.Errorf("%q", rows)
 		}
 	}

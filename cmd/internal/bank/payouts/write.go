@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -38,14 +37,17 @@ const (
 	OfWithdrawals Columns = 8
 )
 
+// AmountTitle is the title of the only column of a list that has numbers.
+const AmountTitle = "Amount"
+
 // List returns the list from which people make recorded transfers.
-func List(list []Transfer, money phrase.Money, columns Columns) table.Sheet {
-	rows := [][]string{[]string{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}[:columns]}
+func List(list []Transfer, money phrase.Money, columns Columns) [][]string {
+	rows := [][]string{[]string{"Reference", AmountTitle, "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}[:columns]}
 	for _, t := range list {
 		w := t.Withdrawal
 		rows = append(rows, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID}[:columns])
 	}
-	return table.Sheet{Rows: rows, Numbers: []string{"Amount"}}
+	return rows
 }
 
 // Sum returns the total of transfers, in minor units.

@@ -42,7 +42,7 @@ func WriteClaims(c *cli.Context, references []string, put func(table.Sheet) erro
 			shell.PrintMessage(c, "WARNING: an earlier command has recorded %s. If an earlier list has that, do not make it again.\n", namesOf(file))
 		}
 		return w.write(ctx, claimList, waiting, func(ready []payouts.Transfer) error {
-			return put(payouts.List(ready, w.bank.Money, payouts.OfClaims))
+			return put(w.sheet(ready, payouts.OfClaims))
 		})
 	})
 }

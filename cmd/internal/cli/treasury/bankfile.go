@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -272,9 +273,13 @@ func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, 
 	return d.Title, nil
 }
 
+func (w *writer) sheet(list []payouts.Transfer, columns payouts.Columns) table.Sheet {
+	return table.Sheet{Rows: payouts.List(list, w.bank.Money, columns), Numbers: []string{payouts.AmountTitle}}
+}
+
 func (w *writer) printList(list []payouts.Transfer) error {
 	if w.c.String("format") == formatCSV {
-		return writeWhole(w.c, payouts.List(list, w.bank.Money, payouts.OfWithdrawals).CSV)
+		return writeWhole(w.c, w.sheet(list, payouts.OfWithdrawals).CSV)
 	}
 	if w.c.Bool("json") {
 		return shell.PrintJSON(w.c, list)
