@@ -12,6 +12,8 @@
 //   - [OpenVotes] finds disputes whose meter has a reading with some of its votes.
 //   - [Excesses] finds contests about units that count already, such as a repaired house.
 //   - [Consequences] describes forfeited units and returned rows.
+//
+// [SplitVotes] divides the votes on any readings into commands, for claims and for oracle attest.
 package claimcheck
 
 import (

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -152,7 +153,7 @@ func TestARowWithoutAQuorumIsSentAgain(t *testing.T) {
 // returnFirst rejects the first reading of the energy market alone, which leaves the state as its expiry does.
 func (w *world) returnFirst() {
 	first := w.answers().Open[:1]
-	parts := must(SplitVotes(fsm.Attest{Market: "mwh", Rejects: []uint64{uint64(first[0].Number)}}, first, unlimited))
+	parts := must(claimcheck.SplitVotes(fsm.Attest{Market: "mwh", Rejects: []uint64{uint64(first[0].Number)}}, first, unlimited))
 	w.send("vera", &parts[0])
 }
 

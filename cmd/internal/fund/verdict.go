@@ -397,7 +397,7 @@ func (b *ballot) commands(readings []api.Reading, most int) []*fsm.Attest {
 				all.Rejects = append(all.Rejects, uint64(r.Number))
 			}
 		}
-		parts, err := SplitVotes(all, list, most)
+		parts, err := claimcheck.SplitVotes(all, list, most)
 		if err != nil {
 			b.Problem(0, "%v", err)
 		}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -83,7 +83,7 @@ func oracleAttest(c *cli.Context) error {
 		return err
 	}
 	warnOfCredited(c, b, list, meters)
-	parts, err := fund.SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
+	parts, err := claimcheck.SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Signer,
 	return nil
 }
 
-// attestation begins the votes on open readings. [fund.SplitVotes] adds their ranges.
+// attestation begins the votes on open readings. [claimcheck.SplitVotes] adds their ranges.
 func attestation(market string, list []api.Reading, rejects []uint64) (fsm.Attest, error) {
 	b := fsm.Attest{Market: market, Rejects: slices.Compact(slices.Sorted(slices.Values(rejects)))}
 	if len(list) == 0 {
