@@ -121,6 +121,7 @@ var layers = [][]layer{
 	{{path: "cmd/internal/cli/treasury", what: "the commands of money"}},
 	{{path: "cmd/internal/cli/agreement", what: "the commands of agreements and accounts"}},
 	{{path: "cmd/internal/cli/welcome", what: "the first start in a browser"}},
+	{{path: "cmd/internal/cli/open", what: "the server for a browser"}},
 	{{path: "cmd/internal/cli/status", what: "the commands that observe"}},
 	{{path: "cmd/internal/cli/committee", what: "the changes of the committee"}},
 	{{path: "cmd/internal/cli/migrate", what: "the migration"}},

@@ -2,6 +2,8 @@ package shell
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"net/url"
 	"slices"
 	"sync"
@@ -188,4 +190,21 @@ type PageRefusal struct{ *client.Refused }
 func (r PageRefusal) Unwrap() []error {
 	no := r.Refused
 	return []error{no, &api.Problem{Status: no.Status, Code: no.Code, Detail: no.Detail, Cause: no.Cause, Recovery: no.Recovery, Runbook: no.Runbook, Fields: no.Fields}}
+}
+
+// OneAttempt returns the settings of a client that reports a failure instead of repeating the read. It waits longer than
+// usual for a silent node only if the user has asked for that.
+func OneAttempt(c *cli.Context, urls ...string) client.Config {
+	config := client.Config{URLs: urls, NoRetry: true}
+	if c.IsSet("timeout") {
+		config.Timeout = c.Duration("timeout")
+	}
+	return config
+}
+
+// IsNotForKey reports whether a node has refused its inbox because the key may not read it, or because its release has none.
+// Nothing is unknown then.
+func IsNotForKey(err error) bool {
+	refused, ok := errors.AsType[*client.Refused](err)
+	return ok && (refused.Status == http.StatusForbidden || refused.Status == http.StatusNotFound)
 }

@@ -3,11 +3,7 @@ package status
 import (
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
-func TestMain(m *testing.M) {
-	keyfile.WorkFactor = testrun.Size(4, keyfile.WorkFactor)
-	testrun.Isolated(m)
-}
+func TestMain(m *testing.M) { testrun.Isolated(m) }

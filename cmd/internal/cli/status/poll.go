@@ -68,23 +68,13 @@ func newPoller(c *cli.Context) (*statusPoller, error) {
 
 // add adds a node to the list.
 func (p *statusPoller) add(url, name string) (*nodeStatus, error) {
-	node, err := shell.DialWith(p.c, oneAttempt(p.c, url), p.key)
+	node, err := shell.DialWith(p.c, shell.OneAttempt(p.c, url), p.key)
 	if err != nil {
 		return nil, err
 	}
 	n := &nodeStatus{URL: url, Node: name, node: node}
 	p.nodes = append(p.nodes, n)
 	return n, nil
-}
-
-// oneAttempt returns the settings of a client that reports a failure instead of repeating the read. It waits longer than
-// usual for a silent node only if the user has asked for that.
-func oneAttempt(c *cli.Context, urls ...string) client.Config {
-	config := client.Config{URLs: urls, NoRetry: true}
-	if c.IsSet("timeout") {
-		config.Timeout = c.Duration("timeout")
-	}
-	return config
 }
 
 func (p *statusPoller) poll(ctx context.Context) clusterStatus {

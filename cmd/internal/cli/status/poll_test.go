@@ -18,14 +18,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
+	"github.com/tallyvault/tallyvault/internal/testrun/touchkey"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 // A farNode serves the reads of a poll behind a link, in a bubble.
@@ -333,50 +334,6 @@ func TestWatchConnectsAgain(t *testing.T) {
 	}
 }
 
-// An open page reads the payload of a posted command once, and again after a change of its row.
-func TestAnOpenPageReadsOnlyTheList(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, nodes := farCommittee(t, slowlink.Shape{})
-		n, command := nodes[0], longCommand
-		command.Size = 2_000
-		memory := &postedMemory{access: &access{node: p.nodes[0].node, timeout: time.Minute}}
-		for i, want := range []int{2, 1, 2} {
-			if i == 2 {
-				command.Required++
-			}
-			n.change(func() { n.posted, n.requests = []api.PendingCommand{command}, nil })
-			if _, err := memory.posted(t.Context(), phrase.Money{}); err != nil || len(n.requests) != want {
-				t.Errorf("look %d: %d requests, %v", i, len(n.requests), err)
-			}
-		}
-	})
-}
-
-// A page waits briefly for a slow list, says so, and finds the list at a later visit.
-func TestASlowListOfPostedCommandsArrives(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		reads := 0
-		list := &postedList{ctx: t.Context(), read: func(ctx context.Context, _ phrase.Money) ([]explorer.Posted, error) {
-			reads++
-			return make([]explorer.Posted, 1), wait.Sleep(ctx, 5*time.Second)
-		}}
-		for i, want := range []struct {
-			commands int
-			known    bool
-		}{{0, false}, {0, false}, {1, true}, {1, false}} {
-			began := time.Now()
-			got, err := list.current(t.Context(), phrase.Money{})
-			if len(got) != want.commands || (err == nil) != want.known || time.Since(began) > postedWait {
-				t.Errorf("page %d: %d commands after %s: %v", i, len(got), time.Since(began), err)
-			}
-		}
-		<-list.begin(phrase.Money{})
-		if reads != 2 {
-			t.Errorf("%d reads", reads)
-		}
-	})
-}
-
 // A node that is down may have commands that the others lack.
 func TestToSignIsIncompleteWithoutANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -389,6 +346,22 @@ func TestToSignIsIncompleteWithoutANode(t *testing.T) {
 		text, _ := json.Marshal(clusterOf(all.Nodes, true))
 		if !strings.Contains(string(text), `"to_sign":0,"to_sign_incomplete":true`) {
 			t.Errorf("%s", text)
+		}
+	})
+}
+
+// A poll begins only with a token, so that a signer's failure never looks like silent nodes.
+func TestPollWaitsForItsToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key := &touchkey.Key{PrivateKey: ed25519.NewKeyFromSeed(make([]byte, 32)), Declines: 2}
+		node, err := client.Dial(client.Config{URLs: []string{"https://127.0.0.1:1"}, Cluster: "00", Signer: key}) // it makes no request
+		if err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		poller := &statusPoller{c: cli.NewContext(&cli.App{ErrWriter: &said}, nil, nil), nodes: []*nodeStatus{{node: node}}}
+		if poller.awaitToken(t.Context()); key.Touches != 3 || strings.Count(said.String(), "Nothing is watched now: signing an access token: declined") != 2 {
+			t.Errorf("%d touches, and it said: %s", key.Touches, &said)
 		}
 	})
 }

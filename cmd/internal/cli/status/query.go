@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/http/httptrace"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -166,7 +166,7 @@ func (n *nodeStatus) identify(r replies) {
 
 // take keeps the answers of a node that has responded. Without its status and its list of members, nothing else counts.
 func (n *nodeStatus) take(ctx context.Context, r replies) {
-	if n.noInbox = n.noInbox || isNotForKey(r.inbox.err); n.noInbox {
+	if n.noInbox = n.noInbox || shell.IsNotForKey(r.inbox.err); n.noInbox {
 		r.inbox.err = nil
 	}
 	n.lack(ctx, readMembers, r.members.err)
@@ -186,11 +186,4 @@ func (n *nodeStatus) take(ctx context.Context, r replies) {
 		n.ClockMs = new(s.Clock - r.sent.Add(half).UnixMilli())
 		n.ClockOffMs = half.Milliseconds() + 1
 	}
-}
-
-// isNotForKey reports whether a node has refused its inbox because the key may not read it, or because its release has none.
-// Nothing is unknown then.
-func isNotForKey(err error) bool {
-	refused, ok := errors.AsType[*client.Refused](err)
-	return ok && (refused.Status == http.StatusForbidden || refused.Status == http.StatusNotFound)
 }

@@ -1,4 +1,4 @@
-// Package status has the commands that observe a cluster: status, watch, explain, readiness and open.
+// Package status has the commands that observe a cluster: status, watch, explain and readiness.
 package status
 
 import (

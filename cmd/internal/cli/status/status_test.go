@@ -1,11 +1,7 @@
 package status
 
 import (
-	"context"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 // answered returns the answer of a healthy node in a committee of n.
@@ -66,18 +61,6 @@ func cutOff(n *nodeStatus) {
 var wantsLogin = fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{{
 	URL: "https://node-a", Err: &proxy.Error{Proxy: "http://proxy.test", Stage: proxy.Tunnelling, Status: 407},
 }})
-
-func TestPageNamesTheProxyAndTheNextStep(t *testing.T) {
-	read := func(context.Context, string, url.Values) ([]byte, error) { return nil, noAnswerOnPage(wantsLogin) }
-	page := httptest.NewRecorder()
-	explorer.New(explorer.Config{Clock: time.Now, Read: read}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/", nil))
-	text := page.Body.String()
-	for _, want := range []string{"<h1>No node answers.", "wants a login", "NAME:PASSWORD"} {
-		if !strings.Contains(text, want) || strings.Contains(text, "no node answer") {
-			t.Errorf("want %q, and no raw error, in %s", want, text)
-		}
-	}
-}
 
 func TestStatusScreen(t *testing.T) {
 	for _, c := range []struct {

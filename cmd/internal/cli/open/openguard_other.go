@@ -1,8 +1,10 @@
 //go:build !linux
 
-package status
+package open
 
-import "net"
+import (
+	"net"
+)
 
 // knowsUsers reports whether whyForeign keeps all other users out.
 func knowsUsers() bool { return false }

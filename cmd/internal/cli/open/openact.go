@@ -1,4 +1,4 @@
-package status
+package open
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package status
+package open
 
 import (
 	"context"
@@ -77,7 +77,7 @@ func (o *ownPages) begin(c *cli.Context, first string) (http.Handler, error) {
 // dialForPages returns a client that makes one attempt. A page says at once that no node answers, and then tries again
 // by itself.
 func dialForPages(c *cli.Context) (*client.Client, error) {
-	return shell.DialReader(c, oneAttempt(c, c.StringSlice("api")...))
+	return shell.DialReader(c, shell.OneAttempt(c, c.StringSlice("api")...))
 }
 
 // connect makes the key and the genesis of c the present ones.

@@ -1,6 +1,7 @@
-package status
+package open
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"flag"
@@ -8,21 +9,26 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/internal/proxy"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
 // withOpenFlags runs an action with the flags of open, and without a terminal.
 func withOpenFlags(t *testing.T, flags string, action cli.ActionFunc) {
 	t.Helper()
-	app := &cli.App{Writer: io.Discard, ErrWriter: io.Discard, Flags: OpenCommand(nil).Flags, Action: func(c *cli.Context) error {
+	app := &cli.App{Writer: io.Discard, ErrWriter: io.Discard, Flags: Command(nil).Flags, Action: func(c *cli.Context) error {
 		shell.Begin(c)
 		return action(c)
 	}}
@@ -110,4 +116,19 @@ func TestNestedVerbNeverPrompts(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestPageNamesTheProxyAndTheNextStep(t *testing.T) {
+	wantsLogin := fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{{
+		URL: "https://node-a", Err: &proxy.Error{Proxy: "http://proxy.test", Stage: proxy.Tunnelling, Status: 407},
+	}})
+	read := func(context.Context, string, url.Values) ([]byte, error) { return nil, noAnswerOnPage(wantsLogin) }
+	page := httptest.NewRecorder()
+	explorer.New(explorer.Config{Clock: time.Now, Read: read}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/", nil))
+	text := page.Body.String()
+	for _, want := range []string{"<h1>No node answers.", "wants a login", "NAME:PASSWORD"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "no node answer") {
+			t.Errorf("want %q, and no raw error, in %s", want, text)
+		}
+	}
 }

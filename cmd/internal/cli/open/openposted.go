@@ -1,4 +1,4 @@
-package status
+package open
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -125,7 +126,7 @@ func (m *postedMemory) posted(ctx context.Context, money phrase.Money) ([]explor
 // postedGap returns why a page may lack commands, or nil.
 func postedGap(failed client.NodeErrors, err error) error {
 	switch {
-	case isNotForKey(err):
+	case shell.IsNotForKey(err):
 		return nil
 	case err != nil:
 		text, _ := words.Cause(err)

@@ -1,4 +1,5 @@
-package status
+// Package open has the command that serves the web UI and its forms on the user's own computer.
+package open
 
 import (
 	"context"
@@ -22,8 +23,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
-// OpenCommand returns "tallyvault open". nested runs the verbs that its forms begin.
-func OpenCommand(nested shell.Nested) *cli.Command {
+// Command returns "tallyvault open". nested runs the verbs that its forms begin.
+func Command(nested shell.Nested) *cli.Command {
 	return &cli.Command{
 		Name:      "open",
 		Usage:     "show the cluster in your browser, and decide there with your key",
