@@ -77,7 +77,7 @@ linters:
       - path: ^cmd/tallyvault/main(_test)?\.go$
         linters: [forbidigo]
         text: main decides
-      - path: _test\.go$|^cmd/internal/files/keyfile/
+      - path: _test\.go$|^cmd/internal/base/files/keyfile/
         linters: [forbidigo]
         text: only tests may
       # Raft's library no longer uses these fields, so they carry signatures (package raftguard).

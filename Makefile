@@ -162,7 +162,7 @@ full: ## run all steps that have not passed on this commit, or STEPS, with new s
 
 .PHONY: gate-treasury
 gate-treasury: ## run the gate's steps for changes to the rules of money
-	@.ci/gate lint tests=./treasury/...,./fsm/...,./cluster/audit/...,./cmd/internal/bank/accounting fuzz=./treasury,./fsm \
+	@.ci/gate lint tests=./treasury/...,./fsm/...,./cluster/audit/...,./cmd/internal/office/bank/accounting fuzz=./treasury,./fsm \
 		settlement-audit drills=DrillsMoney
 
 .PHONY: gate-energy

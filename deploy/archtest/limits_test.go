@@ -22,7 +22,7 @@ type internalGroup struct{ reason, names string }
 
 var internalLimits = []internalGroup{
 	{"tools for measuring and showing the product; their help states their ranges", `cmd/internal/lab/...`},
-	{"weights of guesses about a file, which refuse nothing that the page allows", `cmd/internal/meterdata/portalcsv/... cmd/internal/meterdata/evidence/...
+	{"weights of guesses about a file, which refuse nothing that the page allows", `cmd/internal/office/meterdata/portalcsv/... cmd/internal/office/meterdata/evidence/...
 		intervals.mostFromZero intervals.mostOfSite intervals.mostUnusual greenbutton.maxResolutions sepa.maxOtherDigits`},
 	{"defences against hostile members and damaged files; honest nodes and whole files stay below them", `cluster/raftguard/... cluster/logstore/...
 		cluster.maxClock cluster.maxLeniency cluster.maxMembersBytes cluster.maxNoteBytes cluster.maxPoll cluster.maxReceiving cluster.maxSmallBytes
@@ -41,9 +41,9 @@ var internalLimits = []internalGroup{
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRowAge client.longestPause
 		client.maxStalls client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
-		cmd/internal/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
+		cmd/internal/base/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
-		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
+		cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
 		doubt.mostSums query.maxEvenMoments query.maxSameInvoice query.maxSteps open.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `

@@ -16,14 +16,14 @@ const maxFiles = 35
 // for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
 // portals/formats.
 var large = map[string]int{
-	"cluster":                          78,
-	"fsm":                              64,
-	"oracle":                           36,
-	"treasury":                         34,
-	"transport":                        41,
-	"transport/api":                    42,
-	"transport/explorer":               41,
-	"cmd/internal/meterdata/portalcsv": 46,
+	"cluster":            78,
+	"fsm":                64,
+	"oracle":             36,
+	"treasury":           34,
+	"transport":          41,
+	"transport/api":      42,
+	"transport/explorer": 41,
+	"cmd/internal/office/meterdata/portalcsv": 46,
 }
 
 func TestPackageSizes(t *testing.T) {

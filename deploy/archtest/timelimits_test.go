@@ -10,8 +10,8 @@ import (
 
 // withoutFixedLimits are the trees whose requests cross the link of a person.
 var withoutFixedLimits = []string{
-	"cmd/internal/cli", "cmd/internal/review", "cmd/internal/narrow", "cmd/internal/fund", "cmd/internal/bank",
-	"cmd/internal/meterdata", "cmd/internal/operator/migrate",
+	"cmd/internal/cli", "cmd/internal/review", "cmd/internal/base/narrow", "cmd/internal/fund", "cmd/internal/office/bank",
+	"cmd/internal/office/meterdata", "cmd/internal/operator/migrate",
 }
 
 // A fixed limit ends a request on a slow link although its bytes move.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/forms"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 )
 
 // A flag that a verb loses or renames must not stay in its form.

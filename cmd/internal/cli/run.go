@@ -19,8 +19,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 // Run executes one command line and returns the exit status.

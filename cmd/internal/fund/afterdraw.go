@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 )
 
 // Sampled has the draws of a sheet's claims, the oldest first.

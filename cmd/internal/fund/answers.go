@@ -3,8 +3,8 @@ package fund
 import (
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"

@@ -7,8 +7,8 @@ import (
 	"math/big"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // withUnit returns a cell with a unit. A bare number has that of the column Unit.

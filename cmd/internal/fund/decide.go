@@ -3,7 +3,7 @@ package fund
 import (
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 )

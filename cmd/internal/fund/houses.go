@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"

@@ -3,8 +3,8 @@ package fund
 import (
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"

@@ -3,7 +3,7 @@ package fund
 import (
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 )
 
 // Plan has the commands that a verb must still send. Nobody may sign them if it has a problem.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 

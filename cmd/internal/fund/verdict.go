@@ -10,8 +10,8 @@ import (
 
 	"lukechampine.com/uint128"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"

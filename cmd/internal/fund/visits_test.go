@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/customers"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/customers"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )

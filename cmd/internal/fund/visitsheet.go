@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/customers"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/customers"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // The columns that [WithVisits] always adds. A sheet of an older release can have a person's own column Visit, so that

@@ -16,10 +16,10 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

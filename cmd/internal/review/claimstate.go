@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"

@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/forms"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 )
 
 // newFund founds an empty fund with the admins ann, ben and cleo, the payer grant and the verifier vera.

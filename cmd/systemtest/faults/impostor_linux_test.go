@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 
 	"github.com/tallyvault/tallyvault/cluster/peer"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 

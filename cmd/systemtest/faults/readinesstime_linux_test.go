@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 )
 
 const asFile = " --format sepa --holder Fund --iban DE89370400440532013000"

@@ -11,8 +11,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
-	"github.com/tallyvault/tallyvault/cmd/internal/claimreport"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimreport"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )

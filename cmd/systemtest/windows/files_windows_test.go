@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/windows"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/internal/filename"
 	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"

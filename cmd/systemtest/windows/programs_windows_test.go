@@ -19,9 +19,9 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 	"golang.org/x/sys/windows"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
-	"github.com/tallyvault/tallyvault/cmd/internal/notify"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sshkey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/notify"
 )
 
 // keyBehindPipe returns a key of an agent at a new named pipe. serve gets the first connection.

@@ -13,11 +13,11 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

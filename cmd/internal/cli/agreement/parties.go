@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

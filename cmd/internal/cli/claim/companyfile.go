@@ -5,10 +5,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
 )
 
 // fileFlags describe a company's file: those of the importer, and the decisions that only a claim needs.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/private"

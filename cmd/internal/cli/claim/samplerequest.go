@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/sampling"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"

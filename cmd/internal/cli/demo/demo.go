@@ -14,7 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 

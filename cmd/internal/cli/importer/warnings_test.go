@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 

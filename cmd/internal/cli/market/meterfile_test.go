@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client/command"

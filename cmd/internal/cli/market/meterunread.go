@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 var (

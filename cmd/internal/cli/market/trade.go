@@ -12,14 +12,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"

@@ -8,8 +8,8 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 

@@ -9,12 +9,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	migratecmd "github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/fsm/genesis"

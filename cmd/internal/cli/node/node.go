@@ -12,12 +12,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/backup"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

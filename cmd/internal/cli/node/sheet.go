@@ -5,10 +5,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/recoverysheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/recoverysheet"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )

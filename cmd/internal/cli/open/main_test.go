@@ -3,7 +3,7 @@ package open
 import (
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/desk"
-	"github.com/tallyvault/tallyvault/cmd/internal/forms"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/desk"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 )
 
 func checkOpen(c *cli.Context) error {

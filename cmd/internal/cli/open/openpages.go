@@ -10,10 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/welcome"
-	"github.com/tallyvault/tallyvault/cmd/internal/desk"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/desk"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )

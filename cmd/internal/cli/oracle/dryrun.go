@@ -14,8 +14,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/agent"

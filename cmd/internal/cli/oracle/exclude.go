@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"

@@ -11,10 +11,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/format"

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 func TestDoctorSaysHowToStart(t *testing.T) {

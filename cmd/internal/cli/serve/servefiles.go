@@ -10,8 +10,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 )
 
 // checkFiles returns an error if this user cannot use a file that the node needs. Found later,

@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 )
 
 var ErrDeclined = errors.New("not signed")

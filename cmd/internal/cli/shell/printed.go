@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 )
 
 // ReadAsking reads a person's file. On a terminal or a page it asks the questions that the file leaves open, and returns her

@@ -20,7 +20,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/internal/slowlink"
 	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
 	"github.com/tallyvault/tallyvault/internal/testrun/touchkey"

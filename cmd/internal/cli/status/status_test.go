@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/proxy"
 	"github.com/tallyvault/tallyvault/transport/api"

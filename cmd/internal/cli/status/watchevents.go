@@ -14,10 +14,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
-	"github.com/tallyvault/tallyvault/cmd/internal/notify"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/notify"
 	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport/client"
 )

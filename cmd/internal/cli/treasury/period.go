@@ -3,8 +3,8 @@ package treasury
 import (
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
 )
 
 // PeriodFlags choose days in UTC.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/statement"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/statement"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

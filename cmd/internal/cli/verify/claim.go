@@ -11,10 +11,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
-	"github.com/tallyvault/tallyvault/cmd/internal/claimreport"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/userfiles"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimreport"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )

@@ -3,7 +3,7 @@ package welcome
 import (
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"

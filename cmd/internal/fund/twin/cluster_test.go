@@ -14,9 +14,9 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/claimfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"

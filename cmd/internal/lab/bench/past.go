@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	nodes "github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"

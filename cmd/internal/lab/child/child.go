@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 func TestFilesBecomeMeters(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/households"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"

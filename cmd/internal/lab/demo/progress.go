@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 )
 
 // Screen shows progress to people. Lines of steps stay. On a terminal, they are wrapped at its width, and

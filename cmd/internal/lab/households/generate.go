@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // Kind is the kind of a meter.

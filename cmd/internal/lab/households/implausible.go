@@ -3,7 +3,7 @@ package households
 import (
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // ImplausibleReading is a false reading that replaces a true one, to test whether oracles

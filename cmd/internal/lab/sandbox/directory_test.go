@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 )
 
 const completeRecord = `{"version":1,"host":"127.0.0.1","port":7300,"month":"2026-11","complete":true}`

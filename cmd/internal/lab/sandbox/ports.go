@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"syscall"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // The address of the web UI, unless the person chooses another.

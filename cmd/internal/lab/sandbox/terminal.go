@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/child"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"

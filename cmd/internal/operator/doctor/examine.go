@@ -15,9 +15,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/peer"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 )

@@ -3,7 +3,7 @@ package doctor
 import (
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 )
 
 // State is the severity of a finding.

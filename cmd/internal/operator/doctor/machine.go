@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/testdisk"
 	"github.com/tallyvault/tallyvault/transport/conditions"

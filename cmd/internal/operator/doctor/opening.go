@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 

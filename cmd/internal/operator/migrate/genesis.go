@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

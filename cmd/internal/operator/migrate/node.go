@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"

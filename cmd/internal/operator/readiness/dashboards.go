@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/deploy/grafana"
 )
 

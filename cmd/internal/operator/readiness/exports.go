@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"

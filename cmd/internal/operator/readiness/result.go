@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 

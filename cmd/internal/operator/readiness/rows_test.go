@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
-	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/testrun"

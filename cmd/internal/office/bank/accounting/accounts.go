@@ -1,0 +1,120 @@
+package accounting
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Accounts of the books that have a fixed name.
+const (
+	bank          = "assets:bank"
+	contributions = "equity:contributions"
+	results       = "equity:results"
+	fees          = "income:fees"
+	fines         = "income:fines"
+	expenses      = "expenses"
+	debits        = expenses + ":debits"
+)
+
+// groups explains the accounts, by the beginning of their names.
+var groups = []struct{ name, meaning string }{
+	{bank, "money on the bank accounts of the committee"},
+	{"liabilities:payers", "paid in advance by payers and not used yet"},
+	{"liabilities:providers", "earned by providers, who can withdraw it"},
+	{"liabilities:held", "may still go back: disputable earnings and fees, bonds, payments that can be taken back"},
+	{"liabilities:approved", "payments that are approved and not executed yet"},
+	{"liabilities:payouts", "bank transfers to make or to confirm"},
+	{contributions, "deposits into the treasury"},
+	{results, "income minus expenses of earlier periods"},
+	{fees, "fees of settlements that nobody can dispute any more"},
+	{fines, "fines that providers paid"},
+	{expenses, "payments from the treasury, by recipient, from their approval on"},
+}
+
+// accountOf returns the account in the books for one side of a transfer in the ledger.
+func (b *Books) accountOf(id, other string, receipt any) string {
+	switch treasury.AccountID(id) {
+	case treasury.Treasury:
+		return b.reasonOf(other, receipt)
+	case treasury.TreasuryHeld:
+		return "liabilities:held:fees"
+	case treasury.TreasuryReserved:
+		return "liabilities:approved"
+	case treasury.Leaving:
+		return "liabilities:payouts"
+	case treasury.Bonds:
+		return "liabilities:held:bonds"
+	default:
+		if treasury.AccountID(id).IsExternal() {
+			return bank
+		}
+	}
+	parts := strings.Split(id, "/") // such as provider/sunny/held
+	if len(parts) == 3 {
+		return "liabilities:held:" + parts[0] + "s:" + parts[1]
+	}
+	return "liabilities:" + parts[0] + "s:" + parts[1]
+}
+
+// reasonOf returns the account that explains a transfer between the treasury and another account
+// of the ledger, in a receipt.
+func (b *Books) reasonOf(other string, receipt any) string {
+	switch r := receipt.(type) {
+	case *fsm.DisbursementReceipt:
+		return expenseOf(r.Destination)
+	case *fsm.WithdrawalReceipt:
+		return cmp.Or(b.reasons[r.Withdrawal], debits)
+	}
+	switch {
+	case treasury.AccountID(other).IsExternal():
+		return contributions
+	case treasury.AccountID(other) == treasury.TreasuryHeld:
+		return fees
+	}
+	return fines
+}
+
+func expenseOf(destination string) string {
+	group, name, _ := strings.Cut(destination, "/")
+	return expenses + ":" + group + "s:" + name
+}
+
+// noteReason keeps the account that a later recall or reversal takes an amount out of again. Their receipts name only
+// the treasury.
+func (b *Books) noteReason(receipt any) {
+	switch r := receipt.(type) {
+	case *fsm.WithdrawalReceipt:
+		if r.State == treasury.Paid.String() {
+			delete(b.reasons, r.Withdrawal)
+		} else if treasury.AccountID(r.Account).IsPayee() {
+			b.reasons[r.Withdrawal] = expenseOf(r.Account)
+		}
+	case *fsm.ThresholdReceipt:
+		if r.Command == fsm.TypeDeposit.String() && r.Fact("account") == string(treasury.Treasury) {
+			b.reasons[fsm.DebitID(payouts.Encode(payouts.ReturnOf+r.Fact("reference")))] = contributions
+		}
+	}
+}
+
+// temporary reports whether an account begins each period with zero.
+func temporary(account string) bool {
+	return strings.HasPrefix(account, "income:") || strings.HasPrefix(account, expenses)
+}
+
+// An accountType is the place of an account in the financial statements.
+type accountType struct {
+	name   string
+	letter string // in hledger
+}
+
+func typeOf(account string) accountType {
+	root, _, _ := strings.Cut(account, ":")
+	return map[string]accountType{
+		"assets":      {"Asset", "C"}, // cash
+		"liabilities": {"Liability", "L"}, "equity": {"Equity", "E"}, "income": {"Income", "R"}, expenses: {"Expense", "X"},
+	}[root]
+}

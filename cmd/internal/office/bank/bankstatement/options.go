@@ -1,0 +1,202 @@
+package bankstatement
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// Options say whose statement is expected, and answer the questions that a table can raise. A column is named by its
+// title or its number.
+type Options struct {
+	Money phrase.Money
+	// Account is the IBAN of the account, or the number by which the file names it. If it is empty, the file
+	// must have only one.
+	Account string
+
+	Amount  string // the column with all amounts; beside Out, that with money that came in
+	In, Out string // the columns with money that came in and went out
+	Sign    string // the column with words for the sign, or that of Balance
+
+	Date, Balance, Reference, Party, Currency string
+	Fees, Texts, Statuses, Ignore             []string
+
+	InWords, OutWords []string // in the column for the sign
+	Booked, Unbooked  []string // further words in a column for the status
+	CurrencyWords     []string
+	IgnoreLines       []string
+
+	Decimal, Dates, Order, Oldest, Ends string // one of the choices of their settings
+
+	shape string // of the table for which these options were saved, if they have a column's number
+	saved bool   // they were given for another file
+
+	savedIgnores int      // how many of Ignore are saved
+	seen         []string // the words that these columns had, if they could have signs
+}
+
+// The orders of a date such as 03/04/26.
+const (
+	DayFirst   = "day-first"
+	MonthFirst = "month-first"
+)
+
+// The further forms of a day that is only a number: 261221, and the 46377 of a spreadsheet.
+const (
+	yearFirst  = "year-first"
+	serialDays = "serial"
+)
+
+// The choices of the other settings.
+const (
+	decimalPoint, decimalComma = "point", "comma"
+	oldestFirst, newestFirst   = "oldest-first", "newest-first"
+	cameIn, wentOut            = "in", "out"
+	endsMove, endsTotalled     = "movements", "total"
+	endsBalances, endsOpening  = "balances", "opening"
+)
+
+// Setting is a flag that says how a table is read.
+type Setting struct {
+	Name, Usage string
+
+	choices []string
+	one     *string
+	many    *[]string
+}
+
+// Repeatable reports whether the flag can have several values.
+func (s Setting) Repeatable() bool { return s.many != nil }
+
+func (s Setting) values() []string {
+	if s.Repeatable() {
+		return *s.many
+	}
+	return filled(*s.one)
+}
+
+// Settings lists the flags that [Options.Set] takes.
+func Settings() []Setting { return new(Options).settings() }
+
+func (o *Options) settings() []Setting {
+	const column = "`TITLE` or number of the column "
+	return []Setting{
+		{Name: "date-column", one: &o.Date, Usage: column + "with the days"},
+		{Name: "amount-column", one: &o.Amount, Usage: column + "with the amounts"},
+		{Name: "in-column", one: &o.In, Usage: column + "for money that came in"},
+		{Name: "out-column", one: &o.Out, Usage: column + "for money that went out, or for fees on top of the amounts"},
+		{Name: "fee-column", many: &o.Fees, Usage: column + "for fees on top of the amounts"},
+		{Name: "balance-column", one: &o.Balance, Usage: column + "with the balance after each row"},
+		{Name: "sign-column", one: &o.Sign, Usage: column + "with words for in and out, or of --balance-column if only that shows the signs"},
+		{Name: "in-word", many: &o.InWords, Usage: "a `WORD` that marks money that came in; without --out-word, all others mark money that went out"},
+		{Name: "out-word", many: &o.OutWords, Usage: "a `WORD` that marks money that went out"},
+		{Name: "reference-column", one: &o.Reference, Usage: column + "with the bank's references"},
+		{Name: "text-column", many: &o.Texts, Usage: column + "with the payer's text"},
+		{Name: "party-column", one: &o.Party, Usage: column + "with the name of the other side"},
+		{Name: "currency-column", one: &o.Currency, Usage: column + "with the currency of the amounts"},
+		{Name: "currency-word", many: &o.CurrencyWords, Usage: "a `WORD` with which the bank writes the cluster's currency"},
+		{Name: "status-column", many: &o.Statuses, Usage: column + "that says whether a row is booked"},
+		{Name: "booked-word", many: &o.Booked, Usage: "a further `WORD` that marks a booked row in a column for the status"},
+		{Name: "unbooked-word", many: &o.Unbooked, Usage: "a further `WORD` that marks a row that moved no money"},
+		{Name: "ignore-column", many: &o.Ignore, Usage: "`TITLE` or number of a column that means nothing"},
+		{Name: "ignore-line", many: &o.IgnoreLines, Usage: "`NUMBER` of a line that is no movement"},
+		{
+			Name: "decimal", one: &o.Decimal, choices: []string{decimalPoint, decimalComma},
+			Usage: "the decimal `MARK`, point or comma, for amounts such as 750.250 (default: detected)",
+		},
+		{
+			Name: "dates", one: &o.Dates, choices: []string{DayFirst, MonthFirst, yearFirst, serialDays},
+			Usage: "day-first or month-first, for dates such as 03/04/26 or 030426; year-first for 260403; serial for 46115 (default: detected)",
+		},
+		{
+			Name: "row-order", one: &o.Order, choices: []string{oldestFirst, newestFirst},
+			Usage: "`ORDER` of the rows of one day: oldest-first or newest-first (default: detected)",
+		},
+		{
+			Name: "oldest-row", one: &o.Oldest, choices: []string{cameIn, wentOut},
+			Usage: "`DIRECTION` of the oldest movement, in or out, if only the balance shows the signs",
+		},
+		{
+			Name: "end-rows", one: &o.Ends, choices: []string{endsMove, endsBalances, endsOpening, endsTotalled},
+			Usage: "`KIND` of the first and the last row, if their sums leave that open: movements, balances, opening or total",
+		},
+	}
+}
+
+// Set applies a flag. The command line, the answers to questions and saved formats all use it. A copy of the
+// options keeps its values.
+func (o *Options) Set(flag, value string) error {
+	settings := o.settings()
+	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == flag })
+	if i < 0 {
+		return fmt.Errorf("--%s is no flag for a bank's table", flag)
+	}
+	s := settings[i]
+	if s.choices != nil && !slices.Contains(s.choices, value) {
+		return fmt.Errorf("--%s %q: want %s", flag, value, strings.Join(s.choices, " or "))
+	}
+	if s.many == &o.IgnoreLines {
+		if _, err := strconv.Atoi(value); err != nil {
+			return fmt.Errorf("--%s %q: want the number of a line", flag, value)
+		}
+	}
+	if s.Repeatable() {
+		*s.many = append(slices.Clip(*s.many), value)
+	} else {
+		*s.one = value
+	}
+	return nil
+}
+
+// with returns a copy of the options with further flags.
+func (o Options) with(flags []doubt.Flag) (Options, error) {
+	for _, f := range flags {
+		if err := o.Set(f.Name, f.Value); err != nil {
+			return o, err
+		}
+	}
+	return o, nil
+}
+
+// The keys that stand among saved answers beside the flags.
+const (
+	shapeKey = "table"
+	seenKey  = "seen"
+)
+
+// FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
+func FormatAnswers(answers []doubt.Flag) string {
+	var text strings.Builder
+	for _, f := range answers {
+		fmt.Fprintln(&text, f.Name, f.Value)
+	}
+	return text.String()
+}
+
+// ParseAnswers returns the options in a text of [FormatAnswers].
+func ParseAnswers(text string) (Options, error) {
+	o := Options{saved: true}
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		flag, value, _ := strings.Cut(line, " ")
+		value = strings.TrimSpace(value)
+		switch flag {
+		case shapeKey:
+			o.shape = value
+		case seenKey:
+			o.seen = append(o.seen, value)
+		default:
+			if err := o.Set(flag, value); err != nil {
+				return Options{}, fmt.Errorf("line %d: %w", i+1, err)
+			}
+		}
+	}
+	o.savedIgnores = len(o.Ignore)
+	return o, nil
+}

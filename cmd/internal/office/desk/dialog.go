@@ -1,0 +1,132 @@
+package desk
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/explorer"
+)
+
+// The methods in this file are those that a verb calls in place of its terminal and its disk.
+
+// Write takes the verb's messages and results.
+func (a *Action) Write(text []byte) (int, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.output.Write(text)
+}
+
+// Files returns the uploads of the form. A file that the verb writes there becomes a download.
+func (a *Action) Files() userfiles.Store { return a.files }
+
+// Describe takes words that the verb has decoded from the bytes that it will sign. They replace those of an earlier step.
+func (a *Action) Describe(text string) {
+	a.change(func() {
+		if a.isAgreed {
+			a.view.Words, a.isAgreed = "", false
+		}
+		a.view.Words += text
+	})
+}
+
+// Sent takes the outcome of a command.
+func (a *Action) Sent(o api.Outcome) {
+	a.change(func() { a.view.Outcomes = append(slices.Clip(a.view.Outcomes), o) })
+}
+
+// List takes remarks on the rows of a file.
+func (a *Action) List(rows words.Rows) {
+	a.change(func() { a.view.rows = append(slices.Clip(a.view.rows), rows) })
+}
+
+// Advise takes a step for the time after the action.
+func (a *Action) Advise(step words.Step) {
+	a.change(func() { a.view.steps = append(slices.Clip(a.view.steps), step) })
+}
+
+// Progress takes the state of long work.
+func (a *Action) Progress(things string, done, total uint64) {
+	a.change(func() { a.view.progress = progress{things, done, total} })
+}
+
+// sign is the answer that lets a verb sign. A question about a file is answered with the number of a choice.
+const sign = "sign"
+
+// Confirm waits for the person, and reports whether she wants to sign.
+func (a *Action) Confirm(ctx context.Context) bool { return a.ask(ctx, nil) == sign }
+
+// Choose waits for the person's answer to a question about her file.
+func (a *Action) Choose(ctx context.Context, q *doubt.Question) (doubt.Answer, bool) {
+	answer, chosen := choiceOf(q, a.ask(ctx, q))
+	if chosen {
+		_, _ = fmt.Fprintf(a, "Your answer: %s\n", phrase.Escape(answerWords(answer))) // never fails
+	}
+	return answer, chosen
+}
+
+func choiceOf(q *doubt.Question, number string) (doubt.Answer, bool) {
+	for i, choice := range q.Choices() {
+		if number == strconv.Itoa(i) {
+			return choice, true
+		}
+	}
+	return doubt.Answer{}, false
+}
+
+// ask shows a question about a file or, without one, about a signature. It returns the answer, or "".
+func (a *Action) ask(ctx context.Context, q *doubt.Question) string {
+	answers, id := make(chan string, 1), rand.Text()
+	a.change(func() {
+		a.answers = answers
+		a.view.State, a.view.Question, a.view.doubt = explorer.ActionAsks, id, q
+		if q == nil {
+			a.view.Messages = a.takeOutput()
+		}
+	})
+	select {
+	case answer := <-answers:
+		return answer
+	case <-ctx.Done():
+	case <-time.After(questionLife):
+	}
+	a.answer(id, "") // unless the person was faster
+	return <-answers
+}
+
+// answer answers a question, and reports whether it was open.
+func (a *Action) answer(question, answer string) (open bool) {
+	a.change(func() {
+		if open = a.view.State == explorer.ActionAsks && question == a.view.Question; !open {
+			return
+		}
+		switch {
+		case a.stopped:
+			answer = ""
+		case a.view.doubt != nil: // without a choice, the verb names the other ways to answer
+		case answer == sign:
+			a.agree()
+		default:
+			a.stopped = true
+		}
+		a.view.State, a.view.doubt = explorer.ActionRuns, nil
+		a.answers <- answer
+	})
+	return open
+}
+
+// agree records the words of the open question. A second question about the same words adds nothing.
+func (a *Action) agree() {
+	if !a.isAgreed {
+		a.agreedWords += a.view.Words
+	}
+	a.view.Signed, a.isAgreed = true, true
+}

@@ -1,0 +1,142 @@
+package desk
+
+import (
+	"embed"
+	"html/template"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/explorer"
+)
+
+//go:embed pages/*.html
+var pageFiles embed.FS
+
+var templates = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(pageFiles, "pages/*.html")) })
+
+// render draws a part of a page.
+func render(name string, data any) (template.HTML, error) {
+	var b strings.Builder
+	err := templates().ExecuteTemplate(&b, name, data)
+	return template.HTML(b.String()), err //nolint:gosec // the template has escaped all values
+}
+
+// formPath leads to the page of a form. Its parameters fill the fields, and begin nothing.
+const formPath = explorer.ActPath + "/new/"
+
+func buttonTo(f forms.Prefilled) explorer.Button {
+	address := url.URL{Path: formPath + f.ID, RawQuery: f.Values.Encode()}
+	return explorer.Button{Title: f.Title, Path: address.String()}
+}
+
+// ButtonFor is [explorer.Config.ButtonFor].
+func ButtonFor(command string, reader api.Reader) (button explorer.Button, hasForm bool) {
+	for _, f := range forms.Match(command) {
+		if f.IsFor(reader.Role) {
+			return buttonTo(f), true
+		}
+		hasForm = hasForm || len(f.Roles) > 0
+	}
+	return button, hasForm
+}
+
+type tasksPage struct {
+	explorer.Visitor
+	Groups [][]forms.Form
+}
+
+// showTasks lists the forms for the reader's role.
+func (d *Desk) showTasks(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
+	pages.ShowContent(w, r, http.StatusOK, "Tasks", func(v explorer.Visitor) (template.HTML, error) {
+		own := slices.DeleteFunc(forms.All(), func(f forms.Form) bool {
+			return f.Group == "" || !f.IsFor(v.Reader.Role) || f.IsAboutClaims() && !v.HasClaims()
+		})
+		return render("tasks", tasksPage{v, words.GroupBy(own, func(f forms.Form) string { return f.Group })})
+	})
+	return nil
+}
+
+type formPage struct {
+	explorer.Visitor
+	forms.Form
+	Back, Mistake string
+	Usual, Folded []input
+	Unfold        bool // a folded field has a value
+}
+
+// An input is a field as a page shows it.
+type input struct {
+	forms.Field
+	Value string
+	Names []string // to choose from
+}
+
+func (d *Desk) showNewForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
+	form, known := forms.Named(r.PathValue("form"))
+	if !known {
+		return unknownForm
+	}
+	d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: r.URL.Query()}, nil)
+	return nil
+}
+
+// showForm shows a form, and the mistake with which it was sent, if any.
+func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, f forms.Prefilled, mistake error) {
+	status, empty := http.StatusOK, formPage{Form: f.Form, Back: d.backOf(r)}
+	if mistake != nil {
+		status, empty.Mistake = http.StatusBadRequest, sentence.End(mistake.Error())
+	}
+	pages.ShowContent(w, r, status, f.Title, func(v explorer.Visitor) (template.HTML, error) {
+		page := empty
+		page.Visitor = v
+		for _, field := range f.FieldsFor(f.Values) {
+			in := d.inputOf(f, field, v)
+			if field.Seldom {
+				page.Folded = append(page.Folded, in)
+				page.Unfold = page.Unfold || in.Value != ""
+			} else {
+				page.Usual = append(page.Usual, in)
+			}
+		}
+		return render("form", page)
+	})
+}
+
+func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor) input {
+	in := input{Field: field, Value: f.Values.Get(field.Name), Names: namesFor(field.Suggests, v)}
+	if field.Label == "" {
+		in.Label, in.Hint = "--"+field.Name, d.program.Usage(f.Verb(f.Values), field.Name)
+	}
+	if field.Kind == forms.Month { // it has no usual value: a late file would become the claim of another month
+		for ago := range claim.Month(proposedMonths) {
+			in.Names = append(in.Names, (claim.MonthOf(v.Now.UnixMilli()) - ago).String())
+		}
+		in.Hint = "Such as " + in.Names[1]
+	}
+	return in
+}
+
+// proposedMonths is the number of months that a browser proposes, up to the present one.
+const proposedMonths = 6
+
+// namesFor returns the names that a browser proposes for a field.
+func namesFor(kind string, v explorer.Visitor) (names []string) {
+	switch kind {
+	case "party":
+		return slices.Concat(v.Names(api.KindProvider), v.Names(api.KindPayer))
+	case "account":
+		for _, owner := range []string{api.KindPayer, api.KindProvider} {
+			names = append(names, words.Each(v.Names(owner), func(name string) string { return owner + "/" + name })...)
+		}
+		return append(names, "treasury")
+	}
+	return v.Names(kind)
+}

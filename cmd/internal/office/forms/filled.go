@@ -1,0 +1,104 @@
+package forms
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"mime/multipart"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+)
+
+// A Line is a command line without the flags for the cluster and the key.
+type Line struct {
+	Words     []string // the verb and its flags
+	Arguments []string // from a person or a node: they must never count as flags
+
+	Passphrase string // for a new key, or ""
+}
+
+// Filled is a form with a person's values and files.
+type Filled struct {
+	Form
+	Values url.Values // without the files
+	Line   Line
+	Files  *userfiles.Memory
+
+	digests []string // of the uploads
+}
+
+// Read turns the values and files of a request into a command line. Its error is for the person. The result has
+// her values even then.
+func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHeader) (*Filled, error) {
+	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
+	for _, field := range form.FieldsFor(values) {
+		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() && field.Kind != Secret {
+			f.Values.Set(field.Name, value)
+		}
+	}
+	f.Line.Words = form.Verb(f.Values)
+	if end := slices.Index(f.Line.Words, "--"); end >= 0 {
+		f.Line = Line{Words: slices.Clone(f.Line.Words[:end]), Arguments: f.Line.Words[end+1:]}
+	}
+	for _, field := range form.FieldsFor(f.Values) {
+		if field.Kind == Secret {
+			f.Line.Passphrase = values.Get(field.Name)
+			if f.Line.Passphrase != values.Get(field.Name+"-again") {
+				return f, fmt.Errorf("%s: the two differ, so type both again", field.Label)
+			}
+		}
+		if err := f.add(field, uploads[field.Name]); err != nil {
+			return f, fmt.Errorf("%s: %w", cmp.Or(field.Label, field.Name), err)
+		}
+	}
+	if form.Out != "" {
+		f.Line.Words = append(f.Line.Words, "--out="+plainName(form.expand(form.Out, f.Values)))
+	}
+	return f, nil
+}
+
+// add adds the words of one field to the line.
+func (f *Filled) add(field Field, uploads []*multipart.FileHeader) (err error) {
+	values := f.Values[field.Name]
+	if field.IsUpload() {
+		if values, err = f.receive(field, uploads); err != nil {
+			return err
+		}
+	}
+	if len(values) == 0 && field.IsRequired() {
+		return errors.New("this is missing")
+	}
+	for _, value := range values {
+		switch {
+		case field.Kind == Choice && !field.offers(value), field.Kind == Switch && value != On:
+			return fmt.Errorf("%.40q is none of its choices", value)
+		case field.Use == Argument:
+			f.Line.Arguments = append(f.Line.Arguments, value)
+		case field.Use == Flag:
+			f.Line.Words = append(f.Line.Words, "--"+field.Name+"="+value)
+		}
+	}
+	return nil
+}
+
+// On is the value of a switch that is on.
+const On = "true"
+
+// Digest is the same for the same command line and files.
+func (f *Filled) Digest() string {
+	return fmt.Sprintf("%q %q %q", f.Line.Words, f.Line.Arguments, f.digests)
+}
+
+// plainName returns a name for a file that each system takes.
+func plainName(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsLetter(c) || unicode.IsDigit(c) || c == '.' || c == '_' {
+			return c
+		}
+		return '-'
+	}, text)
+}

@@ -1,0 +1,141 @@
+package intake
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Beginnings reads the expired and open readings of those meters that have no base, although
+// readings of them have closed.
+func Beginnings(ctx context.Context, node *client.Client, market string, meters map[string]api.Meter) (map[string]Beginning, error) {
+	spans := map[string]Span{}
+	for id, m := range meters {
+		if m.Base == nil {
+			spans[id] = Span{To: math.MaxInt64}
+		}
+	}
+	lists, err := rejectedByMeter(ctx, node, market, spans)
+	if err != nil {
+		return nil, err
+	}
+	read, err := narrow.Each(ctx, lists, func(ctx context.Context, closed []api.Reading) (Beginning, error) {
+		return readBeginning(ctx, node, meters[closed[0].Meter], closed)
+	})
+	found := map[string]Beginning{}
+	for i, b := range read {
+		found[lists[i][0].Meter] = b
+	}
+	return found, err
+}
+
+// rejectedByMeter returns a list for each meter that has rejected readings within its span.
+func rejectedByMeter(ctx context.Context, node *client.Client, market string, spans map[string]Span) (lists [][]api.Reading, err error) {
+	periods := map[string]narrow.Period{}
+	for id, span := range spans {
+		periods[id] = narrow.Period{From: span.From, To: span.To}
+	}
+	err = narrow.EachRejected(ctx, node, market, periods, func(r api.Reading) {
+		if len(lists) == 0 || lists[len(lists)-1][0].Meter != r.Meter {
+			lists = append(lists, nil)
+		}
+		lists[len(lists)-1] = append(lists[len(lists)-1], r)
+	})
+	return lists, err
+}
+
+// readBeginning completes the newest closed readings of a meter without a base.
+func readBeginning(ctx context.Context, node *client.Client, m api.Meter, closed []api.Reading) (b Beginning, err error) {
+	if len(closed) >= MaxListed {
+		err := eachClosed(ctx, node, m.Meter, func(r api.ClosedReading) bool {
+			closed = append(closed, r.Reading)
+			return true
+		})
+		if err != nil {
+			return b, err
+		}
+	}
+	b.Expired = marksOf(closed, string(oracle.QuorumFailed))
+	b.Open, err = openMarks(ctx, node, m)
+	return b, err
+}
+
+// marksOf returns the readings with one of the statuses, in order of time. If a time was sent
+// more than once, only its last reading counts.
+func marksOf(readings []api.Reading, statuses ...string) (marks []narrow.Mark) {
+	slices.SortFunc(readings, func(a, b api.Reading) int {
+		return cmp.Or(cmp.Compare(a.MeasuredAt, b.MeasuredAt), cmp.Compare(b.Number, a.Number))
+	})
+	sameTime := func(a, b api.Reading) bool { return a.MeasuredAt == b.MeasuredAt }
+	for _, r := range slices.CompactFunc(readings, sameTime) {
+		if r.Register != nil && slices.Contains(statuses, r.Status) {
+			marks = append(marks, narrow.Mark{Register: uint64(*r.Register), MeasuredAt: r.MeasuredAt})
+		}
+	}
+	return marks
+}
+
+func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.Mark, error) {
+	if m.Pending == 0 {
+		return nil, nil
+	}
+	open, err := client.ReadAll(ctx, node, api.GetReadings, url.Values{"market": {m.Market}, "meter": {m.Meter}})
+	if err != nil {
+		return nil, fmt.Errorf("reading the open readings of meter %s: %w", m.Meter, err)
+	}
+	if marks := marksOf(open, "pending", "accepted"); len(marks) > 0 || m.Newest == nil {
+		return marks, nil
+	}
+	return []narrow.Mark{*narrow.MarkOf(m)}, nil // They have closed since the meter was read.
+}
+
+// eachClosed yields the closed readings of a meter, the newest first, until yield returns false.
+func eachClosed(ctx context.Context, node *client.Client, meter string, yield func(api.ClosedReading) bool) error {
+	query := url.Values{"limit": {"200"}}
+	for {
+		page, err := client.Read(ctx, node, api.GetMeterReadings.Of(meter), query)
+		if err != nil {
+			return fmt.Errorf("reading the closed readings of meter %s: %w", meter, err)
+		}
+		for _, r := range page.Readings {
+			if !yield(r) {
+				return nil
+			}
+		}
+		if page.Next == "" {
+			return nil
+		}
+		query.Set("before", page.Next)
+	}
+}
+
+// baselineTime returns the time of a meter's baseline, or of the open reading that is next to
+// become it. It returns 0 if that is unknown. An exchange before all the rejected readings counts as a baseline.
+func baselineTime(ctx context.Context, node *client.Client, m api.Meter, rejected []api.Reading) (int64, error) {
+	if m.Base == nil {
+		open, err := openMarks(ctx, node, m)
+		if len(open) == 0 {
+			return 0, err
+		}
+		return open[0].MeasuredAt, nil
+	}
+	if !slices.ContainsFunc(rejected, func(r api.Reading) bool { return r.MeasuredAt < m.RebasedAt }) {
+		return m.RebasedAt, nil
+	}
+	at := m.RebasedAt
+	err := eachClosed(ctx, node, m.Meter, func(r api.ClosedReading) bool {
+		if r.Paid != nil && r.MeasuredAt <= m.RebasedAt {
+			at = 0 // RebasedAt is the time of an exchange.
+		}
+		return at != 0
+	})
+	return at, err
+}

@@ -1,0 +1,201 @@
+package portalcsv
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
+)
+
+// setUnit decides the unit of a column: its own, else that of the options, of the lines above
+// the header, or kWh.
+func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, explicit bool) error {
+	given := units[string(o.Unit)]
+	hasOwn := v.unit.kind != noUnit && v.unit.kind != otherUnit
+	v.unitAt = l.unitColumn(v.index, hasOwn)
+	switch beside := l.otherUnit(*v); {
+	case l.columns[v.index].affix == "%":
+		return fmt.Errorf("the column %q has percentages: if they are energy, format its cells as numbers", l.names[v.index])
+	case hasOwn && beside != "" && o.Unit == "":
+		return doubt.Ask(fmt.Sprintf("the title %q names another unit than %q beside its values", l.names[v.index], beside),
+			doubt.With("unit", string(v.unit.name)), unitAnswer(beside))
+	case hasOwn && beside != "":
+		v.unit, v.unitAt = given, none
+	case o.Unit != "" && (!hasOwn || explicit):
+		v.unit = given
+	case o.Unit != "" && v.unit.name != given.name:
+		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
+			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
+	case hasOwn:
+	case l.strangeUnits != none:
+		strange := l.columns[l.strangeUnits]
+		return doubt.Ask(fmt.Sprintf("the column %q has no known unit", strange.name),
+			doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("meter-column", strange.ref()))
+	case len(above) > 1:
+		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
+	case len(above) == 1:
+		v.unit, v.assumed = above[0], true
+	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower():
+		return askUnit("the column %q has power, but no unit", l.names[v.index])
+	case l.typed == none && v.unitAt == none && hasUnknownUnit(l.names[v.index]):
+		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
+		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
+	default:
+		v.unit, v.assumed = unit{}, true
+	}
+	return nil
+}
+
+var (
+	// unitPlace matches a short text without digits at the end of a title, in brackets or after a comma.
+	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],0-9]{1,12})[)\]]?$`)
+	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
+	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
+)
+
+// hasUnknownUnit reports whether a title without a known unit has something like one in its usual place.
+func hasUnknownUnit(title string) bool {
+	found := unitPlace.FindStringSubmatch(strings.TrimSpace(fold(title)))
+	return found != nil && unitLike.MatchString(found[1]) && headerUnit(title).kind == noUnit
+}
+
+// unitColumn returns the column with the units of a column's values, or none. It is the next one behind the values, or
+// before them if the file begins that way. A column with units of other things alone must be just beside values
+// whose title has a unit.
+func (l *layout) unitColumn(values int, hasOwn bool) int {
+	if len(l.units) == 0 {
+		return none
+	}
+	at, _ := slices.BinarySearch(l.units, values)
+	if first := l.units[0]; first == 0 || !l.columns[first-1].hasNumbers() || l.isUsed(first-1) {
+		at--
+	}
+	found := l.units[min(max(at, 0), len(l.units)-1)]
+	for text := range l.columns[found].values {
+		if u := unitOf(text); u.kind != otherUnit || found == values+1 || !hasOwn && u.reason != money {
+			return found
+		}
+	}
+	return none
+}
+
+// otherUnit returns a unit in the cells of a column or beside them, if none there is that of its title.
+func (l *layout) otherUnit(v valueColumn) (found string) {
+	texts := []string{l.columns[v.index].affix}
+	if v.unitAt != none {
+		texts = slices.AppendSeq(texts, maps.Keys(l.columns[v.unitAt].values))
+	}
+	for _, text := range texts {
+		switch u := unitOf(text); {
+		case u == v.unit:
+			return ""
+		case u.kind != noUnit && (u.kind != otherUnit || text == texts[0]):
+			found = max(found, text)
+		}
+	}
+	return found
+}
+
+func askUnit(problem, column string) error {
+	return doubt.Ask(fmt.Sprintf(problem, column), oneOf("unit", "kw", "w", "kwh")...)
+}
+
+// unitAnswer returns the answer for the unit that a text names.
+func unitAnswer(text string) doubt.Answer {
+	if u := unitOf(text); u.name != "" {
+		return doubt.With("unit", string(u.name))
+	}
+	return doubt.Like("another one")
+}
+
+// isPower reports whether a name is that of power. English names such as "Power usage" mean energy.
+func (l label) isPower() bool {
+	return l.is(topicPower) || l.has("power") && !l.is(topicUsage)
+}
+
+// unitAbove returns the units that the lines above the header name: after a label as in
+// "UOM: kWh", in a small table with the column "Unit", or else in a title such as "Load in kW".
+func unitAbove(before []record) (titles []unit) {
+	for row, r := range before {
+		for i, text := range r.cells {
+			name, value, joined := strings.Cut(text, ":")
+			beside, below := cell(r.cells, i+1), ""
+			if row+1 < len(before) && !joined {
+				below = cell(before[row+1].cells, i)
+			}
+			if newLabel(name).is(topicUnit) {
+				for _, text := range []string{value, beside, below} {
+					if u := unitOf(text); u.kind == energyUnit || u.kind == powerUnit {
+						return []unit{u}
+					}
+				}
+			}
+			if u := statedUnit(text); u.kind != noUnit && kindOf(beside) != numberCell && kindOf(below) != numberCell && !slices.Contains(titles, u) {
+				titles = append(titles, u)
+			}
+		}
+	}
+	return titles
+}
+
+var (
+	// codes matches dates, years and the numbers of registers, such as 1-1:1.29.0.
+	codes = lazyregexp.New(`[0-9]+([.:/*-][0-9]+){2,}|\b(19|20)[0-9]{2}\b`)
+	// amounts matches 5 kW, and the week KW 37.
+	amounts = lazyregexp.New(`[0-9] ?[kmg]?wh?\b|\bkw ?[0-9]`)
+)
+
+// statedUnit returns the unit that a text gives to values elsewhere, as in "Active Import (kW)". An
+// amount has the unit for itself alone.
+func statedUnit(text string) unit {
+	text = strings.TrimSpace(codes.ReplaceAllString(fold(text), " "))
+	if text == "" || text[len(text)-1] >= '0' && text[len(text)-1] <= '9' || amounts.MatchString(text) {
+		return unit{}
+	}
+	if u := headerUnit(text); u.kind == energyUnit || u.kind == powerUnit || u.reason == reactive {
+		return u
+	}
+	return unit{}
+}
+
+// namesUnits reports whether texts of a column name units among other words, as those of a type
+// can.
+func (c *column) namesUnits() bool {
+	for text := range c.values {
+		if c.texts > 0 && statedUnit(text).kind != noUnit {
+			return !c.hasMoments()
+		}
+	}
+	return false
+}
+
+// unitOf returns the unit of one value: the one beside the number, in the row, or of the column.
+func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
+	if v.unitAt != none {
+		if text := cell(r.cells, v.unitAt); strings.TrimSpace(text) != "" {
+			u := unitOf(text)
+			if u.kind == noUnit {
+				return u, fmt.Errorf("unknown unit %.20q", text)
+			}
+			return u, nil
+		}
+	}
+	if c.layout.columns[v.index].affix == "?" {
+		if n, ok := splitNumeral(text); ok && n.affix != "" {
+			if u := unitOf(n.affix); u.kind != otherUnit {
+				return u, nil
+			}
+			return unit{}, fmt.Errorf("value %.40q: its unit is not one of energy", text)
+		}
+	}
+	if v.assumed && c.layout.typed != none {
+		if u := c.typeUnits.get(cell(r.cells, c.layout.typed), statedUnit); u.kind != noUnit {
+			return u, nil
+		}
+	}
+	return v.unit, nil
+}

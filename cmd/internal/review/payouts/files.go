@@ -1,0 +1,101 @@
+package payouts
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Pairs are the payers and providers with an agreement, by the digits that stand for them in a claim's reference.
+type Pairs map[string]claim.Name
+
+// PairsOf returns the pairs of agreements.
+func PairsOf(agreements []api.Agreement) Pairs {
+	pairs := Pairs{}
+	for _, a := range agreements {
+		n := claim.Name{Payer: a.Payer, Provider: a.Provider}
+		pairs[validClaim.FindStringSubmatch(n.Reference(1))[3]] = n
+	}
+	return pairs
+}
+
+// ClaimOf returns the claim that a reference pays.
+func (p Pairs) ClaimOf(reference string) (n claim.Name, known bool) {
+	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
+	if parts == nil {
+		return n, false
+	}
+	n, known = p[parts[3]]
+	n.Month, _ = MonthOf(reference)
+	return n, known
+}
+
+// MonthOf returns the month in the reference of a claim.
+func MonthOf(reference string) (month claim.Month, isClaim bool) {
+	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
+	if parts == nil {
+		return 0, false
+	}
+	month, err := claim.ParseMonth("20" + parts[1] + "-" + parts[2])
+	return month, err == nil
+}
+
+// Recorded is a transfer whose reference the cluster has recorded.
+type Recorded struct {
+	api.Payout
+	File  string     // the ID of its file or list, or ""
+	Claim claim.Name // that it pays; its provider is "" for other transfers
+}
+
+// Waits reports whether the bank has not answered for the transfer.
+func (r Recorded) Waits() bool {
+	return r.Withdrawal.State == treasury.Sent.String() && Normal(r.Withdrawal.Reference) == r.Reference
+}
+
+// Latest returns the transfer that has repeated a failed one, or else the same.
+func (r Recorded) Latest() Recorded {
+	if latest := Normal(r.Withdrawal.Reference); latest != r.Reference {
+		r.Reference, r.File = latest, FileOf(latest)
+	}
+	return r
+}
+
+// InFiles returns payouts with their files, in the order of each file. The list must have all payouts of claims, or none.
+//
+// Claims are in the order in which the API lists them. Release v1.1.1 has hashed them in that order, so the file that
+// it wrote for one command with --month has the same ID.
+func InFiles(list []api.Payout, pairs Pairs) []Recorded {
+	var all, claims []Recorded
+	for _, p := range list {
+		r := Recorded{Payout: p, File: FileOf(p.Reference)}
+		r.Claim, _ = pairs.ClaimOf(p.Reference)
+		if id := p.Withdrawal.ID; IsClaim(p.Reference) && (id == fsm.PayoutID(p.Reference).String() || id == fsm.LostPayoutID(p.Reference).String()) {
+			claims = append(claims, r)
+		} else {
+			all = append(all, r)
+		}
+	}
+	slices.SortFunc(claims, func(a, b Recorded) int {
+		return cmp.Or(cmp.Compare(b.Claim.Month, a.Claim.Month), strings.Compare(a.Claim.Pair(), b.Claim.Pair()), strings.Compare(a.Reference, b.Reference))
+	})
+	for _, file := range words.GroupBy(claims, func(r Recorded) api.Moment { return r.Withdrawal.Requested }) {
+		hash := sha256.New()
+		for _, r := range file {
+			hash.Write([]byte(strings.ToUpper(r.Reference)))
+		}
+		id := fmt.Sprintf("%s-%X", ClaimPrefix, hash.Sum(nil)[:12])
+		for _, r := range file {
+			r.File = id
+			all = append(all, r)
+		}
+	}
+	return all
+}

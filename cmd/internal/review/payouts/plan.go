@@ -1,0 +1,130 @@
+package payouts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Transfer is a withdrawal that the committee pays by bank transfer.
+type Transfer struct {
+	Withdrawal api.Withdrawal
+	To         sepa.Recipient
+	Cents      uint64
+	Text       string                // for the recipient; it begins with the reference
+	Claims     []api.ClaimWithdrawal `json:",omitempty"` // the money that it takes from claims
+	Problem    string                // why no file for the bank can contain it
+
+	held Finding // the problem, if it is a fact of the books
+}
+
+// Bank is what a plan needs to know besides its candidates.
+type Bank struct {
+	Books
+	Own   string // IBAN of the committee, or ""
+	Retry bool   // also repeat transfers that failed, and make those that were not sent before a recovery
+	// ByHand plans a list from which people make the transfers, in any currency and to any kind of account.
+	ByHand    bool
+	NoAddress bool // the postal address of the committee is not known
+}
+
+// Plan returns the candidates that can be transferred, the oldest first, and apart from them those that need somebody.
+// A bank accepts all that are ready, so one recipient never blocks the others. A candidate is an open withdrawal, or
+// one from [Books.Unrequested].
+func Plan(candidates []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
+	list := slices.SortedStableFunc(slices.Values(candidates), func(a, b api.Withdrawal) int { return cmp.Compare(a.Requested.At, b.Requested.At) })
+	held := map[int]Finding{}
+	for _, f := range bank.check(list) {
+		if f.Holds {
+			held[f.Row] = f
+		}
+	}
+	for i, w := range list {
+		t := bank.newTransfer(w)
+		switch {
+		case IsCorrection(w.Payee):
+			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
+		case held[i].Holds:
+			t.Problem, t.held = held[i].inList, held[i]
+		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:
+		case NotSent(w):
+			t.Problem = "not sent: it was open at a recovery, and may have been cancelled in the lost part. Recall it, or ask its owner and use --retry"
+		default:
+			t.Problem = fmt.Sprintf("the transfer %s failed: ask for another account, or repeat it with --retry", w.Reference)
+		}
+		if t.Problem == "" {
+			ready = append(ready, t)
+		} else {
+			apart = append(apart, t)
+		}
+	}
+	return ready, apart
+}
+
+// SetText sets the text of a recorded transfer for its recipient.
+func (t *Transfer) SetText(text string) { t.Text = t.Withdrawal.Reference + " " + text }
+
+// Held reports whether a fact of the books holds the transfer back, which may end.
+func (t Transfer) Held() bool { return t.held.Holds }
+
+// Why returns the reason for which a transfer is apart, with the next step.
+func (t Transfer) Why() string {
+	if t.held.Holds {
+		return t.held.String()
+	}
+	return t.Problem + "."
+}
+
+// NotSent reports whether a withdrawal has failed in a recovery, without any transfer.
+func NotSent(w api.Withdrawal) bool { return w.State == treasury.Failed.String() && w.Reference == "" }
+
+// newTransfer reads the recipient of a withdrawal.
+func (b Bank) newTransfer(w api.Withdrawal) Transfer {
+	t := Transfer{Withdrawal: w, Claims: b.Taken[w.ID]}
+	to, err := sepa.FindRecipient(w.Payee)
+	if err != nil && (!b.ByHand || IsMistyped(w.Payee)) {
+		t.Problem = err.Error()
+		return t
+	}
+	if to.Name == "" { // a bank wants one, and compares it with the account
+		to.Name = cmp.Or(w.DisplayName, w.Account[strings.IndexByte(w.Account, '/')+1:])
+	}
+	t.To = to
+	if t.Cents, err = strconv.ParseUint(w.Amount, 10, 64); err != nil {
+		t.Cents = sepa.MaxCents + 1
+	}
+	switch err := t.order(Reference("", 0)).Check(); {
+	case !b.ByHand && !Euros(b.Money):
+		t.Problem = "SEPA transfers euros only"
+	case !b.ByHand && err != nil:
+		t.Problem = err.Error()
+	case to.IBAN != "" && to.IBAN == b.Own:
+		t.Problem = "it is the bank account of the committee itself"
+	case !b.ByHand && b.NoAddress && sepa.NeedsAddress(b.Own, to.IBAN):
+		t.Problem = sepa.ErrNoAddress.Error()
+	}
+	return t
+}
+
+// IsMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
+func IsMistyped(address string) bool {
+	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {
+		const shortest = 13 // of a part that is meant as an IBAN
+		return strings.Contains(n.Problem, "typing error") && len(n.Number) >= shortest
+	})
+}
+
+// order returns the transfer as it is in a file for the bank.
+func (t Transfer) order(reference string) sepa.Transfer {
+	return sepa.Transfer{Reference: reference, To: t.To, Cents: t.Cents, Text: t.Text}
+}
+
+// Euros reports whether amounts are cents.
+func Euros(money phrase.Money) bool { return money.Symbol == "EUR" && money.Decimals == 2 }

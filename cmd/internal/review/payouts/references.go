@@ -1,0 +1,159 @@
+package payouts
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// The beginnings of references that are derived from another one.
+const (
+	// ReturnOf begins the reference of a record that takes another one back. Under rules 1 it also begins the address
+	// of the withdrawal that corrects a deposit, for which no transfer is made.
+	ReturnOf = claim.ReturnOf
+	// CorrectionOf begins the reference of the record that replaces a wrong one.
+	CorrectionOf = claim.CorrectionOf
+)
+
+// IsCorrection reports whether an address is that of a withdrawal that corrects a deposit.
+func IsCorrection(address string) bool { return strings.HasPrefix(strings.ToLower(address), ReturnOf) }
+
+// Encode returns a reference in a form that the cluster accepts, which has only ASCII and the letters of Latin-1.
+// Any other character becomes the %XX of its lower case, and a hash replaces the end of too long a reference.
+// Spellings that differ in case or spaces still count as one. A reference that the cluster accepts stays as it is.
+func Encode(reference string) string {
+	if _, valid := treasury.NormalizeReference(reference); valid && len(reference) <= treasury.MaxReference {
+		return reference
+	}
+	var b strings.Builder
+	for _, c := range strings.Join(strings.Fields(reference), " ") {
+		text := string(c)
+		if c > unicode.MaxASCII {
+			text = string(unicode.ToLower(c))
+		}
+		if _, valid := treasury.NormalizeReference(text); !valid && c > unicode.MaxASCII {
+			text = "%" + strings.ReplaceAll(fmt.Sprintf("% X", text), " ", "%")
+		}
+		b.WriteString(text)
+	}
+	whole := b.String()
+	if len(whole) <= treasury.MaxReference {
+		return whole
+	}
+	sum := sha256.Sum256([]byte(strings.ToLower(whole)))
+	hash := fmt.Sprintf("~%x", sum[:12])
+	end := treasury.MaxReference - len(hash)
+	for !utf8.RuneStart(whole[end]) {
+		end--
+	}
+	return whole[:end] + hash
+}
+
+// Normal returns a reference as the cluster compares it.
+func Normal(reference string) string {
+	return strings.ToLower(strings.Join(strings.Fields(Encode(reference)), " "))
+}
+
+// The times in the IDs of files and of lists.
+const (
+	idTime   = "20060102-150405"
+	listTime = "060102"
+)
+
+// ClaimPrefix begins the references of claims, and the IDs of their files.
+const ClaimPrefix = "TVC"
+
+// ShortField is the length of the field for a reference in MT940.
+const ShortField = 16
+
+// The grammar of all names that this program gives to a bank. The package's documentation has an example of each.
+const (
+	fileForm      = `TV-([0-9]{8}-[0-9]{6})-[0-9A-F]{4}`
+	listForm      = `TV[0-9]{6}[0-9A-F]{4}`
+	claimFileForm = `TVC-[0-9A-F]{24}`
+	claimForm     = `TVC([0-9]{2})(0[1-9]|1[0-2])([0-9A-F]{8})-[0-9]{2}`
+	// cutForms are the first [ShortField] characters of these. Those of a list's reference mention its ID.
+	cutForms = `TV-[0-9]{8}-[0-9]{4}|TVC-[0-9A-F]{12}|TVC[0-9]{4}[0-9A-F]{8}`
+)
+
+var (
+	validID        = lazyregexp.New(`^` + fileForm + `$`)
+	validList      = lazyregexp.New(`^` + listForm + `$`)
+	validClaimFile = lazyregexp.New(`^` + claimFileForm + `$`)
+	validClaim     = lazyregexp.New(`^` + claimForm + `$`)
+	anyName        = lazyregexp.New(`\b((` + fileForm + `|` + listForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + claimForm + `|` + cutForms + `)\b`)
+)
+
+// NewID returns the ID of a file of transfers.
+func NewID(now time.Time, random uint16) string {
+	return fmt.Sprintf("TV-%s-%04X", now.UTC().Format(idTime), random)
+}
+
+// NewListID returns the ID of a list of transfers that people make. Its references have 17 characters, since
+// British banks take 18.
+func NewListID(now time.Time, random uint16) string {
+	return fmt.Sprintf("TV%s%04X", now.UTC().Format(listTime), random)
+}
+
+// IsFile reports whether an ID is that of a file with withdrawals.
+func IsFile(id string) bool {
+	_, err := TimeOf(id)
+	return err == nil
+}
+
+// IsList reports whether an ID is that of a list.
+func IsList(id string) bool { return validList.MatchString(strings.ToUpper(id)) }
+
+// IsClaimFile reports whether an ID is that of a file with the payments of claims.
+func IsClaimFile(id string) bool { return validClaimFile.MatchString(strings.ToUpper(id)) }
+
+// IsClaim reports whether a reference is that of a claim's payment.
+func IsClaim(reference string) bool { return validClaim.MatchString(strings.ToUpper(reference)) }
+
+// IsReference reports whether a name of this program is the whole reference of one transfer.
+func IsReference(name string) bool { return FileOf(name) != "" || IsClaim(name) }
+
+// Mentioned returns the first reference of this program in a text, in upper case. Without one, it returns the first
+// ID or beginning of a name, or "".
+func Mentioned(text string) string {
+	names := anyName.FindAllString(strings.ToUpper(text), -1)
+	if len(names) == 0 {
+		return ""
+	}
+	return names[max(0, slices.IndexFunc(names, IsReference))]
+}
+
+// TimeOf returns the time of an ID.
+func TimeOf(id string) (at time.Time, err error) {
+	parts := validID.FindStringSubmatch(strings.ToUpper(id))
+	if parts != nil {
+		at, err = time.Parse(idTime, parts[1])
+	}
+	if parts == nil || err != nil {
+		return at, fmt.Errorf("%q is no file of transfers: want an ID such as TV-20261223-221530-3F9A", id)
+	}
+	return at, nil
+}
+
+// Reference returns the reference of a transfer, counted from 0.
+func Reference(id string, i int) string { return fmt.Sprintf("%s-%04d", id, i+1) }
+
+// FileOf returns the ID of the file or list with which a reference begins, or "". [InFiles] also knows those of claims.
+func FileOf(reference string) string {
+	i := strings.LastIndexByte(reference, '-')
+	if i < 0 {
+		return ""
+	}
+	if !IsFile(reference[:i]) && !IsList(reference[:i]) {
+		return ""
+	}
+	return strings.ToUpper(reference[:i])
+}
