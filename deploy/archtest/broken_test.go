@@ -37,39 +37,23 @@ func TestArrowsAreNoticed(t *testing.T) {
 		want          []string
 	}{
 		{"fsm", "oracle", nil},
-		{"fsm", "fsm/proof", nil},
 		{"fsm/genesis", "fsm/proof", nil},
-		{"fsm/rules", "treasury", nil},
-		{"cluster", "cluster/journal", nil},
 		{"cluster/journal", "fsm", nil},
-		{"transport/agent", "transport/api", nil},
-		{"transport", "cluster", nil},
-		{"cmd/tallyvault", "cmd/internal/base/files/keyfile", nil},
-		{"cmd/tallyvault", "oracle", nil},
-		{"runbooks", "cmd/internal/base/files/keyfile", nil},
 		{"cluster", "cluster", nil}, // an external test of itself
+		{"cmd/tallyvault", "oracle", nil},
+		{office + "/bank/statement", base + "/words", nil},
+		{verbs + "/verify", fund + "/claimproof", nil},
 		{"oracle", "treasury", []string{"not below it"}},
 		{"treasury", "oracle", []string{"not below it"}},
 		{"oracle", "fsm/proof", []string{"not below it"}},
-		{"fsm/proof", "fsm", []string{"fsm/proof (formats and proofs of the state machine) imports fsm (the state machine)"}},
-		{"fsm", "cluster", []string{"not below it"}},
-		{"cluster/journal", "cluster", []string{"not below it"}},
+		{"fsm", "cluster", []string{"fsm may import only oracle, treasury, internal"}},
 		{"cluster", "transport", []string{"not below it"}},
-		{"transport/client", "transport", []string{"not below it"}},
-		{"transport", "cmd/internal/base/files/keyfile", []string{"not below it"}},
-		{"cmd/internal/base/files/keyfile", "cmd/tallyvault", []string{"not below it"}},
+		{"internal/claim", "transport/api", []string{"not below it"}},
 		{"cmd/tallyvault", "deploy/archtest", []string{"not below it"}},
-		{"cmd/internal/cli/node", "cmd/internal/cli/shell", nil},
-		{"cmd/internal/office/bank/statement", "cmd/internal/base/words", nil},
-		{"transport/internal/explain", "transport/internal/query", nil},
-		{"transport/internal/rights", "transport/internal/query", []string{"not below it"}},
-		{"transport/explorer", "transport/internal/rights", []string{"not below it"}},
-		{"cmd/internal/cli/signing", "cmd/internal/cli/market", []string{"not below it"}},
-		{"cmd/internal/base/files/keyfile", "cmd/internal/base/words", []string{"not below it"}},
-		{"cmd/internal/review/payouts", "cmd/internal/lab/trial", []string{"not below it"}},
-		{"cmd/internal/cli", "cmd/internal/cli/claims", []string{"is in no layer"}},
-		{"cmd/tallyvault", "util", []string{"is in no layer"}},
-		{"util", "oracle", []string{"package util is in no layer"}},
+		{base + "/words", office + "/table", []string{"not below it"}},
+		{review + "/payouts", lab + "/trial", []string{"not below it"}},
+		{verbs + "/oracle", fund, []string{"the fund is one application"}},
+		{"cmd/internal/reviews", "oracle", []string{"package cmd/internal/reviews is in no layer"}},
 	} {
 		t.Run(c.pkg+" imports "+c.imported, func(t *testing.T) {
 			fset := token.NewFileSet()
@@ -84,6 +68,21 @@ func TestConfinedLibrariesAreNoticed(t *testing.T) {
 	file := parse(t, fset, "a.go", `package a; import _ "github.com/urfave/cli/v2"`)
 	expect(t, checkLayers(fset, source{pkg: "oracle", file: file}), "only cmd/internal/cli")
 	expect(t, checkLayers(fset, source{pkg: "cmd/internal/cli/node", file: file}))
+}
+
+func TestIndirectImportsAreNoticed(t *testing.T) {
+	importing := func(pkg, imported string, test bool) source {
+		return source{pkg: pkg, test: test, file: parse(t, token.NewFileSet(), "a.go", `package a; import _ "`+imported+`"`)}
+	}
+	graph := graphOf([]source{
+		importing("serve", module+"/shell", false),
+		importing("shell", module+"/office/table", false),
+		importing("office/table", excelize+"/v2", false),
+		importing("shell", module+"/lab", true),
+	})
+	expect(t, ban{"serve", []string{"office"}, "it is small"}.check(graph), "serve > shell > office/table: remove one of these imports, because it is small")
+	expect(t, ban{from: "serve", never: []string{excelize}}.check(graph), "office/table > "+excelize)
+	expect(t, ban{from: "serve", never: []string{"lab", "off"}}.check(graph))
 }
 
 func TestImportsAreNoticed(t *testing.T) {

@@ -2,10 +2,9 @@
 // decision.
 //
 //   - Imports point down only: from cmd to transport, cluster, fsm, and then oracle
-//     and treasury. The parts of a package (fsm/..., cluster/..., transport/...) are
-//     just below it. No package depends on a higher layer. The flag
+//     and treasury. The folders of cmd/internal have an order too. The flag
 //     library stays in its packages. (layers_test.go)
-//   - A package has few files, and the large ones do not grow. (sizes_test.go)
+//   - A node and a signer import no office tools, not even indirectly. (bans_test.go)
 //   - The exported names of importable packages are in a list, so that a review shows
 //     each new one and none disappears. (exported_test.go)
 //   - Pure code, which is everything below cluster, must reach the same state on

@@ -3,7 +3,6 @@ package archtest
 import (
 	"go/ast"
 	"go/token"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -18,8 +17,7 @@ var withoutFixedLimits = []string{
 func TestVerbsHaveNoFixedTimeLimits(t *testing.T) {
 	fset := token.NewFileSet()
 	for _, s := range sources(t, fset) {
-		inTree := slices.ContainsFunc(withoutFixedLimits, func(tree string) bool { return strings.HasPrefix(s.pkg+"/", tree+"/") })
-		if s.test || !inTree || s.pkg == "cmd/internal/cli/status" { // a screen shows what it has after a time
+		if s.test || !within(s.pkg, withoutFixedLimits...) || s.pkg == "cmd/internal/cli/status" { // a screen shows what it has after a time
 			continue
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {
