@@ -19,6 +19,9 @@
 // Each reading states its units: those of the sheet, less the settled ones of that month, on top of the meter's start.
 // So the same sheet supersedes a returned row, and months can arrive in any order until a later one is decided.
 //
+// The packages below it have the rest of the application: companies' files, customers, samples, proofs and reports.
+// They may import office, review and base. Of the commands, only cli/claim and cli/verify import them.
+//
 // # Files, in reading order
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
@@ -32,7 +35,7 @@
 //	ranges.go              the check that ranges of a register count no units twice
 //	readings.go            the readings of one meter, and their checks
 //	summary.go             the notes of Submit, and the months that a verdict closes
-//	verdict.go, votes.go   Sign and Approve; dividing votes into commands
+//	verdict.go, votes.go   Sign and Approve
 //	visitsheet.go          the columns of a sheet with samples
 //	visits.go, deduct.go   the verdicts that follow from visits, for drawn rows and for the others
 //	afterdraw.go           the warnings of rows that changed after a draw
