@@ -204,7 +204,7 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	return n, nil
 }
 
-// marketsAhead returns a step for [readonce.Ahead] that makes the reads of [intake.Market].
+// marketsAhead returns a step for [readonce.Ahead] that makes the reads of [narrow.Market].
 func marketsAhead(node *client.Client) func(context.Context) {
 	return func(ctx context.Context) { _, _, _ = narrow.Market(ctx, node, "") }
 }
