@@ -30,9 +30,15 @@ GO_LICENSES   := bin/tools/go-licenses@v2.0.1
 NFPM          := bin/tools/nfpm@v2.48.0
 APIDIFF       := bin/tools/apidiff@v0.0.0-20261211212107-2c960c75c82f
 
+EVERYDAY := build demo test lint system check
+TARGETS   = awk -F ':.*\#\# ' '/^[a-z-]+:.*\#\# / { printf "  %-17s%s\n", $$1, $$2 }' Makefile
+
 .PHONY: help
 help: ## show this list
-	@grep -hE '^[a-z-]+:.*## ' Makefile | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 15
+	@echo 'Everyday targets:'
+	@for target in $(EVERYDAY); do $(TARGETS) | grep "^  $$target "; done
+	@printf '\nOther targets:\n'
+	@$(TARGETS) | grep -v $(foreach target,$(EVERYDAY),-e '^  $(target) ') | LC_ALL=C sort
 
 .PHONY: build
 build: ## build the static binary, bin/tallyvault
