@@ -1,8 +1,6 @@
 package narrow
 
-import (
-	"github.com/tallyvault/tallyvault/transport/api"
-)
+import "github.com/tallyvault/tallyvault/transport/api"
 
 // Mark is a meter's register at a time (unix ms).
 type Mark struct {

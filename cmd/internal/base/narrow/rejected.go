@@ -12,12 +12,12 @@ import (
 // Period is a range of times in unix ms, including both ends.
 type Period struct{ From, To int64 }
 
-// EachRejected calls do for the rejected readings within the spans of some meters.
-func EachRejected(ctx context.Context, node *client.Client, market string, spans map[string]Period, do func(api.Reading)) error {
+// EachRejected calls do for the rejected readings within the periods of some meters.
+func EachRejected(ctx context.Context, node *client.Client, market string, periods map[string]Period, do func(api.Reading)) error {
 	queries := []url.Values{{"market": {market}}}
-	if len(spans) <= fewMeters {
+	if len(periods) <= fewMeters {
 		queries = nil
-		for id := range spans {
+		for id := range periods {
 			queries = append(queries, url.Values{"market": {market}, "meter": {id}})
 		}
 	}
@@ -27,7 +27,7 @@ func EachRejected(ctx context.Context, node *client.Client, market string, spans
 			return fmt.Errorf("reading the rejected readings: %w", err)
 		}
 		for _, r := range rejected {
-			if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
+			if period, known := periods[r.Meter]; known && r.MeasuredAt >= period.From && r.MeasuredAt <= period.To {
 				do(r)
 			}
 		}

@@ -2,9 +2,7 @@
 
 package open
 
-import (
-	"net"
-)
+import "net"
 
 // knowsUsers reports whether whyForeign keeps all other users out.
 func knowsUsers() bool { return false }

@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/limited"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // errEraNotBegun ends the dry run of a first start in a new era, which applies the whole journal again.
@@ -86,6 +84,7 @@ func upTo(s cluster.Start, given *genesis.Signed, e *genesis.SignedEra) (*genesi
 	return history, nil
 }
 
+// ReadEra reads the file of an era, which may still lack signatures.
 func ReadEra(path string) (*genesis.SignedEra, error) {
 	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if err != nil {
@@ -116,13 +115,4 @@ func OpenStart(dir string, g *genesis.Signed) (start cluster.Start, final uint64
 	}
 	start = cluster.Start{Journal: backup.Journal(dir), Checkpoint: content.Checkpoint, Chain: content.PolicyChain}
 	return start, content.Verified.Size, nil
-}
-
-// chainAt returns the policy chain that an address serves, unverified.
-func chainAt(ctx context.Context, address string) ([]proof.Step, error) {
-	chain, err := client.FetchChain(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	return proof.ParseChain([]byte(chain.Chain))
 }

@@ -2,6 +2,7 @@ package serve
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,8 +22,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // nodeProcess is a running node with its listeners.
@@ -252,4 +255,13 @@ func limits(c *cli.Context) transport.Limits {
 		ChecksPerSecond: c.Float64("checks-per-second"), ConnectionsPerAddress: c.Int("connections-per-address"),
 		Streams: c.Int("streams"), StreamsPerAddress: c.Int("streams-per-address"),
 	}
+}
+
+// chainAt returns the policy chain that an address serves, unverified.
+func chainAt(ctx context.Context, address string) ([]proof.Step, error) {
+	chain, err := client.FetchChain(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	return proof.ParseChain([]byte(chain.Chain))
 }
