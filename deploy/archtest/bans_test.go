@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -19,7 +20,9 @@ const excelize = "github.com/xuri/excelize"
 
 var bans = []ban{
 	{verbs + "/serve", []string{office, fund, lab, review, excelize}, "an auditor reads all that a node imports"},
-	{verbs + "/signing", []string{office, fund, lab, excelize}, "no reader of files decides what a signer sees"},
+	{verbs + "/signing", []string{office, fund, lab, excelize}, "what a signer sees must not depend on readers of sheets, the fund or test tools"},
+	{"oracle", []string{"treasury", "fsm"}, "only fsm joins readings and money"},
+	{"treasury", []string{"oracle", "fsm"}, "only fsm joins readings and money"},
 	{"transport/client", []string{"cluster"}, "other people's programs use the client, and must not link a node"},
 	{"transport/explorer", []string{"transport/internal/rights"}, "pages use only responses of the API, so they show nothing that their reader may not know"},
 }
@@ -48,7 +51,8 @@ func (b ban) check(graph importGraph) (broken []finding) {
 			}
 			chains[pkg] = chains[queue[0]] + " > " + pkg
 			if within(pkg, b.never...) {
-				broken = append(broken, finding{chains[pkg], fmt.Sprintf("remove one of these imports, because %s", b.why)})
+				broken = append(broken, finding{chains[pkg], fmt.Sprintf("remove one of these imports; %s must not reach %s, because %s",
+					b.from, strings.Join(b.never, ", "), b.why)})
 			} else {
 				queue = append(queue, pkg)
 			}

@@ -80,7 +80,7 @@ func TestIndirectImportsAreNoticed(t *testing.T) {
 		importing("office/table", excelize+"/v2", false),
 		importing("shell", module+"/lab", true),
 	})
-	expect(t, ban{"serve", []string{"office"}, "it is small"}.check(graph), "serve > shell > office/table: remove one of these imports, because it is small")
+	expect(t, ban{"serve", []string{"office"}, "it is small"}.check(graph), "serve > shell > office/table: remove one of these imports; serve must not reach office, because it is small")
 	expect(t, ban{from: "serve", never: []string{excelize}}.check(graph), "office/table > "+excelize)
 	expect(t, ban{from: "serve", never: []string{"lab", "off"}}.check(graph))
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// The folders of the program. ARCHITECTURE.md says what belongs into each.
+// The folders of the program. ARCHITECTURE.md says what belongs in each.
 const (
 	verbs    = "cmd/internal/cli"
 	lab      = "cmd/internal/lab"
@@ -57,7 +57,7 @@ var confined = []struct {
 	why  string
 }{
 	{"github.com/urfave/cli/v2", []string{verbs}, "other packages take values, so that they can be used and tested without a command line"},
-	{fund, []string{fund, verbs + "/claim", verbs + "/verify"}, "the fund is one application, and the other commands work without it"},
+	{fund, []string{fund, verbs + "/claim", verbs + "/verify"}, "the fund is one application, so code that other commands need belongs in a folder below it"},
 }
 
 // within reports whether a package is one of the folders, or below one.
@@ -65,10 +65,10 @@ func within(pkg string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(pkg+"/", folder+"/") })
 }
 
-// isPure reports whether a package is below cluster.
-func isPure(pkg string) bool {
-	return within(pkg, "internal/sorted", "internal/row", "internal/lenient", "internal/sentence", "oracle", "treasury", "fsm")
-}
+// pureFolders are those below cluster.
+var pureFolders = []string{"internal/sorted", "internal/row", "internal/lenient", "internal/sentence", "oracle", "treasury", "fsm"}
+
+func isPure(pkg string) bool { return within(pkg, pureFolders...) }
 
 func layerOf(pkg string) (folder string, found bool) {
 	for folder := range layers { // none is inside another

@@ -168,8 +168,10 @@ type listed struct {
 // pureBuild runs go list once for the pure packages and all their imports, with export
 // data.
 var pureBuild = sync.OnceValues(func() ([]listed, error) {
-	command := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,DepOnly",
-		"./internal/sorted", "./internal/row", "./internal/sentence", "./oracle/...", "./treasury/...", "./fsm/...", "maps", "slices", "reflect", "math")
+	command := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,DepOnly", "maps", "slices", "reflect", "math")
+	for _, folder := range pureFolders {
+		command.Args = append(command.Args, "./"+folder+"/...")
+	}
 	command.Dir = root
 	var problems bytes.Buffer
 	command.Stderr = &problems

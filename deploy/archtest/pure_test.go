@@ -17,7 +17,7 @@ const (
 	orderReason  = "the scheduler is not replicated; one caller at a time runs this code, under the lock of cluster"
 	logReason    = "results are outcomes, refusals and receipts, which the callers log"
 	memoryReason = "addresses and the runtime's state differ between replicas"
-	impureReason = "nothing checks that package for clocks, random numbers and map order; isPure lists those that are checked"
+	impureReason = "nothing checks that package for clocks, random numbers and map order; pureFolders lists those that are checked"
 )
 
 // banned are the imports that pure code may not have, each with its reason. A name that
