@@ -1,8 +1,9 @@
 // Package cli is the command line: the tree of commands, help, completion and the manual page.
 //
 // The packages below it implement the nouns, such as market or treasury. They parse flags, read
-// files and connect the other packages, and hold no rules of the cluster. They may import all other folders
-// of cmd/internal, except that serve and signing stay clear of office, fund and lab, and serve also of review.
+// files and connect the other packages, and hold no rules of the cluster. Only claim and verify import the
+// fund directly. Neither serve nor signing imports office, fund or lab, even indirectly,
+// and serve does not import review.
 //
 // A setting comes from its flag, else from its environment variable (TALLYVAULT_ and the
 // flag's name), else from the file named by --config, else from the values that

@@ -20,7 +20,7 @@
 // So the same sheet supersedes a returned row, and months can arrive in any order until a later one is decided.
 //
 // The packages below it have the rest of the application: companies' files, customers, samples, proofs and reports.
-// They may import office, review and base. Of the commands, only cli/claim and cli/verify import them.
+// They may import office, review and base. Of the commands, only cli/claim and cli/verify import them directly.
 //
 // # Files, in reading order
 //

@@ -1,3 +1,3 @@
-// Package lab groups the sandbox, the demo, the benchmark and the fixtures of tests. They start committees of their
-// own, so no production node imports them. They may import office and base.
+// Package lab groups the sandbox, the demo, the benchmark and the fixtures of tests. It may import office and base.
+// Neither a node nor the signing of commands imports it.
 package lab

@@ -18,7 +18,7 @@
 // All of this is the word of nodes. It never replaces the description that package words decodes from the bytes.
 //
 // Below it, payouts plans and checks bank transfers, and claimcheck checks the units of claims. Of cmd/internal,
-// the folder may import only base, so that no reader of people's files decides what a signer sees.
+// the folder may import only base, so that no reader of sheets or statements decides what a signer sees.
 //
 // rows.go has one row for each command, and a test fails for a command without one. The other files, in reading order:
 //
