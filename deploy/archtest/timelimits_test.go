@@ -17,7 +17,7 @@ var withoutFixedLimits = []string{
 func TestVerbsHaveNoFixedTimeLimits(t *testing.T) {
 	fset := token.NewFileSet()
 	for _, s := range sources(t, fset) {
-		if s.test || !within(s.pkg, withoutFixedLimits...) || s.pkg == "cmd/internal/cli/status" { // a screen shows what it has after a time
+		if s.test || !within(s.pkg, withoutFixedLimits...) {
 			continue
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {
