@@ -19,7 +19,7 @@ type ban struct {
 const excelize = "github.com/xuri/excelize"
 
 var bans = []ban{
-	{verbs + "/serve", []string{office, fund, lab, review, excelize}, "an auditor reads all that a node imports"},
+	{verbs + "/serve", []string{office, fund, lab, review, "transport/agent", excelize}, "an auditor reads all that a node imports"},
 	{verbs + "/signing", []string{office, fund, lab, excelize}, "what a signer sees must not depend on readers of sheets, the fund or test tools"},
 	{"oracle", []string{"treasury", "fsm"}, "only fsm joins readings and money"},
 	{"treasury", []string{"oracle", "fsm"}, "only fsm joins readings and money"},
