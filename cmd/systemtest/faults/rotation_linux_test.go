@@ -200,7 +200,7 @@ func (r *rotation) settlements() (all []settlement) {
 	r.t.Helper()
 	text, err := os.ReadFile(r.path("events"))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		r.t.Fatal(err)
+		r.t.Error(err) // not Fatal: the gateways' goroutines call this too
 	}
 	seen := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
@@ -213,6 +213,16 @@ func (r *rotation) settlements() (all []settlement) {
 	return all
 }
 
+// settledUnits returns the units that watch has reported, by meter.
+func (r *rotation) settledUnits() map[string]uint64 {
+	r.t.Helper()
+	units := map[string]uint64{}
+	for _, s := range r.settlements() {
+		units[s.Data.Receipt.Meter] += s.Data.Receipt.Delta
+	}
+	return units
+}
+
 // awaitSettled waits until watch has reported as many units as each gateway has measured by now. It returns the units by meter.
 func (r *rotation) awaitSettled() map[string]uint64 {
 	r.t.Helper()
@@ -220,12 +230,9 @@ func (r *rotation) awaitSettled() map[string]uint64 {
 	for _, g := range r.gateways {
 		want[g.meter()] = max(g.units(), step)
 	}
-	settled := map[string]uint64{}
+	var settled map[string]uint64
 	rig.AwaitWithin(r.t, decideWithin, "all measured units are settled", func() error {
-		clear(settled)
-		for _, s := range r.settlements() {
-			settled[s.Data.Receipt.Meter] += s.Data.Receipt.Delta
-		}
+		settled = r.settledUnits()
 		for _, p := range r.services {
 			p.MustRun(r.t)
 		}

@@ -26,6 +26,10 @@ const (
 	storeEvery   = time.Second
 )
 
+// backlog is the number of unsettled measurements at which a meter pauses. A gateway sends one reading of a meter per
+// round trip, so on a busy machine it would fall ever further behind a fixed rate.
+const backlog = 45
+
 // A roof is a gateway with one meter, in any of the three languages.
 type roof struct {
 	name          string
@@ -92,7 +96,9 @@ func (r *rotation) startGateway(name string, start func(*roof)) {
 	start(s)
 	s.stopMeasuring = r.inBackground(func(ctx context.Context) {
 		for wait.Sleep(ctx, storeEvery) == nil {
-			s.measure()
+			if s.units() < r.settledUnits()[s.meter()]+backlog*step {
+				s.measure()
+			}
 		}
 	})
 	r.gateways = append(r.gateways, s)
