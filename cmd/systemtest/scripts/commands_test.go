@@ -62,16 +62,24 @@ func sum(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // await REGEXP COMMAND...: repeats a command until it succeeds and its output matches.
+// With "!", it waits until the command succeeds and its output no longer matches.
 func await(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: await REGEXP COMMAND...")
+	if len(args) < 2 {
+		ts.Fatalf("usage: [!] await REGEXP COMMAND...")
 	}
 	rig.Await(runOf(ts), args[0], func() error {
 		out, err := quietly(ts, args[1:])
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, out)
 		}
-		return rig.Lacks(out, "(?m)"+args[0])
+		lacks := rig.Lacks(out, "(?m)"+args[0])
+		if !neg {
+			return lacks
+		}
+		if lacks == nil {
+			return fmt.Errorf("the output still matches:\n%s", out)
+		}
+		return nil
 	})
 }
 
