@@ -132,6 +132,12 @@ func (v *View) DepositReferences(after string, yield func(reference string) bool
 	v.state.references.Ascend(after+"\x00", func(reference string, _ struct{}) bool { return yield(reference) })
 }
 
+// HasDeposit reports whether a deposit has a reference, which must be in its normal form.
+func (v *View) HasDeposit(reference string) bool {
+	_, used := v.state.references.Get(reference)
+	return used
+}
+
 // Keys returns the key table.
 func (v *View) Keys() *Keys { return &Keys{v.state.keys} }
 

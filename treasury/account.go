@@ -51,6 +51,14 @@ func (id AccountID) Held() AccountID { return id + heldSuffix }
 // IsPayee reports whether the account belongs to a payee outside.
 func (id AccountID) IsPayee() bool { return strings.HasPrefix(string(id), payeePrefix) }
 
+// Holder returns the account that bears a transfer from this one, and gets it back. For a payee that is the treasury.
+func (id AccountID) Holder() AccountID {
+	if id.IsPayee() {
+		return Treasury
+	}
+	return id
+}
+
 // Spendable reports whether a person decides on the account's money: a payer, a
 // provider, or the committee for the treasury. Only rules move money in and out of
 // other accounts.

@@ -148,6 +148,7 @@ type Timeline struct {
 	Facts
 	Disbursement string          `json:"disbursement"`
 	Events       []TreasuryEvent `json:"events" doc:"receipts in order"`
+	Returns      []TreasuryEvent `json:"returns,omitempty" doc:"after the events: the deposit that has brought the paid transfer back"`
 }
 
 // TreasuryMoney is the treasury's balance: initial + accrued - executed + compensated - debited =
@@ -295,10 +296,12 @@ type Withdrawal struct {
 	NotSent     bool   `json:"not_sent,omitempty" doc:"it failed in a recovery without a payment; its owner may have cancelled it in the lost part"`
 	Registered  string `json:"registered,omitempty" doc:"the registered account of the owner of an open withdrawal; a payout to any other is refused"`
 	NewAddress  bool   `json:"new_address,omitempty" doc:"the withdrawal is open, and its owner has never been paid to this address"`
-	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes; until they are debited, an open withdrawal cannot be paid"`
+	CameBack    string `json:"came_back,omitempty" doc:"the withdrawal is open, and the last transfer to this address, which had this reference, came back or failed"`
+	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes, or the treasury for a payee; until they are debited, an open withdrawal cannot be paid"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
 
+	Returned   *Return     `json:"returned,omitempty" doc:"it came back after it was recorded as paid"`
 	Correction *Correction `json:"correction,omitempty" doc:"the row is owed to a payer inside the cluster, and has nothing to do with the bank"`
 }
 
@@ -316,11 +319,13 @@ type Pause struct {
 }
 
 // BankTransfer is the payment of a finalized disbursement to a recipient outside the cluster. The
-// recipient is paid only once its state is paid.
+// recipient is paid only once its state is paid, and unless it is returned.
 type BankTransfer struct {
 	State     string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled" doc:"requested: it is still to be made"`
 	Reference string `json:"reference,omitempty"`
 	At        int64  `json:"at" doc:"when it reached this state, unix ms; 0 if it was recalled before any transfer"`
+
+	Returned *Return `json:"returned,omitempty" doc:"it came back after it was recorded as paid"`
 }
 
 // Payout is one payment outside the cluster.

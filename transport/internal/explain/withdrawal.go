@@ -44,9 +44,7 @@ func explainWithdrawal(s state, name string) (*api.Explanation, error) {
 	switch {
 	case w.Withdrawal == fsm.DebitID(w.Reference):
 		out.Sentence = fmt.Sprintf("Debit %s of %s from %s, %+q, is booked with reference %+q", name, s.Amount(w.Amount.String()), w.Account, w.Payee, w.Reference)
-	case w.State == treasury.Paid.String():
-		out.Sentence += fmt.Sprintf("is paid, with reference %+q", w.Reference)
-	case known && row.State.Open():
+	case known && row.State != treasury.Recalled:
 		addTransfer(s, out, row)
 	case w.By == owner:
 		out.Sentence += "was cancelled by its owner, who has the money back"
@@ -59,6 +57,10 @@ func explainWithdrawal(s state, name string) (*api.Explanation, error) {
 
 // addTransfer continues a sentence with the state of a bank transfer, and adds the admins' next step if there is one.
 func addTransfer(s state, out *api.Explanation, row *treasury.Withdrawal) {
+	if back := query.ReturnOf(s.State, row); back != nil {
+		addReturn(s, out, row, back)
+		return
+	}
 	w := api.Wait{For: api.WaitPayout, Who: adminsOf(s)}
 	if w.Sentence, w.Do = transferStep(s, row); w.Do == "" {
 		out.Sentence += w.Sentence
@@ -74,9 +76,22 @@ func addTransfer(s state, out *api.Explanation, row *treasury.Withdrawal) {
 	out.Sentence += w.Sentence + "; next: " + w.Do
 }
 
+// addReturn continues a sentence for a transfer that came back after it was recorded as paid.
+func addReturn(s state, out *api.Explanation, row *treasury.Withdrawal, back *api.Return) {
+	if out.Disbursement != nil {
+		back = out.Disbursement.Returned() // it also names the repeat
+	}
+	out.Sentence += fmt.Sprintf("was sent with reference %+q, but %s", row.Reference, back.Clause(s.Amount, query.TimeText))
+	if back.PaidAgainBy != "" {
+		out.Related = append(out.Related, api.KindDisbursement+"/"+back.PaidAgainBy)
+	} else if out.Disbursement != nil {
+		out.Sentence += "; to pay it again: tallyvault treasury submit --repeats " + phrase.Quote(row.ID.String())
+	}
+}
+
 func shownWithdrawal(s state, row *treasury.Withdrawal) *api.Withdrawal {
 	list := []api.Withdrawal{query.WithdrawalOf(s.State, row)}
-	query.MarkNewAddresses(s.State, list)
+	query.MarkAddresses(s.State, list)
 	return &list[0]
 }
 
@@ -86,7 +101,11 @@ func transferWarnings(s state, w *api.Withdrawal) (text string) {
 		text += "; " + warning
 	}
 	if w.AccountOwes != "" {
-		text += "; no transfer is possible while the account owes " + s.Amount(w.AccountOwes)
+		debtor := "the account"
+		if treasury.AccountID(w.Account).IsPayee() {
+			debtor = "the treasury"
+		}
+		text += "; no transfer is possible while " + debtor + " owes " + s.Amount(w.AccountOwes)
 	}
 	return text
 }

@@ -149,7 +149,8 @@ type timelineInput struct {
 
 func TreasuryTimeline(s State, reader rights.Reader, in *timelineInput) (api.Timeline, error) {
 	out := api.Timeline{Facts: s.Facts(), Disbursement: in.Disbursement, Events: []api.TreasuryEvent{}}
-	if _, err := envelope.ParseIdentity(in.Disbursement); err != nil {
+	id, err := envelope.ParseIdentity(in.Disbursement)
+	if err != nil {
 		return out, Missing(treasury.KindDisbursement, in.Disbursement)
 	}
 	for _, kind := range []byte{fsm.RefDisbursement, fsm.RefWithdrawal} {
@@ -163,14 +164,19 @@ func TreasuryTimeline(s State, reader rights.Reader, in *timelineInput) (api.Tim
 				return out, err
 			}
 			if readable {
-				out.Events = append(out.Events, api.TreasuryEvent{Receipt: r.Shown, Proof: string(api.GetReceiptProof.Of(uint64(r.Shown.Leaf)))})
+				out.Events = append(out.Events, eventOf(r))
 			}
 		}
 	}
 	if _, err := s.Disbursement(in.Disbursement); err != nil && len(out.Events) == 0 {
 		return out, err
 	}
-	return out, nil
+	out.Returns, err = returnEvents(s, reader, treasury.ID(id))
+	return out, err
+}
+
+func eventOf(r Found) api.TreasuryEvent {
+	return api.TreasuryEvent{Receipt: r.Shown, Proof: string(api.GetReceiptProof.Of(uint64(r.Shown.Leaf)))}
 }
 
 func ballotsOf(s State, d *treasury.Disbursement) (out []api.Ballot) {

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -13,20 +14,25 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// InvoiceOf returns the hash that payments of one invoice share. The state has no text of a finished
-// disbursement, so the text comes from the journal.
-func InvoiceOf(s State, d *treasury.Disbursement) (invoice [sha256.Size]byte, err error) {
+// InvoiceOf returns the hash that payments of one invoice share.
+func InvoiceOf(s State, d *treasury.Disbursement) ([sha256.Size]byte, error) {
+	body, err := bodyOf(s, d)
+	return body.Invoice(), err
+}
+
+// bodyOf returns the body of a disbursement. The state has no text of a finished one, so that comes from the journal.
+func bodyOf(s State, d *treasury.Disbursement) (treasury.Body, error) {
 	if d.Status.Live() {
-		return d.Body.Invoice(), nil
+		return d.Body, nil
 	}
 	body, there, err := textAt(s, d.Source, d.Content)
 	if err == nil && !there {
 		err = cluster.ErrIncomplete
 	}
 	if err != nil {
-		return invoice, fmt.Errorf("reading the text of disbursement %s: %w", d.ID, err)
+		return body, fmt.Errorf("reading the text of disbursement %s: %w", d.ID, err)
 	}
-	return body.Invoice(), nil
+	return body, nil
 }
 
 // ofInvoice returns the disbursements of a list that are for an invoice.
@@ -47,13 +53,13 @@ func ofInvoice(s State, invoice [sha256.Size]byte, list []*treasury.Disbursement
 const maxSameInvoice = 100
 
 // SameInvoice returns the other payments for the invoice of a disbursement, the newest proposal first.
-// There are none for a disbursement that ended without a payment.
+// There are none for a disbursement that ended without a payment. Transfers that came back in full do not count.
 func SameInvoice(s State, d *treasury.Disbursement) ([]*treasury.Disbursement, error) {
 	if !d.Status.Live() && d.Status != treasury.Finalized {
 		return nil, nil
 	}
 	page, _ := s.Book().List(d.Body.InvoiceFilter(), maxSameInvoice)
-	page = slices.DeleteFunc(page, func(other *treasury.Disbursement) bool { return other.ID == d.ID })
+	page = slices.DeleteFunc(page, func(other *treasury.Disbursement) bool { return other.ID == d.ID || isReturnedInFull(s, other) })
 	if len(page) == 0 {
 		return nil, nil
 	}
@@ -72,7 +78,8 @@ func WholeDisbursement(s State, id string) (api.Disbursement, error) {
 		if d.Status.Live() {
 			return out, nil
 		}
-		return out, addText(s, &out, d.Source, d.Content)
+		err = cmp.Or(addText(s, &out, d.Source, d.Content), addRepeat(s, &out))
+		return out, err
 	}
 	return ForgottenDisbursement(s, id)
 }

@@ -99,31 +99,36 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
 		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
 	}
-	MarkNewAddresses(s, out.Withdrawals)
+	MarkAddresses(s, out.Withdrawals)
 	return out, nil
 }
 
-// MarkNewAddresses marks the open withdrawals whose owners have never been paid to their addresses. If there is an
-// open one, it examines all withdrawals.
-func MarkNewAddresses(s State, list []api.Withdrawal) {
-	open := map[treasury.AccountID][]*api.Withdrawal{}
+// MarkAddresses marks the open withdrawals whose addresses are new or have returned a transfer. If there is an open
+// one, it examines all withdrawals.
+func MarkAddresses(s State, list []api.Withdrawal) {
+	var open []*api.Withdrawal
+	history := map[treasury.AccountID][]api.Withdrawal{}
 	for i, w := range list {
 		if w.State != treasury.Paid.String() && w.State != treasury.Recalled.String() {
-			list[i].NewAddress = true
-			open[treasury.AccountID(w.Account)] = append(open[treasury.AccountID(w.Account)], &list[i])
+			open = append(open, &list[i])
+			history[treasury.AccountID(w.Account)] = nil
 		}
 	}
+	var recalled []api.Withdrawal // those of payees, which now belong to the treasury
 	examined := 0
 	s.Book().Withdrawals(treasury.ID{}, func(old *treasury.Withdrawal) bool {
-		if examined++; old.State == treasury.Paid && len(open[old.Account]) > 0 && !isDebit(old) {
-			open[old.Account] = slices.DeleteFunc(open[old.Account], func(w *api.Withdrawal) bool {
-				w.NewAddress = !old.Account.IsPaidTo(w.Payee, old.Payee)
-				return !w.NewAddress
-			})
+		examined++
+		if earlier, wanted := history[old.Account]; wanted {
+			history[old.Account] = append(earlier, WithdrawalOf(s, old))
+		} else if old.Account == treasury.Treasury && old.State == treasury.Recalled {
+			recalled = append(recalled, WithdrawalOf(s, old))
 		}
 		return len(open) > 0
 	})
 	s.OweRows(examined)
+	for _, w := range open {
+		w.MarkAddress(slices.Concat(history[treasury.AccountID(w.Account)], recalled))
+	}
 }
 
 func isDebit(w *treasury.Withdrawal) bool { return w.ID == treasury.ID(fsm.DebitID(w.Reference)) }
@@ -179,10 +184,10 @@ func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
 		ID: w.ID.String(), State: cmp.Or(w.State.String(), api.StateOwed), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
-		Debit: isDebit(w), NotSent: waiting.IsNotSent(w),
+		Debit: isDebit(w), NotSent: waiting.IsNotSent(w), Returned: ReturnOf(s, w),
 	}
 	if w.State.Open() {
-		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account)), s.Book().PayoutAddress(w.Account)
+		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account.Holder())), s.Book().PayoutAddress(w.Account)
 	}
 	return out
 }
@@ -197,7 +202,7 @@ func transferOf(s State, id treasury.ID, status, destination string) *api.BankTr
 	if !known {
 		return nil
 	}
-	return &api.BankTransfer{State: w.State.String(), Reference: w.Reference, At: w.Changed.At}
+	return &api.BankTransfer{State: w.State.String(), Reference: w.Reference, At: w.Changed.At, Returned: ReturnOf(s, w)}
 }
 
 type payoutsInput struct {

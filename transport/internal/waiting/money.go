@@ -66,6 +66,10 @@ func AddressWarning(w api.Withdrawal) string {
 	switch {
 	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 		return fmt.Sprintf("the registered account is another one: %+q", w.Registered)
+	case w.Registered == "" && treasury.AccountID(w.Account).IsPayee() && w.State != treasury.Paid.String() && w.State != api.StateOwed:
+		return "the payee is no longer registered, so the transfer is held back"
+	case w.CameBack != "":
+		return fmt.Sprintf("the last transfer to this account, %+q, came back or failed, so ask its owner first", w.CameBack)
 	case w.NewAddress && w.Registered != "":
 		return "the account is registered, but new: it has never been paid"
 	case w.NewAddress:

@@ -1,0 +1,93 @@
+package query
+
+import (
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// ReturnOf returns the deposit that has brought a paid transfer back, or nil. The rules know no such link: it is in the
+// deposit's reference. A reversed deposit does not count, and its correction takes its place.
+func ReturnOf(s State, w *treasury.Withdrawal) *api.Return {
+	if w.State != treasury.Paid {
+		return nil
+	}
+	reference, _ := treasury.NormalizeReference(claim.ReturnOf + w.Reference)
+	for s.HasDeposit(reference) && isReversed(s, reference) {
+		reference = claim.CorrectionOf + reference
+	}
+	if !s.HasDeposit(reference) || isDebit(w) {
+		return nil
+	}
+	out := &api.Return{Reference: reference}
+	s.OweRows(receiptRows)
+	// The state proves the return, so a node that still fetches its journal states it without the details.
+	if found, err := depositsNamed(s, rights.Reader{All: true}, reference); err == nil && len(found) > 0 {
+		out.Amount, out.At, out.Leaf = found[0].Amount, found[0].At, found[0].Leaf
+	}
+	return out
+}
+
+// isReversed reports whether a debit, booked or owed, takes back the deposit with a normal reference.
+func isReversed(s State, deposit string) (reversed bool) {
+	s.Book().References(claim.ReturnOf+deposit, func(reference string, w *treasury.Withdrawal) bool {
+		reversed = reference == claim.ReturnOf+deposit && w.State != treasury.Recalled
+		return false
+	})
+	return reversed
+}
+
+// addRepeat names the disbursement that pays a returned one again, unless that has ended without a payment.
+func addRepeat(s State, returned *api.Disbursement) error {
+	if returned.Returned() == nil {
+		return nil
+	}
+	later := treasury.Body{Destination: treasury.AccountID(returned.Destination)}.InvoiceFilter()
+	later.Since = returned.Transfer.At
+	for {
+		page, next := s.Book().List(later, maxSameInvoice)
+		s.OweRows(RowsPerText * len(page))
+		for _, d := range page {
+			body, err := bodyOf(s, d)
+			if err != nil {
+				return err
+			}
+			if claim.Repeated(body.Summary) == returned.ID && !isRecalled(s, d) {
+				returned.Returned().PaidAgainBy = d.ID.String()
+				return nil
+			}
+		}
+		if later.Before = next; next == 0 {
+			return nil
+		}
+	}
+}
+
+func isReturnedInFull(s State, d *treasury.Disbursement) bool {
+	back := disbursementOf(s, d).Returned()
+	return back != nil && back.Amount == d.Body.Amount.String()
+}
+
+func isRecalled(s State, d *treasury.Disbursement) bool {
+	t := disbursementOf(s, d).Transfer
+	return t != nil && t.State == treasury.Recalled.String()
+}
+
+// returnEvents returns the receipt of the deposit that has brought the transfer of a disbursement back.
+func returnEvents(s State, reader rights.Reader, id treasury.ID) ([]api.TreasuryEvent, error) {
+	w, known := s.Book().Withdrawal(id)
+	if !known {
+		return nil, nil
+	}
+	back := ReturnOf(s, w)
+	if back == nil {
+		return nil, nil
+	}
+	receipts, err := ReceiptsWithReference(s, reader, back.Reference)
+	var events []api.TreasuryEvent
+	for _, r := range receipts {
+		events = append(events, eventOf(r))
+	}
+	return events, err
+}
