@@ -39,7 +39,7 @@ func returnDoubt(b *fsm.Deposit, w api.Withdrawal, money phrase.Money) string {
 	switch {
 	case w.State != treasury.Paid.String():
 		return "names NO transfer that is recorded as paid, so it makes no claim payable again"
-	case w.Account != b.Account && treasury.AccountID(w.Account).Spendable():
+	case treasury.AccountID(w.Account).Holder() != treasury.AccountID(b.Account):
 		return fmt.Sprintf("is for ANOTHER account than its transfer, which paid %s from %s", money.Amount(w.Amount), w.Account)
 	case w.Amount != b.Amount.String():
 		return fmt.Sprintf("has ANOTHER amount than its transfer, which paid %s. Sign only if the bank's statement has %s",

@@ -116,8 +116,8 @@ var rows = map[fsm.Type]row{
 	fsm.TypeOpen: {}, fsm.TypeCancel: {}, fsm.TypeVote: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
 	fsm.TypePause: {}, fsm.TypeUnpause: {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
 	fsm.TypeVeto:        {describedByNode: true},
-	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) })},
-	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) })},
+	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: (*reviewer).returnedPayments},
+	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: (*reviewer).returnedPayments},
 	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
 	fsm.TypeSetHouse: {
 		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: (*reviewer).keylessMembers,
@@ -127,7 +127,10 @@ var rows = map[fsm.Type]row{
 		inForce: (*reviewer).budgetsInForce, cautions: (*reviewer).budgets, unread: unreadBooks,
 		replaces: of(func(b *fsm.SetBudget) []object { return named("destination", cmp.Or(b.Destination, "all")) }),
 	},
-	fsm.TypeSetPayee: {inForce: (*reviewer).payees, replaces: of(func(b *fsm.SetPayee) []object { return named("payee", b.Payee) })},
+	fsm.TypeSetPayee: {
+		inForce: (*reviewer).payees, cautions: (*reviewer).affectedPayments,
+		replaces: of(func(b *fsm.SetPayee) []object { return named("payee", b.Payee) }),
+	},
 
 	// Money that enters or leaves.
 	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {},

@@ -26,7 +26,8 @@ type Books struct {
 	Money     phrase.Money
 	Accounts  map[string]api.Account           // by name
 	Open      map[string]api.Withdrawal        // by id: those without a final result
-	Paid      []api.Withdrawal                 // of the accounts that are paid without a request
+	Paid      []api.Withdrawal                 // and those that came back, of the accounts that are paid without a request
+	Removed   []string                         // accounts of payees that have open withdrawals and are no longer registered
 	Waiting   []*fsm.Command                   // for the admins' delay
 	Suspended []string                         // accounts of providers
 	Taken     map[string][]api.ClaimWithdrawal // by id: the money of claims in open withdrawals; nodes of v1.1.1 state none
@@ -48,10 +49,33 @@ func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, row
 		requesting("the payouts", func(ctx context.Context) error { return b.readOpen(ctx, node) }),
 		requesting("the payouts", func(ctx context.Context) error { return b.readPaid(ctx, node, rows) }),
 		requesting("the pauses", func(ctx context.Context) error { return b.readPause(ctx, node) }))
-	if err == nil {
-		b.readTaken(ctx, node)
+	if err != nil {
+		return b, err
 	}
-	return b, err
+	b.readTaken(ctx, node)
+	if err := b.readRemoved(ctx, node); err != nil {
+		return b, fmt.Errorf("requesting the payees: %w", err)
+	}
+	return b, nil
+}
+
+// readRemoved looks up the payees whose withdrawals have no registered address, since a node of v1.0.0 states none at all.
+func (b *Books) readRemoved(ctx context.Context, node *client.Client) error {
+	missing := map[string]bool{}
+	for _, w := range b.Open {
+		if treasury.AccountID(w.Account).IsPayee() && w.Registered == "" {
+			missing[w.Account] = true
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	payees, err := client.ReadAll(ctx, node, api.GetPayees, nil)
+	for _, p := range payees {
+		delete(missing, p.Account)
+	}
+	b.Removed = slices.Sorted(maps.Keys(missing))
+	return err
 }
 
 // requesting adds its subject to the error of a read.
@@ -145,7 +169,7 @@ func (b *Books) readSuspended(ctx context.Context, node *client.Client) error {
 }
 
 func (b *Books) readOpen(ctx context.Context, node *client.Client) error {
-	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})
+	open, err := readOpenWithdrawals(ctx, node)
 	if err != nil {
 		return err
 	}
@@ -159,7 +183,7 @@ func (b *Books) readOpen(ctx context.Context, node *client.Client) error {
 }
 
 func (b *Books) readPaid(ctx context.Context, node *client.Client, rows []fsm.PayoutRow) (err error) {
-	paid := url.Values{"state": {treasury.Paid.String()}}
+	paid := url.Values{"state": {"paid,failed,recalled"}}
 	if !slices.ContainsFunc(rows, fsm.PayoutRow.IsUnrequested) {
 		return nil
 	} else if len(rows) == 1 {

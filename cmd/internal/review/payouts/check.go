@@ -1,6 +1,7 @@
 package payouts
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
@@ -24,7 +25,7 @@ type Finding struct {
 	Holds   bool   // the transfer must wait; otherwise the fact is only named
 	Cause   string // a clause
 	Next    string // sentences, or ""
-	New     bool   // it is the mark NEW, which tables of transfers have too
+	New     bool   // it is the mark of [NewMark], which tables of transfers have too
 	Informs bool   // it describes the transfer, and is no reason for doubt
 
 	inList string // the cause in a line that has the account already
@@ -44,7 +45,16 @@ func (b Books) Check(rows []fsm.PayoutRow) []Finding {
 			list = append(list, b.Open[fsm.Identity(row.Withdrawal).String()])
 		}
 	}
-	return b.check(list)
+	// The books must follow a transfer that the bank has made, whatever speaks against it.
+	isMade := func(row int) bool { return row != AllRows && list[row].ID != "" && IsMade(rows[row].Reference) }
+	found := slices.DeleteFunc(b.check(list), func(f Finding) bool { return isMade(f.Row) })
+	for row, w := range list {
+		if isMade(row) {
+			cause := Describe(w, b.Money) + ": its reference says that the bank HAS MADE this transfer"
+			found = append(found, Finding{Row: row, Cause: cause, Next: "Sign only if the statement has that debit, and do not transfer that money again."})
+		}
+	}
+	return found
 }
 
 // Cautions returns the findings on transfers that are ready.
@@ -55,13 +65,12 @@ func (b Books) Cautions(ready []Transfer) []Finding {
 // Unrequested returns the withdrawal that a payout without a request makes. It has neither an id nor a state yet.
 func (b Books) Unrequested(row fsm.PayoutRow) api.Withdrawal {
 	a := b.Accounts[row.Account]
-	known := slices.ContainsFunc(b.Paid, func(w api.Withdrawal) bool {
-		return w.Account == row.Account && !w.Debit && treasury.AccountID(w.Account).IsPaidTo(row.Payee, w.Payee)
-	})
-	return api.Withdrawal{
+	w := api.Withdrawal{
 		Account: row.Account, DisplayName: a.DisplayName, Amount: row.Amount.String(), Payee: row.Payee, Reference: row.Reference,
-		Registered: a.PayoutAddress, AccountOwes: a.OwedPayouts, NewAddress: !known,
+		Registered: a.PayoutAddress, AccountOwes: a.OwedPayouts,
 	}
+	w.MarkAddress(b.Paid)
+	return w
 }
 
 func (b Books) check(list []api.Withdrawal) (found []Finding) {
@@ -101,17 +110,23 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 
 // obstacle returns the fact about its account that holds a transfer back, and the next step, or "".
 func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
-	a, explain := b.Accounts[w.Account], "tallyvault explain "+phrase.Quote(w.Account)
+	a, explain := b.Accounts[holderOf(w)], "tallyvault explain "+phrase.Quote(holderOf(w))
+	owes, holder := cmp.Or(w.AccountOwes, a.OwedPayouts), ""
+	if holderOf(w) != w.Account {
+		holder = "is paid by the treasury, which "
+	}
 	free := new(big.Int).Sub(decimal.MustSum(a.Balance), decimal.MustSum(a.Owed))
 	debit, change := b.uncoveredDebit(w, needed), claim.Replacement(w.Account, w.Payee, b.Waiting)
 	switch {
-	case w.AccountOwes != "":
-		return "owes " + b.Money.Amount(w.AccountOwes) + " for a debit, a correction or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
+	case slices.Contains(b.Removed, w.Account):
+		return "is no longer registered", "Register the payee again, or take the payment back: tallyvault treasury recall --help"
+	case owes != "":
+		return holder + "owes " + b.Money.Amount(owes) + " for a debit, a correction or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
 	case w.ID == "" && free.Cmp(needed) < 0:
 		return "has only " + b.Money.Amount(free.String()) + " to pay out",
 			"Earnings are held until their dispute windows end, and money stays for open readings and fines: " + explain
 	case debit != nil:
-		return fmt.Sprintf("cannot cover the %s %.12s, which waits for the admins' delay", claim.DebitNoun(debit), debit.Identity()), waitOrVeto(debit)
+		return holder + fmt.Sprintf("cannot cover the %s %.12s, which waits for the admins' delay", claim.DebitNoun(debit), debit.Identity()), waitOrVeto(debit)
 	case change != nil:
 		return fmt.Sprintf("loses this bank account by the command %.12s, which waits for the admins' delay", change.Identity()), waitOrVeto(change)
 	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
@@ -121,10 +136,12 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	return "", ""
 }
 
+func holderOf(w api.Withdrawal) string { return string(treasury.AccountID(w.Account).Holder()) }
+
 // uncoveredDebit returns a waiting debit or correction if the balance after a transfer would not cover them all, or nil.
 func (b Books) uncoveredDebit(w api.Withdrawal, needed *big.Int) *fsm.Command {
-	a := b.Accounts[w.Account]
-	left, debit := claim.AfterDebits(w.Account, decimal.MustSum(a.Balance), b.Waiting)
+	a := b.Accounts[holderOf(w)]
+	left, debit := claim.AfterDebits(holderOf(w), decimal.MustSum(a.Balance), b.Waiting)
 	if w.ID == "" {
 		left.Sub(left, decimal.MustSum(a.Owed))
 	}
@@ -140,12 +157,12 @@ func waitOrVeto(c *fsm.Command) string {
 
 // coveredDebit names a waiting debit that does not hold a transfer back. It may be for the same money all the same.
 func (b Books) coveredDebit(row int, w api.Withdrawal) []Finding {
-	_, debit := claim.AfterDebits(w.Account, new(big.Int), b.Waiting)
+	_, debit := claim.AfterDebits(holderOf(w), new(big.Int), b.Waiting)
 	if debit == nil {
 		return nil
 	}
 	id := debit.Identity().String()[:12]
-	cause := fmt.Sprintf("%s: the %s %s of this account waits for the admins' delay", Describe(w, b.Money), claim.DebitNoun(debit), id)
+	cause := fmt.Sprintf("%s: the %s %s of %s waits for the admins' delay", Describe(w, b.Money), claim.DebitNoun(debit), id, holderOf(w))
 	return []Finding{{Row: row, Cause: cause, Next: "Check that it is not for the same money: tallyvault command show " + phrase.Quote(id)}}
 }
 
@@ -155,8 +172,8 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 	if slices.Contains(b.Suspended, w.Account) {
 		found = append(found, Finding{Cause: transfer + ": its owner is SUSPENDED", Next: "Read why before you pay: tallyvault explain " + phrase.Quote(w.Account)})
 	}
-	if w.NewAddress {
-		found = append(found, Finding{Cause: transfer + ": " + NewMark(w), New: true})
+	if mark := NewMark(w); mark != "" {
+		found = append(found, Finding{Cause: transfer + ": " + mark, New: true})
 	}
 	if b.mayTakeClaims(w) {
 		found = append(found, Finding{Cause: transfer + ": " + claimsUnknown, Informs: true})
@@ -193,9 +210,11 @@ func (b Books) ClaimMark(w api.Withdrawal) string {
 	return "TAKES " + phrase.List(parts, "and")
 }
 
-// NewMark warns of an account to which its owner has never been paid.
+// NewMark warns of an account to which its owner has never been paid, or that has returned its last transfer.
 func NewMark(w api.Withdrawal) string {
 	switch {
+	case w.CameBack != "":
+		return fmt.Sprintf("the last transfer to this account, %+q, CAME BACK or failed: ask its owner before you pay", w.CameBack)
 	case !w.NewAddress:
 		return ""
 	case w.Registered != "" && treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):

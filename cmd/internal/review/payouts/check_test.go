@@ -1,6 +1,7 @@
 package payouts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,10 +13,12 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const (
 	sunny     = "provider/sunny"
+	acme      = "payee/acme"
 	sunnysOld = "Sunny, AT61 1904 3002 3457 3201"
 	sunnysNew = "Sunny, AT48 3200 0000 1234 5864"
 )
@@ -40,43 +43,61 @@ func unrequested(reference string, amount uint64) fsm.PayoutRow {
 	return fsm.PayoutRow{Reference: reference, PaymentTerms: fsm.PaymentTerms{Account: sunny, Amount: uint128.From64(amount), Payee: sunnysOld}}
 }
 
-// facts are the books of a company that has 150.00, and is to get 100.00 of them.
+// facts are the books of a recipient who is to get 100.00 from a holder that has 150.00.
 type facts struct {
+	debits            []uint64 // of the holder, which wait for the delay
 	waiting           []*fsm.Command
 	owes, registered  string
 	paused, suspended bool
+	removed           bool
 	neverPaid         bool
+	cameBack          bool
 }
 
-// candidate returns the books and the candidate on one way to pay. A withdrawal has taken its money from the account.
-func (f facts) candidate(state, reference string) (Books, api.Withdrawal) {
-	account := api.Account{Account: sunny, Balance: "15000", OwedPayouts: f.owes, PayoutAddress: sunnysOld}
-	if f.registered != "" {
-		account.PayoutAddress = f.registered
+// A way is a way to pay. Without a state it has no request.
+type way struct{ account, state, reference string }
+
+// candidate returns the books and the candidate on one way to pay. A withdrawal has taken its money from the holder.
+func (f facts) candidate(t *testing.T, on way) (Books, api.Withdrawal) {
+	t.Helper()
+	holder := string(treasury.AccountID(on.account).Holder())
+	account := api.Account{Account: holder, Balance: "15000", OwedPayouts: f.owes, PayoutAddress: cmp.Or(f.registered, sunnysOld)}
+	b := Books{Money: euro, Accounts: map[string]api.Account{holder: account}, Waiting: f.waiting, Paused: f.paused}
+	for _, amount := range f.debits {
+		b.Waiting = append(b.Waiting, debit(t, holder, amount))
 	}
-	b := Books{Money: euro, Accounts: map[string]api.Account{sunny: account}, Waiting: f.waiting, Paused: f.paused}
 	if f.suspended {
-		b.Suspended = []string{sunny}
+		b.Suspended = []string{on.account}
+	}
+	if f.removed {
+		b.Removed = []string{on.account}
 	}
 	if !f.neverPaid {
-		b.Paid = []api.Withdrawal{{Account: sunny, Payee: sunnysOld}}
+		b.Paid = []api.Withdrawal{{Account: on.account, Payee: sunnysOld, State: "paid"}}
 	}
-	if state == "" {
-		return b, b.Unrequested(unrequested(reference, 10000))
+	if f.cameBack {
+		b.Paid = append(b.Paid, api.Withdrawal{Account: on.account, Payee: sunnysOld, State: "paid", Reference: "wire 0", Returned: &api.Return{At: 1}})
 	}
-	w := withdrawal(1, state, "10000", sunnysOld, reference)
-	w.AccountOwes, w.Registered, w.NewAddress = f.owes, account.PayoutAddress, f.neverPaid
+	if on.state == "" {
+		return b, b.Unrequested(unrequested(on.reference, 10000))
+	}
+	w := withdrawal(1, on.state, "10000", sunnysOld, on.reference)
+	w.Account, w.Registered = on.account, account.PayoutAddress
+	w.MarkAddress(b.Paid)
 	account.Balance = "5000"
-	b.Accounts[sunny], b.Open = account, map[string]api.Withdrawal{w.ID: w}
+	b.Accounts[holder], b.Open = account, map[string]api.Withdrawal{w.ID: w}
 	return b, w
 }
 
 // Each obstacle has the same effect on each way to pay: in the plan, for a later signer, and when the file is written.
 func TestEveryObstacleOnEveryWay(t *testing.T) {
+	const inFile = "TV-20261223-221530-3F9A-0001"
 	ofClaim := claim.Name{Payer: "grant", Provider: "sunny", Month: 2026 * 12}.Reference(1)
-	ways := map[string]struct{ state, reference string }{
-		"a withdrawal": {"requested", ""}, "a repeated transfer": {"failed", "wire 1"}, "a claim": {"", ofClaim}, "payout --to": {"", "sunny 2026-11"},
-		"writing a withdrawal": {"sent", "TV-20261223-221530-3F9A-0001"}, "writing a claim": {"sent", ofClaim},
+	ways := map[string]way{
+		"a withdrawal": {sunny, "requested", ""}, "a repeated transfer": {sunny, "failed", "wire 1"},
+		"a claim": {sunny, "", ofClaim}, "payout --to": {sunny, "", "sunny 2026-11"},
+		"writing a withdrawal": {sunny, "sent", inFile}, "writing a claim": {sunny, "sent", ofClaim},
+		"an invoice": {acme, "requested", ""}, "a repeated invoice": {acme, "failed", "wire 1"}, "writing an invoice": {acme, "sent", inFile},
 	}
 	change := func(principal, address string) []*fsm.Command {
 		return []*fsm.Command{delayed(t, "set_account", fsm.SetAccount{ThresholdHeader: header, Principal: principal, Address: address})}
@@ -85,24 +106,30 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 		facts
 		holds bool
 		cause string
+		only  string // the account that can have it, or "" for both
 	}{
 		"none":                       {},
-		"a debit of the same money":  {facts{waiting: []*fsm.Command{debit(t, sunny, 5001)}}, true, "cannot cover the debit"},
-		"two debits":                 {facts{waiting: []*fsm.Command{debit(t, sunny, 3000), debit(t, sunny, 3000)}}, true, "cannot cover the debit"},
-		"a debit of other money":     {facts{waiting: []*fsm.Command{debit(t, sunny, 5000)}}, false, "of this account waits"},
+		"a debit of the same money":  {facts{debits: []uint64{5001}}, true, "cannot cover the debit", ""},
+		"two debits":                 {facts{debits: []uint64{3000, 3000}}, true, "cannot cover the debit", ""},
+		"a debit of other money":     {facts{debits: []uint64{5000}}, false, "waits for the admins' delay", ""},
 		"a debit of another account": {facts: facts{waiting: []*fsm.Command{debit(t, "provider/kivu", 90000)}}},
-		"an owed debit":              {facts{owes: "20000"}, true, "owes 200.00 EUR"},
-		"a new account that waits":   {facts{waiting: change("sunny", sunnysNew)}, true, "loses this bank account"},
-		"a removal that waits":       {facts{waiting: change("sunny", "")}, true, "loses this bank account"},
+		"an owed debit":              {facts{owes: "20000"}, true, "owes 200.00 EUR", ""},
+		"a new account that waits":   {facts{waiting: change("sunny", sunnysNew)}, true, "loses this bank account", sunny},
+		"a removal that waits":       {facts{waiting: change("sunny", "")}, true, "loses this bank account", sunny},
 		"a new name that waits":      {facts: facts{waiting: change("sunny", "Sunny Ltd, AT611904300234573201")}},
 		"another's new account":      {facts: facts{waiting: change("kivu", sunnysNew)}},
-		"a replaced account":         {facts{registered: sunnysNew}, true, "registered another account"},
-		"a pause":                    {facts{paused: true}, false, "all payments are paused"},
-		"a suspension":               {facts{suspended: true}, false, "SUSPENDED"},
-		"a first transfer":           {facts{neverPaid: true}, false, "NEW"},
+		"a replaced account":         {facts{registered: sunnysNew}, true, "registered another account", ""},
+		"a removed payee":            {facts{removed: true}, true, "no longer registered", acme},
+		"a pause":                    {facts{paused: true}, false, "all payments are paused", ""},
+		"a suspension":               {facts{suspended: true}, false, "SUSPENDED", sunny},
+		"a first transfer":           {facts{neverPaid: true}, false, "NEW", ""},
+		"a returned transfer":        {facts{cameBack: true}, false, `"wire 0", CAME BACK`, ""},
 	} {
 		for name, way := range ways {
-			books, candidate := obstacle.candidate(way.state, way.reference)
+			if obstacle.only != "" && obstacle.only != way.account {
+				continue
+			}
+			books, candidate := obstacle.candidate(t, way)
 			for _, byHand := range []bool{false, true} {
 				ready, apart := Plan([]api.Withdrawal{candidate}, Bank{Books: books, ByHand: byHand, Retry: true})
 				said := fmt.Sprint(books.Cautions(ready))
@@ -137,7 +164,7 @@ func TestPayoutsWithoutARequestShareTheirAccount(t *testing.T) {
 		}
 		return text
 	}
-	books, _ := facts{}.candidate("", "")
+	books, _ := facts{}.candidate(t, way{account: sunny})
 	if got := held(books); got != "1: provider/sunny has only 150.00; " {
 		t.Error(got)
 	}

@@ -1,0 +1,103 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// affectedPayments lists the open payments of each payee that loses or gets their bank account.
+func (r *reviewer) affectedPayments(ctx context.Context) error {
+	open, err := payouts.ReadOpenPayments(ctx, r.Node)
+	if err != nil {
+		return err
+	}
+	for _, b := range bodies[fsm.SetPayee](r) {
+		account := string(treasury.PayeeAccount(b.Payee))
+		var lines []string
+		for _, w := range open {
+			if w.Account == account {
+				lines = append(lines, fmt.Sprintf("%.12s, %s to %+q: %s", w.ID, r.money().Amount(w.Amount), w.Payee, effectOfAddress(w, b.Address)))
+			}
+		}
+		if len(lines) > 0 {
+			r.add(Caution, "%s has open payments:\n  %s", account, strings.Join(words.FirstOf(lines, words.ShownProblems), "\n  "))
+		}
+	}
+	return nil
+}
+
+// effectOfAddress says what becomes of an open payment once its payee has an address, which may be empty.
+func effectOfAddress(w api.Withdrawal, address string) string {
+	switch {
+	case treasury.SameAddress(w.Payee, address):
+		return "it can be paid to this account"
+	case w.State == treasury.Sent.String() || w.State == treasury.Unknown.String():
+		return "its transfer is recorded, and THE BANK MAY HAVE IT. Only the bank can stop it then"
+	case w.State == treasury.Requested.String() || w.State == treasury.Failed.String():
+		return "its transfer is held back, and the admins can recall it"
+	case w.State == treasury.Executed.String():
+		return "its transfer will be held back, and the admins can still roll it back"
+	}
+	return "it cannot be executed, and any admin can veto it"
+}
+
+// returnedPayments checks proposals against the transfers to their payees that came back.
+func (r *reviewer) returnedPayments(ctx context.Context) error {
+	for _, one := range r.list {
+		b, id := proposalIn(one)
+		if !treasury.AccountID(b.Destination).IsPayee() {
+			continue
+		}
+		if err := r.checkRepeat(ctx, b, id); err != nil {
+			return err
+		}
+		history, err := narrow.List(ctx, r.Node, api.GetWithdrawals, nil, url.Values{"account": {b.Destination}})
+		if err != nil {
+			return err
+		}
+		w := api.Withdrawal{Account: b.Destination, Payee: b.Payee}
+		if w.MarkAddress(history); w.CameBack != "" {
+			r.add(Caution, "%+q: %s.", b.Payee, payouts.NewMark(w))
+		}
+	}
+	return nil
+}
+
+// proposalIn returns the body of a proposal or an amendment, and the ID of its disbursement.
+func proposalIn(c *fsm.Command) (b fsm.DisbursementBody, id string) {
+	if amend, is := c.Body().(*fsm.Amend); is {
+		return amend.DisbursementBody, fsm.Identity(amend.Disbursement).String()
+	}
+	return c.Body().(*fsm.Propose).DisbursementBody, c.Identity().String()
+}
+
+// checkRepeat holds a proposal back if the payment that it repeats has not come back, or is repeated already.
+func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id string) error {
+	first := claim.Repeated(b.Summary)
+	if first == "" {
+		return nil
+	}
+	d, err := client.Read(ctx, r.Node, api.GetDisbursement.Of(first), nil)
+	if err != nil {
+		return err
+	}
+	switch back := d.Returned(); {
+	case back == nil || d.Destination != b.Destination:
+		r.add(Hold, "no paid transfer of %.12s to %s is recorded as returned. See its next step: tallyvault explain %s", first, b.Destination, phrase.Quote(first))
+	case back.PaidAgainBy != "" && back.PaidAgainBy != id:
+		r.add(Hold, "the disbursement %.12s pays it again already: tallyvault treasury status %s", back.PaidAgainBy, phrase.Quote(back.PaidAgainBy))
+	}
+	return nil
+}
