@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -68,14 +69,24 @@ func (b *Books) reasonOf(other string, receipt any) string {
 		return expenseOf(r.Destination)
 	case *fsm.WithdrawalReceipt:
 		return cmp.Or(b.reasons[r.Withdrawal], debits)
-	}
-	switch {
-	case treasury.AccountID(other).IsExternal():
+	case *fsm.ThresholdReceipt: // only deposits move money
+		if payee := b.returnedBy(r); payee != "" {
+			return expenseOf(payee)
+		}
 		return contributions
-	case treasury.AccountID(other) == treasury.TreasuryHeld:
+	}
+	if treasury.AccountID(other) == treasury.TreasuryHeld {
 		return fees
 	}
 	return fines
+}
+
+// returnedBy returns the payee whose paid transfer a deposit brings back to the treasury, or "".
+func (b *Books) returnedBy(deposit *fsm.ThresholdReceipt) string {
+	if transfer, returns := claim.TakenBack(deposit.Fact("reference")); returns && deposit.Fact("account") == string(treasury.Treasury) {
+		return b.paidTo[transfer]
+	}
+	return ""
 }
 
 func expenseOf(destination string) string {
@@ -83,19 +94,23 @@ func expenseOf(destination string) string {
 	return expenses + ":" + group + "s:" + name
 }
 
-// noteReason keeps the account that a later recall or reversal takes an amount out of again. Their receipts name only
+// noteReason keeps the account that a later recall, return or reversal takes an amount out of again. Their receipts name only
 // the treasury.
 func (b *Books) noteReason(receipt any) {
 	switch r := receipt.(type) {
 	case *fsm.WithdrawalReceipt:
+		isPayee := treasury.AccountID(r.Account).IsPayee()
 		if r.State == treasury.Paid.String() {
 			delete(b.reasons, r.Withdrawal)
-		} else if treasury.AccountID(r.Account).IsPayee() {
+			if isPayee {
+				b.paidTo[payouts.Normal(r.Reference)] = r.Account
+			}
+		} else if isPayee {
 			b.reasons[r.Withdrawal] = expenseOf(r.Account)
 		}
 	case *fsm.ThresholdReceipt:
 		if r.Command == fsm.TypeDeposit.String() && r.Fact("account") == string(treasury.Treasury) {
-			b.reasons[fsm.DebitID(payouts.Encode(payouts.ReturnOf+r.Fact("reference")))] = contributions
+			b.reasons[fsm.DebitID(payouts.Encode(payouts.ReturnOf+r.Fact("reference")))] = b.reasonOf("", r)
 		}
 	}
 }

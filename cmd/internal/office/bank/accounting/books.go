@@ -44,6 +44,7 @@ type Books struct {
 	references map[string]matching.Record // bank transfers by reference
 	names      map[string]string          // display names by account of the ledger
 	reasons    map[fsm.Identity]string    // accounts of the books, by the withdrawal that would take an amount out again
+	paidTo     map[string]string          // accounts of payees, by the normal reference of a paid transfer
 
 	unknown string // describes the first receipt that this program does not fully understand
 }
@@ -75,7 +76,7 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 	b := &Books{
 		export: e, money: money, period: period, ledger: audit.NewBooks(), sums: map[string]*sums{}, moved: new(big.Int), total: new(big.Int),
 		opening: map[string]*big.Int{}, closing: map[string]*big.Int{}, turnover: map[string]*sums{}, references: map[string]matching.Record{}, names: map[string]string{},
-		reasons: map[fsm.Identity]string{},
+		reasons: map[fsm.Identity]string{}, paidTo: map[string]string{},
 	}
 	b.ledger.OnTransfer = func(from, to string, amount *big.Int) { b.transfers = append(b.transfers, transfer{from, to, amount}) }
 	if err := period.CheckBegun(timeOf(e.Now)); err != nil {

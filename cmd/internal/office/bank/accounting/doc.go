@@ -23,7 +23,7 @@
 // So every account of the ledger has an account in the books with the same balance, except the
 // treasury, which is the rest: assets minus liabilities.
 //
-// A reversed deposit of the treasury leaves equity:contributions again, and a recalled payment its expense. Payouts, debits
+// A reversed deposit of the treasury leaves equity:contributions again, and a recalled or returned payment its expense. Payouts, debits
 // and corrections that are owed have moved nothing yet. The file of the present period names them at its end.
 //
 // Every receipt that moved money is a transaction, with the number of its journal leaf. Package
