@@ -4,8 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"lukechampine.com/uint128"
-
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -140,11 +139,6 @@ func (d division) payable(units uint64) uint64 {
 	return inside - min(d.lost, inside)
 }
 
-// proportion returns n x part / whole, rounded down. part must not exceed whole.
-func proportion(n, part, whole uint64) uint64 {
-	return uint128.From64(n).Mul64(part).Div64(whole).Lo
-}
-
 func deltaOf(list []*settled) (sum uint64) {
 	for _, s := range list {
 		sum += s.Delta
@@ -159,18 +153,8 @@ func goneOf(list []*settled) (sum uint64) {
 	return sum
 }
 
-// sharesOf returns the further units that each settlement must lose, so that all lose a total. They may have several
-// prices, so they share the loss in proportion to their remaining units, as the readings of a month share a verdict.
+// sharesOf returns the further units that each settlement must lose, so that all lose a total.
 func sharesOf(list []*settled, total uint64) []uint64 {
-	shares, gone := make([]uint64, len(list)), goneOf(list)
-	left := deltaOf(list) - gone
-	wanted := min(total-min(gone, total), left)
-	for i, s := range list {
-		if has := s.Delta - s.gone(); has > 0 {
-			shares[i] = proportion(wanted, has, left)
-			wanted -= shares[i]
-			left -= has
-		}
-	}
-	return shares
+	remaining := words.Each(list, func(s *settled) uint64 { return s.Delta - s.gone() })
+	return spreadLoss(total-min(goneOf(list), total), remaining)
 }

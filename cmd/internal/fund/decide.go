@@ -3,6 +3,7 @@ package fund
 import (
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -77,11 +78,10 @@ func (k *decisions) checkDecided(w row) {
 	}
 }
 
-// add adds the decisions on the open disputes of a row. Its first disputes take the upheld units.
+// add adds the decisions on the open disputes of a row. They share the upheld units in proportion.
 func (k *decisions) add(w row, disputes []api.Dispute) {
-	var disputed, contests uint64
+	contests := 0
 	for _, d := range disputes {
-		disputed += uint64(d.Units)
 		if d.Reason == oracle.WronglyExcluded {
 			contests++
 		}
@@ -98,24 +98,28 @@ func (k *decisions) add(w row, disputes []api.Dispute) {
 		}
 		return
 	}
-	var before uint64 // an interrupted run has upheld them
-	onlyContests := contests == uint64(len(disputes))
-	if onlyContests {
-		before = w.restored
-	}
-	left := k.part(w, "upheld", disputed+before)
-	left -= min(left, before)
+	parts := words.Each(disputes, func(d api.Dispute) uint64 { return uint64(d.Units) })
+	disputed := unitsInAll(parts)
+	onlyContests := contests == len(disputes)
+	left := k.leftToUphold(w, disputed, onlyContests)
 	if !onlyContests && len(disputes) > 1 && left != 0 && left != disputed {
 		k.Problem(w.line, "meter %s has %s, so a number is unclear. Write all or none, or decide each by itself: tallyvault dispute resolve --help",
 			w.Meter, counted(len(disputes), "different dispute"))
 		return
 	}
-	all := left == disputed
-	for _, d := range disputes {
-		upheld := min(left, uint64(d.Units))
-		left -= upheld
-		k.resolve(w, d, upheld, all)
+	for i, upheld := range spreadKept(left, parts) {
+		k.resolve(w, disputes[i], upheld, left == disputed)
 	}
+}
+
+// leftToUphold returns the units of the cell Upheld that fall to the open disputes. A number includes the units that an
+// interrupted run has restored. A percentage applies to each dispute alike.
+func (k *decisions) leftToUphold(w row, disputed uint64, onlyContests bool) uint64 {
+	if _, isShare := shareIn(w.cells["upheld"]); isShare || !onlyContests {
+		return k.part(w, "upheld", disputed)
+	}
+	units := k.part(w, "upheld", disputed+w.restored)
+	return units - min(units, w.restored)
 }
 
 // resolve adds one decision. To uphold all of a contest means the units that are still excluded.

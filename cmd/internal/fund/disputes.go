@@ -16,14 +16,14 @@ import (
 type contests struct {
 	Findings
 	settlements map[string][]api.Settlement         // unreleased ones with struck units, by meter
-	disputed    map[string]bool                     // settlements with a contest that is open or decided, by fsm.NumberKey
+	disputed    map[string]uint64                   // the units of open or decided contests, by the fsm.NumberKey of their settlement
 	disputes    map[string][]fsm.DisputedSettlement // by market
 }
 
 // Contest plans the disputes of the marked rows in a sheet with [ContestColumns], at most so many in one command.
 // It needs the answers Rows, Settlements and Disputes.
 func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
-	k := contests{settlements: map[string][]api.Settlement{}, disputed: map[string]bool{}, disputes: map[string][]fsm.DisputedSettlement{}}
+	k := contests{settlements: map[string][]api.Settlement{}, disputed: map[string]uint64{}, disputes: map[string][]fsm.DisputedSettlement{}}
 	for _, s := range a.Settlements {
 		if s.ExcludedAfter > s.ExcludedBefore && s.Status != "released" {
 			k.settlements[s.Meter] = append(k.settlements[s.Meter], s)
@@ -31,7 +31,7 @@ func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
 	}
 	for _, d := range a.Disputes {
 		if d.Reason == oracle.WronglyExcluded && d.EndedBy != oracle.BySilence {
-			k.disputed[fsm.NumberKey(d.Market, uint64(d.Settlement))] = true
+			k.disputed[fsm.NumberKey(d.Market, uint64(d.Settlement))] += uint64(d.Units)
 		}
 	}
 	marked := false
@@ -52,7 +52,7 @@ func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
 	return Plan[*fsm.Dispute]{payloads, k.Findings}
 }
 
-// add plans the disputes of a marked row. Its first settlements take the contested units.
+// add plans the disputes of a marked row.
 func (k *contests) add(w row) {
 	ofOtherMonth := func(s api.Settlement) bool { return claim.MonthOf(s.ToMeasuredAt) != w.claim.Month }
 	settlements := slices.DeleteFunc(slices.Clone(k.settlements[w.Meter]), ofOtherMonth)
@@ -64,15 +64,7 @@ func (k *contests) add(w row) {
 		k.Problem(w.line, "the time to contest meter %s ended when its money was released: unmark it, and talk to the admins", w.Meter)
 	}
 	wanted := k.part(w, "contest", struck)
-	left, added := wanted, uint64(0)
-	for _, s := range settlements {
-		units := min(left, uint64(s.ExcludedAfter-s.ExcludedBefore))
-		left -= units
-		if units > 0 && !k.disputed[fsm.NumberKey(s.Market, uint64(s.Number))] {
-			k.disputes[w.Market] = append(k.disputes[w.Market], fsm.DisputedSettlement{Settlement: uint64(s.Number), Owed: uint64(*s.Delta) + units})
-			added += units
-		}
-	}
+	added := k.dispute(settlements, wanted)
 	switch {
 	case added > 0:
 		k.Note("%s, meter %s: contests %s of the %s struck out.", w.claim, w.Meter, w.quantity(added), w.quantity(struck))
@@ -83,6 +75,26 @@ func (k *contests) add(w row) {
 	default:
 		k.Note("%s, meter %s: contested before, so it is left out.", w.claim, w.Meter)
 	}
+}
+
+// dispute spreads units over the settlements of a row, and returns how many it has added. The contests of an earlier
+// run count towards the wanted units.
+func (k *contests) dispute(settlements []api.Settlement, wanted uint64) (added uint64) {
+	struck := make([]uint64, len(settlements))
+	for i, s := range settlements {
+		if before, contested := k.disputed[fsm.NumberKey(s.Market, uint64(s.Number))]; contested {
+			wanted -= min(wanted, before)
+		} else {
+			struck[i] = uint64(s.ExcludedAfter - s.ExcludedBefore)
+		}
+	}
+	for i, units := range spreadKept(wanted, struck) {
+		if s := settlements[i]; units > 0 {
+			k.disputes[s.Market] = append(k.disputes[s.Market], fsm.DisputedSettlement{Settlement: uint64(s.Number), Owed: uint64(*s.Delta) + units})
+			added += units
+		}
+	}
+	return added
 }
 
 // inCommands yields the rows of each market by their numbers, in parts that fit one command.

@@ -92,7 +92,7 @@ func (w *world) verify(n claim.Name, i int) (cents int) {
 	case "2027-12", "2028-01":
 		halves, price = [2]int{500, 500}, 10
 	case "2028-02":
-		halves, price = [2]int{500, 1_000}, 10 // a contest begins with the first settlement
+		halves, price = [2]int{500, 1_000}, 15 // a contest takes as many units of each price
 	}
 	verdicts, cents := []string{"e-2 Eligible=100 Reason=not_working"}, halves[0]+halves[1]
 	if i%5 == 4 {

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"lukechampine.com/uint128"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -335,26 +333,23 @@ func ofMonth(readings []api.Reading, month claim.Month) []api.Reading {
 // The units of a repaired house leave the excluded total, and return to it if they are struck out again.
 func (b *ballot) accept(w row, v verdict, own []api.Reading) bool {
 	fits := claimcheck.Fits(b.meters[w.Meter], own)
-	var open uint64
-	for _, fit := range fits {
-		open += fit.Units
-	}
-	if len(own) == 0 || open != w.open {
+	open := words.Each(fits, func(fit claim.Fit) uint64 { return fit.Units })
+	if len(own) == 0 || unitsInAll(open) != w.open {
 		b.Problem(w.line, "the signed readings of meter %s differ from its row: write the sheet again", w.Meter)
 		return false
 	}
 	excluded := claimcheck.StartOf(b.meters[w.Meter], own[0]).Excluded
 	struck := w.strikes(v)
+	shares := spreadLoss(struck, open)
 	reason := cmp.Or(v.reason, oracle.ExcludedNotWorking) // a lower total needs one too
-	var units, repaired uint64                            // up to a reading
+	var lost, repaired uint64                             // up to a reading
 	for i, r := range own {
-		units += fits[i].Units
+		lost += shares[i]
 		if fits[i].Repair {
 			repaired += fits[i].Units
 		}
 		if struck > 0 || repaired > 0 {
-			part := uint128.From64(struck).Mul64(units).Div64(max(open, struck)).Lo
-			b.totals[r.Identity] = fsm.Exclusion{Number: uint64(r.Number), Total: excluded - repaired + part, Reason: reason}
+			b.totals[r.Identity] = fsm.Exclusion{Number: uint64(r.Number), Total: excluded - repaired + lost, Reason: reason}
 		}
 		b.vote(r)
 	}

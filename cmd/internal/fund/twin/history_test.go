@@ -282,7 +282,7 @@ var (
 const halfVerifiedSeed = 4403319046730489860
 
 // chosenSeeds have all situations between them.
-var chosenSeeds = []uint64{2, 4, 7, halfVerifiedSeed}
+var chosenSeeds = []uint64{2, 4, 6, halfVerifiedSeed}
 
 func TestHistories(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
