@@ -87,6 +87,7 @@ type ClaimAmounts struct {
 	Sent      string `json:"sent,omitempty" doc:"in transfers that the bank has not confirmed, or that failed and are not recalled"`
 	SetOff    string `json:"set_off,omitempty" doc:"left the provider's account in another way than by a payment of this claim"`
 	Overpaid  string `json:"overpaid,omitempty" doc:"paid or payable above the owed amount; the provider's other money or other claims cover it"`
+	Recovered string `json:"recovered,omitempty" doc:"the part of corrected that the payer has got back; absent without a correction, and from nodes before v1.3.0"`
 }
 
 // Lines returns the amounts that are not zero, and the paid one, with a title for people as their reason.
@@ -113,6 +114,7 @@ func (c Claim) Lines() []ClaimReason {
 	lines.add("Accepted", a.Accepted)
 	lines.add("Refunded", a.Refunded)
 	lines.add("Corrected", a.Corrected)
+	lines.add("Recovered", a.Recovered)
 	lines.add("Released", a.Released)
 	if a.Owed != "" && a.Accepted != "0" {
 		lines = append(lines, ClaimReason{"Owed", ClaimPart{Amount: a.Owed}})

@@ -24,7 +24,7 @@ func CheckAmounts(a api.ClaimAmounts) error {
 			return err
 		}
 	}
-	return nil
+	return decimal.Check(a.Recovered)
 }
 
 // AddAmounts adds the amounts of b to a. Both must pass [CheckAmounts].
@@ -35,6 +35,19 @@ func AddAmounts(a *api.ClaimAmounts, b api.ClaimAmounts) {
 			*amount = decimal.MustSum(*amount, *more[i]).String()
 		}
 	}
+	if b.Recovered != "" { // an older node omits it, which does not mean zero
+		a.Recovered = decimal.MustSum(a.Recovered, b.Recovered).String()
+	}
+}
+
+// Recovered returns the part of a claim's corrections that the payer has got back, or "" if it has none.
+// uncollected is the sum of those that are still open.
+func Recovered(a api.ClaimAmounts, uncollected *big.Int) string {
+	corrected := decimal.MustSum(a.Corrected)
+	if corrected.Sign() <= 0 {
+		return ""
+	}
+	return corrected.Sub(corrected, uncollected).String()
 }
 
 // Claim returns the figures of a claim from its sums by market and its money, without its stage.
@@ -42,6 +55,7 @@ func Claim(n claim.Name, markets map[string]*claim.Sums, m *claim.Money, unitOf 
 	out := decided(n, markets, unitOf)
 	addPayments(&out, n, m.Payments)
 	AddAmounts(&out.Amounts, api.ClaimAmounts{SetOff: m.SetOff().String(), Overpaid: m.Overpaid().String()})
+	out.Amounts.Recovered = Recovered(out.Amounts, m.Correcting.Big())
 	out.Payable = m.Payable.String()
 	for _, s := range m.SetOffs {
 		one := api.ClaimSetOff{Cause: s.Kind, Amount: s.Amount.String()}

@@ -75,6 +75,14 @@ const claimProof = (verifyReceipt) => {
   /** @param {Body} b the newest step of a dispute */
   const endOf = (b) => (b.status === 'upheld' && b.upheld !== b.units ? 'partly upheld' : b.status.replace('agreed', 'open'));
 
+  /** @param {Receipt[]} receipts @returns {bigint} the money of the claim's corrections that the payer has got back */
+  const recoveredIn = (receipts) => {
+    const corrections = receipts.filter((r) => !r.isMore && r.body.opener === 'a correction').map((r) => r.body);
+    const opened = new Set(corrections.filter((b) => b.status === 'open').map((b) => `${b.market}/${b.dispute}`));
+    const collected = corrections.filter((b) => b.status === 'upheld' && opened.has(`${b.market}/${b.dispute}`));
+    return collected.reduce((sum, b) => sum + BigInt(b.gross), 0n);
+  };
+
   /** @param {string} name of the claim @param {Receipt[]} receipts @param {Set<string>} withdrawals ids of its payments */
   const addUp = (name, receipts, withdrawals) => {
     const [payer, provider, month] = name.split('/');
@@ -200,11 +208,14 @@ const claimProof = (verifyReceipt) => {
     });
     const month = new Date(`${r.month}-15`).toLocaleDateString('en-GB', { month: 'long', year: 'numeric' });
     const bank = r.payments.map((p) => transfer(p, money));
+    const recovered = recoveredIn(r.receipts);
+    const afterBank = rest(r.unpaid, money);
+    if (recovered) afterBank.push(['Recovered after corrections', money(String(recovered))]);
     const rehearsal = r.settlements.every((s) => s.status === 'rehearsal');
     return {
       title: r.paid ? `${called(r.payer)} paid ${money(String(r.paid))} to ${called(r.provider)}` : `${money(String(accepted))} accepted for ${called(r.provider)}, ${rehearsal ? 'in a rehearsal' : 'without a recorded payment'}`,
       lead: `For the verified results of ${month}.`,
-      parts: [...tables, section('From the meters to the bank', facts([...steps(r), ['Bank', bank.join(' ') || 'No transfer is recorded for this claim.'], ...rest(r.unpaid, money)])),
+      parts: [...tables, section('From the meters to the bank', facts([...steps(r), ['Bank', bank.join(' ') || 'No transfer is recorded for this claim.'], ...afterBank])),
         section('What this does not prove', element('ul', [
           'That the meters exist, show these values, and were visited. The verifier vouches for that.',
           'That the money arrived. The admins have recorded the answer of the bank.',

@@ -28,6 +28,13 @@ type Report struct {
 // A Figure is a text in a [Report] that [ReportIn] finds again, as the reader sees it.
 type Figure struct{ Key, Text string }
 
+// AddedKey begins the key of a figure that reports of v1.2.0 lack. Its element has a mark, so that the verifier of that
+// release skips it and still accepts the page.
+const AddedKey = "added: "
+
+// IsAdded reports whether the key begins with [AddedKey].
+func (f Figure) IsAdded() bool { return strings.HasPrefix(f.Key, AddedKey) }
+
 // ReportTable is a section of a [Report].
 type ReportTable struct {
 	Title   string
@@ -84,6 +91,9 @@ type labelledRow struct {
 	Labels []string
 }
 
+// NameFigure returns the name of a row that has a key.
+func (r labelledRow) NameFigure() Figure { return Figure{r.Key, r.Name} }
+
 func rowOf(t ReportTable, row ReportRow) labelledRow { return labelledRow{row, t.Columns[1:]} }
 
 func (r Report) chart(months []ReportBar) template.HTML {
@@ -104,7 +114,8 @@ func ReportIn(file []byte) (saved SavedReport, is bool) {
 	if !dataIn(file, "report", &saved) {
 		return saved, false
 	}
-	for _, element := range strings.Split(string(file), `<data value="`)[1:] {
+	unmarked := strings.ReplaceAll(string(file), "<data data-added ", "<data ")
+	for _, element := range strings.Split(unmarked, `<data value="`)[1:] {
 		element, _, _ = strings.Cut(element, "</data>")
 		key, text, _ := strings.Cut(element, `">`)
 		saved.Figures = append(saved.Figures, Figure{html.UnescapeString(key), html.UnescapeString(text)})

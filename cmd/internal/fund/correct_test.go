@@ -86,6 +86,21 @@ func TestCorrectAPaidClaim(t *testing.T) {
 	w.wantCorrected(5_400, n, "h-2 Eligible=0") // a dropped row can be corrected anew
 }
 
+func TestRecoveredMoneyOfAClaim(t *testing.T) {
+	w := newWorld(t, "vera")
+	n := w.settle("2027-12", []string{"h-1,2027-12-15,,1", "h-2,2027-12-15,,1"})
+	w.release()
+	w.pay(n)
+	w.wantCorrected(10_000, n, "h-1 Eligible=0", "h-2 Eligible=0")
+	for _, want := range []string{"0", "5000", "10000", "10000"} {
+		if got := w.claim(n).Amounts.Recovered; got != want {
+			t.Fatalf("%q cents are recovered, want %s", got, want)
+		}
+		w.asAdmin(&fsm.Deposit{Account: "provider/sola", Asset: w.genesis.Markets[0].Asset, Amount: fsm.Amount{Lo: 5_000}, Reference: w.now.String()})
+		w.release()
+	}
+}
+
 func TestCorrectNamesTheStepForUnreleasedMoney(t *testing.T) {
 	w := newWorld(t, "vera")
 	n := nameOf("2027-12")

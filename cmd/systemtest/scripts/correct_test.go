@@ -163,7 +163,8 @@ func (f *fund) checkCollectedCorrections(name string) {
 	f.run("receipt get --dispute 1 --market connections --out paid.tlog-proof --key sola.key")
 	f.expect(0, "receipt verify paid.tlog-proof", "sola paid 350.00 USD back to grant")
 	f.run("claim proof %s --out proof --key ann.key", name)
-	f.run("receipt verify proof.json")
+	f.expect(0, "receipt verify proof.json", `Recovered +700\.00`)
+	f.expect(0, "claim list --key ann.key", `STAGE +RECOVERED`, `paid +700\.00`)
 	node := firstGroup(`api (https://\S+)`, f.nodes[0].Output())
 	f.run("audit --key ann.key --journal %s", node)
 }

@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -23,7 +24,7 @@ func listCommand() *cli.Command {
 		Name: "list", Usage: "list the results by month of delivery, for each company and in all",
 		Description: `Statements and exports show money in the month in which it moved. This list shows it in the month
 of the delivery. OWED is the accepted amount, less refunds and corrections. DAYS is the time from
-the claim to its last decision.
+the claim to its last decision. RECOVERED is the part of CORRECTED that the payer has got back.
 
 With --from or --until, the list ends with the totals of that period: the net units of each market,
 and the money. --json then prints an object with the members claims and totals.
@@ -154,12 +155,12 @@ func (r *run) listing() (l listing, err error) {
 // overview writes a line for each claim, and the sums of each month and of all.
 func (r *run) overview(claims []api.Claim) string {
 	rows := [][]string{{
-		"CLAIM", "CLAIMED", "STRUCK", "BEYOND", "CONTESTED", "ACCEPTED", "REFUNDED", "CORRECTED", "OWED", "HELD", "PAID", "DAYS", "STAGE",
+		"CLAIM", "CLAIMED", "STRUCK", "BEYOND", "CONTESTED", "ACCEPTED", "REFUNDED", "CORRECTED", "OWED", "HELD", "PAID", "DAYS", "STAGE", "RECOVERED",
 	}}
 	add := func(name string, a api.ClaimAmounts, days, stage string) {
 		claimview.AddAmounts(&a, api.ClaimAmounts{}) // an older node leaves some out
 		amounts := []string{a.Claimed, a.Struck, a.Beyond, a.Contested, a.Accepted, a.Refunded, a.Corrected, a.Owed, a.Held, a.Paid}
-		rows = append(rows, slices.Concat([]string{name}, words.Each(amounts, r.money.Number), []string{days, stage}))
+		rows = append(rows, slices.Concat([]string{name}, words.Each(amounts, r.money.Number), []string{days, stage, r.money.Number(cmp.Or(a.Recovered, "0"))}))
 	}
 	var all api.ClaimAmounts
 	months := words.GroupBy(claims, func(c api.Claim) string { return c.Month })
@@ -180,9 +181,14 @@ func (r *run) overview(claims []api.Claim) string {
 	if all.Corrected == "0" { // most funds never need the column
 		dropColumn(rows, "CORRECTED")
 	}
+	if all.Recovered == "" { // likewise, and an older node does not state it
+		dropColumn(rows, "RECOVERED")
+	}
 	var numbers []int
-	for column := 1; column < len(rows[0])-1; column++ {
-		numbers = append(numbers, column)
+	for column, title := range rows[0] {
+		if title != "CLAIM" && title != "STAGE" {
+			numbers = append(numbers, column)
+		}
 	}
 	return words.Columns(rows, numbers...)
 }
@@ -257,9 +263,12 @@ func resultLines(r api.ClaimResults) []api.ClaimReason {
 	return append(lines, api.ClaimReason{Reason: title, ClaimPart: r.Owed})
 }
 
-// moneyLines returns the terms of a claim's owed amount. Held and Paid are there even if they are zero.
+// moneyLines returns the terms of a claim's owed amount, and then its recovered money. Held and Paid are there even if they are zero.
 func moneyLines(c api.Claim) []api.ClaimReason {
 	lines := slices.DeleteFunc(c.OwedLines(), func(line api.ClaimReason) bool { return line.Reason == "Held" })
+	if c.Amounts.Recovered != "" {
+		lines = append(lines, api.ClaimReason{Reason: "Recovered", ClaimPart: api.ClaimPart{Amount: c.Amounts.Recovered}})
+	}
 	held := api.ClaimReason{Reason: "Held", ClaimPart: api.ClaimPart{Amount: c.Amounts.Held}}
 	return slices.Insert(lines, 0, held)
 }

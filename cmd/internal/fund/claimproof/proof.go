@@ -8,6 +8,7 @@ package claimproof
 import (
 	"cmp"
 	"fmt"
+	"math/big"
 	"slices"
 
 	"github.com/go-json-experiment/json"
@@ -78,12 +79,30 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 	g := cmp.Or(v.Genesis, &genesis.Signed{})
 	units := c.unitsOf(g, &f)
 	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return units[market] })
+	c.Claim.Amounts.Recovered = claimview.Recovered(c.Claim.Amounts, c.uncollected())
 	c.Unexplained = unexplained(c.Claim.Amounts)
 	if err := c.addSamples(g, f.Samples); err != nil {
 		return Report{}, err
 	}
 	c.Gaps = c.findGaps(f.Samples)
 	return c.Report, nil
+}
+
+// uncollected returns the sum of the claim's corrections whose last receipt is their opening.
+func (c *checker) uncollected() *big.Int {
+	last := map[string]*fsm.DisputeReceipt{}
+	for _, p := range c.linked {
+		if r, is := p.Body.(*fsm.DisputeReceipt); is {
+			last[fsm.NumberKey(r.Market, r.Dispute)] = r
+		}
+	}
+	sum := new(big.Int)
+	for _, r := range last {
+		if _, corrects := claim.CorrectedClaim(&c.books, r); corrects && r.Status == fsm.DisputeOpen {
+			sum.Add(sum, r.Gross.Big())
+		}
+	}
+	return sum
 }
 
 // unexplained returns the part of the payments that the releases do not cover, or "".

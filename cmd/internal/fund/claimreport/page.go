@@ -71,7 +71,15 @@ func (r Report) comparePage(stored explorer.SavedReport) error {
 			return fmt.Errorf("it does not count claim %s, whose proof is in the folder", name)
 		}
 	}
+	if isOlder(stored) {
+		own.Figures = slices.DeleteFunc(own.Figures, explorer.Figure.IsAdded)
+	}
 	return r.compareFigures(stored.Figures, own.Figures)
+}
+
+// isOlder reports whether a page has only the figures that v1.2.0 wrote.
+func isOlder(stored explorer.SavedReport) bool {
+	return !slices.ContainsFunc(stored.Figures, explorer.Figure.IsAdded)
 }
 
 // compareFigures also compares the order, which says in whose row and column a figure stands.
@@ -95,6 +103,9 @@ func (r Report) compareFigures(shown, computed []explorer.Figure) error {
 func (r Report) remarksOn(stored explorer.SavedReport) (remarks []string) {
 	if !slices.Contains(stored.Figures, explorer.Figure{Key: extentKey, Text: r.Extent()}) {
 		remarks = append(remarks, "WARNING: the page of totals says that no decision is missing, and the proofs do NOT show that. The causes are below.")
+	}
+	if r.hasCorrections() && isOlder(stored) {
+		remarks = append(remarks, "The page of totals has no checked figure for recovered money, as before v1.3.0. The last table below has it from the proofs.")
 	}
 	if len(stored.LeftOut) > 0 {
 		names := words.Line(strings.Join(words.FirstOf(stored.LeftOut, words.ShownProblems), ", "))

@@ -2,6 +2,7 @@ package claimreport
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -33,7 +34,7 @@ func winter(t *testing.T, lastSealed int64, h Heading) (Report, string) {
 		proofOf("sola", "2027-01", 2_000, owed("mwh", "MWh", "0.0405", "506"), api.ClaimAmounts{Claimed: "101", Struck: "100", Held: "506"}),
 		proofOf("sola", "2026-11", 1_000, owed("mwh", "MWh", "1.2", "15000"), api.ClaimAmounts{Paid: "15000"}),
 		proofOf("kivu", "2026-11", lastSealed, owed("connections", "connection", "3", "105000"),
-			api.ClaimAmounts{Claimed: "35000", Accepted: "35000", Corrected: "35000", Paid: "140000", Overpaid: "35000"}),
+			api.ClaimAmounts{Claimed: "35000", Accepted: "35000", Corrected: "35000", Paid: "140000", Overpaid: "35000", Recovered: "20000"}),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +61,22 @@ name of a row: grant/sola/2026-11; grant/sola/2026-11 visits: not shown; grant/s
 name of a row: grant/sola/2027-01; grant/sola/2027-01 visits: not shown; grant/sola/2027-01 owed: 5.06 USD; grant/sola/2027-01 paid: 0.00 USD
 `
 
+const addedFigures = `added: grant/kivu/2026-11: grant/kivu/2026-11; added: grant/kivu/2026-11 corrected: 350.00 USD
+added: grant/kivu/2026-11 recovered: 200.00 USD; added: grant/kivu/2026-11 outstanding: 150.00 USD
+added: In all: In all; added: In all corrected: 350.00 USD; added: In all recovered: 200.00 USD; added: In all outstanding: 150.00 USD
+`
+
+func TestPagesAndVerifiersWithoutRecoveredMoney(t *testing.T) {
+	r, page := winter(t, 3_000, Heading{})
+	older, _ := explorer.ReportIn(regexp.MustCompile(`<data data-added .*?</data>`).ReplaceAll([]byte(page), nil))
+	if err := r.comparePage(older); err != nil || len(r.remarksOn(older)) != 1 {
+		t.Errorf("an older page gives %v and %q", err, r.remarksOn(older))
+	}
+	if found := strings.Count(page, `<data value="`); found != len(older.Figures) {
+		t.Errorf("an older verifier finds %d figures, want %d", found, len(older.Figures))
+	}
+}
+
 func TestFiguresOfAPage(t *testing.T) {
 	r, page := winter(t, 3_000, Heading{})
 	saved, _ := explorer.ReportIn([]byte(page))
@@ -67,7 +84,7 @@ func TestFiguresOfAPage(t *testing.T) {
 	for _, f := range saved.Figures {
 		fmt.Fprintf(&got, "%s: %s\n", f.Key, f.Text)
 	}
-	if got.String() != strings.ReplaceAll(storedFigures, "; ", "\n") {
+	if got.String() != strings.ReplaceAll(storedFigures+addedFigures, "; ", "\n") {
 		t.Errorf("the page has\n%s", &got)
 	}
 	if chart := fmt.Sprint(r.chart()); chart != "[{2026-11 120000} {2026-12 0} {2027-01 506}]" {

@@ -34,7 +34,11 @@ func (r Report) tables(money phrase.Money, names map[string]string) []explorer.R
 	}
 	months := r.groupTable("By month of delivery", "Month", r.Months, money)
 	months.Chart = r.chart()
-	return []explorer.ReportTable{companies, months, r.verdictTable(money), r.moneyTable(money), r.claimTable(money)}
+	tables := []explorer.ReportTable{companies, months, r.verdictTable(money), r.moneyTable(money), r.claimTable(money)}
+	if r.hasCorrections() {
+		tables = append(tables, r.recoveryTable(money))
+	}
+	return tables
 }
 
 // titles returns those of [Report.figures].
@@ -110,7 +114,7 @@ func (r Report) moneyTable(money phrase.Money) explorer.ReportTable {
 		{"unfunded", "Waiting for the payer's money", a.Unfunded},
 		{"fee", "Fee", a.Fee},
 		{"rehearsed", "Rehearsed, without money", a.Rehearsed},
-		{"overpaid", "Paid above the owed amount", negative(a.Overpaid)},
+		{"overpaid", "Paid above the owed amount, recovered or not", negative(a.Overpaid)},
 	})
 }
 
@@ -124,6 +128,29 @@ func (r Report) claimTable(money phrase.Money) explorer.ReportTable {
 			Figures: append([]explorer.Figure{visits}, owedAndPaid(name, p.Claim.Amounts, money)...),
 		})
 	}
+	return t
+}
+
+func (r Report) hasCorrections() bool { return r.Totals.Amounts.Recovered != "" }
+
+// recoveryTable divides the corrections of each claim into the money that the payer has got back, and the rest.
+func (r Report) recoveryTable(money phrase.Money) explorer.ReportTable {
+	row := func(name string, a api.ClaimAmounts) explorer.ReportRow {
+		key := explorer.AddedKey + name
+		outstanding := decimal.MustSum(a.Corrected, negative(a.Recovered))
+		return explorer.ReportRow{Key: key, Name: name, Figures: []explorer.Figure{
+			{Key: key + " corrected", Text: money.Amount(a.Corrected)},
+			{Key: key + " recovered", Text: money.Amount(a.Recovered)},
+			{Key: key + " outstanding", Text: money.Amount(outstanding.String())},
+		}}
+	}
+	t := explorer.ReportTable{Title: "Money recovered after corrections", Columns: []string{"Claim", "Corrected", "Recovered", "Outstanding"}}
+	for _, p := range r.Proofs {
+		if p.Claim.Amounts.Recovered != "" {
+			t.Rows = append(t.Rows, row(p.Claim.Name(), p.Claim.Amounts))
+		}
+	}
+	t.Total = new(row("In all", r.Totals.Amounts))
 	return t
 }
 
