@@ -13,6 +13,7 @@ import (
 type providerView struct {
 	earnings
 	ID         string
+	Earned     string // since the beginning, or "" if the statement could not be read
 	Fund       *fund
 	Deals      deals
 	Meters     meterList
@@ -22,6 +23,9 @@ type providerView struct {
 	Chart      template.HTML
 	Conditions []api.Condition // on which the provider can act
 }
+
+// shownMonths is the length of the table of months.
+const shownMonths = 12
 
 // month is one row of the months of a provider or payer.
 type month struct {
@@ -37,7 +41,7 @@ func providerPage(v *visit) any {
 	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
 	out.Deals = v.deals(out.frame, api.KindProvider, name)
 	out.Fund = v.fund(out.frame, "", name)
-	statement := v.statement(name)
+	statement := v.statementFrom(name, "1970-01-01") // the ledger's totals mix earnings with payments from the treasury
 	out.Title = cmp.Or(statement.DisplayName, name)
 	if out.provisional || !out.ShowsGateways() {
 		return out
@@ -45,23 +49,30 @@ func providerPage(v *visit) any {
 	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
 	out.Conditions = v.conditionsFor(name)
 	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
+	if statement.Account != "" {
+		out.Earned = earned(statement.Sums...)
+	}
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
+		m.Amount = total(m.Amount, earned(s))
 		switch s.Reason {
-		case "settlement", "refund":
-			m.Amount = total(m.Amount, difference(s.In, s.Out))
 		case "disbursement":
 			m.Granted = total(m.Granted, difference(s.In, s.Out))
 		case "withdrawal":
 			m.Out = total(m.Out, difference(s.Out, s.In))
 		}
 	})
+	out.Months = out.Months[:min(len(out.Months), shownMonths)]
 	out.Chart = out.bars(out.Months, "Earned each month. The table below has the figures.")
 	return out
 }
 
-// Earned is what all readings so far have earned, after refunds: the sum of all months.
-func (p providerView) Earned() string {
-	return difference(p.Position.Totals.Credited, p.Position.Totals.Refunded)
+// earned is [api.Earned] for a page.
+func earned(sums ...api.StatementSum) string {
+	sum, err := api.Earned(sums)
+	if err != nil {
+		return noNumber
+	}
+	return sum.String()
 }
 
 // Granted reports whether the treasury paid the provider in one of the months.
@@ -74,11 +85,15 @@ func (f frame) Debited(list []month) bool {
 	return slices.ContainsFunc(list, func(m month) bool { return f.Some(m.Debited) })
 }
 
-// statement reads the last twelve months of a provider or payer.
+// statement reads the last months of a provider or payer.
 func (v *visit) statement(account string) api.Statement {
 	now := v.pages.config.Clock().UTC()
-	from := time.Date(now.Year(), now.Month()-11, 1, 0, 0, 0, 0, time.UTC)
-	return allowed(v, api.GetStatement.Of(account), stale("from", from.Format(time.DateOnly), "limit", "1"))
+	from := time.Date(now.Year(), now.Month()+1-shownMonths, 1, 0, 0, 0, 0, time.UTC)
+	return v.statementFrom(account, from.Format(time.DateOnly))
+}
+
+func (v *visit) statementFrom(account, from string) api.Statement {
+	return allowed(v, api.GetStatement.Of(account), stale("from", from, "limit", "1"))
 }
 
 // months converts the months of a statement. add adds a sum to its month.

@@ -76,12 +76,7 @@ func (d Data) basis() string {
 
 // Answer states in one sentence how much a provider earned, or a payer spent.
 func (d Data) Answer() string {
-	sum := new(big.Int)
-	for _, s := range d.Sums {
-		if s.Reason == "settlement" || s.Reason == "refund" {
-			sum.Add(sum, change(s))
-		}
-	}
+	sum, _ := api.Earned(d.Sums) // Check has accepted the amounts
 	if d.Role == genesis.RoleProvider {
 		return fmt.Sprintf("%s earned %s in %s.", d.called(), d.Money.Amount(sum.String()), d.period())
 	}
