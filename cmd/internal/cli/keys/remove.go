@@ -110,7 +110,8 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1 --post. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(h.House))
 		}
 		r.houses = append(r.houses, house)
-		shell.PrintMessage(c, "%s leaves the house %s. Votes that are open keep the old house, and lack this vote.\n", r.name, h.House)
+		shell.PrintMessage(c, "%s leaves the house %s. Open votes keep the old house, and the votes that %[1]s has already cast still count. "+
+			"To stop such a payment: tallyvault treasury veto ID --reason TEXT\n", r.name, h.House)
 	}
 	return cmp.Or(err, r.checkPosted(ctx, node))
 }
