@@ -11,9 +11,14 @@ import (
 const stateVariable = "STATE_DIRECTORY"
 
 // ChainFile returns the file in which the program remembers the changes of a cluster's committee, or "" if it has no
-// place for one. It lies in a service's state directory, and otherwise beside the saved values.
+// place for one.
 func ChainFile(genesisHash [32]byte) string {
-	name := filepath.Join("committees", hex.EncodeToString(genesisHash[:])+".chain")
+	return StatePath(filepath.Join("committees", hex.EncodeToString(genesisHash[:])+".chain"))
+}
+
+// StatePath returns the path of a file or folder that the program keeps between runs, or "" if it has no place for one.
+// It lies in a service's state directory, and otherwise beside the saved values.
+func StatePath(name string) string {
 	if state, _, _ := strings.Cut(os.Getenv(stateVariable), ":"); state != "" && os.Getenv(DirVariable) == "" {
 		return filepath.Join(state, name)
 	}
