@@ -44,10 +44,10 @@ func cutAddress(text, iban string) (a *Address, before []string) {
 	before = strings.Split(text, ",")
 	last := func() string { return strings.TrimSpace(before[len(before)-1]) }
 	a = &Address{Country: iban[:2]}
-	region, err := language.ParseRegion(last())
-	named := err == nil && region.IsCountry() && len(last()) == 2 && last() == strings.ToUpper(last()) && len(before) > 1
+	country := countryOf(last())
+	named := country != "" && len(before) > 1
 	if named {
-		a.Country, before = region.Canonicalize().String(), before[:len(before)-1]
+		a.Country, before = country, before[:len(before)-1]
 	}
 	if part := postcodeFirst.FindStringSubmatch(last()); part != nil {
 		a.Postcode, a.Town = part[1], part[2]
@@ -62,6 +62,15 @@ func cutAddress(text, iban string) (a *Address, before []string) {
 	return a, before[:len(before)-1]
 }
 
+// countryOf returns the country that a code of two capitals names, or "".
+func countryOf(code string) string {
+	region, err := language.ParseRegion(code)
+	if err != nil || !region.IsCountry() || len(code) != 2 || code != strings.ToUpper(code) {
+		return ""
+	}
+	return region.Canonicalize().String()
+}
+
 // parseAddress reads the address of an account's holder.
 func parseAddress(text, iban string) (*Address, error) {
 	a, street := cutAddress(text, iban)
@@ -72,20 +81,15 @@ func parseAddress(text, iban string) (*Address, error) {
 	return a, nil
 }
 
-// party returns the name of a recipient, and the postal address behind it if one is wanted or the name needs the room.
+// party returns the name of a recipient, and apart from it the postal address if one is wanted.
 func (r Recipient) party(withAddress bool) party {
-	p := party{Name: spelledOut(r.Name)}
-	if !withAddress && len(p.Name) <= maxName {
-		return p
+	name, address := cutName(r.Name)
+	p := party{Name: spelledOut(name)}
+	if a, before := cutAddress(address, r.IBAN); a != nil && withAddress {
+		a.Street = latin(strings.Join(before, ","), streetLength)
+		p.Address = a
 	}
-	a, before := cutAddress(r.Name, r.IBAN)
-	if len(before) == 0 {
-		return p
-	}
-	if n := len(before) - 1; n > 0 && strings.ContainsAny(before[n], "0123456789") { // else it may be a part of the name
-		a.Street, before = latin(before[n], streetLength), before[:n]
-	}
-	return party{spelledOut(strings.Join(before, ",")), a}
+	return p
 }
 
 // LacksAddress reports whether some banks want a postal address of the recipient that is not known.
