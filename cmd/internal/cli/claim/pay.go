@@ -21,7 +21,7 @@ import (
 )
 
 func payCommand() *cli.Command {
-	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(),
+	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(), clitreasury.NotAtBankFlag(),
 		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest once 1 is recorded"},
 		&cli.StringFlag{Name: "share", Usage: "pay only this `PERCENT` of the payable money, such as 90, and retain the rest for the next --part"},
 		&cli.StringFlag{Name: "format", Usage: "`FORMAT` sepa, for a file that the bank takes (default: a list, xlsx or CSV by the name in --out)"})...)
@@ -41,8 +41,11 @@ Give the list the same --share or --part: without them, a rest makes the exit st
 
 If all keys are at hand, give --key for each, --submit and --out. A claim that is still open is left
 out, and the exit status is 1. So is one whose money a waiting debit or correction takes, or
-whose account is being replaced. A SEPA file has all transfers of one command, and always the same
-ID. If the claims are in several files, the newest is written, and the others are named.`,
+whose account is being replaced.
+
+A transfer is in one document. In euros, write the SEPA file first: the list then has only the
+other transfers. The file has the claims that you name. With --month it has those of the newest
+command, and the other files are named. This computer remembers its own files and lists only.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(checkPayFlags, "genesis"),
 		Action: connectedToAll(pay),
@@ -235,5 +238,5 @@ func (p *paying) write(sent []string) error {
 			}
 		}
 	}
-	return clitreasury.WriteClaims(p.c, references, p.run.write)
+	return clitreasury.WriteClaims(p.c, references, p.typedNames(), p.run.write)
 }

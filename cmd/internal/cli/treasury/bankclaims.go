@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,11 +14,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
 // WriteClaims writes the payments of claims with some references, if the bank has not answered for them. A list has
-// them all. A file for the bank is always the whole file of one command, so the others are named instead.
-func WriteClaims(c *cli.Context, references []string, put func(table.Sheet) error) error {
+// all that are in no SEPA file. A SEPA file has the claims that a person has named, or else the newest command.
+func WriteClaims(c *cli.Context, references []string, named []claim.Name, put func(table.Sheet) error) error {
 	return withWriter(c, func(ctx context.Context, w *writer) error {
 		all, err := w.recorded(ctx, payouts.ClaimPrefix)
 		if err != nil {
@@ -35,16 +37,30 @@ func WriteClaims(c *cli.Context, references []string, put func(table.Sheet) erro
 		slices.SortStableFunc(files, func(a, b []payouts.Recorded) int {
 			return cmp.Compare(b[0].Withdrawal.Changed.At, a[0].Withdrawal.Changed.At)
 		})
+		if !w.bank.ByHand && isSelection(named, waiting, all) {
+			return w.writeFile(ctx, "", withReferences(waiting, references))
+		}
 		if !w.bank.ByHand {
 			return w.writeNewest(ctx, files, all)
 		}
 		for _, file := range files[1:] {
 			shell.PrintMessage(c, "WARNING: an earlier command has recorded %s. If an earlier list has that, do not make it again.\n", namesOf(file))
 		}
-		return w.write(ctx, claimList, waiting, func(ready []payouts.Transfer) error {
+		return w.writeList(ctx, "", waiting, func(ready []payouts.Transfer) error {
 			return put(w.sheet(ready, payouts.OfClaims))
 		})
 	})
+}
+
+// isSelection reports whether named claims, with their waiting transfers, are other than those of one whole command.
+// A repeated transfer is in no selection, since its reference names its file.
+func isSelection(named []claim.Name, waiting, all []payouts.Recorded) bool {
+	if len(named) == 0 || slices.ContainsFunc(waiting, func(r payouts.Recorded) bool { return !payouts.IsClaimFile(r.File) }) {
+		return false
+	}
+	id := waiting[0].File
+	isOther := func(r payouts.Recorded) bool { return !slices.Contains(named, r.Claim) }
+	return len(ofFile(waiting, id)) < len(waiting) || slices.ContainsFunc(ofFile(all, id), isOther)
 }
 
 // waitingAmong returns the transfers for some references that wait for the bank. A failed one may have been repeated.
@@ -71,17 +87,34 @@ func (w *writer) waitingAmong(all []payouts.Recorded, references []string) (wait
 }
 
 func namesOf(file []payouts.Recorded) string {
-	return phrase.List(words.Each(file, func(r payouts.Recorded) string { return r.Withdrawal.Reference + " of " + r.Claim.String() }), "and")
+	return phrase.List(words.Each(file, nameOfTransfer), "and")
+}
+
+func nameOfTransfer(r payouts.Recorded) string {
+	if r.Claim.Provider == "" {
+		return r.Withdrawal.Reference
+	}
+	return r.Withdrawal.Reference + " of " + r.Claim.String()
+}
+
+// payCommand returns the command that writes the list for the claims of some transfers.
+func payCommand(list []payouts.Recorded) string {
+	names := words.Each(list, func(r payouts.Recorded) string { return phrase.Quote(r.Claim.String()) })
+	return "tallyvault claim pay " + strings.Join(names, " ") + " --out FILE"
 }
 
 // writeNewest writes the first of some files that it can, which is the newest, and names the transfers of the others.
 func (w *writer) writeNewest(ctx context.Context, files [][]payouts.Recorded, all []payouts.Recorded) error {
 	var newest []payouts.Recorded
+	bySEPA := func(r payouts.Recorded) bool { return !r.IsManual() }
+	hasFile := slices.ContainsFunc(slices.Concat(files...), bySEPA)
 	for _, file := range files {
 		id, transfers := file[0].File, namesOf(file)
 		switch {
 		case id == "":
 			w.leaveOut("%s, recorded for a transfer by hand.", transfers)
+		case hasFile && !slices.ContainsFunc(file, bySEPA):
+			w.nameManual(file)
 		case newest == nil && !payouts.IsList(id):
 			newest = file
 		default:
@@ -94,8 +127,7 @@ func (w *writer) writeNewest(ctx context.Context, files [][]payouts.Recorded, al
 	return w.writeWhole(ctx, newest, all)
 }
 
-// writeWhole writes the file of some transfers, unless it has others too. A script that asks for a file for each claim
-// would otherwise get every transfer several times.
+// writeWhole writes the file of some transfers, unless it has others too, such as those of another month.
 func (w *writer) writeWhole(ctx context.Context, named, all []payouts.Recorded) (err error) {
 	id := named[0].File
 	if !payouts.IsClaimFile(id) { // it repeats failed transfers
@@ -103,10 +135,10 @@ func (w *writer) writeWhole(ctx context.Context, named, all []payouts.Recorded) 
 			return err
 		}
 	}
-	waiting := slices.DeleteFunc(slices.Clone(all), func(r payouts.Recorded) bool { return r.File != id || !r.Waits() })
-	if others := len(waiting) - len(named); others > 0 {
+	file := ofFile(all, id)
+	if others := len(waitingOf(file)) - len(named); others > 0 {
 		return shell.WithAdvice(fmt.Errorf("the file %s also has %s that the same command has recorded, so it is not written for a part", id, phrase.Count(uint64(others), "other transfer")),
 			"Write it whole, and give it to the bank once: %s", againCommand(id))
 	}
-	return w.writeFile(ctx, id, all)
+	return w.writeFile(ctx, id, file)
 }

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,26 +28,28 @@ var (
 	errNotRecorded = errors.New("no transfer is recorded")
 )
 
-const (
-	// notAtBank is the flag with which a person states that a file was never uploaded. The books cannot tell.
-	notAtBank = "not-at-bank"
-	// claimList names the list of some claims, which has no ID.
-	claimList = "The list"
-)
+// notAtBank is the flag with which a person states that a file was never uploaded. The books cannot show that.
+const notAtBank = "not-at-bank"
+
+// NotAtBankFlag lets a new file or list replace an earlier one.
+func NotAtBankFlag() cli.Flag {
+	return &cli.BoolFlag{Name: notAtBank, Usage: "the bank never got the earlier file or list with these transfers, so write a new one, without those that have failed"}
+}
 
 // A writer writes recorded transfers to --out: as a file for the bank with --format sepa, and else as a list.
 type writer struct {
-	c    *cli.Context
-	node *client.Client
-	bank payouts.Bank
-	from sepa.Account // only for a file
-	left error        // errLeftOut, once it has named a transfer that waits and is not written
+	c      *cli.Context
+	node   *client.Client
+	bank   payouts.Bank
+	memory *memory
+	from   sepa.Account // only for a file
+	left   error        // errLeftOut, once it has named a transfer that waits and is not written
 }
 
 // withWriter does the work of a writer. Its result is errLeftOut if all went well but for some transfers.
 func withWriter(c *cli.Context, work func(context.Context, *writer) error) error {
 	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
-		w := &writer{c: c, node: node}
+		w := &writer{c: c, node: node, memory: memoryOf(c)}
 		if w.bank, err = ReadBank(ctx, c, node); err != nil {
 			return err
 		}
@@ -58,6 +59,12 @@ func withWriter(c *cli.Context, work func(context.Context, *writer) error) error
 				return err
 			}
 		}
+		unlock, err := w.memory.lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+		w.memory.read()
 		if err := work(ctx, w); err != nil {
 			return err
 		}
@@ -77,64 +84,98 @@ func writeAgain(c *cli.Context, id string) error {
 }
 
 func (w *writer) writeID(ctx context.Context, id string) error {
-	prefix := id + "-"
+	prefix, references := id+"-", w.memory.References(id)
 	if payouts.IsClaimFile(id) {
 		prefix = payouts.ClaimPrefix
 	}
-	list, err := w.recorded(ctx, prefix)
+	if len(references) > 0 && !payouts.IsClaim(references[0]) { // it may be the rest of a file of withdrawals
+		prefix = payouts.FileOf(references[0]) + "-"
+	}
+	all, err := w.recorded(ctx, prefix)
 	if err != nil {
 		return err
+	}
+	if list := ofFile(all, id); len(list) > 0 {
+		return w.writeFile(ctx, id, list)
+	}
+	if len(references) == 0 {
+		references = payouts.FindFile(id, words.Each(waitingOf(all), func(r payouts.Recorded) string { return r.Reference }))
+	}
+	list := withReferences(all, references)
+	if len(list) == 0 || len(list) < len(references) {
+		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet: tallyvault command pending")
 	}
 	return w.writeFile(ctx, id, list)
 }
 
-// writeFile writes those of some recorded transfers that belong to a file or a list.
-func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorded) error {
-	list := slices.DeleteFunc(slices.Clone(all), func(r payouts.Recorded) bool { return r.File != id })
-	if len(list) == 0 {
-		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet: tallyvault command pending")
-	}
-	for _, r := range list {
-		switch {
-		case r.Waits():
-		case !w.bank.ByHand && r.Withdrawal.State == treasury.Unknown.String():
-			return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", strings.ToUpper(r.Reference)),
-				"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
-		case payouts.IsFile(id) && w.c.Bool(notAtBank) && r.Withdrawal.State != treasury.Paid.String():
-			shell.PrintMessage(w.c, "Not in the file: %s, which has ended.\n", strings.ToUpper(r.Reference))
-		case payouts.IsFile(id):
-			return shell.WithAdvice(fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference)),
-				"If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
-		case w.bank.ByHand:
-			shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(r.Reference), r.Withdrawal.State)
-		default:
-			shell.PrintMessage(w.c, "WARNING: %s has a result, so it is left out, and the bank may have this file already.\n", strings.ToUpper(r.Reference))
-		}
-	}
-	if list = slices.DeleteFunc(list, func(r payouts.Recorded) bool { return !r.Waits() }); len(list) == 0 {
-		return errors.New("the bank has answered for every transfer of " + id)
-	}
-	if w.bank.ByHand {
-		return w.write(ctx, id, list, w.printList)
-	}
-	if !payouts.Euros(w.bank.Money) {
-		return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for the transfers by hand.")
-	}
-	return w.write(ctx, id, list, func(ready []payouts.Transfer) error {
-		text, err := payouts.SEPA(id, w.from, ready, time.Now())
-		if err != nil {
-			return err
-		}
-		if w.c.IsSet("again") { // another person than the signers may give it to the bank
-			shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table())
-		}
-		return shell.WriteOutput(w.c, text)
-	})
+func ofFile(all []payouts.Recorded, id string) []payouts.Recorded {
+	return slices.DeleteFunc(slices.Clone(all), func(r payouts.Recorded) bool { return r.File != id })
 }
 
-// write plans recorded transfers once more, since the books may have changed, and gives those that are ready to put.
-func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded, put func([]payouts.Transfer) error) error {
-	inOrder, err := narrow.Each(ctx, list, func(ctx context.Context, r payouts.Recorded) (string, error) {
+// withReferences returns the transfers with some references, in the order of those.
+func withReferences(all []payouts.Recorded, references []string) (list []payouts.Recorded) {
+	for _, reference := range words.Each(references, payouts.Normal) {
+		if i := slices.IndexFunc(all, func(r payouts.Recorded) bool { return r.Reference == reference }); i >= 0 {
+			list = append(list, all[i])
+		}
+	}
+	return list
+}
+
+// writeFile writes the transfers of a file or a list. id is "" for a selection of claims.
+func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Recorded) error {
+	waiting := waitingOf(list)
+	if !w.bank.ByHand {
+		if !payouts.Euros(w.bank.Money) {
+			return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for the transfers by hand.")
+		}
+		w.nameManual(list)
+		list = slices.DeleteFunc(slices.Clone(list), payouts.Recorded.IsManual)
+	}
+	for _, r := range list {
+		if err := w.checkResult(id, r); err != nil {
+			return err
+		}
+	}
+	switch {
+	case len(waiting) == 0:
+		return errors.New("the bank has answered for every transfer of " + id)
+	case w.bank.ByHand:
+		return w.writeList(ctx, id, list, w.printList)
+	case len(list) == 0:
+		return errors.New("no SEPA file was written, since all these transfers are manual ones")
+	}
+	return w.writeSEPA(ctx, id, list)
+}
+
+// checkResult names a transfer that has ended, and refuses the rest of its file if the bank seems to have that.
+func (w *writer) checkResult(id string, r payouts.Recorded) error {
+	reference, written := strings.ToUpper(r.Reference), w.memory.Of(r.Reference)
+	paid := r.Withdrawal.State == treasury.Paid.String() && payouts.Normal(r.Withdrawal.Reference) == r.Reference
+	answered := fmt.Errorf("the bank has answered for %s, so it has this file already", reference)
+	switch {
+	case r.Waits():
+	case w.bank.ByHand:
+		shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", reference, r.Withdrawal.State)
+	case r.Withdrawal.State == treasury.Unknown.String():
+		return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", reference),
+			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
+	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && !paid:
+		shell.PrintMessage(w.c, "Not in the file: %s, which has ended.\n", reference)
+	case !payouts.IsClaim(reference):
+		return shell.WithAdvice(answered, "If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
+	case paid:
+		return shell.WithAdvice(answered, "If it was paid in another way, name the other claims: tallyvault claim pay --help")
+	default:
+		shell.PrintMessage(w.c, "WARNING: %s has a result, so it is left out, and the bank may have this file already.\n", reference)
+	}
+	return nil
+}
+
+// plan plans the waiting transfers once more, since the books may have changed, and returns those that are ready.
+func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) ([]payouts.Transfer, error) {
+	list = waitingOf(list)
+	texts, err := narrow.Each(ctx, list, func(ctx context.Context, r payouts.Recorded) (string, error) {
 		if err := decimal.Check(r.Withdrawal.Amount); err != nil {
 			return "", err
 		}
@@ -144,48 +185,44 @@ func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded
 		return textForRecipient(ctx, w.c, w.node, r.Withdrawal)
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var candidates []api.Withdrawal
-	texts := map[string]string{}
+	position := map[string]int{}
 	for i, r := range list {
 		r.Withdrawal.NewAddress = w.bank.Open[r.Withdrawal.ID].NewAddress
-		candidates, texts[r.Withdrawal.ID] = append(candidates, r.Withdrawal), inOrder[i]
+		candidates, position[r.Withdrawal.ID] = append(candidates, r.Withdrawal), i
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)
+	if err := w.leaveApart(id, apart); err != nil {
+		return nil, err
+	}
+	if !w.bank.ByHand { // the ID of a file depends on the order
+		slices.SortFunc(ready, func(a, b payouts.Transfer) int { return position[a.Withdrawal.ID] - position[b.Withdrawal.ID] })
+	}
+	for i, t := range ready {
+		ready[i].SetText(texts[position[t.Withdrawal.ID]])
+	}
+	for _, f := range w.bank.Cautions(ready) {
+		shell.PrintMessage(w.c, "WARNING: %s\n", f)
+	}
+	return ready, nil
+}
+
+// leaveApart names the transfers that are not ready. One that is held stops the others too.
+func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 	for _, t := range apart {
 		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
 			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
 	}
 	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
 		next := "Or name only the other claims."
-		if name != claimList {
-			next = "Then: " + againCommand(name)
+		if id != "" {
+			next = "Then: " + againCommand(id)
 		}
 		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"),
 			"Wait until the hold has ended, or record that transfer as failed. %s", next)
 	}
-	if len(ready) == 0 {
-		return nil
-	}
-	for i := range ready {
-		t := &ready[i]
-		t.SetText(texts[t.Withdrawal.ID])
-		if !w.bank.ByHand && sepa.CutsText(t.Text) {
-			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %+q. Tell her if it names the invoice.\n", t.Text)
-		}
-	}
-	for _, f := range w.bank.Cautions(ready) {
-		shell.PrintMessage(w.c, "WARNING: %s\n", f)
-	}
-	if err := put(ready); err != nil {
-		return err
-	}
-	advice := "Give the file to your bank only once: it may pay a second one too."
-	if w.bank.ByHand {
-		advice = "Make each once, and begin its text with its reference: the statement confirms it by that."
-	}
-	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
 	return nil
 }
 

@@ -18,7 +18,7 @@ func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
 		&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, csv, or sepa for a file that the bank takes (pain.001)"},
 		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
-		&cli.BoolFlag{Name: notAtBank, Usage: "with --again: the bank never got this file, so write it without the transfers that were recorded as failed"},
+		NotAtBankFlag(),
 		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed, and make those that a recovery left as not sent"},
 		&cli.BoolFlag{Name: "by-hand", Usage: "take transfers to any kind of account, for a list instead of a SEPA file (always so if the money is not euros)"},
 		shell.RowsFlag(),

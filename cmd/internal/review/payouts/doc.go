@@ -12,13 +12,16 @@
 //	the same, list  TV2612233F9A                   TV2612233F9A-0001
 //	claims          TVC-5D41402ABC4B2A76B9719D91   TVC26119F3A61C2-01
 //
-// A file has the transfers that one command has recorded, so each transfer is in exactly one. Its ID follows from the
+// A file has the transfers that one command has recorded, except those that SEPA cannot make. Its ID follows from the
 // cluster's records alone, and a bank can notice a file that is written again.
 //
 // The ID for withdrawals has the time of the command. Four random digits keep two admins apart who pay in the same
 // second. The reference of a claim follows from its name, so it cannot have that ID. But its withdrawal has the moment
 // of the command, and the ID is a hash of all references with that moment. Results and repeated transfers change
 // neither. Only while the cluster's time stands still can two commands share a moment, and then they share a file.
+//
+// An ID never gets other transfers. A file for named claims, or for the rest of a file, has the [FileID] of its own
+// references. The cluster has no record of such a selection, so each computer keeps the [Documents] that it has written.
 //
 // The text of each transfer begins with its reference, since some statements keep nothing else.
 //
@@ -30,5 +33,7 @@
 //	terms.go       the rows of their command
 //	references.go  the grammar
 //	files.go       the file of each recorded transfer
+//	fileid.go      the ID of a selection of transfers
+//	documents.go   the files and lists that are written
 //	write.go       SEPA files and lists
 package payouts

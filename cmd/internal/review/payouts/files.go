@@ -2,8 +2,6 @@ package payouts
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -38,6 +36,13 @@ func (p Pairs) ClaimOf(reference string) (n claim.Name, known bool) {
 	return n, known
 }
 
+// Compare orders references as the file of a command does.
+func (p Pairs) Compare(a, b string) int {
+	ofA, _ := p.ClaimOf(a)
+	ofB, _ := p.ClaimOf(b)
+	return cmp.Or(cmp.Compare(ofB.Month, ofA.Month), strings.Compare(ofA.Pair(), ofB.Pair()), strings.Compare(strings.ToUpper(a), strings.ToUpper(b)))
+}
+
 // MonthOf returns the month in the reference of a claim.
 func MonthOf(reference string) (month claim.Month, isClaim bool) {
 	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
@@ -59,6 +64,9 @@ type Recorded struct {
 func (r Recorded) Waits() bool {
 	return r.Withdrawal.State == treasury.Sent.String() && Normal(r.Withdrawal.Reference) == r.Reference
 }
+
+// IsManual reports whether a claim's payment is no part of the SEPA file of its command. Only commands for claims mix both kinds.
+func (r Recorded) IsManual() bool { return IsClaim(r.Reference) && SEPAProblem(r.Withdrawal) != "" }
 
 // Latest returns the transfer that has repeated a failed one, or else the same.
 func (r Recorded) Latest() Recorded {
@@ -83,15 +91,9 @@ func InFiles(list []api.Payout, pairs Pairs) []Recorded {
 			all = append(all, r)
 		}
 	}
-	slices.SortFunc(claims, func(a, b Recorded) int {
-		return cmp.Or(cmp.Compare(b.Claim.Month, a.Claim.Month), strings.Compare(a.Claim.Pair(), b.Claim.Pair()), strings.Compare(a.Reference, b.Reference))
-	})
+	slices.SortFunc(claims, func(a, b Recorded) int { return pairs.Compare(a.Reference, b.Reference) })
 	for _, file := range words.GroupBy(claims, func(r Recorded) api.Moment { return r.Withdrawal.Requested }) {
-		hash := sha256.New()
-		for _, r := range file {
-			hash.Write([]byte(strings.ToUpper(r.Reference)))
-		}
-		id := fmt.Sprintf("%s-%X", ClaimPrefix, hash.Sum(nil)[:12])
+		id := FileID(words.Each(file, func(r Recorded) string { return r.Reference }))
 		for _, r := range file {
 			r.File = id
 			all = append(all, r)

@@ -113,6 +113,11 @@ func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 	return t
 }
 
+// SEPAProblem returns why no SEPA file can have a transfer of euros, whoever writes it, or "".
+func SEPAProblem(w api.Withdrawal) string {
+	return Bank{Books: Books{Money: phrase.Money{Symbol: "EUR", Decimals: 2}}}.newTransfer(w).Problem
+}
+
 // IsMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
 func IsMistyped(address string) bool {
 	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {

@@ -112,7 +112,7 @@ func IsFile(id string) bool {
 // IsList reports whether an ID is that of a list.
 func IsList(id string) bool { return validList.MatchString(strings.ToUpper(id)) }
 
-// IsClaimFile reports whether an ID is that of a file with the payments of claims.
+// IsClaimFile reports whether an ID is a [FileID]: that of claims, or of the rest of another file.
 func IsClaimFile(id string) bool { return validClaimFile.MatchString(strings.ToUpper(id)) }
 
 // IsClaim reports whether a reference is that of a claim's payment.

@@ -1,0 +1,153 @@
+package treasury
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// writeSEPA writes those of some transfers that wait for the bank. id stands for all of them, and is "" for a
+// selection of claims. Any other content gets an ID of its own.
+func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorded) error {
+	ready, err := w.plan(ctx, id, all)
+	if err != nil || len(ready) == 0 {
+		return err
+	}
+	if same, ordered := w.memory.SameFile(ready); same != "" {
+		id, ready = same, ordered
+	} else if err := w.checkUnwritten(all); err != nil {
+		return err
+	} else if id == "" || len(ready) < len(all) {
+		id = payouts.FileID(words.Each(ready, func(t payouts.Transfer) string { return t.Withdrawal.Reference }))
+		shell.PrintMessage(w.c, "These transfers get a file with its own ID. The bank will not notice if another file has them too.\n")
+	}
+	text, err := payouts.SEPA(id, w.from, ready, time.Now())
+	if err != nil {
+		return err
+	}
+	for _, t := range ready {
+		if sepa.CutsText(t.Text) {
+			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %+q. Tell her if it names the invoice.\n", t.Text)
+		}
+	}
+	if w.c.IsSet("again") { // another person than the signers may give it to the bank
+		shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table())
+	}
+	if err := w.memory.remember(w.c, id, ready, func() error { return shell.WriteOutput(w.c, text) }); err != nil {
+		return err
+	}
+	w.report(id, ready, "Give the file to your bank only once: it may pay a second one too.")
+	return nil
+}
+
+// checkUnwritten refuses a new document with transfers that are in another one, unless the bank never got that.
+func (w *writer) checkUnwritten(list []payouts.Recorded) error {
+	var places []string
+	var others []payouts.Recorded
+	for _, group := range words.GroupBy(waitingOf(list), func(r payouts.Recorded) string { return w.memory.Of(r.Reference) }) {
+		switch id := w.memory.Of(group[0].Reference); id {
+		case "":
+			others = group
+		case payouts.AnyList:
+			places = append(places, namesOf(group)+" into a list of manual transfers")
+		default:
+			places = append(places, namesOf(group)+" into the SEPA file "+id)
+		}
+	}
+	if len(places) == 0 {
+		return nil
+	}
+	fact := "this computer has written " + strings.Join(places, "; ")
+	if w.c.Bool(notAtBank) {
+		shell.PrintMessage(w.c, "WARNING: %s. Delete that, and pay nothing from it.\n", fact)
+		return nil
+	}
+	next := "Use the earlier one. If the bank never got any of its transfers, delete it and add --" + notAtBank + "."
+	if len(others) > 0 && others[0].Claim.Provider != "" {
+		next += " For only the other claims: " + payCommand(others) + " --format sepa"
+	}
+	return shell.WithAdvice(errors.New(fact+", and a second document could pay that twice"), "%s", next)
+}
+
+// nameManual names the transfers that no SEPA file can have, unless a list has them.
+func (w *writer) nameManual(list []payouts.Recorded) {
+	var unlisted []payouts.Recorded
+	for _, r := range waitingOf(list) {
+		if r.IsManual() && w.memory.Of(r.Reference) == "" {
+			w.leaveOut("%s: %s.", payouts.Describe(r.Withdrawal, w.bank.Money), payouts.SEPAProblem(r.Withdrawal))
+			unlisted = append(unlisted, r)
+		}
+	}
+	if len(unlisted) > 0 {
+		shell.PrintMessage(w.c, "Write the list of these manual transfers: %s\n", payCommand(unlisted))
+	}
+}
+
+// writeList writes the transfers that people make. It omits those of SEPA files. Only the list that is requested by
+// the ID of such a file shows them, with a mark.
+func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorded, put func([]payouts.Transfer) error) error {
+	list, err := w.withoutFiled(id, waitingOf(all))
+	if err != nil {
+		return err
+	}
+	ready, err := w.plan(ctx, id, list)
+	if err != nil || len(ready) == 0 {
+		return err
+	}
+	var manual []payouts.Transfer
+	advice := "Make each once, and begin its text with its reference: the statement confirms it by that."
+	for i, t := range ready {
+		if id != "" && w.memory.File(t.Withdrawal.Reference) == id && !w.c.Bool(notAtBank) {
+			ready[i].Text += fmt.Sprintf(" (DO NOT PAY: already in the SEPA file %s)", id)
+			advice = "Make none of those that are marked DO NOT PAY."
+		} else {
+			manual = append(manual, t)
+		}
+	}
+	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != payouts.AnyList }); len(listed) > 0 {
+		shell.PrintMessage(w.c, "WARNING: an earlier list has %s too. Check which of them you have made.\n", namesOf(listed))
+	}
+	if err := w.memory.remember(w.c, payouts.AnyList, manual, func() error { return put(ready) }); err != nil {
+		return err
+	}
+	w.report(cmp.Or(id, "The list"), ready, advice)
+	return nil
+}
+
+// withoutFiled omits the transfers that are in another SEPA file than id. It is an error if none remains.
+func (w *writer) withoutFiled(id string, list []payouts.Recorded) ([]payouts.Recorded, error) {
+	var filed, rest []payouts.Recorded
+	for _, r := range list {
+		if file := w.memory.File(r.Reference); file != "" && file != id {
+			filed = append(filed, r)
+		} else {
+			rest = append(rest, r)
+		}
+	}
+	if len(rest) == 0 || w.c.Bool(notAtBank) {
+		return list, w.checkUnwritten(filed)
+	}
+	for _, r := range filed {
+		shell.PrintMessage(w.c, "Not in the list: %s, which is in the SEPA file %s.\n", nameOfTransfer(r), w.memory.File(r.Reference))
+	}
+	return rest, nil
+}
+
+func (w *writer) report(name string, ready []payouts.Transfer, advice string) {
+	shell.PrintMessage(w.c, "WARNING: this computer cannot see the files and lists of other computers or earlier releases. Check that none has these transfers.\n")
+	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
+}
+
+func waitingOf(list []payouts.Recorded) []payouts.Recorded {
+	return slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !r.Waits() })
+}
