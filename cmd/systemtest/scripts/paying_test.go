@@ -97,14 +97,14 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 	// Nothing is recorded that the bank would refuse.
 	f.expect(1, "claim pay "+sola+" "+kivu+" --out first.xml --format sepa --holder Fund --iban GB29NWBK60161331926819"+desk, "--holder-address")
 	f.run("claim pay %s %s --post --yes --key ann.key --key ben.key", sola, kivu)
-	f.expect(1, write+"first.xml "+sola, "also has 1 other transfer", "--again TVC-")
 	f.expect(0, write+"first.xml "+sola+" "+kivu, "2 transfers")
 	first := sepa.ID(f.file("first.xml"))
-	f.expect(0, "treasury payouts --key ann.key --format csv --out first.csv --again "+first, "2 transfers")
+	f.expect(0, "treasury payouts --key ann.key --format csv --out first.csv --again "+first, "2 transfers", "DO NOT PAY")
+	f.expect(1, write+"part.xml "+sola, "into the SEPA file "+first)
 
 	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
 	f.expect(1, write+"second.xml --month "+month, "NOT in the file: .* of "+kivu, "--again "+first)
-	f.expect(0, "claim pay --key ann.key --out all.csv --month "+month, "WARNING: an earlier command has recorded .* of "+kivu)
+	f.expect(1, "claim pay --key ann.key --out all.csv --month "+month, "into the SEPA file "+first)
 	second := f.file("second.xml")
 	if sepa.ID(second) == first || bytes.Count(second, []byte("<EndToEndId>")) != 1 || !bytes.Contains(second, []byte(companyIBANs["mwanga"])) {
 		t.Errorf("the second file is\n%s", second)
@@ -112,10 +112,7 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 
 	paid := f.claim(sola).Payments[0]
 	f.run("treasury record-payout %s --reference %s --result failed"+desk, paid.Withdrawal, paid.Reference)
-	f.expect(0, "treasury payouts --key ben.key --out again.xml --again "+first+asFile, "has a result")
-	if id := sepa.ID(f.file("again.xml")); id != first {
-		t.Errorf("after a result the file is %s, and before it was %s", id, first)
-	}
+	f.expect(1, "treasury payouts --key ben.key --out again.xml --again "+first+asFile, "has a result", "--not-at-bank")
 	f.put("rejected.xml", `<Document><CstmrPmtStsRpt><OrgnlGrpInfAndSts><OrgnlMsgId>`+first+
 		`</OrgnlMsgId><GrpSts>RJCT</GrpSts></OrgnlGrpInfAndSts></CstmrPmtStsRpt></Document>`, 0o600)
 	f.expect(0, "treasury record-payout --statement rejected.xml"+desk, "failed: the bank has rejected it")
@@ -126,6 +123,36 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 	if id := sepa.ID(f.file("same.xml")); id != sepa.ID(f.file("third.xml")) {
 		t.Errorf("a repeated transfer is also in the file %s", id)
 	}
+}
+
+func TestDocumentsOfAMixedMonth(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	sola, kivu := "grant/sola/"+month, "grant/kivu/"+month
+	file, list := "claim pay --key ann.key"+asFile+" --out ", "claim pay --key ann.key --month "+month+" --out "
+	f.run("account set mwanga cash" + desk)
+	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
+
+	f.expect(0, list+"all.csv", "3 transfers", "other computers")
+	f.expect(1, file+"sola.xml "+sola, "into a list", "--not-at-bank")
+	f.expect(0, file+"sola.xml --not-at-bank "+sola, "1 transfer")
+	f.expect(1, file+"sola.xml --not-at-bank "+kivu+" "+sola, "exists already")
+	id := sepa.ID(f.file("sola.xml"))
+	f.expect(0, file+"same.xml "+sola, id+": 1 transfer")
+	f.expect(1, file+"month.xml --month "+month, "into the SEPA file "+id)
+	f.expect(0, list+"rest.csv", "2 transfers", "which is in the SEPA file "+id)
+
+	// Another computer finds the transfer of that ID, and keeps the manual transfer out of the month's file.
+	f.env = append(f.env, "STATE_DIRECTORY="+f.path("other"))
+	f.expect(0, "treasury payouts --key ben.key --again "+id+asFile, id+": 1 transfer")
+	f.expect(1, file+"month.xml --not-at-bank --month "+month, "2 transfers", "claim pay grant/mwanga/")
+	f.expect(0, list+"manual.csv", "1 transfer")
+
+	f.env = append(f.env, "STATE_DIRECTORY="+f.path("all.csv"))
+	f.expect(0, file+"unsaved.xml "+sola, id+": 1 transfer", "cannot remember")
+	f.put("bank.csv", "Date,Description,Amount\n"+time.Now().UTC().Format(time.DateOnly)+","+id+",-10.00\n", 0o600)
+	f.expect(0, "treasury record-payout --statement bank.csv"+desk, "paid: 10.00 EUR from provider/sola", "recorded 1")
+	f.expect(1, file+"late.xml --month "+month, "has this file already")
 }
 
 func TestAnInterruptedClaimPayContinues(t *testing.T) {
@@ -224,7 +251,9 @@ func TestAFileWaitsForItsHeldTransfer(t *testing.T) {
 	f.expect(1, write, "has this file already", "--not-at-bank")
 	f.run("treasury recall %s"+desk, regexp.MustCompile(`record-payout (\S+)`).FindStringSubmatch(out)[1])
 	f.expect(0, write+" --not-at-bank", "which has ended", "1 transfer, 10.00 EUR")
-	if file := f.file("file.xml"); sepa.ID(file) != id || bytes.Contains(file, []byte(companyIBANs["sola"])) {
+	if file := f.file("file.xml"); sepa.ID(file) == id || bytes.Contains(file, []byte(companyIBANs["sola"])) {
 		t.Errorf("the file is\n%s", file)
 	}
+	rest := sepa.ID(f.file("file.xml"))
+	f.expect(0, "treasury payouts --key ann.key --again "+rest+asFile, rest+": 1 transfer")
 }

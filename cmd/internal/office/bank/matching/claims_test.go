@@ -38,6 +38,29 @@ func TestFilesOfClaims(t *testing.T) {
 	})
 }
 
+// mixedFile returns the payments of one command, of which SEPA cannot make the second.
+func mixedFile() records {
+	return records{paidTo(ofClaim("sun", 1), "sent", "provider/sun", ibanOfCity), payout(ofClaim("sun-coop", 1), "sent", 40)}
+}
+
+func TestFilesWithAPartOfACommand(t *testing.T) {
+	one, two, later := ofClaim("sun", 1), ofClaim("sun-coop", 1), ofClaim("sun", 2)
+	sent := func() records {
+		return records{payout(one, "sent", 60), payout(two, "sent", 60), payout(later, "sent", 5)}
+	}
+	id := func(references ...string) string { return payouts.FileID(references) }
+	rest := records{payout(lostOne, "failed", 60), payout(lostTwo, "sent", 60)}
+	check(t, map[string]comparison{
+		"one claim":       {sent(), moves{on(24, -60, "file="+id(two))}, wants{"now: " + two + " is paid"}},
+		"a cut ID":        {sent(), moves{on(24, -60, id(two)[:payouts.ShortField])}, wants{"now: " + two + " is paid"}},
+		"two commands":    {sent(), moves{on(24, -65, id(later, one))}, wants{"now: " + one + " is paid; " + later + " is paid"}},
+		"another sum":     {sent(), moves{on(24, -65, "file="+id(two))}, wants{"open: another amount"}},
+		"recorded":        {records{payout(two, "paid", 60)}, moves{on(24, -60, "file="+id(two))}, wants{"before:"}},
+		"the rest":        {rest, moves{on(24, -60, "file="+id(lostTwo))}, wants{"now: " + lostTwo + " is paid"}},
+		"beside the list": {mixedFile(), moves{on(24, -30, "file="+claimFile)}, wants{"now: " + one + " is paid"}},
+	})
+}
+
 func TestReferencesThatAreCut(t *testing.T) {
 	for _, pair := range [][2]string{
 		{lostOne, lostTwo}, {"TV2612233F9A-0001", "TV2612233F9A-0002"}, {ofClaim("sun", 2), ofClaim("sun", 3)}, {"sun for 2026-11, rest 1", "sun for 2026-11, rest 2"},

@@ -78,11 +78,17 @@ func (m *matcher) namingOf(r *Result) (n naming) {
 		files = append(files, cutFiles...)
 		n.cut = len(n.named)+len(cutFiles) > 0
 	}
+	if n.own != "" && !single && len(n.named)+len(files) == 0 {
+		if file := m.payoutsOfFile(n.own, r.Date); file != nil {
+			files = append(files, file)
+		}
+	}
 	for _, p := range n.named {
 		n.candidates = append(n.candidates, []*Record{p})
 	}
 	if r.Batch || n.cut || len(n.named) == 0 && !single { // a lost transfer is not the sum of the others in its file
-		for _, file := range files {
+		for _, command := range files {
+			file := withoutManual(command)
 			n.candidates = append(n.candidates, file, slices.DeleteFunc(slices.Clone(file), m.isUnpaid))
 		}
 	}
