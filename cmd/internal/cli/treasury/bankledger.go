@@ -52,7 +52,7 @@ func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l ma
 }
 
 // addOwners adds the facts that tell whose money a transfer without a record is: the accounts that a text can name, the
-// registered addresses, the claims, and the withdrawals that were open at a recovery.
+// registered addresses, the claims, and the payments that wait for a transfer.
 func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) error {
 	return narrow.All(ctx,
 		func(ctx context.Context) error { return addParties(ctx, node, l) },
@@ -78,18 +78,12 @@ func addParties(ctx context.Context, node *client.Client, l *matching.Ledger) er
 }
 
 func addUnsent(ctx context.Context, node *client.Client, l *matching.Ledger) error {
-	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Unknown.String()}})
+	open, err := payouts.ReadOpenPayments(ctx, node)
 	if err != nil {
 		return err
 	}
-	for _, w := range open {
-		r, err := matching.RecordOf(w)
-		if err != nil {
-			return falseAmount(err)
-		}
-		if w.Reference == "" {
-			l.Unsent = append(l.Unsent, r)
-		}
+	if err := l.AddOpen(open); err != nil {
+		return falseAmount(err)
 	}
 	return nil
 }

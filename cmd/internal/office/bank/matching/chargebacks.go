@@ -183,13 +183,13 @@ func (r *Result) isUnexplained() bool {
 		return r.Records[0].At.Before(r.Date)
 	}
 	if r.Outcome == Open {
-		return r.Reversal || r.account != ""
+		return r.Reversal || r.account != "" || r.choices != nil
 	}
 	return r.Outcome == 0
 }
 
 func (m *matcher) askAboutDebit(r *Result, open []*inflow) {
-	var choices []string
+	choices := slices.Clone(r.choices)
 	for _, in := range open[:min(len(open), listed)] {
 		choices = append(choices, m.ifTakenBack(r, in))
 	}

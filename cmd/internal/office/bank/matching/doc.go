@@ -27,6 +27,12 @@
 //
 // A smaller debit with the text of a payout is a fee if the file also has the exact amount.
 //
+// # Transfers without a reference
+//
+// Somebody may pay in online banking before a reference is recorded, also in parts. So a debit without a record needs a
+// decision if it has the amount or the recipient of an open payment, or adds up to one with other debits. The admins then
+// record a payout whose reference names that line, such as "transfer 2026-12-21 700.00 ~k3fa.b2xq.7mde".
+//
 // # Opposite movements
 //
 // The words of a bank mean nothing. A credit is explained by its deposit, by the reference of a payout, or by an account
@@ -69,4 +75,6 @@
 //	corrections.go  reversed deposits
 //	fees.go         debits for fees
 //	guess.go        payouts that a debit without their reference may be
+//	parts.go        debits that add up to one
+//	unsent.go       payments that were made before they had a reference
 package matching

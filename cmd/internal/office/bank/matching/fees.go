@@ -1,7 +1,6 @@
 package matching
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math/big"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -81,13 +79,18 @@ func (m *matcher) newFeeReference(r *Result, amount *big.Int) string {
 	if len(r.Marks) > 0 || r.namesPayout() {
 		family = r.identified(family)
 	}
+	return m.newDebitReference(family)
+}
+
+// newDebitReference gives out the next unused reference of a family of debits or payouts.
+func (m *matcher) newDebitReference(family string) string {
 	for {
 		reference := family
 		m.fees[family]++
 		if n := m.fees[family]; n > 1 {
 			reference = fmt.Sprintf("%s #%d", family, n)
 		}
-		if m.named[debit][reference] == nil {
+		if m.named[debit][normal(reference)] == nil {
 			return reference
 		}
 	}
@@ -150,10 +153,10 @@ func (m *matcher) proposeDebit(r *Result) {
 		r.Next = m.feeCommand(r, r.Amount)
 	case r.lessThan != nil:
 		r.settle(Open, m.hasOtherAmount(r.lessThan), "")
-		r.Next = "if it is a fee in full, and no transfer: " + m.feeCommand(r, r.Amount) + "\nif the bank paid too little, ask the bank: " + r.lessThan[0].Lookup()
+		r.Next = "if it is a fee in full, and no transfer: " + m.feeCommand(r, r.Amount) + "\nif the bank paid too little, ask the bank: " + r.lessThan[0].Lookup() +
+			"\nif it is paid in parts, give one statement with all of them"
 	case owner != "" && m.RecordLost:
-		lost := &Record{Reference: payouts.Encode(cmp.Or(r.Order, r.feeReference)), Account: owner, Amount: r.Amount, Payee: payeeOf(r)}
-		r.settle(Open, "money went to "+owner+", and no payout has its reference: the recovery may have lost that", m.lostCommand(lost, treasury.Paid))
+		r.settle(Open, "money went to "+owner+", and no payout has its reference: the recovery may have lost that", m.lostCommand(r.asLost(owner), treasury.Paid))
 	case treasury.AccountID(owner).Spendable():
 		r.Next = m.debitCommand(owner, r.Amount, r.feeReference, "payment past the ledger")
 	default:

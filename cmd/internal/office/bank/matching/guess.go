@@ -1,7 +1,6 @@
 package matching
 
 import (
-	"fmt"
 	"maps"
 	"math/big"
 	"slices"
@@ -25,39 +24,94 @@ func (m *matcher) near(r *Result, amount *big.Int, possible func(*Record) bool) 
 	return closest
 }
 
-// guessPayouts finds payouts with the amount of a debit that lacks their reference.
+// guessPayouts compares the debits that no reference explains with the payments, from the best evidence to the weakest.
 func (m *matcher) guessPayouts() {
-	files := map[string]string{} // with payouts under way, by their sum
+	for _, r := range m.pending(debit) {
+		if r.feeOf != nil && !r.Reversal {
+			m.guessFee(r)
+		}
+	}
+	combineDebits(m.unexplained(), (*Result).partOf, m.concludeParts)
+	combineDebits(m.unexplained(), (*Result).recipientKey, m.concludeParts)
+	m.guessFiles()
+	for _, r := range m.unnamed() {
+		m.guessByAmount(parts{r})
+	}
+	combineDebits(m.unnamed(), (*Result).recipientKey, m.guessByAmount)
+	for _, r := range m.unnamed() {
+		m.askAboutOtherAmount(r)
+	}
+	for _, r := range m.unnamed() {
+		if p := m.near(r, r.Amount, func(p *Record) bool { return m.isFreeFor(r, p) && p.mayStandFor(r) }); p != nil {
+			m.perhapsRecorded(r, p)
+		} else if named := claimText.FindStringSubmatch(r.Text); named != nil {
+			r.settle(Open, "its text names the claim "+named[1]+", which has no such payment. A recovery may have lost it", "tallyvault claim show "+phrase.Quote(named[1]))
+		}
+	}
+}
+
+// unexplained returns the debits without an outcome that may be transfers or their parts.
+func (m *matcher) unexplained() []*Result {
+	return slices.DeleteFunc(m.pending(debit), func(r *Result) bool { return r.Reversal || r.feeOf != nil })
+}
+
+// unnamed returns those of them that name no payout.
+func (m *matcher) unnamed() []*Result {
+	return slices.DeleteFunc(m.unexplained(), func(r *Result) bool { return r.lessThan != nil })
+}
+
+// guessFiles asks about the debits with the sum of a file that has payouts under way.
+func (m *matcher) guessFiles() {
+	files := map[string]string{} // by their sum
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
 		if list := m.payoutIndex.files[id]; len(list) > 1 && slices.ContainsFunc(list, func(p *Record) bool { return p.underWay() && !m.taken[p] }) {
 			files[sumOf(list).String()] = m.fileOf(list[0])
 		}
 	}
-	for _, r := range m.pending(debit) {
-		if r.Reversal || r.lessThan != nil {
-			continue
-		}
-		if r.feeOf != nil {
-			m.guessFee(r)
-			continue
-		}
-		named := claimText.FindStringSubmatch(r.Text)
-		free := func(p *Record) bool {
-			isInDoubt := r.undone != nil && payouts.IsCorrection(p.Reference) // [matcher.doubtDebits] asks about it
-			return !m.taken[p] && !isInDoubt && (named == nil || mayPayClaim(p, named[1]))
-		}
+	for _, r := range m.unnamed() {
 		if id := files[r.Amount.String()]; id != "" {
 			r.settle(Open, "perhaps it is the sum of the payouts of "+id+", whose results are not recorded", fromNotification)
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.underWay() }); p != nil {
-			m.taken[p] = true
-			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party),
-				resultCommand(p, treasury.Paid)+"\n"+m.ifAnotherDebit(r))
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.mayStandFor(r) }); p != nil {
-			m.perhapsRecorded(r, p)
-		} else if named != nil {
-			r.settle(Open, "its text names the claim "+named[1]+", which has no such payment. A recovery may have lost it", "tallyvault claim show "+phrase.Quote(named[1]))
 		}
 	}
+}
+
+// guessByAmount finds the payments with the sum of one or more debits. An open payment outweighs a paid one, unless
+// that may have been recorded for these very debits.
+func (m *matcher) guessByAmount(list parts) {
+	first, sum := list[0], list.sum()
+	unsent := m.payableBy(first, m.open.unsent[sum.String()])
+	sent := m.near(first, sum, func(p *Record) bool { return m.isFreeFor(first, p) && p.underWay() })
+	paid := m.near(first, sum, func(p *Record) bool {
+		isTyped := !payouts.IsReference(p.Reference) && !payouts.IsMade(p.Reference)
+		isLikely := !p.At.Before(m.firstDecision(first)) && m.mayReach(first, p) && (isTyped || len(unsent) == 0)
+		return m.isFreeFor(first, p) && p.mayStandFor(first) && isLikely && (len(list) == 1 || !p.isDebit())
+	})
+	open := unsent
+	if sent != nil {
+		m.taken[sent] = true
+		open = append(open, sent)
+	}
+	choices := m.choicesFor(first, open)
+	for _, r := range list {
+		switch {
+		case sent != nil && len(unsent) == 0:
+			r.settle(Open, list.subject()+m.describeOpen(sent), resultCommand(sent, treasury.Paid)+"\n"+m.ifAnotherDebit(r))
+		case sent == nil && paid != nil:
+			m.perhapsRecorded(r, paid)
+		case len(open) > 0:
+			m.askAboutOpen(r, list.subject()+m.describeOpen(open[0]), choices)
+		}
+	}
+}
+
+// isFreeFor reports whether a payout stands for no movement yet, and nothing keeps it from standing for a debit.
+func (m *matcher) isFreeFor(r *Result, p *Record) bool {
+	isInDoubt := r.undone != nil && payouts.IsCorrection(p.Reference) // [matcher.doubtDebits] asks about it
+	if m.taken[p] || isInDoubt {
+		return false
+	}
+	named := claimText.FindStringSubmatch(r.Text)
+	return named == nil || mayPayClaim(p, named[1])
 }
 
 // mayStandFor reports whether a payout or a debit in the books can be about a movement that lacks its reference.

@@ -125,6 +125,11 @@ func (m *matcher) proposeLost(r *Result, alone bool) {
 	}
 }
 
+// asLost returns the lost payout for a debit without a reference of this program.
+func (r *Result) asLost(owner string) *Record {
+	return &Record{Reference: payouts.Encode(cmp.Or(r.Order, r.feeReference)), Account: owner, Amount: r.Amount, Payee: payeeOf(r)}
+}
+
 // payeeOf returns the recipient of a debit as an address.
 func payeeOf(r *Result) string {
 	return cmp.Or(strings.Trim(fmt.Sprintf("%.100s, %s", words.Line(r.Party), r.IBAN), ", "), "not on the statement")
@@ -159,7 +164,7 @@ func (m *matcher) lostCommand(p *Record, state treasury.WithdrawalState) string 
 func (m *matcher) checkRecipient(r *Result, p *Record) bool {
 	var reason string
 	switch named := m.namedOwner(r); {
-	case p.isDebit() || r.Batch || r.Amount.CmpAbs(p.Amount) != 0:
+	case p.isDebit() || r.made != nil || r.Batch || r.Amount.CmpAbs(p.Amount) != 0:
 		return true
 	case differ(r.IBAN, ibanOf(p.Payee)):
 		reason = fmt.Sprintf("the bank has paid it to %s, but the record of %s has %s", r.IBAN, p.Account, ibanOf(p.Payee))
@@ -186,10 +191,4 @@ func (m *matcher) checkRecipient(r *Result, p *Record) bool {
 	return false
 }
 
-// holderOf returns the account that has the money of an account. That of a payee is the treasury's.
-func holderOf(account string) string {
-	if treasury.AccountID(account).IsPayee() {
-		return string(treasury.Treasury)
-	}
-	return account
-}
+func holderOf(account string) string { return string(treasury.AccountID(account).Holder()) }

@@ -66,8 +66,8 @@ type Ledger struct {
 	Now      time.Time
 	Accounts []string // that can receive a deposit
 	Records  []*Record
-	// Addresses are the registered ones, by account. Unsent are the withdrawals that were open at a recovery and have
-	// no reference. Proposed are the results that wait for signatures, by their normal references.
+	// Addresses are the registered ones, by account. Unsent are the open payments without a transfer under
+	// way, see [Ledger.AddOpen]. Proposed are the results that wait for signatures, by their normal references.
 	Addresses map[string]string
 	Unsent    []*Record
 	Proposed  map[string][]Proposal
@@ -80,6 +80,20 @@ type Ledger struct {
 	RecordLost bool
 	// Expected reports whether the statement should have a record, because both are of the same period. It may be nil.
 	Expected func(*Record) bool
+}
+
+// AddOpen adds the result of [payouts.ReadOpenPayments]. Payouts under way are among the records already.
+func (l *Ledger) AddOpen(open []api.Withdrawal) error {
+	for _, w := range open {
+		r, err := RecordOf(w)
+		if err != nil {
+			return err
+		}
+		if r.Reference == "" || !r.underWay() {
+			l.Unsent = append(l.Unsent, r)
+		}
+	}
+	return nil
 }
 
 // Outcome is what becomes of a movement.
@@ -177,6 +191,7 @@ type Result struct {
 	undone       []*inflow               // reversed deposits that it may take back, although nothing shows that
 	hasNoCredit  bool                    // it takes a credit back, and none has its amount
 
+	made     []*Record // the payouts whose references name this debit
 	withRest *Record   // the payout from which its amount differs
 	rest     *big.Int  // by how much: a fee below zero, and above zero fees that came back
 	feeOf    *Record   // the payout that it names, and that another movement has with its exact amount
@@ -216,6 +231,7 @@ type matcher struct {
 	derivedRecords    derivedRecords
 	stories           map[*Record]*story
 	unclear           []*Result // debits that may take a credit back
+	open              openPayments
 	depositIndex      index
 	payoutIndex       index
 }
@@ -230,6 +246,7 @@ func Match(s bankstatement.Statement, l Ledger) []*Result {
 		m.results = append(m.results, r)
 	}
 	m.findDeposits()
+	m.findMade()
 	m.findPayouts()
 	m.findLost()
 	m.findMentioned()
@@ -279,6 +296,7 @@ func newMatcher(l Ledger) *matcher {
 		}
 	}
 	m.depositIndex, m.payoutIndex = m.indexOf(m.deposits), m.indexOf(m.payouts)
+	m.open = m.indexOpen()
 	return m
 }
 

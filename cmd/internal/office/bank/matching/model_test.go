@@ -28,6 +28,7 @@ type payment struct {
 	currency               string
 	reference, order, text string
 	account                string // whose money it is
+	iban                   string // of the recipient of a debit, or ""
 }
 
 // An entry is what changes the balance.
@@ -181,7 +182,11 @@ func camt(all []entry, from, to int, kind string, details bool) string {
 			e.parts = nil
 		}
 		for _, p := range e.parts {
-			fmt.Fprintf(&b, `<TxDtls><Refs><AcctSvcrRef>%s</AcctSvcrRef><EndToEndId>%s</EndToEndId></Refs><Amt Ccy="%s">%s</Amt><RmtInf><Ustrd>%s</Ustrd></RmtInf></TxDtls>`, p.reference, p.order, p.currency, cents(p.sent), p.text)
+			fmt.Fprintf(&b, `<TxDtls><Refs><AcctSvcrRef>%s</AcctSvcrRef><EndToEndId>%s</EndToEndId></Refs><Amt Ccy="%s">%s</Amt>`, p.reference, p.order, p.currency, cents(p.sent))
+			if p.iban != "" {
+				fmt.Fprintf(&b, "<RltdPties><CdtrAcct><Id><IBAN>%s</IBAN></Id></CdtrAcct></RltdPties>", p.iban)
+			}
+			fmt.Fprintf(&b, "<RmtInf><Ustrd>%s</Ustrd></RmtInf></TxDtls>", p.text)
 		}
 		b.WriteString("</NtryDtls></Ntry>")
 	}

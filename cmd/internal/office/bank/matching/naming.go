@@ -70,6 +70,9 @@ func (m *matcher) namingOf(r *Result) (n naming) {
 	if exact := m.payoutIndex.records[bare(r.Order)]; exact != nil {
 		n.named = exact
 	}
+	if r.made != nil {
+		n.named, n.candidates = r.made, [][]*Record{r.made}
+	}
 	n.own = payouts.Mentioned(narrow(r.Order + " " + strings.Join(r.Texts, " ")))
 	single := payouts.IsReference(n.own)
 	if len(n.named) == 0 && !single {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -233,7 +234,7 @@ func (m *matcher) cameBackLate(r *Result, p *Record) {
 	}
 	command := m.returnCommand(r, p)
 	for _, d := range m.byAmount[r.Amount.String()] {
-		if !m.taken[d] && d.Account == holderOf(p.Account) && !d.At.Before(p.At) {
+		if !m.taken[d] && d.Account == holderOf(p.Account) && !d.At.Before(p.At) && !m.returnsOther(d, p) {
 			m.taken[d], r.Records, r.Likely = true, []*Record{d}, true
 			r.note(Open, d.perhaps(), "if it is other money: "+command)
 			return
@@ -246,6 +247,13 @@ func (m *matcher) cameBackLate(r *Result, p *Record) {
 		r.choices = append(r.choices, m.ifOther(r))
 	}
 	r.note(Open, reason, "")
+}
+
+// returnsOther reports whether a deposit names another payout than p as the one that came back.
+func (m *matcher) returnsOther(d, p *Record) bool {
+	reference, returns := claim.TakenBack(d.Reference)
+	named := m.named[debit][reference]
+	return returns && named != nil && named != p
 }
 
 // change notes a result that is to be recorded, unless a command with a result of that payout waits for signatures.

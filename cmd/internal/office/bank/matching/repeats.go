@@ -31,7 +31,13 @@ func (m *matcher) findRepeats(unlinked []*Result) {
 // linkRepeat reports whether a debit is or may be about a payout that came back.
 func (m *matcher) linkRepeat(r *Result, s *story) bool {
 	p := s.payout
+	// Only a decision can tell a debit from the payment by hand of something that is still open.
+	hasRival := slices.ContainsFunc(m.payableBy(r, m.open.unsent[r.Amount.String()]), func(open *Record) bool {
+		return open.Withdrawal != p.Withdrawal || r.place > s.back.place
+	})
 	switch {
+	case !m.mayReach(r, p), hasRival && !p.underWay():
+		return false
 	case s.debit == nil && !r.Date.After(s.back.Date) && p.is(treasury.Failed):
 		s.debit = r
 		s.events = slices.Insert(s.events, 0, r)

@@ -1,0 +1,83 @@
+package matching_test
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// finalize approves the newest attempt, and lets its windows pass.
+func (m *month) finalize() *attempt {
+	m.vote()
+	for range 4 {
+		m.tick(time.Hour)
+	}
+	return m.attempts[len(m.attempts)-1]
+}
+
+func (m *month) wantFinding(name string, payload any, want string) {
+	m.t.Helper()
+	if got := fmt.Sprint(must(m.review(m.signed("ann", name, payload))).Findings); !strings.Contains(got, want) {
+		m.t.Errorf("the signers of %s read %s, want %s", name, got, want)
+	}
+}
+
+func (m *month) shown(a *attempt) api.OneDisbursement {
+	return must(client.Read(m.t.Context(), m.client, api.GetDisbursement.Of(a.id.String()), nil))
+}
+
+func TestAReturnedInvoice(t *testing.T) {
+	m := newMonth(t, newServer(t), 0)
+	m.propose()
+	first := m.finalize()
+	m.payAll()
+	m.recordStatement()
+	deposit := "return of " + first.reference
+	m.sendBack()
+	m.recordStatement()
+	timeline := must(client.Read(t.Context(), m.client, api.GetTreasuryTimeline, url.Values{"disbursement": {first.id.String()}}))
+	if back := m.shown(first).Returned(); back == nil || back.Amount != first.body.Amount.String() || len(timeline.Returns) != 1 {
+		t.Fatalf("the return is %+v, with %d receipts", back, len(timeline.Returns))
+	}
+	m.wantFinding("propose", &fsm.Propose{DisbursementBody: first.body}, "CAME BACK")
+
+	m.decree("debit", &fsm.Debit{Account: "treasury", Amount: first.body.Amount, Reference: "return of " + deposit, Note: "a mistake"})
+	if m.openRepeat(first) {
+		t.Fatal("a reversed deposit counts as a return")
+	}
+	m.deposit("treasury", first.body.Amount.Lo, "correction of "+deposit)
+	if !m.openRepeat(first) || m.openRepeat(first) {
+		t.Fatal("it must be repeated once")
+	}
+	m.decree("veto", &fsm.Veto{Disbursement: m.attempts[1].id, Reason: "the same account"})
+	if !m.openRepeat(first) {
+		t.Fatal("a vetoed repeat counts")
+	}
+	again := m.finalize()
+	if by, same := m.shown(first).Returned().PaidAgainBy, m.shown(again).SameInvoice; by != again.id.String() || same != nil {
+		t.Errorf("it is paid again by %q, whose invoice %d others have", by, len(same))
+	}
+	m.payAll()
+	m.compare()
+}
+
+func TestARemovedPayee(t *testing.T) {
+	m := newMonth(t, newServer(t), 0)
+	m.propose()
+	removal := &fsm.SetPayee{Payee: strings.TrimPrefix(m.attempts[0].body.Destination, "payee/")}
+	m.wantFinding("set_payee", removal, "cannot be executed")
+	a := m.finalize()
+	m.wantFinding("set_payee", removal, a.id.String()[:12])
+	m.decree("set_payee", removal)
+	if m.payAll(); a.received != 0 {
+		t.Fatal("she is paid")
+	}
+	m.payByHand() // the books must follow the bank despite the hold
+	m.compare()
+}
