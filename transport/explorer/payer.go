@@ -43,10 +43,8 @@ func payerPage(v *visit) any {
 		return out
 	}
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
-		switch s.Reason {
-		case "settlement", "refund":
-			m.Amount = total(m.Amount, difference(s.Out, s.In))
-		case "deposit":
+		m.Amount = difference(m.Amount, earned(s))
+		if s.Reason == "deposit" {
 			m.Out = total(m.Out, s.In)
 		}
 	})

@@ -79,11 +79,12 @@ func (a answers) page(t *testing.T, path string) string {
 // The months add up to the total that a provider earned. Payments from the treasury are no earnings.
 func TestEarningsOfAProvider(t *testing.T) {
 	a := paymentAnswers()
-	a["/v1/providers/sunny/position"] = api.Position{Provider: "sunny", Active: true, Totals: api.PositionTotals{Credited: "100000", Refunded: "10000", Available: "123450", Receivable: "0"}}
+	a["/v1/providers/sunny/position"] = api.Position{Provider: "sunny", Active: true, Totals: api.PositionTotals{Credited: "180000", Refunded: "10000", Available: "123450", Receivable: "0"}}
 	a["/v1/meters"], a["/v1/treasury/withdrawals"] = api.Meters{}, api.Withdrawals{}
-	a["/v1/statements/sunny"] = api.Statement{Months: []api.StatementPart{{Period: "2026-11", Sums: []api.StatementSum{
-		{Reason: "settlement", In: "100000", Out: "0"}, {Reason: "refund", In: "0", Out: "10000"}, {Reason: "disbursement", In: "77700", Out: "0"}, {Reason: "withdrawal", In: "0", Out: "5000"},
-	}}}}
+	sums := []api.StatementSum{
+		{Reason: "settlement", In: "100000", Out: "0"}, {Reason: "refund", In: "0", Out: "10000"}, {Reason: "disbursement", In: "80000", Out: "2300"}, {Reason: "withdrawal", In: "0", Out: "5000"},
+	}
+	a["/v1/statements/sunny"] = api.Statement{Account: "sunny", Sums: sums, Months: []api.StatementPart{{Period: "2026-11", Sums: sums}}}
 	text := a.page(t, "/providers/sunny")
 	for _, want := range []string{"900.00 EUR earned in all", `data-l="Earned">900.00 EUR</td>`, `data-l="From the treasury">777.00 EUR</td>`, `data-l="Withdrawn">50.00 EUR</td>`, "--amount 1234.50"} {
 		if !strings.Contains(text, want) {

@@ -2,6 +2,7 @@ package review
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -51,6 +52,10 @@ func effectOfAddress(w api.Withdrawal, address string) string {
 		return "its transfer will be held back, and the admins can still roll it back"
 	}
 	return "it cannot be executed, and any admin can veto it"
+}
+
+func (r *reviewer) proposalCautions(ctx context.Context) error {
+	return errors.Join(r.returnedPayments(ctx), r.starvedDependencies(ctx))
 }
 
 // returnedPayments checks proposals against the transfers to their payees that came back.

@@ -113,11 +113,13 @@ var rows = map[fsm.Type]row{
 	},
 
 	// Disbursements and their rules.
-	fsm.TypeOpen: {}, fsm.TypeCancel: {}, fsm.TypeVote: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
+	fsm.TypeCancel: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
 	fsm.TypePause: {}, fsm.TypeUnpause: {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
+	fsm.TypeOpen:        {cautions: (*reviewer).starvedDependencies},
+	fsm.TypeVote:        {cautions: (*reviewer).starvedDependencies},
 	fsm.TypeVeto:        {describedByNode: true},
-	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: (*reviewer).returnedPayments},
-	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: (*reviewer).returnedPayments},
+	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
+	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
 	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
 	fsm.TypeSetHouse: {
 		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: (*reviewer).keylessMembers,
@@ -176,7 +178,7 @@ func DemandOf(c *fsm.Command) Demand {
 		return Guarded
 	case r.unread != "":
 		return ComparesMuch
-	case c.ThresholdHeader() != nil || r.names != nil || r.describedByNode:
+	case c.ThresholdHeader() != nil || r.names != nil || r.cautions != nil || r.describedByNode:
 		return AsksNode
 	}
 	return NoNode

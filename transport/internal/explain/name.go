@@ -89,11 +89,10 @@ func completed(s state, o object) (object, error) {
 		if !hexShape.MatchString(o.name) || len(o.name) == len(envelope.Identity{})*2 {
 			return o, nil
 		}
-		found, err := withPrefix(s, o.name)
+		found, err := withPrefix(s, o.kind, o.name)
 		if err != nil {
 			return o, err
 		}
-		found = slices.DeleteFunc(found, func(f object) bool { return f.kind != o.kind && o.kind != api.KindCommand })
 		if len(found) > 1 {
 			return o, ambiguous(o.name, found)
 		}
@@ -136,7 +135,7 @@ func candidates(s state, id string) ([]object, error) {
 		}
 	}
 	if digits := strings.ReplaceAll(id, " ", ""); len(found) == 0 && hexShape.MatchString(digits) {
-		matches, err := withPrefix(s, digits)
+		matches, err := withPrefix(s, "", digits)
 		if err != nil || len(matches) > 0 {
 			return matches, err
 		}
@@ -195,11 +194,16 @@ func unknownKind(kind string) *api.Problem {
 
 func Kinds() []string { return slices.Sorted(maps.Keys(explainers)) }
 
-// withPrefix returns the keys, withdrawals, disbursements, owed payouts and debits, and commands whose ids
-// begin with these digits.
-func withPrefix(s state, digits string) ([]object, error) {
+// withPrefix returns the keys, disbursements, withdrawals, owed payouts and debits, and commands whose ids
+// begin with these digits, of the wanted kind or of any for "". A disbursement shares its id with its withdrawal and
+// its command, so each id is listed once, as the first of these kinds that is wanted.
+func withPrefix(s state, wanted, digits string) ([]object, error) {
 	var found []object
+	anyKind := wanted == "" || wanted == api.KindCommand // an old command is found through the object that it created
 	add := func(kind, id string) {
+		if !anyKind && kind != wanted {
+			return
+		}
 		if !slices.ContainsFunc(found, func(o object) bool { return o.name == id }) {
 			found = append(found, object{kind, id})
 		}
@@ -219,9 +223,6 @@ func withPrefix(s state, digits string) ([]object, error) {
 	s.AscendKeys(envelope.KeyID(justBelow(digits, len(envelope.KeyID{}))), func(k *fsm.Key) bool {
 		return inOrder(api.KindKey, k.ID.String(), s.reader.Is(k.Principal))
 	})
-	s.Book().Withdrawals(treasury.ID(justBelow(digits, len(treasury.ID{}))), func(w *treasury.Withdrawal) bool {
-		return inOrder(api.KindWithdrawal, w.ID.String(), s.reader.ReadsAccount(w.Account))
-	})
 	if s.reader.ReadsTreasury(s.View) {
 		for d := range s.Book().Disbursements {
 			skipped++
@@ -230,6 +231,9 @@ func withPrefix(s state, digits string) ([]object, error) {
 			}
 		}
 	}
+	s.Book().Withdrawals(treasury.ID(justBelow(digits, len(treasury.ID{}))), func(w *treasury.Withdrawal) bool {
+		return inOrder(api.KindWithdrawal, w.ID.String(), s.reader.ReadsAccount(w.Account))
+	})
 	for p := range s.Book().OwedPayouts { // these have no withdrawal yet
 		skipped++
 		if strings.HasPrefix(p.ID.String(), digits) && s.reader.ReadsAccount(p.Account) {
