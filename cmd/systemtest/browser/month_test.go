@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
@@ -240,6 +241,8 @@ func (m *fundMonth) pay() {
 	reference := m.transfer()
 
 	m.ann.task("sepa", "month", m.month, "holder", "Minigrid Fund", "iban", "DE02120300000000202051")
+	m.ann.enter("main summary", kb.Enter)
+	m.ann.fill("not-at-bank", " ") // the list has this transfer
 	includes(m.t, textOfFile(m.t, m.ann.fetches("sepa")), `<InstdAmt Ccy="EUR">330.00<`, companyIBAN, reference)
 	m.recordPaid(reference)
 	m.recordReturn(reference)

@@ -46,6 +46,7 @@ func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l ma
 	if err != nil {
 		return l, err
 	}
+	addWrittenFiles(c, l.Files)
 	addWaiting(&l, waiting)
 	l.Now = nodes.Now()
 	return l, nil

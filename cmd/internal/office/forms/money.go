@@ -19,16 +19,16 @@ func payingForms() []Form {
 		Words: "claim pay --post", Fields: slices.Concat(claims, sepaChecks()),
 	}, {
 		ID: "transfers", Title: "Download the list of transfers", Group: groupPaying, Roles: admins,
-		About: "It has each approved transfer that the bank has not confirmed yet, so check which of them you have made.",
+		About: "It has each approved transfer that the bank has not confirmed yet, except those of your SEPA files. Check which of them you have made.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay", Out: "transfers-{object}{month}.{ending}", OnlyReads: true,
-		Fields: slices.Concat(claims, []Field{sheetFormat}),
+		Fields: slices.Concat(claims, []Field{sheetFormat, notAtBank()}),
 	}, {
 		ID: "sepa", Title: "Download a SEPA file", Group: groupPaying, Roles: admins,
-		About: "In euros, the bank takes the same transfers as a file. Upload it only once.",
+		About: "In euros, the bank takes the transfers as a file. Download it before any list, and upload it only once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay --format=sepa", Out: "transfers-{object}{month}.xml", OnlyReads: true,
-		Fields: slices.Concat(claims, payingAccount()),
+		Fields: slices.Concat(claims, payingAccount(), []Field{notAtBank()}),
 	}, {
 		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Then: approval,
 		About: "This finds the transfers that were paid, failed or came back. You can give a statement twice.",
@@ -51,11 +51,15 @@ func payingForms() []Form {
 		About: "The same in euros, as a file for the bank. Upload it only once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
-		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), []Field{{
-			Name: "not-at-bank", Label: "The bank never got this file (--not-at-bank)", Kind: Switch, Seldom: true,
-			Hint: "The file then leaves out the transfers that were recorded as failed. If the bank did get it, the others can be paid twice.",
-		}}),
+		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), []Field{notAtBank()}),
 	}}
+}
+
+func notAtBank() Field {
+	return Field{
+		Name: "not-at-bank", Label: "The bank never got the earlier file or list (--not-at-bank)", Kind: Switch, Seldom: true,
+		Hint: "This download replaces it, without the transfers that were recorded as failed. If the bank did get it, the others can be paid twice.",
+	}
 }
 
 func fileID(example string) Field {

@@ -64,7 +64,7 @@ func (m *matcher) unnamed() []*Result {
 func (m *matcher) guessFiles() {
 	files := map[string]string{} // by their sum
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
-		if list := m.payoutIndex.files[id]; len(list) > 1 && slices.ContainsFunc(list, func(p *Record) bool { return p.underWay() && !m.taken[p] }) {
+		if list := withoutManual(m.payoutIndex.files[id]); len(list) > 1 && slices.ContainsFunc(list, func(p *Record) bool { return p.underWay() && !m.taken[p] }) {
 			files[sumOf(list).String()] = m.fileOf(list[0])
 		}
 	}

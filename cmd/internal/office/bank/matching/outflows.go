@@ -52,7 +52,7 @@ func (m *matcher) outflows() outflows {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
-		m.addFile(x, m.payoutIndex.files[id])
+		m.addFile(x, withoutManual(m.payoutIndex.files[id]))
 	}
 	for _, list := range x.equal {
 		slices.SortStableFunc(list, func(a, b *outflow) int { return a.from.Compare(b.from) })
