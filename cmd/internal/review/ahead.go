@@ -40,7 +40,7 @@ func (r *reviewer) stepsOfCheck() []step {
 	if r.Goal != ToRead {
 		steps = append(steps, (*reviewer).checkNames)
 	}
-	if r.Goal != ToRead && r.comparesWithPosted() {
+	if r.list[0].ThresholdHeader() != nil {
 		steps = append(steps, func(r *reviewer, ctx context.Context) { _, _ = r.Node.ListInbox(ctx) })
 	}
 	if r.row.replaces != nil {
@@ -49,12 +49,6 @@ func (r *reviewer) stepsOfCheck() []step {
 			func(r *reviewer, ctx context.Context) { _, _ = r.changedSince(ctx) })
 	}
 	return steps
-}
-
-// comparesWithPosted reports whether the review will probably list the inboxes.
-func (r *reviewer) comparesWithPosted() bool {
-	registers := slices.ContainsFunc(mentionsOf(r.list[0]), func(m mention) bool { return m.isNew })
-	return registers || len(r.Earlier) > 0 || len(spendingOf(r.list[0])) > 0
 }
 
 func (r *reviewer) rehearseGuard(ctx context.Context) { _ = r.guard(ctx) }

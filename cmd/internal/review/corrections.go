@@ -171,7 +171,6 @@ func (r *reviewer) correctionCautions(ctx context.Context) error {
 	for _, provider := range slices.Sorted(maps.Keys(sums)) {
 		r.describeCover(accounts, open, string(treasury.Provider(provider)), sums[provider])
 	}
-	r.postedCorrections(ctx)
 	return nil
 }
 
@@ -195,22 +194,6 @@ func (r *reviewer) describeCover(accounts []api.Account, open map[string]api.Wit
 				r.money().Amount(w.Amount), w.State, phrase.Quote(id))
 		}
 	}
-}
-
-// postedCorrections names other posted commands with the same number. At most one of them takes effect.
-func (r *reviewer) postedCorrections(ctx context.Context) {
-	for posted, other := range r.otherPosted(ctx, fsm.TypeCorrect) {
-		rival, is := other.Body().(*fsm.Correct)
-		if is && slices.ContainsFunc(bodies[fsm.Correct](r), func(b *fsm.Correct) bool { return isRival(b, rival) }) {
-			id := ShortID(posted.Command)
-			r.add(Caution, "the posted command %s is correction %d of %s/%s too, and only one of the two can take effect. Compare them: tallyvault command show %s",
-				id, rival.Number, rival.Payer, rival.Provider, phrase.Quote(id))
-		}
-	}
-}
-
-func isRival(a, b *fsm.Correct) bool {
-	return a.Payer == b.Payer && a.Provider == b.Provider && a.Number == b.Number
 }
 
 // droppedCorrections says that a result for a lost payout drops a correction instead.

@@ -10,7 +10,7 @@
 //  3. The guard: obstacles for which money would be lost although the rules accept the command. Guards use ordinary
 //     reads, so they work with nodes that have no trial. [Guard] runs them for commands that are signed already.
 //  4. The names: all principals, markets and meters that are missing or taken, with their rows. They explain a refusal.
-//  5. The cautions, and the values before and after.
+//  5. The cautions, the competing posted commands, and the values before and after.
 //
 // The [Goal] of a run decides what a refusal means. It stops a submission, and a run that only checks. It is a warning
 // for a command that goes to a file, that may pass once other posted commands have, or that waits in the inboxes.
@@ -29,6 +29,8 @@
 //	changes.go, inforce.go     the values before and after
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
+//	subjects.go, lookup.go     the objects of a multisig command, and the posted commands of an object
+//	rivals.go, deadline.go     posted commands with the same effect or subject; the time left for signatures
 //	keys.go                    a principal's keys before and after, with keyring.go and keysigners.go
 //	worksizes.go               the lengths that a hardware token must sign
 //	money.go                   payouts, debits, recalls and budgets

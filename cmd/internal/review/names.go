@@ -99,10 +99,10 @@ func (r *reviewer) readRegister(ctx context.Context, mentions []mention) *regist
 	return k
 }
 
-// registrations returns the kinds of commands that can register the unknown ones among some things.
+// registrations returns the kinds of commands that can register the missing ones among some things.
 func (k *register) registrations(mentions []mention) (kinds []fsm.Type) {
 	for _, m := range mentions {
-		if kind := m.registeredWith(); !k.known[m.thing] && !slices.Contains(kinds, kind) {
+		if kind := m.registeredWith(); !m.isNew && !k.known[m.thing] && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -121,8 +121,6 @@ func (k *register) explain(m mention) (text string, certain bool) {
 		return name + " is registered already with this key, so this command can change nothing: decline it", false
 	case m.isNew && known:
 		return name + " is registered already" + m.otherWay(), true
-	case m.isNew && posted != "":
-		return fmt.Sprintf("%s is also in the posted command %s, and only one can take effect: decline the other one", name, posted), false
 	case m.isNew, known, k.planned[m.thing]:
 		return "", false
 	case m.kind != kindMarket && m.kind != kindMeter && k.known[thing{kindPrincipal, m.id}]:

@@ -66,6 +66,8 @@ type Report struct {
 	Last bool
 	// Record is the result of [FindRecord].
 	Record string
+	// Equivalent is the result of [FindEquivalent].
+	Equivalent []client.Pending
 }
 
 // A reviewer has the state of one review.
@@ -171,6 +173,8 @@ func Check(ctx context.Context, q Request) (Report, error) {
 		r.judgeTrial(ctx)
 	}
 	r.compare(ctx)
+	r.remarkDeadline(ctx)
+	r.warnOfRivals(ctx)
 	report, err := r.report()
 	if err != nil {
 		return report, err

@@ -25,18 +25,7 @@ func TestEveryCommandHasARow(t *testing.T) {
 // The functions of a row take the payload of that row's command, and no other.
 func TestRowsFitTheirCommands(t *testing.T) {
 	for _, name := range fsm.CommandNames() {
-		text, _, err := command.Template(name, command.Headers{}, "0", 1, new(envelope.KeyID))
-		if err != nil {
-			t.Fatal(err)
-		}
-		e, err := command.Read(text)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		parsed, err := command.Parse(e)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
+		parsed := templateOf(t, name)
 		row := rows[parsed.Type]
 		mentionsOf(parsed) // it panics for another payload
 		if row.replaces != nil {
@@ -52,4 +41,21 @@ func TestRowsFitTheirCommands(t *testing.T) {
 			t.Errorf("%s waits for the delay, and nothing shows the command that it would replace", name)
 		}
 	}
+}
+
+func templateOf(t *testing.T, name string) *fsm.Command {
+	t.Helper()
+	text, _, err := command.Template(name, command.Headers{}, "0", 1, new(envelope.KeyID))
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := command.Read(text)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	parsed, err := command.Parse(e)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return parsed
 }
