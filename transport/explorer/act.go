@@ -1,8 +1,6 @@
 package explorer
 
 import (
-	"context"
-	"fmt"
 	"html/template"
 	"net/http"
 	"regexp"
@@ -10,10 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // ActPath receives the forms of the pages, if [Config.FormToken] allows forms. The program that has the key serves it.
@@ -221,57 +217,6 @@ func (a actionView) Headline() string {
 		return "Accepted. It waits for the admins' delay."
 	}
 	return "Signed and accepted."
-}
-
-// Posted is a command that waits for signatures, or several that were posted together. Each node has only a part of the
-// signatures, so only the reader's own program can list them.
-type Posted struct {
-	ID, Command string
-	Words       string // decoded by that program
-	Standing    string // who has signed or declined
-	Waits       bool   // for the reader
-	MayDecline  bool
-	Disputes    []string // that it decides, such as energy/5, unless the reader has declined it
-}
-
-// posted reads the commands that wait for signatures, oldest first.
-func (v *visit) posted(f frame) []Posted {
-	list := v.pages.config.ReadPosted
-	if list == nil || !f.Reader.Everything {
-		return nil
-	}
-	if v.err != nil || f.provisional { // the words of the list have amounts
-		return nil
-	}
-	a, _ := v.reads.Get("posted", func(ctx context.Context) answer {
-		posted, err := list(ctx, f.money)
-		return answer{posted: posted, err: err}
-	})
-	if a.err != nil {
-		v.lack("all commands that wait for signatures", a.err)
-	}
-	return a.posted
-}
-
-// decisionOn returns the id of the posted command that decides a dispute, or "".
-func decisionOn(d api.Dispute, posted []Posted) string {
-	for _, p := range posted {
-		if slices.Contains(p.Disputes, fsm.NumberKey(d.Market, uint64(d.Number))) {
-			return p.ID
-		}
-	}
-	return ""
-}
-
-// readPosted adds the commands that wait for signatures.
-func (n *nowView) readPosted(v *visit) {
-	n.Posted = v.posted(n.frame)
-	for _, p := range n.Posted {
-		first, _, _ := strings.Cut(p.Words, "\n")
-		c := concern{Link: "#posted-" + p.ID}
-		c.Sentence, c.Actor = fmt.Sprintf("Approve or decline: %.160s", first), waiting.Admins
-		n.add(p.Waits, c)
-	}
 }
 
 // AdminActs reports whether the page has the forms of an admin.

@@ -15,7 +15,7 @@ type disputeView struct {
 	Dispute api.Dispute
 	Wait    *api.Wait // for a decision; nil once there is one
 	Unit    string
-	Posted  string // the id of a decision that waits for signatures
+	Posted  bool // a decision waits for signatures
 	height  api.Uint64
 	at      int64 // the time of that height
 }
@@ -33,7 +33,8 @@ func disputePage(v *visit) any {
 		out.Wait = &why.Waits[i]
 	}
 	out.names = v.namesOf(out.Dispute.Meter)
-	out.Unit, out.Posted = v.unit(market), decisionOn(out.Dispute, v.posted(f))
+	out.Unit = v.unit(market)
+	out.Posted = f.isProposed(f.Pending, api.KindDispute, market+"/"+number)
 	return out
 }
 

@@ -46,6 +46,9 @@ func findPage(v *visit) any {
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
+		if w := found.Withdrawal; w != nil {
+			out.Pending = v.postedOn(out.frame, api.KindWithdrawal+"/"+w.ID)
+		}
 	case refused && no.Fields["objects"] != "":
 		same := v.results(out.frame, strings.Split(no.Fields["objects"], ", "))
 		out.Many, out.More = v.like(out.frame, query)

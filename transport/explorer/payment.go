@@ -85,7 +85,13 @@ func (p paymentView) Lead() string {
 			return said + " Who can act: " + p.people(w.Who, "or") + "."
 		}
 	}
-	return said + " Nobody has to do anything."
+	switch {
+	case len(p.Pending) > 0:
+		return said + " A posted command waits for the admins."
+	case p.seesAllPosted():
+		return said + " Nobody has to do anything."
+	}
+	return said + " It continues unless the admins stop it."
 }
 
 // Vote returns the command with which the reader can vote, or nil.
@@ -111,9 +117,11 @@ type stop struct {
 	Verb, Button string // of its form
 }
 
-// Stop returns how to stop the payment or take it back, or nil if neither is possible.
+// Stop returns how to stop the payment or take it back, or nil if neither is possible or a rollback is posted.
 func (p paymentView) Stop() *stop {
 	switch s, _ := treasury.ParseStatus(p.Payment.Status); {
+	case s == treasury.Executed && p.isProposed(p.Pending, api.KindDisbursement, p.Payment.ID):
+		return nil
 	case s == treasury.Executed:
 		return &stop{"To take it back", "Enough admins together can do that until it is final.", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
 	case s.Live():

@@ -244,6 +244,7 @@ func (v *visit) frame(here, title string) frame {
 		f.money.Decimals = g.Asset.Decimals // they never change, so no node needs to be believed
 	}
 	f.provisional = v.reads.Missing()
+	f.Pending = v.postedOn(f, pageObjects(v.request)...)
 	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
 		if c.Condition == "no_majority" {
@@ -262,6 +263,7 @@ type frame struct {
 	Token    string         // for forms; empty if the page only shows
 	Reader   api.Reader     // without a name if there is no key
 	Outage   *api.Condition // why no figure can change now, or nil
+	Pending  []Posted       // the posted commands of the page's objects
 	Version  string
 	Index    api.Uint64 // log entry that the page reflects
 	visit    *visit

@@ -119,7 +119,7 @@ func (f frame) TransferButtons(w *api.Withdrawal) []*suggestion {
 // readDisputes adds the open disputes of a market.
 func (n *nowView) readDisputes(v *visit, market string) {
 	for _, d := range v.disputes("market", market, "limit", "20") {
-		if decisionOn(d, n.Posted) != "" { // that has its own row
+		if n.isProposed(n.Posted, api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number))) { // that has its own row
 			continue
 		}
 		c := concern{Link: n.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}

@@ -58,3 +58,9 @@ func (c Console) Close() {
 	_ = c.Keyboard.Close()
 	_ = c.Screen.Close()
 }
+
+// IsKeyboard reports whether input comes from a terminal.
+func IsKeyboard(in io.Reader) bool {
+	file, is := in.(*os.File)
+	return is && term.IsTerminal(int(file.Fd()))
+}

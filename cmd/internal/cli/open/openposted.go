@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/sentence"
@@ -73,32 +74,15 @@ func (p *postedList) current(ctx context.Context, money phrase.Money) ([]explore
 	return p.last, p.err
 }
 
-// posted reads the commands that wait for signatures, in this program's words.
-func (a *access) posted(ctx context.Context, money phrase.Money) (list []explorer.Posted, err error) {
-	if err := a.renew(); err != nil {
-		return nil, err
-	}
-	ctx, cancel := transfer.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	groups, failed, err := signing.ReadGroups(ctx, a.node, words.Describer{Genesis: a.genesis, Money: money, Now: time.Now()})
-	for _, group := range groups {
-		list = append(list, explorer.Posted{
-			ID: group.ID, Command: group.Command, Words: phrase.Escape(strings.Join(group.Does, "\n")), Standing: group.Standing,
-			Waits: group.Waits, MayDecline: group.MayDecline, Disputes: group.Disputes,
-		})
-	}
-	return list, postedGap(failed, err)
-}
-
 // A postedMemory keeps the words for the posted commands. An open page looks at the nodes' lists every few seconds, and must
 // not read the payloads each time. It is not safe for concurrent use.
 type postedMemory struct {
 	access *access
 	listed string // what the lists and the money were for the words
-	words  []explorer.Posted
+	groups []signing.Group
 }
 
-// posted is [access.posted], but reads only the lists while they stay the same.
+// posted returns the commands that wait for signatures. While the lists stay the same, it reads only them and the deadlines.
 func (m *postedMemory) posted(ctx context.Context, money phrase.Money) ([]explorer.Posted, error) {
 	if err := m.access.renew(); err != nil {
 		return nil, err
@@ -112,15 +96,28 @@ func (m *postedMemory) posted(ctx context.Context, money phrase.Money) ([]explor
 	listed := fmt.Sprint(money, list.Reader, list.MaySign, words.Each(list.Commands, func(one client.Listed) string {
 		return fmt.Sprint(one.ID, one.Required, one.Signers, one.Declined)
 	}))
-	if listed == m.listed {
-		return m.words, postedGap(list.Failed, nil)
+	failed := list.Failed
+	if listed != m.listed {
+		describer := words.Describer{Genesis: m.access.genesis, Money: money, Now: time.Now()}
+		m.groups, failed, err = signing.ReadGroups(ctx, m.access.node, describer)
+		m.listed = listed
+		if err != nil || len(failed) > 0 { // a payload may be missing
+			m.listed = ""
+		}
 	}
-	m.words, err = m.access.posted(ctx, money)
-	m.listed = listed
-	if err != nil { // a payload may be missing
-		m.listed = ""
-	}
-	return m.words, err
+	return m.withDeadlines(ctx), postedGap(failed, err)
+}
+
+// withDeadlines returns the commands for the pages.
+func (m *postedMemory) withDeadlines(ctx context.Context) []explorer.Posted {
+	lookup := review.Lookup{Node: m.access.node, Genesis: m.access.genesis}
+	return words.Each(m.groups, func(g signing.Group) explorer.Posted {
+		return explorer.Posted{
+			ID: g.ID, Command: g.Command, Words: phrase.Escape(strings.Join(g.Does, "\n")),
+			Standing: g.Standing + " " + lookup.Deadline(ctx, g.Commands...).String(),
+			Waits:    g.Waits, MayDecline: g.MayDecline, Objects: g.Objects,
+		}
+	})
 }
 
 // postedGap returns why a page may lack commands, or nil.

@@ -178,11 +178,6 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 	if len(group) > 1 && c.IsSet("out") {
 		return shell.Usage("--out takes one command: give a single ID")
 	}
-	for _, p := range group {
-		for _, d := range p.Declined {
-			shell.PrintMessage(c, "warning: %s has declined %s: %+q\n", d.Principal, review.ShortID(p.Command), d.Reason)
-		}
-	}
 	j, err := newJob(c, batchOf(group)...)
 	if err != nil {
 		return err
@@ -202,6 +197,11 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 
 // signUnlessSigned signs posted commands. Those that the person has signed before are only guarded.
 func (j *job) signUnlessSigned(group []client.Pending) error {
+	for _, p := range group {
+		for _, d := range p.Declined {
+			shell.PrintMessage(j.c, "warning: %s has declined %s: %+q\n", d.Principal, review.ShortID(p.Command), d.Reason)
+		}
+	}
 	e := j.list[0]
 	signed, err := hasSigned(j.c, e)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,9 +13,9 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -93,6 +92,9 @@ type pendingRow struct {
 	Missing   int           `json:"missing"`
 	ExpiresAt int64         `json:"expires_at"`
 	Envelope  api.Envelope  `json:"envelope"`
+
+	DeadlineAt int64 `json:"deadline_at,omitempty"` // for the last signature; absent if it is unknown or has passed
+	deadline   review.Deadline
 }
 
 type declinedRow struct {
@@ -111,7 +113,7 @@ func commandPending(c *cli.Context) error {
 		return err
 	}
 	ReportFailed(c, in.Failed)
-	if err := printPending(ctx, c, nodes, in); err != nil {
+	if err := printPending(readonce.Ensure(ctx), c, nodes, in); err != nil {
 		return err
 	}
 	if len(in.Failed) > 0 && c.Bool("complete") {
@@ -157,7 +159,7 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 		}
 	}
 	for _, p := range slices.Concat(batches...) { // in the order in which they can be approved
-		row, err := pendingRowOf(p, describer)
+		row, err := pendingRowOf(p, Lookup(c, nodes).Deadline(ctx, p), describer)
 		if err != nil {
 			return err
 		}
@@ -189,14 +191,17 @@ func printDelayed(ctx context.Context, c *cli.Context, nodes *client.Client, des
 	return nil
 }
 
-func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {
+func pendingRowOf(p client.Pending, deadline review.Deadline, describer words.Describer) (pendingRow, error) {
 	does, err := describer.Effect(p.Command)
 	if err != nil {
 		return pendingRow{}, err
 	}
 	row := pendingRow{
 		ID: p.Command.Identity().String(), Command: CommandName(p.Command), Does: does, Signed: p.Signers, Declined: []declinedRow{},
-		Missing: p.Missing(), ExpiresAt: p.Expires.UnixMilli(), Envelope: api.EnvelopeOf(p.Command),
+		Missing: p.Missing(), ExpiresAt: p.Expires.UnixMilli(), Envelope: api.EnvelopeOf(p.Command), deadline: deadline,
+	}
+	if !deadline.Unknown && !deadline.Passed() {
+		row.DeadlineAt = deadline.At.UnixMilli()
 	}
 	for _, d := range p.Declined {
 		row.Declined = append(row.Declined, declinedRow{d.Principal, d.Reason})
@@ -212,40 +217,32 @@ func (r pendingRow) text(p client.Pending, in client.Inbox, width terminal.Width
 	for _, line := range r.Does {
 		b.WriteString("  " + width.Paragraph(line, 110, "    "))
 	}
-	fmt.Fprintf(&b, "  %s\n", standingOf(p))
+	fmt.Fprintf(&b, "  %s %s\n", review.Signatures(p), r.deadline)
 	for _, d := range r.Declined {
 		fmt.Fprintf(&b, "  Declined by %s: %q\n", d.Principal, d.Reason)
 	}
-	if in.MaySign && !p.DeclinedBy(in.Reader) && (r.Missing == 0 || p.WaitsFor(in.Reader)) {
+	if in.MaySign && review.MayApprove(p, in.Reader) && !r.deadline.Passed() {
 		fmt.Fprintf(&b, "  Next: tallyvault command approve %s\n", phrase.Quote(id))
 	}
 	return b.String()
-}
-
-// standingOf describes the signatures of a command, and the time that is left for the others.
-func standingOf(p client.Pending) string {
-	standing := "waits for " + moreAdmins(p.Missing())
-	if p.Missing() == 0 {
-		standing = "has all signatures"
-	}
-	return fmt.Sprintf("Signed by %s; %s. Expires in %s.", strings.Join(p.Signers, ", "), standing, phrase.Duration(time.Until(p.Expires).Milliseconds()))
 }
 
 // A Group is a command that waits for signatures, or several that were posted together.
 type Group struct {
 	ID, Command string
 	Does        []string // its first lines
-	Standing    string
-	Waits       bool // for the reader: for her signature, or to be sent
+	Standing    string   // without the deadline, which can move while the commands stay the same
+	Waits       bool     // for the reader: for her signature, or to be sent
 	MayDecline  bool
-	Disputes    []string // that it decides, such as energy/5
+	Objects     []string // as [review.ObjectsOf] names them
+	Commands    []client.Pending
 }
 
-// describedBytes is the size of a batch up to which a list describes it.
+// describedBytes is the size of a batch of meters up to which a list describes it.
 const describedBytes = 16 << 10
 
-// ReadGroups reads and describes the commands that wait for signatures. It leaves long payloads at the nodes, except for
-// decisions about disputes. failed has the nodes whose commands may be missing.
+// ReadGroups reads and describes the commands that wait for signatures. It leaves long lists of meters at the nodes.
+// failed has the nodes whose commands may be missing.
 func ReadGroups(ctx context.Context, node *client.Client, describer words.Describer) (groups []Group, failed client.NodeErrors, err error) {
 	list, err := node.ListInbox(ctx)
 	if err != nil {
@@ -259,7 +256,7 @@ func ReadGroups(ctx context.Context, node *client.Client, describer words.Descri
 			size += one.Size
 		}
 		isWhole := !slices.ContainsFunc(group, func(one client.Listed) bool { return !one.Whole })
-		if size > describedBytes && !isWhole && group[0].Name != fsm.TypeResolve.String() {
+		if size > describedBytes && !isWhole && review.ListsMeters(group[0]) {
 			long = append(long, longGroup(list, group, size))
 			continue
 		}
@@ -285,14 +282,15 @@ func longGroup(list client.InboxList, group []client.Listed, size int) Group {
 
 // setStanding describes the signatures and decisions, and what the reader can do.
 func (g *Group) setStanding(group []client.Pending, reader string, maySign bool) {
-	g.Standing = standingOf(group[0])
+	g.Commands = group
+	g.Standing = review.Signatures(group[0])
 	for _, d := range group[0].Declined {
 		g.Standing += fmt.Sprintf(" Declined by %s: %q.", d.Principal, d.Reason)
 	}
 	for _, p := range group {
 		if maySign && !p.DeclinedBy(reader) {
 			g.MayDecline = true
-			g.Waits = g.Waits || p.Missing() == 0 || p.WaitsFor(reader)
+			g.Waits = g.Waits || review.MayApprove(p, reader)
 		}
 	}
 }
@@ -313,10 +311,8 @@ func groupsOf(in client.Inbox, describer words.Describer) (list []Group) {
 				does = []string{err.Error()}
 			}
 			g.Does = append(g.Does, does...)
-			if parsed, err := command.Parse(p.Command); err == nil && !p.DeclinedBy(in.Reader) {
-				if b, decides := parsed.Body().(*fsm.Resolve); decides {
-					g.Disputes = append(g.Disputes, words.Each(b.Resolutions, func(r fsm.Resolution) string { return fsm.NumberKey(b.Market, r.Dispute) })...)
-				}
+			if parsed, err := command.Parse(p.Command); err == nil {
+				g.Objects = append(g.Objects, review.ObjectsOf(parsed)...)
 			}
 		}
 		if more := len(g.Does) - shownLines; more > 0 {

@@ -83,11 +83,25 @@ func ReportFailed(c *cli.Context, failed client.NodeErrors) {
 	}
 }
 
-func moreAdmins(n int) string {
-	if n == 1 {
-		return "1 more admin"
+func moreAdmins(n int) string { return phrase.Count(uint64(n), "more admin") }
+
+// Lookup returns the lookup of posted commands for a run.
+func Lookup(c *cli.Context, node *client.Client) review.Lookup {
+	g, _ := shell.OptionalGenesis(c) // the connection has reported a failure
+	return review.Lookup{Node: node, Genesis: g}
+}
+
+// printDeadline prints the deadline of commands that were just posted, unless it is the expiry in their description.
+func (j *job) printDeadline(nodes *client.Client, posted batch) {
+	if len(posted) == 0 {
+		return
 	}
-	return phrase.Number(uint64(n)) + " more admins"
+	ctx, cancel := Checking(j.c)
+	defer cancel()
+	list := words.Each(posted, func(e envelope.Envelope) client.Pending { return client.Pending{Command: e} })
+	if deadline := Lookup(j.c, nodes).Deadline(ctx, list...); deadline.Cause != "" || deadline.Unknown {
+		shell.PrintMessage(j.c, "%s\n", deadline)
+	}
 }
 
 // postTogether posts the first commands of the job in few requests, and submits those that have all signatures. It

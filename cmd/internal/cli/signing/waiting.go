@@ -48,11 +48,12 @@ func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error
 		e, _ := w.Unsigned() // WaitingNamed has checked it
 		return show(batch{e}, words.Waits(w))
 	}
-	return withNamed(c, func(_ context.Context, _ *client.Client, _ client.Inbox, named []client.Pending) error {
+	return withNamed(c, func(ctx context.Context, node *client.Client, _ client.Inbox, named []client.Pending) error {
 		if len(named) == 0 {
 			return fmt.Errorf("you have declined all commands of %s: tallyvault command pending lists them", c.Args().First())
 		}
-		return show(batchOf(named), standingOf(named[0]))
+		deadline := Lookup(c, node).Deadline(ctx, named...)
+		return show(batchOf(named), review.Signatures(named[0])+" "+deadline.String())
 	})
 }
 

@@ -1,0 +1,108 @@
+package explorer
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+)
+
+// Posted is a command that waits for signatures, or several that were posted together. Each node has only a part of the
+// signatures, so only the reader's own program can list them.
+type Posted struct {
+	ID, Command string
+	Words       string // decoded by that program
+	Standing    string // who has signed or declined, and the deadline
+	Waits       bool   // for the reader
+	MayDecline  bool
+	Objects     []string // to which it belongs, such as disbursement/ID, dispute/energy/5 or principal/sunny
+	Disputes    []string // that it decides, such as energy/5; Objects can name them instead
+}
+
+// posted reads the commands that wait for signatures, oldest first.
+func (v *visit) posted(f frame) []Posted {
+	list := v.pages.config.ReadPosted
+	if list == nil || !f.Reader.Everything {
+		return nil
+	}
+	if v.err != nil || f.provisional { // the words of the list have amounts
+		return nil
+	}
+	a, _ := v.reads.Get("posted", func(ctx context.Context) answer {
+		posted, err := list(ctx, f.money)
+		return answer{posted: posted, err: err}
+	})
+	if a.err != nil {
+		v.lack("all commands that wait for signatures", a.err)
+	}
+	return a.posted
+}
+
+// pageObjects returns the objects that a page shows. A name that ends with a slash stands for all of its kind.
+func pageObjects(r *http.Request) []string {
+	value := r.PathValue
+	switch strings.TrimPrefix(r.Pattern, "GET ") {
+	case "/payments/{id}":
+		return []string{"disbursement/" + value("id"), "withdrawal/" + value("id"), "pause/"}
+	case "/treasury":
+		return []string{"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"}
+	case "/markets/{market}":
+		return []string{"market/" + value("market")}
+	case "/disputes/{market}/{number}":
+		return []string{"dispute/" + value("market") + "/" + value("number")}
+	case "/meters/{meter}":
+		return []string{"meter/" + value("meter")}
+	case "/providers/{provider}", "/claims/{payer}/{provider}/{month}":
+		return []string{"principal/" + value("provider")}
+	case "/payers/{payer}":
+		return []string{"principal/" + value("payer")}
+	case "/agreements/{payer}/{provider}":
+		return []string{"agreement/" + value("payer") + "/" + value("provider")}
+	case "/nodes":
+		return []string{"setting/committee", "protocol/", "node/"}
+	}
+	return nil
+}
+
+// postedOn returns the posted commands that belong to any of the objects.
+func (v *visit) postedOn(f frame, objects ...string) []Posted {
+	if len(objects) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(v.posted(f)), func(p Posted) bool { return !slices.ContainsFunc(objects, p.belongsTo) })
+}
+
+func (p Posted) belongsTo(object string) bool {
+	if dispute, is := strings.CutPrefix(object, "dispute/"); is && slices.Contains(p.Disputes, dispute) {
+		return true
+	}
+	isKind := strings.HasSuffix(object, "/")
+	return slices.ContainsFunc(p.Objects, func(own string) bool { return own == object || isKind && strings.HasPrefix(own, object) })
+}
+
+// isProposed reports whether a posted command decides about an object, so that a page offers no second one. An admin
+// who has declined that command may propose another.
+func (f frame) isProposed(posted []Posted, kind, name string) bool {
+	return slices.ContainsFunc(posted, func(p Posted) bool {
+		return p.belongsTo(kind+"/"+name) && (p.MayDecline || !f.isAdmin())
+	})
+}
+
+// seesAllPosted reports whether the page would have any posted command of its objects.
+func (f frame) seesAllPosted() bool {
+	return f.Reader.Everything && f.visit.pages.config.ReadPosted != nil && len(f.visit.gaps) == 0
+}
+
+// readPosted adds the commands that wait for signatures.
+func (n *nowView) readPosted(v *visit) {
+	n.Posted = v.posted(n.frame)
+	for _, p := range n.Posted {
+		first, _, _ := strings.Cut(p.Words, "\n")
+		c := concern{Link: "#posted-" + p.ID}
+		c.Sentence, c.Actor = fmt.Sprintf("Approve or decline: %.160s", first), waiting.Admins
+		n.add(p.Waits, c)
+	}
+}
