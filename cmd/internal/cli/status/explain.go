@@ -77,13 +77,14 @@ func explain(c *cli.Context) error {
 	defer running.Wait()
 	e, err := explainEither(ctx, node, id)
 	if err != nil {
+		notePostedID(ctx, c, node, id, err)
 		done()
 		return err
 	}
 	if running.Wait(); moneyErr != nil {
 		return moneyErr
 	}
-	return shell.Prosef(c, "%s", shell.Explanation(money, e, shell.OutputWidth(c)))
+	return shell.Prosef(c, "%s", explanationWithPosted(ctx, c, node, money, e))
 }
 
 // explainEither explains an id. The books have a reference of another alphabet in an encoded form, so it tries that too.

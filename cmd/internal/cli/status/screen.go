@@ -65,6 +65,9 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 	default:
 		fmt.Fprintf(&b, "! %d commands wait for your signature: tallyvault command pending\n", toSign)
 	}
+	for _, line := range s.ownLines {
+		b.WriteString("  " + line + "\n")
+	}
 	if len(s.Conditions)+len(s.Worries)+toSign > 0 {
 		b.WriteString("\n")
 	}

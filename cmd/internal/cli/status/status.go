@@ -53,6 +53,7 @@ type clusterStatus struct {
 	DigestsEqual     *bool         `json:"digests_equal,omitempty"`
 
 	approvals []approval
+	ownLines  []string // about those that wait for the key's owner
 }
 
 // clusterOf combines the answers of a poll.
@@ -76,8 +77,9 @@ func status(c *cli.Context) error {
 	}
 	completed := func(out clusterStatus) clusterStatus {
 		if c.Bool("digests") {
-			return poller.withDigests(c.Context)
+			out = poller.withDigests(c.Context)
 		}
+		out.ownLines = out.describeOwn(c)
 		return out
 	}
 	if c.Bool("watch") {

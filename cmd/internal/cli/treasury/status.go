@@ -9,8 +9,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -33,7 +36,10 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	if err != nil {
 		return err
 	}
-	lines := []string{statusSentence(d.Disbursement) + datesAhead(d)}
+	ctx = readonce.Ensure(ctx) // the dependencies need the same inboxes
+	lookup := signing.Lookup(c, node)
+	posted := lookup.On(ctx, review.ObjectsOfPayment(d.Disbursement)...)
+	lines := []string{statusSentence(d.Disbursement, posted) + datesAhead(d)}
 	lines = append(lines, fmt.Sprintf("  %s to %s: %+q, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), d.Title, d.Proposer))
 	for _, t := range d.Tallies {
 		lines = append(lines, fmt.Sprintf("  house %s: %d for, %d against, of %d; %d are needed", t.House, uint64(t.Approve), uint64(t.Reject), uint64(t.Weight), uint64(t.Required)))
@@ -42,10 +48,10 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 		lines = append(lines, fmt.Sprintf("  %s (%s), %s since %s, the last one at %s; %s must act: %s", f.Code, f.Detail,
 			phrase.Count(uint64(f.Attempts), "attempt"), words.Time(f.First), words.Time(f.Last), f.Who, f.Recovery))
 	}
-	for _, line := range sameInvoice(d.SameInvoice) {
+	for _, line := range append(posted.Lines, sameInvoice(d.SameInvoice)...) {
 		lines = append(lines, "  "+line)
 	}
-	chain, err := dependencyLines(ctx, node, d.Disbursement)
+	chain, err := dependencyLines(ctx, lookup, d.Disbursement)
 	if err != nil {
 		return err
 	}
@@ -73,7 +79,7 @@ func nameActors(ctx context.Context, node *client.Client, d *api.Disbursement) e
 // actorNobody is the actor of a wait that ends without anybody's action.
 const actorNobody = "nobody"
 
-func statusSentence(d api.Disbursement) string {
+func statusSentence(d api.Disbursement, posted review.Found) string {
 	if d.Transfer != nil {
 		return d.Status + ": It " + transferClause(*d.Transfer) + "."
 	}
@@ -81,10 +87,15 @@ func statusSentence(d api.Disbursement) string {
 		return fmt.Sprintf("%s: %s. This is final.", d.Status, d.Result)
 	}
 	said := fmt.Sprintf("%s: %s ", d.Status, d.Waits.Sentence)
-	if d.Waits.Who == actorNobody {
-		said += "Nobody needs to act"
-	} else {
+	switch {
+	case d.Waits.Who != actorNobody:
 		said += "Who can act: " + d.Waits.Who
+	case posted.Waits:
+		said += "A posted command waits for the admins"
+	case posted.None:
+		said += "Nobody needs to act"
+	default:
+		said += "It continues unless the admins stop it"
 	}
 	if u := d.Waits.Until; u != nil && u.At > 0 {
 		next := "the next automatic step is at %s at the earliest"
@@ -115,7 +126,7 @@ func datesAhead(d api.OneDisbursement) string {
 const maxChain = 100
 
 // dependencyLines describes the disbursements that this one waits for, directly or not.
-func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursement) (lines []string, err error) {
+func dependencyLines(ctx context.Context, lookup review.Lookup, d api.Disbursement) (lines []string, err error) {
 	if d.Waits == nil {
 		return nil, nil
 	}
@@ -126,14 +137,15 @@ func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursemen
 			continue
 		}
 		seen[id] = true
-		dep, err := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
+		dep, err := client.Read(ctx, lookup.Node, api.GetDisbursement.Of(id), nil)
 		if client.IsCode(err, string(fsm.NotFound)) {
 			lines = append(lines, "  waits for "+id+", which has not been proposed")
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		lines = append(lines, fmt.Sprintf("  waits for %s, %+q, %s", id, dep.Title, statusSentence(dep.Disbursement)))
+		posted := lookup.On(ctx, review.ObjectsOfPayment(dep.Disbursement)...)
+		lines = append(lines, fmt.Sprintf("  waits for %s, %+q, %s", id, dep.Title, statusSentence(dep.Disbursement, posted)))
 		if dep.Waits != nil {
 			todo = append(todo, dep.Waits.On...)
 		}
