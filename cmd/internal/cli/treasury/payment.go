@@ -12,12 +12,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -156,7 +158,11 @@ func save(path string, signed []envelope.Envelope) error {
 	if path == "" {
 		return nil
 	}
-	return shell.CreateFile(path, bytes.Join(words.Each(signed, envelope.Envelope.JSON), []byte("\n")))
+	lines := bytes.Join(words.Each(signed, envelope.Envelope.JSON), []byte("\n"))
+	if err := smallfile.CreateWithMode(path, bytes.NewReader(lines), durable.Private); err != nil {
+		return shell.WithAdvice(fmt.Errorf("saving the signed commands: %w", err), "Nothing was sent. Name another --out.")
+	}
+	return nil
 }
 
 // interrupted returns the commands that an interrupted run has saved, if their transfers are not written yet.

@@ -16,8 +16,11 @@ import (
 // Create writes a new file of any size. It does not overwrite a file: it returns
 // [fs.ErrExist]. The file is on disk when Create returns, and never contains only a part of
 // the content, even after a crash.
-func Create(path string, content io.Reader) error {
-	return write(path, content, 0o644, func(temporary string) error {
+func Create(path string, content io.Reader) error { return CreateWithMode(path, content, 0o644) }
+
+// CreateWithMode is [Create] with other permissions.
+func CreateWithMode(path string, content io.Reader, mode fs.FileMode) error {
+	return write(path, content, mode, func(temporary string) error {
 		err := os.Link(temporary, path)
 		if err == nil || errors.Is(err, fs.ErrExist) {
 			return err
