@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -29,6 +30,9 @@ func (j *job) noteSent(e envelope.Envelope, state string) {
 // saves them unless a file has them. again writes that step.
 func (j *job) unresolved(e envelope.Envelope, again func(path string) string, cause error) error {
 	warning := "Do not sign a new one instead: both could take effect." + j.adviceOnRest(e)
+	if j.storedAs(e) != nil && !j.signed {
+		warning += fmt.Sprintf("\nOr just repeat this run unchanged, on this computer and before %s: an equal command is not signed again.", words.Time(headerOf(e).ExpiresAt))
+	}
 	failure := &shell.SentError{Status: shell.ExitUnknown, Cause: cause, Advice: j.resume}
 	if j.resume != "" {
 		return failure
@@ -43,7 +47,7 @@ func (j *job) unresolved(e envelope.Envelope, again func(path string) string, ca
 		path = whole
 	}
 	failure.Advice = fmt.Sprintf("The signed command is in %s. Send it again: %s\n%s", path, again(path), warning)
-	if err := shell.CreateFile(path, []byte(textOf(e))); err != nil {
+	if err := shell.CreateFile(path, []byte(textOf(e))); err != nil && !j.isWritten(e, path) {
 		failure.Advice = fmt.Sprintf("The signed command could not be saved (%v). %s It is:\n%s", err, warning, e.JSON())
 	}
 	return failure

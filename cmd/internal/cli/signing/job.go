@@ -39,6 +39,9 @@ type job struct {
 	files  map[string]string // the file that has a signed command, by its text
 	resume string            // the advice of a verb that has kept the commands
 	onward string            // the step that completes a run which has broken off, or "" if the verb names it
+
+	stored      []*storedCommand // in the order of the commands
+	storeFailed bool
 }
 
 // newJob returns a job that writes to --out.
@@ -48,7 +51,11 @@ func newJob(c *cli.Context, list ...envelope.Envelope) (*job, error) {
 }
 
 // run takes the commands as far as the flags say.
-func (j *job) run() (Results, error) {
+func (j *job) run() (_ Results, err error) {
+	defer func() { j.closeStore(err == nil) }()
+	if err := j.adoptMultisig(); err != nil {
+		return nil, err
+	}
 	record, err := j.findRecord()
 	if err != nil {
 		return nil, err
@@ -88,6 +95,23 @@ func (j *job) preview() error {
 
 // sign explains the commands, asks for confirmation, and signs them with every --key.
 func (j *job) sign() error {
+	if err := j.checkRest(j.askSigners); err != nil {
+		return err
+	}
+	keys, _, err := j.signers()
+	if err != nil {
+		return err
+	}
+	for i, e := range j.list {
+		if j.list[i], err = j.signOnce(e, keys...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// askSigners shows the commands and their signers, and returns an error unless the person confirms them.
+func (j *job) askSigners() error {
 	said, err := j.explain()
 	if err != nil {
 		return err
@@ -101,15 +125,7 @@ func (j *job) sign() error {
 	}
 	said.print(j.c)
 	shell.Describe(j.c, who)
-	if err := j.confirm("Sign"); err != nil {
-		return err
-	}
-	for i, e := range j.list {
-		if j.list[i], err = command.SignWith(e, keys...); err != nil {
-			return err
-		}
-	}
-	return nil
+	return j.confirm("Sign")
 }
 
 // signers returns every --key, and lines that say whose they are.
@@ -158,6 +174,9 @@ func (j *job) deliver() (results Results, err error) {
 		}
 		shell.NoteSent(j.c, j.resume) // the next run sends them
 	}
+	if j.author { // other commands come from a file or an inbox, so a repetition has the same bytes
+		j.store(j.list...)
+	}
 	return j.sendAll()
 }
 
@@ -168,6 +187,9 @@ func (j *job) write() error {
 		return nil
 	case len(j.list) > 1:
 		return j.writeEach()
+	case j.isWritten(j.list[0], j.out):
+		j.files[textOf(j.list[0])] = j.out
+		return nil
 	}
 	text := textOf(j.list[0])
 	if err := shell.WriteTo(j.c, j.out, []byte(text)); err != nil {
@@ -186,10 +208,13 @@ func (j *job) writeEach() error {
 	digits := len(strconv.Itoa(len(j.list)))
 	path := func(i int) string { return withSuffix(j.out, fmt.Sprintf("%0*d", digits, i+1)) }
 	for i, e := range j.list {
+		j.files[textOf(e)] = path(i)
+		if j.isWritten(e, path(i)) {
+			continue
+		}
 		if err := shell.CreateFile(path(i), []byte(textOf(e))); err != nil {
 			return err
 		}
-		j.files[textOf(e)] = path(i)
 	}
 	shell.PrintMessage(j.c, "Wrote %d commands: %s to %s.\n", len(j.list), path(0), path(len(j.list)-1))
 	return nil

@@ -57,6 +57,9 @@ func (j *job) findRecord() (string, error) {
 	if len(j.list) > 1 || !j.mode.MayRepeat() || !review.MayBeRecorded(j.list[0]) {
 		return "", nil
 	}
+	if j.isDone(j.list[0]) { // the record is its own
+		return "", nil
+	}
 	report, err := j.review(j.list, review.FindRecord)
 	j.print(report.Findings)
 	return report.Record, err

@@ -69,7 +69,10 @@ func (j *job) sendSigned() (Results, error) {
 	if err := j.guard(); err != nil {
 		return nil, err
 	}
-	return j.sendAll()
+	j.claimStored()
+	results, err := j.sendAll()
+	j.closeStore(err == nil)
+	return results, err
 }
 
 // sendAll posts or submits the signed commands in order. It stops at one whose end is not known.
@@ -103,16 +106,23 @@ func (j *job) sendAll() (results Results, err error) {
 			}
 		}
 	}
+	j.adviseApproval(results)
+	return results, nil
+}
+
+// adviseApproval prints how to approve the waiting commands together. Those of an interrupted run are a batch of their own.
+func (j *job) adviseApproval(results Results) {
 	var waiting batch
 	for _, r := range results {
 		if r.Waits {
 			waiting = append(waiting, r.Command)
 		}
 	}
-	if len(waiting) > 1 && !shell.InPage(j.c) {
-		shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(waiting), phrase.Quote(waiting.id()))
+	for _, group := range words.GroupBy(waiting, func(e envelope.Envelope) int64 { return headerOf(e).IssuedAt }) {
+		if len(group) > 1 && !shell.InPage(j.c) {
+			shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(group), phrase.Quote(batch(group).id()))
+		}
 	}
-	return results, nil
 }
 
 // connect returns the nodes to send to. A submission needs no key, since the command is signed itself. Only a verb's

@@ -29,13 +29,15 @@ type Single struct {
 	Name string
 	// Build makes the payload. It may read from the node. It runs again if another program has used the nonce.
 	Build func(ctx context.Context, node *client.Client, h fsm.Header) (any, error)
+	// Built, if set, gets the ID of the command after each Build. That can be the ID of an interrupted run's command.
+	Built func(ctx context.Context, node *client.Client, id envelope.Identity) error
 }
 
 // Singles returns n commands of one kind whose payloads need no node.
 func Singles(name string, n int, build func(i int, h fsm.Header) any) []Single {
 	list := make([]Single, n)
 	for i := range list {
-		list[i] = Single{name, func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(i, h), nil }}
+		list[i] = Single{Name: name, Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(i, h), nil }}
 	}
 	return list
 }
@@ -45,7 +47,7 @@ func (s Single) Run(c *cli.Context) error { return Sequence{Commands: []Single{s
 
 // RunSingle runs a command with one signature whose payload needs no node.
 func RunSingle(c *cli.Context, name string, build func(h fsm.Header) (any, error)) error {
-	return Single{name, func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h) }}.Run(c)
+	return Single{Name: name, Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h) }}.Run(c)
 }
 
 // A Sequence is commands with one signature. They take one question, and are signed and sent in order until one fails.
@@ -69,6 +71,8 @@ type Sequence struct {
 	// Subjects, if set, returns what a command concerns, such as its meters. Neighbours without a common subject go in one
 	// request, so one may take effect although the other has failed.
 	Subjects func(i int) []string
+	// Ignore, if set, clears the fields of a payload that follow from the clock. A stored command may differ in them.
+	Ignore func(body any)
 
 	// Confirmed, if set, runs once after the person's confirmation, before the first signature.
 	Confirmed func() error
@@ -118,17 +122,8 @@ func (s Sequence) Run(c *cli.Context) error {
 	if s.Repeatable {
 		r.onward = repeatRun
 	}
-	for attempts := 0; ; attempts++ {
-		err = r.attempt()
-		if !errors.Is(err, errNonceUsed) && !errors.Is(err, errAged) || attempts == maxRenumberings {
-			break
-		}
-		if errors.Is(err, errNonceUsed) && shell.InPage(c) { // what the page showed may have changed too
-			err = shell.WithAdvice(errors.New("your key has signed something else since this question, so this command was not accepted"), "Go back, and begin again.")
-			break
-		}
-		shell.PrintMessage(c, "Not accepted: %v. It is made anew.\n", err)
-	}
+	err = r.attemptAll()
+	r.closeStore(r.isComplete(err))
 	if err != nil && r.confirmed && len(s.Commands) > 1 {
 		r.reportProgress(err)
 	}
@@ -141,12 +136,31 @@ type sequenceRun struct {
 	*job
 	key keyfile.Signer
 
-	built     time.Time // when the commands got their time of issue
 	confirmed bool
+	refused   bool         // the cluster has refused a command, or some of its rows
 	accepted  map[int]bool // by place in Commands
 	places    []int        // in Commands, of the commands that were built last
 	unknown   int          // commands that were sent, and have no known outcome
 	written   bool         // the file of --out has a command of this run
+}
+
+// isComplete reports whether a run has seen its end, so that an equal one is a new request.
+func (r *sequenceRun) isComplete(failure error) bool {
+	return failure == nil || r.refused && !errors.Is(failure, shell.ExitStatus(shell.ExitUnknown))
+}
+
+// attemptAll repeats the attempt while its commands must be made anew.
+func (r *sequenceRun) attemptAll() error {
+	for attempts := 0; ; attempts++ {
+		err := r.attempt()
+		if !errors.Is(err, errNonceUsed) && !errors.Is(err, errAged) || attempts == maxRenumberings {
+			return err
+		}
+		if errors.Is(err, errNonceUsed) && shell.InPage(r.c) { // what the page showed may have changed too
+			return shell.WithAdvice(errors.New("your key has signed something else since this question, so this command was not accepted"), "Go back, and begin again.")
+		}
+		shell.PrintMessage(r.c, "Not accepted: %v. It is made anew.\n", err)
+	}
 }
 
 // attempt takes the commands that are left to the cluster.
@@ -164,7 +178,7 @@ func (r *sequenceRun) attempt() error {
 	if r.mode.Previews() {
 		return r.preview()
 	}
-	if err := r.ask(); err != nil {
+	if err := r.checkRest(r.ask); err != nil {
 		return err
 	}
 	return r.sendList(node)
@@ -202,9 +216,18 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 	if err != nil {
 		return err
 	}
-	h := distinct(headers.Single(lane, nonce, &signer))
-	r.list, r.built = nil, time.Now()
-	r.places = nil
+	for i, e := range r.list { // those of the attempt before
+		if !r.accepted[r.places[i]] {
+			r.release(e)
+		}
+	}
+	return r.buildFrom(ctx, node, distinct(headers.Single(lane, nonce, &signer)))
+}
+
+// buildFrom numbers the commands from a header on. Those that an interrupted run has signed keep their own.
+func (r *sequenceRun) buildFrom(ctx context.Context, node *client.Client, h fsm.Header) error {
+	earlier := r.beginAdoption([]envelope.KeyID{r.key.ID()}, r.Ignore)
+	r.list, r.places = nil, nil
 	for place, one := range r.Commands {
 		if r.accepted[place] {
 			continue
@@ -217,10 +240,19 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 		if err != nil {
 			return err
 		}
+		e = earlier.adopt(e)
+		if one.Built != nil {
+			if err := one.Built(ctx, node, e.Identity()); err != nil {
+				return err
+			}
+		}
 		r.list = append(r.list, e)
 		r.places = append(r.places, place)
-		h.Nonce++
+		if used := headerOf(e); used.Lane == h.Lane {
+			h.Nonce = max(h.Nonce, used.Nonce+1)
+		}
 	}
+	earlier.end()
 	return nil
 }
 
@@ -270,7 +302,8 @@ func (r *sequenceRun) save(e envelope.Envelope) error {
 		return nil
 	}
 	r.files[textOf(e)] = r.out
-	if r.written {
+	if r.written || r.isWritten(e, r.out) {
+		r.written = true
 		return smallfile.Replace(r.out, strings.NewReader(textOf(e)), 0o644)
 	}
 	r.written = true

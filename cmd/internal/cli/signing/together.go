@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 const (
@@ -34,7 +33,7 @@ func (r *sequenceRun) signGroup(first int) (group []member, err error) {
 	size := 0
 	end := first + independent(r.places[first:], r.Subjects)
 	for i := first; i < end; i++ {
-		e, err := command.SignWith(r.list[i], r.key)
+		e, err := r.signOnce(r.list[i], r.key)
 		if err != nil {
 			return nil, err
 		}
@@ -70,6 +69,9 @@ func independent(places []int, subjects func(place int) []string) int {
 
 // sendGroup sends commands in one request, and records those that are accepted. It returns the gravest failure.
 func (r *sequenceRun) sendGroup(node *client.Client, group []member) error {
+	for _, m := range group {
+		r.store(m.signed)
+	}
 	ctx, cancel := shell.TimeLimit(r.c.Context, r.c) // the time to read and to touch does not count
 	defer cancel()
 	r.submit(ctx, node, group)
@@ -78,6 +80,9 @@ func (r *sequenceRun) sendGroup(node *client.Client, group []member) error {
 	for i, m := range group {
 		if errors.Is(m.Err, client.ErrUnknown) {
 			r.unknown++
+		}
+		if r.renewal(m) != nil {
+			r.forget(m.signed)
 		}
 		if m.Outcome.Accepted {
 			if err := r.record(ctx, node, m); failure == nil {
@@ -112,7 +117,7 @@ func (r *sequenceRun) renewal(m member) error {
 	switch {
 	case errors.Is(m.Err, errNonceUsed):
 		return errNonceUsed
-	case hasAged(m.Err, time.Since(r.built)):
+	case m.Err != nil && hasAged(m.Err, time.Since(time.UnixMilli(headerOf(m.signed).IssuedAt))):
 		return errAged
 	}
 	return nil
@@ -139,6 +144,7 @@ func (r *sequenceRun) record(ctx context.Context, node *client.Client, m member)
 	if err != nil {
 		return err
 	}
+	r.refused = r.refused || result.Failed
 	if !m.Outcome.Accepted || result.Failed && !r.Quiet {
 		return Results{result}.Err(r.c)
 	}

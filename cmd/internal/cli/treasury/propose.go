@@ -20,7 +20,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func treasurySubmitCommand() *cli.Command {
@@ -102,12 +101,12 @@ func submitProposal(c *cli.Context) error {
 		return submitSeries(c, b)
 	}
 	var id envelope.Identity
-	commands := []signing.Single{{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+	commands := signing.Singles("propose", 1, func(_ int, h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: b} })
+	commands[0].Built = func(ctx context.Context, node *client.Client, proposal envelope.Identity) error {
+		id = proposal
 		warnOfLimits(ctx, c, node, b, 1)
-		proposal := fsm.Propose{Header: h, DisbursementBody: b}
-		id = command.Unsigned("propose", proposal).Identity()
-		return proposal, errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
-	}}}
+		return errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, id.String()))
+	}
 	if c.Bool("open") {
 		commands = append(commands, signing.Singles("open", 1, func(_ int, h fsm.Header) any { return fsm.Open{Header: h, Disbursement: id} })...)
 	}

@@ -312,5 +312,13 @@ type step func(fsm.Header) any
 
 // runSteps signs and sends commands of one kind after one question.
 func runSteps(c *cli.Context, name string, steps []step) error {
-	return signing.Sequence{Commands: signing.Singles(name, len(steps), func(i int, h fsm.Header) any { return steps[i](h) })}.Run(c)
+	commands := signing.Singles(name, len(steps), func(i int, h fsm.Header) any { return steps[i](h) })
+	return signing.Sequence{Commands: commands, Ignore: clearSchedule}.Run(c)
+}
+
+// clearSchedule removes the epoch from a proposal of a series. Each run estimates it anew, and the title has the day.
+func clearSchedule(body any) {
+	if proposal, is := body.(*fsm.Propose); is {
+		proposal.ScheduledEpoch = 0
+	}
 }

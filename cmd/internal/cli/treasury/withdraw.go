@@ -38,16 +38,43 @@ If the admins have registered your bank account, the money can go only there, an
 			&cli.StringFlag{Name: "payee", Usage: "bank details or another `TEXT` that names the recipient (default: your registered account)"},
 		}, signing.SingleFlags()...),
 		Before: shell.Needs("amount"),
-		Action: func(c *cli.Context) error {
-			amount, err := shell.TypedAmount(c, "amount")
-			if err != nil {
-				return err
-			}
-			return signing.Single{Name: "withdraw", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-				payee, err := withdrawalAddress(ctx, c, node, amount)
-				return fsm.Withdraw{Header: h, Amount: amount, Payee: payee}, err
-			}}.Run(c)
+		Action: withdraw,
+	}
+}
+
+func withdraw(c *cli.Context) error {
+	amount, err := shell.TypedAmount(c, "amount")
+	if err != nil {
+		return err
+	}
+	return signing.Single{
+		Name: "withdraw",
+		Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+			payee, err := withdrawalAddress(ctx, c, node, amount)
+			return fsm.Withdraw{Header: h, Amount: amount, Payee: payee}, err
 		},
+		Built: func(ctx context.Context, node *client.Client, id envelope.Identity) error {
+			warnOfSameWithdrawal(ctx, c, node, amount, id)
+			return nil
+		},
+	}.Run(c)
+}
+
+// warnOfSameWithdrawal names another open withdrawal of the same amount.
+func warnOfSameWithdrawal(ctx context.Context, c *cli.Context, node *client.Client, amount strict.Amount, id envelope.Identity) {
+	owner, err := shell.KeyOwner(ctx, c, node)
+	if err != nil {
+		return // the cluster's response to the command says more
+	}
+	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
+	if err != nil && !shell.IsNotForKey(err) {
+		shell.PrintMessage(c, "NOT COMPARED with your open withdrawals: %s.\n", words.Reason(err))
+	}
+	for _, w := range list {
+		if w.Account == owner.Role+"/"+owner.Principal && w.Amount == amount.String() && w.ID != id.String() {
+			shell.PrintMessage(c, "warning: is this requested twice? Your withdrawal %s of %s has the same amount, and is still open.\n", w.ID, words.Time(w.Requested.At))
+			return
+		}
 	}
 }
 
