@@ -25,6 +25,8 @@ func (s *failedShare) of(units *big.Int) *big.Int {
 	return part.Quo(part, &s.drawn)
 }
 
+func (s *failedShare) percent() string { return unit.Shift(s.of(big.NewInt(10_000)).String(), -2) }
+
 // steps converts register units, since the meters of a market can differ in their decimals.
 func (w row) steps(units uint64) *big.Int {
 	return &(&claim.Terms{Decimals: w.Decimals}).Measure(units).Units
@@ -59,7 +61,7 @@ func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 		lost[v.Meter] = v.rest()
 	}
 	for _, v := range rows {
-		b.takeOff(v, lost[v.Meter])
+		b.takeOff(v, lost[v.Meter], share)
 	}
 	b.noteDeduction(rows, lost, share)
 }
@@ -71,6 +73,7 @@ func (b *ballot) shareOf(rows []*visitRow) *failedShare {
 		if !v.isDrawn || v.staysDeducted() {
 			continue
 		}
+		b.drawn[v.Meter] = true
 		takenBack := v.atDraw - min(v.atDraw, v.units())
 		if takenBack > 0 {
 			b.Note("  Taken back from meter %s after the draw, and counted as failed: %s.", v.Meter, v.quantity(takenBack))
@@ -133,7 +136,7 @@ func (b *ballot) housesToStrike(houses []*visitRow, share *failedShare) (struck 
 
 // takeOff derives the verdict of a row that loses some units to the deduction. A verdict has one reason, so a row with a
 // finding keeps that.
-func (b *ballot) takeOff(v *visitRow, lost uint64) {
+func (b *ballot) takeOff(v *visitRow, lost uint64, share *failedShare) {
 	struck := v.units() - v.rest() + lost
 	switch awaits := b.awaits(*v.row); {
 	case awaits && v.statesDeduction() && v.own.struck != lost:
@@ -142,7 +145,7 @@ func (b *ballot) takeOff(v *visitRow, lost uint64) {
 	case lost == 0:
 	case !awaits && !v.unseenRepair && struck != v.signedStrike():
 		b.Problem(v.line, "meter %s is signed without this deduction, and a verdict is final. If it counts too much, the fund can dispute it. "+
-			"Deduct from the open rows by hand with the reason sample, and sign without --deduct", v.Meter)
+			"In a new sheet, deduct %s%% from the open rows that were not drawn, by hand with the reason sample, and sign without --deduct", v.Meter, share.percent())
 	case (v.own.struck > 0) != (v.own.reason != ""): // filledVerdict records that
 	default:
 		v.derived = &verdict{struck, cmp.Or(v.own.reason, oracle.ExcludedSample)}
@@ -165,8 +168,8 @@ func (b *ballot) noteDeduction(rows []*visitRow, lost map[string]uint64, share *
 			withFinding = append(withFinding, v.Meter)
 		}
 	}
-	w, percent := rows[0], unit.Shift(share.of(big.NewInt(10_000)).String(), -2)
-	b.Note("  Failed: %s of the drawn %s, or %s%%.", w.inWords(&share.failed), w.inWords(&share.drawn), percent)
+	w := rows[0]
+	b.Note("  Failed: %s of the drawn %s, or %s%%.", w.inWords(&share.failed), w.inWords(&share.drawn), share.percent())
 	if count == 0 {
 		b.Note("  Nothing is deducted from the other rows.")
 		return

@@ -64,12 +64,13 @@ type ballot struct {
 	rejects  map[string]bool          // by identity
 	totals   map[string]fsm.Exclusion // likewise
 	limited  map[string]bool          // the meters on which a decided part limits the verdict
+	drawn    map[string]bool          // the meters whose visits make up the share of a deduction
 }
 
 func newBallot(a Answers, voter string) *ballot {
 	return &ballot{
 		voter: voter, money: a.Money, agreement: a.Agreement, meters: a.Meters, open: a.openByMeter(),
-		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{}, limited: map[string]bool{},
+		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{}, limited: map[string]bool{}, drawn: map[string]bool{},
 	}
 }
 
@@ -364,16 +365,26 @@ func (b *ballot) vote(r api.Reading) {
 
 // plan divides the votes into commands. A limited verdict differs from the sheet once it is signed, so it comes last:
 // until one has taken effect, the same sheet continues an interrupted run, with the same failed share.
+//
+// Among them, the drawn rows come last. A later run counts only their signed units as failed, and would deduct too
+// little from any row that is still open.
 func (b *ballot) plan(most int) Plan[*fsm.Attest] {
-	var first, last []api.Reading
+	var first, limited, drawn []api.Reading
 	for _, r := range b.readings {
-		if b.limited[r.Meter] {
-			last = append(last, r)
-		} else {
+		switch {
+		case !b.limited[r.Meter]:
 			first = append(first, r)
+		case b.drawn[r.Meter]:
+			drawn = append(drawn, r)
+		default:
+			limited = append(limited, r)
 		}
 	}
-	payloads := slices.Concat(b.commands(first, most), b.commands(last, most))
+	last := b.commands(slices.Concat(limited, drawn), most)
+	if len(last) > 1 { // one command cannot be interrupted
+		last = slices.Concat(b.commands(limited, most), b.commands(drawn, most))
+	}
+	payloads := slices.Concat(b.commands(first, most), last)
 	return Plan[*fsm.Attest]{payloads, b.Findings}
 }
 
