@@ -9,12 +9,12 @@ import (
 )
 
 // mayOffer reports whether a person is about to post new commands with one key. A script must get the command that it
-// has built, and so must a file.
+// has built, and so must a file and a run that continues an interrupted one.
 func (j *job) mayOffer() bool {
 	attended := shell.InPage(j.c) || terminal.IsKeyboard(j.c.App.Reader)
 	scripted := j.c.Bool("yes") || j.c.Bool("json")
 	onlyPosts := j.author && j.mode.Post && j.out == "" && len(j.c.StringSlice("key")) == 1
-	return attended && !scripted && onlyPosts
+	return attended && !scripted && onlyPosts && len(j.stored) == 0
 }
 
 // signOrApprove signs the commands. If equivalent ones are posted, a person may sign those in their place, since

@@ -66,7 +66,7 @@ func (j *job) run() (_ Results, err error) {
 	if j.mode.Previews() || !j.c.IsSet("key") {
 		return nil, j.preview()
 	}
-	if err := j.sign(); err != nil {
+	if err := j.signOrApprove(); err != nil {
 		return nil, err
 	}
 	return j.deliver()

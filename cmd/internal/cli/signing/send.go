@@ -106,18 +106,19 @@ func (j *job) sendAll() (results Results, err error) {
 			}
 		}
 	}
-	j.adviseApproval(results)
+	j.adviseApproval(nodes, results)
 	return results, nil
 }
 
 // adviseApproval prints how to approve the waiting commands together. Those of an interrupted run are a batch of their own.
-func (j *job) adviseApproval(results Results) {
+func (j *job) adviseApproval(nodes *client.Client, results Results) {
 	var waiting batch
 	for _, r := range results {
 		if r.Waits {
 			waiting = append(waiting, r.Command)
 		}
 	}
+	j.printDeadline(nodes, waiting)
 	for _, group := range words.GroupBy(waiting, func(e envelope.Envelope) int64 { return headerOf(e).IssuedAt }) {
 		if len(group) > 1 && !shell.InPage(j.c) {
 			shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(group), phrase.Quote(batch(group).id()))

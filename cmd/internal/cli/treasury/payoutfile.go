@@ -2,7 +2,6 @@ package treasury
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -99,7 +97,6 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 	if err := shell.Connected(p.addTexts)(c); err != nil {
 		return nil, err
 	}
-	warnOfPosted(c, p.Ready)
 	if !payouts.Euros(p.bank.Money) && !p.bank.ByHand {
 		return nil, shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.bank.Money.Amount("1250")),
 			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2 --post")
@@ -130,25 +127,6 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 	}
 	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)), id, p.table())
 	return [][]fsm.PayoutRow{rows}, nil
-}
-
-// warnOfPosted names the posted commands with references for some of the same transfers. The cluster takes only one
-// of them. It says nothing if the reader may not see them.
-func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
-	ctx, nodes, done, err := shell.Connect(c)
-	if err != nil {
-		return
-	}
-	defer done()
-	isReady := func(row fsm.PayoutRow) bool {
-		return slices.ContainsFunc(ready, func(t payouts.Transfer) bool { return t.Withdrawal.ID == hex.EncodeToString(row.Withdrawal[:]) })
-	}
-	for p, parsed := range signing.Posted(ctx, c, nodes, fsm.TypePayout) {
-		if b := parsed.Body().(*fsm.Payout); slices.ContainsFunc(b.Payouts, isReady) {
-			shell.PrintMessage(c, "POSTED BEFORE: %s has some of these transfers, and waits for signatures. Only one command can record them: tallyvault command approve %s\n",
-				payouts.FileOf(b.Payouts[0].Reference), phrase.Quote(review.ShortID(p.Command)))
-		}
-	}
 }
 
 // addTexts adds the texts for the recipients. A transfer without one is listed apart.
