@@ -121,6 +121,7 @@ func (r *reviewer) payoutCautions(ctx context.Context) error {
 				"results and proof. To pay the claim: tallyvault claim pay %s --post", providers[i], name, phrase.Quote(name))
 		}
 	}
+	r.madeTransfers(ctx)
 	return errors.Join(unread, r.takenReferences(ctx))
 }
 

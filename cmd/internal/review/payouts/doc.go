@@ -28,6 +28,7 @@
 // # Files, in reading order
 //
 //	books.go       the facts that the guards need
+//	open.go        the payments without a result
 //	check.go       the guards
 //	plan.go        the transfers that are ready
 //	terms.go       the rows of their command

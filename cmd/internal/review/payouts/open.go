@@ -5,21 +5,11 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// MadeOn begins the reference of a transfer that is recorded after the bank has made it. The day, the amount and the
-// identity of its line in the statement follow.
-const MadeOn = "transfer "
-
-var madeForm = lazyregexp.New(`^` + MadeOn + `\d{4}-\d\d-\d\d [\d.]+ ~`)
-
-// IsMade reports whether a reference has the form that [MadeOn] describes.
-func IsMade(reference string) bool { return madeForm.MatchString(reference) }
 
 func readOpenWithdrawals(ctx context.Context, node *client.Client) ([]api.Withdrawal, error) {
 	return client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})

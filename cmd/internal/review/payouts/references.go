@@ -26,6 +26,15 @@ const (
 // IsCorrection reports whether an address is that of a withdrawal that corrects a deposit.
 func IsCorrection(address string) bool { return strings.HasPrefix(strings.ToLower(address), ReturnOf) }
 
+// MadeOn begins the reference of a transfer that is recorded after the bank has made it. The day, the amount and the
+// identity of its line in the statement follow.
+const MadeOn = "transfer "
+
+var madeForm = lazyregexp.New(`^` + MadeOn + `\d{4}-\d\d-\d\d [\d.]+ ~`)
+
+// IsMade reports whether a reference has the form that [MadeOn] describes.
+func IsMade(reference string) bool { return madeForm.MatchString(reference) }
+
 // Encode returns a reference in a form that the cluster accepts, which has only ASCII and the letters of Latin-1.
 // Any other character becomes the %XX of its lower case, and a hash replaces the end of too long a reference.
 // Spellings that differ in case or spaces still count as one. A reference that the cluster accepts stays as it is.

@@ -62,6 +62,8 @@ func State(w api.Withdrawal) string {
 	switch {
 	case NotSent(w):
 		return "not sent"
+	case w.Returned != nil:
+		return "returned"
 	case w.Debit && w.State == treasury.Paid.String():
 		return "debited"
 	}

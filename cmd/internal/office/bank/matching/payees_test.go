@@ -81,3 +81,17 @@ func TestARemovedPayee(t *testing.T) {
 	m.payByHand() // the books must follow the bank despite the hold
 	m.compare()
 }
+
+func TestNoFileWhileAPaymentByHandAwaitsItsApproval(t *testing.T) {
+	m := newMonth(t, newServer(t), 0)
+	m.propose()
+	id := m.finalize().id
+	payout := func(reference string) *fsm.Payout {
+		return &fsm.Payout{Payouts: []fsm.PayoutRow{{Withdrawal: id, Reference: reference, PaymentTerms: m.termsOf(fsm.Identity(id))}}}
+	}
+	posted := m.signed("ann", "payout", payout("transfer 2026-12-01 700.00 ~k3fa.b2xq.7mde"))
+	must(m.node.Inbox.Post(m.node.View(), "ann", posted, nil))
+	if m.send("ann", "payout", payout("TV-20261201-221530-3F9A-0001")) {
+		t.Error("the file has the transfer too")
+	}
+}
