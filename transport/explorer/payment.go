@@ -17,6 +17,7 @@ type paymentView struct {
 	Why     api.Explanation
 	After   []api.Disbursement // payments that must be final first
 	Before  []api.Disbursement // payments that wait for this one
+	Repeat  []api.Disbursement // the payment that repeats it, after its transfer came back
 
 	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons
 }
@@ -32,12 +33,15 @@ func paymentPage(v *visit) any {
 	out.know(rules)
 	out.Why = read(v, explainName.Of(api.KindDisbursement, id), stale())
 	history := read(v, api.GetTreasuryTimeline, stale("disbursement", id))
-	past, err := readStory(out.frame, history.Events)
+	past, err := readStory(out.frame, slices.Concat(history.Events, history.Returns))
 	v.fail(err)
 	out.Houses = housesOf(d, rules, past.votes)
 	out.Steps = append(past.steps, out.future()...)
 	out.After = v.named(d.Deps)
 	out.Before = v.named(d.Dependents)
+	if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
+		out.Repeat = v.named([]string{back.PaidAgainBy})
+	}
 	if out.HasButtons() && out.Transfer() != nil {
 		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
 			out.Withdrawal = transfer.Withdrawal
@@ -70,6 +74,8 @@ func (p paymentView) Lead() string {
 	}
 	if t := d.Transfer; t != nil && t.State == treasury.Recalled.String() {
 		return "It was not paid. The admins have recalled it, and the money is back in the treasury."
+	} else if d.Returned() != nil {
+		return "The bank transfer with the reference " + t.Reference + " came back."
 	} else if t != nil {
 		return "The bank transfer with the reference " + t.Reference + " arrived."
 	}

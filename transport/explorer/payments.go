@@ -88,8 +88,13 @@ var transferStates = map[string]state{
 	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Taken back"}, api.StateOwed: {"Owed", "no"},
 }
 
+var cameBack = state{"Came back", "no"}
+
 // State says where a payment is. A status of a newer release is its own word.
 func (f frame) State(d api.Disbursement) state {
+	if d.Returned() != nil {
+		return cameBack
+	}
 	if d.Transfer != nil {
 		return transferState(d.Transfer.State, d.Transfer.Reference)
 	}
@@ -109,6 +114,9 @@ func (f frame) OpenVotes(d api.Disbursement) []api.HouseTally {
 
 // TransferState says where the money of a withdrawal or a debit is.
 func (f frame) TransferState(w api.Withdrawal) state {
+	if w.Returned != nil {
+		return cameBack
+	}
 	if w.Debit && w.State == treasury.Paid.String() {
 		return state{Word: "Debited"}
 	}

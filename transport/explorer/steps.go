@@ -61,6 +61,9 @@ func readStory(f frame, events []api.TreasuryEvent) (story, error) {
 			if r.Reference != "" {
 				next.Lines = append(next.Lines, "Reference: "+r.Reference+".")
 			}
+		case *fsm.ThresholdReceipt: // the only one in a timeline
+			next.Title = "The bank transfer came back"
+			next.Lines = []string{f.Amount(r.Fact("amount")) + " are deposited in the account " + r.Fact("account") + "."}
 		case nil:
 			next.Title = "A step of a newer release"
 		default:

@@ -123,7 +123,9 @@ func Disbursement(s State, _ rights.Reader, in *idInput) (api.OneDisbursement, e
 			return out, err
 		}
 		for _, other := range same {
-			out.SameInvoice = append(out.SameInvoice, disbursementOf(s, other))
+			if back := out.Returned(); back == nil || back.PaidAgainBy != other.ID.String() {
+				out.SameInvoice = append(out.SameInvoice, disbursementOf(s, other))
+			}
 		}
 	}
 	return out, nil

@@ -190,7 +190,8 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 	var candidates []api.Withdrawal
 	position := map[string]int{}
 	for i, r := range list {
-		r.Withdrawal.NewAddress = w.bank.Open[r.Withdrawal.ID].NewAddress
+		marked := w.bank.Open[r.Withdrawal.ID]
+		r.Withdrawal.NewAddress, r.Withdrawal.CameBack = marked.NewAddress, marked.CameBack
 		candidates, position[r.Withdrawal.ID] = append(candidates, r.Withdrawal), i
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)

@@ -30,6 +30,10 @@ the treasury's rules allow for the amount. --open also starts the vote.
 
    tallyvault treasury submit --to sunny --amount 25.00 --title "New inverter" --open --key ann.key
 
+If a paid transfer came back, --repeats proposes the same payment to the payee's present account.
+
+   tallyvault treasury submit --repeats ID --open --key ann.key
+
 A proposal with dependencies, a schedule or stricter terms needs a file instead.
 FILE is the proposal in JSON; "-" reads standard input. Amounts are strings, in minor
 units: if people write 15.00 EUR, the file has "1500". Only title, destination and amount are
@@ -64,6 +68,7 @@ func proposalFlags() []cli.Flag {
 		shell.AmountToType("amount", "money to pay"),
 		&cli.StringFlag{Name: "title", Usage: "purpose of the payment, one line of `TEXT`"},
 		&cli.StringFlag{Name: "memo", Usage: "further `TEXT`, such as the number of an invoice"},
+		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, since its transfer came back"},
 		&cli.BoolFlag{Name: "open", Usage: "also start the vote, after which the proposal cannot be amended"},
 	}
 }
@@ -77,6 +82,9 @@ func checkProposal(c *cli.Context) error {
 		if err := refuseFlags(c, "--open sends a second command for one proposal", "out", "dry-run", "times"); err != nil {
 			return err
 		}
+	}
+	if c.IsSet("repeats") {
+		return checkRepeat(c)
 	}
 	if !c.Args().Present() {
 		if err := shell.RequireFlags(c, "to", "amount", "title"); err != nil {
@@ -126,6 +134,9 @@ func proposalOf(c *cli.Context) (b fsm.DisbursementBody, err error) {
 	}
 	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
 		return b, err
+	}
+	if c.IsSet("repeats") {
+		return repeatOf(c)
 	}
 	b.Title, b.Memo = c.String("title"), c.String("memo")
 	if strings.TrimSpace(b.Title) == "" {

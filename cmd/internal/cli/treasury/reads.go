@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -42,7 +43,9 @@ func treasuryReads() []*cli.Command {
 				if d.Transfer != nil {
 					waits = transferWaits[d.Transfer.State]
 				}
-				if waits == "-" && d.Transfer != nil { // paid or recalled
+				if d.Returned() != nil {
+					status += ", returned"
+				} else if waits == "-" && d.Transfer != nil { // paid or recalled
 					status += ", " + d.Transfer.State
 				}
 				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), fmt.Sprintf("%+q", d.Title), waits}
@@ -126,24 +129,7 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 		}
 		query.Set(strings.ReplaceAll(name, "-", "_"), value)
 	}
-	return readDisbursements(ctx, node, query)
-}
-
-// readDisbursements reads all pages of a list, the newest first.
-func readDisbursements(ctx context.Context, node *client.Client, query url.Values) ([]api.Disbursement, error) {
-	list := []api.Disbursement{}
-	query.Set("limit", "200")
-	for {
-		page, err := client.Read(ctx, node, api.GetDisbursements, query)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, page.Disbursements...)
-		if page.Next == "" {
-			return list, nil
-		}
-		query.Set("before", page.Next)
-	}
+	return narrow.Disbursements(ctx, node, query)
 }
 
 func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Withdrawal, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -20,6 +21,10 @@ import (
 // sameInvoice returns one line for each payment of the same invoice as a disbursement.
 func sameInvoice(payments []api.Disbursement) (lines []string) {
 	for _, d := range payments {
+		if d.Returned() != nil {
+			lines = append(lines, fmt.Sprintf("Disbursement %s, %+q, is for the same invoice, and its transfer came back. A proposal with --repeats refers to it.", d.ID, d.Title))
+			continue
+		}
 		lines = append(lines, fmt.Sprintf("Is this invoice paid twice? Disbursement %s, %+q, has the same recipient, amount and text. It %s.", d.ID, d.Title, howFar(d)))
 	}
 	return lines
@@ -51,7 +56,7 @@ func warnOfSameInvoice(ctx context.Context, c *cli.Context, node *client.Client,
 	if err != nil {
 		return fmt.Errorf("looking for payments of the same invoice: %w", err)
 	}
-	printSameInvoice(c, slices.DeleteFunc(page.Disbursements, func(d api.Disbursement) bool { return d.ID == id }))
+	printSameInvoice(c, slices.DeleteFunc(page.Disbursements, func(d api.Disbursement) bool { return d.ID == id || d.ID == claim.Repeated(b.Summary) }))
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -171,7 +172,7 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	all, err := readDisbursements(ctx, node, url.Values{"destination": {b.Destination}})
+	all, err := narrow.Disbursements(ctx, node, url.Values{"destination": {b.Destination}})
 	like := slices.DeleteFunc(slices.Clone(all), func(d api.Disbursement) bool { return d.Amount != b.Amount.String() })
 	now, err2 := node.Status(ctx)
 	if err := cmp.Or(err, err2); err != nil {
@@ -259,7 +260,7 @@ func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time
 
 // paymentsLike returns the disbursements of an amount to a destination, the newest first.
 func paymentsLike(ctx context.Context, node *client.Client, destination, amount string) ([]api.Disbursement, error) {
-	return readDisbursements(ctx, node, url.Values{"destination": {destination}, "min_amount": {amount}, "max_amount": {amount}})
+	return narrow.Disbursements(ctx, node, url.Values{"destination": {destination}, "min_amount": {amount}, "max_amount": {amount}})
 }
 
 func seriesFlag() cli.Flag {

@@ -41,6 +41,9 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	posted := lookup.On(ctx, review.ObjectsOfPayment(d.Disbursement)...)
 	lines := []string{statusSentence(d.Disbursement, posted) + datesAhead(d)}
 	lines = append(lines, fmt.Sprintf("  %s to %s: %+q, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), d.Title, d.Proposer))
+	if d.Returned() != nil {
+		lines = append(lines, "  "+returnLine(d.Disbursement, money))
+	}
 	for _, t := range d.Tallies {
 		lines = append(lines, fmt.Sprintf("  house %s: %d for, %d against, of %d; %d are needed", t.House, uint64(t.Approve), uint64(t.Reject), uint64(t.Weight), uint64(t.Required)))
 	}
@@ -156,6 +159,9 @@ func dependencyLines(ctx context.Context, lookup review.Lookup, d api.Disburseme
 // transferClause describes the bank transfer to a recipient outside the cluster. It begins with a verb.
 func transferClause(t api.BankTransfer) string {
 	at, reference := words.Time(t.At), fmt.Sprintf("%+q", t.Reference)
+	if t.Returned != nil {
+		return "was returned: the bank transfer with the reference " + reference + " came back"
+	}
 	if t.Reference == "" && t.State == treasury.Unknown.String() {
 		return "was open at a recovery, so the record of its bank transfer may be lost"
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +73,10 @@ func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 		return nil, err
 	}
 	var b strings.Builder
-	for _, e := range t.Events {
+	for i, e := range slices.Concat(t.Events, t.Returns) {
+		if i == len(t.Events) {
+			b.WriteString("The transfer came back:\n")
+		}
 		said, err := reader.Leaf(e.Body)
 		if err != nil {
 			return nil, err
