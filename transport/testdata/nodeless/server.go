@@ -50,6 +50,7 @@ func NewServer() *Server {
 	reads.RegisterQueries(routes)
 	reads.Read(routes.Hidden(), "readings", api.GetReadings, readings, rights.OfMeters, "")
 	srv.handle("GET "+string(api.GetAsset), func(*http.Request) (any, error) { return query.Asset(State(srv.Node)), nil })
+	srv.handle("GET "+string(api.GetStatus), srv.status)
 	srv.handle("GET "+string(api.GetPending), srv.pending)
 	srv.handle("GET "+string(api.GetOutcome), srv.outcome)
 	srv.handle("GET "+string(api.GetReceipt), srv.receipt)
@@ -89,6 +90,12 @@ func readings(s query.State, r rights.Reader, in *query.ReadingsInput) (api.Read
 	}
 	err = in.Complete(s, r, &page)
 	return page, err
+}
+
+// status has only the cluster's time.
+func (srv *Server) status(*http.Request) (any, error) {
+	v := srv.Node.View()
+	return api.Status{Now: v.Now(), Height: api.Uint64(v.Height()), Epoch: api.Uint64(v.Epoch()), BlockMs: int64(v.Genesis().BlockMs)}, nil
 }
 
 func (srv *Server) pending(*http.Request) (any, error) {
