@@ -17,23 +17,21 @@ const (
 var (
 	company    = lazyregexp.New(`(?:^| )` + legalForms + `$`)
 	streetWord = lazyregexp.New(`(?i)` + streetEndings + `(?: |$)|\b(?:street|road|lane|avenue|rue|via|piazza|calle|rua|ul|box|postfach|postbus|c/o)\b`)
-	// These match a name and an address without a comma between them.
-	behindCompany = lazyregexp.New(`^([^,]* ` + legalForms + `)[ /-]+([^,]*\d.*)$`)
-	beforeStreet  = lazyregexp.New(`^([^,;]*?)[ /-]* ((?i:[^ ,;]+ ?` + streetEndings + `) \d.*)$`)
+	// behindCompany matches a company and a street with its number, without a comma between them.
+	behindCompany = lazyregexp.New(`^(.* ` + legalForms + `)[ /-]+(\pL\D* \d+[a-z]?(?: \d{4,5} \pL\D*)?)$`)
 	anyPostcode   = lazyregexp.New(`\b\d{4,5} \pL|\b[A-Z]{1,2}\d[A-Z\d]? \d[A-Z]{2}\b`)
 )
 
 // cutName splits the text beside an IBAN into the holder's name, which banks verify, and the postal address behind it.
 func cutName(text string) (name, address string) {
-	first, _, _ := strings.Cut(text, ",")
-	for _, joined := range [][]string{behindCompany.FindStringSubmatch(text), beforeStreet.FindStringSubmatch(text)} {
-		if joined == nil || company.MatchString(first) {
-			continue
-		}
-		if strings.Contains(joined[2], ",") || anyPostcode.MatchString(joined[2]) {
-			return joined[1], joined[2]
-		}
+	name, address = cutAtComma(text)
+	if joined := behindCompany.FindStringSubmatch(name); joined != nil && (streetWord.MatchString(joined[2]) || anyPostcode.MatchString(joined[2])) {
+		return joined[1], strings.Trim(joined[2]+", "+address, ", ")
 	}
+	return name, address
+}
+
+func cutAtComma(text string) (name, address string) {
 	var parts []string
 	for part := range strings.SplitSeq(strings.ReplaceAll(text, ";", ","), ",") {
 		if part = strings.TrimSpace(part); part != "" {
@@ -44,7 +42,7 @@ func cutName(text string) (name, address string) {
 	for i, part := range parts {
 		if company.MatchString(part) {
 			end = i + 1
-		} else if i > 0 && beginsAddress(parts[i:], end > 0) {
+		} else if end > 0 || i > 0 && beginsAddress(parts[i:]) {
 			end = cmp.Or(end, i)
 			return strings.Join(parts[:end], ", "), strings.Join(parts[end:], ", ")
 		}
@@ -54,16 +52,16 @@ func cutName(text string) (name, address string) {
 
 // beginsAddress reports whether the first of the last parts of a text is a street or a town. Names have commas and
 // numbers too, as in "Meier, Anna" and "Solar Fund, Series 2".
-func beginsAddress(parts []string, afterCompany bool) bool {
+func beginsAddress(parts []string) bool {
 	hasNumber := func(part string) bool { return strings.ContainsAny(part, "0123456789") }
 	first, rest := parts[0], parts[1:]
 	switch {
 	case postcodeFirst.MatchString(first) || anyPostcode.MatchString(first):
 		return true
 	case hasNumber(first):
-		return afterCompany || len(rest) > 0 || streetWord.MatchString(first)
+		return len(rest) > 0 || streetWord.MatchString(first)
 	case len(rest) == 1 && !company.MatchString(rest[0]) && countryOf(rest[0]) != "":
 		return true
 	}
-	return streetWord.MatchString(first) && (afterCompany || slices.ContainsFunc(rest, hasNumber))
+	return streetWord.MatchString(first) && slices.ContainsFunc(rest, hasNumber)
 }

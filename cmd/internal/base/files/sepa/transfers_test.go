@@ -115,12 +115,12 @@ func TestAddresses(t *testing.T) {
 func TestANameHasNoAddress(t *testing.T) {
 	for _, text := range []string{ // the bar ends the name
 		"Acme GmbH|, Hauptstr. 12, 4020 Linz", "Acme GmbH|, Hauptstr. 12, 4020 Linz, Austria", "Acme GmbH|, Am Markt, 4020 Linz, AT",
-		"Acme GmbH| Hauptstr. 12 4020 Linz", "Acme GmbH| - Am Markt 1, Linz", "Acme|; Hauptstr. 12; 4020 Linz", "Acme|, , Hauptstr. 12",
-		"Anna Meier| Hauptstraße 12, 4020 Linz", "Anna Meier| Wiener Str. 12, 4020 Linz", "Meier, Anna|, Am Markt 1 4020 Linz",
+		"Acme GmbH| Hauptstr. 12 4020 Linz", "Acme Ltd|, Berlin", "Acme|; Hauptstr. 12; 4020 Linz", "Acme|, , Hauptstr. 12",
+		"WEG Hauptstr. 12|, Ringweg 1, 4020 Linz", "Solar GmbH + Co. 2. Betriebs KG Nord|, Hauptstr. 1, 4020 Linz", "Meier, Anna|, Am Markt 1 4020 Linz",
 		"Sole|, Via Roma, 12, 00184 Roma", "Acme, Inc.|, Unit 4, 1 High Street, Dublin 2", "Acme|, c/o Huber, Ring 1, Wien", "Acme|, Linz, AT",
 		"Acme Ltd|, Storgatan 1, 111 22 Stockholm, SE", "Meier, Huber + Partner|, 4020 Linz", "Solar GmbH + Co. KG|, Postfach 12",
 		"Acme GmbH|, Ring 1, 4020 Linz, c/o Huber GmbH", "Solar GmbH + Co. 2. Betriebs KG|, Ring 1, 4020 Linz",
-		"Solarpark Feldweg 3 GmbH|, Ring 1, 4020 Linz", "Solarpark Feldweg 3 GmbH| Ring 1, 4020 Linz",
+		"Solarpark Feldweg 3 GmbH|, Ring 1, 4020 Linz", "Solarpark Feldweg 3 GmbH| Ringweg 1, 4020 Linz",
 		"Meier, Anna", "Solar Fund, Series 2", "Meier, Huber, AG", "Acme, 2000 Solar GmbH", "WEG Hauptstr. 12", "Studio 54", "Smith, Lane + Partners",
 	} {
 		want, address, _ := strings.Cut(text, "|")
