@@ -92,14 +92,15 @@ func (a *adoption) end() {
 	for _, l := range a.adopted {
 		state := "Its outcome is not known, so this run sends the same bytes."
 		if l.fate == tookEffect {
-			state = "It took effect already, so this run only reports its outcome."
+			state = "It took effect already, so this run only reports its outcome of that time."
 		}
 		adopted = append(adopted, fmt.Sprintf("Continuing with %s. %s", l.name(), state))
 	}
 	for _, l := range a.left {
-		if a.concerns(l) {
-			others = append(others, a.mention(l))
+		if !a.concerns(l) {
+			continue // its record stays until a run has mentioned it
 		}
+		others = append(others, a.mention(l))
 		if l.isOver() && a.mode.Sends() && l.Claim() {
 			a.remove(l.Record)
 		}

@@ -4,7 +4,7 @@
 //
 // A command that a verb has built is stored before it is sent, until its run is complete (stored.go). A later run with
 // the same cluster, era, signers and body adopts it instead of signing another (adopt.go), unless it has expired or can
-// no longer count (leftover.go). So a verb needs no code of its own to be repeated after a crash.
+// no longer count (leftover.go). Only a verb that also writes a file for the bank keeps the commands beside that.
 package signing
 
 import (
