@@ -77,7 +77,6 @@ func explain(c *cli.Context) error {
 	defer running.Wait()
 	e, err := explainEither(ctx, node, id)
 	if err != nil {
-		notePostedID(ctx, c, node, id, err)
 		done()
 		return err
 	}

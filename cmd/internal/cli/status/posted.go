@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -50,20 +49,6 @@ func objectsIn(e api.Explanation) []string {
 		return []string{e.Object, "setting/committee"}
 	}
 	return append(words.Each(e.Keys, func(k api.Key) string { return api.KindKey + "/" + k.Key }), e.Object)
-}
-
-// notePostedID describes a posted command whose ID the cluster has not found. The failure stands, since scripts wait
-// for explain to succeed.
-func notePostedID(ctx context.Context, c *cli.Context, node *client.Client, id string, failure error) {
-	digits := shell.IDDigits(api.KindCommand, id)
-	if digits == "" || !client.IsCode(failure, string(fsm.NotFound)) {
-		return
-	}
-	list, _ := node.ListInbox(ctx) // without it, the failure says enough
-	named := slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !strings.HasPrefix(one.ID.String(), digits) })
-	for _, line := range signing.Lookup(c, node).Describe(ctx, list, named) {
-		shell.PrintMessage(c, "%s\n", line)
-	}
 }
 
 // describeOwn describes the commands that wait for the signature of the key's owner.
