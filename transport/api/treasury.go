@@ -297,6 +297,7 @@ type Withdrawal struct {
 	Registered  string `json:"registered,omitempty" doc:"the registered account of the owner of an open withdrawal; a payout to any other is refused"`
 	NewAddress  bool   `json:"new_address,omitempty" doc:"the withdrawal is open, and its owner has never been paid to this address"`
 	CameBack    string `json:"came_back,omitempty" doc:"the withdrawal is open, and the last transfer to this address, which had this reference, came back or failed"`
+	DuplicateOf string `json:"duplicate_of,omitempty" doc:"the withdrawal is open and repeats this disbursement, for which no return counts any more"`
 	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes, or the treasury for a payee; until they are debited, an open withdrawal cannot be paid"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`

@@ -35,7 +35,7 @@ var livePayments = statuses(treasury.Status.Live)
 var paymentFilters = []filter{
 	{"All", ""},
 	{"Under way", livePayments},
-	{"Paid", treasury.Finalized.String()},
+	{"Final", treasury.Finalized.String()},
 	{"Ended without payment", statuses(func(s treasury.Status) bool { return !s.Live() && s != treasury.Finalized })},
 }
 

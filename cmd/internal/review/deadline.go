@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // A Deadline is the time by which a multisig command needs its last signature.
@@ -94,6 +95,8 @@ func (l Lookup) rollbackDeadline(ctx context.Context, b *fsm.Rollback) (Deadline
 	switch {
 	case err != nil:
 		return Deadline{}, err
+	case d.Transfer != nil && d.Transfer.State == treasury.Requested.String():
+		return Deadline{Cause: "the disbursement is finalized, but treasury recall can still stop its transfer"}, nil
 	case d.Waits == nil:
 		return Deadline{Cause: "the disbursement is " + words.Line(d.Status)}, nil
 	case d.Earliest == nil || d.Earliest.Finalized.At == 0: // a pause suspends the window

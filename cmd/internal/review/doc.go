@@ -34,7 +34,7 @@
 //	keys.go                    a principal's keys before and after, with keyring.go and keysigners.go
 //	worksizes.go               the lengths that a hardware token must sign
 //	money.go                   payouts, debits, recalls and budgets
-//	made.go                    transfers that the bank has made before their record
+//	stopped.go                 transfers against which a command is posted
 //	payees.go, dependencies.go proposals, and the open payments of a changed payee
 //	returns.go                 deposits that bring a transfer back
 //	corrections.go             corrections, with correctionfacts.go

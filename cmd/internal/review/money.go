@@ -122,6 +122,7 @@ func (r *reviewer) payoutCautions(ctx context.Context) error {
 		}
 	}
 	r.madeTransfers(ctx)
+	r.stoppedTransfers(ctx)
 	return errors.Join(unread, r.takenReferences(ctx))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -88,7 +89,7 @@ func proposalIn(c *fsm.Command) (b fsm.DisbursementBody, id string) {
 	return c.Body().(*fsm.Propose).DisbursementBody, c.Identity().String()
 }
 
-// checkRepeat holds a proposal back if the payment that it repeats has not come back, or is repeated already.
+// checkRepeat holds a proposal back if the payment that it repeats has not come back, is repeated already, or was smaller.
 func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id string) error {
 	first := claim.Repeated(b.Summary)
 	if first == "" {
@@ -98,11 +99,33 @@ func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id s
 	if err != nil {
 		return err
 	}
+	paid, err := decimal.Amount(d.Amount)
+	if err != nil {
+		return err
+	}
 	switch back := d.Returned(); {
 	case back == nil || d.Destination != b.Destination:
 		r.add(Hold, "no paid transfer of %.12s to %s is recorded as returned. See its next step: tallyvault explain %s", first, b.Destination, phrase.Quote(first))
 	case back.PaidAgainBy != "" && back.PaidAgainBy != id:
 		r.add(Hold, "the disbursement %.12s pays it again already: tallyvault treasury status %s", back.PaidAgainBy, phrase.Quote(back.PaidAgainBy))
+	case b.Amount.Cmp(paid) > 0:
+		r.add(Hold, "%.12s paid only %s. Repeat at most that, and propose any further money by itself.", first, r.money().Amount(d.Amount))
+	default:
+		return r.laterPayments(ctx, d.Disbursement, id)
 	}
 	return nil
+}
+
+// laterPayments names the disbursements other than id that may have replaced a returned one without referring to it.
+func (r *reviewer) laterPayments(ctx context.Context, returned api.Disbursement, id string) error {
+	later, err := narrow.Disbursements(ctx, r.Node, url.Values{
+		"destination": {returned.Destination}, "min_amount": {returned.Amount}, "max_amount": {returned.Amount},
+		"since": {fmt.Sprint(returned.Transfer.At)}, "status": {"draft,voting,queued,timelocked,executed,finalized"},
+	})
+	for _, d := range later {
+		if d.ID != id && d.ID != returned.ID {
+			r.add(Caution, "the later disbursement %.12s, %+q, has the same payee and amount. Check that it has not paid this invoice.", d.ID, d.Title)
+		}
+	}
+	return err
 }

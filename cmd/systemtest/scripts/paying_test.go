@@ -99,12 +99,12 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 	f.run("claim pay %s %s --post --yes --key ann.key --key ben.key", sola, kivu)
 	f.expect(0, write+"first.xml "+sola+" "+kivu, "2 transfers")
 	first := sepa.ID(f.file("first.xml"))
-	f.expect(0, "treasury payouts --key ann.key --format csv --out first.csv --again "+first, "2 transfers", "DO NOT PAY")
+	f.expect(0, "treasury payouts --key ann.key --format csv --out first.csv --again "+first, "0 transfers", "which is in the SEPA file")
 	f.expect(1, write+"part.xml "+sola, "into the SEPA file "+first)
 
 	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
 	f.expect(1, write+"second.xml --month "+month, "NOT in the file: .* of "+kivu, "--again "+first)
-	f.expect(1, "claim pay --key ann.key --out all.csv --month "+month, "into the SEPA file "+first)
+	f.expect(0, "claim pay --key ann.key --out all.csv --month "+month, "0 transfers", "in the SEPA file "+first)
 	second := f.file("second.xml")
 	if sepa.ID(second) == first || bytes.Count(second, []byte("<EndToEndId>")) != 1 || !bytes.Contains(second, []byte(companyIBANs["mwanga"])) {
 		t.Errorf("the second file is\n%s", second)
@@ -112,7 +112,7 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 
 	paid := f.claim(sola).Payments[0]
 	f.run("treasury record-payout %s --reference %s --result failed"+desk, paid.Withdrawal, paid.Reference)
-	f.expect(1, "treasury payouts --key ben.key --out again.xml --again "+first+asFile, "has a result", "--not-at-bank")
+	f.expect(1, "treasury payouts --key ben.key --out again.xml --again "+first+asFile, "has this file already", "--not-at-bank")
 	f.put("rejected.xml", `<Document><CstmrPmtStsRpt><OrgnlGrpInfAndSts><OrgnlMsgId>`+first+
 		`</OrgnlMsgId><GrpSts>RJCT</GrpSts></OrgnlGrpInfAndSts></CstmrPmtStsRpt></Document>`, 0o600)
 	f.expect(0, "treasury record-payout --statement rejected.xml"+desk, "failed: the bank has rejected it")
@@ -133,7 +133,7 @@ func TestDocumentsOfAMixedMonth(t *testing.T) {
 	f.run("account set mwanga cash" + desk)
 	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
 
-	f.expect(0, list+"all.csv", "3 transfers", "other computers")
+	f.expect(0, list+"all.csv", "3 transfers", "other computers", "that SEPA can make")
 	f.expect(1, file+"sola.xml "+sola, "into a list", "--not-at-bank")
 	f.expect(0, file+"sola.xml --not-at-bank "+sola, "1 transfer")
 	f.expect(1, file+"sola.xml --not-at-bank "+kivu+" "+sola, "exists already")
@@ -142,9 +142,9 @@ func TestDocumentsOfAMixedMonth(t *testing.T) {
 	f.expect(1, file+"month.xml --month "+month, "into the SEPA file "+id)
 	f.expect(0, list+"rest.csv", "2 transfers", "which is in the SEPA file "+id)
 
-	// Another computer finds the transfer of that ID, and keeps the manual transfer out of the month's file.
+	// Another computer gives the same claim the same ID, and keeps the manual transfer out of the month's file.
 	f.env = append(f.env, "STATE_DIRECTORY="+f.path("other"))
-	f.expect(0, "treasury payouts --key ben.key --again "+id+asFile, id+": 1 transfer")
+	f.expect(0, file+"other.xml "+sola, id+": 1 transfer")
 	f.expect(1, file+"month.xml --not-at-bank --month "+month, "2 transfers", "claim pay grant/mwanga/")
 	f.expect(0, list+"manual.csv", "1 transfer")
 
@@ -153,6 +153,8 @@ func TestDocumentsOfAMixedMonth(t *testing.T) {
 	f.put("bank.csv", "Date,Description,Amount\n"+time.Now().UTC().Format(time.DateOnly)+","+id+",-10.00\n", 0o600)
 	f.expect(0, "treasury record-payout --statement bank.csv"+desk, "paid: 10.00 EUR from provider/sola", "recorded 1")
 	f.expect(1, file+"late.xml --month "+month, "has this file already")
+	f.env = append(f.env, "STATE_DIRECTORY="+f.path("other"))
+	f.expect(1, file+"late.xml --not-at-bank "+kivu, "has this file already")
 }
 
 func TestAnInterruptedClaimPayContinues(t *testing.T) {
@@ -162,6 +164,7 @@ func TestAnInterruptedClaimPayContinues(t *testing.T) {
 	reference := strings.Replace(f.claim("grant/sola/" + month).Payments[0].Reference, "-01", "-02", 1)
 	f.run("treasury payout --to sola --amount 1.00 --reference %s --key ann.key --key ben.key --yes --out t.csv.command", reference)
 	f.expect(1, "claim pay --out t.csv grant/kivu/"+month+desk, "not among those of this run")
+	f.expect(1, "claim pay --out t.csv --part 2 --share 9 grant/sola/"+month+desk, "not among those of this run")
 	f.expect(1, "treasury payouts --by-hand --format csv --out t.csv"+desk, "not among those of this run")
 	f.expect(1, "claim pay --out t.csv --month "+month+desk, "Continuing with", "Not in the list", "provider/kivu.*the interrupted run did not have it")
 	if rows := f.read("t.csv"); len(rows) != 2 || rows[1][0] != reference {

@@ -64,6 +64,9 @@ func addPayout(s state, out *api.Explanation, name string) {
 	}
 	w, known := s.Book().Withdrawal(id)
 	if !known {
+		if out.Disbursement.Transfer != nil { // a recall deletes a withdrawal that never had a transfer
+			out.Sentence += ". The money " + recalled
+		}
 		return
 	}
 	out.Related = append(out.Related, api.KindWithdrawal+"/"+name)

@@ -91,7 +91,7 @@ func addReturn(s state, out *api.Explanation, row *treasury.Withdrawal, back *ap
 
 func shownWithdrawal(s state, row *treasury.Withdrawal) *api.Withdrawal {
 	list := []api.Withdrawal{query.WithdrawalOf(s.State, row)}
-	query.MarkAddresses(s.State, list)
+	query.MarkOpen(s.State, list)
 	return &list[0]
 }
 
@@ -134,8 +134,10 @@ func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 	case w.State == treasury.Paid:
 		return "is paid, with reference " + reference, ""
 	}
-	return "was recalled by the admins, and is back in the treasury", ""
+	return recalled, ""
 }
+
+const recalled = "was recalled by the admins, and is back in the treasury"
 
 const owedRunbook = "runbooks/recover-committee.md#a-lost-payout-is-owed"
 

@@ -24,6 +24,9 @@ func ReturnOf(s State, w *treasury.Withdrawal) *api.Return {
 	s.OweRows(receiptRows)
 	// The state proves the return, so a node that still fetches its journal states it without the details.
 	if found, err := depositsNamed(s, rights.Reader{All: true}, reference); err == nil && len(found) > 0 {
+		if found[0].Account != string(w.Account.Holder()) {
+			return nil
+		}
 		out.Amount, out.At, out.Leaf = found[0].Amount, found[0].At, found[0].Leaf
 	}
 	return out
@@ -81,13 +84,24 @@ func returnEvents(s State, reader rights.Reader, id treasury.ID) ([]api.Treasury
 		return nil, nil
 	}
 	back := ReturnOf(s, w)
-	if back == nil {
+	if back == nil || back.Leaf == 0 || !reader.ReadsAccount(w.Account.Holder()) {
 		return nil, nil
 	}
-	receipts, err := ReceiptsWithReference(s, reader, back.Reference)
-	var events []api.TreasuryEvent
-	for _, r := range receipts {
-		events = append(events, eventOf(r))
+	deposit, err := receiptAt(s, uint64(back.Leaf))
+	return []api.TreasuryEvent{eventOf(deposit)}, err
+}
+
+// duplicateOf returns the disbursement that the one with an ID repeats, if that counts as paid after all, or "".
+func duplicateOf(s State, id string) string {
+	d, err := s.Disbursement(id)
+	if err != nil {
+		return ""
 	}
-	return events, err
+	s.OweRows(RowsPerText)
+	body, _ := bodyOf(s, d) // without its text, no file gets the transfer
+	first, err := s.Disbursement(claim.Repeated(body.Summary))
+	if err != nil || disbursementOf(s, first).Returned() != nil {
+		return ""
+	}
+	return first.ID.String()
 }

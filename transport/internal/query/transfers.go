@@ -99,13 +99,13 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
 		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
 	}
-	MarkAddresses(s, out.Withdrawals)
+	MarkOpen(s, out.Withdrawals)
 	return out, nil
 }
 
-// MarkAddresses marks the open withdrawals whose addresses are new or have returned a transfer. If there is an open
+// MarkOpen adds to the open withdrawals what follows from earlier transfers. If there is an open
 // one, it examines all withdrawals.
-func MarkAddresses(s State, list []api.Withdrawal) {
+func MarkOpen(s State, list []api.Withdrawal) {
 	var open []*api.Withdrawal
 	history := map[treasury.AccountID][]api.Withdrawal{}
 	for i, w := range list {
@@ -128,6 +128,7 @@ func MarkAddresses(s State, list []api.Withdrawal) {
 	s.OweRows(examined)
 	for _, w := range open {
 		w.MarkAddress(slices.Concat(history[treasury.AccountID(w.Account)], recalled))
+		w.DuplicateOf = duplicateOf(s, w.ID)
 	}
 }
 

@@ -100,7 +100,7 @@ func pay(r *run) (err error) {
 	if signing.ModeOf(r.c).ToFile() {
 		err = p.writeApproved()
 	} else {
-		err = clitreasury.Payment{Plan: p.plan, Write: p.write, Owns: p.owns}.Run(r.c)
+		err = clitreasury.Payment{Plan: p.plan, Write: p.write, Owns: p.ownsRows}.Run(r.c)
 	}
 	if len(p.left) == 0 {
 		return err
@@ -115,6 +115,24 @@ func pay(r *run) (err error) {
 // owns reports whether a reference is that of a named claim.
 func (p *paying) owns(reference string) bool {
 	return slices.ContainsFunc(p.claims, func(c api.Claim) bool { return nameOf(c).HasReference(reference) })
+}
+
+// ownsRows reports whether each row of an interrupted run is recorded for a named claim, or is what this run would sign.
+func (p *paying) ownsRows(rows []fsm.PayoutRow) (bool, error) {
+	ctx, cancel := p.step()
+	defer cancel()
+	bank, err := clitreasury.ReadBank(shell.ShareReads(ctx, p.c), p.c, p.node)
+	if err != nil {
+		return false, err
+	}
+	recorded := map[string]bool{}
+	for _, c := range p.claims {
+		for _, made := range c.Payments {
+			recorded[nameOf(c).Reference(made.Part)] = true
+		}
+	}
+	due := fund.Pay(p.claims, bank.Accounts, p.order, p.money).Due
+	return !slices.ContainsFunc(rows, func(row fsm.PayoutRow) bool { return !recorded[row.Reference] && !slices.Contains(due, row) }), nil
 }
 
 // due returns the transfers that can be recorded, and notes the claims that must wait. It leaves out some references.

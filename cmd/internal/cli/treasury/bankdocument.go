@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // writeSEPA writes those of some transfers that wait for the bank. id stands for all of them, and is "" for a
@@ -61,6 +62,9 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 		case payouts.AnyList:
 			places = append(places, namesOf(group)+" into a list of manual transfers")
 		default:
+			if err := w.checkUnanswered(id); err != nil {
+				return err
+			}
 			places = append(places, namesOf(group)+" into the SEPA file "+id)
 		}
 	}
@@ -79,6 +83,18 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 	return shell.WithAdvice(errors.New(fact+", and a second document could pay that twice"), "%s", next)
 }
 
+// checkUnanswered returns an error if the books show that the bank has a file of this computer.
+func (w *writer) checkUnanswered(id string) error {
+	for _, p := range w.stated {
+		isPaid := p.Withdrawal.State == treasury.Paid.String() && payouts.Normal(p.Withdrawal.Reference) == p.Reference
+		if isPaid && w.memory.File(p.Reference) == id {
+			return shell.WithAdvice(fmt.Errorf("the bank has paid %s of the SEPA file %s, so it has this file already", p.Withdrawal.Reference, id),
+				"Record its statement: tallyvault treasury record-payout --statement FILE --post")
+		}
+	}
+	return nil
+}
+
 // nameManual names the transfers that no SEPA file can have, unless a list has them.
 func (w *writer) nameManual(list []payouts.Recorded) {
 	var unlisted []payouts.Recorded
@@ -93,54 +109,41 @@ func (w *writer) nameManual(list []payouts.Recorded) {
 	}
 }
 
-// writeList writes the transfers that people make. It omits those of SEPA files. Only the list that is requested by
-// the ID of such a file shows them, with a mark.
+// writeList writes the transfers that people make. It omits those of SEPA files, so it can be empty.
 func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorded, put func([]payouts.Transfer) error) error {
-	list, err := w.withoutFiled(id, waitingOf(all))
+	list, err := w.withoutFiled(waitingOf(all))
 	if err != nil {
 		return err
 	}
 	ready, err := w.plan(ctx, id, list)
-	if err != nil || len(ready) == 0 {
+	if err != nil || len(ready) == 0 && len(list) > 0 {
 		return err
 	}
-	var manual []payouts.Transfer
-	advice := "Make each once, and begin its text with its reference: the statement confirms it by that."
-	for i, t := range ready {
-		if id != "" && w.memory.File(t.Withdrawal.Reference) == id && !w.c.Bool(notAtBank) {
-			ready[i].Text += fmt.Sprintf(" (DO NOT PAY: already in the SEPA file %s)", id)
-			advice = "Make none of those that are marked DO NOT PAY."
-		} else {
-			manual = append(manual, t)
-		}
+	manual := slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !r.IsManual() })
+	if payouts.Euros(w.bank.Money) && len(manual) > 0 && len(manual) < len(list) {
+		shell.PrintMessage(w.c, "WARNING: this list also has transfers that SEPA can make. If anybody writes their file, use only this list: %s\n", payCommand(manual))
 	}
 	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != payouts.AnyList }); len(listed) > 0 {
 		shell.PrintMessage(w.c, "WARNING: an earlier list has %s too. Check which of them you have made.\n", namesOf(listed))
 	}
-	if err := w.memory.remember(w.c, payouts.AnyList, manual, func() error { return put(ready) }); err != nil {
+	if err := w.memory.remember(w.c, payouts.AnyList, ready, func() error { return put(ready) }); err != nil {
 		return err
 	}
-	w.report(cmp.Or(id, "The list"), ready, advice)
+	w.report(cmp.Or(id, "The list"), ready, "Make each once, and begin its text with its reference: the statement confirms it by that.")
 	return nil
 }
 
-// withoutFiled omits the transfers that are in another SEPA file than id. It is an error if none remains.
-func (w *writer) withoutFiled(id string, list []payouts.Recorded) ([]payouts.Recorded, error) {
-	var filed, rest []payouts.Recorded
-	for _, r := range list {
-		if file := w.memory.File(r.Reference); file != "" && file != id {
-			filed = append(filed, r)
-		} else {
-			rest = append(rest, r)
-		}
-	}
-	if len(rest) == 0 || w.c.Bool(notAtBank) {
+// withoutFiled omits the transfers that are in a SEPA file, unless the bank never got that.
+func (w *writer) withoutFiled(list []payouts.Recorded) ([]payouts.Recorded, error) {
+	isFiled := func(r payouts.Recorded) bool { return w.memory.File(r.Reference) != "" }
+	filed := slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !isFiled(r) })
+	if w.c.Bool(notAtBank) {
 		return list, w.checkUnwritten(filed)
 	}
 	for _, r := range filed {
 		shell.PrintMessage(w.c, "Not in the list: %s, which is in the SEPA file %s.\n", nameOfTransfer(r), w.memory.File(r.Reference))
 	}
-	return rest, nil
+	return slices.DeleteFunc(list, isFiled), nil
 }
 
 func (w *writer) report(name string, ready []payouts.Transfer, advice string) {

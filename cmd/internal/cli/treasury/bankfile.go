@@ -42,6 +42,7 @@ type writer struct {
 	node   *client.Client
 	bank   payouts.Bank
 	memory *memory
+	stated []api.Payout // all that it has read
 	from   sepa.Account // only for a file
 	left   error        // errLeftOut, once it has named a transfer that waits and is not written
 }
@@ -98,12 +99,9 @@ func (w *writer) writeID(ctx context.Context, id string) error {
 	if list := ofFile(all, id); len(list) > 0 {
 		return w.writeFile(ctx, id, list)
 	}
-	if len(references) == 0 {
-		references = payouts.FindFile(id, words.Each(waitingOf(all), func(r payouts.Recorded) string { return r.Reference }))
-	}
 	list := withReferences(all, references)
 	if len(list) == 0 || len(list) < len(references) {
-		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet, or another computer wrote it for some claims: tallyvault command pending")
 	}
 	return w.writeFile(ctx, id, list)
 }
@@ -162,12 +160,10 @@ func (w *writer) checkResult(id string, r payouts.Recorded) error {
 			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
 	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && !paid:
 		shell.PrintMessage(w.c, "Not in the file: %s, which has ended.\n", reference)
-	case !payouts.IsClaim(reference):
-		return shell.WithAdvice(answered, "If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
 	case paid:
-		return shell.WithAdvice(answered, "If it was paid in another way, name the other claims: tallyvault claim pay --help")
+		return shell.WithAdvice(answered, "Record its statement: tallyvault treasury record-payout --statement FILE --post")
 	default:
-		shell.PrintMessage(w.c, "WARNING: %s has a result, so it is left out, and the bank may have this file already.\n", reference)
+		return shell.WithAdvice(answered, "If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
 	}
 	return nil
 }
@@ -191,7 +187,7 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 	position := map[string]int{}
 	for i, r := range list {
 		marked := w.bank.Open[r.Withdrawal.ID]
-		r.Withdrawal.NewAddress, r.Withdrawal.CameBack = marked.NewAddress, marked.CameBack
+		r.Withdrawal.NewAddress, r.Withdrawal.CameBack, r.Withdrawal.DuplicateOf = marked.NewAddress, marked.CameBack, marked.DuplicateOf
 		candidates, position[r.Withdrawal.ID] = append(candidates, r.Withdrawal), i
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)
@@ -247,6 +243,7 @@ func (w *writer) recorded(ctx context.Context, prefix string) ([]payouts.Recorde
 		}
 		query.Set("after", next)
 	}
+	w.stated = append(w.stated, all...)
 	if prefix != payouts.ClaimPrefix {
 		return payouts.InFiles(all, nil), nil
 	}
@@ -320,7 +317,7 @@ func (w *writer) printList(list []payouts.Transfer) error {
 		return writeWhole(w.c, w.sheet(list, payouts.OfWithdrawals).CSV)
 	}
 	if w.c.Bool("json") {
-		return shell.PrintJSON(w.c, list)
+		return shell.PrintJSON(w.c, append([]payouts.Transfer{}, list...))
 	}
 	lines := [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
 	for _, t := range list {

@@ -46,7 +46,7 @@ func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l ma
 	if err != nil {
 		return l, err
 	}
-	addWrittenFiles(c, l.Files)
+	l.Files = withWrittenFiles(c, l.Files)
 	addWaiting(&l, waiting)
 	l.Now = nodes.Now()
 	return l, nil

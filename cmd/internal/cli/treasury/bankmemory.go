@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"time"
 
@@ -97,11 +98,13 @@ func (m *memory) remember(c *cli.Context, id string, list []payouts.Transfer, wr
 	return nil
 }
 
-// addWrittenFiles replaces the files of references by those into which this computer has written them.
-func addWrittenFiles(c *cli.Context, files map[string]string) {
-	m := memoryOf(c)
+// withWrittenFiles returns the files of references, with those into which this computer has written them.
+func withWrittenFiles(c *cli.Context, files map[string]string) map[string]string {
+	m, all := memoryOf(c), map[string]string{}
 	m.read()
-	for reference, id := range files {
-		files[reference] = cmp.Or(m.File(reference), id)
+	maps.Copy(all, files)
+	for reference := range m.Documents {
+		all[reference] = cmp.Or(m.File(reference), files[reference])
 	}
+	return all
 }

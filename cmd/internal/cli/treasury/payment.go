@@ -38,8 +38,8 @@ type Payment struct {
 	Plan func() ([][]fsm.PayoutRow, error)
 	// Write writes the transfers with the references that this run has sent, which may be none.
 	Write func(references []string) error
-	// Owns reports whether a run with these arguments can have made a reference. Only then does it continue with it.
-	Owns func(reference string) bool
+	// Owns reports whether a run with these arguments can have made some rows. Only then does it continue with them.
+	Owns func(rows []fsm.PayoutRow) (bool, error)
 }
 
 // Run takes the payment as far as the flags say. With --submit it also writes the transfers. The signed commands are
@@ -188,9 +188,11 @@ func (p Payment) interrupted(c *cli.Context, saved string) (signed []envelope.En
 	if len(references) == 0 || !payouts.IsReference(references[0]) {
 		return nil, fmt.Errorf("%s is no command with the transfers of a file", saved)
 	}
-	if i := slices.IndexFunc(references, func(reference string) bool { return !p.Owns(reference) }); i >= 0 {
-		return nil, shell.WithAdvice(fmt.Errorf("an interrupted run has signed the payment %s in %s, which is not among those of this run", references[i], saved),
-			"Repeat that run with its own arguments, since its payments may be recorded. For this one, name another --out.")
+	if owned, err := p.Owns(rowsIn(signed)); err != nil {
+		return nil, err
+	} else if !owned {
+		return nil, shell.WithAdvice(fmt.Errorf("an interrupted run has signed a payment in %s, which is not among those of this run, or has another amount", saved),
+			"This run has sent nothing. If that run was right, repeat it with its own arguments, since its payments may be recorded. For this one, name another --out.")
 	}
 	file, _ := limited.ReadFile(c.String("out"), maxBankFile) // usually there is none
 	if slices.ContainsFunc(references, func(reference string) bool { return bytes.Contains(file, []byte(reference)) }) {
@@ -200,16 +202,18 @@ func (p Payment) interrupted(c *cli.Context, saved string) (signed []envelope.En
 	return signed, nil
 }
 
-// referencesIn returns the references that commands record. It returns none if one of them is no payout.
-func referencesIn(list []envelope.Envelope) (references []string) {
+func referencesIn(list []envelope.Envelope) []string {
+	return words.Each(rowsIn(list), func(row fsm.PayoutRow) string { return row.Reference })
+}
+
+// rowsIn returns the rows that commands record. It returns none if one of them is no payout.
+func rowsIn(list []envelope.Envelope) (rows []fsm.PayoutRow) {
 	for _, e := range list {
 		parsed, err := command.Parse(e)
 		if err != nil || parsed.Type != fsm.TypePayout {
 			return nil
 		}
-		for _, row := range words.PayoutRows(parsed.Body().(*fsm.Payout)) {
-			references = append(references, row.Reference)
-		}
+		rows = append(rows, words.PayoutRows(parsed.Body().(*fsm.Payout))...)
 	}
-	return references
+	return rows
 }

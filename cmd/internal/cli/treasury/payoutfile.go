@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // recordPayouts records the references of all withdrawals that are ready. With --submit it then writes their file or list.
@@ -59,12 +60,22 @@ func recordPayouts(c *cli.Context) error {
 		}
 		return writeAgain(c, payouts.FileOf(references[0]))
 	}
-	owns := func(reference string) bool { return payouts.FileOf(reference) != "" }
+	owns := func(rows []fsm.PayoutRow) (bool, error) { return ownsPayouts(c, rows) }
 	if err := (Payment{Plan: plan, Write: write, Owns: owns}).Run(c); err != nil || !signing.ModeOf(c).Post {
 		return err
 	}
 	shell.Advise(c, "When it is approved, write the transfers:", againCommand(id))
 	return nil
+}
+
+// ownsPayouts reports whether the flags of a run allow the rows of an interrupted one.
+func ownsPayouts(c *cli.Context, rows []fsm.PayoutRow) (bool, error) {
+	p, err := readPayouts(c)
+	return !slices.ContainsFunc(rows, func(row fsm.PayoutRow) bool {
+		id, w := payouts.FileOf(row.Reference), p.bank.Open[fsm.Identity(row.Withdrawal).String()]
+		retries := w.State == treasury.Failed.String() && w.Reference != row.Reference
+		return id == "" || payouts.IsList(id) != p.bank.ByHand || retries && !p.bank.Retry
+	}), err
 }
 
 // isWritten reports whether a complete file for the bank is there. It is an error if payments came after it.

@@ -74,7 +74,7 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 	var ofClaims map[string]string
 	if slices.ContainsFunc(recorded, func(w api.Withdrawal) bool { return payouts.IsClaim(w.Reference) }) {
 		_, ofClaims, err = readClaimFiles(ctx, node)
-		addWrittenFiles(c, ofClaims)
+		ofClaims = withWrittenFiles(c, ofClaims)
 	}
 	p.addFiles(recorded, ofClaims)
 	if client.IsCode(err, string(fsm.Unauthorized)) { // an owner sees her transfers without their files

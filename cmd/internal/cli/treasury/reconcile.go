@@ -79,7 +79,7 @@ func treasuryReconcile(c *cli.Context) error {
 	if err := cmp.Or(err, addOwners(ctx, node, &owners)); err != nil {
 		return err
 	}
-	addWrittenFiles(c, owners.Files)
+	owners.Files = withWrittenFiles(c, owners.Files)
 	books, err := readBooks(ctx, c, node, period, false)
 	if err != nil {
 		return err

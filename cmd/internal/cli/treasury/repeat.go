@@ -68,7 +68,7 @@ func amountToRepeat(c *cli.Context, d api.Disbursement) (fsm.Amount, error) {
 func returnLine(d api.Disbursement, money phrase.Money) string {
 	line := "The transfer " + d.Returned().Clause(money.Amount, words.Time) + "."
 	if d.Returned().PaidAgainBy == "" {
-		line += " Check the payee's account. To pay it again: tallyvault treasury submit --repeats " + phrase.Quote(d.ID) + " --open"
+		line += " Check the payee's account and later payments. To pay it again: tallyvault treasury submit --repeats " + phrase.Quote(d.ID) + " --open"
 	}
 	return line
 }

@@ -11,7 +11,9 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -44,6 +46,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	if d.Returned() != nil {
 		lines = append(lines, "  "+returnLine(d.Disbursement, money))
 	}
+	lines = append(lines, holdLines(ctx, node, d.Disbursement, money)...)
 	for _, t := range d.Tallies {
 		lines = append(lines, fmt.Sprintf("  house %s: %d for, %d against, of %d; %d are needed", t.House, uint64(t.Approve), uint64(t.Reject), uint64(t.Weight), uint64(t.Required)))
 	}
@@ -59,6 +62,24 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 		return err
 	}
 	return shell.Prosef(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
+}
+
+// holdLines names the obstacle of a transfer that is still to be made.
+func holdLines(ctx context.Context, node *client.Client, d api.Disbursement, money phrase.Money) (lines []string) {
+	id, err := envelope.ParseIdentity(d.ID)
+	if err != nil || d.Transfer == nil || d.Transfer.State != treasury.Requested.String() && d.Transfer.State != treasury.Failed.String() {
+		return nil
+	}
+	books, err := payouts.ReadBooks(ctx, node, money, nil)
+	if err != nil && !shell.IsNotForKey(err) {
+		return []string{"  NOT COMPARED with the books: " + words.Reason(err) + "."}
+	}
+	for _, f := range books.Check([]fsm.PayoutRow{{Withdrawal: id}}) {
+		if f.Holds {
+			lines = append(lines, "  The transfer is held back: "+f.String())
+		}
+	}
+	return lines
 }
 
 // nameActors replaces the role that can act on a disbursement by the names of those who

@@ -50,8 +50,8 @@ func (b Books) Check(rows []fsm.PayoutRow) []Finding {
 	found := slices.DeleteFunc(b.check(list), func(f Finding) bool { return isMade(f.Row) })
 	for row, w := range list {
 		if isMade(row) {
-			cause := Describe(w, b.Money) + ": its reference says that the bank HAS MADE this transfer"
-			found = append(found, Finding{Row: row, Cause: cause, Next: "Sign only if the statement has that debit, and do not transfer that money again."})
+			cause := Describe(w, b.Money) + ": its reference says that the bank HAS PAID " + strings.Fields(rows[row].Reference)[2] + " " + b.Money.Symbol + " for it"
+			found = append(found, Finding{Row: row, Cause: cause, Next: "Sign only if the statement has that debit, and do not transfer that money again. Then record the statement again."})
 		}
 	}
 	return found
@@ -120,6 +120,9 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	switch {
 	case slices.Contains(b.Removed, w.Account):
 		return "is no longer registered", "Register the payee again, or take the payment back: tallyvault treasury recall --help"
+	case w.DuplicateOf != "":
+		return fmt.Sprintf("would be paid twice: this repeats the disbursement %.12s, for which no return counts any more", w.DuplicateOf),
+			"Record the right deposit for that return, or take this payment back: tallyvault treasury recall --help"
 	case owes != "":
 		return holder + "owes " + b.Money.Amount(owes) + " for a debit, a correction or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
 	case w.ID == "" && free.Cmp(needed) < 0:

@@ -34,7 +34,6 @@
 //	terms.go       the rows of their command
 //	references.go  the grammar
 //	files.go       the file of each recorded transfer
-//	fileid.go      the ID of a selection of transfers
 //	documents.go   the files and lists that are written
 //	write.go       SEPA files and lists
 package payouts

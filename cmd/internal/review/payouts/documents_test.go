@@ -1,8 +1,6 @@
 package payouts
 
 import (
-	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -29,23 +27,5 @@ func TestAFileKeepsItsContent(t *testing.T) {
 		if got := d.Of(claimOf(provider).Reference(1)); got != want {
 			t.Errorf("after a replacement, %s is in %q", provider, got)
 		}
-	}
-}
-
-func TestFindFile(t *testing.T) {
-	var all []string
-	for i := range 100 {
-		all = append(all, claimOf(strconv.Itoa(i)).Reference(1))
-	}
-	for _, file := range [][]string{all, all[99:], all[:98], {all[99], all[98]}} {
-		if got := FindFile(FileID(file), all); !slices.Equal(got, file) {
-			t.Errorf("found %v, want %v", got, file)
-		}
-	}
-	if got := FindFile(FileID(all[5:10])[:ShortField], all[:10]); !slices.Equal(got, all[5:10]) {
-		t.Errorf("by a cut ID: %v", got)
-	}
-	if got := FindFile(FileID(all[:50]), all); got != nil {
-		t.Errorf("beyond the limit: %v", got)
 	}
 }

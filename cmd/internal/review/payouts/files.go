@@ -2,6 +2,8 @@ package payouts
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -100,4 +102,10 @@ func InFiles(list []api.Payout, pairs Pairs) []Recorded {
 		}
 	}
 	return all
+}
+
+// FileID returns the ID of the file with these references, in this order. Release v1.1.1 has the same formula.
+func FileID(references []string) string {
+	sum := sha256.Sum256([]byte(strings.ToUpper(strings.Join(references, ""))))
+	return fmt.Sprintf("%s-%X", ClaimPrefix, sum[:12])
 }

@@ -53,7 +53,7 @@ func TestFilesWithAPartOfACommand(t *testing.T) {
 	check(t, map[string]comparison{
 		"one claim":       {sent(), moves{on(24, -60, "file="+id(two))}, wants{"now: " + two + " is paid"}},
 		"a cut ID":        {sent(), moves{on(24, -60, id(two)[:payouts.ShortField])}, wants{"now: " + two + " is paid"}},
-		"two commands":    {sent(), moves{on(24, -65, id(later, one))}, wants{"now: " + one + " is paid; " + later + " is paid"}},
+		"two commands":    {sent(), moves{on(24, -65, id(later, one))}, wants{"open: no record"}},
 		"another sum":     {sent(), moves{on(24, -65, "file="+id(two))}, wants{"open: another amount"}},
 		"recorded":        {records{payout(two, "paid", 60)}, moves{on(24, -60, "file="+id(two))}, wants{"before:"}},
 		"the rest":        {rest, moves{on(24, -60, "file="+id(lostTwo))}, wants{"now: " + lostTwo + " is paid"}},

@@ -151,6 +151,8 @@ func (m *matcher) proposeDebit(r *Result) {
 	case r.feeOf != nil:
 		r.Reason = fmt.Sprintf("a fee, probably: it has the text of the payout %q, whose amount is in another line", r.feeOf.Reference)
 		r.Next = m.feeCommand(r, r.Amount)
+	case len(r.made) == 1 && r.made[0].underWay():
+		m.askAboutRest(r, r.made[0])
 	case r.lessThan != nil:
 		r.settle(Open, m.hasOtherAmount(r.lessThan), "")
 		r.Next = "if it is a fee in full, and no transfer: " + m.feeCommand(r, r.Amount) + "\nif the bank paid too little, ask the bank: " + r.lessThan[0].Lookup() +

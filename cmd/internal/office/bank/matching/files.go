@@ -4,7 +4,6 @@ import (
 	"math/big"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -23,25 +22,20 @@ func withoutManual(command []*Record) []*Record {
 	return file
 }
 
-// payoutsOfFile returns the payouts of the file that the bank names on a day, or nil. The index lacks a file that
-// another computer wrote for a selection of transfers, but its ID proves them.
-func (m *matcher) payoutsOfFile(id string, day time.Time) []*Record {
-	if file := m.payoutIndex.files[bare(id)]; file != nil {
+// payoutsOfFile returns the payouts of the file that the bank names, or nil. The index lacks some files with a part of a
+// command. Their ID proves the usual parts: one transfer, or all that have not failed.
+func (m *matcher) payoutsOfFile(id string) []*Record {
+	if file := m.payoutIndex.files[bare(id)]; file != nil || len(id) < payouts.ShortField {
 		return withoutManual(file)
 	}
-	recent := slices.DeleteFunc(slices.Clone(m.payouts), func(p *Record) bool {
-		return !payouts.IsReference(p.Reference) || !p.underWay() && p.At.Before(day.Add(-nearby))
-	})
-	slices.SortFunc(recent, func(a, b *Record) int { return m.Pairs.Compare(a.Reference, b.Reference) })
-	sources := [][]*Record{recent} // named claims can be of several commands
-	for _, command := range words.GroupBy(recent, m.fileOf) {
-		file := withoutManual(command)
-		sources = append(sources, file, slices.DeleteFunc(slices.Clone(file), m.isUnpaid))
-	}
-	for _, source := range slices.CompactFunc(sources, slices.Equal) {
-		found := payouts.FindFile(strings.ToUpper(id), words.Each(source, func(p *Record) string { return p.Reference }))
-		if found != nil {
-			return slices.DeleteFunc(source, func(p *Record) bool { return !slices.Contains(found, strings.ToUpper(p.Reference)) })
+	for _, command := range m.payoutIndex.files {
+		rest := slices.DeleteFunc(slices.Clone(withoutManual(command)), func(p *Record) bool { return !p.Booked() && !p.underWay() })
+		slices.SortFunc(rest, func(a, b *Record) int { return m.Pairs.Compare(a.Reference, b.Reference) })
+		for _, part := range append(slices.Collect(slices.Chunk(command, 1)), rest) {
+			references := words.Each(part, func(p *Record) string { return p.Reference })
+			if strings.HasPrefix(payouts.FileID(references), strings.ToUpper(id)) {
+				return part
+			}
 		}
 	}
 	return nil

@@ -32,12 +32,13 @@ func (m *matcher) guessPayouts() {
 		}
 	}
 	combineDebits(m.unexplained(), (*Result).partOf, m.concludeParts)
-	combineDebits(m.unexplained(), (*Result).recipientKey, m.concludeParts)
+	combineDebits(m.unexplained(), m.recipientOf, m.concludeParts)
+	combineDebits(m.unexplained(), func(*Result) bool { return true }, m.concludeParts)
 	m.guessFiles()
 	for _, r := range m.unnamed() {
 		m.guessByAmount(parts{r})
 	}
-	combineDebits(m.unnamed(), (*Result).recipientKey, m.guessByAmount)
+	combineDebits(m.unnamed(), m.recipientOf, m.guessByAmount)
 	for _, r := range m.unnamed() {
 		m.askAboutOtherAmount(r)
 	}
@@ -79,8 +80,11 @@ func (m *matcher) guessFiles() {
 // that may have been recorded for these very debits.
 func (m *matcher) guessByAmount(list parts) {
 	first, sum := list[0], list.sum()
-	unsent := m.payableBy(first, m.open.unsent[sum.String()])
-	sent := m.near(first, sum, func(p *Record) bool { return m.isFreeFor(first, p) && p.underWay() })
+	unsent := m.payableBy(first, m.unsent[sum.String()])
+	named := m.payableBy(first, m.openTo(first))
+	sent := m.near(first, sum, func(p *Record) bool {
+		return m.isFreeFor(first, p) && p.underWay() && (len(named) == 0 || m.mayReach(first, p))
+	})
 	paid := m.near(first, sum, func(p *Record) bool {
 		isTyped := !payouts.IsReference(p.Reference) && !payouts.IsMade(p.Reference)
 		isLikely := !p.At.Before(m.firstDecision(first)) && m.mayReach(first, p) && (isTyped || len(unsent) == 0)
@@ -91,10 +95,14 @@ func (m *matcher) guessByAmount(list parts) {
 		m.taken[sent] = true
 		open = append(open, sent)
 	}
-	choices := m.choicesFor(first, open)
+	var choices []string
+	if len(open) > 0 {
+		open = distinct(append(open, named...)) // it may be a part of another payment to her
+		choices = m.choicesFor(first, open)
+	}
 	for _, r := range list {
 		switch {
-		case sent != nil && len(unsent) == 0:
+		case sent != nil && len(open) == 1:
 			r.settle(Open, list.subject()+m.describeOpen(sent), resultCommand(sent, treasury.Paid)+"\n"+m.ifAnotherDebit(r))
 		case sent == nil && paid != nil:
 			m.perhapsRecorded(r, paid)

@@ -19,30 +19,32 @@ type index struct {
 
 func (m *matcher) indexOf(records []*Record) index {
 	x := index{records: map[string][]*Record{}, files: map[string][]*Record{}, cut: map[string][]*Record{}, cutFiles: map[string][]string{}}
-	add := func(to map[string][]*Record, name string, r *Record) {
-		if name = bare(name); name == "" {
-			return
-		}
-		if to[name] = append(to[name], r); !slices.Contains(x.lengths, len(name)) {
-			x.lengths = append(x.lengths, len(name))
-		}
-	}
 	for _, r := range records {
-		add(x.records, r.name(), r)
+		x.add(x.records, r.name(), r)
 		if typed, err := url.PathUnescape(r.name()); err == nil && typed != r.name() { // it is in another alphabet
-			add(x.records, typed, r)
+			x.add(x.records, typed, r)
 		}
 		id := m.fileOf(r)
 		if short := shortened(id); short != "" && x.files[bare(id)] == nil {
 			x.cutFiles[short] = append(x.cutFiles[short], bare(id))
 		}
-		add(x.files, id, r)
+		x.add(x.files, id, r)
 		if short := shortened(r.Reference); short != "" {
 			x.cut[short] = append(x.cut[short], r)
 		}
 	}
 	slices.SortFunc(x.lengths, func(a, b int) int { return b - a })
 	return x
+}
+
+// add adds a record to one of the maps of the index.
+func (x *index) add(to map[string][]*Record, name string, r *Record) {
+	if name = bare(name); name == "" {
+		return
+	}
+	if to[name] = append(to[name], r); !slices.Contains(x.lengths, len(name)) {
+		x.lengths = append(x.lengths, len(name))
+	}
 }
 
 // find returns the records and the files that texts mention. Banks break long texts anywhere and drop dashes, so

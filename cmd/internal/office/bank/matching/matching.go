@@ -71,7 +71,7 @@ type Ledger struct {
 	Addresses map[string]string
 	Unsent    []*Record
 	Proposed  map[string][]Proposal
-	// Files has the ID of the file for each payment of a claim, by its normal reference. Pairs finds its company.
+	// Files has the ID of the file for each payment of a claim or of a remembered file, by its normal reference. Pairs finds its company.
 	Files map[string]string
 	Pairs payouts.Pairs
 	// Balances are the money that the treasury and each payer can spend.
@@ -191,15 +191,16 @@ type Result struct {
 	undone       []*inflow               // reversed deposits that it may take back, although nothing shows that
 	hasNoCredit  bool                    // it takes a credit back, and none has its amount
 
-	made     []*Record // the payouts whose references name this debit
-	withRest *Record   // the payout from which its amount differs
-	rest     *big.Int  // by how much: a fee below zero, and above zero fees that came back
-	feeOf    *Record   // the payout that it names, and that another movement has with its exact amount
-	refunds  *Result   // the fee of a payout that it gives back
-	lessThan []*Record // the payouts that it names with too small an amount, if there is no such movement
-	isReturn bool      // a reference or a decision proves that it brings a payout back
-	reported []*Record // the payouts that it rejects or holds
-	choices  []string  // next steps, one for each decision
+	made     []*Record  // the payouts whose references name this debit
+	openTo   *[]*Record // or nil, until it is needed
+	withRest *Record    // the payout from which its amount differs
+	rest     *big.Int   // by how much: a fee below zero, and above zero fees that came back
+	feeOf    *Record    // the payout that it names, and that another movement has with its exact amount
+	refunds  *Result    // the fee of a payout that it gives back
+	lessThan []*Record  // the payouts that it names with too small an amount, if there is no such movement
+	isReturn bool       // a reference or a decision proves that it brings a payout back
+	reported []*Record  // the payouts that it rejects or holds
+	choices  []string   // next steps, one for each decision
 }
 
 // Change is the result of a payout that is to be recorded.
@@ -230,8 +231,9 @@ type matcher struct {
 	names, fees       map[string]int             // how many references of each family are given out
 	derivedRecords    derivedRecords
 	stories           map[*Record]*story
-	unclear           []*Result // debits that may take a credit back
-	open              openPayments
+	unclear           []*Result            // debits that may take a credit back
+	unsent            map[string][]*Record // by amount
+	recipients        index                // of unsent payments and payouts under way
 	depositIndex      index
 	payoutIndex       index
 }
@@ -296,13 +298,13 @@ func newMatcher(l Ledger) *matcher {
 		}
 	}
 	m.depositIndex, m.payoutIndex = m.indexOf(m.deposits), m.indexOf(m.payouts)
-	m.open = m.indexOpen()
+	m.indexOpen()
 	return m
 }
 
 // fileOf returns the ID of the file or list of a payout, or "".
 func (m *matcher) fileOf(p *Record) string {
-	return cmp.Or(payouts.FileOf(p.Reference), m.Files[normal(p.Reference)])
+	return cmp.Or(m.Files[normal(p.Reference)], payouts.FileOf(p.Reference))
 }
 
 // The signs of movements.

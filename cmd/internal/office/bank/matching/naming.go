@@ -82,7 +82,7 @@ func (m *matcher) namingOf(r *Result) (n naming) {
 		n.cut = len(n.named)+len(cutFiles) > 0
 	}
 	if n.own != "" && !single && len(n.named)+len(files) == 0 {
-		if file := m.payoutsOfFile(n.own, r.Date); file != nil {
+		if file := m.payoutsOfFile(n.own); file != nil {
 			files = append(files, file)
 		}
 	}

@@ -66,7 +66,7 @@ func (m *matcher) concludeParts(list parts) {
 		return
 	}
 	p := list[at].partOf()
-	isOfOther := func(r *Result) bool { return r.lessThan != nil && r.partOf() != p || !m.mayReach(r, p) }
+	isOfOther := func(r *Result) bool { return r.partOf() != p && (r.lessThan != nil || !m.mayReach(r, p)) }
 	if list.sum().Cmp(p.Amount) != 0 || slices.ContainsFunc(list, isOfOther) || m.storyOf(p).debit != nil {
 		return
 	}

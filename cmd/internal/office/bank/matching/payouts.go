@@ -240,7 +240,11 @@ func (m *matcher) cameBackLate(r *Result, p *Record) {
 			return
 		}
 	}
-	reason := "the payout came back" + r.because() + " after it was recorded as paid, so the money belongs to " + p.Party + " again"
+	owner := p.Party
+	if holderOf(p.Account) != p.Account {
+		owner = "the treasury"
+	}
+	reason := "the payout came back" + r.because() + " after it was recorded as paid, so the money belongs to " + owner + " again"
 	r.choices = append(r.choices, command)
 	if charge := new(big.Int).Sub(new(big.Int).Abs(p.Amount), r.Amount); charge.Sign() > 0 {
 		reason += "; it is " + m.amount(charge) + " less than was paid"

@@ -32,7 +32,7 @@ func (m *matcher) findRepeats(unlinked []*Result) {
 func (m *matcher) linkRepeat(r *Result, s *story) bool {
 	p := s.payout
 	// Only a decision can tell a debit from the payment by hand of something that is still open.
-	hasRival := slices.ContainsFunc(m.payableBy(r, m.open.unsent[r.Amount.String()]), func(open *Record) bool {
+	hasRival := slices.ContainsFunc(m.payableBy(r, m.unsent[r.Amount.String()]), func(open *Record) bool {
 		return open.Withdrawal != p.Withdrawal || r.place > s.back.place
 	})
 	switch {

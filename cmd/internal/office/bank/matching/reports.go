@@ -24,7 +24,7 @@ func (m *matcher) findReported() {
 func (m *matcher) reportedBy(r *Result) []*Record {
 	list := m.payoutIndex.records[bare(r.Order)]
 	if r.Batch {
-		list = m.payoutsOfFile(r.File, r.Date)
+		list = m.payoutsOfFile(r.File)
 	}
 	what := "the bank has rejected a transfer"
 	if r.Hold != nil {

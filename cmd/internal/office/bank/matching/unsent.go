@@ -1,51 +1,55 @@
 package matching
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// openPayments has the payments that somebody may have made in online banking, without their reference.
-type openPayments struct {
-	unsent      map[string][]*Record // by amount
-	byRecipient map[string][]*Record // by the keys of [recipientKeys]; these include payouts under way
-}
-
-func (m *matcher) indexOpen() openPayments {
-	x := openPayments{unsent: map[string][]*Record{}, byRecipient: map[string][]*Record{}}
+// indexOpen indexes the payments that somebody may have made in online banking, without their reference.
+func (m *matcher) indexOpen() {
+	m.unsent, m.recipients = map[string][]*Record{}, index{records: map[string][]*Record{}}
 	underWay := slices.DeleteFunc(slices.Clone(m.payouts), func(p *Record) bool { return !p.underWay() })
 	for i, p := range slices.Concat(m.Unsent, underWay) {
 		if payouts.IsCorrection(p.Payee) {
 			continue
 		}
 		if i < len(m.Unsent) {
-			x.unsent[p.Amount.String()] = append(x.unsent[p.Amount.String()], p)
+			m.unsent[p.Amount.String()] = append(m.unsent[p.Amount.String()], p)
 		}
-		for _, key := range recipientKeys(p) {
-			x.byRecipient[key] = append(x.byRecipient[key], p)
+		name, _, _ := strings.Cut(p.Payee, ",")
+		for _, key := range []string{ibanOf(p.Payee), name, strings.TrimPrefix(p.Account, string(treasury.PayeeAccount("")))} {
+			m.recipients.add(m.recipients.records, key, p)
 		}
 	}
-	return x
 }
 
-// recipientKeys returns the IBAN and the name in the address of a payment, as far as it has them.
-func recipientKeys(p *Record) []string {
-	name, _, _ := strings.Cut(p.Payee, ",")
-	return slices.DeleteFunc([]string{ibanOf(p.Payee), bare(name)}, func(key string) bool { return key == "" })
-}
-
-// recipientKey returns the IBAN to which a debit went, or else the name, or "".
-func (r *Result) recipientKey() string {
-	if r.IBAN != "" {
-		return r.IBAN
+// openTo returns the open payments whose recipient a debit mentions, by her IBAN or her name.
+func (m *matcher) openTo(r *Result) []*Record {
+	if r.openTo == nil {
+		found, _ := m.recipients.find(append([]string{r.IBAN, r.Party}, r.Texts...))
+		r.openTo = new(distinct(found[:min(len(found), compared)]))
 	}
-	return bare(r.Party)
+	return *r.openTo
+}
+
+func distinct(list []*Record) []*Record {
+	return words.Each(words.GroupBy(list, func(p *Record) *Record { return p }), func(same []*Record) *Record { return same[0] })
+}
+
+// recipientOf returns a text that is equal for debits to one recipient. It is empty if the statement names none.
+func (m *matcher) recipientOf(r *Result) string {
+	if open := m.openTo(r); len(open) > 0 {
+		return open[0].Account
+	}
+	return cmp.Or(r.IBAN, bare(r.Party))
 }
 
 // payableBy returns those of some open payments that the day and the recipient of a debit do not rule out.
@@ -60,10 +64,13 @@ func (m *matcher) payableBy(r *Result, list []*Record) (possible []*Record) {
 
 // mayReach reports whether a debit can have gone to the recipient of a payment, who may have several bank accounts.
 func (m *matcher) mayReach(r *Result, p *Record) bool {
-	if !differ(r.IBAN, ibanOf(p.Payee)) || slices.Contains(m.owners[r.IBAN], p.Account) {
+	if slices.Contains(m.owners[r.IBAN], p.Account) {
 		return true
 	}
-	return slices.Contains(recipientKeys(p), bare(r.Party))
+	if named := m.openTo(r); len(named) > 0 {
+		return slices.ContainsFunc(named, func(open *Record) bool { return open.Account == p.Account })
+	}
+	return !differ(r.IBAN, ibanOf(p.Payee))
 }
 
 // askAboutOpen asks whether a debit pays one of some open payments. Until then, a file for the bank would pay it again.
@@ -75,11 +82,18 @@ func (m *matcher) askAboutOpen(r *Result, reason string, choices []string) {
 	r.settle(Open, reason, strings.Join(choices, "\n")+"\n"+m.ifAnotherDebit(r))
 }
 
-// askAboutOtherAmount asks about a debit to the recipient of an open payment with another amount.
+// askAboutOtherAmount asks about a debit that mentions the recipient of an open payment with another amount. A name can
+// be there by chance, so the payments with its amount are choices too.
 func (m *matcher) askAboutOtherAmount(r *Result) {
-	if open := m.payableBy(r, m.open.byRecipient[r.recipientKey()]); len(open) > 0 {
-		reason := "it went to the recipient of " + m.describeOpen(open[0]) + ": it may be a part of that, or include it"
-		m.askAboutOpen(r, reason, m.choicesFor(r, open))
+	if len(m.openTo(r)) == 0 {
+		return
+	}
+	open := m.payableBy(r, m.openTo(r))
+	if r.IBAN == "" {
+		open = append(open, slices.DeleteFunc(slices.Clone(m.unsent[r.Amount.String()]), func(p *Record) bool { return m.mayReach(r, p) })...)
+	}
+	if len(open) > 0 {
+		m.askAboutOpen(r, "perhaps it pays some or all of "+m.describeOpen(open[0]), m.choicesFor(r, open))
 	}
 }
 
@@ -136,4 +150,15 @@ func (m *matcher) findMade() {
 			}
 		}
 	}
+}
+
+// askAboutRest asks what becomes of a payout that the admins have recorded for a smaller debit.
+func (m *matcher) askAboutRest(r *Result, p *Record) {
+	rest := m.amount(new(big.Int).Sub(r.Amount, p.Amount))
+	r.settle(Open, fmt.Sprintf("it pays a part of %s, and %s are missing", m.describeOpen(p), rest), strings.Join([]string{
+		"if the rest is owed, transfer it by hand unless that is done, and give one statement with all parts",
+		"if it is not owed: " + resultCommand(p, treasury.Failed),
+		"and: tallyvault treasury recall " + phrase.Quote(p.Withdrawal) + " --post",
+		"and: " + m.debitCommand(holderOf(p.Account), r.Amount, r.feeReference, "paid to "+p.Account),
+	}, "\n"))
 }

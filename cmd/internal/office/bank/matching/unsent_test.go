@@ -25,6 +25,8 @@ func TestDebitsWithoutAReference(t *testing.T) {
 		"twice":                      {nil, moves{on(25, -700, toAcme), on(25, -700, toAcme)}, wants{asks, asks}},
 		"a first part":               {nil, moves{on(25, -400, toAcme)}, wants{asks}},
 		"a part with her name":       {nil, moves{on(25, -400, "party=Acme Ltd")}, wants{asks}},
+		"her name in the text":       {nil, moves{on(25, -400, "ACME first half")}, wants{asks}},
+		"her IBAN in the text":       {nil, moves{on(25, -400, "to "+ibanOfCity)}, wants{asks}},
 		"with a charge":              {nil, moves{on(25, -702, toAcme)}, wants{asks}},
 		"parts beside a fee":         {nil, moves{on(25, -400), on(25, -5), on(25, -300)}, wants{asks, "foreign: a fee", asks}},
 		"after last month's rent":    {paid("wire 7", 1), moves{on(25, -700, toAcme)}, wants{asks}},
@@ -73,4 +75,33 @@ func TestTwoLateReturnsOfOneAmount(t *testing.T) {
 		moves{on(25, 700, "wire 77"), on(25, 700, "wire 88")},
 		wants{"open: came back after it was recorded", "before: as the return"},
 	}})
+}
+
+func TestAPartWithTheAmountOfAnotherInvoice(t *testing.T) {
+	l := ledgerOf(nil)
+	other := with(invoiceOf("c07a", "requested", 300), func(r *Record) { r.Account, r.Payee = "payee/cora", "Cora, "+ibanOfTown })
+	l.Unsent = records{other, invoiceOf("7e57", "requested", 500)}
+	for _, r := range Match(statementOf(moves{on(25, -200, "Acme Ltd a"), on(25, -300, "Acme Ltd b")}), l) {
+		if !strings.Contains(r.Reason, "2 debits that add up to the payment 7e57") || strings.Contains(r.Next, "c07a") {
+			t.Error(r)
+		}
+	}
+}
+
+func TestAShortPaymentEnds(t *testing.T) {
+	s, a := statementOf(moves{on(25, -680, "iban="+ibanOfCity)}), &admins{t, ledgerOf(nil)}
+	p := invoiceOf("7e57", "requested", 700)
+	a.Unsent = records{p}
+	p.Reference = strings.Split(a.give(s)[0].Next, "'")[1]
+	p.State, a.Records, a.Unsent = "sent", a.Unsent, nil
+	r := a.give(s)[0]
+	if !strings.Contains(r.Reason, "20.00 EUR are missing") {
+		t.Fatal(r)
+	}
+	steps := strings.Split(r.Next, "\n")
+	a.run(steps[1])
+	a.run(steps[3]) // the recall between them changes no record
+	if a.finish(s); a.money("") != -68000 {
+		t.Error(a.money(""))
+	}
 }

@@ -2,10 +2,12 @@ package review
 
 import (
 	"context"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // madeTransfers holds back a new transfer for a withdrawal that the bank has paid already, according to a posted command.
@@ -26,6 +28,23 @@ func (r *reviewer) madeTransfers(ctx context.Context) {
 				r.add(level, "a posted command records that the bank HAS PAID %s to %+q already. Approve or decline that first: tallyvault command show %s",
 					r.money().Amount(row.Amount.String()), row.Payee, phrase.Quote(ShortID(p.Command)))
 			}
+		}
+	}
+}
+
+// stoppedTransfers names the posted commands that would take one of the transfers back, or change its payee.
+func (r *reviewer) stoppedTransfers(ctx context.Context) {
+	own := map[string]bool{}
+	for _, one := range r.list {
+		for _, row := range spendingOf(one) {
+			own[row.Account] = true
+			own[api.KindWithdrawal+"/"+fsm.Identity(row.Withdrawal).String()] = true
+		}
+	}
+	for p, other := range r.otherPosted(ctx, fsm.TypeRecall, fsm.TypeSetPayee) {
+		if slices.ContainsFunc(moneySubjects(other.Body()), func(m mention) bool { return own[m.kind+"/"+m.id] }) {
+			r.add(Caution, "a posted %s (signed by %s) may STOP one of these transfers. Decide on that first: tallyvault command show %s",
+				other.Name(), signersOf(p), phrase.Quote(ShortID(p.Command)))
 		}
 	}
 }
