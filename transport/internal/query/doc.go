@@ -27,6 +27,7 @@
 //	treasury.go, treasurycourse.go, treasuryexport.go, pause.go   the treasury's balance, history, rules, export and pauses
 //	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
+//	returns.go                       transfers that came back after they were paid
 //	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
 //	keys.go                          keys, lanes and the admins' rules
 package query

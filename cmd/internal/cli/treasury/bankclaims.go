@@ -99,8 +99,11 @@ func nameOfTransfer(r payouts.Recorded) string {
 
 // payCommand returns the command that writes the list for the claims of some transfers.
 func payCommand(list []payouts.Recorded) string {
-	names := words.Each(list, func(r payouts.Recorded) string { return phrase.Quote(r.Claim.String()) })
-	return "tallyvault claim pay " + strings.Join(names, " ") + " --out FILE"
+	line := []string{"tallyvault claim pay"}
+	for _, r := range list {
+		line = append(line, phrase.Quote(r.Claim.String()))
+	}
+	return strings.Join(append(line, "--out FILE"), " ")
 }
 
 // writeNewest writes the first of some files that it can, which is the newest, and names the transfers of the others.

@@ -67,6 +67,7 @@
 //	chargebacks.go  debits that may do so
 //	payouts.go      transfers of the committee, and their results
 //	naming.go       the payouts that a movement names
+//	files.go        those of a SEPA file
 //	reports.go      those that the bank rejects or holds
 //	returns.go      credits that may bring them back
 //	outflows.go     the amounts with which they can come back
