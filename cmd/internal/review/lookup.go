@@ -35,6 +35,9 @@ const shownPending = 5
 
 // On describes the posted commands that belong to any of the objects.
 func (l Lookup) On(ctx context.Context, objects ...string) Found {
+	if len(objects) == 0 {
+		return Found{None: true}
+	}
 	objects = words.Each(objects, canonical)
 	ofMeter := slices.ContainsFunc(objects, func(o string) bool { return strings.HasPrefix(o, kindMeter+"/") })
 	list, err := l.Node.ListInbox(ctx)

@@ -141,6 +141,8 @@ func canonical(object string) string {
 func ObjectsOfPayment(d api.Disbursement) []string {
 	objects := []string{api.KindDisbursement + "/" + d.ID, api.KindWithdrawal + "/" + d.ID}
 	switch {
+	case d.Waits == nil && d.Transfer == nil:
+		return nil // it has ended
 	case d.Waits == nil:
 	case d.Waits.For == treasury.WaitUnpause:
 		objects = append(objects, "pause/"+treasury.ScopeTreasury, "pause/"+treasury.ScopeAll)

@@ -18,10 +18,7 @@ import (
 
 // explanationWithPosted returns the text of an explanation, followed by the posted commands of its object.
 func explanationWithPosted(ctx context.Context, c *cli.Context, node *client.Client, money phrase.Money, e api.Explanation) string {
-	var posted review.Found
-	if objects := objectsIn(e); len(objects) > 0 {
-		posted = signing.Lookup(c, node).On(ctx, objects...)
-	}
+	posted := signing.Lookup(c, node).On(ctx, objectsIn(e)...)
 	for i, w := range e.Waits {
 		if posted.Waits && len(w.Who) == 0 {
 			e.Waits[i].Who = []string{"admins, see below"}
