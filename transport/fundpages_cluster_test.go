@@ -36,7 +36,7 @@ func TestSystemPagesFollowWhatAFundUses(t *testing.T) {
 	v.Threshold(&fsm.Deposit{Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 5_000}, Reference: "tranche"})
 	v.Until("the release", func() bool { return v.settlement("1").Status == "released" })
 	v.correct(1, fsm.CorrectionRow{Meter: meterA, Settlement: 1, Units: 3_000, Amount: fsm.Amount{Lo: 300}})
-	const money = "Left for further claims 4,500 BLOCK Still owed 500 BLOCK 500 BLOCK released Paid 0 BLOCK Left below the ceiling 1,500 BLOCK"
+	const money = "Left for further claims 4,500 BLOCK Still owed 500 BLOCK 500 BLOCK released Paid 0 BLOCK 300 BLOCK recovered by corrections Left below the ceiling 1,500 BLOCK"
 	v.page("ada", "/", money, "5 kWh 800 BLOCK 300 BLOCK corrected")
 	v.page("windy", "/", "There is no claim yet.", "not: 500 BLOCK")
 

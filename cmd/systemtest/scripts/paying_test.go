@@ -166,6 +166,8 @@ func TestAnInterruptedClaimPayContinues(t *testing.T) {
 	f.expect(1, "claim pay --out t.csv grant/kivu/"+month+desk, "not among those of this run")
 	f.expect(1, "claim pay --out t.csv --part 2 --share 9 grant/sola/"+month+desk, "not among those of this run")
 	f.expect(1, "treasury payouts --by-hand --format csv --out t.csv"+desk, "not among those of this run")
+	f.expect(1, "claim pay --out t.csv --month "+month+desk, "not among those of this run") // it lacks --part 2
+	f.run("submit t.csv.command --key ann.key")
 	f.expect(1, "claim pay --out t.csv --month "+month+desk, "Continuing with", "Not in the list", "provider/kivu.*the interrupted run did not have it")
 	if rows := f.read("t.csv"); len(rows) != 2 || rows[1][0] != reference {
 		t.Errorf("the list is %q", rows)

@@ -79,7 +79,7 @@ func TestEverySignerIsGuarded(t *testing.T) {
 	f.vetoWaiting()
 	f.run("deposit --account provider/sola --amount 1.00 --reference bonus" + desk)
 	f.run("treasury debit --account provider/sola --amount 1.00 --reference covered --note paid" + desk)
-	f.expect(0, "submit whole.json --key ben.key", "the debit [0-9a-f]{12} of this account waits", "accepted: payout")
+	f.expect(0, "submit whole.json --key ben.key", "the debit [0-9a-f]{12} of provider/sola waits", "accepted: payout")
 	f.expect(0, "submit whole.json --key ben.key", "accepted: payout")
 	f.expect(0, "sign half.json --key ben.key --yes --submit", "accepted: payout")
 }
