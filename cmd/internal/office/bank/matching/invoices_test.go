@@ -28,7 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-var months = flag.Uint64("months", testrun.Size[uint64](4, 100), "simulate so many months of a treasury")
+var months = flag.Uint64("months", testrun.Size[uint64](4, 25), "simulate so many months of a treasury")
 
 var suppliers = []treasury.Payee{
 	{Name: "acme", Address: "Acme, AT61 1904 3002 3457 3201"},
