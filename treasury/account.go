@@ -51,7 +51,7 @@ func (id AccountID) Held() AccountID { return id + heldSuffix }
 // IsPayee reports whether the account belongs to a payee outside.
 func (id AccountID) IsPayee() bool { return strings.HasPrefix(string(id), payeePrefix) }
 
-// Holder returns the account that bears a transfer from this one, and gets it back. For a payee that is the treasury.
+// Holder returns the account that funds this account's transfers: the treasury for a payee, and otherwise itself.
 func (id AccountID) Holder() AccountID {
 	if id.IsPayee() {
 		return Treasury

@@ -45,7 +45,7 @@ func (b Books) Check(rows []fsm.PayoutRow) []Finding {
 			list = append(list, b.Open[fsm.Identity(row.Withdrawal).String()])
 		}
 	}
-	// The books must follow a transfer that the bank has made, whatever speaks against it.
+	// A transfer that the bank has already made must be recorded, so no obstacle holds it back.
 	isMade := func(row int) bool { return row != AllRows && list[row].ID != "" && IsMade(rows[row].Reference) }
 	found := slices.DeleteFunc(b.check(list), func(f Finding) bool { return isMade(f.Row) })
 	for row, w := range list {

@@ -113,7 +113,7 @@ func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 	return t
 }
 
-// SEPAProblem returns why no SEPA file can have a transfer of euros, whoever writes it, or "".
+// SEPAProblem returns the reason why SEPA cannot make a transfer of euros, or "". It ignores local settings.
 func SEPAProblem(w api.Withdrawal) string {
 	return Bank{Books: Books{Money: phrase.Money{Symbol: "EUR", Decimals: 2}}}.newTransfer(w).Problem
 }
