@@ -76,7 +76,11 @@ func (a *localAlarms) suspect(member string) {
 func (a *localAlarms) ledgerBroken() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Contains(a.reasons, AlarmLocalLedger) || slices.Contains(a.reasons, AlarmBooks)
+	return stopsSigning(a.reasons)
+}
+
+func stopsSigning(alarms []string) bool {
+	return slices.Contains(alarms, AlarmLocalLedger) || slices.Contains(alarms, AlarmBooks)
 }
 
 // suspects returns the members that AlarmHostile is about.

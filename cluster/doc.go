@@ -39,6 +39,7 @@
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
 //	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go ready.go      reads, status, readiness
+//	health.go                                reports for the count of working nodes
 //	gauges.go namedgauges.go                 metrics of the state,
 //	epochtotals.go                           and of the receipts of an epoch
 //	economy.go service.go                    figures of whole epochs: markets, and providers
@@ -59,6 +60,7 @@
 //	wire.go calls.go serve.go                calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
+//	lag.go                                   unless this node is behind,
 //	ruleswatch.go                            on the committee's rules,
 //	diskwatch.go refusedentry.go             on the disk, and on the entries of leaders
 //	auditor.go leaffollower.go alarms.go     on the ledger, by reading the journal; alarms
@@ -113,10 +115,11 @@
 // [AlarmForward] after 30 s, and this node does not follow that leader for a minute.
 // Without enough followers it loses its seat.
 //
-// With f > 0 each follower also checks the rest of the leader's work (leaderwatch.go). It
+// With any f, each follower also checks the rest of the leader's work (leaderwatch.go). It
 // raises [AlarmLeader] and does not follow a leader that refuses commands without a reason,
 // holds the committee's time back, or lets no cut become final. A follower blames no leader
-// while it is behind and that leader sends at the least rate; see lagWatch for the limit.
+// that it cannot call, or while it is behind; see lagWatch for the limit. If the statuses of
+// its peers show that too few members can call the leader, it votes for another one.
 //
 // A follower cannot detect a leader that prefers some commands, delays reads, or hides entries
 // that no peer has reported yet. Only a receipt under a cosigned checkpoint proves an

@@ -106,11 +106,13 @@ func (n *Node) cancelWithoutLeader(ctx context.Context, leader string, cancel fu
 	}
 }
 
+const reasonUnreachable = "the leader cannot be reached"
+
 // forwardFailed separates failures after which nothing was logged from those after which
 // the outcome is unknown.
 func forwardFailed(commands []*fsm.Command, err error) []Answer {
 	if _, unreachable := errors.AsType[*peer.UnreachableError](err); unreachable {
-		return allFailed(commands, unavailable("the leader cannot be reached"))
+		return allFailed(commands, unavailable(reasonUnreachable))
 	}
 	// Only a leader that fails to write its answers may have logged the commands.
 	if refused, ok := errors.AsType[*callError](err); ok && refused.status != http.StatusBadRequest {
@@ -139,6 +141,7 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 		if n.members.faulty() > 0 {
 			return unknown
 		}
+		n.forwards.accept()
 		return a
 	}
 	n.forwards.remove(a.ID)
@@ -163,15 +166,16 @@ func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 		return a
 	}
 	n.forwards.remove(a.ID)
-	if n.members.faulty() == 0 {
-		return a
-	}
 	if a.Refusal != nil {
+		if n.members.faulty() == 0 {
+			return a
+		}
 		if a = n.confirmRefusal(c); a.Err == nil {
 			return a
 		}
 	}
-	n.forwards.refuse(n.termOf(leader), isDeferred(a.Err), n.View().Commands(), time.Now())
+	passing := isDeferred(a.Err) || isUnavailable(a.Err, reasonUnreachable)
+	n.forwards.refuse(n.termOf(leader), passing, n.View().Commands(), time.Now())
 	return a
 }
 

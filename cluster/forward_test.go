@@ -20,11 +20,11 @@ func TestLongCallGivesTheLeaderNoTimeAfterItsEnd(t *testing.T) {
 		follower := &liar{c.members[other], c, other}
 		follower.answerOwnCalls("", pathSubmit, func(*http.Request) []byte { return nil })
 		commands := c.deposits("withheld", 300)
-		if long := longestTransfer(commands); long < 5*forwardCheckInterval {
+		if long := longestTransfer(commands); long < 5*dutyCheck {
 			t.Fatalf("the call may take only %s", long)
 		}
 		follower.forward(t.Context(), c.members[leader].Name(), commands)
-		sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
+		sleepInBubble(forwardTimeout + 3*dutyCheck)
 		if alarms := follower.Status().LocalAlarms; !slices.Contains(alarms, AlarmForward) {
 			t.Errorf("the follower's alarms are %v", alarms)
 		}
@@ -65,7 +65,7 @@ func TestForwardWithoutAnswer(t *testing.T) {
 					}
 				}
 
-				sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
+				sleepInBubble(forwardTimeout + 3*dutyCheck)
 				if alarms := follower.Status().LocalAlarms; slices.Contains(alarms, AlarmForward) != tc.blamed {
 					t.Errorf("the follower's alarms are %v; the leader is to blame: %t", alarms, tc.blamed)
 				}
@@ -117,15 +117,21 @@ func TestForwardIsJudgedAfterTheBackfill(t *testing.T) {
 		r.mu.Lock()
 		r.setGap(&journalGap{target: r.view.Load()})
 		r.mu.Unlock()
-		sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
+		sleepInBubble(forwardTimeout + 3*dutyCheck)
 		if blames() {
 			t.Error("the follower blames its leader before it has all outcomes")
 		}
 
 		r.gapChanged.fire() // starts the backfill
-		sleepInBubble(3 * forwardCheckInterval)
+		sleepInBubble(3 * dutyCheck)
 		if !blames() {
 			t.Error("the follower has forgotten the withheld command")
 		}
 	})
+}
+
+func (f *forwardedCommands) len() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.sent)
 }

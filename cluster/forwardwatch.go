@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"slices"
 	"sync"
 	"time"
@@ -16,20 +15,14 @@ const (
 	// maxForwarded limits the commands that are watched. Under a higher load the others
 	// go unwatched.
 	maxForwarded = 65_536
-	// forwardCheckInterval is the time between two checks.
-	forwardCheckInterval = time.Second
 	// distrustFor is how long this node does not follow a leader that withholds commands. Senders repeat them to
 	// other nodes, which notice it within that time. Without enough followers, the leader loses its seat.
 	distrustFor = 2 * forwardTimeout
-	// forwardAlarmFor is how long the alarm stays raised after the last overdue command.
-	forwardAlarmFor = time.Minute
 )
 
 // forwardedCommands are the commands that this node sent to a leader and has not applied
 // yet.
 type forwardedCommands struct {
-	added signal // fires when a command is added
-
 	mu      sync.Mutex
 	sent    map[fsm.Identity]forwardedCommand
 	refused leaderRefusals
@@ -43,11 +36,13 @@ type leaderRefusals struct {
 	applied     uint64 // commands that the committee had applied at the first refusal
 }
 
-// refuse records that the leader refused a command. A busy leader applies others meanwhile; then its refusals do not count.
-func (f *forwardedCommands) refuse(by leaderTerm, busy bool, applied uint64, now time.Time) {
+// refuse records that the leader refused a command. A passing cause, such as load or a bad link, counts only while the
+// refusals follow each other and the committee applies no other command.
+func (f *forwardedCommands) refuse(by leaderTerm, passing bool, applied uint64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.refused.by != by || busy && applied > f.refused.applied {
+	hasPassed := applied > f.refused.applied || now.Sub(f.refused.last) > forwardTimeout
+	if f.refused.by != by || passing && hasPassed {
 		f.refused = leaderRefusals{by: by, first: now, applied: applied}
 	}
 	f.refused.last = now
@@ -118,7 +113,6 @@ func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, arrival 
 		s.sends++
 		f.sent[c.Identity()] = s
 	}
-	f.added.fire()
 }
 
 // callEnded records that commands are no longer on their way, with or without an answer.
@@ -150,10 +144,22 @@ func (f *forwardedCommands) excuse(id fsm.Identity, to leaderTerm) {
 	f.sent[id] = s
 }
 
-func (f *forwardedCommands) len() int {
+// excuseAll makes the commands of a term count against nobody, and reports whether there were any. The leader's answers
+// are still compared with their outcomes.
+func (f *forwardedCommands) excuseAll(term uint64, now time.Time) (found bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return len(f.sent)
+	for id, s := range f.sent {
+		if s.to.term != term {
+			continue
+		}
+		s.to.term = 0
+		f.sent[id], found = s, true
+		if s.at.Sub(f.refused.last) <= forwardTimeout { // its wait was no pause between two refusals
+			f.refused.last = now
+		}
+	}
+	return found
 }
 
 // recordClaim stores the leader's answer until this node has applied the same command.
@@ -221,38 +227,16 @@ func (n *Node) unapplied(late []overdueCommand) []overdueCommand {
 	})
 }
 
-// watchForwards raises an alarm while forwarded commands are not applied in time.
-func (n *Node) watchForwards(ctx context.Context) {
-	var last time.Time
-	var lag lagWatch
-	for {
-		added := n.forwards.added.next()
-		if n.forwards.len() == 0 && last.IsZero() {
-			if !await(ctx, added) {
-				return
-			}
-			lag = lagWatch{}
-		}
-		if !pause(ctx, forwardCheckInterval) {
-			return
-		}
-		if lag.excuses(n.observeLag(), time.Now()) {
-			continue // the entries with the commands may be on their way
-		}
-		if n.replica.gapTarget() != nil {
-			continue // their outcomes may be among those that this node is still fetching
-		}
-		now, leader := time.Now(), n.leader()
-		if overdue := n.unapplied(n.forwards.overdue(n.termOf(leader), now)); len(overdue) > 0 {
-			last = now
-			n.nodeMetrics.ForwardsOverdue(len(overdue))
-			n.alarms.raise(AlarmForward)
-			n.guard.Distrust(leader, distrustFor)
-			n.config.Logger.Error("commands forwarded to the leader are not applied here; this is one of them",
-				"identity", overdue[0].id.String(), "method", overdue[0].method, "commands", len(overdue), "within", forwardTimeout, "leader", leader)
-		} else if now.Sub(last) > forwardAlarmFor {
-			n.alarms.clear(AlarmForward)
-			last = time.Time{}
-		}
+// blameForOverdue stops following a leader that has not applied forwarded commands in time, and reports whether it did.
+func (n *Node) blameForOverdue(current leaderTerm, now time.Time) bool {
+	overdue := n.unapplied(n.forwards.overdue(current, now))
+	if len(overdue) == 0 {
+		return false
 	}
+	n.nodeMetrics.ForwardsOverdue(len(overdue))
+	n.alarms.raise(AlarmForward)
+	n.guard.Distrust(current.leader, distrustFor)
+	n.config.Logger.Error("commands forwarded to the leader are not applied here; this is one of them",
+		"identity", overdue[0].id.String(), "method", overdue[0].method, "commands", len(overdue), "within", forwardTimeout, "leader", current.leader)
+	return true
 }

@@ -30,12 +30,12 @@ func TestHowLongALagExcusesALeader(t *testing.T) {
 		want  time.Duration
 	}{
 		{"not behind", lagSample{}, steady(1 << 20), 0},
-		{"nothing arrives", lagSample{trails: true, alone: true}, steady(0), 30 * time.Second},
-		{"half the least rate", lagSample{trails: true, alone: true}, steady(transfer.PeerRate / 2), time.Minute},
-		{"the least rate", lagSample{trails: true, alone: true}, steady(transfer.PeerRate), time.Hour},
-		{"a line that breaks", lagSample{trails: true, alone: true}, pauses, time.Hour},
-		{"a slow disk", lagSample{trails: true, alone: true, busy: true}, steady(0), time.Hour},
-		{"others are behind too", lagSample{trails: true}, steady(1 << 20), maxExcusedLag},
+		{"nothing arrives", lagSample{trails: true}, steady(0), 30 * time.Second},
+		{"half the least rate", lagSample{trails: true}, steady(transfer.PeerRate / 2), time.Minute},
+		{"the least rate", lagSample{trails: true}, steady(transfer.PeerRate), maxExcusedLag},
+		{"a line that breaks", lagSample{trails: true}, pauses, maxExcusedLag},
+		{"a slow disk", lagSample{trails: true, busy: true}, steady(0), maxExcusedLag},
+		{"all others are ahead", lagSample{trails: true, alone: true}, steady(0), time.Hour},
 	} {
 		var w lagWatch
 		c.lag.leader = "node-a"

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
-// A hostile leader can log entries and neglect the rest of its work. With f > 0 each follower therefore checks the
+// A leader can send heartbeats and neglect the rest of its work, by a fault or on purpose. Each follower therefore checks the
 // duties of its leader:
 //
+//   - It can be called. One follower cannot tell its own bad link from the leader's, so it asks package health.
+//   - It applies the commands that it has taken (forwardwatch.go).
 //   - The committee's time advances.
 //   - Cuts become final. The follower collects the cosignatures itself before it blames the leader. So it blames
 //     none for nodes that cannot sign, and its own readers get the checkpoint.
@@ -18,11 +19,17 @@ import (
 //   - Changes of the committee take effect. Otherwise nobody could replace a hostile leader.
 //
 // A leader that neglects a duty for dutyLimit is not followed for distrustFor. If the next leader does no better, the
-// fault may lie elsewhere. So the limit then doubles, until a leader has worked that long.
+// fault may lie elsewhere. So the limit then doubles, until a leader has worked that long. A follower judges these duties
+// only while it reaches the leader and keeps up (lag.go).
 
 const (
 	// dutyCheck is the interval between two checks.
 	dutyCheck = time.Second
+	// unreachableAfter is how long the members must agree that they cannot use their leader. It follows FreshStatus.
+	unreachableAfter = 3 * time.Second
+	// unreachableFor is how long such a leader is not followed. That is enough for an election, and the node may be
+	// needed again soon.
+	unreachableFor = 8 * time.Second
 	// maxLeniency limits how often the limit doubles: it grows by this factor at most.
 	maxLeniency = 16
 )
@@ -33,13 +40,21 @@ func (c Config) idleLimit() time.Duration { return 3*c.idleTick + 10*c.RaftTimeo
 // dutyLimit is how long a leader may neglect a duty. Under load a tick can take much longer than another entry.
 func (c Config) dutyLimit() time.Duration { return 2 * c.idleLimit() }
 
-// A leaderWatch measures how long the present leader has neglected its duties. It counts only time in which this node
-// follows that leader, also over several terms.
+// A leaderWatch is a follower's memory between two checks.
 type leaderWatch struct {
-	leader   string
+	duties
+	lag      lagWatch
 	checked  time.Time
 	leniency time.Duration // factor for the limit
 
+	unreachable      time.Duration // how long too few members could use the leader
+	blamed, withheld time.Time     // when AlarmLeader and AlarmForward were last raised
+}
+
+// duties measures how long the present leader has neglected its work. It counts only time in which this node can judge
+// that leader, also over several terms.
+type duties struct {
+	leader string
 	led    time.Duration // since the last fault
 	median int64         // the committee's time at the last check
 	behind time.Duration // how much less the committee's time has advanced than real time
@@ -56,41 +71,66 @@ func (n *Node) watchLeader(ctx context.Context) {
 		finality: n.finality, calls: n.calls, self: n.self.Name, monitor: n.monitor, onFinal: func(fsm.Cut) {}, onChangeSigned: func() {},
 	}
 	w := leaderWatch{leniency: 1, checked: time.Now()}
-	var blamed time.Time
-	var lag lagWatch
 	interval := dutyCheck * n.config.timeScale()
-	for n.members.awaitFaulty(ctx) && pause(ctx, interval) {
-		now, leader := time.Now(), n.leader()
-		follows := leader != "" && leader != n.self.Name
-		passed := w.advance(now, interval, follows, &n.forwards)
-		if now.Sub(blamed) > distrustFor*n.config.timeScale() {
-			n.alarms.clear(AlarmLeader)
+	for pause(ctx, interval) {
+		now, current := time.Now(), n.termOf(n.leader())
+		follows := current.leader != "" && current.leader != n.self.Name
+		wasPaused := now.Sub(w.checked) > FreshStatus*n.config.timeScale()
+		linked := follows && !wasPaused && n.monitor.alive(current.leader)
+		keepsUp := !w.lag.excuses(n.observeLag(), now) && n.replica.journalComplete()
+		passed := w.advance(now, interval, linked && keepsUp, &n.forwards)
+		n.endAlarms(&w, now)
+
+		if w.unreachable += interval; !follows || linked || !n.Status().Health(n.View()).ShouldReplace(current.leader) {
+			w.unreachable = 0
 		}
-		catchesUp := lag.excuses(n.observeLag(), now) || !n.replica.journalComplete()
-		if !follows {
-			continue
+		if w.unreachable >= unreachableAfter*n.config.timeScale() {
+			n.guard.Distrust(current.leader, unreachableFor*n.config.timeScale())
+			n.config.Logger.Warn("too few nodes can call the leader, so this node votes for another", "leader", current.leader)
+			w.unreachable = 0
 		}
-		w.observe(leader, n.View(), n.finality.newest().Size, passed)
-		w.observeMembers(n, passed)
-		if catchesUp {
-			continue // this node cannot judge
+		// Commands may have been lost on the way. They count as refused, so a leader gains nothing by short silences.
+		if !linked && n.forwards.excuseAll(current.term, now) && follows {
+			n.forwards.refuse(current, true, n.View().Commands(), now)
 		}
-		limit := w.leniency * n.config.dutyLimit()
-		if fault := n.neglected(ctx, &w, collector, limit); fault != "" {
-			n.blameLeader(leader, fault, limit)
-			blamed = time.Now()
-			w = leaderWatch{leniency: min(2*w.leniency, maxLeniency), checked: blamed}
-		} else if w.led > limit {
-			w.leniency = 1
+		if keepsUp && n.blameForOverdue(current, now) {
+			w.withheld = now
+		}
+		if linked && keepsUp {
+			w.observe(current.leader, n.View(), n.finality.newest().Size, passed)
+			w.observeMembers(n, passed)
+			n.judge(ctx, &w, collector)
 		}
 	}
 }
 
+// endAlarms clears each alarm when the distrust that came with it has ended.
+func (n *Node) endAlarms(w *leaderWatch, now time.Time) {
+	if now.Sub(w.blamed) > distrustFor*n.config.timeScale() {
+		n.alarms.clear(AlarmLeader)
+	}
+	if now.Sub(w.withheld) > distrustFor {
+		n.alarms.clear(AlarmForward)
+	}
+}
+
+// judge blames a leader that has neglected a duty for too long.
+func (n *Node) judge(ctx context.Context, w *leaderWatch, collector *cosignatureCollector) {
+	limit := w.leniency * n.config.dutyLimit()
+	if fault := n.neglected(ctx, w, collector, limit); fault != "" {
+		n.blameLeader(w.leader, fault, limit)
+		w.duties, w.leniency, w.blamed = duties{}, min(2*w.leniency, maxLeniency), time.Now()
+	} else if w.led > limit {
+		w.leniency = 1
+	}
+	w.checked = time.Now() // collecting cosignatures takes time, and is no pause
+}
+
 // advance returns how much of the time since the last check counts against a leader. The rest does not count for
-// its refusals either: this node had no leader then, or its process was paused.
-func (w *leaderWatch) advance(now time.Time, interval time.Duration, follows bool, forwards *forwardedCommands) (passed time.Duration) {
+// its refusals either: this node could not judge a leader then, or its process was paused.
+func (w *leaderWatch) advance(now time.Time, interval time.Duration, judges bool, forwards *forwardedCommands) (passed time.Duration) {
 	elapsed := now.Sub(w.checked)
-	if follows {
+	if judges {
 		passed = min(elapsed, 2*interval)
 	}
 	forwards.skip(elapsed - passed)
@@ -101,7 +141,7 @@ func (w *leaderWatch) advance(now time.Time, interval time.Duration, follows boo
 // observe adds the time since the last check.
 func (w *leaderWatch) observe(leader string, view *fsm.View, final uint64, passed time.Duration) {
 	if leader != w.leader {
-		*w = leaderWatch{leader: leader, checked: w.checked, leniency: w.leniency, median: view.Median(), final: final}
+		w.duties = duties{leader: leader, median: view.Median(), final: final}
 		return
 	}
 	w.led += passed
@@ -133,7 +173,8 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 	allowance := time.Duration(view.Genesis().AllowanceMs) * time.Millisecond
 	switch {
 	// If the clocks of the committee were set back, its time waits for them. Then this node's clock shows no delay.
-	case w.behind > limit && n.config.Clock().Sub(time.UnixMilli(view.Median())) > limit+allowance:
+	// Without a spare node, one slow clock holds the time back under any leader.
+	case w.behind > limit && n.config.Clock().Sub(time.UnixMilli(view.Median())) > limit+allowance && n.Status().Health(view).CanDoWithout(w.leader):
 		return "it holds the committee's time back"
 	case n.forwards.refusedFor(n.termOf(w.leader)) > w.leniency*forwardTimeout*n.config.timeScale():
 		return "it takes no commands"
@@ -166,69 +207,4 @@ func (n *Node) blameLeader(leader, fault string, limit time.Duration) {
 	n.alarms.raise(AlarmLeader)
 	n.guard.Distrust(leader, distrustFor*n.config.timeScale())
 	n.config.Logger.Error("the leader neglects its work, so this node does not follow it for a while", "leader", leader, "reason", fault, "within", limit)
-}
-
-// The state of a node that catches up says nothing about the leader's work. But the leader decides who is behind. So a lag
-// excuses it only while it sends at the least rate. It could send useless bytes, so the excuse also ends after maxExcusedLag,
-// unless all other members are ahead: they can judge the leader, and replace it without this node.
-
-// maxExcusedLag is how long a lag that other members share excuses a leader.
-const maxExcusedLag = 5 * time.Minute
-
-var catchUpPace = transfer.Pace{Patience: forwardTimeout, Rate: transfer.PeerRate}
-
-// A lagSample is what a node knows about its lag at one time.
-type lagSample struct {
-	leader   string
-	received int64 // bytes of entries and snapshots that the leader has ever sent here
-	trails   bool  // the peers confirm a lag; the leader's word alone is not enough
-	alone    bool  // all peers that answer are ahead
-	busy     bool  // many committed entries are here already, and wait to be applied
-}
-
-func (n *Node) observeLag() lagSample {
-	view, leader := n.View(), n.leader()
-	own := Status{Entry: view.Number(), Now: view.Now()}
-	peers := n.activePeers()
-	s := lagSample{leader: leader, received: n.port.RaftBytesFrom(leader), alone: true}
-	s.trails = confirmedDistance(own, peers, n.members.faulty(), false).exceeds(false, n.config.idleTick)
-	for _, p := range peers {
-		if p.Reached && !own.distanceTo(p.Status).exceeds(false, n.config.idleTick) {
-			s.alone = false
-		}
-	}
-	if r := n.raft.Load(); r != nil {
-		s.busy = r.CommitIndex() > n.replica.index.Load()+nearEntries
-	}
-	return s
-}
-
-// A lagWatch decides whether this node's lag excuses its leader.
-type lagWatch struct {
-	last      lagSample
-	checked   time.Time
-	allowance transfer.Allowance // for the leader's bytes
-	leader    string             // the last one that was known
-	since     time.Time          // when the lag under that leader began
-}
-
-// excuses takes the next sample, and reports whether the leader must not be judged now.
-func (w *lagWatch) excuses(s lagSample, now time.Time) bool {
-	if w.checked.IsZero() || s.leader != w.last.leader || s.busy {
-		w.allowance = catchUpPace.Begin(now)
-	} else {
-		if w.allowance.Deadline().Before(w.checked) { // an earlier pause leaves no debt
-			w.allowance = catchUpPace.Begin(w.checked.Add(-catchUpPace.Patience))
-		}
-		w.allowance.Moved(int(s.received-w.last.received), now)
-	}
-	if !w.last.trails {
-		w.since = now
-	}
-	if s.leader != "" && s.leader != w.leader {
-		w.leader, w.since = s.leader, now
-	}
-	w.last, w.checked = s, now
-	receives := now.Before(w.allowance.Deadline())
-	return s.trails && receives && (s.alone || now.Sub(w.since) < maxExcusedLag)
 }

@@ -267,11 +267,6 @@ func (l *memberList) policyAt(size uint64) proof.Policy {
 // faulty returns f: how many of the active members may lie.
 func (l *memberList) faulty() int { return int(fsm.FaultyAt(l.genesis, l.file().Changes, fsm.NoEnd)) }
 
-// awaitFaulty waits until members may lie, and reports whether ctx is still active.
-func (l *memberList) awaitFaulty(ctx context.Context) bool {
-	return l.changed.until(ctx, func() bool { return l.faulty() > 0 })
-}
-
 // runPerPeer runs f for every peer, for as long as it is a peer, until ctx ends.
 func (l *memberList) runPerPeer(ctx context.Context, f func(ctx context.Context, peer string)) {
 	var wait sync.WaitGroup

@@ -58,6 +58,7 @@ type Node struct {
 	monitor         *peerMonitor
 	pending         *pendingCommands
 	forwards        forwardedCommands
+	callers         statusCallers
 	shares          sync.Map // a *memberShare for each member
 	verifier        verifier
 	limiter         *ratelimit.Limiter

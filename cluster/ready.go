@@ -94,7 +94,7 @@ type NotReady struct{ Reasons []string }
 func (e *NotReady) Error() string { return "not ready: " + strings.Join(e.Reasons, "; ") }
 
 // Ready returns nil if clients can use this node, and a *NotReady otherwise. A ready node
-// knows a leader, is not far behind, can read the whole journal, has lost no open file, receives
+// reaches a leader, is not far behind, can read the whole journal, has lost no open file, receives
 // ticks and has no alarm. The evidence of a contradicting cosignature raises a local
 // alarm, but does not count here: a dishonest peer must not put honest nodes out of
 // service. The same is true of a hostile member. Ready does not wait for a slow disk.
@@ -123,6 +123,7 @@ func (n *Node) judgeReadiness(s *Status) {
 	add(n.draining.Load(), "the node is stopping")
 	add(s.Leader == "", "there is no leader")
 	add(s.Leader == n.self.Name && n.activeLeadership() == nil, "the leader is not ready yet")
+	add(s.Leader != "" && s.Leader != n.self.Name && !n.monitor.heardWithin(s.Leader, silentAfter), "this node's calls do not reach the leader")
 	add(s.Behind, "the node is %s", s.lagText())
 	add(s.TreeSize < s.FinalSize, "the node has applied %s of the %s leaves that are final", phrase.Number(s.TreeSize), phrase.Number(s.FinalSize))
 	add(!s.ReceiptsReady, "the journal is not complete yet: %s of %s leaves", phrase.Number(s.TreeSize-s.MissingLeaves), phrase.Number(s.TreeSize))

@@ -156,7 +156,6 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.finality.run)
 	begin(n.witnessing.Run)
 	begin(func(ctx context.Context) { n.members.runPerPeer(ctx, n.followWitnessing) })
-	begin(n.watchForwards)
 	begin(n.watchLeader)
 	begin(n.watchClock)
 	begin(n.watchRules)

@@ -23,6 +23,7 @@ var (
 // and for all checks to pass once all faults have ended.
 const (
 	simResume   = 12
+	simReplace  = 15 // instead of simResume, if the leader may have to be found unreachable first
 	simPatience = 20
 )
 
@@ -293,10 +294,14 @@ func (w *simWorld) round(l *simLoad) {
 	w.resetClocks()
 	write := w.nextWrite(l)
 	ends := w.startFaults()
+	began := time.Now()
 	if len(w.majority()) > 0 {
 		l.mustAccept("writes go on", write())
 	}
 	w.sleep(w.around(w.pace.fault))
+	if time.Since(began) >= simHealthSettles*w.pace.raft {
+		w.checkReserve()
+	}
 	for _, end := range ends {
 		end()
 	}

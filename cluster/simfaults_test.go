@@ -12,7 +12,7 @@ type simFault struct {
 }
 
 // simFaults are the faults of nodes and networks.
-var simFaults = []simFault{
+var simFaults = slices.Concat(simDialFaults, []simFault{
 	{"a node crashes", func(w *simWorld) func() { return w.crashNodes(false, w.randomNode()) }},
 	{"a node loses power", func(w *simWorld) func() { return w.crashNodes(true, w.randomNode()) }},
 	{"the leader crashes", func(w *simWorld) func() { return w.crashNodes(false, w.leader()) }},
@@ -77,7 +77,7 @@ var simFaults = []simFault{
 		return func() {}
 	}},
 	{"all links are slow", func(w *simWorld) func() { return w.slowLinks() }},
-}
+})
 
 // simClocks are wrong clocks. The committee's promise holds while fewer than a majority
 // are wrong, and a node that is down does not count as right.

@@ -225,7 +225,7 @@ func (l *simLoad) mustAccept(what string, cmd *fsm.Command) {
 	// A hostile member that wins an election leads until the others find it idle.
 	bound := func() time.Duration {
 		idle := Config{RaftTimeout: l.w.pace.raft, idleTick: l.w.pace.idle}.idleLimit()
-		return l.w.timeouts(simResume) + time.Duration(min(l.w.usurped.Load()-usurped, simUsurpations))*idle
+		return l.w.resumesWithin() + time.Duration(min(l.w.usurped.Load()-usurped, simUsurpations))*idle
 	}
 	for time.Since(began) < bound() {
 		for _, i := range l.w.majority() {

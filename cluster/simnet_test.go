@@ -36,9 +36,36 @@ const simDelay = 2 * time.Millisecond
 
 type simLink struct {
 	down  bool
+	wall  simWall // for connections that are dialled in this direction
 	delay time.Duration
 	slow  *slowlink.Link // carries new connections, and replaces the delay; see simlinks_test.go
 	up    bool           // this direction is the slow link's Up
+}
+
+// A simWall is a firewall. It stops the connections that one node dials, and not those that the other one dials.
+type simWall int
+
+const (
+	wallOpen simWall = iota
+	wallRejects
+	wallDrops
+)
+
+// block sets the firewall for the calls of one node to another.
+func (n *simNet) block(from, to int, wall simWall) {
+	if from == to {
+		return
+	}
+	n.change(func() { n.links[from][to].wall = wall })
+	for _, c := range n.connections(func(c *simConn) bool { return wall == wallRejects && c.in.dialler == from && c.in.listener == to }) {
+		c.reset()
+	}
+}
+
+func (n *simNet) wall(from, to int) simWall {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.links[from][to].wall
 }
 
 func newSimNet(nodes int) *simNet {
@@ -91,7 +118,7 @@ func (n *simNet) heal() {
 	n.change(func() {
 		for _, row := range n.links {
 			for to := range row {
-				row[to].down, row[to].delay = false, simDelay
+				row[to].down, row[to].wall, row[to].delay = false, wallOpen, simDelay
 			}
 		}
 	})
@@ -112,7 +139,8 @@ func (n *simNet) isolate(apart func(a, b int) bool) {
 func (n *simNet) connected(a, b int) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.off[a] && !n.off[b] && !n.links[a][b].down && !n.links[b][a].down
+	open := func(l simLink) bool { return !l.down && l.wall == wallOpen }
+	return !n.off[a] && !n.off[b] && open(n.links[a][b]) && open(n.links[b][a])
 }
 
 func (n *simNet) connections(which func(*simConn) bool) []*simConn {
@@ -147,7 +175,7 @@ func (n *simNet) dial(ctx context.Context, from, to int) (net.Conn, error) {
 		changed := n.changed.next()
 		forth, out := n.delay(from, to)
 		back, in := n.delay(to, from)
-		if out && in {
+		if out && in && n.wall(from, to) != wallDrops {
 			if late := forth + back; late > 0 && !pause(ctx, late) {
 				return nil, ctx.Err()
 			}
@@ -165,7 +193,7 @@ func (n *simNet) connect(from, to int) (net.Conn, error) {
 	n.mu.Lock()
 	l := n.listeners[to]
 	n.mu.Unlock()
-	if l == nil {
+	if l == nil || n.wall(from, to) == wallRejects {
 		return nil, syscall.ECONNREFUSED
 	}
 	here, there := n.pair(from, to)
@@ -180,7 +208,8 @@ func (n *simNet) connect(from, to int) (net.Conn, error) {
 
 // pair returns the two ends of a new connection.
 func (n *simNet) pair(from, to int) (here, there *simConn) {
-	a, b := &simPipe{net: n, from: from, to: to}, &simPipe{net: n, from: to, to: from}
+	a := &simPipe{net: n, from: from, to: to, dialler: from, listener: to}
+	b := &simPipe{net: n, from: to, to: from, dialler: from, listener: to}
 	here, there = &simConn{local: from, remote: to, in: b, out: a}, &simConn{local: to, remote: from, in: a, out: b}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -238,6 +267,8 @@ type simPipe struct {
 	from, to int
 	changed  signal
 
+	dialler, listener int // of the connection
+
 	mu       sync.Mutex
 	segments []simSegment
 	err      error // error for the reader after the last segment
@@ -281,6 +312,7 @@ func (p *simPipe) write(b []byte) (int, error) {
 // until the next segment arrives, or 0 if that is unknown.
 func (p *simPipe) readArrived(b []byte) (n int, err error, wait time.Duration) {
 	_, passes := p.net.delay(p.from, p.to)
+	passes = passes && p.net.wall(p.dialler, p.listener) != wallDrops
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()

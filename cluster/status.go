@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -27,7 +28,7 @@ const (
 	RoleStopped   = "stopped"
 )
 
-// Status is the condition of a node. Peers receive everything except Peers.
+// Status is the condition of a node. Peers receive everything except Peers and OnlyCalling.
 type Status struct {
 	Node    string `json:"node"`
 	Version string `json:"version"`
@@ -97,7 +98,12 @@ type Status struct {
 	AuditLateMs  int64  `json:"audit_late_ms,omitempty"`
 	AuditStopped bool   `json:"audit_stopped,omitempty"`
 
-	Peers []PeerStatus `json:"peers,omitempty"`
+	// Links says whether the node's calls reach each peer.
+	Links map[string]bool `json:"links,omitempty"`
+
+	// OnlyCalling are the active members that call this node, and that it does not reach.
+	OnlyCalling []string     `json:"only_calling,omitempty"`
+	Peers       []PeerStatus `json:"peers,omitempty"`
 }
 
 // PeerStatus is the last status that a peer sent.
@@ -115,6 +121,7 @@ type PeerStatus struct {
 func (n *Node) Status() Status {
 	s := n.ownStatus()
 	s.Peers = n.monitor.list(n.members.peers())
+	s.OnlyCalling = n.onlyCalling()
 	return s
 }
 
@@ -131,6 +138,7 @@ func (n *Node) ownStatus() Status {
 	}
 	next, _ := fsm.RulesNumbered(v.Rules() + 1)
 	s.NextRelease = next.Release
+	s.Links = linksTo(n.monitor.list(n.members.peers()))
 	space := n.Space()
 	s.DiskFree, s.DiskTotal = space.Free, space.Total
 	if last := n.lastTick.Load(); last != 0 {
@@ -180,6 +188,7 @@ const (
 // serveStatus sends this node's status. A caller that names an interval gets a stream, as long as its own status arrives
 // here. So a peer counts as alive only while the link works in both directions.
 func (n *Node) serveStatus(w http.ResponseWriter, r *http.Request) error {
+	n.callers.record(peer.Caller(r.Context()))
 	if r.FormValue("every_ms") == "" || !n.hearsCaller(r.Context()) {
 		return writeJSON(w, n.ownStatus())
 	}
@@ -234,7 +243,7 @@ func (n *Node) awaitNews(ctx context.Context, sent Status, every time.Duration) 
 		if !pause(ctx, every) {
 			break
 		}
-		if status = n.ownStatus(); status.news() != sent.news() {
+		if status = n.ownStatus(); status.news() != sent.news() || !maps.Equal(status.Links, sent.Links) {
 			break
 		}
 	}

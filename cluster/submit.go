@@ -105,9 +105,11 @@ func (n *Node) submitOpen(ctx context.Context, commands []*fsm.Command, answers 
 
 const reasonOverloaded = "the leader's queue is full"
 
-func isOverloaded(err error) bool {
+func isOverloaded(err error) bool { return isUnavailable(err, reasonOverloaded) }
+
+func isUnavailable(err error, reason string) bool {
 	u, ok := errors.AsType[*Unavailable](err)
-	return ok && u.Reason == reasonOverloaded
+	return ok && u.Reason == reason
 }
 
 // isDeferred reports whether a leader has asked for a later attempt. Only the client knows
