@@ -29,7 +29,7 @@ func (srv *Server) readConditions(_ context.Context, r rights.Reader, in *condit
 	out := api.Conditions{Facts: s.Facts(), Node: report.Sight.Node, At: report.Sight.Clock.UnixMilli(), Conditions: []api.Condition{}}
 	count := map[string]int{}
 	for _, f := range report.Found {
-		if in.Market != "" && f.Records.Market != in.Market && f.Object != in.Market {
+		if in.Market != "" && f.Records.Market != in.Market && f.Object != in.Market && f.Name != conditions.Stale {
 			continue
 		}
 		if !readsFinding(r, s, f.Finding) {

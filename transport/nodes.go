@@ -54,17 +54,22 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.FinalSize), Lag: api.Uint64(node.Lag),
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
 		Cosigners: append([]string{}, srv.config.Node.Cosigners()...), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
-		Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(),
+		SignsNothing: node.SignsNothing(), Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(),
 	}
 	if space := srv.config.Node.Space(); space.Total > 0 { // not every system provides it
 		out.Disk = &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
 	}
 	out.Nodes = len(waiting.ActiveMembers(s.View))
+	out.PeerLinks = map[string]map[string]bool{}
 	for _, p := range node.Peers {
+		if p.Reached && p.Status.Links != nil {
+			out.PeerLinks[p.Name] = p.Status.Links
+		}
 		out.Peers = append(out.Peers, api.Peer{
 			Node: p.Name, Seen: p.Seen, AgoMs: p.Ago.Milliseconds(), Reached: p.Reached, Role: p.Status.Role,
 			Index: api.Uint64(p.Status.Entry), FinalSize: api.Uint64(p.Status.FinalSize),
 			Version: p.Status.Version, KnownRules: p.Status.KnownRules, NextRelease: p.Status.NextRelease, ClockErrorMs: p.Status.ClockErrorMs, DiskFree: api.Uint64(p.Status.DiskFree),
+			Leader: p.Status.Leader, SignsNothing: p.Status.SignsNothing(),
 			NotReady: len(p.Status.NotReady) > 0, Behind: p.Status.Behind, Lag: api.Uint64(p.Status.Lag),
 			TreeSize: api.Uint64(p.Status.TreeSize), MissingLeaves: api.Uint64(min(p.Status.MissingLeaves, p.Status.TreeSize)),
 		})

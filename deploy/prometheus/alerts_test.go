@@ -25,6 +25,19 @@ type alert struct {
 	absent bool     // whether it also fires if there is no such series
 }
 
+// isolated selects the nodes that know of no commits, while another one does. They cannot tell that from an outage.
+const isolated = "tallyvault_commits == 0 and on () max(tallyvault_commits) == 1"
+
+// isolatedTest has an isolated node for ten minutes, and then an outage.
+const isolatedTest = `  - interval: 1m
+    input_series:
+      - {series: 'tallyvault_condition{instance="a",condition="no_majority"}', values: 1+0x20}
+      - {series: 'tallyvault_commits{instance="a"}', values: 0+0x20}
+      - {series: 'tallyvault_commits{instance="b"}', values: 1+0x9 0+0x10}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: NoMajority}
+`
+
 // testedNode is the label of a condition of one node in the tests of the rules.
 const testedNode = `node="node-b"`
 
@@ -52,6 +65,9 @@ func alerts() []alert {
 			name: alertName(row.Name), severity: row.Severity, expr: "max by (condition) (tallyvault_condition{" + name + "}) > 0",
 			summary: row.Question + " " + upperFirst(row.Threshold) + ".", next: firstStep(row.Command), actor: row.Actor, runbook: row.Runbook,
 			series: "tallyvault_condition", labels: []string{name, severity}, good: "0+0", bad: "1", carry: []string{name},
+		}
+		if row.Name == "no_majority" || row.Name == "not_final" {
+			a.expr = strings.Replace(a.expr, "})", "} unless on (instance) ("+isolated+"))", 1)
 		}
 		if row.OfNode() {
 			a.expr, a.summary = strings.Replace(a.expr, "(condition)", "(condition, node)", 1), "{{ $labels.node }}: "+a.summary
@@ -149,6 +165,9 @@ func ruleTests() string {
 			fmt.Fprintf(&b, "      - {series: %q, values: \"0+100x60\"}\n", `receipt_emitted_total{instance="a",market="energy"}`)
 		}
 		fmt.Fprintf(&b, "    alert_rule_test:\n      - {eval_time: 9m, alertname: %s}\n%s      - {eval_time: 55m, alertname: %s}\n", a.name, a.fires(), a.name)
+		if a.name == "NoMajority" {
+			b.WriteString(isolatedTest + a.fires())
+		}
 		if a.absent {
 			fmt.Fprintf(&b, "  - interval: 1m\n    alert_rule_test:\n%s", a.fires())
 		}

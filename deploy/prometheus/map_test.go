@@ -21,9 +21,9 @@ var allFigures = figure{"tallyvault_condition", "What needs somebody now?"}
 
 // figures are the figures of the other conditions.
 var figures = map[string]figure{
-	"no_majority":               {"tallyvault_members_seen", "How many more nodes may fail?"},
-	"one_more_failure_stops_us": {"tallyvault_members_seen", "How many more nodes may fail?"},
-	"node_silent":               {"tallyvault_members_seen", "How many more nodes may fail?"},
+	"no_majority":               {"tallyvault_members_working", "How many more nodes may fail?"},
+	"one_more_failure_stops_us": {"tallyvault_members_working", "How many more nodes may fail?"},
+	"node_silent":               {"tallyvault_members_seen", "Is every node healthy?"},
 	"not_final":                 {"tallyvault_checkpoint_timestamp_seconds", "How long do outcomes wait to be final?"},
 	"market_stalled":            {"oracle_latency_seconds", "Are readings accepted?"},
 	"oracle_silent":             {"oracle_latency_seconds", "How long do the oracles need?"},

@@ -3,16 +3,16 @@ groups:
   - name: tallyvault
     rules:
       - alert: NoMajority
-        expr: "max by (condition) (tallyvault_condition{condition=\"no_majority\"}) > 0"
+        expr: "max by (condition) (tallyvault_condition{condition=\"no_majority\"} unless on (instance) (tallyvault_commits == 0 and on () max(tallyvault_commits) == 1)) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Are commands accepted? Too few nodes answer, or there is no leader."
+          summary: "Are commands accepted? Too few nodes answer, or they have no leader that they can call."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
       - alert: NotFinal
-        expr: "max by (condition) (tallyvault_condition{condition=\"not_final\"}) > 0"
+        expr: "max by (condition) (tallyvault_condition{condition=\"not_final\"} unless on (instance) (tallyvault_commits == 0 and on () max(tallyvault_commits) == 1)) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
@@ -119,6 +119,24 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
+      - alert: NodeCutOff
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"node_cut_off\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Do all nodes take part? A node has no leader that it can call, although enough others run."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/node-down.md#a-node-is-cut-off"
+      - alert: ConditionsStale
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"conditions_stale\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Are the conditions up to date? A node's last checks are older than 15 s, or 2 min for those of all meters and payers."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/node-down.md#the-conditions-are-stale"
       - alert: WitnessSilent
         expr: "max by (condition) (tallyvault_condition{condition=\"witness_silent\"}) > 0"
         keep_firing_for: 1m

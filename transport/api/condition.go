@@ -41,6 +41,9 @@ type Conditions struct {
 	Conditions []Condition `json:"conditions" doc:"the most serious first; empty if nobody needs to act"`
 }
 
+// NodeCutOff is the condition of a node that has no leader that it can call, while the others go on.
+const NodeCutOff = "node_cut_off"
+
 // LastBackup is when a backup of the journal was last reported.
 type LastBackup struct {
 	At int64 `json:"at" doc:"unix ms, by the clock of the answering node"`

@@ -89,6 +89,9 @@ type Status struct {
 	Clock           int64 `json:"clock" doc:"the clock of this machine, unix ms"`
 	StartedAt       int64 `json:"started_at" doc:"start of this process, unix ms by the clock of this machine"`
 	Disk            *Disk `json:"disk,omitempty" doc:"file system of the data directory; absent if the operating system does not provide the numbers"`
+
+	PeerLinks    map[string]map[string]bool `json:"peer_links,omitempty" doc:"for each peer, whether its calls reach each other node; older releases report nothing"`
+	SignsNothing bool                       `json:"signs_nothing,omitempty" doc:"the node has found an error in its ledger, and cosigns nothing"`
 }
 
 // Rules are the rules that the committee follows, by number, and those that follow.
@@ -134,6 +137,9 @@ type Peer struct {
 	Lag           Uint64 `json:"lag,omitempty" doc:"committed log entries that it has not applied yet"`
 	TreeSize      Uint64 `json:"tree_size,omitempty" doc:"number of journal leaves in its state"`
 	MissingLeaves Uint64 `json:"missing_leaves,omitempty" doc:"those of them that it still has to fetch from other nodes"`
+
+	Leader       string `json:"leader,omitempty" doc:"the leader that it follows"`
+	SignsNothing bool   `json:"signs_nothing,omitempty" doc:"it has found an error in its ledger, and cosigns nothing"`
 }
 
 // Digest is a hash of the replicated state.

@@ -33,15 +33,14 @@ const (
 	keyNotice = 7 * day
 )
 
-// running returns the number of active members, and how many of them run.
-func (s *Sight) running() (members, running int) {
-	active := waiting.ActiveMembers(s.View)
-	for _, name := range active {
+// reached returns how many active members this node reaches, itself included.
+func (s *Sight) reached() (count int) {
+	for _, name := range waiting.ActiveMembers(s.View) {
 		if name == s.Node || slices.ContainsFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Name == name && p.Reached }) {
-			running++
+			count++
 		}
 	}
-	return len(active), running
+	return count
 }
 
 // lastLoss returns when the newest answer of a peer came that is silent now, or 0 if there is none.
@@ -56,14 +55,17 @@ func (s *Sight) lastLoss() (at int64) {
 
 // silentNodes finds the members that do not answer this one.
 func (s *Sight) silentNodes() (found []Finding) {
+	if len(s.Status.OnlyCalling) >= s.K() && s.isCutOff() {
+		return nil // the fault is not theirs
+	}
 	for _, m := range s.Members() {
 		i := slices.IndexFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Name == m.Name })
 		if m.Standing() != fsm.Active || i < 0 || s.Status.Peers[i].Reached || s.starting() {
 			continue
 		}
 		f := Finding{Object: m.Name, Sentence: fmt.Sprintf("%s does not answer %s.", m.Name, s.Node)}
-		if members, running := s.running(); running > s.K() { // otherwise a condition about the committee has the figures
-			f.Sentence += " " + Reserve(members, running, s.K())
+		if h := s.health(); h.Spare() > 0 { // otherwise a condition about the committee has the figures
+			f.Sentence += " " + Reserve(h.Members, len(h.Working), h.Needed)
 		}
 		if p := s.Status.Peers[i]; p.Seen {
 			f.Since = s.ms() - p.Ago.Milliseconds()
@@ -76,20 +78,6 @@ func (s *Sight) silentNodes() (found []Finding) {
 // starting reports whether this node does not take part yet. Then it knows nothing about the others.
 func (s *Sight) starting() bool { return s.Status.Role == cluster.RoleStopped }
 
-func (s *Sight) noMajority() []Finding {
-	members, running := s.running()
-	switch {
-	case s.starting():
-		return nil
-	case running < s.K():
-		return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: fmt.Sprintf(
-			"No command is accepted: this node reaches %d of %d nodes, itself included, and %d are needed. %s", running, members, s.K(), Losable(members, s.K()))}}
-	case s.Status.Leader == "":
-		return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: "No command is accepted: the nodes have no leader."}}
-	}
-	return nil
-}
-
 // lastTick returns when the cluster last worked, as seen from this node.
 func (s *Sight) lastTick() int64 {
 	if s.Status.LastTickMs < 0 {
@@ -99,7 +87,7 @@ func (s *Sight) lastTick() int64 {
 }
 
 func (s *Sight) notFinal() []Finding {
-	if s.IsFinal(s.FinalSize) || s.starting() || s.ms()-s.CheckpointAt < FinalityDelay.Milliseconds() {
+	if s.IsFinal(s.FinalSize) || s.starting() || s.ms()-s.CheckpointAt < FinalityDelay.Milliseconds() || s.isCutOff() {
 		return nil
 	}
 	if s.CheckpointAt == 0 {
@@ -108,15 +96,6 @@ func (s *Sight) notFinal() []Finding {
 	return []Finding{{Object: Committee, Since: s.CheckpointAt, Sentence: fmt.Sprintf(
 		"Outcomes do not become final: the newest checkpoint is %s old, and %d nodes must cosign the next one.",
 		phrase.Duration(s.ms()-s.CheckpointAt), s.K())}}
-}
-
-func (s *Sight) noSpareNode() []Finding {
-	members, running := s.running()
-	if running >= members || running != s.K() || s.starting() {
-		return nil
-	}
-	return []Finding{{Object: Committee, Since: s.lastLoss(), Sentence: fmt.Sprintf(
-		"If one more node fails, no command is accepted: %d of %d nodes run, and %d are needed. %s", running, members, s.K(), Losable(members, s.K()))}}
 }
 
 // Reserve says how many more nodes may fail for a while, and how many may be lost for good.

@@ -125,13 +125,23 @@ func TestCommittee(t *testing.T) {
 		want   []string
 	}{
 		{"all well", func(*Sight) {}, nil},
-		{"one node is down", func(s *Sight) { s.Status.Peers[0].Reached = false }, []string{"one_more_failure_stops_us", "node_silent"}},
+		{"one node is down", func(s *Sight) { s.Status.Peers[1].Reached = false }, []string{"one_more_failure_stops_us", "node_silent"}},
 		{"two nodes are down", func(s *Sight) {
 			s.Status.Peers[0].Reached, s.Status.Peers[1] = false, cluster.PeerStatus{Name: "node-c"}
 		}, []string{"no_majority", "node_silent", "node_silent"}},
 		{"this node is starting", func(s *Sight) {
 			s.Status = cluster.Status{Role: cluster.RoleStopped, Peers: []cluster.PeerStatus{{Name: "node-b"}, {Name: "node-c"}}}
 		}, nil},
+		{"a node answers and stores nothing", func(s *Sight) { s.Status.Peers[1].Status.NotReady = []string{"waiting"} }, []string{"one_more_failure_stops_us"}},
+		{"two others miss each other", func(s *Sight) { s.Status.Peers[1].Status.Links = map[string]bool{"node-b": false} }, []string{"one_more_failure_stops_us"}},
+		{"no leader reaches this node", func(s *Sight) {
+			s.Status.Leader, s.Status.NotReady, s.Status.Peers[0].Status.Leader = "", []string{"there is no leader"}, "node-b"
+			s.View, s.CheckpointAt = uncovered, 1
+		}, []string{"one_more_failure_stops_us", "node_cut_off"}},
+		{"this node cannot call out", func(s *Sight) {
+			s.Status.Leader, s.Status.OnlyCalling = "", []string{"node-b", "node-c"}
+			s.Status.Peers[0].Reached, s.Status.Peers[1].Reached = false, false
+		}, []string{"node_cut_off"}},
 		{"no leader", func(s *Sight) { s.Status.Leader = "" }, []string{"no_majority"}},
 		{"nothing becomes final", func(s *Sight) {
 			s.CheckpointAt, s.View = now.Add(-time.Minute).UnixMilli(), uncovered
@@ -154,7 +164,7 @@ func TestCommittee(t *testing.T) {
 			s.Status.Peers[0].Status = cluster.Status{Version: "v1", DiskTotal: 100, DiskFree: 4, ClockErrorMs: 7_000}
 		}, []string{"disk_full", "clock_off"}},
 		{"trouble of a node that is silent now", func(s *Sight) {
-			s.Status.Peers[0].Reached = false
+			s.Status.Leader, s.Status.Peers[0].Reached = "node-a", false
 			s.Status.Peers[0].Status = cluster.Status{Version: "v2", DiskTotal: 100, DiskFree: 12, ClockErrorMs: 7_000, LocalAlarms: []string{cluster.AlarmClock}}
 		}, []string{cluster.AlarmClock, "one_more_failure_stops_us", "node_silent", "disk_low", "clock_off", "versions_differ"}},
 		{"this node's clock is ahead, and all is final a moment later", func(s *Sight) {

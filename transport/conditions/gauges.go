@@ -21,17 +21,11 @@ var figures = []struct {
 	desc  *prometheus.Desc
 	value func(*Sight) float64
 }{
-	{describe("tallyvault_sees_leader", "1 while this node knows a leader."), func(s *Sight) float64 {
-		if s.Status.Leader == "" {
-			return 0
-		}
-		return 1
-	}},
+	{describe("tallyvault_sees_leader", "1 while this node knows a leader."), func(s *Sight) float64 { return oneIf(s.Status.Leader != "") }},
+	{describe("tallyvault_commits", "1 while this node knows that the committee accepts commands."), func(s *Sight) float64 { return oneIf(s.health().Commits) }},
 	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 { return float64(len(waiting.ActiveMembers(s.View))) }},
-	{describe("tallyvault_members_seen", "Active members that this node reaches now, itself included."), func(s *Sight) float64 {
-		_, running := s.running()
-		return float64(running)
-	}},
+	{describe("tallyvault_members_seen", "Active members that this node reaches now, itself included."), func(s *Sight) float64 { return float64(s.reached()) }},
+	{describe("tallyvault_members_working", "Active members that are ready, sign, and reach each other in both directions, as far as this node knows."), func(s *Sight) float64 { return float64(len(s.health().Working)) }},
 	{describe("tallyvault_members_needed", "Members that must run for commands to be accepted and become final."), func(s *Sight) float64 { return float64(s.K()) }},
 	{describe("tallyvault_checkpoint_cosigners", "Cosignatures of the newest final checkpoint."), func(s *Sight) float64 { return float64(s.Cosigners) }},
 	{describe("tallyvault_checkpoint_timestamp_seconds", "Time of the newest final checkpoint; 0 before the first."), func(s *Sight) float64 { return seconds(s.CheckpointAt) }},
@@ -46,6 +40,13 @@ var figures = []struct {
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, labels, nil)
+}
+
+func oneIf(is bool) float64 {
+	if is {
+		return 1
+	}
+	return 0
 }
 
 func seconds(ms int64) float64 { return float64(ms) / 1_000 }
@@ -106,8 +107,11 @@ func (w *Watcher) Collect(out chan<- prometheus.Metric) {
 			gauge(conditionGauge, count[object{row.Name, node}], row.Name, row.Severity, node)
 		}
 	}
+	gauge(buildGauge, 1, s.Version, runtime.Version())
+	if w.rounds[0].isStale() {
+		return // dashboards show the figures as unknown
+	}
 	for _, f := range figures {
 		gauge(f.desc, f.value(s))
 	}
-	gauge(buildGauge, 1, s.Version, runtime.Version())
 }

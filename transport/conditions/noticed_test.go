@@ -24,7 +24,7 @@ func TestNoticedInTime(t *testing.T) {
 	view := machine.View()
 	for name, trouble := range map[string]func(s *Sight, lasts time.Duration){
 		"node_silent":               func(s *Sight, lasts time.Duration) { s.Status.Peers[0].Reached = lasts < cluster.FreshStatus },
-		"one_more_failure_stops_us": func(s *Sight, lasts time.Duration) { s.Status.Peers[0].Reached = lasts < cluster.FreshStatus },
+		"one_more_failure_stops_us": func(s *Sight, lasts time.Duration) { s.Status.Peers[1].Reached = lasts < cluster.FreshStatus },
 		"no_majority": func(s *Sight, lasts time.Duration) {
 			s.Status.Peers[0].Reached, s.Status.Peers[1].Reached = lasts < cluster.FreshStatus, lasts < cluster.FreshStatus
 		},

@@ -25,7 +25,7 @@ const (
 )
 
 var table = slices.Concat([]Row{
-	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes answer, or there is no leader", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
+	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes answer, or they have no leader that they can call", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
 	{"not_final", api.Critical, "Are outcomes final?", "commands or receipts wait for a checkpoint, and none came for 4 s", operators, statusCommand, "not-final.md", (*Sight).notFinal, patient},
 	{"market_stalled", api.Critical, "Are readings settled?", "readings expire without a quorum, or wait for it for a quarter of their time and are in no claim", waiting.Oracles, "tallyvault reading list --status open --market OBJECT", "energy-stalled.md", (*Sight).stalledMarkets, walk},
 	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", waiting.PayerAndAdmins, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).emptyPayers, walk},
@@ -39,6 +39,8 @@ var table = slices.Concat([]Row{
 
 	{"one_more_failure_stops_us", api.Warning, "Can a node fail?", "the committee has no spare node", operators, doctorCommand, "node-down.md", (*Sight).noSpareNode, patient},
 	{"node_silent", api.Warning, "Do all nodes run?", "a node has not answered for 3 s", operator, doctorCommand, "node-down.md", (*Sight).silentNodes, patient},
+	{api.NodeCutOff, api.Warning, "Do all nodes take part?", "a node has no leader that it can call, although enough others run", operator, doctorCommand, "node-down.md#a-node-is-cut-off", (*Sight).cutOff, patient},
+	staleRow,
 	{"witness_silent", api.Warning, "Do all outside witnesses cosign?", "an outside witness has not cosigned for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).silentWitnesses, quick},
 	{"paused", api.Warning, "Is money paid out?", "a pause is in force", admins, "tallyvault treasury unpause --help", "treasury.md", (*Sight).paused, quick},
 	{"refused_entry", api.Warning, "Does a leader misbehave?", "a leader logged an entry that no honest program writes", operators, "tallyvault audit --genesis genesis.json --journal DIR/journal", "alarms.md#a-refused-entry", (*Sight).refusedEntries, quick},
@@ -100,6 +102,15 @@ var table = slices.Concat([]Row{
 	{"backup_old", api.Warning, "Can we start again after a fire?", "no backup of the journal was reported for three days", waiting.AdminsOrAuditor, "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
 	{"certificate_ending", api.Warning, "Can clients still connect next week?", "the operator's TLS certificate ends within 14 days", operator, "openssl x509 -enddate -noout -in FILE", "certificate.md", (*Sight).endingCertificate, quick},
 }, alarmRows())
+
+// Stale is the condition of a node whose other conditions are unknown, because its checks are late.
+const Stale = "conditions_stale"
+
+// staleRow is raised by [Watcher.Latest], since a check that hangs cannot report that itself.
+var staleRow = Row{
+	Stale, api.Warning, "Are the conditions up to date?", "a node's last checks are older than 15 s, or 2 min for those of all meters and payers",
+	operator, doctorCommand, "node-down.md#the-conditions-are-stale", func(*Sight) []Finding { return nil }, quick,
+}
 
 // NoAnswer is raised by programs that no node answers. It is not among the [Rows], which nodes check.
 var NoAnswer = Row{

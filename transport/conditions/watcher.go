@@ -2,19 +2,29 @@ package conditions
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 const (
 	// every is the time between two rounds of checks. A round that takes long is followed by a pause of
-	// share times its duration, so that the rounds use at most a fiftieth of a processor.
+	// share times its duration, so that the rounds use little of a processor.
 	every = 2 * time.Second
 	share = 50
+)
+
+// A schedule bounds the age of a round's results. A round may have taken long only because the machine stalled.
+type schedule struct{ longestPause, staleAfter time.Duration }
+
+var (
+	quickSchedule = schedule{longestPause: 2 * every, staleAfter: 15 * time.Second}
+	slowSchedule  = schedule{longestPause: 30 * time.Second, staleAfter: 2 * time.Minute}
 )
 
 // Watcher checks all conditions again and again.
@@ -36,7 +46,7 @@ var roundOf = map[pace]int{quick: 0, patient: 0, walk: 1, survey: 2}
 
 // NewWatcher returns a watcher that looks at a node with a function.
 func NewWatcher(look func() *Sight) *Watcher {
-	w := &Watcher{look: look, rounds: [3]*round{{}, {}, {}}}
+	w := &Watcher{look: look, rounds: [3]*round{{schedule: quickSchedule}, {schedule: slowSchedule}, {schedule: slowSchedule}}}
 	for i := range table {
 		r := w.rounds[roundOf[table[i].pace]]
 		r.rows = append(r.rows, &table[i])
@@ -55,15 +65,15 @@ func (w *Watcher) Run(ctx context.Context) {
 
 // Check checks all conditions now.
 func (w *Watcher) Check() Report {
-	s := w.look()
+	began, s := time.Now(), w.look()
 	for _, r := range w.rounds {
-		r.check(*s)
+		r.check(*s, began)
 	}
 	return w.Latest()
 }
 
 // Latest returns the results of the last checks, the most serious first. It does not wait for the next
-// ones.
+// ones. Results that are too old come with the condition [Stale]; dropping them would report trouble as solved.
 func (w *Watcher) Latest() Report {
 	all := Report{Found: []Found{}}
 	for _, r := range w.rounds {
@@ -77,6 +87,9 @@ func (w *Watcher) Latest() Report {
 		all.Found = append(all.Found, part.Found...)
 		all.Meters = part.Meters // the surveys come last
 	}
+	if i := slices.IndexFunc(w.rounds[:], (*round).isStale); i >= 0 {
+		all.Found = append(all.Found, w.rounds[i].latest.Load().stale())
+	}
 	slices.SortStableFunc(all.Found, func(a, b Found) int { return severityOrder[a.Severity] - severityOrder[b.Severity] })
 	return all
 }
@@ -86,25 +99,40 @@ var severityOrder = map[string]int{api.Critical: 0, api.Warning: 1}
 
 // round has conditions that are checked one after the other.
 type round struct {
+	schedule
 	rows   []*Row
-	latest atomic.Pointer[Report]
+	latest atomic.Pointer[datedReport]
 
 	mu     sync.Mutex // held during a check
 	memory memory
 }
 
+// A datedReport is a report with the beginning of its checks, by the monotonic clock.
+type datedReport struct {
+	Report
+	began time.Time
+}
+
+func (r *round) isStale() bool { return time.Since(r.latest.Load().began) > r.staleAfter }
+
+// stale returns the finding that the report is too old.
+func (r *datedReport) stale() Found {
+	return Found{&staleRow, Finding{Object: r.Sight.Node, Since: r.Sight.ms(), Sentence: fmt.Sprintf(
+		"The conditions of %s are unknown: some of its checks last ran %s ago.", r.Sight.Node, phrase.Rounded(time.Since(r.began).Milliseconds()))}}
+}
+
 func (r *round) repeat(ctx context.Context, look func() *Sight) {
 	for ctx.Err() == nil {
 		began := time.Now()
-		r.check(*look())
+		r.check(*look(), began)
 		select {
-		case <-time.After(max(every, share*time.Since(began))):
+		case <-time.After(min(max(every, share*time.Since(began)), r.longestPause)):
 		case <-ctx.Done():
 		}
 	}
 }
 
-func (r *round) check(s Sight) {
+func (r *round) check(s Sight, began time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s.memory = &r.memory
@@ -113,7 +141,7 @@ func (r *round) check(s Sight) {
 	for _, f := range report.Found {
 		report.addMeters(f.Name, f.Finding)
 	}
-	r.latest.Store(&report)
+	r.latest.Store(&datedReport{report, began})
 }
 
 // addMeters remembers the condition of the meters that a finding is about.

@@ -15,7 +15,7 @@ import (
 // committee is the part of a page about the nodes.
 type committee struct {
 	Members         []member
-	Active, Reached int
+	Active, Working int
 	Needed          int           // nodes that accept commands, and sign checkpoints, together
 	Tally           template.HTML // empty for readers without a key
 }
@@ -24,7 +24,6 @@ type committee struct {
 type member struct {
 	api.Node
 	State, Class, Detail string
-	reached              bool
 	Peer                 *api.Peer // nil for the answering node, and for readers without a key
 }
 
@@ -67,31 +66,30 @@ func (v *visit) committee() (committee, *api.Status) {
 	for _, peer := range cmp.Or(status, new(api.Status)).Peers {
 		peers[peer.Node] = &peer
 	}
-	var answers []bool
+	out.Needed = int(nodes.Cosigners)
+	count := conditions.HealthOf(nodes.Nodes, out.Needed, cmp.Or(status, new(api.Status)))
+	out.Active, out.Working = count.Members, len(count.Working)
+	var marks []bool
 	for _, n := range nodes.Nodes {
 		if n.Standing == "retired" {
 			continue
 		}
 		m := member{Node: n, Peer: peers[n.Node]}
-		m.describe(status)
+		works := slices.Contains(count.Working, n.Node)
+		m.describe(status, works)
 		out.Members = append(out.Members, m)
 		if n.Standing == "active" {
-			out.Active++
-			answers = append(answers, m.reached)
-			if m.reached {
-				out.Reached++
-			}
+			marks = append(marks, works)
 		}
 	}
-	out.Needed = int(nodes.Cosigners)
 	if status != nil {
-		out.Tally = tally(answers, out.Reached >= out.Needed, fmt.Sprintf("%d of %s %s", out.Reached, phrase.Count(uint64(out.Active), "node"), phrase.Verb(uint64(out.Reached), "answers", "answer")))
+		out.Tally = tally(marks, count.Commits, fmt.Sprintf("%d of %s %s", out.Working, phrase.Count(uint64(out.Active), "node"), phrase.Verb(uint64(out.Working), "works", "work")))
 	}
 	return out, status
 }
 
 // describe says in words how a node is.
-func (m *member) describe(status *api.Status) {
+func (m *member) describe(status *api.Status, works bool) {
 	leads := map[bool]string{true: "leads"}[m.Leader]
 	switch {
 	case m.This:
@@ -106,12 +104,13 @@ func (m *member) describe(status *api.Status) {
 	default:
 		m.State, m.Class, m.Detail = "silent", "no", "since this node started"
 	}
-	m.reached = m.Class == "ok"
 	switch {
 	case m.This && status != nil && !status.Ready:
 		m.State, m.Class, m.Detail = "not ready", "wait", strings.Join(status.Reasons, "; ")
 	case m.Peer != nil && m.Peer.Reached && m.Peer.NotReady:
 		m.State, m.Class, m.Detail = "not ready", "wait", conditions.CatchingUp(*m.Peer)
+	case status != nil && m.Class == "ok" && m.Standing == "active" && !works:
+		m.State, m.Class, m.Detail = "not counted", "wait", "a link to another node is broken, or it signs nothing"
 	}
 	if m.Standing == "joining" {
 		m.State, m.Class = "joining", "wait"

@@ -21,8 +21,8 @@ func TestNodesThatAreNotReady(t *testing.T) {
 		{member{Peer: &api.Peer{Seen: true, Reached: true}}, "answers", ""},
 	} {
 		m := c.member
-		m.describe(status)
-		if m.State != c.state || !strings.Contains(m.Detail, c.detail) || !m.reached {
+		m.describe(status, true)
+		if m.State != c.state || !strings.Contains(m.Detail, c.detail) {
 			t.Errorf("want %s, %s: %+v", c.state, c.detail, m)
 		}
 	}

@@ -247,7 +247,7 @@ func (v *visit) frame(here, title string) frame {
 	f.Pending = v.postedOn(f, pageObjects(v.request)...)
 	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
-		if c.Condition == "no_majority" {
+		if c.Condition == "no_majority" || c.Condition == api.NodeCutOff {
 			f.Outage = &found.Conditions[i]
 		}
 	}

@@ -43,7 +43,7 @@ var questions = []struct {
 		"treasury list --status finalized", `^[^"]*?([0-9a-f]{64})`,
 	},
 	{admin, "What is broken?", nil, `All is well|Nothing is urgent|(One|\d+) things? (needs?|waits?)`, "", ""},
-	{admin, "Which node is silent?", []string{"/nodes"}, `\d of 3 nodes answers?[\s\S]*node-c\s+(answers|silent)`, "", ""},
+	{admin, "Which node is silent?", []string{"/nodes"}, `\d of 3 nodes works?[\s\S]*node-c\s+(answers|silent)`, "", ""},
 	{admin, "How can I prove it?", []string{"/journal", `/journal/\d+`}, `receipt verify receipt-\d+\.tlog-proof`, "", ""},
 }
 

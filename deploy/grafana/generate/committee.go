@@ -59,9 +59,9 @@ func conditions() cog.Builder[dashboard.Panel] {
 func spareNodes() cog.Builder[dashboard.Panel] {
 	return panel{
 		question: "How many more nodes may fail?", at: dashboard.GridPos{X: 8, Y: 0, W: 4, H: top / 2},
-		reading: "Below zero, no command is accepted.",
+		reading: "Only nodes that are ready and reach each other count. Below zero, too few do.",
 		runbook: "node-down.md", without: "unknown", limits: []limit{{below, red}, {0, orange}, {1, green}},
-		queries: []query{{expr: "max(tallyvault_members_seen - tallyvault_members_needed)", name: "nodes"}},
+		queries: []query{{expr: "max(tallyvault_members_working - tallyvault_members_needed)", name: "nodes"}},
 	}.figure()
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -36,14 +37,13 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 	var once, waiting sync.Once
 	began := time.Now()
 	return func(ctx context.Context) (bool, error) {
-		since, reached := stoppedSince(ctx, c, urls)
-		if since == 0 {
+		text, reached := outage(ctx, c, urls)
+		if text == "" {
 			if !reached && time.Since(began) >= silentFor && OnTerminal(c.App.ErrWriter) {
 				waiting.Do(func() { PrintMessage(c, "%s", noNodeYet) })
 			}
 			return false, nil
 		}
-		text := "the committee has accepted nothing since " + words.Time(since-since%1000)
 		if c.Bool("stale") {
 			once.Do(func() { PrintMessage(c, "This is the last state that one node knows: %s.\n", text) })
 			return true, nil
@@ -59,22 +59,23 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 	}
 }
 
-// stoppedSince returns since when a node has reported that nothing is accepted, in unix ms. It returns 0
+// outage says since when a node has reported that the committee, or the node itself, accepts nothing. It returns ""
 // if none does, or not for long. reached reports whether any node responded.
-func stoppedSince(ctx context.Context, c *cli.Context, urls []string) (since int64, reached bool) {
+func outage(ctx context.Context, c *cli.Context, urls []string) (text string, reached bool) {
 	node, err := DialWith(c, client.Config{URLs: urls, NoRetry: true}, nil)
 	if err != nil {
-		return 0, false // cannot happen: the command has dialled the same nodes
+		return "", false // cannot happen: the command has dialled the same nodes
 	}
 	defer node.Close()
 	seen, err := node.Conditions(ctx)
 	if err != nil {
-		return 0, false
+		return "", false
 	}
+	stopped := map[string]string{NoMajority: "the committee", api.NodeCutOff: words.Line(seen.Node)}
 	for _, found := range seen.Conditions {
-		if found.Condition == NoMajority && found.Since > 0 && seen.At-found.Since >= outageAfter.Milliseconds() {
-			return found.Since, true
+		if who := stopped[found.Condition]; who != "" && found.Since > 0 && seen.At-found.Since >= outageAfter.Milliseconds() {
+			return who + " has accepted nothing since " + words.Time(found.Since-found.Since%1000), true
 		}
 	}
-	return 0, true
+	return "", true
 }

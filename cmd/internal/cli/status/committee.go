@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/health"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/conditions"
@@ -20,6 +21,7 @@ type committeeStatus struct {
 	Committee       int             `json:"committee"` // active nodes
 	Answering       int             `json:"answering"`
 	Alive           int             `json:"alive"`               // nodes that answer here or answered another node recently
+	Working         int             `json:"working"`             // alive nodes that are ready, sign, and reach each other in both directions
 	Unreached       []string        `json:"unreached,omitempty"` // alive nodes that take no part, because no other node reaches them
 	CosignersNeeded int             `json:"cosigners_needed"`    // as many must run for commands to be accepted
 	Majority        int             `json:"majority"`            // the same, for programs that read the output
@@ -31,6 +33,7 @@ type committeeStatus struct {
 
 	newest *api.Status // the answer of the node with the highest log entry
 	nodes  []*nodeStatus
+	health health.Count
 	silent []string // active nodes that are not alive
 }
 
@@ -48,23 +51,9 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	newest := newestOf(nodes)
 	out.newest = newest.Status
 	out.Joining = explainJoining(nodes)
-	heard := heardOf(nodes)
-	for _, m := range newest.members {
-		switch {
-		case m.Standing != "active":
-		case heard[m.Node]:
-			out.Alive++
-			if isUnreached(nodes, m.Node) {
-				out.Unreached = append(out.Unreached, m.Node)
-			}
-		default:
-			out.silent = append(out.silent, m.Node)
-		}
-	}
 	out.Cluster, out.Committee, out.CosignersNeeded = out.newest.Cluster, out.newest.Nodes, out.newest.CosignersNeeded
 	out.Majority = out.CosignersNeeded
-	led := slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && n.Status.Leader != "" })
-	out.Commits = led && out.takingPart() >= out.CosignersNeeded
+	out.count(newest.members)
 	out.Finalises = out.Commits && !onAll(nodes, (*nodeStatus).ledgerAlarm) && !onAll(knowing(nodes, readConditions), (*nodeStatus).seesNotFinal)
 	raised, early := out.counted(upToDate(nodes))
 	out.Conditions = append(raised, slices.Concat(conditionsOf(nodes), gapsOf(nodes))...)
@@ -203,7 +192,7 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 	if s.stopsFinality() {
 		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running%s.", s.CosignersNeeded, s.Alive, s.butUnreached())
 	}
-	if s.Finalises && s.takingPart() < s.Committee && s.takingPart() == s.CosignersNeeded {
+	if s.Finalises && s.health.LostReserve() {
 		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
 	}
 	return raised, worries

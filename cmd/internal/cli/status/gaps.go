@@ -60,8 +60,11 @@ func reasonOf(ctx context.Context, err error) string {
 	return words.Line(words.Reason(err))
 }
 
-// knows reports whether the last query has the answer to a read.
+// knows reports whether the last query has the answer to a read. Stale conditions are no answer.
 func (n *nodeStatus) knows(read string) bool {
+	if read == readConditions && slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Condition == conditions.Stale }) {
+		return false
+	}
 	return n.Status != nil && !slices.ContainsFunc(n.Unknown, func(g gap) bool { return g.Read == read })
 }
 

@@ -65,7 +65,7 @@ func TestAReplacedNodeIsIgnored(t *testing.T) {
 }
 
 func TestANodeThatHasLostAFileIsNoReserve(t *testing.T) {
-	s := committeeStatus{Committee: 3, Alive: 3, CosignersNeeded: 2}
+	s := committeeOf([]*nodeStatus{answered("node-a", 3, nil), answered("node-b", 3, nil), answered("node-c", 3, nil)})
 	if got := s.reserve(); !strings.Contains(got, "1 more node may fail") {
 		t.Errorf("healthy: %s", got)
 	}

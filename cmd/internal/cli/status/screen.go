@@ -215,5 +215,5 @@ func (s committeeStatus) reserve() string {
 	if len(knowing(s.nodes, readConditions)) < s.Answering {
 		return "uncertain, because the conditions of a node are not known."
 	}
-	return conditions.Reserve(s.Committee, s.takingPart(), s.CosignersNeeded)
+	return conditions.Reserve(s.Committee, s.CosignersNeeded+s.health.Spare(), s.CosignersNeeded)
 }

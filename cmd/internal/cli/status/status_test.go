@@ -43,6 +43,8 @@ func silent(name string) *nodeStatus {
 	return &nodeStatus{URL: "https://" + name, Node: name, Error: "connect: connection refused"}
 }
 
+func missesA(n *nodeStatus) { n.Status.Peers = []api.Peer{{Node: "node-a", Seen: true}} }
+
 func missesC(n *nodeStatus) { n.Status.Peers = []api.Peer{{Node: "node-c", Seen: true}} }
 
 // cutOff makes an answer that of a node which has started, and which no leader reaches.
@@ -142,6 +144,27 @@ func TestStatusScreen(t *testing.T) {
 			}), silent("node-b"), answered("node-c", 3, cutOff)},
 			[]string{"commits   NO: 2 of 3 nodes are running, 2 are needed, but no other node reaches node-c\n", "00:15:00 UTC"},
 			[]string{"rules 1"},
+		},
+		{
+			"a node that cannot call out",
+			[]*nodeStatus{answered("node-a", 3, nil), answered("node-b", 3, nil), answered("node-c", 3, missesA)},
+			[]string{"commits   yes: 3 of 3 nodes are running, 2 are needed, but only 2 are known to work\n", "No further node may fail", "If one more node fails"},
+			nil,
+		},
+		{
+			"a leader that nobody can call",
+			[]*nodeStatus{silent("node-a"), answered("node-b", 3, missesA), answered("node-c", 3, missesA)},
+			[]string{"commits   NO", "No further node may fail"},
+			nil,
+		},
+		{
+			"stale conditions",
+			[]*nodeStatus{answered("node-a", 3, func(n *nodeStatus) {
+				n.Status.Peers = []api.Peer{{Node: "node-b", Reached: true}, {Node: "node-c", Reached: true}}
+				n.Conditions = []api.Condition{{Condition: "conditions_stale", Object: "node-a", Sentence: "They are late."}}
+			})},
+			[]string{"! They are late.", "finalises unknown", "reserve   uncertain"},
+			nil,
 		},
 		{
 			"an election",

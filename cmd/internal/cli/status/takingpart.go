@@ -1,25 +1,34 @@
 package status
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
 // A node can answer this machine and still take no part, for example behind a router that does not forward its peer port.
 
-// heardOf returns the nodes that answer here, or have answered another node recently.
-func heardOf(nodes []*nodeStatus) map[string]bool {
-	heard := map[string]bool{}
-	for _, n := range answering(nodes) {
-		heard[n.Status.Node] = true
-		for _, p := range n.Status.Peers {
-			if p.Reached {
-				heard[p.Node] = true
-			}
+// count adds the health of the members.
+func (s *committeeStatus) count(members []api.Node) {
+	var answers []*api.Status
+	for _, n := range answering(s.nodes) {
+		answers = append(answers, n.Status)
+	}
+	s.health = conditions.HealthOf(members, s.CosignersNeeded, answers...)
+	s.Alive, s.Working, s.Commits = len(s.health.Running), len(s.health.Working), s.health.Commits
+	for _, m := range members {
+		switch {
+		case m.Standing != fsm.Active:
+		case !slices.Contains(s.health.Running, m.Node):
+			s.silent = append(s.silent, m.Node)
+		case isUnreached(s.nodes, m.Node):
+			s.Unreached = append(s.Unreached, m.Node)
 		}
 	}
-	return heard
 }
 
 // isUnreached reports whether a node hears no leader, and all other nodes that try to reach it fail.
@@ -39,9 +48,6 @@ func isUnreached(nodes []*nodeStatus, name string) bool {
 	return tried
 }
 
-// takingPart returns the number of nodes that count for a majority.
-func (s committeeStatus) takingPart() int { return s.Alive - len(s.Unreached) }
-
 // butUnreached continues a sentence about the running nodes with those that take no part.
 func (s committeeStatus) butUnreached() string {
 	if len(s.Unreached) == 0 {
@@ -52,8 +58,11 @@ func (s committeeStatus) butUnreached() string {
 
 // obstacle continues the count of the running nodes with what that count does not show.
 func (s committeeStatus) obstacle() string {
-	if !s.Commits && s.takingPart() >= s.CosignersNeeded {
+	switch {
+	case !s.Commits && s.Alive-len(s.Unreached) >= s.CosignersNeeded:
 		return ", but they have no leader"
+	case s.Commits && s.Working < s.Alive-len(s.Unreached):
+		return fmt.Sprintf(", but only %d %s known to work", s.Working, phrase.Verb(uint64(s.Working), "is", "are"))
 	}
 	return s.butUnreached()
 }
