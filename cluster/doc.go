@@ -34,6 +34,7 @@
 //	admission.go queue.go                    rate limits, and the order of waiting commands
 //	verify.go                                signatures in batches
 //	lead.go leadership.go logentry.go        elections; numbering and proposing entries
+//	pacing.go                                the leader's rests while a follower catches up
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
@@ -291,6 +292,8 @@
 //	                                    it is dead for 3 s, stuck for 10 s, or has used up
 //	                                    its 30 s by lagging most of the time. The f slowest
 //	                                    followers, at least one, do not count
+//	lag after a restart or a silence    1 s; then a saturated leader rests for up to half of
+//	                                    the time, 0.5 s at a time, for at most 10 minutes
 //	one call between nodes              1,024 commands and 8 MiB, 4 MiB of leaves
 //	forwarded and not applied           alarm 30 s after its call
 //	Submit looks for a leader           3 s

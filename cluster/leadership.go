@@ -51,6 +51,7 @@ type leadership struct {
 	tickNow     chan struct{}   // holds the request for a tick at once
 	window      *flight.Window  // of the proposed entries that are not applied yet
 	cuts        cutSchedule     // only propose uses it
+	pacer       pacer           // only propose uses it
 	raftStopped <-chan struct{} // closed once this run of Raft has stopped
 
 	ctx       context.Context // ends with this leadership
@@ -114,6 +115,8 @@ func (l *leadership) proposeNext(ctx context.Context) {
 	if l.monitor.shouldWait(l.proposed.Load(), time.Now()) {
 		// Followers have to catch up first; only ticks and cuts continue.
 		relief, wake = l.monitor.changed.next(), nil
+	} else if wait := l.untilRested(); wait > 0 {
+		lookAgain, wake = time.After(wait), nil
 	} else if l.queue.len() > 0 {
 		if wait := l.untilCollected(); wait > 0 {
 			lookAgain = time.After(wait)

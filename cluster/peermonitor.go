@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -50,6 +51,9 @@ type peerRecord struct {
 	advanced  time.Time // when its entry number last grew
 	returning bool      // it was silent or stuck, and has not caught up since
 
+	returned      time.Time // when it last restarted, or ended a silence
+	restsRegained time.Time // when it has all its rests again
+
 	// patienceUsed is the part of the leader's patience that is used up, and lastCheck
 	// the time of its last update.
 	patienceUsed time.Duration
@@ -73,6 +77,7 @@ func (r *peerRecord) updatePatience(trails bool, most time.Duration, now time.Ti
 type peerMonitor struct {
 	changed   signal        // fires when a status has arrived, or a request for one has failed
 	timeScale time.Duration // factor by which all times are longer than usual
+	started   time.Time
 
 	// ignored returns how many of the slowest peers never slow the leader. Some may only claim to lag.
 	ignored  func() int
@@ -88,6 +93,7 @@ type peerMonitor struct {
 func newPeerMonitor(raftTimeout time.Duration, ignored func() int, isActive func(peer string) bool) *peerMonitor {
 	m := &peerMonitor{
 		timeScale: max(1, raftTimeout/defaultRaftTimeout), ignored: ignored, isActive: isActive, peers: make(map[string]peerRecord),
+		started: time.Now(),
 	}
 	m.serving, m.endStreams = context.WithCancel(context.Background())
 	return m
@@ -146,6 +152,10 @@ func (m *peerMonitor) record(peer string, s Status, now time.Time) {
 	if r.at.IsZero() || s.Entry > r.status.Entry {
 		r.advanced = now
 	}
+	// A quick restart shows only in the entry number, which begins again at the last snapshot.
+	if now.Sub(cmp.Or(r.at, m.started)) >= FreshStatus*m.timeScale || s.Entry < r.status.Entry {
+		r.returned = now
+	}
 	r.status, r.at = s, now
 	m.peers[peer] = r
 }
@@ -187,7 +197,7 @@ func (m *peerMonitor) caughtUp(peer string, entry uint64) bool {
 // shouldWait reports whether the leader should wait for a peer that is alive, makes
 // progress and lags too far, as long as its patience lasts. Dead and stuck peers do not
 // slow the others; Raft sends them a snapshot when they come back. A joining or returning peer that
-// catches up does not slow them either. The slowest peers are ignored, dead ones first.
+// catches up does not stop them either; see [pacer]. The slowest peers are ignored, dead ones first.
 func (m *peerMonitor) shouldWait(proposed uint64, now time.Time) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,6 +30,7 @@ type Window struct {
 	working   int
 	roundTrip func() time.Duration
 	answered  chan struct{} // holds a token after an answer
+	timeFull  time.Duration // only the sender uses it
 
 	mu      sync.Mutex
 	items   []item // under way, the oldest first
@@ -60,14 +61,21 @@ func (w *Window) Wait(stop <-chan struct{}) bool {
 			}
 			passed = time.After(delay)
 		}
+		began := time.Now()
 		select {
 		case <-stop:
 			return false
 		case <-w.answered:
 		case <-passed:
 		}
+		if full {
+			w.timeFull += time.Since(began)
+		}
 	}
 }
+
+// TimeFull returns the total time for which the sender has waited for answers. Only the sender may call it.
+func (w *Window) TimeFull() time.Duration { return w.timeFull }
 
 // delay returns how long the next item must wait, or that it must wait for an answer.
 func (w *Window) delay() (delay time.Duration, full bool) {

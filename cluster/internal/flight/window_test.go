@@ -63,3 +63,17 @@ func TestWaitEndsWithTheSender(t *testing.T) {
 		t.Error("a full window has room")
 	}
 }
+
+func TestOnlyAFullWindowAddsToTimeFull(t *testing.T) {
+	for roundTrip, want := range map[time.Duration]time.Duration{0: time.Second, time.Second: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			w := NewWindow(1, func() time.Duration { return roundTrip })
+			w.Sent(1)
+			defer time.AfterFunc(time.Second, w.Answered).Stop()
+			w.Wait(nil)
+			if got := w.TimeFull(); got != want {
+				t.Errorf("with a round trip of %s the window was full for %s", roundTrip, got)
+			}
+		})
+	}
+}
