@@ -70,12 +70,14 @@ func (w *simWorld) resumesWithin() time.Duration {
 // simHealthSettles is after how many timeouts all nodes know of a fault.
 const simHealthSettles = 8
 
-// checkReserve requires that a connected quorum remains when as many nodes fail as any node allows.
+// checkReserve requires that a connected quorum remains when as many nodes fail as any node allows. A hostile member can
+// claim to work, so it may add itself.
 func (w *simWorld) checkReserve() {
 	truth := max(len(w.majority())-int(w.genesis.Cosigners), 0)
 	for i := range w.nodes {
-		if m := w.member(i); m != nil && !slices.Contains(w.hostile, m.Name()) {
-			if count := m.Status().Health(m.View()).Count(); count.Spare() > truth {
+		if m := w.member(i); m != nil {
+			count := m.Status().Health(m.View()).Count()
+			if count.Working = slices.DeleteFunc(count.Working, func(name string) bool { return name == w.attacking }); count.Spare() > truth {
 				w.errorf("node %d lets %d nodes fail, and %d may: %+v", i, count.Spare(), truth, count)
 			}
 		}

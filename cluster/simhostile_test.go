@@ -20,6 +20,7 @@ func (w *simWorld) hostileMember() (end func()) {
 	w.stop(i)
 	w.net.reset(i)
 	w.hostile = append(w.hostile, w.genesis.Nodes[i].Name)
+	w.attacking = w.genesis.Nodes[i].Name
 	if w.excepted.IsZero() {
 		w.excepted = time.Now()
 	}
@@ -55,6 +56,7 @@ func (w *simWorld) hostileMember() (end func()) {
 		<-ended
 		_ = h.Transport.Close()
 		a.close()
+		w.attacking = ""
 		w.start(i)
 	}
 }

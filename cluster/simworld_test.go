@@ -99,6 +99,7 @@ type simWorld struct {
 	rand       *rand.Rand // of the schedule; only the bubble's first goroutine uses it
 	nodes      []*simNode
 	hostile    []string     // members that were hostile for a while
+	attacking  string       // the one that is hostile now
 	excepted   time.Time    // since when leaders may have believed a single member about its term; zero if none has
 	usurped    atomic.Int64 // elections that they have won
 	invariants *simInvariants
