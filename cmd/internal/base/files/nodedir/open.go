@@ -245,6 +245,9 @@ func (d *Dir) member(g *genesis.Signed) error {
 			g.ClusterID(), d.Statement.Name)
 	}
 	if err := g.CheckSigned(); err != nil {
+		if len(g.Eras()) > 0 {
+			return fmt.Errorf("%w (sign with: tallyvault recover sign FILE --start DIR, and --dir or --sheet)", err)
+		}
 		return fmt.Errorf("%w (sign with: tallyvault genesis sign FILE --dir DIR)", err)
 	}
 	return nil
