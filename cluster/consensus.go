@@ -40,6 +40,8 @@ type consensus struct {
 	leaderChanged signal                // fires when this node begins to follow another leader, or none
 	replayed      atomic.Uint64         // last index of the log when Raft was opened
 
+	early earlyReplay
+
 	reloading sync.Mutex // held while Raft's settings are read, changed and written
 
 	mu      sync.Mutex // held while Raft is opened or stopped
@@ -97,7 +99,7 @@ func (c *consensus) openLocked() (*raftRun, error) {
 		machine.announce = t.Announce
 		run.confirm = t.ConfirmLeader
 	}
-	reporting := storagewatch.Machine{BatchingFSM: machine, Faults: c.storage}
+	reporting := storagewatch.Machine{BatchingFSM: skippingMachine{machine, &c.early}, Faults: c.storage}
 	run.raft, err = raft.NewRaft(config, reporting, logs, c.log, storagewatch.Store{SnapshotStore: store, Faults: c.storage}, transport)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start Raft: %w", cmp.Or(store.restoreErr, err)), closeTransport(transport))

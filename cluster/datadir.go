@@ -34,6 +34,8 @@ import (
 //	witnessed-pauses when slow witnesses may be asked again
 //	policy-chain   the changes of the committee up to that note, for backups; written when the node ends normally
 //	signatures.json the newest cosignature of each member, for members whose directory is an old copy
+//	old-copy.json  a signature of this node which proves that the directory is an old copy
+//	fork.json      the proof that the committee has two histories
 //	members.json   the members in the newest state that this node applied; when it is missing, the node makes it again
 //	removed.json   the replacement of this node, once it has happened
 //	backup.json    when somebody last reported a backup of the journal
@@ -56,6 +58,8 @@ func (d dataDir) checkpoint() string      { return d.path("checkpoint") }
 func (d dataDir) witnessed() string       { return d.path("witnessed") }
 func (d dataDir) policyChain() string     { return d.path("policy-chain") }
 func (d dataDir) signatures() string      { return d.path("signatures.json") }
+func (d dataDir) oldCopy() string         { return d.path("old-copy.json") }
+func (d dataDir) fork() string            { return d.path("fork.json") }
 func (d dataDir) lastBackup() string      { return d.path("backup.json") }
 func (d dataDir) unreadable() string      { return d.path("unreadable.json") }
 func (d dataDir) start() string           { return d.path("start.state") }
@@ -140,6 +144,8 @@ func CheckVersions(dir string) error {
 	return format.CheckDir(dir, []format.Files{
 		{Pattern: "cluster.json", Check: first},
 		{Pattern: "removed.json", Check: first},
+		{Pattern: "old-copy.json", Check: first},
+		{Pattern: "fork.json", Check: first},
 		{Pattern: "backup.json", Check: first},
 		{Pattern: "unreadable.json", Check: first},
 		{Pattern: "refused/*.json", Check: first},
@@ -161,6 +167,21 @@ func CheckVersions(dir string) error {
 		{Pattern: "raft/snapshots/*/" + imagePrefix + "*", Check: snapshot.CheckImageVersion},
 		{Pattern: "statements.db", Check: statements.CheckVersion},
 	}...)
+}
+
+// readStamped reads a file of writeStamped. It returns nil if there is none.
+func readStamped[T any](path string) (content *T, err error) {
+	data, err := limited.ReadSmall(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(data, &content); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w; %s", path, err, replaceAdvice)
+	}
+	return content, nil
 }
 
 // writeStamped writes a struct as a JSON file that begins with the stamp of the first version.

@@ -56,6 +56,7 @@
 //	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
+//	fork.go earlyreplay.go                   two histories, and the replay that proves them
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
 //	erajoin.go                               nodes that join after a recovery
 //	wire.go calls.go serve.go                calls between nodes
@@ -252,6 +253,10 @@
 // verifies no checkpoint before. A replaced node learns of its replacement from its own
 // state, or from k members of its committee when it comes back. It records the replacement
 // in a file and never starts again (removal.go).
+//
+// A starting node ends for good if a peer shows its signature on a larger journal, or on another root (oldcopy.go).
+// The two also compare their final checkpoints. If these are of two histories, all nodes store the proof and stop
+// Raft, and those that cosigned both end (fork.go).
 //
 // Before a node votes, and whenever it has no leader, it reads the policy chains at the API
 // addresses of its peers. If one proves a newer era, the node ends for good (oldera.go). A node

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -161,15 +162,15 @@ func (noListener) Addr() net.Addr            { return &net.TCPAddr{} }
 
 // AskPeers sends the questions of a starting node to its peers, once. It may follow [Node.DryRun].
 // It returns an error if the answers would end the node: its directory is emptied or an old copy, or it was
-// replaced. If too few peers answer, it returns what the node would wait for.
+// replaced. A fork is an error too. If too few peers answer, it returns what the node would wait for.
 func (n *Node) AskPeers(ctx context.Context) (waitsFor string, err error) {
 	if n.members.lacksSelf() {
 		if waitsFor, err := n.requestAdmission(ctx); waitsFor != "" || err != nil {
 			return waitsFor, err
 		}
 	}
-	if !n.fresh && n.raftStore == nil {
-		return "", nil // it runs, and has asked them itself
+	if !n.fresh && (n.raftStore == nil || n.finality.hasForked()) {
+		return "", n.finality.forkError() // the node has called them itself
 	}
 	if e := n.findNewerEra(ctx); e != nil {
 		return "", n.removedByEra(e)
@@ -191,11 +192,12 @@ func (n *Node) AskPeers(ctx context.Context) (waitsFor string, err error) {
 		return "permission to start, from " + strings.Join(waiting, ", "), nil
 	}
 	confirmed := 0
-	for _, r := range callAll(ctx, n.members.peers(), n.members.faulty(), n.calls.signed) {
+	for _, r := range callAll(ctx, n.members.peers(), n.members.faulty(), n.requestSigned) {
 		if r.err != nil {
 			continue
 		}
-		if err := n.checkSigned(r.peer, r.answer); err != nil {
+		n.compareHistory(ctx, r.answer.historyReport)
+		if err := cmp.Or(n.finality.forkError(), n.checkSigned(r.peer, r.answer.cosignatureAnswer)); err != nil {
 			return "", err
 		}
 		confirmed++

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -39,6 +40,9 @@ type finality struct {
 	cutApplied       signal // fires when a cut was applied
 	cosignatureAdded signal // fires when this node has signed
 	newestChanged    signal // fires when the result of newest changes
+	forked           signal // fires when fork is set
+
+	fork atomic.Pointer[cosign.Fork] // nil while the committee has one history
 
 	mu              sync.Mutex
 	ownCosignatures []ownCosignature        // the newest last
@@ -137,7 +141,7 @@ func (f *finality) sign() error {
 
 // hasStopped reports whether an alarm keeps this node from using its cosigning key.
 func (f *finality) hasStopped(view *fsm.View) bool {
-	return len(view.Alarms()) > 0 || f.alarms.ledgerBroken()
+	return len(view.Alarms()) > 0 || f.alarms.ledgerBroken() || f.hasForked()
 }
 
 // signingTime returns this node's clock in unix seconds, kept between the time of the
@@ -185,10 +189,12 @@ func (f *finality) awaitCosignature(ctx context.Context, size uint64) (ownCosign
 }
 
 // publish publishes a checkpoint that meets the policy, once this node has computed the
-// same root. If this node computed another root, it must not continue.
+// same root. If this node computed another root, it must not continue, unless its own root was final first.
 func (f *finality) publish(n cosign.FinalCheckpoint) error {
-	view := f.replica.view.Load()
-	if n.Size > view.TreeSize() || !f.replica.journalComplete() {
+	if f.hasForked() {
+		return nil
+	}
+	if !f.canCompare(n) {
 		f.mu.Lock()
 		better := f.early == nil || improves(n, *f.early)
 		if better {
@@ -205,6 +211,11 @@ func (f *finality) publish(n cosign.FinalCheckpoint) error {
 		return fmt.Errorf("publish a checkpoint of %d leaves: %w", n.Size, err)
 	}
 	if root != n.Root {
+		fork := f.verifyFork(cosign.ProveFork(n, f.published.Newest(), f.replica.journal))
+		if fork != nil && fork.Second.Checkpoint == n.Checkpoint {
+			f.adoptFork(fork)
+			return nil
+		}
 		return divergedError(proof.Checkpoint{Origin: f.origin, Size: n.Size, Root: root}, n.Checkpoint, n.Cosigners)
 	}
 	news, err := f.published.Advance(n)
@@ -213,6 +224,11 @@ func (f *finality) publish(n cosign.FinalCheckpoint) error {
 		err = errors.Join(f.signatures.add(cosign.ValidCosignatures(f.members.policyAt, n.Note)), f.completeEvidence(n))
 	}
 	return err
+}
+
+// canCompare reports whether this node has computed the roots of a checkpoint and of the published one.
+func (f *finality) canCompare(n cosign.FinalCheckpoint) bool {
+	return max(n.Size, f.published.Newest().Size) <= f.replica.view.Load().TreeSize() && f.replica.journalComplete()
 }
 
 // divergedError reports that this node's own state is wrong.
@@ -237,7 +253,7 @@ var errMembersUnconfirmed = errors.New("this node is joining and cannot verify c
 func (f *finality) publishEarly() error {
 	f.mu.Lock()
 	n := f.early
-	if n == nil || n.Size > f.replica.view.Load().TreeSize() || !f.replica.journalComplete() {
+	if n == nil || !f.canCompare(*n) {
 		f.mu.Unlock()
 		return nil
 	}

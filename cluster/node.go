@@ -84,6 +84,8 @@ type Node struct {
 	waitingFor      atomic.Pointer[string] // the condition for taking part, nil once it is met
 	witnessing      *witness.Collector
 	raftHeld        *raftHold     // until the data directory is confirmed
+	replayWanted    chan struct{} // starts replayEarly
+	replayDone      chan struct{} // closed after it
 	raftStopped     chan struct{} // closed once Raft has stopped
 	failed          chan error    // holds the first fatal error
 }
@@ -111,7 +113,8 @@ func newNode(c Config, self genesis.Node) *Node {
 		config: c, dir: dataDir(c.Dir), self: self, disk: newDiskWatch(c.Dir, c.DiskTimeout),
 		storage: storagefault.New(c.Logger), pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
 		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
-		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
+		replayWanted:    make(chan struct{}, 1), replayDone: make(chan struct{}),
+		raftStopped: make(chan struct{}), failed: make(chan error, 1),
 	}
 }
 
@@ -270,6 +273,7 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 	if err != nil {
 		return err
 	}
+	signatures.recordAll(cosign.ValidCosignatures(n.members.policyAt, published.Newest().Note)) // the file may be older
 	if n.refusedEntries, err = openRefusedEntries(n.dir.refusedEntries()); err != nil {
 		return err
 	}
@@ -282,7 +286,7 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 		replica: n.replica, clock: n.config.Clock, evidence: evidence, alarms: &n.alarms, storage: n.storage,
 		fail: n.fail, log: n.config.Logger,
 	}
-	return nil
+	return n.checkStoredProofs()
 }
 
 func (n *Node) openPort() error {

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,7 +29,8 @@ import (
 const saveSignaturesEvery = 10 * time.Second
 
 // An OldCopyError reports that a node's directory is an older copy of itself, such as a restored backup: a peer has
-// a signature of this node on a larger journal than the directory knows. The node has forgotten votes and entries.
+// a signature of this node on a larger journal than the directory knows, or on another one.
+// The node has forgotten votes and entries.
 type OldCopyError struct {
 	Node, Peer string
 	Signed     uint64 // leaves under the newest signature in the directory
@@ -35,6 +38,10 @@ type OldCopyError struct {
 }
 
 func (e *OldCopyError) Error() string {
+	if e.Known <= e.Signed {
+		return fmt.Sprintf("the data directory of node %s is an old copy, and has a second history: %s has the original one, "+
+			"with a signature of this node on another root for %d leaves. Stop all nodes, %s", e.Node, e.Peer, e.Known, forkAdvice)
+	}
 	return fmt.Sprintf("the data directory of node %s is an old copy: its newest signature is for %d leaves, but %s has one of this node for %d leaves. "+
 		"The directory lacks votes and acknowledged entries, so the node must not start with it. If you still have the newest directory, start with that one; "+
 		"otherwise %s", e.Node, e.Signed, e.Peer, e.Known, replaceAdvice)
@@ -77,11 +84,15 @@ func (s *newestSignatures) record(member string, cp proof.Checkpoint, c proof.Co
 	}
 }
 
-// add records the cosignatures on a published checkpoint.
-func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosignature) error {
+func (s *newestSignatures) recordAll(cp proof.Checkpoint, signed []cosign.ValidCosignature) {
 	for _, one := range signed {
 		s.record(one.Witness.Name, cp, one.Cosignature)
 	}
+}
+
+// add records the cosignatures on a published checkpoint.
+func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosignature) error {
+	s.recordAll(cp, signed)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if time.Since(s.savedAt) < saveSignaturesEvery {
@@ -101,14 +112,42 @@ func (s *newestSignatures) get(member string) cosignatureAnswer {
 	return s.of[member]
 }
 
-// serveSigned returns the newest cosignature of the caller that this node knows. Its size is 0 if there is none.
-func (n *Node) serveSigned(w http.ResponseWriter, r *http.Request) error {
-	return writeJSON(w, n.finality.signatures.get(peer.Caller(r.Context())))
+// A signedAnswer has the newest cosignature of the caller that a node knows. Its size is 0 if there is none.
+type signedAnswer struct {
+	cosignatureAnswer
+	historyReport
 }
 
-// signed requests the newest cosignature of this node that a peer knows.
-func (c *peerClient) signed(ctx context.Context, member string) (a cosignatureAnswer, err error) {
-	return a, c.json(ctx, member, http.MethodGet, pathSigned, nil, nil, &a)
+func (n *Node) serveSigned(w http.ResponseWriter, r *http.Request) error {
+	var theirs historyReport
+	if err := json.NewDecoder(r.Body).Decode(&theirs); err != nil && !errors.Is(err, io.EOF) {
+		return fmt.Errorf("read the request: %w", err)
+	}
+	if !n.compareHistory(r.Context(), theirs) {
+		return r.Context().Err()
+	}
+	return writeJSON(w, signedAnswer{n.finality.signatures.get(peer.Caller(r.Context())), n.finality.history()})
+}
+
+// requestSigned requests the newest cosignature of this node that a peer knows, and exchanges histories with it.
+func (n *Node) requestSigned(ctx context.Context, member string) (a signedAnswer, err error) {
+	var own historyReport
+	if !n.config.DryRun { // it must not change the peer either
+		own = n.finality.history()
+	}
+	return a, n.calls.json(ctx, member, http.MethodGet, pathSigned, nil, own, &a)
+}
+
+// awaitSigned repeats requestSigned until the peer responds. It returns false if ctx ends first.
+func (n *Node) awaitSigned(ctx context.Context, member string) (signedAnswer, bool) {
+	for {
+		calling, cancel := transfer.WithTimeout(ctx, callTimeout)
+		a, err := n.requestSigned(calling, member)
+		cancel()
+		if err == nil || !pause(ctx, startPause) {
+			return a, err == nil
+		}
+	}
 }
 
 // confirmDirectory requests this node's newest cosignature from each peer, and lets Raft communicate once f+1 of them
@@ -119,17 +158,20 @@ func (c *peerClient) signed(ctx context.Context, member string) (a cosignatureAn
 func (n *Node) confirmDirectory(ctx context.Context) {
 	text := "for its peers to confirm that its data directory is not an old copy"
 	n.waitingFor.Store(&text)
+	var wait sync.WaitGroup
+	defer wait.Wait()
 	ctx, outdated := context.WithCancel(ctx)
 	defer outdated()
+	wait.Go(func() { n.replayEarly(ctx) })
+	wait.Go(func() { n.haltAtFork(ctx) })
 	searched := make(chan struct{})
-	defer func() { <-searched }()
-	go func() {
+	wait.Go(func() {
 		defer close(searched)
 		if e := n.findNewerEra(ctx); e != nil {
 			outdated()
 			n.endInEra(e)
 		}
-	}()
+	})
 	select {
 	case <-searched:
 	case <-time.After(eraWait): // on a long link the search goes on
@@ -137,34 +179,66 @@ func (n *Node) confirmDirectory(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	n.members.runPerPeer(ctx, func(ctx context.Context, peer string) {
-		for {
-			calling, cancel := transfer.WithTimeout(ctx, callTimeout)
-			a, err := n.calls.signed(calling, peer)
-			cancel()
-			if err == nil {
-				if err := n.checkSigned(peer, a); err != nil {
-					n.fail(err)
-				} else if n.raftHeld.confirm(peer) {
-					n.waitingFor.Store(nil)
-				}
-				return
-			}
-			if !pause(ctx, startPause) {
-				return
-			}
+	n.members.runPerPeer(ctx, n.confirmWith)
+}
+
+// confirmWith checks the directory against one peer. If the journal cannot show the root under the peer's signature
+// yet, the node takes part, and repeats the check after its replay.
+func (n *Node) confirmWith(ctx context.Context, peer string) {
+	a, ok := n.awaitSigned(ctx, peer)
+	if !ok || !n.compareHistory(ctx, a.historyReport) {
+		return
+	}
+	for !n.finality.hasForked() {
+		decides := n.finality.signer.Last().Size <= n.journal.Size() && n.replica.journalComplete()
+		if err := n.checkSigned(peer, a.cosignatureAnswer); err != nil {
+			n.fail(errors.Join(err, writeStamped(n.dir.oldCopy(), shownSignature{peer, a.cosignatureAnswer})))
+			return
 		}
-	})
+		if n.raftHeld.confirm(peer) {
+			n.waitingFor.Store(nil)
+		}
+		if decides || !pause(ctx, startPause) {
+			return
+		}
+	}
+}
+
+// shownSignature is the content of old-copy.json.
+type shownSignature struct {
+	Peer string `json:"peer"`
+	cosignatureAnswer
+}
+
+// checkStoredProofs refuses a directory that was found to be an old copy, because the peer with the proof may be down now.
+func (n *Node) checkStoredProofs() error {
+	fork, err := ReadFork(n.config.Dir, n.finality.origin, n.members.policyAt)
+	if err != nil {
+		return err
+	}
+	n.finality.adoptFork(fork)
+	if fork != nil && slices.Contains(fork.Restored, n.self.Name) {
+		return n.finality.forkError()
+	}
+	shown, err := readStamped[shownSignature](n.dir.oldCopy())
+	if shown == nil {
+		return err
+	}
+	return n.checkSigned(shown.Peer, shown.cosignatureAnswer)
 }
 
 // checkSigned returns an error if a peer's answer proves that this node has signed a larger journal than its directory
-// knows. It ignores an answer that is not this node's signature.
+// knows, or another one. It ignores an answer that is not this node's signature.
 func (n *Node) checkSigned(from string, a cosignatureAnswer) error {
-	last := n.finality.signer.Last()
-	if a.Size <= last.Size || len(a.Root) != tlog.HashSize {
+	if len(a.Root) != tlog.HashSize {
 		return nil
 	}
+	last := n.finality.signer.Last()
 	cp := proof.Checkpoint{Origin: n.finality.origin, Size: a.Size, Root: tlog.Hash(a.Root)}
+	otherRoot := cosign.ProveFork(cosign.FinalCheckpoint{Checkpoint: cp}, cosign.FinalCheckpoint{Checkpoint: last}, n.journal) != nil
+	if a.Size <= last.Size && !otherRoot {
+		return nil
+	}
 	if signature, err := proof.ParseCosignature(a.Line); err == nil && signature.Verify(n.self.CosignerKey, cp) {
 		return &OldCopyError{Node: n.self.Name, Peer: from, Signed: last.Size, Known: a.Size}
 	}

@@ -76,7 +76,7 @@ func (n *Node) peerHandler() http.Handler {
 	handle(http.MethodGet, pathPlace, 0, n.servePlace)
 	handle(http.MethodGet, pathMembers, 0, n.serveMembers)
 	handle(http.MethodPost, pathStart, maxSmallBytes, n.serveStart)
-	handle(http.MethodGet, pathSigned, 0, n.serveSigned)
+	handle(http.MethodGet, pathSigned, maxSmallBytes, n.serveSigned)
 	handle(http.MethodGet, pathWitnessed, 0, n.serveWitnessed)
 	return mux
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -163,6 +164,15 @@ func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(d
 		return nil, errCatchingUp
 	}
 	return r.view.Load(), nil
+}
+
+// Rerun replays the node, and then applies its whole journal again. It calls keep for each result.
+func (s *Survivor) Rerun(ctx context.Context, from string, g *genesis.Signed, progress func(done, total uint64), keep func(*fsm.Result) error) error {
+	if _, err := s.Replay(from, g, progress); err != nil {
+		return err
+	}
+	_, _, err := Start{Journal: s.dir.journal(), Checkpoint: s.Checkpoint}.Rerun(ctx, g, progress, keep)
+	return err
 }
 
 // Start proves the state that Replay has returned. The copy's journal must still be in its place.

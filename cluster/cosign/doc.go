@@ -52,4 +52,9 @@
 // evidence without trusting the finder ([Evidence.Verify], tallyvault evidence verify).
 //
 // An [Archive] is the directory of these files. It keeps at most eight about one node.
+//
+// # Forks
+//
+// A node whose whole disk was restored has an old signer's file too, and can cosign a second history.
+// A [ForkProof] consists of a final checkpoint of each history.
 package cosign

@@ -14,7 +14,7 @@ var (
 	readFiles = []string{
 		"node.json", "keys", "genesis.json", "era.json", "join.json", "api.key", "api.crt",
 		"cluster.json", "signed.json", "checkpoint", "members.json", "removed.json",
-		"signatures.json", "backup.json", "witnessed",
+		"signatures.json", "backup.json", "witnessed", "old-copy.json", "fork.json",
 	}
 	writtenDirs  = []string{".", "evidence", "refused"}
 	writtenTrees = []string{"raft", "journal"}
