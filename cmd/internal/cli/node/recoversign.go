@@ -49,6 +49,7 @@ remembers which.`,
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
 			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
+			&cli.BoolFlag{Name: discardFlag, Usage: "give up what the old node accepted in the second of two histories"},
 			shell.YesFlag(), shell.PassphraseFlag(),
 		},
 		Before: shell.NeedsAnd(checkSigner, "start"),
@@ -136,13 +137,13 @@ func (s *startDir) check(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error
 		return nil, fmt.Errorf("the era does not name the seats at the end of the start: %w", err)
 	}
 	if old := c.String("old-node"); old != "" {
-		return view, s.includesNode(old)
+		return view, s.includesNode(c, old, view)
 	}
 	return view, nil
 }
 
-// includesNode checks that the start has everything that an old node knew to be final.
-func (s *startDir) includesNode(old string) error {
+// includesNode checks that the start has everything that an old node knew to be final, except for a proven second history.
+func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) error {
 	if err := nodedir.CheckRelease(old); err != nil {
 		return err
 	}
@@ -162,12 +163,25 @@ func (s *startDir) includesNode(old string) error {
 		return err
 	}
 	defer func() { _ = j.Close() }()
-	if known.Size <= j.Size() {
-		root, err := j.Root(known.Size)
-		if err != nil || root == known.Root {
-			return err
-		}
+	fork, err := cluster.ReadFork(old, view.Genesis().Origin(), view.PolicyAt)
+	switch {
+	case err != nil:
+		return err
+	case fork != nil && !includes(j, fork.Original.Checkpoint):
+		return shell.WithAdvice(errors.New("the committee has two histories, and the start lacks final records of the original one"),
+			"Do not sign. Make the start again, only from the node with the original history: tallyvault node doctor names it.")
+	case includes(j, known):
+		return nil
+	case fork != nil:
+		return discardSecondHistory(c, old, view, j)
 	}
 	return shell.WithAdvice(fmt.Errorf("the start lacks records that were final: this node knows a checkpoint of %d records", known.Size),
-		"Do not sign. Make the start again, with --journal and the directory of this node.")
+		"Do not sign. Make the start again, with --journal and the directory of this node. "+
+			"If a node ran from an old copy, see runbooks/recover-committee.md#two-histories.")
+}
+
+// includes reports whether a verified journal begins with the tree of a checkpoint.
+func includes(j *journal.Journal, cp proof.Checkpoint) bool {
+	root, err := j.Root(cp.Size)
+	return err == nil && root == cp.Root
 }

@@ -1,0 +1,101 @@
+package node
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+const discardFlag = "discard-second-history"
+
+// discardSecondHistory lists what an old node has accepted apart from the start, and requires the signer's consent.
+// It replays a copy of the node, because a crash may have cut its journal short.
+func discardSecondHistory(c *cli.Context, old string, view *fsm.View, start *journal.Journal) error {
+	copied, err := os.MkdirTemp(old, "second-history-*.tmp")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(copied) }()
+	node, _, done, err := bestSurvivor([]string{old}, copied)
+	defer func() { _ = done() }()
+	if err != nil {
+		return err
+	}
+	progress := shell.NewProgress(c)
+	list := &discardedRecords{start: start, describer: words.Describer{Genesis: view.Genesis(), Money: view.Money().Phrase(), Now: time.Now()}}
+	err = node.Rerun(c.Context, old, view.Genesis(), progress.Show, list.add)
+	progress.End()
+	if err != nil {
+		return fmt.Errorf("reading the second history in %s: %w", old, err)
+	}
+	if err := shell.Prosef(c, "%s", list); err != nil || c.Bool(discardFlag) {
+		return err
+	}
+	return shell.WithAdvice(errors.New("this node has a second history, and the new era discards what it accepted"),
+		"Give the list to the admins, then add --%s (runbooks/recover-committee.md#two-histories).", discardFlag)
+}
+
+// discardedRecords describes the entries of a second history that the start lacks.
+type discardedRecords struct {
+	start     *journal.Journal
+	describer words.Describer
+
+	parted            bool // a leaf has differed from that of the start
+	payouts, commands strings.Builder
+	readings          uint64 // commands with readings or votes on them, which are too many to list
+}
+
+func (d *discardedRecords) add(r *fsm.Result) error {
+	for i := 0; i < len(r.Leaves) && !d.parted; i++ {
+		original, err := d.start.Leaf(r.FirstLeaf + uint64(i))
+		if err != nil {
+			return fmt.Errorf("this node continues the start, so make the start from it: %w", err)
+		}
+		d.parted = !bytes.Equal(original, r.Leaves[i])
+	}
+	if !d.parted {
+		return nil
+	}
+	for _, receipt := range r.Receipts {
+		if _, ok := receipt.Body.(*fsm.WithdrawalReceipt); ok {
+			d.describe(&d.payouts, r, receipt.Leaf)
+		}
+	}
+	for _, o := range r.Outcomes {
+		switch {
+		case o.Refusal != nil:
+		case o.Type == fsm.TypeSubmitReading, o.Type == fsm.TypeSubmitReadings, o.Type == fsm.TypeAttest:
+			d.readings++
+		default:
+			d.describe(&d.commands, r, o.Leaf)
+		}
+	}
+	return nil
+}
+
+func (d *discardedRecords) describe(to *strings.Builder, r *fsm.Result, leaf uint64) {
+	text, err := d.describer.Leaf(r.Leaves[leaf-r.FirstLeaf])
+	if err != nil {
+		text = fmt.Sprintln(err)
+	}
+	fmt.Fprintf(to, "Leaf %d: %s\n", leaf, text)
+}
+
+func (d *discardedRecords) String() string {
+	const none = "None.\n\n"
+	return fmt.Sprintf("Payouts and withdrawals of the second history, which the bank may have paid:\n\n%s"+
+		"Commands that the second history accepted:\n\n%sNot listed: %s with readings or votes of oracles.\n",
+		cmp.Or(d.payouts.String(), none), cmp.Or(d.commands.String(), none), phrase.Count(d.readings, "command"))
+}
