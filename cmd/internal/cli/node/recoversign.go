@@ -169,7 +169,7 @@ func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) erro
 		return err
 	case fork != nil && !includes(j, fork.Original.Checkpoint):
 		return shell.WithAdvice(errors.New("the committee has two histories, and the start lacks final records of the original one"),
-			"Do not sign. Make the start again, only from the node with the original history: tallyvault node doctor names it.")
+			"Do not sign. Make the start again, only from the node with the original history (runbooks/recover-committee.md#two-histories).")
 	case includes(j, known):
 		return nil
 	case fork != nil:

@@ -246,7 +246,7 @@ func (d *Dir) member(g *genesis.Signed) error {
 	}
 	if err := g.CheckSigned(); err != nil {
 		if len(g.Eras()) > 0 {
-			return fmt.Errorf("%w (sign with: tallyvault recover sign FILE --start DIR, and --dir or --sheet)", err)
+			return fmt.Errorf("%w (sign with: tallyvault recover sign FILE --start START --dir DIR, or with a recovery sheet)", err)
 		}
 		return fmt.Errorf("%w (sign with: tallyvault genesis sign FILE --dir DIR)", err)
 	}
