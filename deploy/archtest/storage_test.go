@@ -15,7 +15,7 @@ var unreportedFiles = map[string]string{
 		cluster/newera.go cluster/oldera.go cluster/survivor.go cluster/cosign/deprecated.go`,
 	"they run at the start, where an error refuses it": `cluster/datadir.go cluster/membersfile.go cluster/versions.go`,
 	"an error ends the node": `cluster/logstore cluster/cosign cluster/members.go cluster/oldcopy.go cluster/removal.go
-		cluster/proofs.go`,
+		cluster/proofs.go cluster/fork.go`,
 	"package storagewatch reports their errors": `cluster/journal cluster/incoming.go cluster/snapshotfiles.go cluster/tailreference.go`,
 	"their only caller reports their errors": `cluster/statements/index.go cluster/witness/rests.go transport/certificate.go
 		transport/inbox/item.go`,
