@@ -35,6 +35,7 @@
 //	verify.go                                signatures in batches
 //	lead.go leadership.go logentry.go        elections; numbering and proposing entries
 //	pacing.go                                the leader's rests while a follower catches up
+//	handover.go                              the choice of the next leader
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
@@ -238,7 +239,7 @@
 // brings Raft's configuration into line with the state, one change at a time (reconcile.go).
 // A joining node first becomes a non-voter. When the change takes effect, it gets a vote and
 // the replaced node is removed; a dead node is removed first. A leader that was replaced
-// transfers the leadership once the new node has its vote.
+// transfers the leadership to an active member once the new node has its vote.
 //
 // When the size changes, Raft's guard follows one vote at a time (electorate.go). A node that
 // leaves without a successor ends like a replaced one.
@@ -250,9 +251,9 @@
 //
 // A node that replaces another requests the member list from the members it knows until as
 // many admit it with the same list (join.go). It uses this list until its own state contains the members, and
-// verifies no checkpoint before. A replaced node learns of its replacement from its own
-// state, or from k members of its committee when it comes back. It records the replacement
-// in a file and never starts again (removal.go).
+// verifies no checkpoint before. A replaced node ends when most remaining members, and at
+// least f+1 and two, report that Raft no longer counts it. One that was away learns of the
+// change in the same way. It records the change in a file and never starts again (removal.go).
 //
 // A starting node ends for good if a peer shows its signature on a larger journal, or on another root (oldcopy.go).
 // The two also compare their final checkpoints. If these are of two histories, all nodes store the proof and stop

@@ -50,7 +50,7 @@ func (n *Node) requestAdmission(ctx context.Context) (waitsFor string, err error
 	var lists []membersFile
 	var refused []string
 	answered := 0
-	replies := n.requestMembers(ctx)
+	replies := callAll(ctx, n.members.peers(), n.members.faulty(), n.calls.members)
 	for _, r := range replies {
 		if r.err != nil {
 			refused = append(refused, r.peer+" (does not accept the connection)")
@@ -105,9 +105,4 @@ func sameMember(a, b fsm.Member) bool {
 // sameChange compares all fields that decide who counts.
 func sameChange(a, b fsm.Change) bool {
 	return a.Standing == b.Standing && a.Ended == b.Ended && a.Faulty == b.Faulty && slices.Equal(a.Old, b.Old) && slices.Equal(a.New, b.New)
-}
-
-// requestMembers requests the member list from all peers at once.
-func (n *Node) requestMembers(ctx context.Context) []peerReply[membersFile] {
-	return callAll(ctx, n.members.peers(), n.members.faulty(), n.calls.members)
 }

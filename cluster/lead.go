@@ -109,9 +109,7 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 		case err := <-result:
 			n.config.Logger.Info("the leadership has ended", "term", l.term, "error", err)
 			if errors.Is(err, errReplaced) || errors.Is(err, errSteppedDown) {
-				if err := passLeadership(run.raft); err != nil {
-					n.config.Logger.Info("could not transfer the leadership", "error", err)
-				}
+				n.handOver(ctx, run.raft)
 			}
 			return
 		}
@@ -144,7 +142,7 @@ func (n *Node) StepDown(ctx context.Context) (leader string, err error) {
 		if leader := n.leader(); leader != "" && leader != n.Name() {
 			return leader, nil
 		}
-		// One attempt is enough: each one interrupts the work of the committee.
+		// One handover is enough: each one interrupts the work of the committee.
 		if l := n.leadership.Load(); l != nil && !stopped {
 			l.stop(errSteppedDown)
 			stopped = true

@@ -6,19 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
-	// removalTimeout is how long a replaced node waits to be removed from Raft's
-	// configuration before it ends.
-	removalTimeout = 10 * time.Second
+	// releasePause is the pause between two rounds of requests of a node that leaves.
+	releasePause = time.Second
 	// reconcilePause is the pause after a failed change of Raft's configuration.
 	reconcilePause = 250 * time.Millisecond
 	// reconcileTimeout limits one change of Raft's configuration.
@@ -72,32 +70,36 @@ func (d dataDir) checkNotRemoved(node string) error {
 	return removed
 }
 
-// followConfiguration keeps the member list in step with Raft's configuration. It ends
-// this node once its own state, under the cosignatures of k nodes, shows that it was
-// replaced.
+// followConfiguration keeps the member list in step with Raft's configuration.
 func (n *Node) followConfiguration(ctx context.Context) {
-	var leave <-chan time.Time
 	for {
 		changed, configured := n.members.changed.next(), n.replica.configurationChanged.next()
 		configuration := n.raft.Load().GetConfiguration().Configuration()
 		if servers := len(configuration.Servers); servers > 0 {
 			n.members.follow(configuration)
 		}
-		removed := removalFrom(n.View().Members(), n.self.Name)
-		if removed != nil && leave == nil {
-			n.config.Logger.Info("this node is leaving the committee", "replaced_by", removed.By, "leaf", removed.Size-1)
-			leave = time.After(removalTimeout)
-		}
-		if removed != nil && !serves(configuration, n.self.Name) {
-			n.endAsRemoved(removed)
-			return
-		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
 		case <-configured:
-		case <-leave:
+		case <-time.After(releasePause): // Raft takes a configuration from a snapshot, or drops one, without a signal
+		}
+	}
+}
+
+// leaveWhenReleased ends a node whose own state shows that it has left, once the others no longer need its vote. Its log
+// cannot show that: the leader stops sending to a node before the configuration without it is committed.
+func (n *Node) leaveWhenReleased(ctx context.Context) {
+	removal := func() *RemovedError { return removalFrom(n.members.all(), n.self.Name) }
+	if !n.members.changed.until(ctx, func() bool { return removal() != nil }) {
+		return
+	}
+	removed := removal()
+	n.config.Logger.Info("this node is leaving the committee, and ends when the others no longer need its vote",
+		"replaced_by", removed.By, "leaf", removed.Size-1)
+	for pause(ctx, releasePause) {
+		if n.reportedRemoval(ctx) != nil {
 			n.endAsRemoved(removed)
 			return
 		}
@@ -110,10 +112,6 @@ func (n *Node) endAsRemoved(removed *RemovedError) {
 		return
 	}
 	n.fail(removed)
-}
-
-func serves(c raft.Configuration, name string) bool {
-	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return string(s.ID) == name })
 }
 
 // removalFrom returns how a node left the committee, or nil if it did not. A change retires the old node at the
@@ -133,9 +131,8 @@ func removalFrom(members []fsm.Member, name string) *RemovedError {
 	return removed
 }
 
-// watchRemoval detects that this node was replaced while it was away. Its peers no longer
-// speak Raft with it, so its own log never shows the replacement. It accepts the word of
-// k members of the last committee it knew, and of no fewer.
+// watchRemoval detects that this node was replaced or removed while it was away. Its peers no longer
+// speak Raft with it, so its own log never shows the change.
 func (n *Node) watchRemoval(ctx context.Context) {
 	for n.awaitLeaderless(ctx) {
 		if removed := n.reportedRemoval(ctx); removed != nil {
@@ -145,20 +142,46 @@ func (n *Node) watchRemoval(ctx context.Context) {
 	}
 }
 
-// reportedRemoval returns how this node left the committee if enough members agree on it, and nil otherwise.
+// reportedRemoval returns how this node left the committee if enough members have released it, and nil otherwise. Only
+// members of the last committee that it knew count. They must be more than may lie, and most of those that remain: a
+// minority may have a configuration that is never committed.
 func (n *Node) reportedRemoval(ctx context.Context) *RemovedError {
-	votes := map[string]int{}
-	for _, r := range n.requestMembers(ctx) {
-		removed := removalFrom(r.answer.Members, n.self.Name)
+	peers, faulty := n.members.peers(), n.members.faulty()
+	votes := map[RemovedError]int{}
+	for _, r := range callAll(ctx, peers, faulty, n.calls.release) {
+		removed := removalFrom(r.answer, n.self.Name)
 		if r.err != nil || removed == nil || !n.members.isActive(r.peer) {
 			continue
 		}
-		by := fmt.Sprintf("%s at %d", removed.By, removed.Size)
-		if votes[by]++; votes[by] >= n.electorate().Needed {
+		votes[*removed]++
+		remaining := slices.DeleteFunc(r.answer, func(m fsm.Member) bool { return m.Standing() != fsm.Active || !n.members.isActive(m.Name) })
+		if votes[*removed] >= max(matchingAnswers(faulty, len(peers)), len(remaining)/2+1) {
 			return removed
 		}
 	}
 	return nil
+}
+
+// release returns the member list of a peer that has released this node, and nil otherwise. A peer forbids all other
+// calls once the caller has left both its committee and its configuration of Raft.
+func (c *peerClient) release(ctx context.Context, member string) ([]fsm.Member, error) {
+	err := c.json(ctx, member, http.MethodGet, pathStatus, nil, nil, new(Status))
+	if refusal, ok := errors.AsType[*callError](err); !ok || refusal.status != http.StatusForbidden {
+		return nil, err
+	}
+	list, err := c.members(ctx, member)
+	return list.Members, err
+}
+
+// refusalStatus returns the status for the call of a former member. A starting node releases nobody, because it has not
+// read Raft's configuration yet.
+func (l *memberList) refusalStatus() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.servers) == 0 {
+		return http.StatusServiceUnavailable
+	}
+	return http.StatusForbidden
 }
 
 // awaitLeaderless waits until there has been no leader for a while, and then returns

@@ -169,6 +169,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 		n.members.runPerPeer(ctx, func(ctx context.Context, peer string) { n.monitor.watch(ctx, n.calls, peer) })
 	})
 	begin(n.followConfiguration)
+	begin(n.leaveWhenReleased)
 	begin(n.watchRemoval)
 	begin(n.compactForJoining)
 	begin(n.watchEra)
@@ -195,18 +196,13 @@ func (n *Node) transferLeadership() {
 	// Without a quorum the proposed entries stay open, and so does the leadership, until
 	// Raft stops.
 	err := within(transferFor, "this leadership", func() error { <-l.ended; return nil })
-	if err == nil {
-		err = passLeadership(l.raft)
-	}
 	if err != nil {
 		n.config.Logger.Info("could not transfer the leadership", "error", err)
+		return
 	}
-}
-
-// passLeadership asks Raft to let another node lead. Raft may never answer, for example
-// if it stops first.
-func passLeadership(r *raft.Raft) error {
-	return within(transferFor, "the transfer", func() error { return r.LeadershipTransfer().Error() })
+	transferring, done := context.WithTimeout(context.Background(), transferFor)
+	defer done()
+	n.handOver(transferring, l.raft)
 }
 
 // within returns the result of f, or an error after the limit. f then continues in its
