@@ -40,6 +40,7 @@
 //	corrections.go             corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
+//	members.go                 the nodes that may be down after a change of the committee
 //	raise.go                   the nodes that new rules stop, and the wait for their activation
 //	markets.go                 markets and meters, with marketstate.go, meters.go, meterfacts.go and exchange.go
 //	pricecuts.go, behind.go    lower prices and rehearsals, and the meters whose backlog they reach

@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // unreadReleases is the note for the signer of an activation who has no answer of a node.
@@ -19,11 +18,7 @@ const unreadReleases = "NOT KNOWN which nodes an activation would stop, and how 
 
 // activations names the nodes that each raise stops, and says what it waits for.
 func (r *reviewer) activations(ctx context.Context) error {
-	status, err := r.Node.Status(ctx)
-	if err != nil {
-		return err
-	}
-	committee, err := client.Read(ctx, r.Node, api.GetNodes, nil)
+	status, committee, err := r.readCommittee(ctx)
 	if err != nil {
 		return err
 	}

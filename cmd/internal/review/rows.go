@@ -151,8 +151,9 @@ var rows = map[fsm.Type]row{
 	},
 
 	// The committee.
-	fsm.TypeReplaceNode: {}, fsm.TypeCancelReplacement: {}, fsm.TypeAddNodes: {}, fsm.TypeRemoveNodes: {}, fsm.TypeSetWitnesses: {},
-	fsm.TypeRaiseRules: {cautions: (*reviewer).activations, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
+	fsm.TypeReplaceNode: membership, fsm.TypeCancelReplacement: membership, fsm.TypeAddNodes: membership, fsm.TypeRemoveNodes: membership,
+	fsm.TypeSetWitnesses: {},
+	fsm.TypeRaiseRules:   {cautions: (*reviewer).activations, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
 }
 
 // of adapts a function for the payload of one command to a row.
