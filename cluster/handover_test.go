@@ -41,3 +41,19 @@ func TestHandoverTriesTheNextSuccessor(t *testing.T) {
 		}
 	})
 }
+
+// Raft polls until the successor has confirmed the last entry. Without a pause in that loop, simulated time stands still.
+func TestHandoverWaitsForTheSuccessorsAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3, calmRaft).startAll()
+		c.awaitAgreement()
+		leader := c.leader()
+		r, far := c.members[leader].raft.Load(), c.other(leader)
+		c.net.change(func() { c.net.links[far][leader].delay = 20 * simDelay })
+		sleepInBubble(time.Second)
+		c.must(leader, c.deposit("not confirmed by the successor"))
+		if err := transferTo(t.Context(), r, c.name(far)); err != nil {
+			t.Error(err)
+		}
+	})
+}

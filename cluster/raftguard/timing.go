@@ -110,7 +110,12 @@ type lastMessage struct {
 	end, commit uint64 // indexes
 	added       []byte // by the guard
 	at          time.Time
+	dropped     int // repetitions since then
 }
+
+// dropsPerPause is how many repetitions of a message are dropped before Raft has to pause. During a handover it repeats
+// without any pause until the successor has answered, and would keep a processor busy.
+const dropsPerPause = 16
 
 func lastMessageOf(m *raft.AppendEntriesRequest) lastMessage {
 	return lastMessage{end: m.PrevLogEntry + uint64(len(m.Entries)), commit: m.LeaderCommitIndex, added: m.Leader, at: time.Now()}
@@ -126,6 +131,10 @@ func (t *Transport) isRedundant(follower string, m *raft.AppendEntriesRequest, l
 	next := lastMessageOf(m)
 	same := next.end == last.end && next.commit <= last.commit && bytes.Equal(next.added, last.added)
 	if len(m.Entries) == 0 && same && t.mayRest(follower, m.Term, last.at) {
+		last.dropped++
+		if last.dropped%dropsPerPause == 0 {
+			t.sleep(time.Millisecond)
+		}
 		return true
 	}
 	*last = next
