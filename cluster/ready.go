@@ -107,6 +107,10 @@ func (n *Node) Ready() error {
 
 // judgeReadiness completes a status with the node's lag and with the reasons why it is not ready.
 func (n *Node) judgeReadiness(s *Status) {
+	if s.Fork != nil { // the lengths of two histories are no lag
+		s.NotReady = []string{"the committee has two histories"}
+		return
+	}
 	d := n.distance(*s)
 	s.Lag, s.LagMs = d.entries, d.time.Milliseconds()
 	s.Behind = d.exceeds(n.wasReady.Load(), n.config.idleTick)

@@ -73,6 +73,8 @@ type Status struct {
 	LocalAlarms   []string `json:"local_alarms"`             // of this node alone
 	// Suspects are the members that AlarmHostile is about.
 	Suspects []string `json:"suspects,omitempty"`
+	// Fork describes the two histories of which this node has a proof. Peers verify that proof instead.
+	Fork error `json:"-"`
 
 	// ClockErrorMs is the node's clock minus the committee's time. The disk is that of the
 	// node's directory; a total of 0 means that its size is unknown.
@@ -147,6 +149,7 @@ func (n *Node) ownStatus() Status {
 	if !s.ReceiptsReady {
 		s.MissingLeaves = s.TreeSize - min(s.TreeSize, n.journal.Size())
 	}
+	s.Fork = n.finality.forkError()
 	n.describeRaft(&s)
 	n.describeStorage(&s)
 	n.auditor.describe(&s)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
@@ -147,6 +148,9 @@ func alarmRows() []Row {
 		rows = append(rows, Row{a.name, api.Critical, "Is the committee honest and healthy?", "the alarm is raised", operators, statusCommand, "alarms.md", func(s *Sight) []Finding {
 			if slices.Contains(s.Status.Alarms, a.name) {
 				return []Finding{{Object: Committee, Sentence: a.template}}
+			}
+			if a.name == cluster.AlarmEvidence && s.Status.Fork != nil {
+				return []Finding{{Object: Committee, Sentence: sentence.Of(s.Status.Fork.Error())}}
 			}
 			var found []Finding
 			for _, node := range s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.LocalAlarms, a.name) }) {
