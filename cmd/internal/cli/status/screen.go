@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -48,14 +49,27 @@ func (n *nodeStatus) clockOff() time.Duration {
 	return max(off.Abs()-time.Duration(n.ClockOffMs)*time.Millisecond, 0)
 }
 
+// falseRow matches a folded line whose second word is a role, such as "a leader are needed".
+var falseRow = regexp.MustCompile(`\n +(\S+) ((?:leader|follower|candidate|stopped)\s)`)
+
+// warning folds a sentence above the table. Scripts read the second word of any line as a node's role, so in a pipe such a
+// line begins one word later.
+func warning(sentence string, width terminal.Width) string {
+	folded := width.Paragraph("! "+sentence, 110, "  ")
+	if width != terminal.None {
+		return folded
+	}
+	return falseRow.ReplaceAllString(folded, " $1\n  $2")
+}
+
 // screen formats the status as text.
 func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 	var b strings.Builder
 	for _, c := range s.Conditions {
-		b.WriteString(width.Paragraph("! "+conditionText(c), 110, "  "))
+		b.WriteString(warning(conditionText(c), width))
 	}
 	for _, w := range s.Worries {
-		b.WriteString(width.Paragraph("! "+w, 110, "  "))
+		b.WriteString(warning(w, width))
 	}
 	toSign := len(s.own())
 	switch toSign {
