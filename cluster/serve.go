@@ -41,7 +41,7 @@ func (n *Node) peerHandler() http.Handler {
 	handle := func(method, path string, limit int64, serve func(http.ResponseWriter, *http.Request) error) {
 		mux.HandleFunc(method+" "+path, func(w http.ResponseWriter, r *http.Request) {
 			if caller := peer.Caller(r.Context()); path != pathMembers && !n.members.mayCall(caller) {
-				http.Error(w, "node "+caller+" is no longer a member", http.StatusForbidden)
+				http.Error(w, "node "+caller+" is no longer a member", n.members.refusalStatus())
 				return
 			}
 			if n.raft.Load() == nil && path != pathStart && path != pathSigned && path != pathMembers && path != pathStatus {

@@ -53,9 +53,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress,
 	}
 	answer.Term = g.termOfVoter(string(id), answer.Term, request.Term)
 	committee := g.Committee()
-	answer.Granted = answer.Granted && answer.Term == request.Term && committee.active()[string(id)] &&
+	answer.Granted = answer.Granted && answer.Term == request.Term &&
 		committee.signed(string(id), g.statement(kindPreVote, request.Term, g.Self), answer.Addr) &&
-		g.await(votes, string(id), answer.Addr, committee.Needed, t.stopping)
+		g.await(votes, string(id), answer.Addr, committee, t.stopping)
 	if answer.Granted {
 		t.yield(time.Since(sent))
 	}

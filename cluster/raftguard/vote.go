@@ -41,21 +41,28 @@ func (g *Guard) begin(term uint64) {
 // addVote counts a signed vote, and reports whether there were enough before the election ended.
 func (g *Guard) addVote(term uint64, voter string, signature []byte, stopping <-chan struct{}) bool {
 	committee := g.Committee()
-	if _, ok := g.openVote(committee, voter, term, g.Self, signature); !ok || !committee.active()[voter] {
+	if _, ok := g.openVote(committee, voter, term, g.Self, signature); !ok {
 		return false
 	}
 	g.mu.Lock()
 	votes := g.ballot.votes
 	current := term == g.ballot.term
 	g.mu.Unlock()
-	return current && g.await(votes, voter, signature, committee.Needed, stopping)
+	return current && g.await(votes, voter, signature, committee, stopping)
 }
 
-// await adds an answer and waits for the others.
-func (g *Guard) await(c *count, voter string, signature []byte, needed int, stopping <-chan struct{}) bool {
+// await adds an answer and waits for the others. The answer of a member that leaves is no part of k. It still reaches
+// the Raft of an active candidate, whose majority may need it until the configuration has changed.
+func (g *Guard) await(c *count, voter string, signature []byte, committee Committee, stopping <-chan struct{}) bool {
+	active := committee.active()
+	if !active[voter] && !active[g.Self] {
+		return false
+	}
 	g.mu.Lock()
-	c.signatures[voter] = slices.Clone(signature)
-	if len(c.signatures) >= needed && !c.reached {
+	if active[voter] {
+		c.signatures[voter] = slices.Clone(signature)
+	}
+	if len(c.signatures) >= committee.Needed && !c.reached {
 		c.reached = true
 		close(c.enough)
 	}
