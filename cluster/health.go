@@ -11,7 +11,7 @@ import (
 
 // Health returns what a node knows about the health of the committee in a state. Its own report comes first.
 func (s Status) Health(view *fsm.View) health.Committee {
-	c := health.Committee{Needed: view.K(), Faulty: view.Faulty()}
+	c := health.Committee{Needed: view.K(), Faulty: view.Faulty(), Alarmed: len(s.Alarms) > 0}
 	for _, m := range view.Members() {
 		if m.Standing() == fsm.Active {
 			c.Members = append(c.Members, m.Name)

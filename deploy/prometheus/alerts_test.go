@@ -25,15 +25,17 @@ type alert struct {
 	absent bool     // whether it also fires if there is no such series
 }
 
-// isolated selects the nodes that know of no commits, while another one does. They cannot tell that from an outage.
-const isolated = "tallyvault_commits == 0 and on () max(tallyvault_commits) == 1"
+// isolated selects the nodes that know of no commits, while a quorum does. They cannot tell that from an outage.
+const isolated = "tallyvault_commits == 0 and on (job) sum by (job) (tallyvault_commits) >= max by (job) (tallyvault_members_needed)"
 
-// isolatedTest has an isolated node for ten minutes, and then an outage.
+// isolatedTest has an isolated node for ten minutes, and then an outage that one node denies.
 const isolatedTest = `  - interval: 1m
     input_series:
       - {series: 'tallyvault_condition{instance="a",condition="no_majority"}', values: 1+0x20}
       - {series: 'tallyvault_commits{instance="a"}', values: 0+0x20}
       - {series: 'tallyvault_commits{instance="b"}', values: 1+0x9 0+0x10}
+      - {series: 'tallyvault_commits{instance="c"}', values: 1+0x20}
+      - {series: 'tallyvault_members_needed{instance="a"}', values: 2+0x20}
     alert_rule_test:
       - {eval_time: 9m, alertname: NoMajority}
 `

@@ -3,7 +3,7 @@ groups:
   - name: tallyvault
     rules:
       - alert: NoMajority
-        expr: "max by (condition) (tallyvault_condition{condition=\"no_majority\"} unless on (instance) (tallyvault_commits == 0 and on () max(tallyvault_commits) == 1)) > 0"
+        expr: "max by (condition) (tallyvault_condition{condition=\"no_majority\"} unless on (instance) (tallyvault_commits == 0 and on (job) sum by (job) (tallyvault_commits) >= max by (job) (tallyvault_members_needed))) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
@@ -12,7 +12,7 @@ groups:
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
       - alert: NotFinal
-        expr: "max by (condition) (tallyvault_condition{condition=\"not_final\"} unless on (instance) (tallyvault_commits == 0 and on () max(tallyvault_commits) == 1)) > 0"
+        expr: "max by (condition) (tallyvault_condition{condition=\"not_final\"} unless on (instance) (tallyvault_commits == 0 and on (job) sum by (job) (tallyvault_commits) >= max by (job) (tallyvault_members_needed))) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:

@@ -33,6 +33,8 @@ type Committee struct {
 	Needed  int // k
 	Faulty  int // f
 	Reports []Report
+	// Alarmed is set during a replicated alarm. No node is ready then, although commands are accepted.
+	Alarmed bool
 }
 
 // A Count is the health of a committee. Its lists are in the order of the members.
@@ -73,13 +75,18 @@ func (c Committee) Count() Count {
 	// A leader keeps its seat only while enough nodes follow it. Of more than f nodes that claim to have one, one is honest.
 	led := c.reports(Report.HasLeader)
 	believed := len(led) > c.Faulty || slices.ContainsFunc(led, func(r Report) bool { return !r.FromPeer })
-	out.Commits = believed && len(out.Running) >= c.Needed
+	out.Commits = believed && len(out.Running) >= c.Needed && (len(out.Working) > 0 || c.Alarmed)
 	return out
 }
 
 // CanDoWithout reports whether enough other members are linked to elect a leader.
 func (c Committee) CanDoWithout(node string) bool {
 	return len(linked(c.reports(func(r Report) bool { return r.Node != node }))) >= c.Needed
+}
+
+// PeerLacksLeader reports whether another member cannot use a leader.
+func (c Committee) PeerLacksLeader() bool {
+	return len(c.reports(func(r Report) bool { return r.FromPeer && !r.HasLeader() })) > 0
 }
 
 // ShouldReplace reports whether too few members can use a leader, while the others could elect one. This takes at least

@@ -21,6 +21,7 @@ func HealthOf(members []api.Node, needed int, answers ...*api.Status) health.Cou
 	c.Faulty = max(2*needed-len(c.Members)-1, 0) // two quorums share more than f nodes
 	var relayed []health.Report
 	for _, s := range answers {
+		c.Alarmed = c.Alarmed || slices.Contains(s.Alarms, fsm.AlarmConservation)
 		own := health.Report{Node: s.Node, Leader: s.Leader, Fit: s.Ready && !s.SignsNothing, Links: map[string]bool{}}
 		for _, p := range s.Peers {
 			if own.Links[p.Node] = p.Reached; p.Reached {
@@ -48,7 +49,7 @@ func (s *Sight) isCutOff() bool {
 }
 
 func (s *Sight) cutOff() []Finding {
-	if !s.isCutOff() {
+	if !s.isCutOff() || s.Status.Fork != nil {
 		return nil
 	}
 	cause := "no leader reaches it. Check its firewall and the forward of its peer port"
@@ -63,7 +64,7 @@ func (s *Sight) noMajority() []Finding {
 	if h.Commits || s.starting() || s.isCutOff() {
 		return nil
 	}
-	cause := "the nodes have no leader that they can call."
+	cause := "the nodes have no leader that works and that they can call."
 	if len(h.Running) < h.Needed {
 		cause = fmt.Sprintf("this node knows of %d of %d nodes that run, itself included, and %d are needed. %s",
 			len(h.Running), h.Members, h.Needed, Losable(h.Members, h.Needed))

@@ -150,7 +150,8 @@ func alarmRows() []Row {
 				return []Finding{{Object: Committee, Sentence: a.template}}
 			}
 			if a.name == cluster.AlarmEvidence && s.Status.Fork != nil {
-				return []Finding{{Object: Committee, Sentence: sentence.Of(s.Status.Fork.Error())}}
+				advice := &Advice{operators, doctorCommand, "recover-committee.md#two-histories"}
+				return []Finding{{Object: Committee, Advice: advice, Sentence: sentence.Of(s.Status.Fork.Error())}}
 			}
 			var found []Finding
 			for _, node := range s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.LocalAlarms, a.name) }) {

@@ -60,14 +60,14 @@ func memberChangeOf(body any) memberChange {
 }
 
 func (r *reviewer) describeReserve(change memberChange, s api.Status, now api.Nodes) {
-	size, faulty := change.joining, *cmp.Or(change.faulty, &now.Faulty)
+	remaining := slices.DeleteFunc(slices.Clone(now.Nodes), func(m api.Node) bool {
+		return m.Standing != fsm.Active || slices.Contains(change.leaving, m.Node)
+	})
+	size, faulty := len(remaining)+change.joining, *cmp.Or(change.faulty, &now.Faulty)
+	working := conditions.HealthOf(remaining, int(now.Cosigners), &s).Working
 	var down []string
-	for _, m := range now.Nodes {
-		if m.Standing != fsm.Active || slices.Contains(change.leaving, m.Node) {
-			continue
-		}
-		size++
-		if slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.Node == m.Node && !p.Reached }) {
+	for _, m := range remaining {
+		if !slices.Contains(working, m.Node) {
 			down = append(down, m.Node)
 		}
 	}
@@ -79,8 +79,8 @@ func (r *reviewer) describeReserve(change memberChange, s api.Status, now api.No
 	switch {
 	case len(down) == 0:
 	case change.joining != len(change.leaving):
-		r.add(Warning, "the change WAITS for these remaining nodes, which are unreachable now: %s. Start or replace them first.", nodeList(down))
+		r.add(Warning, "the change WAITS for these remaining nodes, which are unreachable or not ready: %s. Start or replace them first.", nodeList(down))
 	default:
-		r.add(Caution, "These remaining nodes are unreachable now: %s. %s", nodeList(down), conditions.Reserve(size, size-len(down), needed))
+		r.add(Caution, "These remaining nodes are unreachable or not ready: %s. %s", nodeList(down), conditions.Reserve(size, size-len(down), needed))
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// The committee has five nodes with f = 1, and "yew" is unreachable.
+// The committee has five nodes with f = 1, and "yew" answers but stores nothing.
 func TestSignersSeeHowManyNodesMayBeDown(t *testing.T) {
 	now := api.Nodes{Faulty: 1, Nodes: []api.Node{{Node: "old", Standing: fsm.Retired}, {Node: "new", Standing: fsm.Joining}}}
 	status := api.Status{Peers: []api.Peer{{Node: "new"}}}
 	for _, name := range []string{"ash", "elm", "fir", "oak", "yew"} {
 		now.Nodes = append(now.Nodes, api.Node{Node: name, Standing: fsm.Active})
-		status.Peers = append(status.Peers, api.Peer{Node: name, Reached: name != "yew"})
+		status.Peers = append(status.Peers, api.Peer{Node: name, Reached: true, NotReady: name == "yew"})
 	}
-	const waits, noReserve = "WAITS for these remaining nodes, which are unreachable now: yew.", "now: yew. No further node may fail"
+	const waits, noReserve = "WAITS for these remaining nodes, which are unreachable or not ready: yew.", "ready: yew. No further node may fail"
 	none, two := new(uint32(0)), make([]fsm.Newcomer, 2)
 	for _, tt := range []struct {
 		body               any

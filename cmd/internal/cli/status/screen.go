@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -163,6 +164,9 @@ func (s clusterStatus) row(n *nodeStatus) []string {
 		phrase.Called(st.DisplayName, st.Node), st.Role, shell.YesNo(st.Ready), phrase.Number(uint64(st.Index)), phrase.Number(uint64(max(s.newest.Index-st.Index, st.Lag))),
 		phrase.Number(uint64(st.TreeSize)), phrase.Number(uint64(st.FinalSize)), "-", "-", "-", st.Version,
 	}
+	if s.hasTwoHistories() {
+		row[4] = "-"
+	}
 	if n.ClockMs != nil {
 		row[7] = fmt.Sprintf("%+d ±%d ms", *n.ClockMs, n.ClockOffMs)
 		if n.clockOff() > clockTolerance {
@@ -212,11 +216,19 @@ func finalityText(s committeeStatus, now time.Time) string {
 	return text
 }
 
+// hasTwoHistories reports whether the nodes cannot be compared by their entries, and none can stand in for another.
+func (s committeeStatus) hasTwoHistories() bool {
+	return s.has(conditions.Committee, cluster.AlarmEvidence)
+}
+
 // fileLost is the condition of a node that runs, but would not start again.
 const fileLost = "file_lost"
 
 // reserve says how many nodes may fail. One that has lost a file is no reserve.
 func (s committeeStatus) reserve() string {
+	if s.hasTwoHistories() {
+		return "none. Keep the directories of all nodes."
+	}
 	var lost []string
 	for _, c := range s.Conditions {
 		if c.Condition == fileLost && !slices.Contains(lost, c.Object) {

@@ -61,7 +61,7 @@ func (s committeeStatus) obstacle() string {
 	switch {
 	case !s.Commits && s.Alive-len(s.Unreached) >= s.CosignersNeeded:
 		return ", but they have no leader"
-	case s.Commits && s.Working < s.Alive-len(s.Unreached):
+	case s.Commits && s.Working > 0 && s.Working < s.Alive-len(s.Unreached):
 		return fmt.Sprintf(", but only %d %s known to work", s.Working, phrase.Verb(uint64(s.Working), "is", "are"))
 	}
 	return s.butUnreached()
