@@ -19,7 +19,7 @@ func (n *Node) handOver(ctx context.Context, r *raft.Raft) {
 		if err == nil || r.State() != raft.Leader {
 			return
 		}
-		n.config.Logger.Info("could not transfer the leadership", "to", successor.Name, "error", err)
+		n.config.Logger.Info("could not transfer the leadership", "peer", successor.Name, "error", err)
 		if ctx.Err() != nil {
 			return
 		}

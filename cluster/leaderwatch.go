@@ -48,6 +48,7 @@ type leaderWatch struct {
 	leniency time.Duration // factor for the limit
 
 	unreachable      time.Duration // how long too few members could use the leader
+	othersUnlinked   time.Time     // when another member last could not use the leader
 	blamed, withheld time.Time     // when AlarmLeader and AlarmForward were last raised
 }
 
@@ -81,17 +82,13 @@ func (n *Node) watchLeader(ctx context.Context) {
 		passed := w.advance(now, interval, linked && keepsUp, &n.forwards)
 		n.endAlarms(&w, now)
 
-		if w.unreachable += interval; !follows || linked || !n.Status().Health(n.View()).ShouldReplace(current.leader) {
-			w.unreachable = 0
+		committee := n.Status().Health(n.View())
+		n.replaceUnreachable(&w, current.leader, follows && !linked && committee.ShouldReplace(current.leader))
+		if follows && committee.PeerLacksLeader() {
+			w.othersUnlinked = now
 		}
-		if w.unreachable >= unreachableAfter*n.config.timeScale() {
-			n.guard.Distrust(current.leader, unreachableFor*n.config.timeScale())
-			n.config.Logger.Warn("too few nodes can call the leader, so this node votes for another", "leader", current.leader)
-			w.unreachable = 0
-		}
-		// Commands may have been lost on the way. They count as refused, so a leader gains nothing by short silences.
-		if !linked && n.forwards.excuseAll(current.term, now) && follows {
-			n.forwards.refuse(current, true, n.View().Commands(), now)
+		if !linked {
+			n.excuseLink(current, now.Sub(w.othersUnlinked) < distrustFor, now)
 		}
 		if keepsUp && n.blameForOverdue(current, now) {
 			w.withheld = now
@@ -101,6 +98,30 @@ func (n *Node) watchLeader(ctx context.Context) {
 			w.observeMembers(n, passed)
 			n.judge(ctx, &w, collector)
 		}
+	}
+}
+
+// replaceUnreachable stops following a leader that too few members could use in several checks in a row.
+func (n *Node) replaceUnreachable(w *leaderWatch, leader string, unreachable bool) {
+	if !unreachable {
+		w.unreachable = 0
+		return
+	}
+	if w.unreachable += dutyCheck; w.unreachable >= unreachableAfter {
+		n.guard.Distrust(leader, unreachableFor*n.config.timeScale())
+		n.config.Logger.Warn("too few nodes can call the leader, so this node votes for another", "leader", leader)
+		w.unreachable = 0
+	}
+}
+
+// excuseLink blames the link for the commands that failed or got lost. If other members have the same trouble, they count as
+// refused, so a leader gains nothing by short silences.
+func (n *Node) excuseLink(current leaderTerm, shared bool, now time.Time) {
+	lost := n.forwards.excuseAll(current.term, now)
+	if !shared {
+		n.forwards.accept()
+	} else if lost && current.leader != "" {
+		n.forwards.refuse(current, true, n.View().Commands(), now)
 	}
 }
 

@@ -91,3 +91,23 @@ func TestExcusedCommandsAddUpWhileNothingIsApplied(t *testing.T) {
 		t.Error("refusals count although the committee applies commands")
 	}
 }
+
+// Short outages follow each other, and nothing is applied between them.
+func TestAFlappingLinkBlamesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := startApart(t, 3, 0)
+		defer c.net.heal()
+		sleepInBubble(distrustFor) // all nodes lacked a leader at the start
+		leader := c.leader()
+		before, follower := c.members[leader].Status(), c.other(leader)
+		for i := range 3 {
+			c.net.block(follower, leader, wallRejects)
+			sleepInBubble(time.Second)
+			_, err := c.members[follower].Submit(t.Context(), []*fsm.Command{c.deposit(fmt.Sprint(i))})
+			mustSucceed(t, err)
+			c.net.heal()
+			sleepInBubble(18 * time.Second)
+		}
+		c.staysHealthy(time.Second, before.Node, before.Term)
+	})
+}
