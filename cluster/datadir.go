@@ -179,7 +179,7 @@ func readStamped[T any](path string) (content *T, err error) {
 		return nil, err
 	}
 	if err := json.Unmarshal(data, &content); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w; %s", path, err, replaceAdvice)
+		return nil, fmt.Errorf("%s is damaged: %w", path, err)
 	}
 	return content, nil
 }

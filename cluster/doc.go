@@ -56,7 +56,7 @@
 //	members.go membersfile.go reconcile.go   members, and Raft's configuration
 //	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
-//	oldcopy.go                               and old copies of a directory
+//	oldcopy.go rafthold.go                   and old copies of a directory
 //	fork.go earlyreplay.go                   two histories, and the replay that proves them
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
 //	erajoin.go                               nodes that join after a recovery
@@ -256,8 +256,8 @@
 // change in the same way. It records the change in a file and never starts again (removal.go).
 //
 // A starting node ends for good if a peer shows its signature on a larger journal, or on another root (oldcopy.go).
-// The two also compare their final checkpoints. If these are of two histories, all nodes store the proof and stop
-// Raft, and those that cosigned both end (fork.go).
+// The two also compare their final checkpoints, and do so again while one is stalled. If these are of two histories, all nodes
+// store the proof and stop Raft, and those that cosigned both end (fork.go).
 //
 // Before a node votes, and whenever it has no leader, it reads the policy chains at the API
 // addresses of its peers. If one proves a newer era, the node ends for good (oldera.go). A node

@@ -234,7 +234,8 @@ func (f *finality) canCompare(n cosign.FinalCheckpoint) bool {
 // divergedError reports that this node's own state is wrong.
 func divergedError(ours, theirs proof.Checkpoint, cosigners []string) error {
 	return fmt.Errorf("this node has computed root %s for %d leaves, but %v have cosigned %s: "+
-		"its state has diverged and it must be rebuilt from its peers", ours.Root, ours.Size, cosigners, theirs.Root)
+		"its state has diverged and it must be rebuilt from its peers. Keep its directory: if another node was restored from an old copy, "+
+		"it may have the original history (runbooks/recover-committee.md#two-histories)", ours.Root, ours.Size, cosigners, theirs.Root)
 }
 
 // verifyNote verifies a note under the policy of its size, as far as this node knows it.

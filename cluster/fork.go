@@ -16,12 +16,12 @@ const forkAdvice = "keep all directories, and begin a new era from the original 
 // ReadFork returns the fork that is proven in a node's directory, or nil.
 func ReadFork(dir, origin string, policyAt func(size uint64) proof.Policy) (*cosign.Fork, error) {
 	p, err := readStamped[cosign.ForkProof](dataDir(dir).fork())
-	if p == nil {
-		return nil, err
+	var fork *cosign.Fork
+	if p != nil {
+		fork, err = p.Verify(origin, policyAt)
 	}
-	fork, err := p.Verify(origin, policyAt)
 	if err != nil {
-		return nil, fmt.Errorf("verify %s: %w; copy the file from another node", dataDir(dir).fork(), err)
+		return nil, fmt.Errorf("read the proof of two histories: %w; copy %s from another node", err, dataDir(dir).fork())
 	}
 	return fork, nil
 }
@@ -89,6 +89,48 @@ func (f *finality) forkError() error {
 		phrase.List(fork.Restored, "and"), cmp.Or(phrase.List(fork.Keepers, "and"), "a node that was not restored"), forkAdvice)
 }
 
+// A contradiction is a leader whose log is of another history. If that history has made nothing final, no proof exists.
+type contradiction struct {
+	peer        string
+	tick        int64 // the last one that this node had applied
+	description error // nil until the final checkpoints are compared
+}
+
+// contradiction returns the present one, or an empty one. It ends when this node applies a tick again.
+func (n *Node) contradiction() contradiction {
+	if c := n.contradicted.Load(); c != nil && c.tick == n.lastTick.Load() {
+		return *c
+	}
+	return contradiction{}
+}
+
+// contradictedBy also stops following the leader, which would otherwise keep its seat and serve reads of its history.
+func (n *Node) contradictedBy(leader string) {
+	n.guard.Distrust(leader, unreachableFor*n.config.timeScale())
+	if n.contradiction().peer != leader {
+		n.contradicted.Store(&contradiction{peer: leader, tick: n.lastTick.Load()})
+	}
+}
+
+// describeContradiction follows a comparison with a peer that has found no fork, so the larger checkpoint includes the other.
+func (n *Node) describeContradiction(peer string, note []byte) {
+	c := n.contradiction()
+	if c.peer != peer {
+		return
+	}
+	keeper, final := n.self.Name, n.finality.published.Newest()
+	theirs, err := n.finality.verifyNote(note)
+	if err != nil { // a peer before v1.3.0 sends none
+		keeper = "the one of them that did not run with that copy"
+	} else if theirs.Size > final.Size {
+		keeper, final = peer, theirs
+	}
+	others := slices.DeleteFunc(slices.Clone(final.Cosigners), func(name string) bool { return name == peer || name == n.self.Name })
+	c.description = fmt.Errorf("the committee has two histories: the logs of %s and %s differ, so %s ran from an old copy, such as a restored disk image. "+
+		"The original history is on %s. Pay nothing out, %s", n.self.Name, peer, cmp.Or(phrase.List(others, "or"), "a node"), keeper, forkAdvice)
+	n.contradicted.Store(&c)
+}
+
 // haltAtFork waits for a fork, stores its proof, and stops Raft, which would mix the two logs. A restored node then
 // passes the proof on and ends. The others keep running, so that people can read the cause.
 func (n *Node) haltAtFork(ctx context.Context) {
@@ -103,7 +145,7 @@ func (n *Node) haltAtFork(ctx context.Context) {
 	run := n.consensus.current.Load()
 	run.stop()
 	stopped := spawn(run.raft.Shutdown().Error) // it may wait for a peer until the port closes
-	defer func() { <-stopped }()
+	defer func() { n.config.Logger.Debug("Raft has stopped", "error", <-stopped) }()
 	if slices.Contains(f.fork.Load().Restored, n.self.Name) {
 		callAll(ctx, n.members.peers(), n.members.faulty(), n.requestSigned)
 		n.fail(f.forkError())

@@ -229,3 +229,56 @@ func TestEarlyReplayAppliesEachEntryOnce(t *testing.T) {
 		}
 	})
 }
+
+// Node 0 was cut off and never restarted, and the restored node is off again. The other two have equal terms in some runs.
+func TestTwoHistoriesAreNeverMixed(t *testing.T) {
+	for name, deposits := range map[string]int{"with final deposits": 10, "with ticks alone": 0} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCommitteeInMemory(t, 3)
+				c.splitWithoutRestart(deposits)
+				sizes := func() [2]uint64 { return [2]uint64{c.members[0].journal.Size(), c.members[2].journal.Size()} }
+				before := sizes()
+				c.net.heal()
+				sleepInBubble(30 * time.Second)
+				if sizes() != before {
+					t.Errorf("the journals have grown from %v to %v", before, sizes())
+				}
+				original, second := c.members[0].Status(), c.members[2].Status()
+				report := fmt.Sprint(original.Fork, second.Fork)
+				if !strings.Contains(report, "node-b ran from an old copy") || !strings.Contains(report, "original history is on node-a") {
+					t.Errorf("the nodes report: %s", report)
+				}
+				if original.Health(c.members[0].View()).Count().Commits {
+					t.Error("the committee seems to commit")
+				}
+			})
+		})
+	}
+}
+
+// splitWithoutRestart leaves nodes 0 and 2 running, apart and with different histories.
+func (c *committee) splitWithoutRestart(deposits int) {
+	c.extend([]int{0, 1, 2}, "shared", 1, false)
+	for i := range c.members {
+		c.kill(i)
+	}
+	restore := c.saveDir(1)
+	c.extend([]int{0, 1}, "original", 3, false)
+	c.kill(1)
+	restore()
+	for other := range c.members {
+		c.net.block(0, other, wallRejects)
+		c.net.block(other, 0, wallRejects)
+	}
+	sleepInBubble(2 * time.Second)
+	if deposits > 0 {
+		c.extend([]int{1, 2}, "second", deposits, false)
+	} else {
+		c.start(1)
+		c.start(2)
+	}
+	sleepInBubble(10 * time.Second)
+	c.kill(1)
+	sleepInBubble(5 * time.Second)
+}

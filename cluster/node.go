@@ -83,6 +83,7 @@ type Node struct {
 	draining        atomic.Bool
 	waitingFor      atomic.Pointer[string] // the condition for taking part, nil once it is met
 	witnessing      *witness.Collector
+	contradicted    atomic.Pointer[contradiction]
 	raftHeld        *raftHold     // until the data directory is confirmed
 	replayWanted    chan struct{} // starts replayEarly
 	replayDone      chan struct{} // closed after it

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
@@ -44,7 +42,7 @@ func (e *OldCopyError) Error() string {
 	}
 	return fmt.Sprintf("the data directory of node %s is an old copy: its newest signature is for %d leaves, but %s has one of this node for %d leaves. "+
 		"The directory lacks votes and acknowledged entries, so the node must not start with it. If you still have the newest directory, start with that one; "+
-		"otherwise %s", e.Node, e.Signed, e.Peer, e.Known, replaceAdvice)
+		"otherwise %s. If status reports two histories, follow runbooks/recover-committee.md#two-histories instead", e.Node, e.Signed, e.Peer, e.Known, replaceAdvice)
 }
 
 // newestSignatures holds the newest cosignature of each member that was on a published checkpoint or in the log.
@@ -182,26 +180,38 @@ func (n *Node) confirmDirectory(ctx context.Context) {
 	n.members.runPerPeer(ctx, n.confirmWith)
 }
 
-// confirmWith checks the directory against one peer. If the journal cannot show the root under the peer's signature
-// yet, the node takes part, and repeats the check after its replay.
+// confirmWith checks the directory against a peer at the start. It repeats the check until the journal can decide
+// it, and while this node applies no ticks: the peer may have begun another history while the two were apart.
 func (n *Node) confirmWith(ctx context.Context, peer string) {
-	a, ok := n.awaitSigned(ctx, peer)
-	if !ok || !n.compareHistory(ctx, a.historyReport) {
-		return
-	}
-	for !n.finality.hasForked() {
-		decides := n.finality.signer.Last().Size <= n.journal.Size() && n.replica.journalComplete()
-		if err := n.checkSigned(peer, a.cosignatureAnswer); err != nil {
-			n.fail(errors.Join(err, writeStamped(n.dir.oldCopy(), shownSignature{peer, a.cosignatureAnswer})))
+	var shown signedAnswer
+	for due, decided := true, false; ; {
+		if due {
+			var ok bool
+			if shown, ok = n.awaitSigned(ctx, peer); !ok || !n.compareHistory(ctx, shown.historyReport) || n.finality.hasForked() {
+				return
+			}
+			n.describeContradiction(peer, shown.Final)
+		}
+		if due || !decided {
+			decided = n.confirmSigned(peer, shown.cosignatureAnswer)
+		}
+		if !pause(ctx, n.config.idleTick) {
 			return
 		}
-		if n.raftHeld.confirm(peer) {
-			n.waitingFor.Store(nil)
-		}
-		if decides || !pause(ctx, startPause) {
-			return
-		}
+		due = time.Since(time.Unix(0, n.lastTick.Load())) > nearTicks*n.config.idleTick
 	}
+}
+
+// confirmSigned ends the node or counts a peer's confirmation. It returns false if the journal cannot show the root under the
+// signature yet. The node takes part meanwhile, because it may need a leader for its replay.
+func (n *Node) confirmSigned(peer string, shown cosignatureAnswer) (decided bool) {
+	decided = n.finality.signer.Last().Size <= n.journal.Size() && n.replica.journalComplete()
+	if err := n.checkSigned(peer, shown); err != nil {
+		n.fail(errors.Join(err, writeStamped(n.dir.oldCopy(), shownSignature{peer, shown})))
+	} else if n.raftHeld.confirm(peer) {
+		n.waitingFor.Store(nil)
+	}
+	return decided
 }
 
 // shownSignature is the content of old-copy.json.
@@ -221,8 +231,11 @@ func (n *Node) checkStoredProofs() error {
 		return n.finality.forkError()
 	}
 	shown, err := readStamped[shownSignature](n.dir.oldCopy())
+	if err != nil {
+		return fmt.Errorf("%w; only an old copy of a node has this file, so %s", err, replaceAdvice)
+	}
 	if shown == nil {
-		return err
+		return nil
 	}
 	return n.checkSigned(shown.Peer, shown.cosignatureAnswer)
 }
@@ -244,73 +257,4 @@ func (n *Node) checkSigned(from string, a cosignatureAnswer) error {
 	}
 	n.config.Logger.Warn("a peer sent a signature that is not this node's", "peer", from, "size", a.Size)
 	return nil
-}
-
-// errHeld ends Raft's attempts to connect before the node's directory is confirmed.
-var errHeld = errors.New("this node does not take part yet")
-
-// A raftHold keeps Raft from sending and receiving until enough peers have confirmed the node's directory.
-type raftHold struct {
-	needed   int
-	released chan struct{}
-
-	mu        sync.Mutex
-	confirmed map[string]bool
-}
-
-func newRaftHold(faulty int) *raftHold {
-	return &raftHold{needed: faulty + 1, released: make(chan struct{}), confirmed: map[string]bool{}}
-}
-
-// confirm counts the confirmation of a peer. It returns true for the one that releases Raft.
-func (h *raftHold) confirm(peer string) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.confirmed[peer] {
-		return false
-	}
-	h.confirmed[peer] = true
-	if len(h.confirmed) != h.needed {
-		return false
-	}
-	close(h.released)
-	return true
-}
-
-// stream returns a stream layer that begins to work when the hold is released.
-func (h *raftHold) stream(s raft.StreamLayer) raft.StreamLayer {
-	return &heldStream{StreamLayer: s, hold: h, closed: make(chan struct{})}
-}
-
-type heldStream struct {
-	raft.StreamLayer
-	hold   *raftHold
-	closed chan struct{}
-	once   sync.Once
-}
-
-// Accept implements net.Listener.
-func (s *heldStream) Accept() (net.Conn, error) {
-	select {
-	case <-s.hold.released:
-		return s.StreamLayer.Accept()
-	case <-s.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-// Dial implements raft.StreamLayer.
-func (s *heldStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	select {
-	case <-s.hold.released:
-		return s.StreamLayer.Dial(address, timeout)
-	default:
-		return nil, errHeld
-	}
-}
-
-// Close implements net.Listener.
-func (s *heldStream) Close() error {
-	s.once.Do(func() { close(s.closed) })
-	return s.StreamLayer.Close()
 }

@@ -42,6 +42,9 @@ func (n *Node) refused(member string, reason error) {
 	if storagefault.OfFile(reason) { // the guard writes no other file
 		n.storage.Report(storagewatch.Receive, reason)
 	}
+	if errors.Is(reason, raftguard.ErrOtherHistory) {
+		n.contradictedBy(member)
+	}
 	_, misconduct := errors.AsType[*raftguard.Misconduct](reason)
 	n.refusedMessage(member, reason, misconduct)
 }

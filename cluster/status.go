@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -73,7 +74,7 @@ type Status struct {
 	LocalAlarms   []string `json:"local_alarms"`             // of this node alone
 	// Suspects are the members that AlarmHostile is about.
 	Suspects []string `json:"suspects,omitempty"`
-	// Fork describes the two histories of which this node has a proof. Peers verify that proof instead.
+	// Fork describes the two histories that this node knows of. Peers find them themselves.
 	Fork error `json:"-"`
 
 	// ClockErrorMs is the node's clock minus the committee's time. The disk is that of the
@@ -149,7 +150,7 @@ func (n *Node) ownStatus() Status {
 	if !s.ReceiptsReady {
 		s.MissingLeaves = s.TreeSize - min(s.TreeSize, n.journal.Size())
 	}
-	s.Fork = n.finality.forkError()
+	s.Fork = cmp.Or(n.finality.forkError(), n.contradiction().description)
 	n.describeRaft(&s)
 	n.describeStorage(&s)
 	n.auditor.describe(&s)

@@ -56,7 +56,7 @@
 //
 // Protocol version 3 of the library leaves some fields unused. They carry the additions:
 //
-//	Leader of a leader's messages       its proof, a digest, and the signatures of followers
+//	Leader of a leader's messages       its proof, a digest, the signatures of followers, and a mark
 //	Addr of an answer to entries        the signature that the follower has stored them, or follows the leader
 //	ID of a refusal of entries          the code of a postponement
 //	Addr of a pre-vote, Peers of a vote its signature
@@ -98,5 +98,6 @@
 //	author.go     the leader that has logged an entry
 //	stored.go     which members have stored an entry
 //	match.go      whether a leader's entries continue this node's log
+//	history.go    the same with f = 0, after a restored disk image
 //	replace.go    which entries a new leader may replace
 package raftguard

@@ -66,6 +66,8 @@ func (g *Guard) adopt(from string, term uint64, tails map[string]tail, now time.
 	switch {
 	case term < g.leader.term || term == g.leader.term && from == g.leader.leader:
 		return nil
+	case term == g.leader.term && g.Committee().Faulty == 0:
+		return ErrOtherHistory // a member has voted twice, and it need not be this one
 	case term == g.leader.term:
 		return misconduct("%s leads term %d too: more than %d members are hostile", g.leader.leader, term, g.Committee().Faulty)
 	}

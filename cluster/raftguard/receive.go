@@ -225,6 +225,9 @@ func (t *Transport) adaptEntries(from string, message *raft.RPC, m *raft.AppendE
 	if m.PrevLogEntry == 0 && g.NeedsSnapshot != nil && g.NeedsSnapshot() {
 		return errors.New("it sends the log from its first entry on, and this node needs a snapshot")
 	}
+	if err := g.checkHistory(m, attached); err != nil {
+		return err
+	}
 	probe, skipped := isProbe(m), g.skipDeleted(m)
 	waits := g.checkContent(m)
 	if waits != nil && !errors.Is(waits, errUndecided) {

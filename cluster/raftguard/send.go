@@ -188,7 +188,7 @@ func (t *Transport) prepare(follower string, m *raft.AppendEntriesRequest) {
 	if !isHeartbeat(m) {
 		attached = t.guard.attach(m.Term, m.PrevLogEntry, m.PrevLogEntry+uint64(len(m.Entries)))
 	}
-	m.Leader = join(p, attached)
+	m.Leader = join(p, t.guard.addMark(attached, m))
 }
 
 // weighTerm records the term that a follower names. It returns an error for a newer one that does not count, because Raft

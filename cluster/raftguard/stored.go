@@ -164,6 +164,7 @@ func (g *Guard) openConfirmation(committee Committee, follower string, term, ind
 type attachment struct {
 	before        digest
 	confirmations map[string]confirmation
+	mark          []byte // of the entry before them; see history.go
 }
 
 // attach returns the attachment of a message with the entries after before, up to last, or nil if no member needs
@@ -209,6 +210,9 @@ func parseAttachment(data []byte) (a attachment, ok bool) {
 	}
 	a.confirmations = map[string]confirmation{}
 	for {
+		if len(rest) == markBytes {
+			a.mark = rest
+		}
 		var member cryptobyte.String
 		x := confirmation{signature: make([]byte, ed25519.SignatureSize)}
 		if !rest.ReadUint8LengthPrefixed(&member) || !rest.ReadUint64(&x.index) || !rest.CopyBytes(x.digest[:]) || !rest.CopyBytes(x.signature) {

@@ -129,7 +129,8 @@ func lastMessageOf(m *raft.AppendEntriesRequest) lastMessage {
 // f > 0 a follower may be unable to use a message yet, so it gets one with each heartbeat.
 func (t *Transport) isRedundant(follower string, m *raft.AppendEntriesRequest, last *lastMessage) bool {
 	next := lastMessageOf(m)
-	same := next.end == last.end && next.commit <= last.commit && bytes.Equal(next.added, last.added)
+	addsNothing := bytes.Equal(next.added, last.added) || bytes.Equal(next.added, join(nil, nil))
+	same := next.end == last.end && next.commit <= last.commit && addsNothing
 	if len(m.Entries) == 0 && same && t.mayRest(follower, m.Term, last.at) {
 		last.dropped++
 		if last.dropped%dropsPerPause == 0 {
