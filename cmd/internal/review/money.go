@@ -200,6 +200,16 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 	return nil
 }
 
+// unrecordedPayouts names the posted records of transfers. After a recovery, the end of the pause makes a lost payout payable
+// again, and its record impossible.
+func (r *reviewer) unrecordedPayouts(ctx context.Context) error {
+	for _, other := range r.otherPosted(ctx, fsm.TypePayout, fsm.TypeRecordPayout) {
+		r.add(Caution, "A record of payouts still waits for signatures. If the bank has paid them, approve it first, "+
+			"or they can be PAID TWICE: tallyvault command approve %s", ShortIdentity(other.Identity()))
+	}
+	return nil
+}
+
 // payoutUnder returns the payout or debit that the books have under a reference.
 func (r *reviewer) payoutUnder(ctx context.Context, reference string) (w api.Withdrawal, found bool, err error) {
 	reference = payouts.Normal(reference)

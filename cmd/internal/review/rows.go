@@ -114,7 +114,8 @@ var rows = map[fsm.Type]row{
 
 	// Disbursements and their rules.
 	fsm.TypeCancel: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
-	fsm.TypePause: {}, fsm.TypeUnpause: {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
+	fsm.TypeUnpause: {cautions: (*reviewer).unrecordedPayouts},
+	fsm.TypePause:   {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
 	fsm.TypeOpen:        {cautions: (*reviewer).starvedDependencies},
 	fsm.TypeVote:        {cautions: (*reviewer).starvedDependencies},
 	fsm.TypeVeto:        {describedByNode: true},
