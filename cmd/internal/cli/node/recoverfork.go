@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -20,11 +23,38 @@ import (
 
 const discardFlag = "discard-second-history"
 
+const startFromOriginal = "make the start only from nodes with the original history (runbooks/recover-committee.md#two-histories)."
+
+// checkOriginal reports whether an old node has the proof of a fork. It then refuses a start without the original history.
+func checkOriginal(old string, view *fsm.View, start *journal.Journal) (forked bool, err error) {
+	fork, err := cluster.ReadFork(old, view.Genesis().Origin(), view.PolicyAt)
+	if fork == nil || includes(start, fork.Original.Checkpoint) {
+		return fork != nil, err
+	}
+	return true, shell.WithAdvice(fmt.Errorf("the committee has two histories, and the start lacks final records of the original one, which is on %s",
+		cmp.Or(phrase.List(fork.Keepers, "and"), "a node that was not restored")), "Sign nothing, and %s", startFromOriginal)
+}
+
+// checkNewStart applies checkOriginal to a start and all nodes from which it was chosen.
+func checkNewStart(start string, view *fsm.View, nodes []string) error {
+	j, err := journal.OpenReadOnly(backup.Journal(start))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = j.Close() }()
+	for _, node := range nodes {
+		if _, err := checkOriginal(node, view, j); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // discardSecondHistory lists what an old node has accepted apart from the start, and requires the signer's consent.
 // It replays a copy of the node, because a crash may have cut its journal short.
 func discardSecondHistory(c *cli.Context, old string, view *fsm.View, start *journal.Journal) error {
-	copied, err := os.MkdirTemp(old, "second-history-*.tmp")
-	if err != nil {
+	copied := filepath.Join(old, "second-history.tmp")
+	if err := errors.Join(os.RemoveAll(copied), os.Mkdir(copied, 0o700)); err != nil { // an interrupted run leaves it
 		return err
 	}
 	defer func() { _ = os.RemoveAll(copied) }()

@@ -49,7 +49,7 @@ remembers which.`,
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
 			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
-			&cli.BoolFlag{Name: discardFlag, Usage: "give up what the old node accepted in the second of two histories"},
+			&cli.BoolFlag{Name: discardFlag, Usage: "give up what the old node accepted in the second of two histories (on the command line only)"},
 			shell.YesFlag(), shell.PassphraseFlag(),
 		},
 		Before: shell.NeedsAnd(checkSigner, "start"),
@@ -163,16 +163,13 @@ func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) erro
 		return err
 	}
 	defer func() { _ = j.Close() }()
-	fork, err := cluster.ReadFork(old, view.Genesis().Origin(), view.PolicyAt)
+	forked, err := checkOriginal(old, view, j)
 	switch {
 	case err != nil:
 		return err
-	case fork != nil && !includes(j, fork.Original.Checkpoint):
-		return shell.WithAdvice(errors.New("the committee has two histories, and the start lacks final records of the original one"),
-			"Do not sign. Make the start again, only from the node with the original history (runbooks/recover-committee.md#two-histories).")
 	case includes(j, known):
 		return nil
-	case fork != nil:
+	case forked:
 		return discardSecondHistory(c, old, view, j)
 	}
 	return shell.WithAdvice(fmt.Errorf("the start lacks records that were final: this node knows a checkpoint of %d records", known.Size),

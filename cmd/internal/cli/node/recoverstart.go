@@ -118,11 +118,17 @@ func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into strin
 	progress := shell.NewProgress(c)
 	view, err := best.Replay(from, inForce, progress.Show)
 	progress.End()
+	if err == nil {
+		err = saveStart(best, node, inForce, view, into)
+	}
+	if err != nil && len(dirs) > 1 {
+		return "", shell.WithAdvice(err, "If a node ran from an old copy, %s", startFromOriginal)
+	}
 	if err != nil {
 		return "", err
 	}
 	found = fmt.Sprintf("the journal of %s, with %s up to entry %d", node.Statement.Name, phrase.Count(view.TreeSize(), "record"), view.Number())
-	return found, saveStart(best, node, inForce, view, into)
+	return found, checkNewStart(into, view, dirs)
 }
 
 // openOldNode opens the directory of a survivor, and returns the founding with which it ran.

@@ -22,7 +22,7 @@ func ConfigFlag() cli.Flag {
 
 // CommandLineOnly are flags that neither a file nor a variable may set. Consent to sign,
 // to overrule a veto or to open a vote, must be given for each command.
-var CommandLineOnly = []string{"yes", "vetoed", "open", "act", "config", "help"}
+var CommandLineOnly = []string{"yes", "vetoed", "discard-second-history", "open", "act", "config", "help"}
 
 // AddVariables gives each flag the environment variable that follows from its name, unless
 // it has another one already.
