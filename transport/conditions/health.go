@@ -66,8 +66,8 @@ func (s *Sight) noMajority() []Finding {
 	}
 	cause := "the nodes have no leader that works and that they can call."
 	if len(h.Running) < h.Needed {
-		cause = fmt.Sprintf("this node knows of %d of %d nodes that run, itself included, and %d are needed. %s",
-			len(h.Running), h.Members, h.Needed, Losable(h.Members, h.Needed))
+		cause = fmt.Sprintf("this node reaches %d of %d nodes, itself included, and %d are needed. %s",
+			s.reached(), h.Members, h.Needed, Losable(h.Members, h.Needed))
 	}
 	return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: "No command is accepted: " + cause}}
 }
