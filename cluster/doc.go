@@ -251,8 +251,8 @@
 //
 // A node that replaces another requests the member list from the members it knows until as
 // many admit it with the same list (join.go). It uses this list until its own state contains the members, and
-// verifies no checkpoint before. A replaced node ends when most remaining members, and at
-// least f+1 and two, report that Raft no longer counts it. One that was away learns of the
+// verifies no checkpoint before. A replaced node ends when its log, or most remaining members and at
+// least f+1 and two, show that Raft no longer counts it. One that was away learns of the
 // change in the same way. It records the change in a file and never starts again (removal.go).
 //
 // A starting node ends for good if a peer shows its signature on a larger journal, or on another root (oldcopy.go).

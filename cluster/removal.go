@@ -89,7 +89,8 @@ func (n *Node) followConfiguration(ctx context.Context) {
 }
 
 // leaveWhenReleased ends a node whose own state shows that it has left, once the others no longer need its vote. Its log
-// cannot show that: the leader stops sending to a node before the configuration without it is committed.
+// shows that if it has the configuration without this node: it would refuse a candidate that lacks that entry. But the
+// leader may stop sending earlier.
 func (n *Node) leaveWhenReleased(ctx context.Context) {
 	removal := func() *RemovedError { return removalFrom(n.members.all(), n.self.Name) }
 	if !n.members.changed.until(ctx, func() bool { return removal() != nil }) {
@@ -99,7 +100,7 @@ func (n *Node) leaveWhenReleased(ctx context.Context) {
 	n.config.Logger.Info("this node is leaving the committee, and ends when the others no longer need its vote",
 		"replaced_by", removed.By, "leaf", removed.Size-1)
 	for pause(ctx, releasePause) {
-		if n.reportedRemoval(ctx) != nil {
+		if lacksVote(n.servers, n.self.Name) || n.reportedRemoval(ctx) != nil {
 			n.endAsRemoved(removed)
 			return
 		}
