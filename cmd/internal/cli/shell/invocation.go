@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/readonce"
@@ -34,6 +35,7 @@ type invocation struct {
 	money       atomic.Pointer[phrase.Money] // as a node answered
 	id          string                       // the whole id of the first argument
 	noted       map[any]bool
+	preface     screen.Review
 	sent        string // the advice for a failure, once a command of this run counts
 	// connections serve all clients of the command, and of the commands that it runs.
 	connections  *client.Connections

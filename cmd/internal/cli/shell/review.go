@@ -1,0 +1,44 @@
+package shell
+
+import (
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
+)
+
+// ShowsReviews reports whether a person reads the run, on a terminal or in a browser. A pipe gets the full description
+// of the commands instead of a review.
+func ShowsReviews(c *cli.Context) bool { return InPage(c) || OnTerminal(c.App.ErrWriter) }
+
+// Preface returns the subcommand's own part of its next review, such as the totals of the signer's sheet. If it has a
+// headline, the rows of the commands are folded below it.
+func Preface(c *cli.Context) *screen.Review { return &stateOf(c).preface }
+
+// ShowReview shows a review with its [Preface].
+func ShowReview(c *cli.Context, r screen.Review) {
+	r = withPreface(r, *Preface(c))
+	*Preface(c) = screen.Review{}
+	if d := dialogOf(c); d != nil {
+		d.Describe(r.Terminal(true))
+		return
+	}
+	writeMessage(c, r.Terminal(c.Bool("verbose")))
+}
+
+func withPreface(r, preface screen.Review) screen.Review {
+	if preface.Headline != "" {
+		commands := screen.Section{Facts: []screen.Fact{{Label: "Commands", Value: r.Headline}}}
+		for _, s := range r.Signed {
+			commands.More = slices.Concat(commands.More, s.Facts, s.More)
+		}
+		r.Headline, r.Lead, r.Unproven = preface.Headline, preface.Lead, preface.Unproven
+		r.Signed = []screen.Section{commands}
+	}
+	r.Warn(preface.Warnings...)
+	r.Signed = slices.Concat(preface.Signed, r.Signed)
+	r.Reported = slices.Concat(preface.Reported, r.Reported)
+	r.Full = preface.Full + r.Full
+	return r
+}
