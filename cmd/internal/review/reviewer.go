@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -86,7 +87,8 @@ type reviewer struct {
 	inboxErr error
 	misnamed map[int]bool // the commands whose refusal a finding about a name explains
 	findings []Finding
-	remarks  string // on the values in force
+	remarks  string           // on the values in force
+	reported []screen.Section // only for a terminal or a browser
 }
 
 var (
