@@ -5,6 +5,8 @@
 // neither begin a line nor end its own quotation.
 package screen
 
+import "strings"
+
 // A Review is the content of one question about a signature.
 type Review struct {
 	// Headline has the action, the amount and the party, in the imperative and without a final stop.
@@ -48,4 +50,29 @@ type Fact struct {
 	Label, Value string
 	// Before is the value that the command replaces, or "".
 	Before string
+}
+
+// UnprovenMark follows a text that repeats a node among signed facts.
+const UnprovenMark = " (as a node reports)"
+
+func (r Review) markedHeadline() string {
+	if r.Unproven {
+		return r.Headline + UnprovenMark
+	}
+	return r.Headline
+}
+
+// String returns the fact as a phrase.
+func (f Fact) String() string {
+	if f.Label == "" {
+		return f.change()
+	}
+	return strings.TrimSuffix(f.Label, ".") + ": " + f.change()
+}
+
+func (f Fact) change() string {
+	if f.Before == "" {
+		return f.Value
+	}
+	return f.Before + " -> " + f.Value
 }

@@ -18,11 +18,10 @@ func (r Review) Terminal(verbose bool) string {
 	if verbose {
 		t.WriteString(r.Full)
 	}
-	t.WriteString(r.Headline)
-	if r.Unproven {
-		t.WriteString(" (as a node reports)")
+	t.WriteString(r.markedHeadline() + ".\n")
+	if r.Lead != "" {
+		t.WriteString(r.Lead + "\n")
 	}
-	t.WriteString(strings.TrimSpace(". "+r.Lead) + "\n")
 	for _, w := range r.Warnings {
 		t.WriteString(strings.ReplaceAll(w.String(), "\n", "\n    ") + "\n")
 	}
@@ -72,13 +71,11 @@ func (t *text) sections(list []Section) {
 
 func (t *text) facts(list []Fact) {
 	for _, f := range list {
-		line := f.Value
-		if f.Before != "" {
-			line = f.Before + " -> " + line
-		}
+		label := ""
 		if f.Label != "" {
-			line = fmt.Sprintf("%-*s  %s", t.width, f.Label, line)
+			label = fmt.Sprintf("%-*s  ", t.width, f.Label)
 		}
-		t.WriteString("  " + strings.ReplaceAll(line, "\n", "\n  ") + "\n")
+		indent := strings.Repeat(" ", utf8.RuneCountInString(label))
+		t.WriteString("  " + label + strings.ReplaceAll(f.change(), "\n", "\n  "+indent) + "\n")
 	}
 }

@@ -17,6 +17,14 @@ import (
 // Delayed lists the changes that wait for the admins' delay.
 const Delayed = "changes of the treasury's rules, of the admins' rules, of accounts and of budgets, debits and corrections"
 
+// Consequences that both the short review and the full description state.
+const (
+	AfterRecovery   = "After a recovery, compare the bank statement first: a transfer whose record was lost could be made twice."
+	BeyondBudget    = "A payment that does not fit waits until it does, or expires. A rollback frees nothing."
+	AfterSuspension = "The next reading of a meter also credits the units counted since the suspension. To exclude them, rebase the meter before."
+	AfterActivation = "Nodes and audits of an older release stop then; gateways and verifiers go on."
+)
+
 // describeTerms describes commands about the admins and about the terms of parties, and returns nil for others.
 func (d Describer) describeTerms(body any) []string {
 	switch b := body.(type) {
@@ -136,7 +144,7 @@ func notes(list []envelope.Envelope) (text string) {
 		if err != nil {
 			continue // it has no description either
 		}
-		for _, line := range consequences(c.Body()) {
+		for _, line := range Consequences(c.Body()) {
 			if !strings.Contains(text, line) {
 				text += "  " + line + "\n"
 			}
@@ -151,8 +159,8 @@ func notes(list []envelope.Envelope) (text string) {
 	return text
 }
 
-// consequences describes what follows from a command.
-func consequences(body any) []string {
+// Consequences describes what follows from a command.
+func Consequences(body any) []string {
 	switch b := body.(type) {
 	case *fsm.SetWitnesses:
 		if RulesNeeded(b) > 1 {
@@ -183,7 +191,7 @@ const notListed = "Older Go programs leave this command out of the pending ones.
 // docs/compatibility.md has all effects.
 func forOlderPrograms(body any) string {
 	if b, is := body.(*fsm.RaiseRules); is && b.Release != "" {
-		return "Nodes and audits of an older release stop then; gateways and verifiers go on."
+		return AfterActivation
 	}
 	if RulesNeeded(body) == 1 {
 		return ""

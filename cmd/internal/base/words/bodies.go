@@ -12,8 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
-// describe returns the description of a command. One of the functions below has a case for every command.
-func (d Describer) describe(body any) ([]string, error) {
+// Body returns the description of a payload. One of the functions below has a case for every command.
+func (d Describer) Body(body any) ([]string, error) {
 	d.Money.Unproven = true
 	for _, describe := range []func(any) []string{d.describeReadings, d.describeKeys, d.describeMarkets, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
 		if lines := describe(body); lines != nil {
@@ -138,7 +138,7 @@ func (d Describer) describeMarkets(body any) []string {
 		return setProvider(b)
 	case *fsm.Deposit:
 		return []string{
-			fmt.Sprintf("Credits %s to account %s, for money received from outside.", d.amountOf(b.Asset, b.Amount), name(b.Account)),
+			fmt.Sprintf("Credits %s to account %s, for money received from outside.", d.AmountOf(b.Asset, b.Amount), name(b.Account)),
 			fmt.Sprintf("The reference %+q can be used once only.", b.Reference),
 		}
 	case *fsm.Correct:
@@ -177,8 +177,8 @@ func submitReadings(b *fsm.SubmitReadings) []string {
 	return lines
 }
 
-// attested counts the readings that a command votes on.
-func attested(b *fsm.Attest) (readings uint64) {
+// Attested counts the readings that a command votes on.
+func Attested(b *fsm.Attest) (readings uint64) {
 	for _, r := range b.Ranges {
 		if r.To >= r.From {
 			readings += r.To - r.From + 1
@@ -201,7 +201,7 @@ func attest(b *fsm.Attest) []string {
 		vote += fmt.Sprintf(", but strikes units out of %d", len(striking))
 	}
 	lines := []string{
-		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(attested(b), "reading"), name(b.Market), vote),
+		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(Attested(b), "reading"), name(b.Market), vote),
 		"Readings " + strings.Join(spans, ", ") + ". In brackets: the hash of these readings.",
 	}
 	if len(b.Rejects) > 0 {
@@ -231,7 +231,7 @@ func setProvider(b *fsm.SetProvider) []string {
 	if b.Active {
 		return []string{
 			fmt.Sprintf("Readmits provider %s: its readings are accepted again.", name(b.Provider)),
-			"The next reading of a meter also credits the units counted since the suspension. To exclude them, rebase the meter before.",
+			AfterSuspension,
 			fmt.Sprintf("Reason: %+q.", b.Reason),
 		}
 	}
@@ -290,7 +290,7 @@ func (d Describer) Market(m genesis.Market) []string {
 	}
 	return []string{
 		fmt.Sprintf("Price: %s per %s%s (read from a %s), including a fee of %s.",
-			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), unit.Beside(unit.PerKWh(d.ClusterMoney(), m.UnitPrice, m.Unit)), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
+			d.AmountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), unit.Beside(unit.PerKWh(d.ClusterMoney(), m.UnitPrice, m.Unit)), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
 		fmt.Sprintf("Quorum: %s of the oracle weight within %s. A reading may differ by %s from the median of the oracles.",
 			phrase.Percent(uint64(m.QuorumThresholdPpm)), d.Count(m.ExpiryBlocks, "block"), phrase.Percent(uint64(m.DeviationPpm))),
 		fmt.Sprintf("Times: clock error up to %s, age of a reading up to %s, dispute window %s.",

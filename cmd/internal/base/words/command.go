@@ -27,9 +27,8 @@ type Describer struct {
 	Now time.Time
 	// Release is "e62c18a4" if the leaves are of that release, and otherwise "".
 	Release string
-	// Terminal adds durations to numbers of blocks and epochs. Brief leaves out the lane, the nonce and a
-	// time of issue that has passed. Without them, the text is that which programs read.
-	Terminal, Brief bool
+	// Terminal writes numbers of blocks and epochs as durations. Without it, the text is that which programs read.
+	Terminal bool
 	// Verbose lists all meters of a batch instead of a summary.
 	Verbose bool
 	// Summary cuts a long description, unless Verbose is set.
@@ -120,7 +119,7 @@ func (d Describer) allVotes(list []*fsm.Attest) (lines []string) {
 		var readings uint64
 		var rejects []uint64
 		for _, b := range group {
-			readings, rejects = readings+attested(b), append(rejects, b.Rejects...)
+			readings, rejects = readings+Attested(b), append(rejects, b.Rejects...)
 		}
 		accepts := readings - min(readings, uint64(len(rejects)))
 		lines = append(lines,
@@ -147,9 +146,6 @@ func (d Describer) whole(title string, effects []string, c *fsm.Command, list ..
 	if h := c.Header(); h != nil {
 		era, issued, expires = h.Era, h.IssuedAt, h.ExpiresAt
 		order = fmt.Sprintf("  order        lane %s, nonce %d; takes one signature", name(h.Lane), h.Nonce)
-		if d.Brief {
-			order = "  takes        one signature"
-		}
 		if h.Signer != nil {
 			order += ", by " + d.Signer(envelope.KeyID(*h.Signer))
 		}
@@ -171,9 +167,7 @@ func (d Describer) whole(title string, effects []string, c *fsm.Command, list ..
 	}
 	number, _, _ := strings.Cut(era, "-")
 	fmt.Fprintf(b, "  cluster      %sid %x, era %s\n%s\n", called, cluster, name(number), order)
-	if !d.Brief || issued > d.Now.UnixMilli() {
-		fmt.Fprintf(b, "  issued       %s\n", Time(issued))
-	}
+	fmt.Fprintf(b, "  issued       %s\n", Time(issued))
 	fmt.Fprintf(b, "  valid until  %s (%s)\n", Time(expires), d.until(expires))
 	for _, s := range list[0].Signatures {
 		fmt.Fprintf(b, "  %s\n", d.signature(list[0], s))
@@ -196,7 +190,7 @@ func (d Describer) until(ms int64) string {
 // signature describes a signature of a command. People sign because others did, and anybody
 // can write a signature into a command file: it counts only if a key in the genesis verifies it.
 func (d Describer) signature(e envelope.Envelope, s envelope.Signature) string {
-	_, key := d.owner(s.KeyID)
+	_, key := d.Owner(s.KeyID)
 	problem := "the signature is wrong"
 	switch {
 	case d.Genesis == nil:
@@ -211,15 +205,15 @@ func (d Describer) signature(e envelope.Envelope, s envelope.Signature) string {
 
 // Signer describes a key, with its owner if the genesis names her.
 func (d Describer) Signer(id envelope.KeyID) string {
-	if p, key := d.owner(id); key != nil {
+	if p, key := d.Owner(id); key != nil {
 		return fmt.Sprintf("%s %s, key %s", p.Role, phrase.Called(p.DisplayName, p.Principal), id)
 	}
 	return fmt.Sprintf("key %s", id)
 }
 
-// owner returns the principal that has a key in the genesis, and the public key. The key is
+// Owner returns the principal that has a key in the genesis, and the public key. The key is
 // nil if the genesis does not have it.
-func (d Describer) owner(id envelope.KeyID) (genesis.Principal, ed25519.PublicKey) {
+func (d Describer) Owner(id envelope.KeyID) (genesis.Principal, ed25519.PublicKey) {
 	if d.Genesis != nil {
 		for _, p := range d.Genesis.Principals {
 			for _, key := range p.Keys() {
@@ -239,7 +233,7 @@ func (d Describer) Effect(e envelope.Envelope) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	said, err := d.describe(c.Body())
+	said, err := d.Body(c.Body())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.Name(), err)
 	}

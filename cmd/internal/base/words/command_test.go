@@ -355,7 +355,7 @@ func TestFreeTextCannotFinishASentence(t *testing.T) {
 }
 
 func TestWhatCannotBeExplainedIsRefused(t *testing.T) {
-	if _, err := reader().describe(struct{}{}); !errors.Is(err, ErrNoWords) {
+	if _, err := reader().Body(struct{}{}); !errors.Is(err, ErrNoWords) {
 		t.Errorf("error %v", err)
 	}
 	e := draft(t, "deposit", examples["deposit"].payload)

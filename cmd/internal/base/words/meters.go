@@ -81,10 +81,15 @@ func MeterTerms(ch fsm.MeterChange, counted string) []fsm.Field {
 		}
 		return unit.Quantity(n, *ch.Decimals, counted)
 	}
+	return MeterTermsWith(ch, quantity, phrase.Duration)
+}
+
+// MeterTermsWith is [MeterTerms] with the given formatters.
+func MeterTermsWith(ch fsm.MeterChange, quantity func(uint64) string, duration func(ms int64) string) []fsm.Field {
 	return []fsm.Field{
 		meterTerm("market", ch.Market, name), meterTerm("provider", ch.Provider, name), meterTerm("payer", ch.Payer, name),
 		meterTerm("decimals", ch.Decimals, func(n uint8) string { return fmt.Sprint(n) }),
-		meterTerm("capacity", ch.Capacity, func(n uint64) string { return quantity(n) + " per hour" }), meterTerm("interval", ch.IntervalMs, phrase.Duration),
+		meterTerm("capacity", ch.Capacity, func(n uint64) string { return quantity(n) + " per hour" }), meterTerm("interval", ch.IntervalMs, duration),
 		meterTerm("counts from", ch.CountsFrom, Time), meterTerm("start", ch.Start, quantity),
 		meterTerm("until", ch.Until, orNone(Time)), meterTerm("highest", ch.Highest, orNone(quantity)),
 	}
@@ -114,7 +119,7 @@ func (d Describer) setMeters(rows []fsm.MeterChange) []string {
 		if !summarized {
 			return ch.Meter
 		}
-		return fmt.Sprint(MeterTerms(ch, "")[:4], ch.Capacity == nil, ch.IntervalMs == nil, ch.CountsFrom == nil, ch.Start == nil, ch.Until == nil, ch.Highest == nil)
+		return MeterShape(ch)
 	}) {
 		counted := d.unitOf(group[0].Market)
 		lines = append(lines, "  "+rangeOfTerms(group, counted))
@@ -145,9 +150,14 @@ func (d Describer) unitOf(market *string) string {
 	return d.Units[*market]
 }
 
-// rangeOfTerms names changes that state the same terms, with the least and the greatest value of each.
-func rangeOfTerms(group []fsm.MeterChange, counted string) string {
-	least, most := group[0], group[0]
+// MeterShape is equal for changes that have the same market, parties and decimals, and state the same other terms.
+func MeterShape(ch fsm.MeterChange) string {
+	return fmt.Sprint(MeterTerms(ch, "")[:4], ch.Capacity == nil, ch.IntervalMs == nil, ch.CountsFrom == nil, ch.Start == nil, ch.Until == nil, ch.Highest == nil)
+}
+
+// MeterBounds returns the least and the greatest value of each term in changes of one shape.
+func MeterBounds(group []fsm.MeterChange) (least, most fsm.MeterChange) {
+	least, most = group[0], group[0]
 	for _, ch := range group[1:] {
 		least.Meter, most.Meter = slices.MinFunc([]string{least.Meter, ch.Meter}, byID), slices.MaxFunc([]string{most.Meter, ch.Meter}, byID)
 		widen(&least.Capacity, &most.Capacity, ch.Capacity)
@@ -157,6 +167,12 @@ func rangeOfTerms(group []fsm.MeterChange, counted string) string {
 		widen(&least.Until, &most.Until, ch.Until)
 		widen(&least.Highest, &most.Highest, ch.Highest)
 	}
+	return least, most
+}
+
+// rangeOfTerms names changes of one shape, with the least and the greatest value of each term.
+func rangeOfTerms(group []fsm.MeterChange, counted string) string {
+	least, most := MeterBounds(group)
 	var terms []string
 	greatest := MeterTerms(most, counted)
 	for i, term := range MeterTerms(least, counted) {

@@ -26,8 +26,8 @@ func (d Describer) ClusterMoney() phrase.Money {
 // Amount writes an amount of a receipt.
 func (d Describer) Amount(a fsm.Amount) string { return d.ClusterMoney().Amount(a.String()) }
 
-// amountOf is for payloads that name an asset. The cluster refuses every other asset than its own.
-func (d Describer) amountOf(asset string, a fsm.Amount) string {
+// AmountOf is for payloads that name an asset. The cluster refuses every other asset than its own.
+func (d Describer) AmountOf(asset string, a fsm.Amount) string {
 	if asset != treasury.Asset {
 		return phrase.Group(a.String()) + " minor units of " + name(asset)
 	}

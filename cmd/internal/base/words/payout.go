@@ -37,11 +37,16 @@ func (d Describer) payouts(b *fsm.Payout) []string {
 	return append(d.sum("Records that the committee makes", terms, "A reference can be used once only."), list...)
 }
 
-func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
-	rows := b.Results
-	if len(rows) == 0 {
-		rows = []fsm.PayoutResult{{Withdrawal: b.Withdrawal, Reference: b.Reference, Result: b.Result, PaymentTerms: b.PaymentTerms}}
+// ResultRows returns the results of a command, which has a list of them or one.
+func ResultRows(b *fsm.RecordPayout) []fsm.PayoutResult {
+	if len(b.Results) == 0 {
+		return []fsm.PayoutResult{{Withdrawal: b.Withdrawal, Reference: b.Reference, Result: b.Result, PaymentTerms: b.PaymentTerms}}
 	}
+	return b.Results
+}
+
+func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
+	rows := ResultRows(b)
 	if r := rows[0]; len(rows) == 1 && r.IsLost() && r.Result == "failed" && r.Payee == "" { // it names no bank transfer
 		return []string{fmt.Sprintf("Drops a debt: %s NO LONGER OWES %s under the reference %+q, and can withdraw that money.", name(r.Account), d.Amount(r.Amount), r.Reference)}
 	}
@@ -51,7 +56,7 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 	for _, r := range rows {
 		terms = append(terms, r.PaymentTerms)
 		which := fmt.Sprintf("withdrawal %x", r.Withdrawal)
-		meaning := resultMeaning(r.Result)
+		meaning := ResultMeaning(r.Result)
 		if r.IsLost() {
 			which = "its withdrawal was lost in the recovery, so this DEBITS THE ACCOUNT without the signature of its owner, as soon as it has the money"
 			if r.Result == "failed" {
@@ -67,8 +72,8 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 	return append(d.sum("Records the results of", terms, meanings...), list...)
 }
 
-// resultMeaning describes the effect of a result. It cannot be undone if money leaves the ledger.
-func resultMeaning(result string) string {
+// ResultMeaning describes the effect of a result. It cannot be undone if money leaves the ledger.
+func ResultMeaning(result string) string {
 	switch result {
 	case "paid":
 		return "paid: the bank has made the transfer, and the money leaves the ledger. This cannot be undone."

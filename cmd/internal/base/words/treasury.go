@@ -57,7 +57,7 @@ func (d Describer) describeTreasuryThreshold(body any) []string {
 			fmt.Sprintf("Disbursements that depend on it are cancelled. Reason: %+q.", b.Reason),
 		}
 	case *fsm.Unpause:
-		return []string{scopeWords("Resumes", b.Scope), "After a recovery, compare the bank statement first: a transfer whose record was lost could be made twice."}
+		return []string{scopeWords("Resumes", b.Scope), AfterRecovery}
 	case *fsm.SetHouse:
 		return house(b.House)
 	case *fsm.SetTreasury:
@@ -100,7 +100,7 @@ func (d Describer) budget(b *fsm.SetBudget) []string {
 	d.Terminal = true // nobody decides on a period by its epochs alone
 	return []string{
 		fmt.Sprintf("Limits the disbursements to %s: at most %s in any %s.", to, d.Amount(b.Amount), d.Count(b.Epochs, "epoch")),
-		"A payment that does not fit waits until it does, or expires. A rollback frees nothing.",
+		BeyondBudget,
 	}
 }
 
@@ -119,12 +119,20 @@ func scopeWords(verb, scope string) string {
 // Disbursement describes a disbursement to those who vote on it. The node's clock gives a scheduled epoch its day.
 func (d Describer) Disbursement(b fsm.DisbursementBody, now api.Status) string {
 	d.Money.Unproven = true
-	day := ""
-	if d.Genesis != nil && b.ScheduledEpoch > uint64(now.Epoch) && now.BlockMs > 0 {
-		at := now.Now + int64(b.ScheduledEpoch*d.Genesis.EpochBlocks-uint64(now.Height))*now.BlockMs
-		day = Time(at-at%1000) + ", the beginning of "
+	day := d.EpochStart(b.ScheduledEpoch, now)
+	if day != "" {
+		day += ", the beginning of "
 	}
 	return "The disbursement, whose hash the vote contains:\n" + strings.Join(d.disbursement(b, day), "\n")
+}
+
+// EpochStart estimates the start of a future epoch by a node's clock, or returns "".
+func (d Describer) EpochStart(epoch uint64, now api.Status) string {
+	if d.Genesis == nil || epoch <= uint64(now.Epoch) || now.BlockMs <= 0 {
+		return ""
+	}
+	at := now.Now + int64(epoch*d.Genesis.EpochBlocks-uint64(now.Height))*now.BlockMs
+	return Time(at - at%1000)
 }
 
 // disbursement describes the whole proposal. day, which may be empty, stands before its scheduled epoch.

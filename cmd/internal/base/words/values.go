@@ -40,7 +40,7 @@ func Changes(before, after []values.Value) [][]string { return values.Changes(be
 func (d Describer) MarketChanges(before, after genesis.Market) [][]string {
 	changes := genesis.MarketWords{
 		Price: func(asset string, minor uint64) string {
-			return d.amountOf(cmp.Or(asset, treasury.Asset), fsm.Amount{Lo: minor})
+			return d.AmountOf(cmp.Or(asset, treasury.Asset), fsm.Amount{Lo: minor})
 		},
 		Blocks: func(n uint64) string { return d.Count(n, "block") },
 		Epochs: func(n uint64) string { return d.Count(n, "epoch") },

@@ -144,7 +144,7 @@ func isAmount(cell string, money phrase.Money) bool {
 // Describer describes commands to the person who signs them. She may be offline: then the text has the
 // minor units if the genesis names no asset.
 func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
-	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: OnTerminal(c.App.ErrWriter), Brief: Brief(c, c.App.ErrWriter), Verbose: c.Bool("verbose")}
+	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: OnTerminal(c.App.ErrWriter), Verbose: c.Bool("verbose")}
 	if namesAsset(g) {
 		return d
 	}

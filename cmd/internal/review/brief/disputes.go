@@ -1,0 +1,103 @@
+package brief
+
+import (
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+func (w Writer) disputes(body any) []item {
+	switch b := body.(type) {
+	case *fsm.Dispute:
+		return words.Each(b.Disputes, func(row fsm.DisputedSettlement) item { return w.newDispute(b, row) })
+	case *fsm.Agree:
+		return words.Each(b.Disputes, func(number uint64) item { return w.consent(Numbered{b.Market, number}) })
+	case *fsm.Resolve:
+		return words.Each(b.Resolutions, func(row fsm.Resolution) item { return w.decision(b, row) })
+	case *fsm.Correct:
+		return one(w.correction(b))
+	}
+	return nil
+}
+
+func (n Numbered) String() string { return fsm.NumberKey(name(n.Market), n.Number) }
+
+func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
+	id := Numbered{b.Market, row.Settlement}
+	it := item{
+		headline: "Dispute settlement " + id.String(), plural: "Dispute %s settlements",
+		lead: "The difference stays held. A provider or payer deposits a bond: 1 % of its price, and at least the market's minimum." +
+			when(b.Reason == oracle.WronglyExcluded, " Under an agreement there is no bond."),
+	}
+	var s scale
+	if found, known := w.Objects.Settlements.get(id); known && found.Delta != nil {
+		s = w.scaleOfMeter(found.Meter)
+		market, _ := w.Objects.Markets.get(b.Market)
+		it.headline += fmt.Sprintf(" of %s to %s", w.reportedMoney(found.Gross), name(found.Provider))
+		it.unproven = true
+		it.reported = facts("Meter", name(found.Meter), "Settled", s.of(uint64(*found.Delta)), "Payer", name(found.Payer),
+			"Minimum bond", when(market.DisputeBond > 0, w.Words.Amount(fsm.Amount{Lo: uint64(market.DisputeBond)})))
+	} else {
+		it.warnings = unresolved("settlement")
+	}
+	it.facts = facts("Owed instead", s.of(row.Owed), "Reason", words.DisputeReason(b.Reason), "Note", text(b.Note))
+	return it
+}
+
+// aboutDispute describes an action on an open dispute, and returns the scale of its meter.
+func (w Writer) aboutDispute(action string, id Numbered) (item, scale) {
+	it := item{headline: action + " dispute " + id.String(), plural: action + " %s disputes", lead: irreversible}
+	d, known := w.Objects.Disputes.get(id)
+	if !known {
+		it.warnings = unresolved("dispute")
+		return it, scale{}
+	}
+	it.headline += fmt.Sprintf(" of %s about %s", name(d.Opener), w.reportedMoney(d.Gross))
+	it.amount = reportedAmount(d.Gross)
+	it.unproven = true
+	return it, w.scaleIn(id.Market, d.Decimals)
+}
+
+func (w Writer) consent(id Numbered) item {
+	it, s := w.aboutDispute("Agree with", id)
+	it.lead = "Once provider and payer agree, the amount moves. " + irreversible
+	if d, known := w.Objects.Disputes.get(id); known {
+		it.reported = facts("Meter", name(d.Meter)+" of "+name(d.Provider), "Disputed", s.of(uint64(d.Units)), "Reason", words.DisputeReason(d.Reason))
+	}
+	return it
+}
+
+func (w Writer) decision(b *fsm.Resolve, row fsm.Resolution) item {
+	id := Numbered{b.Market, row.Dispute}
+	action := "Uphold"
+	if d, _ := w.Objects.Disputes.get(id); row.Upheld == 0 {
+		action = "Dismiss"
+	} else if row.Upheld < uint64(d.Units) {
+		action = "Partly uphold"
+	}
+	it, s := w.aboutDispute(action, id)
+	it.exception = row.Upheld > 0
+	it.facts = facts(
+		"Upheld", when(row.Upheld > 0, s.of(row.Upheld)),
+		"New reason", when(row.Reason != "", words.DisputeReason(row.Reason)),
+		"Note", text(b.Note),
+	)
+	return it
+}
+
+func (w Writer) correction(b *fsm.Correct) item {
+	it := item{
+		headline: fmt.Sprintf("Claw back %s from %s for %s", w.Words.Amount(b.Total()), name(b.Provider), name(b.Payer)),
+		plural:   "Make %s corrections", amount: new(b.Total()),
+		lead:  "The provider also repays the fee, and is paid nothing while it owes a row. " + irreversible,
+		facts: facts("Correction", "number "+phrase.Number(b.Number)+" of their agreement", "Note", text(b.Note)),
+	}
+	for _, row := range b.Rows {
+		taken := fmt.Sprintf("%s for %s of meter %s", w.Words.Amount(row.Amount), w.scaleOfMeter(row.Meter).of(row.Units), name(row.Meter))
+		it.facts = append(it.facts, facts(fmt.Sprint("Settlement ", row.Settlement), taken)...)
+	}
+	return it
+}
