@@ -37,6 +37,9 @@ func (r *reviewer) readAhead(ctx context.Context, steps ...step) (stop func()) {
 // stepsOfCheck returns the steps of [Check] that read anything for these commands.
 func (r *reviewer) stepsOfCheck() []step {
 	steps := []step{(*reviewer).try, (*reviewer).rehearseGuard, (*reviewer).compare}
+	if r.OnScreen || r.row.describedByNode {
+		steps = append(steps, func(r *reviewer, ctx context.Context) { r.brief(ctx) })
+	}
 	if r.Goal != ToRead {
 		steps = append(steps, (*reviewer).checkNames)
 	}

@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -98,8 +100,16 @@ func (r *reviewer) table(ctx context.Context) (string, error) {
 		return "", nil
 	case len(table) == 1:
 		return "  This changes nothing: these values are in force already.\n", nil
+	case r.OnScreen:
+		r.reported = append(r.reported, screen.Section{Facts: words.Each(table[1:], changeOf)})
+		return "", nil
 	}
 	return words.Columns(table), nil
+}
+
+// changeOf converts a name with its values before and after.
+func changeOf(row []string) screen.Fact {
+	return screen.Fact{Label: strings.TrimSpace(row[0]), Before: quoted.Readable(row[1]), Value: quoted.Readable(row[2])}
 }
 
 // changedSince warns of each change of the objects that took effect after the commands were issued.

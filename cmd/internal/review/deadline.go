@@ -140,13 +140,19 @@ func (l Lookup) epochDeadline(ctx context.Context, market string, epoch uint64, 
 	return Deadline{}, nil
 }
 
-// remarkDeadline states a deadline that comes before the expiry in the description, if more admins must sign.
+// remarkDeadline states a deadline that comes before the expiry of the commands. A pipe gets it only if more admins must sign.
 func (r *reviewer) remarkDeadline(ctx context.Context) {
-	if r.Node == nil || r.last || r.Goal == ToRead || r.list[0].ThresholdHeader() == nil {
+	if r.Node == nil || r.last && !r.OnScreen || r.Goal == ToRead || r.list[0].ThresholdHeader() == nil {
 		return
 	}
 	lookup := Lookup{Node: r.Node, Genesis: r.Words.Genesis}
-	if d := lookup.deadlineOf(ctx, r.list...); d.Cause != "" {
+	switch d := lookup.deadlineOf(ctx, r.list...); {
+	case d.Cause == "":
+	case !r.OnScreen:
 		r.remark("%s", d)
+	case d.Passed():
+		r.add(Warning, "%s", d)
+	default:
+		r.deadline = d
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -33,14 +34,10 @@ type Finding struct {
 
 // String returns the text with the mark of its level.
 func (f Finding) String() string {
-	switch f.Level {
-	case Warning:
-		return "warning: " + f.Text
-	case Caution:
-		return "CAUTION: " + f.Text
-	default:
-		return f.Text
+	if f.Level == Warning || f.Level == Caution {
+		return screen.Warning{Text: f.Text, Serious: f.Level == Caution}.String()
 	}
+	return f.Text
 }
 
 // Doomed is the error for commands that nobody should sign or send.

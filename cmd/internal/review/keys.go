@@ -4,16 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -28,9 +26,9 @@ func newKeyView(before Keyring, payload any, signer envelope.KeyID) keyView {
 	return keyView{payload: payload, signer: signer, before: before, after: before.after(payload, signer)}
 }
 
-// firstKeys shows the key of a new principal. For a batch, the description has the same facts in fewer lines.
+// firstKeys shows the key of a new principal. A screen, and the description of a batch, have the same facts in fewer lines.
 func (r *reviewer) firstKeys(context.Context) error {
-	if len(r.list) == 1 {
+	if len(r.list) == 1 && !r.OnScreen {
 		b := bodies[fsm.RegisterPrincipal](r)[0]
 		before := Keyring{Owner: fsm.Principal{Name: b.Principal, Role: b.Role}}
 		r.remarks += newKeyView(before, b, envelope.KeyID{}).table()
@@ -47,7 +45,11 @@ func (r *reviewer) keyChanges(ctx context.Context) error {
 			return err
 		}
 		view := newKeyView(before, one.Body(), r.ownSigner(one, before))
-		r.remarks += view.table()
+		if r.OnScreen {
+			r.reported = append(r.reported, view.section())
+		} else {
+			r.remarks += view.table()
+		}
 		r.findings = append(r.findings, view.widening()...)
 		if id, names := endedKey(one.Body()); names {
 			key, _ := before.Key(id)
@@ -95,14 +97,8 @@ func (r *reviewer) principalOf(ctx context.Context, c *fsm.Command) (string, err
 	if !names {
 		id = r.signerOf(c)
 	}
-	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"key": {id.String()}})
-	if err != nil {
-		return "", err
-	}
-	if len(keys) == 0 {
-		return "", ErrNoKeys
-	}
-	return keys[0].Principal, nil
+	key, err := r.readKey(ctx, id)
+	return key.Principal, err
 }
 
 // signerOf returns the key of a command with one signature, or zeros if it is not known.
@@ -157,10 +153,14 @@ func endedKey(payload any) (id envelope.KeyID, names bool) {
 	return id, false
 }
 
-// table lists the keys that are valid before or after, each with its rights below.
-func (v keyView) table() string {
-	rows := [][]string{{"  keys of " + v.after.Owner.Role + " " + v.after.Owner.Name, "before", "after"}}
-	var rights []string
+// A keyChange is the validity of one key before and after.
+type keyChange struct {
+	fsm.Key
+	before, after string
+}
+
+// changes lists the keys that are valid before or after.
+func (v keyView) changes() (list []keyChange) {
 	for _, key := range v.after.Keys {
 		old, existed := v.before.Key(key.ID)
 		before, after := v.before.Validity(old), v.after.Validity(key)
@@ -175,7 +175,33 @@ func (v keyView) table() string {
 		if key.ID == v.signer {
 			after += " (this key signs)"
 		}
-		rows = append(rows, []string{"    " + key.ID.String(), before, after})
+		list = append(list, keyChange{key, before, after})
+	}
+	return list
+}
+
+// section lists the changes for a screen. Keys with equal scopes share a line for them.
+func (v keyView) section() screen.Section {
+	s := screen.Section{Title: "Keys of " + words.QuotedName(v.after.Owner.Role) + " " + words.QuotedName(v.after.Owner.Name)}
+	scopes := func(key keyChange) string { return RightsText(words.Each(key.Scopes, words.QuotedName)) }
+	for _, group := range words.GroupBy(v.changes(), scopes) {
+		for _, key := range group {
+			s.Facts = append(s.Facts, screen.Fact{Label: key.ID.String()[:12], Before: key.before, Value: key.after})
+		}
+		s.Facts = append(s.Facts, screen.Fact{Label: "with scopes", Value: scopes(group[0])})
+	}
+	if len(s.Facts) == 0 {
+		s.Facts = []screen.Fact{{Value: "None is valid, before and after."}}
+	}
+	return s
+}
+
+// table lists the changes for a pipe, each with its rights below.
+func (v keyView) table() string {
+	rows := [][]string{{"  keys of " + v.after.Owner.Role + " " + v.after.Owner.Name, "before", "after"}}
+	var rights []string
+	for _, key := range v.changes() {
+		rows = append(rows, []string{"    " + key.ID.String(), key.before, key.after})
 		rights = append(rights, "      rights: "+RightsText(key.Scopes)+"\n")
 	}
 	if len(rights) == 0 {

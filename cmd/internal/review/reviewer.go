@@ -49,6 +49,8 @@ type Request struct {
 	Planned bool
 	// Advisory means that the signer may overrule the guard of votes, whose objections are then cautions.
 	Advisory bool
+	// OnScreen means that a person reads the review on a terminal or in a browser.
+	OnScreen bool
 
 	Words words.Describer // its genesis may be nil
 	Node  *client.Client  // may be nil
@@ -59,6 +61,8 @@ type Request struct {
 // A Report is the result of a review.
 type Report struct {
 	Findings []Finding // those below [Stop]
+	// Screen has the short review of each action, with the findings and InForce. It is empty unless the request is OnScreen.
+	Screen []screen.Review
 	// InForce has the values that the commands replace, according to a node.
 	InForce string
 	// Words describes the commands, with the names and units that a node has stated.
@@ -88,6 +92,7 @@ type reviewer struct {
 	misnamed map[int]bool // the commands whose refusal a finding about a name explains
 	findings []Finding
 	remarks  string           // on the values in force
+	deadline Deadline         // of the object, if it comes before the expiry
 	reported []screen.Section // only for a terminal or a browser
 }
 
@@ -177,12 +182,18 @@ func Check(ctx context.Context, q Request) (Report, error) {
 	r.compare(ctx)
 	r.remarkDeadline(ctx)
 	r.warnOfRivals(ctx)
+	if !r.OnScreen && r.row.describedByNode {
+		r.noteObjects(ctx)
+	}
 	report, err := r.report()
 	if err != nil {
 		return report, err
 	}
 	report.InForce = r.changes(ctx) + r.remarks + r.notTried() + r.delay()
 	report.Words = r.Words // the changes have read the units
+	if r.OnScreen {
+		report.Screen = r.screenOf(ctx, report)
+	}
 	return report, nil
 }
 

@@ -34,7 +34,7 @@ type row struct {
 	// record describes the cluster's record that has the form of the only command, or returns "".
 	record func(*reviewer, context.Context) string
 
-	// describedByNode means that the words of a command with one signature need a node.
+	// describedByNode means that the command has only the ID of the money that it moves, so even a pipe gets the object.
 	describedByNode bool
 	// triesFirstOnly means that a later command can pass only some time after the first.
 	triesFirstOnly bool
@@ -47,6 +47,8 @@ const (
 	unreadKeys       = "NOT COMPARED with the owner's other keys and their rights. Check them yourself with tallyvault key list."
 	unreadDisputes   = "NOT ALL disputes were read, so check them with tallyvault dispute show."
 )
+
+var byID = row{describedByNode: true}
 
 // rows has a row for each command. An empty one states that the form and the trial are all there is to check.
 var rows = map[fsm.Type]row{
@@ -113,12 +115,11 @@ var rows = map[fsm.Type]row{
 	},
 
 	// Disbursements and their rules.
-	fsm.TypeCancel: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
+	fsm.TypeCancel: byID, fsm.TypeQueue: byID, fsm.TypeExecute: byID, fsm.TypeVeto: byID, fsm.TypeRollback: byID,
 	fsm.TypeUnpause: {cautions: (*reviewer).unrecordedPayouts},
-	fsm.TypePause:   {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
-	fsm.TypeOpen:        {cautions: (*reviewer).starvedDependencies},
-	fsm.TypeVote:        {cautions: (*reviewer).starvedDependencies},
-	fsm.TypeVeto:        {describedByNode: true},
+	fsm.TypePause:   {}, fsm.TypeSetAsset: {},
+	fsm.TypeOpen:        {cautions: (*reviewer).starvedDependencies, describedByNode: true},
+	fsm.TypeVote:        {cautions: (*reviewer).starvedDependencies, describedByNode: true},
 	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
 	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
 	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
@@ -136,7 +137,7 @@ var rows = map[fsm.Type]row{
 	},
 
 	// Money that enters or leaves.
-	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {},
+	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: byID,
 	fsm.TypeRecordPayout: {cautions: (*reviewer).droppedCorrections},
 	fsm.TypeDeposit:      {names: of(namesOfDeposit), cautions: (*reviewer).returnedTransfers, record: (*reviewer).recordOfDeposit},
 	fsm.TypePayout:       {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},

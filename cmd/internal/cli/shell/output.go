@@ -26,6 +26,9 @@ func PrintMessage(c *cli.Context, format string, args ...any) {
 	writeMessage(c, WithOwnFlags(c, fmt.Sprintf(format, args...)))
 }
 
+// PrintVerbatim is [PrintMessage] for the description of signed bytes, in which it completes no command.
+func PrintVerbatim(c *cli.Context, text string) { writeMessage(c, text) }
+
 func writeMessage(c *cli.Context, text string) {
 	_, _ = io.WriteString(c.App.ErrWriter, prose(c.App.ErrWriter, text))
 }

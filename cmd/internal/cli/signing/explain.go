@@ -18,17 +18,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// A description is the text that every signer reads.
-type description struct {
-	signed  string // decoded from the bytes
-	inForce string // the values that they replace, according to a node
-}
-
-func (d description) print(c *cli.Context) {
-	shell.Describe(c, d.signed)
-	shell.PrintMessage(c, "%s", d.inForce)
-}
-
 // goal returns the place to which the job takes its commands.
 func (j *job) goal() review.Goal {
 	switch {
@@ -44,7 +33,7 @@ func (j *job) goal() review.Goal {
 	return review.ToSubmit
 }
 
-// explain reviews the commands of each kind, prints the findings, and returns the description.
+// explain reviews the commands of each kind, and returns their description. It prints the findings that this lacks.
 func (j *job) explain() (all description, err error) {
 	if j.signs() {
 		if err := checkCluster(j.list[0], j.g); err != nil {
@@ -54,12 +43,16 @@ func (j *job) explain() (all description, err error) {
 			return all, err
 		}
 	}
+	all.list = j.list
 	for _, kind := range words.GroupBy(j.list, CommandName) {
 		report, err := j.review(kind, j.checkAfterRules)
 		if errors.Is(err, errRaised) {
 			return j.explain()
 		}
-		j.print(report.Findings)
+		if report.Screen == nil {
+			j.print(report.Findings)
+		}
+		j.noteShown(report.Findings)
 		if err != nil {
 			return all, j.refuse(report, err, "Nothing was signed.")
 		}
@@ -68,11 +61,9 @@ func (j *job) explain() (all description, err error) {
 				return all, err
 			}
 		}
-		said, err := batch(kind).describe(report.Words)
-		if err != nil {
+		if err := all.add(kind, report); err != nil {
 			return all, err
 		}
-		all.signed, all.inForce = all.signed+said, all.inForce+report.InForce
 	}
 	j.planned = false
 	return all, nil
@@ -91,6 +82,7 @@ func (j *job) recheck() (news bool, err error) {
 		}
 		unseen := slices.DeleteFunc(report.Findings, func(f review.Finding) bool { return f.Level < review.Warning || j.shown[f.Text] })
 		j.print(unseen)
+		j.noteShown(unseen)
 		news = news || len(unseen) > 0
 	}
 	return news, nil
@@ -123,10 +115,11 @@ func (j *job) signs() bool {
 // review calls a check of the package review for commands of one kind.
 func (j *job) review(kind batch, check func(context.Context, review.Request) (review.Report, error)) (review.Report, error) {
 	q := review.Request{
-		Commands: kind, Earlier: j.earlier, Goal: j.goal(), Author: j.author, OwnAnswer: j.c.Bool("json"),
-		Planned: j.planned, Advisory: j.advisory, Words: shell.Describer(j.c, j.g),
+		Commands: kind, Earlier: j.before(kind), Goal: j.goal(), Author: j.author, OwnAnswer: j.c.Bool("json"),
+		Planned: j.planned, Advisory: j.advisory, OnScreen: j.onScreen(), Words: shell.Describer(j.c, j.g),
 	}
-	q.Words.Summary = j.summary && !shell.InPage(j.c)
+	q.Words.Terminal = q.OnScreen
+	q.Words.Summary = j.summary && !q.OnScreen
 	if j.signs() {
 		for _, path := range j.c.StringSlice("key") {
 			key, err := shell.ReadKey(j.c, path)
@@ -154,6 +147,20 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 	return check(ctx, q)
 }
 
+// before returns the commands of the run that take effect before those of one kind.
+func (j *job) before(kind batch) batch {
+	first := slices.IndexFunc(j.list, func(e envelope.Envelope) bool { return e.PayloadType == kind[0].PayloadType })
+	return slices.Concat(j.earlier, j.list[:max(first, 0)])
+}
+
+// onScreen reports whether a person reads the description. For a job that only reads, it is the result.
+func (j *job) onScreen() bool {
+	if j.reads {
+		return shell.OnTerminal(j.c.App.Writer)
+	}
+	return shell.ShowsReviews(j.c)
+}
+
 // needsKey reports whether the failure to use the reader's key ends the run. Signed commands can be sent without a key,
 // unless the person has typed one for their guard.
 func (j *job) needsKey(failure error) bool {
@@ -166,7 +173,8 @@ func (j *job) needsKey(failure error) bool {
 // asksNode reports whether a review needs a node, and has a key to ask it. Commands for a file use the saved key only
 // if their signers would miss much without it.
 func (j *job) asksNode(demand review.Demand) bool {
-	if j.g == nil || demand == review.NoNode {
+	resolves := j.onScreen() && !j.mode.ToFile()
+	if j.g == nil || demand == review.NoNode && !resolves {
 		return false
 	}
 	usesSavedKey := !j.mode.ToFile() || demand >= review.ComparesMuch
@@ -176,6 +184,11 @@ func (j *job) asksNode(demand review.Demand) bool {
 func (j *job) print(findings []review.Finding) {
 	for _, f := range findings {
 		shell.PrintMessage(j.c, "%s\n", f)
+	}
+}
+
+func (j *job) noteShown(findings []review.Finding) {
+	for _, f := range findings {
 		j.shown[f.Text] = true
 	}
 }

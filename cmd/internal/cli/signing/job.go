@@ -123,8 +123,8 @@ func (j *job) askSigners() error {
 	if err := command.CheckSigners(j.list[0], keys...); err != nil {
 		return err
 	}
+	said.signers = who
 	said.print(j.c)
-	shell.Describe(j.c, who)
 	return j.confirm("Sign")
 }
 

@@ -164,6 +164,9 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 			return err
 		}
 		rows = append(rows, row)
+		if describer.Terminal && !c.Bool("verbose") {
+			row.Does = batch{p.Command}.lines(ctx, nodes, describer)
+		}
 		if len(row.Does) > shownLines && !c.Bool("verbose") && batched[p.Command.Identity()] {
 			row.Does = []string{row.Does[0], "(--verbose lists them)"}
 		}
@@ -266,7 +269,7 @@ func ReadGroups(ctx context.Context, node *client.Client, describer words.Descri
 	}
 	list, err = node.FetchListed(ctx, list, func(one client.Listed) bool { return wanted[one.ID] })
 	list.Commands = slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !wanted[one.ID] })
-	return append(groupsOf(list.Inbox(), describer), long...), list.Failed, err
+	return append(groupsOf(ctx, node, list.Inbox(), describer), long...), list.Failed, err
 }
 
 // longGroup describes a batch without its payloads.
@@ -296,8 +299,7 @@ func (g *Group) setStanding(group []client.Pending, reader string, maySign bool)
 }
 
 // groupsOf describes the commands of an inbox for a list.
-func groupsOf(in client.Inbox, describer words.Describer) (list []Group) {
-	const shownLines = 12
+func groupsOf(ctx context.Context, node *client.Client, in client.Inbox, describer words.Describer) (list []Group) {
 	for _, group := range batchesOf(in.Commands) {
 		first := group[0]
 		g := Group{ID: first.Command.Identity().String(), Command: CommandName(first.Command)}
@@ -305,18 +307,11 @@ func groupsOf(in client.Inbox, describer words.Describer) (list []Group) {
 		if len(group) > 1 {
 			g.ID = batchOf(group).id()
 		}
+		g.Does = batchOf(group).lines(ctx, node, describer)
 		for _, p := range group {
-			does, err := describer.Effect(p.Command)
-			if err != nil {
-				does = []string{err.Error()}
-			}
-			g.Does = append(g.Does, does...)
 			if parsed, err := command.Parse(p.Command); err == nil {
 				g.Objects = append(g.Objects, review.ObjectsOf(parsed)...)
 			}
-		}
-		if more := len(g.Does) - shownLines; more > 0 {
-			g.Does = append(g.Does[:shownLines], fmt.Sprintf("(and %s, which you see before you sign)", phrase.Count(uint64(more), "more line")))
 		}
 		list = append(list, g)
 	}

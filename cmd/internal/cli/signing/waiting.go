@@ -40,6 +40,9 @@ func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error
 		if err != nil {
 			return err
 		}
+		if j.onScreen() {
+			return shell.Prosef(c, "%s%s\n", said.review().Terminal(c.Bool("verbose")), standing)
+		}
 		return shell.Prosef(c, "%s%s  %s\n", said.signed, said.inForce, standing)
 	}
 	if w, found, err := WaitingNamed(ctx, node, c.Args().First()); err != nil {

@@ -2,9 +2,7 @@
 package treasury
 
 import (
-	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"slices"
 
@@ -86,7 +84,7 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 				id, wrong := envelope.ParseIdentity(text)
 				steps, err = append(steps, func(h fsm.Header) any { return build(h, id, c) }), errors.Join(err, wrong)
 			}
-			if err := cmp.Or(err, nameInPage(c, ids...)); err != nil {
+			if err != nil {
 				return err
 			}
 			return runSteps(c, name, steps)
@@ -164,9 +162,6 @@ func treasuryRollbackCommand() *cli.Command {
 		Before:      shell.Needs("reason"),
 		Action: func(c *cli.Context) error {
 			id, err := shell.IDArgument(c, api.KindDisbursement)
-			if err == nil {
-				err = nameInPage(c, hex.EncodeToString(id[:]))
-			}
 			if err != nil {
 				return err
 			}

@@ -3,18 +3,15 @@ package treasury
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
-	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -63,7 +60,7 @@ func treasuryVote(c *cli.Context) error {
 	steps := make([]step, len(ids))
 	if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
 		for i := 0; i < len(ids) && err == nil; i++ {
-			steps[i], err = showVote(ctx, c, node, ids[i])
+			steps[i], err = voteOn(shell.ShareReads(ctx, c), c, node, ids[i])
 		}
 		return err
 	})(c); err != nil {
@@ -72,8 +69,8 @@ func treasuryVote(c *cli.Context) error {
 	return runSteps(c, "vote", steps)
 }
 
-// showVote prints a disbursement, and returns the vote on exactly that content.
-func showVote(ctx context.Context, c *cli.Context, node *client.Client, name string) (step, error) {
+// voteOn returns the vote on the content that a node shows. The review has that content; a pipe gets it here.
+func voteOn(ctx context.Context, c *cli.Context, node *client.Client, name string) (step, error) {
 	id, err := envelope.ParseIdentity(name)
 	if err != nil {
 		return nil, err
@@ -82,73 +79,22 @@ func showVote(ctx context.Context, c *cli.Context, node *client.Client, name str
 	if err != nil {
 		return nil, err
 	}
-	b, content, err := checkedBody(d.Disbursement)
+	b, content, err := brief.CheckedBody(d.Disbursement)
 	if err != nil {
 		return nil, err
+	}
+	vote := func(h fsm.Header) any {
+		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}
+	}
+	if shell.ShowsReviews(c) {
+		return vote, nil
 	}
 	g, err := shell.ReadGenesis(c)
 	now, err2 := node.Status(ctx)
 	if err := cmp.Or(err, err2); err != nil {
 		return nil, err
 	}
-	if shell.InPage(c) { // no date from a node's clock stands among the signed words
-		now = api.Status{}
-	}
-	shell.Describe(c, shell.Describer(c, g).Disbursement(b, now)+"\n")
+	shell.PrintVerbatim(c, shell.Describer(c, g).Disbursement(b, now)+"\n")
 	printSameInvoice(c, d.SameInvoice)
-	return func(h fsm.Header) any {
-		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}
-	}, nil
-}
-
-// nameInPage adds the title and amount of each payment to the confirmation page. The command has only their ids.
-func nameInPage(c *cli.Context, ids ...string) error {
-	if !shell.InPage(c) {
-		return nil
-	}
-	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-		money, err := shell.ClusterMoney(ctx, c, node)
-		for _, id := range ids {
-			d, failed := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
-			if err = cmp.Or(err, failed); err == nil {
-				shell.PrintMessage(c, "This is the payment %+q: %s to %s.\n", d.Title, money.Amount(d.Amount), d.Destination)
-			}
-		}
-		return err
-	})(c)
-}
-
-// checkedBody returns the proposal that a node shows and its hash. It fails if the node
-// reports another hash.
-func checkedBody(d api.Disbursement) (b fsm.DisbursementBody, content [32]byte, err error) {
-	if b.Amount, err = strict.ParseAmount(d.Amount); err != nil {
-		return b, content, err
-	}
-	b.Title, b.Summary, b.Destination, b.Payee, b.Memo, b.ScheduledEpoch = d.Title, d.Summary, d.Destination, d.Payee, d.Memo, uint64(d.ScheduledEpoch)
-	for _, dep := range d.Deps {
-		var id [32]byte
-		if n, err := hex.Decode(id[:], []byte(dep)); err != nil || n != len(id) {
-			return b, content, fmt.Errorf("the node names the dependency %q, which is not an id", dep)
-		}
-		b.Deps = append(b.Deps, id)
-	}
-	for _, e := range d.ExpectedReceipts {
-		amount, err := strict.ParseAmount(e.Amount)
-		if err != nil {
-			return b, content, err
-		}
-		b.ExpectedReceipts = append(b.ExpectedReceipts, fsm.ExpectedReceipt{Account: e.Account, Amount: amount})
-	}
-	for _, f := range d.Asked.Quorum {
-		b.Quorum = append(b.Quorum, genesis.Quorum(f))
-	}
-	b.VoteWindowEpochs, b.TimelockEpochs, b.RollbackWindowEpochs = uint64(d.Asked.VoteWindowEpochs), uint64(d.Asked.TimelockEpochs), uint64(d.Asked.RollbackWindowEpochs)
-	content, refusal := b.Content()
-	if refusal != nil {
-		return b, content, refusal
-	}
-	if hex.EncodeToString(content[:]) != d.Content {
-		return b, content, fmt.Errorf("the node reports the content hash %s, but the content shown has %x: do not vote, and use another node (--api)", d.Content, content)
-	}
-	return b, content, nil
+	return vote, nil
 }
