@@ -15,14 +15,15 @@
 // The [Goal] of a run decides what a refusal means. It stops a submission, and a run that only checks. It is a warning
 // for a command that goes to a file, that may pass once other posted commands have, or that waits in the inboxes.
 //
-// All of this is the word of nodes. It never replaces the description that package words decodes from the bytes.
+// All of this is the word of nodes, and stays apart from what packages brief and words decode from the bytes.
 //
-// Below it, payouts plans and checks bank transfers, and claimcheck checks the units of claims. Of cmd/internal,
+// Below it, brief writes the short review, payouts plans and checks bank transfers, and claimcheck checks the units of claims. Of cmd/internal,
 // the folder may import only base, so that no reader of sheets or statements decides what a signer sees.
 //
 // rows.go has one row for each command, and a test fails for a command without one. The other files, in reading order:
 //
 //	reviewer.go, findings.go   the steps, and their results
+//	screen.go, resolve.go      the short review with the findings, and the objects that it refers to
 //	ahead.go                   the reads of all steps, side by side
 //	trial.go                   the form and the trial
 //	mentions.go, names.go      the things that a command names

@@ -86,7 +86,8 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 	case e.Kind != kind || len(whole) != of.digits || !idShape.MatchString(whole) || !strings.HasPrefix(whole, digits):
 		return "", WithAdvice(fmt.Errorf("the node answered with %q, which is no %s that begins with %s", e.Object, kind, typed), "Use another node with --api URL, and report this one to its operator.")
 	}
-	if HasFlag(c.Command, "valid-for") {
+	isInReview := ShowsReviews(c) && (kind == api.KindDisbursement || kind == api.KindWithdrawal)
+	if HasFlag(c.Command, "valid-for") && !isInReview {
 		said := terminal.WidthOf(c.App.ErrWriter).Paragraph(e.Sentence, 110, "  ")
 		PrintMessage(c, "%s stands for %s %s. The node says:\n  %s", typed, kind, whole, said)
 	}

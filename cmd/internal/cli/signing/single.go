@@ -109,7 +109,7 @@ func (s Sequence) Run(c *cli.Context) error {
 	if len(s.Commands) > 1 && (c.IsSet("out") || ModeOf(c).DryRun) {
 		return shell.Usage("this takes several commands, so --out and --dry-run do not work with it")
 	}
-	key, err := shell.SigningKey(c)
+	key, err := s.openKey(c)
 	if err != nil {
 		return err
 	}
@@ -128,6 +128,14 @@ func (s Sequence) Run(c *cli.Context) error {
 		r.reportProgress(err)
 	}
 	return err
+}
+
+// openKey opens the signer's key. It names a saved key file, unless a review names the signer.
+func (s Sequence) openKey(c *cli.Context) (keyfile.Signer, error) {
+	if shell.Brief(c, c.App.ErrWriter) && !s.Unasked {
+		return shell.ReadKey(c, shell.ReadingKey(c))
+	}
+	return shell.SigningKey(c)
 }
 
 // sequenceRun is the state of one run of a sequence.

@@ -7,6 +7,7 @@ package brief
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -96,7 +97,7 @@ func (w Writer) sentences(body any) []screen.Fact {
 }
 
 func unlabelled(lines []string) []screen.Fact {
-	return words.Each(lines, func(line string) screen.Fact { return screen.Fact{Value: quoted.Readable(line)} })
+	return words.Each(lines, func(line string) screen.Fact { return screen.Fact{Value: quoted.Readable(strings.TrimSpace(line))} })
 }
 
 // text quotes optional free text, and returns "" if there is none.

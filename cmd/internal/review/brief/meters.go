@@ -20,7 +20,8 @@ func (w Writer) metering(body any) []item {
 		price := w.Words.AmountOf(b.Asset, fsm.Amount{Lo: b.UnitPrice})
 		return one(item{headline: fmt.Sprintf("Set market %s, at %s per %s", name(b.Market.Market), price, name(b.Unit)), facts: w.sentences(b)})
 	case *fsm.RollbackMarket:
-		return one(item{headline: "Roll back a change of market " + name(b.Market), facts: w.sentences(b)})
+		headline := fmt.Sprintf("Roll back the change of market %s in epoch %s", name(b.Market), phrase.Number(b.ActivationEpoch))
+		return one(item{headline: headline, facts: w.sentences(b)[1:]})
 	case *fsm.SubmitReading:
 		row := fsm.ReadingRow{Meter: b.Meter, Register: b.Register, MeasuredAt: b.MeasuredAt, Supersedes: b.Supersedes}
 		return w.readings([]*fsm.SubmitReadings{{Market: b.Market, Quality: b.Quality, Readings: []fsm.ReadingRow{row}}})

@@ -3,6 +3,7 @@ package brief
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
@@ -44,16 +45,17 @@ func (w Writer) money(body any) []item {
 	return nil
 }
 
-// bankAccount has an address, and the IBAN that a file for the bank would take from it.
+// bankAccount has an address, and the IBAN that a file for the bank would take from it, unless the address ends with that.
 func bankAccount(address string) []screen.Fact {
 	if address == "" {
 		return nil
 	}
 	r, err := sepa.FindRecipient(address)
 	if err != nil {
-		return facts("Bank account", text(address), "IBAN", "none that is valid, so the transfer is made manually")
+		return facts("Bank account", text(address), "IBAN", "no valid one; transfer manually")
 	}
-	return facts("Bank account", text(address), "IBAN", r.IBAN)
+	isEvident := strings.HasSuffix(strings.ReplaceAll(address, " ", ""), r.IBAN)
+	return facts("Bank account", text(address), "IBAN", when(!isEvident, r.IBAN))
 }
 
 // transfer describes a bank transfer by its signed terms or, without them, by a node's report. The headline is only
@@ -101,12 +103,12 @@ func (w Writer) payoutResult(row fsm.PayoutResult) item {
 		it.plural = "Drop %s debts"
 		it.lead = "The account can then withdraw that money. The units of a correction count again."
 	case row.IsLost():
-		it.headline = fmt.Sprintf("Debit %s from %s for a transfer that is %s", amount, account, row.Result)
+		it.headline = fmt.Sprintf("Debit %s from %s for a transfer that is %s", amount, account, name(row.Result))
 		it.plural = "Debit %s transfers"
 		it.lead = "The withdrawal was lost in the recovery, so the owner does not sign."
 	default:
-		it.headline = "Record the transfer of " + it.headline + " as " + row.Result
-		it.plural = "Record %s transfers as " + row.Result
+		it.headline = "Record the transfer of " + it.headline + " as " + name(row.Result)
+		it.plural = "Record %s transfers as " + name(row.Result)
 		it.lead = "The result is " + words.ResultMeaning(row.Result)
 	}
 	return it

@@ -20,7 +20,7 @@ func (w Writer) people(body any) []item {
 	case *fsm.RegisterPrincipal:
 		return one(newPrincipal(b))
 	case *fsm.RegisterKey:
-		return one(newKey(b))
+		return one(w.newKey(b))
 	case *fsm.RotateKey:
 		end := cmp.Or(when(b.OverlapBlocks == 0, "expires immediately"), "stays valid for "+w.Words.Count(b.OverlapBlocks, "block"))
 		return one(item{
@@ -76,14 +76,14 @@ func newPrincipal(b *fsm.RegisterPrincipal) item {
 	}
 }
 
-func newKey(b *fsm.RegisterKey) item {
+func (w Writer) newKey(b *fsm.RegisterKey) item {
 	it := item{
 		headline: "Give " + name(b.Principal) + " a new key" + withScopes(b.Scopes),
 		plural:   "Register %s keys", lead: compareKey, facts: facts("New key", keyID(b.PublicKey)),
 	}
 	if b.Replaces != nil {
 		it.exception = true
-		it.facts = append(it.facts, facts("Revokes", "key "+envelope.KeyID(*b.Replaces).String()+", immediately")...)
+		it.facts = append(it.facts, facts("Revokes", "key "+envelope.KeyID(*b.Replaces).String()+when(w.ownerOf(*b.Replaces).name != "", " of "+w.signer(*b.Replaces))+", immediately")...)
 	}
 	return it
 }

@@ -78,7 +78,23 @@ func (w Writer) attest(list []*fsm.Attest) item {
 		}
 	}
 	it.addOrdinary(observed)
+	if all <= fewRows {
+		it.reported = w.allVoted(list)
+	}
 	return it
+}
+
+// allVoted reports each reading of a short vote.
+func (w Writer) allVoted(list []*fsm.Attest) (reports []screen.Fact) {
+	for _, b := range list {
+		for _, r := range b.Ranges {
+			for i := range min(r.To-r.From+1, fewRows) {
+				report, _ := w.reading(b.Market, r.From+i)
+				reports = append(reports, report...)
+			}
+		}
+	}
+	return reports
 }
 
 // addObjections adds the readings that a vote rejects, or from which it strikes units.

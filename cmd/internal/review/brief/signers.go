@@ -30,12 +30,13 @@ func (w Writer) Signers(e envelope.Envelope, c *fsm.Command, own []envelope.KeyI
 		issued, expires = c.ThresholdHeader().IssuedAt, c.ThresholdHeader().ExpiresAt
 		needed = w.needed(len(e.Signatures), len(own))
 	}
+	cluster := w.cluster(command.ClusterOf(c))
 	signed := words.Each(e.Signatures, func(s envelope.Signature) string { return w.signature(e, s) })
 	return facts(
 		"Signed by", strings.Join(signed, ", "),
-		"Signer", strings.Join(words.Each(own, w.signer), ", "),
+		"Signer", when(len(own) > 0, strings.Join(words.Each(own, w.signer), ", ")+", on "+cluster),
 		"Signatures", needed,
-		"Cluster", w.cluster(command.ClusterOf(c)),
+		"Cluster", when(len(own) == 0, cluster),
 		"Valid from", when(issued > w.Words.Now.UnixMilli(), words.Time(issued)),
 		"Expires", span.Deadline(time.UnixMilli(expires), w.Words.Now),
 	)

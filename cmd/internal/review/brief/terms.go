@@ -78,6 +78,10 @@ func (w Writer) agreement(b *fsm.SetAgreement) item {
 			w.Words.Units[line.Market] = m.Unit
 		}
 	}
+	terms := w.values(b)
+	for i, v := range w.Words.Values(b)[:len(b.Lines)] {
+		terms[i] = screen.Fact{Label: "Price", Value: v.Name + ": " + v.Text}
+	}
 	ceiling := "without a ceiling"
 	if b.Ceiling != nil {
 		ceiling = "up to " + w.Words.Amount(*b.Ceiling)
@@ -86,7 +90,7 @@ func (w Writer) agreement(b *fsm.SetAgreement) item {
 		headline: fmt.Sprintf("Agree that %s pays %s %s", name(b.Payer), name(b.Provider), ceiling),
 		plural:   "Set %s agreements", lead: strings.Join(words.Consequences(b), " "),
 		amount: b.Ceiling, exception: b.Ceiling == nil,
-		facts: append(w.values(b), facts("Version", phrase.Number(b.Version))...),
+		facts: append(terms, facts("Version", phrase.Number(b.Version))...),
 	}
 }
 

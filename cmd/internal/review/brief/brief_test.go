@@ -1,0 +1,107 @@
+package brief
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+var update = flag.Bool("update", false, "write "+golden+" anew")
+
+const golden = "testdata/reviews.txt"
+
+func TestReviewOfEveryCommand(t *testing.T) {
+	var got strings.Builder
+	for _, payload := range examples() {
+		fmt.Fprintf(&got, "=== %s\n%s\n", nameOf(payload), terminal.Width(80).Fold(reviewed(t, writer(), payload).Terminal(false)))
+	}
+	if strings.Contains(got.String(), "without rows") {
+		t.Error("a command has no case in this package")
+	}
+	if *update {
+		if err := os.WriteFile(golden, []byte(got.String()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(golden); err != nil || got.String() != string(want) {
+		t.Errorf("the reviews have changed (%v): run this test with -update, and read the diff of %s", err, golden)
+	}
+}
+
+func TestEmptyPayloadsHaveAHeadline(t *testing.T) {
+	for _, name := range fsm.CommandNames() {
+		empty, _, _ := fsm.NewPayload(name)
+		if shown := shownFor(t, Writer{Objects: &Objects{}}, withHeader(empty)); strings.HasPrefix(shown, ".") {
+			t.Errorf("%s has none", name)
+		}
+	}
+}
+
+// A node that understates an amount must not get its text among the signed facts.
+func TestVoteShowsOnlyBoundTextAsSigned(t *testing.T) {
+	vote := withHeader(&fsm.Vote{Disbursement: roof, Content: roofContent(), Verdict: "approve"})
+	w := writer()
+	d, _ := w.Objects.Disbursements.get(roof)
+	d.Amount = "100"
+	w.Objects.Disbursements.Set(roof, d)
+	r := reviewed(t, w, vote)
+	if !r.Unproven || len(r.Warnings) != 1 || !r.Warnings[0].Serious || strings.Contains(fmt.Sprint(r.Signed), d.Title) {
+		t.Error(r.Terminal(false))
+	}
+}
+
+func TestUnknownObjectIsAskedForOnce(t *testing.T) {
+	w := writer()
+	for _, want := range [][]envelope.Identity{{wire}, nil} {
+		r := reviewed(t, w, withHeader(&fsm.Rollback{Disbursement: wire}))
+		if got := w.Objects.Disbursements.TakeMissing(); !slices.Equal(got, want) || !r.Warnings[0].Serious {
+			t.Errorf("missing %v\n%s", got, r.Terminal(false))
+		}
+	}
+}
+
+func TestLongListsShowTheOddRowFirst(t *testing.T) {
+	meters, payouts := &fsm.RegisterMeters{Market: "energy"}, &fsm.Payout{}
+	for i := range 200 {
+		meters.Meters = append(meters.Meters, fsm.MeterRow{Meter: fmt.Sprint("m-", i), Provider: "sunny", Payer: "city", Capacity: 6})
+		payouts.Payouts = append(payouts.Payouts, fsm.PayoutRow{Reference: fmt.Sprint(i), PaymentTerms: toSunny})
+	}
+	meters.Meters[117].Provider = "windy"
+	payouts.Payouts[117].PaymentTerms = toWindy
+
+	list := reviewed(t, writer(), withHeader(meters)).Signed[0]
+	if len(list.Facts) != 2 || !strings.Contains(list.Facts[0].Value, "windy") || len(list.More) != 200 {
+		t.Errorf("meters: %v", list.Facts)
+	}
+	r := reviewed(t, writer(), withHeader(payouts))
+	list = r.Signed[0]
+	if r.Headline != "Pay 200 bank transfers, 1,242,115.44 EUR in all" || !strings.Contains(list.Facts[1].Value, "windy") || len(list.More) > 0 {
+		t.Errorf("%s: %v", r.Headline, list.Facts[:2])
+	}
+}
+
+func TestEarlierSignaturesAreVerified(t *testing.T) {
+	w := writer()
+	e, _ := parsed(t, withHeader(&fsm.Unpause{Scope: "all"}))
+	rotated, stranger := keyOf(8), keyOf(9)
+	for _, id := range []envelope.KeyID{idOf(rotated), idOf(stranger)} {
+		w.Objects.Keys.Set(id, api.Key{Role: "admin", Principal: "ann", PublicKey: fmt.Sprintf("%x", public(rotated))})
+	}
+	for want, s := range map[string]envelope.Signature{
+		"admin ann (as a node reports)":              envelope.Sign(rotated, e.PayloadType, e.Payload),
+		"(NOT VERIFIED)":                             envelope.Sign(stranger, e.PayloadType, e.Payload),
+		"a WRONG signature in the name of admin ann": {KeyID: idOf(ann)},
+	} {
+		if got := w.signature(e, s); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
