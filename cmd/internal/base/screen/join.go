@@ -7,7 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// Join makes one review of the steps that take one question. Each step keeps its headline as the title of a section.
+// Join makes one review of the steps that take one question. Each further step keeps its headline as the title of a section.
 func Join(steps []Review) Review {
 	if len(steps) == 1 {
 		return steps[0]
@@ -31,6 +31,7 @@ func Join(steps []Review) Review {
 		all.Reported = append(all.Reported, step.Reported...)
 		all.Warn(step.Warnings...)
 	}
+	all.Signed[0].Title = ""
 	return all
 }
 

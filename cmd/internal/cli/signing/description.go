@@ -44,7 +44,11 @@ func (d description) review() screen.Review {
 
 func (d description) print(c *cli.Context) {
 	if len(d.steps) > 0 {
-		shell.ShowReview(c, d.review())
+		r := d.review()
+		for i, w := range r.Warnings {
+			r.Warnings[i].Text = shell.WithOwnFlags(c, w.Text)
+		}
+		shell.ShowReview(c, r)
 		return
 	}
 	shell.PrintVerbatim(c, d.signed)
