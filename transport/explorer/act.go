@@ -57,7 +57,7 @@ type Visitor struct {
 }
 
 type contentView struct {
-	frame
+	Frame frame
 	Drawn template.HTML
 }
 
@@ -67,8 +67,8 @@ func (p *Pages) ShowContent(w http.ResponseWriter, r *http.Request, status int, 
 	v := p.visit(r)
 	var out contentView
 	v.run(func() {
-		out.frame = v.frame(tasks, title)
-		out.Drawn = v.draw(out.frame, content)
+		out.Frame = v.frame(tasks, title)
+		out.Drawn = v.draw(out.Frame, content)
 	})
 	if v.err != nil {
 		v.lack("the state of the cluster", v.err)
@@ -115,7 +115,7 @@ func (v *visit) names(kind string) (ids []string) {
 }
 
 type actionView struct {
-	frame
+	Frame    frame
 	Action   Action
 	Details  template.HTML
 	Receipts []api.ListedReceipt
@@ -136,7 +136,7 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 		v.lack("the state of the cluster", v.err)
 	}
 	if a.State == ActionRuns {
-		w.Header().Set("Refresh", "1; url="+out.Link(ActPath+"/"+a.ID))
+		w.Header().Set("Refresh", "1; url="+out.Frame.Link(ActPath+"/"+a.ID))
 	}
 	status := http.StatusOK
 	if a.Repeated {
@@ -147,8 +147,8 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 
 // action reads the receipts of an action.
 func (v *visit) action(a Action) actionView {
-	out := actionView{frame: v.frame("", a.Title), Action: a}
-	out.Details = v.draw(out.frame, a.Details)
+	out := actionView{Frame: v.frame("", a.Title), Action: a}
+	out.Details = v.draw(out.Frame, a.Details)
 	var leaves []api.Uint64
 	var entry api.Uint64
 	for _, o := range a.Outcomes {

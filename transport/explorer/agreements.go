@@ -23,18 +23,18 @@ func (v *visit) fundFrame(here, title string) frame {
 }
 
 type agreementsView struct {
-	frame
+	Frame      frame
 	Agreements []api.Agreement
 	More       string // address of the page with the next ones
 }
 
 // agreementsPage lists all agreements that the reader may read, or those of a payer or a provider.
 func agreementsPage(v *visit) any {
-	out, asked := agreementsView{frame: v.fundFrame("Agreements", "Agreements")}, v.request.URL.Query()
+	out, asked := agreementsView{Frame: v.fundFrame("Agreements", "Agreements")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
 	list := newer(v, api.GetAgreements, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	out.Agreements = list.Agreements
-	out.More = out.nextPage("/agreements", "after", list.Next, url.Values{"payer": {payer}, "provider": {provider}})
+	out.More = out.Frame.nextPage("/agreements", "after", list.Next, url.Values{"payer": {payer}, "provider": {provider}})
 	return out
 }
 
@@ -53,7 +53,7 @@ func (a agreementsView) Lead() string {
 }
 
 type agreementView struct {
-	frame
+	Frame     frame
 	Agreement api.Agreement
 	Claims    []api.Claim         // the newest first
 	History   []api.ListedReceipt // the newest first
@@ -61,10 +61,10 @@ type agreementView struct {
 }
 
 func agreementPage(v *visit) any {
-	out := agreementView{frame: v.fundFrame("Agreements", "")}
+	out := agreementView{Frame: v.fundFrame("Agreements", "")}
 	payer, provider := v.request.PathValue(api.KindPayer), v.request.PathValue(api.KindProvider)
 	out.Agreement = read(v, api.GetAgreement.Of(payer, provider), stale()).Agreement
-	out.Title = out.Parties(out.Agreement)
+	out.Frame.Title = out.Frame.Parties(out.Agreement)
 	out.Claims = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "limit", "12")).Claims
 	if out.Agreement.Payer == "" && v.reads.Missing() {
 		return nil // the next read depends on the agreement
@@ -74,7 +74,7 @@ func agreementPage(v *visit) any {
 		query.Set("kind", fsm.KindThreshold)
 	}
 	history := read(v, api.GetReceiptList, query)
-	out.History, out.Older = history.All(), out.nextPage("/agreements/"+payer+"/"+provider, "before", history.Next, nil)
+	out.History, out.Older = history.All(), out.Frame.nextPage("/agreements/"+payer+"/"+provider, "before", history.Next, nil)
 	return out
 }
 
@@ -92,19 +92,19 @@ func (f frame) Current(a api.Agreement) []api.AgreementLine {
 }
 
 type claimsView struct {
-	frame
+	Frame frame
 	api.ClaimList
 	More string // address of the page with the next ones
 }
 
 // claimsPage shows the results by month of delivery.
 func claimsPage(v *visit) any {
-	out, asked := claimsView{frame: v.fundFrame("Claims", "Claims")}, v.request.URL.Query()
+	out, asked := claimsView{Frame: v.fundFrame("Claims", "Claims")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
 	month := asked.Get("month")
 	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "month", month, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	v.fail(v.behind) // the page has nothing else
-	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}, "month": {month}})
+	out.More = out.Frame.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}, "month": {month}})
 	return out
 }
 
@@ -160,7 +160,7 @@ func (c claimsView) Groups() (groups []claimGroup) {
 }
 
 type claimView struct {
-	frame
+	Frame      frame
 	Claim      api.Claim
 	Struck     []api.ClaimRow
 	selection  string // of the struck rows
@@ -169,9 +169,9 @@ type claimView struct {
 }
 
 func claimPage(v *visit) any {
-	out, path := claimView{frame: v.fundFrame("Claims", "")}, v.request.PathValue
+	out, path := claimView{Frame: v.fundFrame("Claims", "")}, v.request.PathValue
 	out.Claim = read(v, api.GetClaim.Of(path(api.KindPayer), path(api.KindProvider), path("month")), stale()).Claim
-	out.Title = cmp.Or(out.Claim.ProviderDisplayName, out.Claim.Provider) + ", " + out.Claim.Month
+	out.Frame.Title = cmp.Or(out.Claim.ProviderDisplayName, out.Claim.Provider) + ", " + out.Claim.Month
 	if out.HasStruck() {
 		out.readStruck(v, api.GetClaimRows.Of(path(api.KindPayer), path(api.KindProvider), path("month")))
 	}
@@ -196,7 +196,7 @@ func (c claimView) Selections() []choice {
 	if !c.has(claimview.Findings) || !slices.ContainsFunc(c.Claim.Results, isDeducted) {
 		return nil
 	}
-	list := c.filters("/claims/"+c.Claim.Name(), "struck", c.selection, []filter{
+	list := c.Frame.filters("/claims/"+c.Claim.Name(), "struck", c.selection, []filter{
 		{"Without the sample's deduction", claimview.Findings}, {"All struck rows", claimview.AllStruck},
 	})
 	for i := range list {
@@ -223,7 +223,7 @@ func (c *claimView) readStruck(v *visit, route api.Route[api.ClaimRows]) {
 		c.Struck = c.Struck[:struckShown]
 		page.Next = c.Struck[struckShown-1].Meter
 	}
-	c.MoreStruck = c.nextPage("/claims/"+c.Claim.Name(), "after", page.Next, url.Values{"struck": {c.selection}})
+	c.MoreStruck = c.Frame.nextPage("/claims/"+c.Claim.Name(), "after", page.Next, url.Values{"struck": {c.selection}})
 }
 
 // Eligible writes the units of a row that are not struck out.
@@ -232,12 +232,12 @@ func (c claimView) Eligible(r api.ClaimRow) string {
 	if err != nil {
 		return noNumber
 	}
-	return c.Quantity(units, r.Unit)
+	return c.Frame.Quantity(units, r.Unit)
 }
 
 // Contest says how a contest of a row stands.
 func (c claimView) Contest(r api.ClaimRow, contest api.ClaimContest) fate {
-	quantity := func(n api.Uint64) string { return c.Quantity(unit.Plain(uint64(n), r.Decimals), r.Unit) }
+	quantity := func(n api.Uint64) string { return c.Frame.Quantity(unit.Plain(uint64(n), r.Decimals), r.Unit) }
 	switch {
 	case contest.Status == fsm.DisputeOpen:
 		return fate{Word: "Not decided yet", Why: quantity(contest.Units)}
@@ -251,7 +251,7 @@ func (c claimView) Contest(r api.ClaimRow, contest api.ClaimContest) fate {
 
 // MayProve reports whether "claim proof" works for the reader. A proof has the provider's bank transfers.
 func (c claimView) MayProve() bool {
-	return c.Claim.HasVerdict() && (c.Reader.Everything || c.Reader.Principal == c.Claim.Provider)
+	return c.Claim.HasVerdict() && (c.Frame.Reader.Everything || c.Frame.Reader.Principal == c.Claim.Provider)
 }
 
 // Quantity writes units of a market as people count them.
@@ -264,20 +264,20 @@ func (c claimView) NextSteps() (steps []*suggestion) {
 	switch c.Claim.Stage {
 	case api.ClaimVerifying:
 		steps = append(steps,
-			c.Command("tallyvault claim submit FILE --month %s --payer %s", month, c.Claim.Payer),
-			c.Command("tallyvault claim sample --month %s --count NUMBER --out FILE", month),
-			c.Command("tallyvault claim sample FILE"),
-			c.Command("tallyvault claim sheet %s --sample FILE --out FILE", name))
+			c.Frame.Command("tallyvault claim submit FILE --month %s --payer %s", month, c.Claim.Payer),
+			c.Frame.Command("tallyvault claim sample --month %s --count NUMBER --out FILE", month),
+			c.Frame.Command("tallyvault claim sample FILE"),
+			c.Frame.Command("tallyvault claim sheet %s --sample FILE --out FILE", name))
 	case api.ClaimPayable:
 		if len(c.Claim.Returns) > 0 { // the account may be closed
-			steps = append(steps, c.Command("tallyvault account set %s ADDRESS --post", c.Claim.Provider))
+			steps = append(steps, c.Frame.Command("tallyvault account set %s ADDRESS --post", c.Claim.Provider))
 		}
 	case api.ClaimSent:
-		steps = append(steps, c.Command("tallyvault claim pay %s --out FILE", name))
+		steps = append(steps, c.Frame.Command("tallyvault claim pay %s --out FILE", name))
 	}
 	steps = buttons(steps...)
-	isBesideSheet := c.Token != "" && (c.Claim.Stage == api.ClaimVerifying || c.Claim.Stage == api.ClaimContested)
-	if next := c.Suggestion(c.Claim.Command); next.Text != "" && next.IsShown() && !isBesideSheet {
+	isBesideSheet := c.Frame.Token != "" && (c.Claim.Stage == api.ClaimVerifying || c.Claim.Stage == api.ClaimContested)
+	if next := c.Frame.Suggestion(c.Claim.Command); next.Text != "" && next.IsShown() && !isBesideSheet {
 		steps = append(steps, next)
 	}
 	return steps

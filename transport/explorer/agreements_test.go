@@ -79,7 +79,7 @@ func TestOnlyThoseWhoMayProveAreOfferedIt(t *testing.T) {
 		{Principal: "grant"}: false, {Principal: "vera"}: false, {}: false,
 	} {
 		f := frame{Reader: reader}
-		if (claimView{frame: f, Claim: paid}).MayProve() != want || (claimView{frame: f, Claim: open}).MayProve() {
+		if (claimView{Frame: f, Claim: paid}).MayProve() != want || (claimView{Frame: f, Claim: open}).MayProve() {
 			t.Errorf("%+v: want %v for a paid claim, and no offer before the verdict", reader, want)
 		}
 	}

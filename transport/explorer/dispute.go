@@ -11,7 +11,7 @@ import (
 )
 
 type disputeView struct {
-	frame
+	Frame   frame
 	Dispute api.Dispute
 	Wait    *api.Wait // for a decision; nil once there is one
 	Unit    string
@@ -28,11 +28,11 @@ func disputePage(v *visit) any {
 		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no such dispute.", Recovery: "The page of the market lists its disputes."})
 		return nil
 	}
-	out := disputeView{frame: f, Dispute: *why.Dispute, height: why.Height, at: why.Now}
+	out := disputeView{Frame: f, Dispute: *why.Dispute, height: why.Height, at: why.Now}
 	if i := slices.IndexFunc(why.Waits, func(w api.Wait) bool { return w.For == api.WaitDispute }); i >= 0 {
 		out.Wait = &why.Waits[i]
 	}
-	out.names = v.namesOf(out.Dispute.Meter)
+	out.Frame.names = v.namesOf(out.Dispute.Meter)
 	out.Unit = v.unit(market)
 	out.Posted = f.isProposed(f.Pending, api.KindDispute, market+"/"+number)
 	return out
@@ -43,7 +43,7 @@ func (d disputeView) Headline() string {
 	if d.Dispute.Correction {
 		return d.correctionHeadline()
 	}
-	opener, amount := d.Person(d.Dispute.Opener), d.Amount(d.Dispute.Gross)
+	opener, amount := d.Frame.Person(d.Dispute.Opener), d.Frame.Amount(d.Dispute.Gross)
 	switch d.Dispute.Status {
 	case fsm.DisputeOpen:
 		return opener + " disputes " + amount + "."
@@ -54,8 +54,8 @@ func (d disputeView) Headline() string {
 }
 
 func (d disputeView) correctionHeadline() string {
-	provider, payer := d.Person(d.Dispute.Provider), d.Person(d.Dispute.Payer)
-	switch amount := d.Amount(d.Dispute.Gross); d.Dispute.Status {
+	provider, payer := d.Frame.Person(d.Dispute.Provider), d.Frame.Person(d.Dispute.Payer)
+	switch amount := d.Frame.Amount(d.Dispute.Gross); d.Dispute.Status {
 	case fsm.DisputeOpen:
 		return provider + " owes " + amount + " to " + payer + " for a correction."
 	case fsm.DisputeUpheld:
@@ -71,7 +71,7 @@ func (d disputeView) Reference() string {
 }
 
 // PlainGross is the amount as a command line takes it.
-func (d disputeView) PlainGross() string { return d.money.Plain(d.Dispute.Gross) }
+func (d disputeView) PlainGross() string { return d.Frame.money.Plain(d.Dispute.Gross) }
 
 // Claim is the opener's reason.
 func (d disputeView) Claim() string { return sentence.Capital(fsm.DisputeClaim(d.Dispute.Reason)) }
@@ -88,7 +88,7 @@ func (d disputeView) Missing() []string {
 
 // MayAgree reports whether the page has the form with which a party agrees.
 func (d disputeView) MayAgree() bool {
-	return d.Token != "" && slices.Contains(d.Missing(), d.Reader.Principal)
+	return d.Frame.Token != "" && slices.Contains(d.Missing(), d.Frame.Reader.Principal)
 }
 
 // At estimates when a later height is reached, from the wait for a decision. It returns 0 for the past.

@@ -9,7 +9,7 @@ import (
 
 // earnings shows where the money of a provider is.
 type earnings struct {
-	frame
+	Frame    frame
 	Position api.Position
 	Owes     string        // for lost payouts and debits
 	Leaving  string        // the sum of the withdrawals that are not paid yet
@@ -27,7 +27,7 @@ type due struct {
 }
 
 func (v *visit) earnings(f frame, provider string) earnings {
-	out := earnings{frame: f}
+	out := earnings{Frame: f}
 	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
 	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
@@ -45,7 +45,7 @@ func (v *visit) earnings(f frame, provider string) earnings {
 
 // readDisputes reads the open disputes about the provider's earnings.
 func (e *earnings) readDisputes(v *visit) {
-	if !e.Some(e.Position.Totals.Disputed) {
+	if !e.Frame.Some(e.Position.Totals.Disputed) {
 		return
 	}
 	for _, m := range e.Position.Markets[:min(len(e.Position.Markets), maxNamed)] {
@@ -56,7 +56,7 @@ func (e *earnings) readDisputes(v *visit) {
 
 // FirstDisputes returns the disputes that a page lists.
 func (e earnings) FirstDisputes() []api.Dispute {
-	if e.ShowsGateways() {
+	if e.Frame.ShowsGateways() {
 		return e.Disputes
 	}
 	return e.Disputes[:min(len(e.Disputes), singleDisputes)]
@@ -100,21 +100,23 @@ func (e earnings) Due() (list []due) {
 func (e earnings) Paid() string { return difference(e.Position.Totals.PaidOut, e.Leaving) }
 
 // Available reports whether there is money to withdraw.
-func (e earnings) Available() bool { return e.Position.Totals.Available != "0" && !e.Some(e.Owes) }
+func (e earnings) Available() bool {
+	return e.Position.Totals.Available != "0" && !e.Frame.Some(e.Owes)
+}
 
 // Unavailable says why there is none.
 func (e earnings) Unavailable() string {
-	if e.Some(e.Owes) {
-		return "Nothing can be paid out while " + e.Amount(e.Owes) + " are owed."
+	if e.Frame.Some(e.Owes) {
+		return "Nothing can be paid out while " + e.Frame.Amount(e.Owes) + " are owed."
 	}
 	return "Nothing can be paid out yet."
 }
 
 // Withdraw is the command that asks for all available money.
 func (e earnings) Withdraw() *suggestion {
-	amount, provider := e.money.Plain(e.Position.Totals.Available), e.Position.Provider
-	if e.Own && e.Reader.Principal == provider { // her program knows the file of her key
-		return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN", amount)
+	amount, provider := e.Frame.money.Plain(e.Position.Totals.Available), e.Position.Provider
+	if e.Frame.Own && e.Frame.Reader.Principal == provider { // her program knows the file of her key
+		return e.Frame.Command("tallyvault treasury withdraw --amount %s --payee IBAN", amount)
 	}
-	return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN --key %s", amount, provider+".key")
+	return e.Frame.Command("tallyvault treasury withdraw --amount %s --payee IBAN --key %s", amount, provider+".key")
 }

@@ -248,7 +248,7 @@ func (p *Pages) refuse(w http.ResponseWriter, v *visit, err error) {
 	}
 	v.err = nil // the page has no figures, so it shows as much of its frame as can be read
 	v.gaps = nil
-	p.write(w, cmp.Or(why.Status, http.StatusBadGateway), "refused", refusedView{frame: v.frame("", why.Cause), Why: why})
+	p.write(w, cmp.Or(why.Status, http.StatusBadGateway), "refused", refusedView{Frame: v.frame("", why.Cause), Why: why})
 }
 
 // refreshAfter returns the seconds until a page loads again. They come from a node, and the header could also
@@ -269,7 +269,7 @@ func (p *Pages) SignIn(w http.ResponseWriter, r *http.Request, principal string)
 		p.refuse(w, v, &api.Problem{Status: http.StatusForbidden, Cause: "This link has ended.", Recovery: "It works once, for 5 minutes. Get another one with: tallyvault open --link"})
 		return
 	}
-	p.write(w, http.StatusOK, "signin", signInView{frame: v.frame("", "Sign in"), Principal: principal}) // the page needs no figures
+	p.write(w, http.StatusOK, "signin", signInView{Frame: v.frame("", "Sign in"), Principal: principal}) // the page needs no figures
 }
 
 // Refuse shows why there is no page.
@@ -279,13 +279,13 @@ func (p *Pages) Refuse(w http.ResponseWriter, r *http.Request, why *api.Problem)
 }
 
 type signInView struct {
-	frame
+	Frame     frame
 	Principal string
 }
 
 type refusedView struct {
-	frame
-	Why *api.Problem
+	Frame frame
+	Why   *api.Problem
 }
 
 // write renders the whole page before it sends anything, so that a fault never looks like a short page.

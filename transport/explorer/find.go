@@ -13,7 +13,7 @@ import (
 )
 
 type findView struct {
-	frame
+	Frame frame
 	Query string
 	Found *api.Explanation
 	Many  []result // if the words stand for several objects, or are a part of their names
@@ -28,36 +28,36 @@ const maxFound = 50
 // the number of a receipt.
 func findPage(v *visit) any {
 	query := strings.TrimSpace(v.request.URL.Query().Get("q"))
-	out := findView{frame: v.frame("", "Find"), Query: query}
+	out := findView{Frame: v.frame("", "Find"), Query: query}
 	if query == "" {
 		return out
 	}
-	out.Title = query
+	out.Frame.Title = query
 	if strings.Trim(query, "0123456789") == "" {
 		if part(v, api.GetReceipt.Of(query), nil, http.StatusNotFound, http.StatusBadRequest, http.StatusUnprocessableEntity) != nil {
-			v.fail(&elsewhere{out.Link("/journal/" + query)})
+			v.fail(&elsewhere{out.Frame.Link("/journal/" + query)})
 		}
 	}
 	found, err := try(v, api.GetExplain.Of(query), stale())
 	no, refused := errors.AsType[*api.Problem](err)
 	switch {
 	case err == nil:
-		out.Found, out.Title = &found, objectName(found.Object)
+		out.Found, out.Frame.Title = &found, objectName(found.Object)
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
 		if w := found.Withdrawal; w != nil {
-			out.Pending = v.postedOn(out.frame, api.KindWithdrawal+"/"+w.ID)
+			out.Frame.Pending = v.postedOn(out.Frame, api.KindWithdrawal+"/"+w.ID)
 		}
 	case refused && no.Fields["objects"] != "":
-		same := v.results(out.frame, strings.Split(no.Fields["objects"], ", "))
-		out.Many, out.More = v.like(out.frame, query)
+		same := v.results(out.Frame, strings.Split(no.Fields["objects"], ", "))
+		out.Many, out.More = v.like(out.Frame, query)
 		out.Many = append(out.Many, same...)
 		if others := no.Fields["others"]; others != "" {
 			out.More = others + " more"
 		}
 	case refusedWith(err, http.StatusNotFound, http.StatusBadRequest):
-		out.Many, out.More = v.like(out.frame, query)
+		out.Many, out.More = v.like(out.Frame, query)
 		out.Why = "Nothing that you may read has this name, id or reference."
 		if len(out.Many) == 1 {
 			v.fail(&elsewhere{out.Many[0].Link})
@@ -90,7 +90,7 @@ func (e *elsewhere) Error() string { return "see " + e.page }
 // Page returns the page of the found object, or "".
 func (f findView) Page() string {
 	if kind, name, _ := strings.Cut(f.Found.Object, "/"); objectPages[kind] != "" {
-		return f.object(kind, name)
+		return f.Frame.object(kind, name)
 	}
 	return ""
 }
@@ -99,9 +99,9 @@ func (f findView) Page() string {
 func (f findView) Buttons() []*suggestion {
 	name, isSettlement := strings.CutPrefix(f.Found.Object, api.KindSettlement+"/")
 	if isSettlement && slices.ContainsFunc(f.Found.Waits, isBeforeRelease) {
-		return buttons(f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
+		return buttons(f.Frame.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
 	}
-	return f.TransferButtons(f.Found.Withdrawal)
+	return f.Frame.TransferButtons(f.Found.Withdrawal)
 }
 
 func isBeforeRelease(w api.Wait) bool { return w.For == api.WaitWindow || w.For == api.WaitFunds }
@@ -117,7 +117,7 @@ func (f findView) Lead() string {
 	if w == nil || !slices.ContainsFunc(f.Found.Waits, f.hasButtonsFor) {
 		return f.Found.Sentence
 	}
-	return fmt.Sprintf("%s to %+q, for %s.", f.Amount(w.Amount), w.Payee, f.Owner(*w))
+	return fmt.Sprintf("%s to %+q, for %s.", f.Frame.Amount(w.Amount), w.Payee, f.Frame.Owner(*w))
 }
 
 // Waits lists what the object waits for. The sentence above has most of it.
@@ -141,7 +141,7 @@ func (f findView) Related() []choice {
 	if r := f.Found.Reading; r != nil && r.Receipt != nil {
 		list = append(list, api.KindReceipt+"/"+decimalText(r.Receipt.Leaf))
 	}
-	return f.links(list)
+	return f.Frame.links(list)
 }
 
 // links returns the pages of objects such as reading/energy/17.

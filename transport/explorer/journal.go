@@ -9,7 +9,7 @@ import (
 )
 
 type journalView struct {
-	frame
+	Frame    frame
 	Kinds    string // the chosen filter
 	Receipts []api.ListedReceipt
 	Searched string // the entry down to which the page has searched, or "" for all
@@ -29,15 +29,15 @@ var journalFilters = []filter{
 
 func journalPage(v *visit) any {
 	query := v.request.URL.Query()
-	out := journalView{frame: v.frame("Journal", "Journal"), Kinds: query.Get("kind")}
+	out := journalView{Frame: v.frame("Journal", "Journal"), Kinds: query.Get("kind")}
 	out.Receipts, out.Searched = v.receipts(out.Kinds, query.Get("before"), 50)
-	out.Next = out.nextPage("/journal", "before", out.Searched, url.Values{"kind": {out.Kinds}})
+	out.Next = out.Frame.nextPage("/journal", "before", out.Searched, url.Values{"kind": {out.Kinds}})
 	return out
 }
 
 // Filters lists the choices of the page.
 func (j journalView) Filters() []choice {
-	return j.filters("/journal", "kind", j.Kinds, journalFilters)
+	return j.Frame.filters("/journal", "kind", j.Kinds, journalFilters)
 }
 
 // searches is the number of reads for receipts that are rare. Each examines some thousand entries.
@@ -59,10 +59,12 @@ func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedRece
 }
 
 // Related returns the objects that the receipt is about, with their pages.
-func (r receiptView) Related() []choice { return r.links(r.Why.Related) }
+func (r receiptView) Related() []choice { return r.Frame.links(r.Why.Related) }
+
+type checkView struct{ Frame frame }
 
 // checkPage checks receipt files in the browser.
-func checkPage(v *visit) any { return v.frame("Journal", "Check a receipt") }
+func checkPage(v *visit) any { return checkView{Frame: v.frame("Journal", "Check a receipt")} }
 
 // proof serves the proof file of a receipt.
 func (p *Pages) proof(w http.ResponseWriter, r *http.Request) {

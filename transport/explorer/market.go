@@ -11,7 +11,7 @@ import (
 )
 
 type marketView struct {
-	frame
+	Frame      frame
 	Market     api.Market
 	Delivered  *delivery
 	Steady     *steadiness
@@ -37,22 +37,22 @@ type marketChange struct {
 
 func marketPage(v *visit) any {
 	name := v.request.PathValue("market")
-	out := marketView{frame: v.frame("Markets", name)}
+	out := marketView{Frame: v.frame("Markets", name)}
 	market, known := marketIn(read(v, api.GetMarkets, stale()), name)
 	if !known {
 		v.fail(&api.Problem{Status: 404, Cause: "There is no market " + name + ".", Recovery: "The page Markets lists them."})
 		return nil
 	}
 	out.Market = market
-	out.blockMs = allowed(v, api.GetStatus, nil).BlockMs
-	out.know(allowed(v, api.GetTreasuryRules, stale()))
-	out.Delivered = out.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
+	out.Frame.blockMs = allowed(v, api.GetStatus, nil).BlockMs
+	out.Frame.know(allowed(v, api.GetTreasuryRules, stale()))
+	out.Delivered = out.Frame.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
 	if s, known := v.steadiness(name)[name]; known {
 		out.Steady = &s
 	}
 	out.readConditions(v)
 	idle, err := v.tryMeters("market", name, "idle", "true")
-	if out.Idle = out.meterList(idle); !lacksRight(err) {
+	if out.Idle = out.Frame.meterList(idle); !lacksRight(err) {
 		v.fail(err)
 	}
 	out.readOracles(v)
@@ -102,8 +102,8 @@ func (v *visit) disputes(filters ...string) []api.Dispute {
 func (m *marketView) readChanges(v *visit) {
 	history := allowed(v, api.GetMarketHistory.Of(m.Market.Market), stale())
 	words := genesis.MarketWords{
-		Price:  func(_ string, minor uint64) string { return m.Amount(decimalText(minor)) },
-		Blocks: func(n uint64) string { return m.Blocks(api.Uint64(n)) },
+		Price:  func(_ string, minor uint64) string { return m.Frame.Amount(decimalText(minor)) },
+		Blocks: func(n uint64) string { return m.Frame.Blocks(api.Uint64(n)) },
 		Time:   phrase.Duration,
 		Name:   func(id string) string { return id },
 	}

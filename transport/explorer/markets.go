@@ -11,14 +11,14 @@ import (
 )
 
 type marketsView struct {
-	frame
+	Frame    frame
 	Markets  []api.Market
 	Steady   map[string]steadiness // by market; all together without a name
 	progress map[string]api.MarketSummary
 }
 
 func marketsPage(v *visit) any {
-	out := marketsView{frame: v.frame("Markets", "Markets")}
+	out := marketsView{Frame: v.frame("Markets", "Markets")}
 	out.Markets = read(v, api.GetMarkets, stale()).Markets
 	out.Steady = v.steadiness("")
 	out.progress = v.progress()

@@ -11,7 +11,7 @@ import (
 )
 
 type metersView struct {
-	frame
+	Frame  frame
 	Of     choice // the market, provider or payer whose meters they are
 	Idle   bool   // only those that earn nothing
 	Meters meterList
@@ -22,24 +22,24 @@ type metersView struct {
 // metersPage lists the meters of a market, provider or payer.
 func metersPage(v *visit) any {
 	query := v.request.URL.Query()
-	out := metersView{frame: v.frame("Markets", "Meters"), Idle: query.Get("idle") == "true"}
+	out := metersView{Frame: v.frame("Markets", "Meters"), Idle: query.Get("idle") == "true"}
 	same, filters := url.Values{}, []string{"after", query.Get("after")}
 	for _, kind := range []string{oracle.KindMarket, api.KindProvider, api.KindPayer} {
 		if name := query.Get(kind); name != "" {
 			same.Set(kind, name)
 			filters = append(filters, kind, name)
-			if out.Of = out.Party(kind, name); kind == oracle.KindMarket {
-				out.Of.Link = out.object(kind, name)
+			if out.Of = out.Frame.Party(kind, name); kind == oracle.KindMarket {
+				out.Of.Link = out.Frame.object(kind, name)
 			}
 		}
 	}
-	out.All = out.Link("/meters?" + same.Encode())
+	out.All = out.Frame.Link("/meters?" + same.Encode())
 	if out.Idle {
 		same.Set("idle", "true")
 		filters = append(filters, "idle", "true")
 	}
-	out.Meters = v.meters(out.frame, filters...)
-	out.Next = out.nextPage("/meters", "after", out.Meters.Next, same)
+	out.Meters = v.meters(out.Frame, filters...)
+	out.Next = out.Frame.nextPage("/meters", "after", out.Meters.Next, same)
 	return out
 }
 
@@ -61,7 +61,7 @@ func (l meterList) lead() string {
 }
 
 type meterView struct {
-	frame
+	Frame      frame
 	Meter      meterRow
 	Market     api.MarketRow
 	Agreement  api.Agreement // of its parties, with only the lines of its market
@@ -85,20 +85,20 @@ type readingRow struct {
 
 func meterPage(v *visit) any {
 	id, before := v.request.PathValue("meter"), v.request.URL.Query().Get("before")
-	out := meterView{frame: v.frame("Markets", id), First: before == ""}
-	found := v.meters(out.frame, "meter", id)
+	out := meterView{Frame: v.frame("Markets", id), First: before == ""}
+	found := v.meters(out.Frame, "meter", id)
 	if len(found.Rows) == 0 {
 		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no meter " + id + ".", Recovery: "The page of its market lists the meters."})
 		return nil
 	}
 	closed := allowed(v, api.GetMeterReadings.Of(id), stale("before", before, "limit", "50"))
 	out.Meter = found.Rows[0]
-	out.Closed = out.closed(closed)
-	out.Next = out.nextPage("/meters/"+url.PathEscape(id), "before", closed.Next, nil)
+	out.Closed = out.Frame.closed(closed)
+	out.Next = out.Frame.nextPage("/meters/"+url.PathEscape(id), "before", closed.Next, nil)
 	if !out.First {
 		return out
 	}
-	out.Delivered = out.delivered(allowed(v, api.GetMeterDays.Of(id), stale()))
+	out.Delivered = out.Frame.delivered(allowed(v, api.GetMeterDays.Of(id), stale()))
 	out.readPresent(v)
 	return out
 }
@@ -139,9 +139,9 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 func (m *meterView) readPresent(v *visit) {
 	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
 	for _, r := range slices.Backward(open.Readings) {
-		row := readingRow{At: r.MeasuredAt, Register: m.Units(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
+		row := readingRow{At: r.MeasuredAt, Register: m.Frame.Units(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
 		if t := r.Tally; t != nil {
-			row.Why = "Oracles with weight " + m.Number(t.Accept) + " accept it; " + m.Number(t.Required) + " is needed."
+			row.Why = "Oracles with weight " + m.Frame.Number(t.Accept) + " accept it; " + m.Frame.Number(t.Required) + " is needed."
 		}
 		m.Open = append(m.Open, row)
 	}

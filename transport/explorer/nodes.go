@@ -28,7 +28,7 @@ type member struct {
 }
 
 type nodesView struct {
-	frame
+	Frame frame
 	committee
 	Status     *api.Status
 	Conditions []api.Condition
@@ -39,7 +39,7 @@ type nodesView struct {
 }
 
 func nodesPage(v *visit) any {
-	out := nodesView{frame: v.frame("Nodes", "Nodes")}
+	out := nodesView{Frame: v.frame("Nodes", "Nodes")}
 	out.committee, out.Status = v.committee()
 	for _, c := range read(v, api.GetConditions, nil).Conditions {
 		if slices.ContainsFunc(out.Members, func(m member) bool { return c.Object == m.Node.Node || c.Object == "committee" }) {
@@ -49,10 +49,10 @@ func nodesPage(v *visit) any {
 	out.Policy = read(v, api.GetPolicy, nil)
 	if g, err := v.genesis(out.Policy); err == nil {
 		out.ShortHash = g.ShortHash()
-		out.OwnGenesis = out.Own && v.pages.config.Genesis != nil
+		out.OwnGenesis = out.Frame.Own && v.pages.config.Genesis != nil
 	}
 	if policies, err := v.policies(); err == nil {
-		out.Groups = groupsOf(policies[len(policies)-1].Policy, out.money)
+		out.Groups = groupsOf(policies[len(policies)-1].Policy, out.Frame.money)
 	}
 	return out
 }

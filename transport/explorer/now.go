@@ -13,7 +13,7 @@ import (
 // nowView is the first page: the money of a provider or payer, what waits for somebody, and an overview of the
 // rest for the others.
 type nowView struct {
-	frame
+	Frame        frame
 	Urgent       []concern
 	Mine, Others []concern // what waits for the reader, and for others
 	Earnings     *earnings // if the reader is a provider
@@ -42,8 +42,8 @@ type marketWeek struct {
 }
 
 func nowPage(v *visit) any {
-	out := nowView{frame: v.frame("Now", "Now")}
-	if out.provisional {
+	out := nowView{Frame: v.frame("Now", "Now")}
+	if out.Frame.provisional {
 		return nil // the reads depend on the reader's role, and nodes count refused ones against her
 	}
 	found := read(v, api.GetConditions, nil)
@@ -51,7 +51,7 @@ func nowPage(v *visit) any {
 	if critical < 0 {
 		critical = len(found.Conditions)
 	}
-	out.Urgent = out.Concerns(found.Conditions[:critical])
+	out.Urgent = out.Frame.Concerns(found.Conditions[:critical])
 	if out.personal() {
 		out.readOwn(v)
 		out.readMoney(v)
@@ -60,14 +60,14 @@ func nowPage(v *visit) any {
 		out.readPosted(v)
 		out.readTransfers(v)
 		out.readMarkets(v)
-		if out.ShowsGateways() {
+		if out.Frame.ShowsGateways() {
 			out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
 		}
 		out.committee, _ = v.committee()
 	}
 	out.readClaims(v)
 	out.addConditions(found.Conditions[critical:])
-	if out.ShowsGateways() {
+	if out.Frame.ShowsGateways() {
 		out.Receipts, out.Older = v.receipts("", "", 8)
 	}
 	return out
@@ -75,28 +75,28 @@ func nowPage(v *visit) any {
 
 // personal reports whether the reader wants to know about one account, and not about the machines.
 func (n *nowView) personal() bool {
-	return n.Reader.Role == api.KindProvider || n.Reader.Role == api.KindPayer
+	return n.Frame.Reader.Role == api.KindProvider || n.Frame.Reader.Role == api.KindPayer
 }
 
 func (n *nowView) readOwn(v *visit) {
-	if n.Reader.Role == api.KindProvider {
-		own := v.earnings(n.frame, n.Reader.Principal)
+	if n.Frame.Reader.Role == api.KindProvider {
+		own := v.earnings(n.Frame, n.Frame.Reader.Principal)
 		n.Earnings = &own
 		return
 	}
-	own := read(v, api.GetPayerPosition.Of(n.Reader.Principal), stale())
-	n.Payer, n.payerOwes = &own, v.account(api.KindPayer, n.Reader.Principal).OwedPayouts
+	own := read(v, api.GetPayerPosition.Of(n.Frame.Reader.Principal), stale())
+	n.Payer, n.payerOwes = &own, v.account(api.KindPayer, n.Frame.Reader.Principal).OwedPayouts
 }
 
 // readMoney reads the treasury's part of the page.
 func (n *nowView) readMoney(v *visit) {
-	if !n.Reader.Treasury || !n.showsTreasury() {
+	if !n.Frame.Reader.Treasury || !n.Frame.showsTreasury() {
 		return
 	}
 	if n.Balance = part(v, api.GetTreasuryBalance, stale()); n.Balance == nil {
 		return
 	}
-	n.Chart = v.course(n.frame, 110, false)
+	n.Chart = v.course(n.Frame, 110, false)
 	n.Payments = allowed(v, api.GetDisbursements, stale("status", livePayments, "limit", "50")).Disbursements
 	n.addVotes()
 }
@@ -119,12 +119,12 @@ func (n *nowView) readMarkets(v *visit) {
 	progress := v.progress()
 	for _, m := range markets.Markets {
 		switch open := progress[m.Market].OpenDisputes; {
-		case open > singleDisputes && !n.ShowsGateways():
+		case open > singleDisputes && !n.Frame.ShowsGateways():
 			n.manyDisputes = true
 		case open > 0 && len(n.Mine)+len(n.Others) < shownConcerns:
 			n.readDisputes(v, m.Market)
 		}
-		if !n.ShowsGateways() {
+		if !n.Frame.ShowsGateways() {
 			continue
 		}
 		if n.MoreMarkets = len(n.Markets) == marketsShown; n.MoreMarkets {
@@ -159,17 +159,17 @@ func (n nowView) Verdict() string {
 		return needSomebody(len(n.Urgent)) + " now."
 	case n.personal() && n.fundSentence() != "":
 		return n.fundSentence()
-	case n.personal() && !n.ShowsGateways():
+	case n.personal() && !n.Frame.ShowsGateways():
 		return "This page is incomplete."
 	case n.Earnings != nil && n.Earnings.Available():
-		return n.Amount(n.Earnings.Position.Totals.Available) + " can be paid out now."
+		return n.Frame.Amount(n.Earnings.Position.Totals.Available) + " can be paid out now."
 	case n.Earnings != nil:
 		return n.Earnings.Unavailable()
 	case n.Payer != nil:
-		return n.Amount(n.Payer.Balance) + " are left."
+		return n.Frame.Amount(n.Payer.Balance) + " are left."
 	case len(n.Mine) > 0:
 		return n.waits()
-	case len(n.Gaps()) > 0:
+	case len(n.Frame.Gaps()) > 0:
 		return "This page is incomplete."
 	case len(n.Others) > 0:
 		return "Nothing is urgent."
@@ -183,9 +183,9 @@ func (n nowView) Lead() string {
 	case len(n.Urgent) > 0:
 		return "Each has its next command. What is recorded already is not lost."
 	case n.Payer != nil:
-		return n.lasting(*n.Payer, n.payerOwes) + " " + n.waits()
-	case n.Earnings != nil && n.Some(n.Earnings.Owes) && !n.ShowsGateways():
-		return "You owe " + n.Amount(n.Earnings.Owes) + " for corrections, payouts or debits. " + n.waits()
+		return n.Frame.lasting(*n.Payer, n.payerOwes) + " " + n.waits()
+	case n.Earnings != nil && n.Frame.Some(n.Earnings.Owes) && !n.Frame.ShowsGateways():
+		return "You owe " + n.Frame.Amount(n.Earnings.Owes) + " for corrections, payouts or debits. " + n.waits()
 	case n.Earnings != nil:
 		return n.waits()
 	}
@@ -197,7 +197,7 @@ func (n nowView) Lead() string {
 
 // fundSentence sums up the claims, if they are all that the cluster pays.
 func (n nowView) fundSentence() string {
-	if n.ShowsGateways() {
+	if n.Frame.ShowsGateways() {
 		return ""
 	}
 	return n.Fund.Sentence()
@@ -205,7 +205,7 @@ func (n nowView) fundSentence() string {
 
 // waits counts what waits for the reader.
 func (n nowView) waits() string {
-	if len(n.Gaps()) > 0 {
+	if len(n.Frame.Gaps()) > 0 {
 		return atLeast(n.Mine, "you")
 	}
 	if len(n.Mine) == 0 {
@@ -215,7 +215,7 @@ func (n nowView) waits() string {
 }
 
 func (n nowView) waitsForOthers() string {
-	if len(n.Gaps()) > 0 {
+	if len(n.Frame.Gaps()) > 0 {
 		return atLeast(n.Others, "others")
 	}
 	if len(n.Others) == 0 {
@@ -240,5 +240,5 @@ func (n nowView) ending() string {
 		return ""
 	}
 	first := n.Payers[0]
-	return "The money of " + cmp.Or(first.DisplayName, first.Payer) + " lasts for only " + n.Lasts(first.LastsMs) + ". "
+	return "The money of " + cmp.Or(first.DisplayName, first.Payer) + " lasts for only " + n.Frame.Lasts(first.LastsMs) + ". "
 }

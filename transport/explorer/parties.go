@@ -7,7 +7,7 @@ import (
 )
 
 type providersView struct {
-	frame
+	Frame     frame
 	Providers []api.Provider
 	More      string // address of the page with the next ones
 	service   map[string]api.ProviderService
@@ -20,15 +20,15 @@ func (p providersView) Delivered(provider string) string {
 	if share == nil {
 		return ""
 	}
-	return p.Share(*share - *share%1_000)
+	return p.Frame.Share(*share - *share%1_000)
 }
 
 func providersPage(v *visit) any {
-	out := providersView{frame: v.frame("Providers", "Providers")}
+	out := providersView{Frame: v.frame("Providers", "Providers")}
 	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimalText(partiesShown))
 	list := read(v, api.GetProviders, query)
-	out.Providers, out.More = list.Providers, out.nextPage("/providers", "after", list.Next, nil)
-	if out.provisional || !out.ShowsGateways() {
+	out.Providers, out.More = list.Providers, out.Frame.nextPage("/providers", "after", list.Next, nil)
+	if out.Frame.provisional || !out.Frame.ShowsGateways() {
 		return out
 	}
 	out.service = map[string]api.ProviderService{}
@@ -40,7 +40,7 @@ func providersPage(v *visit) any {
 }
 
 type payersView struct {
-	frame
+	Frame frame
 	Found api.Payers // those whose money ends first
 	More  string     // address of the page with the next ones
 	First bool       // whether this is the first page
@@ -51,9 +51,9 @@ const partiesShown = 100 // payers or providers on one page
 func payersPage(v *visit) any {
 	f := v.frame("Payers", "Payers")
 	after := v.request.URL.Query().Get("after")
-	out := payersView{frame: f, First: after == ""}
+	out := payersView{Frame: f, First: after == ""}
 	out.Found = read(v, api.GetPayers, stale("soonest", "true", "after", after, "limit", decimalText(partiesShown)))
-	out.More = out.nextPage("/payers", "after", out.Found.Next, nil)
+	out.More = out.Frame.nextPage("/payers", "after", out.Found.Next, nil)
 	return out
 }
 
@@ -65,10 +65,10 @@ func (p payersView) Lead() string {
 	first := p.Found.Payers[0]
 	name := cmp.Or(first.DisplayName, first.Payer)
 	switch {
-	case p.Some(first.Receivable):
-		return name + " has no money left and owes " + p.Amount(first.Receivable) + "."
-	case first.LastsMs != nil && p.ShowsGateways():
-		return "The money of " + name + " ends first: it lasts for " + p.Lasts(first.LastsMs) + "."
+	case p.Frame.Some(first.Receivable):
+		return name + " has no money left and owes " + p.Frame.Amount(first.Receivable) + "."
+	case first.LastsMs != nil && p.Frame.ShowsGateways():
+		return "The money of " + name + " ends first: it lasts for " + p.Frame.Lasts(first.LastsMs) + "."
 	}
 	return "They have paid in enough for everything so far."
 }

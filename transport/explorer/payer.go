@@ -10,7 +10,7 @@ import (
 )
 
 type payerView struct {
-	frame
+	Frame    frame
 	Position api.PayerPosition
 	Fund     *fund
 	Deals    deals
@@ -32,14 +32,14 @@ type payerMeter struct {
 
 func payerPage(v *visit) any {
 	name := v.request.PathValue("payer")
-	out := payerView{frame: v.frame("Payers", name)}
+	out := payerView{Frame: v.frame("Payers", name)}
 	out.Position = read(v, api.GetPayerPosition.Of(name), stale())
-	out.Deals = v.deals(out.frame, api.KindPayer, name)
+	out.Deals = v.deals(out.Frame, api.KindPayer, name)
 	statement := v.statement(name)
-	out.Title = cmp.Or(statement.DisplayName, name)
+	out.Frame.Title = cmp.Or(statement.DisplayName, name)
 	out.Deposits = v.deposits(name, statement.Days)
-	out.Fund = v.fund(out.frame, name, "")
-	if out.provisional || !out.ShowsGateways() {
+	out.Fund = v.fund(out.Frame, name, "")
+	if out.Frame.provisional || !out.Frame.ShowsGateways() {
 		return out
 	}
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
@@ -48,7 +48,7 @@ func payerPage(v *visit) any {
 			m.Out = total(m.Out, s.In)
 		}
 	})
-	out.Chart = out.bars(out.Months, "Spent each month. The table below has the figures.")
+	out.Chart = out.Frame.bars(out.Months, "Spent each month. The table below has the figures.")
 	out.readMeters(v, name)
 	out.Conditions = v.conditionsFor(name)
 	return out
@@ -81,7 +81,7 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 // readMeters reads a page of meters and what each cost in this month.
 func (p *payerView) readMeters(v *visit, name string) {
 	after := v.request.URL.Query().Get("after")
-	list, more := v.metersOf(p.frame, api.KindPayer, name)
+	list, more := v.metersOf(p.Frame, api.KindPayer, name)
 	p.Counts, p.MoreMeters = list.Counts, more
 	// The costs are by name too, without the meters that cost nothing.
 	costs := allowed(v, api.GetStatementMeters.Of(name), stale("after", after, "limit", decimalText(metersShown)))
@@ -95,7 +95,7 @@ func (p *payerView) readMeters(v *visit, name string) {
 }
 
 // Lead says how long the money lasts.
-func (p payerView) Lead() string { return p.lasting(p.Position, p.Deals.Owes) }
+func (p payerView) Lead() string { return p.Frame.lasting(p.Position, p.Deals.Owes) }
 
 // lasting says how long the money of a payer lasts, who may owe payouts or debits.
 func (f frame) lasting(p api.PayerPosition, owes string) string {

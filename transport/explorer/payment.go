@@ -10,7 +10,7 @@ import (
 )
 
 type paymentView struct {
-	frame
+	Frame   frame
 	Payment api.OneDisbursement
 	Steps   []step
 	Houses  []house
@@ -28,12 +28,12 @@ const maxNamed = 8
 func paymentPage(v *visit) any {
 	id := v.request.PathValue("id")
 	d := read(v, api.GetDisbursement.Of(id), stale())
-	out := paymentView{frame: v.frame("Treasury", d.Title), Payment: d}
+	out := paymentView{Frame: v.frame("Treasury", d.Title), Payment: d}
 	rules := read(v, api.GetTreasuryRules, stale())
-	out.know(rules)
+	out.Frame.know(rules)
 	out.Why = read(v, explainName.Of(api.KindDisbursement, id), stale())
 	history := read(v, api.GetTreasuryTimeline, stale("disbursement", id))
-	past, err := readStory(out.frame, slices.Concat(history.Events, history.Returns))
+	past, err := readStory(out.Frame, slices.Concat(history.Events, history.Returns))
 	v.fail(err)
 	out.Houses = housesOf(d, rules, past.votes)
 	out.Steps = append(past.steps, out.future()...)
@@ -42,7 +42,7 @@ func paymentPage(v *visit) any {
 	if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
 		out.Repeat = v.named([]string{back.PaidAgainBy})
 	}
-	if out.HasButtons() && out.Transfer() != nil {
+	if out.Frame.HasButtons() && out.Transfer() != nil {
 		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
 			out.Withdrawal = transfer.Withdrawal
 		}
@@ -88,13 +88,13 @@ func (p paymentView) Lead() string {
 	}
 	for _, w := range p.Why.Waits {
 		if w.For == d.Waits.For && len(w.Who) > 0 {
-			return said + " Who can act: " + p.people(w.Who, "or") + "."
+			return said + " Who can act: " + p.Frame.people(w.Who, "or") + "."
 		}
 	}
 	switch {
-	case len(p.Pending) > 0:
+	case len(p.Frame.Pending) > 0:
 		return said + " A posted command waits for the admins."
-	case p.seesAllPosted():
+	case p.Frame.seesAllPosted():
 		return said + " Nobody has to do anything."
 	}
 	return said + " It continues unless the admins stop it."
@@ -102,15 +102,15 @@ func (p paymentView) Lead() string {
 
 // Vote returns the command with which the reader can vote, or nil.
 func (p paymentView) Vote() *suggestion {
-	if p.Payment.Waits == nil || !slices.Contains(p.Payment.Waits.Missing, p.Reader.Principal) {
+	if p.Payment.Waits == nil || !slices.Contains(p.Payment.Waits.Missing, p.Frame.Reader.Principal) {
 		return nil
 	}
-	return p.Command("tallyvault treasury vote %s --verdict approve", p.Payment.ID)
+	return p.Frame.Command("tallyvault treasury vote %s --verdict approve", p.Payment.ID)
 }
 
 // Step returns the verb of a form with which the reader opens the vote or confirms the payment, or "".
 func (p paymentView) Step() string {
-	if p.Token == "" || !p.canAct(p.Payment.Disbursement) {
+	if p.Frame.Token == "" || !p.Frame.canAct(p.Payment.Disbursement) {
 		return ""
 	}
 	return map[string]string{treasury.WaitOpening: "open-vote", treasury.WaitConfirmation: "confirm"}[p.Payment.Waits.For]
@@ -126,12 +126,12 @@ type stop struct {
 // Stop returns how to stop the payment or take it back, or nil if neither is possible or a rollback is posted.
 func (p paymentView) Stop() *stop {
 	switch s, _ := treasury.ParseStatus(p.Payment.Status); {
-	case s == treasury.Executed && p.isProposed(p.Pending, api.KindDisbursement, p.Payment.ID):
+	case s == treasury.Executed && p.Frame.isProposed(p.Frame.Pending, api.KindDisbursement, p.Payment.ID):
 		return nil
 	case s == treasury.Executed:
-		return &stop{"To take it back", "Enough admins together can do that until it is final.", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
+		return &stop{"To take it back", "Enough admins together can do that until it is final.", p.Frame.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
 	case s.Live():
-		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
+		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Frame.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (p paymentView) Transfer() *api.Wait {
 func (p paymentView) future() (out []step) {
 	d := p.Payment
 	if d.Waits != nil {
-		words := p.WaitLines(d.Waits)
+		words := p.Frame.WaitLines(d.Waits)
 		here := step{Class: "here", Title: words.First}
 		if words.Rest != "" {
 			here.Lines = append(here.Lines, words.Rest)
@@ -164,7 +164,7 @@ func (p paymentView) future() (out []step) {
 		out = append(out, step{Class: "here", Title: "The bank transfer", Lines: []string{"It " + w.Sentence + "."}})
 	}
 	if e := d.Earliest; e != nil {
-		held := step{Class: "later", At: e.Executed.At, Title: "The money is held for " + p.Recipient(d.Disbursement), Lines: []string{"At the earliest. Enough admins together can still take it back."}}
+		held := step{Class: "later", At: e.Executed.At, Title: "The money is held for " + p.Frame.Recipient(d.Disbursement), Lines: []string{"At the earliest. Enough admins together can still take it back."}}
 		final := step{Class: "later", At: e.Finalized.At, Title: "It is final", Lines: []string{"Nobody can take it back."}}
 		if d.Queued == nil { // nobody knows when the votes come
 			held.At, final.At, held.Lines[0] = 0, 0, "After the approval and a waiting period. Enough admins together can still take it back."

@@ -11,7 +11,7 @@ import (
 )
 
 type paymentsView struct {
-	frame
+	Frame    frame
 	Status   string // the chosen filter
 	Payments []api.Disbursement
 	Next     string // address of the next page
@@ -41,16 +41,16 @@ var paymentFilters = []filter{
 
 func paymentsPage(v *visit) any {
 	query := v.request.URL.Query()
-	out := paymentsView{frame: v.frame("Treasury", "Payments"), Status: query.Get("status")}
+	out := paymentsView{Frame: v.frame("Treasury", "Payments"), Status: query.Get("status")}
 	list := read(v, api.GetDisbursements, stale("status", out.Status, "before", query.Get("before"), "limit", "50"))
 	out.Payments = list.Disbursements
-	out.Next = out.nextPage("/payments", "before", list.Next, url.Values{"status": {out.Status}})
+	out.Next = out.Frame.nextPage("/payments", "before", list.Next, url.Values{"status": {out.Status}})
 	return out
 }
 
 // Filters lists the choices of the page.
 func (p paymentsView) Filters() []choice {
-	return p.filters("/payments", "status", p.Status, paymentFilters)
+	return p.Frame.filters("/payments", "status", p.Status, paymentFilters)
 }
 
 // filter is a part of a list that readers can choose, with the value of the API's parameter.

@@ -98,7 +98,7 @@ func (f frame) seesAllPosted() bool {
 
 // readPosted adds the commands that wait for signatures.
 func (n *nowView) readPosted(v *visit) {
-	n.Posted = v.posted(n.frame)
+	n.Posted = v.posted(n.Frame)
 	for _, p := range n.Posted {
 		first, _, _ := strings.Cut(p.Words, "\n")
 		c := concern{Link: "#posted-" + p.ID}

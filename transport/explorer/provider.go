@@ -39,14 +39,14 @@ type month struct {
 func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
 	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
-	out.Deals = v.deals(out.frame, api.KindProvider, name)
-	out.Fund = v.fund(out.frame, "", name)
+	out.Deals = v.deals(out.Frame, api.KindProvider, name)
+	out.Fund = v.fund(out.Frame, "", name)
 	statement := v.statementFrom(name, "1970-01-01") // the ledger's totals mix earnings with payments from the treasury
-	out.Title = cmp.Or(statement.DisplayName, name)
-	if out.provisional || !out.ShowsGateways() {
+	out.Frame.Title = cmp.Or(statement.DisplayName, name)
+	if out.Frame.provisional || !out.Frame.ShowsGateways() {
 		return out
 	}
-	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
+	out.Meters, out.MoreMeters = v.metersOf(out.Frame, api.KindProvider, name)
 	out.Conditions = v.conditionsFor(name)
 	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
 	if statement.Account != "" {
@@ -62,7 +62,7 @@ func providerPage(v *visit) any {
 		}
 	})
 	out.Months = out.Months[:min(len(out.Months), shownMonths)]
-	out.Chart = out.bars(out.Months, "Earned each month. The table below has the figures.")
+	out.Chart = out.Frame.bars(out.Months, "Earned each month. The table below has the figures.")
 	return out
 }
 
@@ -77,7 +77,7 @@ func earned(sums ...api.StatementSum) string {
 
 // Granted reports whether the treasury paid the provider in one of the months.
 func (p providerView) Granted() bool {
-	return slices.ContainsFunc(p.Months, func(m month) bool { return p.Some(m.Granted) })
+	return slices.ContainsFunc(p.Months, func(m month) bool { return p.Frame.Some(m.Granted) })
 }
 
 // Debited reports whether one of the months has a debit.

@@ -20,7 +20,7 @@ import (
 )
 
 type receiptView struct {
-	frame
+	Frame   frame
 	Leaf    string
 	At      int64
 	Receipt api.OneReceipt
@@ -42,11 +42,11 @@ type fact struct {
 
 func receiptPage(v *visit) any {
 	leaf := v.request.PathValue("leaf")
-	out := receiptView{frame: v.frame("Journal", "Receipt "+leaf), Leaf: leaf}
+	out := receiptView{Frame: v.frame("Journal", "Receipt "+leaf), Leaf: leaf}
 	out.Receipt = read(v, api.GetReceipt.Of(leaf), nil)
 	out.Why = allowed(v, explainName.Of(api.KindReceipt, leaf), stale()) // public receipts need no key, explanations do
 	if len(out.Receipt.Body) == 0 {                                      // such as the header of a log entry
-		out.Title = "Leaf " + leaf
+		out.Frame.Title = "Leaf " + leaf
 		return out
 	}
 	content, err := receipt.Parse(out.Receipt.Body)
@@ -58,12 +58,12 @@ func receiptPage(v *visit) any {
 	switch b := content.Body.(type) {
 	case nil:
 	case *fsm.SettlementReceipt:
-		out.names = v.namesOf(b.Meter)
-		out.Sum, out.Facts = out.settlement(b, v.unit(b.Market), newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale()).Cut)
+		out.Frame.names = v.namesOf(b.Meter)
+		out.Sum, out.Facts = out.Frame.settlement(b, v.unit(b.Market), newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale()).Cut)
 	case *fsm.NoticeReceipt:
-		out.Facts = out.notice(v, b)
+		out.Facts = out.Frame.notice(v, b)
 	default:
-		out.Facts, out.Moved = out.facts(reflect.ValueOf(b).Elem())
+		out.Facts, out.Moved = out.Frame.facts(reflect.ValueOf(b).Elem())
 	}
 	for _, u := range content.Unknown {
 		out.Facts = append(out.Facts, fact{Name: notUnderstood, Value: u.String()})

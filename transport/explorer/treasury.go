@@ -15,7 +15,7 @@ import (
 )
 
 type treasuryView struct {
-	frame
+	Frame        frame
 	Balance      api.TreasuryBalance
 	Summary      api.TreasurySummary
 	Chart        template.HTML
@@ -70,19 +70,19 @@ func knownWait(reason string) string {
 }
 
 func treasuryPage(v *visit) any {
-	out := treasuryView{frame: v.frame("Treasury", "Treasury")}
+	out := treasuryView{Frame: v.frame("Treasury", "Treasury")}
 	out.Balance = read(v, api.GetTreasuryBalance, stale())
 	out.Summary = read(v, api.GetTreasurySummary, stale())
 	out.Rules = read(v, api.GetTreasuryRules, stale())
-	out.know(out.Rules)
-	out.Chart = v.course(out.frame, 190, true)
+	out.Frame.know(out.Rules)
+	out.Chart = v.course(out.Frame, 190, true)
 	out.Months = v.flowMonths(out.Balance.Accrued)
 	out.readWaiting(v)
 	open := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200"))
 	out.Withdrawals, out.Transfers = open.Withdrawals, open.Next != ""
 	out.Admins = newer(v, api.GetAdminRules, stale())
 	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals
-	if out.Some(out.Balance.Debited) {
+	if out.Frame.Some(out.Balance.Debited) {
 		newest := newer(v, api.GetWithdrawals, stale("account", string(treasury.Treasury), "limit", "10")).Withdrawals
 		out.Debits = slices.DeleteFunc(newest, func(w api.Withdrawal) bool { return !w.Debit })
 	}
@@ -174,8 +174,8 @@ func (t treasuryView) Lead() string {
 	for _, p := range []struct{ amount, words string }{
 		{b.SetAside, "set aside for owed payouts and debits"}, {b.Reserved, "reserved for approved payments"}, {b.Held, "paid but can still be taken back"}, {b.Leaving, "on their way to a bank"},
 	} {
-		if t.Some(p.amount) {
-			parts = append(parts, t.Amount(p.amount)+" are "+p.words)
+		if t.Frame.Some(p.amount) {
+			parts = append(parts, t.Frame.Amount(p.amount)+" are "+p.words)
 		}
 	}
 	if len(parts) == 0 {
@@ -189,7 +189,7 @@ func (t treasuryView) Stopped() (out []string) {
 	for _, p := range t.Summary.Pauses {
 		said := "Payments are paused"
 		if p.By != "" {
-			said += " by " + t.Person(p.By)
+			said += " by " + t.Frame.Person(p.By)
 		}
 		end := "."
 		if p.Reason != "" {
@@ -206,9 +206,9 @@ func (t treasuryView) VotesNeeded() (out []string) {
 		payments := "Every payment"
 		switch {
 		case i+1 < len(t.Rules.Brackets):
-			payments = "A payment below " + t.Amount(t.Rules.Brackets[i+1].FromAmount)
+			payments = "A payment below " + t.Frame.Amount(t.Rules.Brackets[i+1].FromAmount)
 		case i > 0:
-			payments = "A payment of " + t.Amount(b.FromAmount) + " or more"
+			payments = "A payment of " + t.Frame.Amount(b.FromAmount) + " or more"
 		}
 		out = append(out, payments+" needs "+t.needed(b)+".")
 	}

@@ -254,7 +254,8 @@ func (v *visit) frame(here, title string) frame {
 	return f
 }
 
-// frame is the common part of the input of all templates.
+// frame is the common part of the input of all templates. A view holds it in the field Frame: if it were embedded,
+// the compiler would write a wrapper of each method for each view.
 type frame struct {
 	Here     string // entry of the navigation
 	Title    string

@@ -46,40 +46,40 @@ func (n *nowView) addVotes() {
 		if d.Waits == nil {
 			continue
 		}
-		payment := "“" + d.Title + "”, " + n.Amount(d.Amount) + " to " + n.Recipient(d)
-		c := concern{Link: n.Link("/payments/" + d.ID)}
+		payment := "“" + d.Title + "”, " + n.Frame.Amount(d.Amount) + " to " + n.Frame.Recipient(d)
+		c := concern{Link: n.Frame.Link("/payments/" + d.ID)}
 		if d.Waits.Until != nil {
 			c.Until = d.Waits.Until.At
 		}
 		switch d.Waits.For {
 		case treasury.WaitVotes:
-			c.Sentence, c.Actor = "Vote on "+payment, n.WaitLines(d.Waits).Rest
+			c.Sentence, c.Actor = "Vote on "+payment, n.Frame.WaitLines(d.Waits).Rest
 		case treasury.WaitOpening:
-			c.Sentence, c.Actor = "Open the vote on "+payment, n.Proposer(d)
+			c.Sentence, c.Actor = "Open the vote on "+payment, n.Frame.Proposer(d)
 		case treasury.WaitConfirmation:
-			c.Sentence, c.Actor = "Confirm "+payment, "two admins other than "+n.Proposer(d)
+			c.Sentence, c.Actor = "Confirm "+payment, "two admins other than "+n.Frame.Proposer(d)
 		default:
 			continue
 		}
-		n.add(n.canAct(d), c)
+		n.add(n.Frame.canAct(d), c)
 	}
 	n.Payments = n.Payments[:min(len(n.Payments), shownPayments)]
 }
 
 // readTransfers adds the bank transfers that admins must make or record.
 func (n *nowView) readTransfers(v *visit) {
-	if !n.Reader.Everything {
+	if !n.Frame.Reader.Everything {
 		return
 	}
 	for _, w := range allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "20")).Withdrawals {
-		c := concern{Link: n.object(api.KindWithdrawal, w.ID), Warning: n.Doubt(w)}
+		c := concern{Link: n.Frame.object(api.KindWithdrawal, w.ID), Warning: n.Frame.Doubt(w)}
 		c.Actor, c.Since = waiting.Admins, w.Changed.At
 		// The bank gets the address, which can name somebody else than the owner of the money.
-		amount, to := n.Amount(w.Amount), "“"+w.Payee+"” for "+n.Owner(w)
+		amount, to := n.Frame.Amount(w.Amount), "“"+w.Payee+"” for "+n.Frame.Owner(w)
 		switch {
 		case w.State == "sent" || w.State == "unknown":
 			c.Sentence = "Record whether " + amount + " arrived at " + to
-			if steps := n.TransferButtons(&w); len(steps) > 0 {
+			if steps := n.Frame.TransferButtons(&w); len(steps) > 0 {
 				c.Command = steps[0].Text
 			}
 		case w.NotSent:
@@ -87,7 +87,7 @@ func (n *nowView) readTransfers(v *visit) {
 		default:
 			c.Sentence = "Transfer " + amount + " to " + to
 		}
-		n.add(n.isAdmin(), c)
+		n.add(n.Frame.isAdmin(), c)
 	}
 }
 
@@ -119,26 +119,26 @@ func (f frame) TransferButtons(w *api.Withdrawal) []*suggestion {
 // readDisputes adds the open disputes of a market.
 func (n *nowView) readDisputes(v *visit, market string) {
 	for _, d := range v.disputes("market", market, "limit", "20") {
-		if n.isProposed(n.Posted, api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number))) { // that has its own row
+		if n.Frame.isProposed(n.Posted, api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number))) { // that has its own row
 			continue
 		}
-		c := concern{Link: n.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}
-		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Amount(d.Gross)+" for meter "+d.Meter, waiting.Admins, d.OpenedAt
-		n.add(n.isAdmin(), c)
+		c := concern{Link: n.Frame.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}
+		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Frame.Amount(d.Gross)+" for meter "+d.Meter, waiting.Admins, d.OpenedAt
+		n.add(n.Frame.isAdmin(), c)
 	}
 }
 
 // readClaims reads the claims, and adds those that wait for somebody. Transfers and single disputes have their own rows.
 func (n *nowView) readClaims(v *visit) {
 	var payer, provider string
-	switch n.Reader.Role {
+	switch n.Frame.Reader.Role {
 	case api.KindPayer:
-		payer = n.Reader.Principal
+		payer = n.Frame.Reader.Principal
 	case api.KindProvider:
-		provider = n.Reader.Principal
+		provider = n.Frame.Reader.Principal
 	}
-	n.Fund = v.fund(n.frame, payer, provider)
-	list, _ := v.monthlyClaims(n.frame, "payer", payer, "provider", provider) // the page has the gap
+	n.Fund = v.fund(n.Frame, payer, provider)
+	list, _ := v.monthlyClaims(n.Frame, "payer", payer, "provider", provider) // the page has the gap
 	if list.Overview != nil && list.Next != "" {
 		v.lack("all unfinished claims", &api.Problem{
 			Cause: "It lists what waits in the newest " + decimalText(claimsShown) + ".", Recovery: "The totals are complete, and the page Claims has the others.",
@@ -147,18 +147,18 @@ func (n *nowView) readClaims(v *visit) {
 	n.Claims = list.Claims
 	for _, one := range n.Claims {
 		mine, waits := map[string]bool{
-			api.ClaimVerifying: n.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Reader.Principal == one.Provider, api.ClaimPayable: n.isAdmin(),
+			api.ClaimVerifying: n.Frame.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Frame.Reader.Principal == one.Provider, api.ClaimPayable: n.Frame.isAdmin(),
 		}[one.Stage]
-		isContested := one.Stage == api.ClaimContested || n.Some(one.Amounts.Contested) // other rows may still be verified
+		isContested := one.Stage == api.ClaimContested || n.Frame.Some(one.Amounts.Contested) // other rows may still be verified
 		if n.manyDisputes && isContested {
-			c := concern{Link: n.Link("/claims/" + one.Name())}
-			c.Sentence, c.Actor = "Decide the disputes about "+n.Amount(one.Amounts.Contested)+" in claim "+one.Name(), waiting.Admins
-			n.add(n.isAdmin(), c)
+			c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
+			c.Sentence, c.Actor = "Decide the disputes about "+n.Frame.Amount(one.Amounts.Contested)+" in claim "+one.Name(), waiting.Admins
+			n.add(n.Frame.isAdmin(), c)
 		}
 		if waits {
-			c := concern{Link: n.Link("/claims/" + one.Name())}
+			c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
 			c.Sentence, c.Actor = "Claim "+one.Name()+": "+one.Sentence, one.Actor
-			if mine && n.offer(one.Command).Button != "" {
+			if mine && n.Frame.offer(one.Command).Button != "" {
 				c.Command = one.Command
 			}
 			n.add(mine, c)
@@ -170,15 +170,15 @@ func (n *nowView) readClaims(v *visit) {
 
 // addUnseenStep adds a step of the reader for which the cluster does not wait, and which she could therefore miss.
 func (n *nowView) addUnseenStep(one api.Claim) {
-	c := concern{Link: n.Link("/claims/" + one.Name())}
-	list := n.Command("tallyvault claim pay %s --out FILE", one.Name())
+	c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
+	list := n.Frame.Command("tallyvault claim pay %s --out FILE", one.Name())
 	sent := slices.IndexFunc(one.Payments, func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() })
 	switch {
 	case list.Button != "" && sent >= 0:
 		c.Sentence = "Check at the bank whether transfer " + one.Payments[sent].Reference + " of claim " + one.Name() + " was made. If not, one admin makes it once"
 		c.Command = list.Text
-	case one.Stage == api.ClaimHeld && n.Reader.Principal == one.Provider && n.Some(one.Amounts.Struck) && n.Some(one.Amounts.Held):
-		c.Sentence = "Check the " + n.Amount(one.Amounts.Struck) + " that were struck out of claim " + one.Name() + ". " + one.Sentence
+	case one.Stage == api.ClaimHeld && n.Frame.Reader.Principal == one.Provider && n.Frame.Some(one.Amounts.Struck) && n.Frame.Some(one.Amounts.Held):
+		c.Sentence = "Check the " + n.Frame.Amount(one.Amounts.Struck) + " that were struck out of claim " + one.Name() + ". " + one.Sentence
 	default:
 		return
 	}
@@ -189,9 +189,9 @@ func (n *nowView) addUnseenStep(one api.Claim) {
 func (n *nowView) addConditions(list []api.Condition) {
 	var mine, others []api.Condition
 	for _, c := range list {
-		own := c.Who != "" && c.Who == n.Reader.Principal
+		own := c.Who != "" && c.Who == n.Frame.Reader.Principal
 		switch {
-		case n.Reader.Everything && n.isListed(c):
+		case n.Frame.Reader.Everything && n.isListed(c):
 		case n.personal() && !own && !n.concernsParty(c):
 		case own || n.actsByRole(c):
 			c.Who, c.WhoName, c.Actor = "", "", ""
@@ -201,18 +201,18 @@ func (n *nowView) addConditions(list []api.Condition) {
 		}
 	}
 	slices.SortStableFunc(others, func(a, b api.Condition) int { return cmp.Compare(rank(a), rank(b)) })
-	n.Mine, n.Others = append(n.Mine, n.Concerns(mine)...), append(n.Others, n.Concerns(others)...)
+	n.Mine, n.Others = append(n.Mine, n.Frame.Concerns(mine)...), append(n.Others, n.Frame.Concerns(others)...)
 }
 
 // actsByRole reports whether the reader can act on a condition as an admin or oracle.
 func (n *nowView) actsByRole(c api.Condition) bool {
 	switch c.Condition {
 	case api.MeterStalled:
-		return n.Reader.Role == genesis.RoleOracle
+		return n.Frame.Reader.Role == genesis.RoleOracle
 	case api.ExclusionsRepeated:
-		return n.isAdmin()
+		return n.Frame.isAdmin()
 	}
-	return c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor)
+	return c.Who == "" && n.Frame.isAdmin() && waiting.ForAdmins(c.Actor)
 }
 
 // isListed reports whether the objects of a condition have rows of their own.
