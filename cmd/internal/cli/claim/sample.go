@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
@@ -112,7 +113,7 @@ func confirmSamples(c *cli.Context, step string, files []sampling.File) error {
 		verifier := words.Describer{Genesis: g}.Signer(f.Verifier.KeyID())
 		return fmt.Sprintf("  %d of %s of %s (%s), requested by %s\n", f.Count, count(len(f.Readings), "meter"), f.Claim, words.Line(first), verifier)
 	})
-	return shell.ConfirmInPage(c, step+"\n"+strings.Join(lines, ""))
+	return shell.ConfirmInPage(c, screen.Review{Lead: step, Signed: []screen.Section{{Facts: []screen.Fact{{Value: strings.Join(lines, "")}}}}})
 }
 
 // eachSample takes a step for all files, also after one has failed.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -39,12 +39,12 @@ func request(r *run) error {
 	if err != nil {
 		return err
 	}
-	var description strings.Builder
+	var facts []screen.Fact
 	for i, d := range drafts {
 		drafts[i].count = min(r.c.Int("count"), len(d.rows))
-		fmt.Fprintf(&description, "Requests a sample of %s.\n", drafts[i])
+		facts = append(facts, screen.Fact{Value: fmt.Sprintf("Requests a sample of %s.", drafts[i])})
 	}
-	if err := shell.ConfirmInPage(r.c, description.String()); err != nil {
+	if err := shell.ConfirmInPage(r.c, screen.Review{Signed: []screen.Section{{Facts: facts}}}); err != nil {
 		return err
 	}
 	key, err := shell.SigningKey(r.c)

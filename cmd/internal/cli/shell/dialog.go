@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -16,8 +17,8 @@ import (
 // A Dialog takes the place of the terminal for a command that a page has begun.
 type Dialog interface {
 	io.Writer // for all other messages and results
-	// Describe takes words that are decoded from the bytes to be signed. A page shows them apart from those of a node.
-	Describe(text string)
+	// Show takes the review for the next question.
+	Show(screen.Review)
 	Confirm(ctx context.Context) bool
 	Sent(api.Outcome)
 
@@ -57,19 +58,19 @@ func InPage(c *cli.Context) bool { return dialogOf(c) != nil }
 // Describe shows the signer words that this program has decoded from the bytes to be signed. Words of a node take
 // [PrintMessage].
 func Describe(c *cli.Context, text string) {
-	if d := dialogOf(c); d != nil {
-		d.Describe(phrase.Escape(text))
+	if InPage(c) {
+		Preface(c).Signed = append(Preface(c).Signed, screen.Section{Facts: []screen.Fact{{Value: phrase.Escape(text)}}})
 	} else {
 		writeMessage(c, text)
 	}
 }
 
 // ConfirmInPage asks before a use of the key for which typing the command is consent enough. A button is not.
-func ConfirmInPage(c *cli.Context, description string) error {
+func ConfirmInPage(c *cli.Context, r screen.Review) error {
 	if !InPage(c) {
 		return nil
 	}
-	Describe(c, description)
+	ShowReview(c, r)
 	return Confirm(c, "Do this?")
 }
 

@@ -21,7 +21,7 @@ func ShowReview(c *cli.Context, r screen.Review) {
 	r = withPreface(r, *Preface(c))
 	*Preface(c) = screen.Review{}
 	if d := dialogOf(c); d != nil {
-		d.Describe(r.Terminal(true))
+		d.Show(r)
 		return
 	}
 	writeMessage(c, r.Terminal(c.Bool("verbose")))

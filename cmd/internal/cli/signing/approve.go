@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
@@ -254,13 +255,13 @@ func confirmInPage(c *cli.Context, step string, named []client.Pending) error {
 		return err
 	}
 	describer := shell.Describer(c, g)
-	description := []string{step}
+	var facts []screen.Fact
 	for _, p := range named {
 		said, err := describer.Command(p.Command)
 		if err != nil {
 			return err
 		}
-		description = append(description, said)
+		facts = append(facts, screen.Fact{Value: said})
 	}
-	return shell.ConfirmInPage(c, strings.Join(description, ""))
+	return shell.ConfirmInPage(c, screen.Review{Lead: step, Signed: []screen.Section{{Facts: facts}}})
 }

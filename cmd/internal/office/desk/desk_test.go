@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -59,7 +60,7 @@ func newRig(t *testing.T) *rig {
 	r.desk = New(t.Context(), NewGuard(prefix), r)
 	r.verb = func(ctx context.Context, a *Action, line forms.Line) int {
 		r.lines <- line
-		a.Describe("Pays 5 <b>EUR</b>.")
+		a.Show(screen.Review{Headline: "Pays 5 <b>EUR</b>"})
 		sheet, _ := userfiles.Read(a.Files(), line.Arguments[0], forms.MaxUpload)
 		fmt.Fprintf(a, "a node says %s: %.12s", line.Arguments[0], sheet)
 		if !a.Confirm(ctx) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -28,13 +29,13 @@ func (a *Action) Write(text []byte) (int, error) {
 // Files returns the uploads of the form. A file that the verb writes there becomes a download.
 func (a *Action) Files() userfiles.Store { return a.files }
 
-// Describe takes words that the verb has decoded from the bytes that it will sign. They replace those of an earlier step.
-func (a *Action) Describe(text string) {
+// Show takes the review for the next question. It replaces that of an earlier step.
+func (a *Action) Show(r screen.Review) {
 	a.change(func() {
 		if a.isAgreed {
 			a.view.Words, a.isAgreed = "", false
 		}
-		a.view.Words += text
+		a.view.Words += phrase.Escape(r.Terminal(true))
 	})
 }
 

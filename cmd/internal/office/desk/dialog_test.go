@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -84,9 +85,9 @@ func TestAnAnswerAboutAFileSignsNothing(t *testing.T) {
 func TestEachStepShowsItsOwnWords(t *testing.T) {
 	r := newRig(t)
 	r.verb = func(ctx context.Context, a *Action, _ forms.Line) int {
-		a.Describe("Registers sola.\n")
+		a.Show(screen.Review{Headline: "Registers sola"})
 		a.Confirm(ctx)
-		a.Describe("Sets meters.\n")
+		a.Show(screen.Review{Headline: "Sets meters"})
 		a.Confirm(ctx)
 		return 1
 	}
