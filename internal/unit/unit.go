@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 // KWh is the size in which people think of energy.
@@ -20,6 +21,8 @@ var energy = regexp.MustCompile(`^([kKMgGtT]?)[wW][hH]$`)
 var (
 	// typedNumber matches a number that people type, and the unit after it.
 	typedNumber = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
+
+	plainUnit = regexp.MustCompile(`^([kMGTP] )?[A-Za-z][A-Za-z0-9/_-]*$`)
 
 	hourly = regexp.MustCompile(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
 	watts  = regexp.MustCompile(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
@@ -123,8 +126,26 @@ func grouped(number string) string {
 	return strings.TrimSuffix(phrase.Group(whole)+"."+part, ".")
 }
 
-// Quantity writes register units exactly: "12.500 kWh", or "0.012500 MWh (12.5 kWh)". The unit is "" if it is unknown.
+// Quantity writes register units exactly, as [ForPeople] does: "12.5 kWh", or "19 connections". The unit is "" if it is unknown.
 func Quantity(n uint64, decimals uint8, market string) string {
+	number := Plain(n, decimals)
+	if market == "" && number == "1" {
+		return "1 unit"
+	}
+	return ForPeople(number, Name(cmp.Or(market, "units")))
+}
+
+// Name writes the unit of a market. It quotes one that could pass for a part of the number or of the sentence.
+func Name(market string) string {
+	if plainUnit.MatchString(market) {
+		return market
+	}
+	return quoted.Text(market)
+}
+
+// Fixed writes register units with all decimal places, for released results that scripts read:
+// "12.500 kWh", or "0.012500 MWh (12.5 kWh)". People get [Quantity].
+func Fixed(n uint64, decimals uint8, market string) string {
 	if market == "" {
 		market = "units"
 	}
@@ -136,7 +157,7 @@ func Cell(n uint64, decimals uint8, market string) string {
 	if InKWh("0", market) == "" {
 		return phrase.Decimal(n, decimals)
 	}
-	return Quantity(n, decimals, market)
+	return Fixed(n, decimals, market)
 }
 
 // PerKWh writes the price of a market's unit for a kWh, such as "0.0812 EUR per kWh" for 8120 minor units. It returns ""

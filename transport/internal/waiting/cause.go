@@ -12,7 +12,7 @@ import (
 // Units writes register units of a meter in the unit of its market.
 func Units(v *fsm.View, m oracle.Meter, n uint64) string {
 	market, _ := v.Oracle().Market(m.Market)
-	return unit.Quantity(n, m.Decimals, market.Unit)
+	return unit.Fixed(n, m.Decimals, market.Unit)
 }
 
 // Rejection returns the cause of a rejection as far as its reason shows it, with the remedy.

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 )
 
 const day = 24 * time.Hour
@@ -71,20 +72,33 @@ func times(n uint64, d time.Duration) time.Duration {
 	return time.Duration(n) * d
 }
 
-// Count writes a number of blocks or epochs, on a terminal with their duration.
+// Count writes a number of blocks or epochs. People get their duration instead, if the genesis is known.
 func (d Describer) Count(n uint64, unit string) string {
-	if d.Terminal && d.Genesis != nil {
-		if length := Length(&d.Genesis.Genesis, n, unit); length > 0 {
-			return phrase.Count(n, unit) + " (" + Duration(length) + ")"
-		}
+	if length := d.length(n, unit); d.Terminal && length > 0 {
+		return span.Exact(length.Milliseconds())
 	}
 	return phrase.Count(n, unit)
 }
 
-// span writes milliseconds as people type them on a terminal, and otherwise with the given function.
+// period is like Count for the epochs of a budget, whose duration a pipe gets too.
+func (d Describer) period(epochs uint64) string {
+	if length := d.length(epochs, "epoch"); !d.Terminal && length > 0 {
+		return phrase.Count(epochs, "epoch") + " (" + Duration(length) + ")"
+	}
+	return d.Count(epochs, "epoch")
+}
+
+func (d Describer) length(n uint64, unit string) time.Duration {
+	if d.Genesis == nil {
+		return 0
+	}
+	return Length(&d.Genesis.Genesis, n, unit)
+}
+
+// span writes milliseconds exactly for people, and otherwise with the given function.
 func (d Describer) span(ms int64, otherwise func(ms int64) string) string {
-	if length := times(uint64(ms), time.Millisecond); d.Terminal && length > 0 {
-		return Duration(length)
+	if d.Terminal {
+		return span.Exact(ms)
 	}
 	return otherwise(ms)
 }

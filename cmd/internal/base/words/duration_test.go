@@ -41,8 +41,9 @@ func TestOnlyATerminalShowsDurationsOfCounts(t *testing.T) {
 	g := &genesis.Signed{Genesis: genesis.Genesis{BlockMs: 5000, EpochBlocks: 720}}
 	terminal := Describer{Genesis: g, Terminal: true}
 	for _, test := range [][2]string{
-		{terminal.Count(1080, "block"), "1,080 blocks (90m)"},
-		{terminal.Count(336, "epoch"), "336 epochs (14d)"},
+		{terminal.Count(1080, "block"), "1 hour 30 minutes"},
+		{terminal.Count(336, "epoch"), "14 days"},
+		{Describer{Genesis: g}.period(336), "336 epochs (14d)"},
 		{terminal.Count(0, "epoch"), "0 epochs"},
 		{terminal.Count(math.MaxUint64, "epoch"), "18,446,744,073,709,551,615 epochs"},
 		{Describer{Terminal: true}.Count(336, "epoch"), "336 epochs"},

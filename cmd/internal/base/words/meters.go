@@ -79,7 +79,7 @@ func MeterTerms(ch fsm.MeterChange, counted string) []fsm.Field {
 		if ch.Decimals == nil {
 			return phrase.Number(n) + " register units"
 		}
-		return unit.Quantity(n, *ch.Decimals, counted)
+		return unit.Fixed(n, *ch.Decimals, counted)
 	}
 	return MeterTermsWith(ch, quantity, phrase.Duration)
 }

@@ -97,9 +97,8 @@ func (d Describer) budget(b *fsm.SetBudget) []string {
 	if b.Epochs == 0 {
 		return []string{fmt.Sprintf("REMOVES the budget for %s, with all that it has counted.", to)}
 	}
-	d.Terminal = true // nobody decides on a period by its epochs alone
 	return []string{
-		fmt.Sprintf("Limits the disbursements to %s: at most %s in any %s.", to, d.Amount(b.Amount), d.Count(b.Epochs, "epoch")),
+		fmt.Sprintf("Limits the disbursements to %s: at most %s in any %s.", to, d.Amount(b.Amount), d.period(b.Epochs)),
 		BeyondBudget,
 	}
 }

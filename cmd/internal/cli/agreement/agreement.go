@@ -186,7 +186,7 @@ func meterNotes(a api.Agreement, meters []api.Meter) (text string) {
 			continue
 		}
 		if m.Waiting > 0 {
-			rows = append(rows, []string{m.Meter, unit.Quantity(uint64(m.Waiting), m.Decimals, m.Unit)})
+			rows = append(rows, []string{m.Meter, unit.Fixed(uint64(m.Waiting), m.Decimals, m.Unit)})
 		}
 		if !covered[m.Market] && m.Until == 0 {
 			text, covered[m.Market] = text+"\nwarning: "+uncovered(a.Name(), m.Market)+"\n", true

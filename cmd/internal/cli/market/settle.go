@@ -124,7 +124,7 @@ func cutText(cut *api.Cut, counted string) string {
 	var parts []string
 	for i, n := range []api.Uint64{cut.Outside, cut.Waiting, cut.Lost} {
 		if n > 0 {
-			parts = append(parts, unit.Quantity(uint64(n), cut.Decimals, counted)+[]string{" outside its dates", " above its ceiling, which wait", " lost after a rebase"}[i])
+			parts = append(parts, unit.Fixed(uint64(n), cut.Decimals, counted)+[]string{" outside its dates", " above its ceiling, which wait", " lost after a rebase"}[i])
 		}
 	}
 	return "cut by the agreement: " + strings.Join(parts, "; ")
@@ -135,7 +135,7 @@ func unitsText(n uint64, decimals uint8, counted string) string {
 	if unit.InKWh("0", counted) == "" {
 		counted = ""
 	}
-	return unit.Quantity(n, decimals, counted)
+	return unit.Fixed(n, decimals, counted)
 }
 
 // marketUnits returns the unit of each market.
