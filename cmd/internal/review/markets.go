@@ -70,6 +70,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	k.agreed.apply(r.Earlier)
 	r.Words.Units = k.Units
 	r.note(k.Text(list))
 	return r.revertedMeters(ctx, k, list)

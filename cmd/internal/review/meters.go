@@ -12,10 +12,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // MeterComparison compares changes with the meters and markets of the cluster.
@@ -56,12 +58,28 @@ func AgreedMarkets(ctx context.Context, node *client.Client) (AgreedSince, error
 	}
 	for _, a := range agreements {
 		for _, line := range a.Lines {
-			deal := [3]string{a.Payer, a.Provider, line.Market}
-			agreed[deal] = min(line.From, cmp.Or(agreed[deal], line.From))
+			agreed.add([3]string{a.Payer, a.Provider, line.Market}, line.From)
 		}
 	}
 	return agreed, nil
 }
+
+// apply replaces the agreements that some commands set.
+func (a AgreedSince) apply(commands []envelope.Envelope) {
+	for _, e := range commands {
+		parsed, err := command.Parse(e)
+		if err != nil || parsed.Type != fsm.TypeSetAgreement {
+			continue
+		}
+		b := parsed.Body().(*fsm.SetAgreement)
+		maps.DeleteFunc(a, func(deal [3]string, _ int64) bool { return deal[0] == b.Payer && deal[1] == b.Provider })
+		for _, line := range b.Lines {
+			a.add([3]string{b.Payer, b.Provider, line.Market}, line.From)
+		}
+	}
+}
+
+func (a AgreedSince) add(deal [3]string, from int64) { a[deal] = min(from, cmp.Or(a[deal], from)) }
 
 // Leaves reports whether a meter has an agreement, and has none with the next payer, provider and market.
 func (a AgreedSince) Leaves(m api.Meter, next [3]string) bool {
