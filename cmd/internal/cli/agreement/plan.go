@@ -167,7 +167,7 @@ func (p *plan) refusal() error {
 // encode returns a payload in a form that can be compared.
 func encode(payload any) string { return string(strict.Encode(payload)) }
 
-// sign has the commands signed that are not posted yet, with one question for each step.
+// sign has the commands signed that are not posted yet, as one batch.
 func (p *plan) sign() error {
 	var remaining []signing.Step
 	for i, step := range steps {

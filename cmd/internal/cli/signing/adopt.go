@@ -113,7 +113,7 @@ func (a *adoption) end() {
 // concerns reports whether a command is worth a mention. A multisig command is stored for days after it took effect.
 func (a *adoption) concerns(l *leftover) bool {
 	isRecent := time.Since(time.UnixMilli(l.header.IssuedAt)) < command.SingleLife
-	isSameKind := l.Signed.PayloadType == a.list[0].PayloadType
+	isSameKind := len(a.list.ofKind(CommandName(l.Signed))) > 0
 	return l.fate != tookEffect || isRecent || isSameKind
 }
 
@@ -150,7 +150,7 @@ func (j *job) adoptMultisig() error {
 	}
 	a := j.beginAdoption(signers, nil)
 	if j.keep == nil || !j.c.IsSet("out") { // otherwise a stored command belongs to the document of another --out
-		j.list = words.Each(j.list, a.adopt)
+		copy(j.list, words.Each(j.list, a.adopt)) // a step shares its list with the batch
 	}
 	a.end()
 	return nil

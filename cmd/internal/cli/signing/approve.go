@@ -9,13 +9,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -25,10 +25,10 @@ func mayBeNamed(c *cli.Context, list client.InboxList) func(client.Listed) bool 
 		return func(one client.Listed) bool { return one.WaitsFor(list.Reader) }
 	}
 	named := map[envelope.Identity]bool{}
-	for _, group := range listedBatches(list) {
+	for _, group := range slices.Concat(listedBatches(list.Commands), listedSteps(list.Commands)) {
 		batch := idOfListed(group)
 		for _, one := range group {
-			named[one.ID] = slices.ContainsFunc(c.Args().Slice(), func(id string) bool {
+			named[one.ID] = named[one.ID] || slices.ContainsFunc(c.Args().Slice(), func(id string) bool {
 				return strings.EqualFold(id, batch) || strings.HasPrefix(one.ID.String(), strings.ToLower(id))
 			})
 		}
@@ -37,13 +37,13 @@ func mayBeNamed(c *cli.Context, list client.InboxList) func(client.Listed) bool 
 }
 
 // namedIn returns the commands that the arguments name by the first digits of their ids, or by the id of their
-// batch. With --all, it returns those that wait for the reader.
+// batch or step. With --all, it returns those that wait for the reader.
 func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 	if c.Bool("all") {
 		return slices.DeleteFunc(in.Commands, func(p client.Pending) bool { return !p.WaitsFor(in.Reader) }), nil
 	}
 	var named []client.Pending
-	batches := batchesOf(in.Commands)
+	batches := slices.Concat(batchesOf(in.Commands), stepsOf(in.Commands))
 	for _, id := range c.Args().Slice() {
 		if i := slices.IndexFunc(batches, func(group []client.Pending) bool { return len(group) > 1 && strings.EqualFold(id, batchOf(group).id()) }); i >= 0 {
 			// Those that the reader has declined stay out.
@@ -99,7 +99,7 @@ func commandApprove(c *cli.Context) error {
 	return withNamed(c, func(_ context.Context, _ *client.Client, in client.Inbox, named []client.Pending) error {
 		var status error
 		later := len(named)
-		for _, group := range batchesOf(named) {
+		for _, group := range questionsOf(c, named) {
 			later -= len(group)
 			err := approve(c, in, group, later)
 			doomed, isDoomed := errors.AsType[*review.Doomed](err)
@@ -120,11 +120,19 @@ func commandApprove(c *cli.Context) error {
 	})
 }
 
+// questionsOf groups the commands that take one question. A script gets a whole batch only by giving just its ID.
+func questionsOf(c *cli.Context, named []client.Pending) [][]client.Pending {
+	if isAttended(c) || c.NArg() == 1 {
+		return batchesOf(named)
+	}
+	return stepsOf(named)
+}
+
 // doomedIDs returns the ids of those commands of a batch against which the review has a reason.
 func doomedIDs(group []client.Pending, doomed *review.Doomed) (ids []string) {
-	for i, p := range group {
+	for i, e := range batchOf(group).ofKind(doomed.Name) {
 		if slices.ContainsFunc(doomed.Reasons, func(f review.Finding) bool { return f.Command == i }) {
-			ids = append(ids, review.ShortID(p.Command))
+			ids = append(ids, review.ShortID(e))
 		}
 	}
 	return ids
@@ -185,6 +193,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 	}
 	j.mode.Post = true
 	j.later = later
+	j.steps = words.Each(stepsOf(group), func(step []client.Pending) Step { return Step{N: len(step)} })
 	j.onward = "approve those that still wait: tallyvault command pending"
 	if err := j.signUnlessSigned(group); err != nil {
 		return err
@@ -211,7 +220,7 @@ func (j *job) signUnlessSigned(group []client.Pending) error {
 	if !signed {
 		return j.sign()
 	}
-	if err := confirmInPage(j.c, "You have signed this before. It is sent again, and takes effect if enough admins have signed.\n", group); err != nil {
+	if err := confirmInPage(j.c, group, "Send again", "You have signed this before. It takes effect if enough admins have signed."); err != nil {
 		return err
 	}
 	if len(group) > 1 {
@@ -224,7 +233,8 @@ func (j *job) signUnlessSigned(group []client.Pending) error {
 
 func commandDecline(c *cli.Context) error {
 	return withNamed(c, func(_ context.Context, nodes *client.Client, _ client.Inbox, named []client.Pending) error {
-		if err := confirmInPage(c, fmt.Sprintf("You DECLINE this for good, and take back your signature if you gave one. The other admins can still approve it.\n  Reason: %+q\n", c.String("reason")), named); err != nil {
+		const lead = "This is final, and takes back your signature if you gave one. The other admins can still approve it. Your reason: "
+		if err := confirmInPage(c, named, "Decline", lead+quoted.Text(c.String("reason"))); err != nil {
 			return err
 		}
 		for _, p := range named {
@@ -246,22 +256,17 @@ func commandDecline(c *cli.Context) error {
 }
 
 // confirmInPage asks about a step that has no question on the terminal, where the person types the id herself.
-func confirmInPage(c *cli.Context, step string, named []client.Pending) error {
+func confirmInPage(c *cli.Context, named []client.Pending, action, lead string) error {
 	if !shell.InPage(c) || len(named) == 0 {
 		return nil
 	}
-	g, err := shell.ReadGenesis(c)
+	r, err := briefOf(c, batchOf(named))
 	if err != nil {
 		return err
 	}
-	describer := shell.Describer(c, g)
-	var facts []screen.Fact
-	for _, p := range named {
-		said, err := describer.Command(p.Command)
-		if err != nil {
-			return err
-		}
-		facts = append(facts, screen.Fact{Value: said})
+	r.Headline, r.Lead = action+": "+r.Headline, lead
+	for i := range r.Warnings {
+		r.Warnings[i].Serious = false // no signature is added, so none needs a tick
 	}
-	return shell.ConfirmInPage(c, screen.Review{Lead: step, Signed: []screen.Section{{Facts: facts}}})
+	return shell.ConfirmInPage(c, r)
 }

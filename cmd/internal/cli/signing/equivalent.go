@@ -3,18 +3,17 @@ package signing
 import (
 	"errors"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // mayOffer reports whether a person is about to post new commands with one key. A script must get the command that it
 // has built, and so must a file and a run that continues an interrupted one.
 func (j *job) mayOffer() bool {
-	attended := shell.InPage(j.c) || terminal.IsKeyboard(j.c.App.Reader)
-	scripted := j.c.Bool("yes") || j.c.Bool("json")
 	onlyPosts := j.author && j.mode.Post && j.out == "" && len(j.c.StringSlice("key")) == 1
-	return attended && !scripted && onlyPosts && len(j.stored) == 0
+	return isAttended(j.c) && !j.c.Bool("json") && onlyPosts && len(j.stored) == 0
 }
 
 // signOrApprove signs the commands. If equivalent ones are posted, a person may sign those in their place, since
@@ -23,23 +22,23 @@ func (j *job) signOrApprove() error {
 	if !j.mayOffer() {
 		return j.sign()
 	}
-	report, err := j.review(j.list, review.FindEquivalent)
-	if err != nil {
-		return err
+	var posted []client.Pending
+	for _, kind := range words.GroupBy(j.list, CommandName) {
+		report, err := j.review(kind, review.FindEquivalent)
+		if err != nil {
+			return err
+		}
+		posted = append(posted, report.Equivalent...)
 	}
-	posted := report.Equivalent
-	if len(batchesOf(posted)) != 1 {
+	if len(posted) != len(j.list) || len(batchesOf(posted)) != 1 {
 		return j.sign()
 	}
 	own := j.list
 	j.list, j.author = batchOf(posted), false
-	id := review.ShortID(j.list[0])
-	if len(posted) > 1 {
-		id = j.list.id()
-	}
+	id := j.list.id()
 	shell.PrintMessage(j.c, "%s %s is already posted, and has the same effect. %s\nYour signature approves that command instead of posting a second one.\n",
 		CommandName(own[0]), id, review.Signatures(posted[0]))
-	err = j.signUnlessSigned(posted)
+	err := j.signUnlessSigned(posted)
 	if !errors.Is(err, shell.ErrDeclined) || shell.InPage(j.c) {
 		return err
 	}

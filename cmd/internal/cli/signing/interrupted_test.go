@@ -70,12 +70,12 @@ func TestAnUnknownOutcomeIsSaidOnce(t *testing.T) {
 }
 
 func TestTheAdviceToDeclineNamesEachHeldCommandOnce(t *testing.T) {
-	var group []client.Pending
+	group := postedSheet()[:1] // the findings count only the commands of their kind
 	for i := range 3 {
 		group = append(group, client.Pending{Command: envelope.Envelope{Payload: fmt.Append(nil, i)}})
 	}
-	ids := doomedIDs(group, &review.Doomed{Reasons: []review.Finding{{Command: 2}, {Command: 1}, {Command: 2}}})
-	if want := []string{review.ShortID(group[1].Command), review.ShortID(group[2].Command)}; !slices.Equal(ids, want) {
+	ids := doomedIDs(group, &review.Doomed{Name: "unknown", Reasons: []review.Finding{{Command: 2}, {Command: 1}, {Command: 2}}})
+	if want := []string{review.ShortID(group[2].Command), review.ShortID(group[3].Command)}; !slices.Equal(ids, want) {
 		t.Errorf("%v, want %v", ids, want)
 	}
 }

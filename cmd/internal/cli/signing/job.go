@@ -23,6 +23,9 @@ type job struct {
 	mode Mode
 	list batch
 
+	steps  []Step // they divide the list; nil for a single step
+	isStep bool   // the list is one of several steps
+
 	author  bool  // the verb has built the commands
 	reads   bool  // the person only reads them
 	signed  bool  // they have the signatures of this person already
@@ -90,7 +93,7 @@ func (j *job) preview() error {
 	if j.mode.Check {
 		return nil
 	}
-	return j.write()
+	return j.finish(j.eachStep(func(_ int, step *job) (Results, error) { return nil, step.write() }))
 }
 
 // sign explains the commands, asks for confirmation, and signs them with every --key.
@@ -164,7 +167,11 @@ func (j *job) confirm(action string) error {
 }
 
 // deliver writes the signed commands, and sends them if the flags say so.
-func (j *job) deliver() (results Results, err error) {
+func (j *job) deliver() (Results, error) {
+	return j.eachStep(func(_ int, step *job) (Results, error) { return step.deliverStep() })
+}
+
+func (j *job) deliverStep() (results Results, err error) {
 	if err := j.write(); err != nil || !j.mode.Sends() {
 		return nil, err
 	}

@@ -94,12 +94,14 @@ type waiting struct {
 }
 
 // printWaiting prints how many admins must still approve a posted command.
-func printWaiting(c *cli.Context, e envelope.Envelope, posted client.Posted) error {
+func (j *job) printWaiting(e envelope.Envelope, posted client.Posted) error {
 	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
 	text := fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n",
 		result.Command, review.ShortID(e), moreAdmins(posted.Missing), phrase.Quote(review.ShortID(e)))
-	if shell.InPage(c) {
+	if shell.InPage(j.c) {
 		text = fmt.Sprintf("%s %s waits for %s.\n", result.Command, review.ShortID(e), moreAdmins(posted.Missing))
+	} else if j.printsOneID() {
+		text = fmt.Sprintf("%s waits for %s.\n", result.Command, moreAdmins(posted.Missing))
 	}
-	return shell.PrintProse(c, result, text)
+	return shell.PrintProse(j.c, result, text)
 }

@@ -50,7 +50,7 @@ func commandApproveCommand() *cli.Command {
 		ArgsUsage: "ID...",
 		Description: `Shows in plain words what each command does, asks for confirmation, and signs it. The last
 admin who is needed sees the outcome. The first digits of an id are enough. Commands that were
-posted together, such as the deposits of one file, take one question and have an id for all.
+posted together, such as those of one sheet, take one question and have an id for all.
 
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
@@ -146,9 +146,12 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 	if err != nil {
 		return err
 	}
+	if shell.Brief(c, c.App.Writer) && !c.Bool("json") {
+		return printBatches(ctx, c, nodes, in, describer)
+	}
 	const shownLines = 20 // of a command in a batch
 	rows, text, together, batched := []pendingRow{}, "", "", map[envelope.Identity]bool{}
-	batches := batchesOf(in.Commands)
+	batches := stepsOf(in.Commands)
 	for _, group := range batches {
 		for _, p := range group {
 			batched[p.Command.Identity()] = len(group) > 1
@@ -164,13 +167,10 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 			return err
 		}
 		rows = append(rows, row)
-		if describer.Terminal && !c.Bool("verbose") {
-			row.Does = batch{p.Command}.lines(ctx, nodes, describer)
-		}
 		if len(row.Does) > shownLines && !c.Bool("verbose") && batched[p.Command.Identity()] {
 			row.Does = []string{row.Does[0], "(--verbose lists them)"}
 		}
-		text += row.text(p, in, shell.OutputWidth(c))
+		text += row.text([]client.Pending{p}, in, shell.OutputWidth(c))
 	}
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
@@ -179,6 +179,41 @@ func printPending(ctx context.Context, c *cli.Context, nodes *client.Client, in 
 		return err
 	}
 	return printDelayed(ctx, c, nodes, describer)
+}
+
+// printBatches is the list for a terminal, with one entry for each batch.
+func printBatches(ctx context.Context, c *cli.Context, nodes *client.Client, in client.Inbox, describer words.Describer) error {
+	var text strings.Builder
+	for _, group := range batchesOf(in.Commands) {
+		list := batchOf(group)
+		row := pendingRow{
+			Command: kindsOf(words.Each(list, CommandName)), Does: list.lines(ctx, nodes, describer),
+			deadline: Lookup(c, nodes).Deadline(ctx, group...),
+		}
+		text.WriteString(row.text(group, in, shell.OutputWidth(c)))
+	}
+	if err := shell.Prosef(c, "%s", text.String()+listEnd(in)); err != nil {
+		return err
+	}
+	return printDelayed(ctx, c, nodes, describer)
+}
+
+func kindsOf(names []string) string { return strings.Join(slices.Compact(names), ", ") }
+
+// declinesOf returns a sentence for each decision against commands of a batch.
+func declinesOf(group []client.Pending) []string {
+	var all []string
+	for _, p := range group {
+		for _, d := range p.Declined {
+			all = append(all, fmt.Sprintf("Declined by %s: %q", d.Principal, d.Reason))
+		}
+	}
+	return words.Each(words.GroupBy(all, func(text string) string { return text }), func(same []string) string {
+		if len(same) == len(group) {
+			return same[0]
+		}
+		return fmt.Sprintf("%s (%d of %d commands)", same[0], len(same), len(group))
+	})
 }
 
 // printDelayed lists the commands that wait for the admins' delay.
@@ -212,19 +247,20 @@ func pendingRowOf(p client.Pending, deadline review.Deadline, describer words.De
 	return row, nil
 }
 
-// text describes a command for the list.
-func (r pendingRow) text(p client.Pending, in client.Inbox, width terminal.Width) string {
+// text describes a command or a batch for the list.
+func (r pendingRow) text(group []client.Pending, in client.Inbox, width terminal.Width) string {
 	var b strings.Builder
-	id := review.ShortID(p.Command)
+	id := batchOf(group).id()
 	fmt.Fprintf(&b, "%s  %s\n", id, r.Command)
 	for _, line := range r.Does {
 		b.WriteString("  " + width.Paragraph(line, 110, "    "))
 	}
-	fmt.Fprintf(&b, "  %s %s\n", review.Signatures(p), r.deadline)
-	for _, d := range r.Declined {
-		fmt.Fprintf(&b, "  Declined by %s: %q\n", d.Principal, d.Reason)
+	fmt.Fprintf(&b, "  %s %s\n", review.Signatures(group[0]), r.deadline)
+	for _, line := range declinesOf(group) {
+		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	if in.MaySign && review.MayApprove(p, in.Reader) && !r.deadline.Passed() {
+	mayApprove := slices.ContainsFunc(group, func(p client.Pending) bool { return review.MayApprove(p, in.Reader) })
+	if in.MaySign && mayApprove && !r.deadline.Passed() {
 		fmt.Fprintf(&b, "  Next: tallyvault command approve %s\n", phrase.Quote(id))
 	}
 	return b.String()
@@ -251,35 +287,56 @@ func ReadGroups(ctx context.Context, node *client.Client, describer words.Descri
 	if err != nil {
 		return nil, list.Failed, err
 	}
-	var long []Group
-	wanted := map[envelope.Identity]bool{}
-	for _, group := range listedBatches(list) {
-		size := 0
-		for _, one := range group {
-			size += one.Size
-		}
-		isWhole := !slices.ContainsFunc(group, func(one client.Listed) bool { return !one.Whole })
-		if size > describedBytes && !isWhole && review.ListsMeters(group[0]) {
-			long = append(long, longGroup(list, group, size))
-			continue
-		}
-		for _, one := range group {
-			wanted[one.ID] = true
+	long := map[envelope.Identity]bool{}
+	for _, step := range listedSteps(list.Commands) {
+		isWhole := !slices.ContainsFunc(step, func(one client.Listed) bool { return !one.Whole })
+		isLong := sizeOf(step) > describedBytes && !isWhole && review.ListsMeters(step[0])
+		for _, one := range step {
+			long[one.ID] = isLong
 		}
 	}
-	list, err = node.FetchListed(ctx, list, func(one client.Listed) bool { return wanted[one.ID] })
-	list.Commands = slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !wanted[one.ID] })
-	return append(groupsOf(ctx, node, list.Inbox(), describer), long...), list.Failed, err
+	list, err = node.FetchListed(ctx, list, func(one client.Listed) bool { return !long[one.ID] })
+	list.Commands = slices.DeleteFunc(list.Commands, func(one client.Listed) bool { return !one.Whole && !long[one.ID] })
+	for _, group := range listedBatches(list.Commands) {
+		g := groupOf(ctx, node, group, long, describer)
+		g.setStanding(words.Each(group, func(one client.Listed) client.Pending { return one.Pending }), list.Reader, list.MaySign)
+		groups = append(groups, g)
+	}
+	return groups, list.Failed, err
 }
 
-// longGroup describes a batch without its payloads.
-func longGroup(list client.InboxList, group []client.Listed, size int) Group {
-	g := Group{ID: group[0].ID.String(), Command: group[0].Name}
+func sizeOf(list []client.Listed) (size int) {
+	for _, one := range list {
+		size += one.Size
+	}
+	return size
+}
+
+// groupOf describes a batch for a list. It only counts the long commands.
+func groupOf(ctx context.Context, node *client.Client, group []client.Listed, long map[envelope.Identity]bool, describer words.Describer) Group {
+	g := Group{ID: group[0].ID.String(), Command: kindsOf(words.Each(group, func(one client.Listed) string { return one.Name }))}
 	if len(group) > 1 {
 		g.ID = idOfListed(group)
 	}
-	g.Does = []string{fmt.Sprintf("%s with %s kB, which you see before you sign.", phrase.Count(uint64(len(group)), "command"), phrase.Number(uint64(size/1000)))}
-	g.setStanding(words.Each(group, func(one client.Listed) client.Pending { return one.Pending }), list.Reader, list.MaySign)
+	var described batch
+	var counted []client.Listed
+	for _, one := range group {
+		if long[one.ID] {
+			counted = append(counted, one)
+			continue
+		}
+		described = append(described, one.Command)
+		if parsed, err := command.Parse(one.Command); err == nil {
+			g.Objects = append(g.Objects, review.ObjectsOf(parsed)...)
+		}
+	}
+	if len(described) > 0 {
+		g.Does = described.lines(ctx, node, describer)
+	}
+	if len(counted) > 0 {
+		g.Does = append(g.Does, fmt.Sprintf("%s with %s kB of meters, which you see before you sign.",
+			phrase.Count(uint64(len(counted)), "command"), phrase.Number(uint64(sizeOf(counted)/1000))))
+	}
 	return g
 }
 
@@ -287,8 +344,8 @@ func longGroup(list client.InboxList, group []client.Listed, size int) Group {
 func (g *Group) setStanding(group []client.Pending, reader string, maySign bool) {
 	g.Commands = group
 	g.Standing = review.Signatures(group[0])
-	for _, d := range group[0].Declined {
-		g.Standing += fmt.Sprintf(" Declined by %s: %q.", d.Principal, d.Reason)
+	for _, line := range declinesOf(group) {
+		g.Standing += " " + line + "."
 	}
 	for _, p := range group {
 		if maySign && !p.DeclinedBy(reader) {
@@ -296,24 +353,4 @@ func (g *Group) setStanding(group []client.Pending, reader string, maySign bool)
 			g.Waits = g.Waits || review.MayApprove(p, reader)
 		}
 	}
-}
-
-// groupsOf describes the commands of an inbox for a list.
-func groupsOf(ctx context.Context, node *client.Client, in client.Inbox, describer words.Describer) (list []Group) {
-	for _, group := range batchesOf(in.Commands) {
-		first := group[0]
-		g := Group{ID: first.Command.Identity().String(), Command: CommandName(first.Command)}
-		g.setStanding(group, in.Reader, in.MaySign)
-		if len(group) > 1 {
-			g.ID = batchOf(group).id()
-		}
-		g.Does = batchOf(group).lines(ctx, node, describer)
-		for _, p := range group {
-			if parsed, err := command.Parse(p.Command); err == nil {
-				g.Objects = append(g.Objects, review.ObjectsOf(parsed)...)
-			}
-		}
-		list = append(list, g)
-	}
-	return list
 }

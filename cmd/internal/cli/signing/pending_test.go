@@ -35,7 +35,7 @@ func TestPendingText(t *testing.T) {
 		"complete, and declined": {"cleo", []string{"ann", "ben"}, "has all signatures", false},
 	} {
 		p := client.Pending{Signers: tt.signed, Required: 2, Declined: []client.Declined{{Principal: "cleo"}}, Expires: time.Now().Add(time.Hour)}
-		text := pendingRow{Signed: tt.signed, Missing: p.Missing()}.text(p, client.Inbox{Reader: tt.reader, MaySign: true}, terminal.None)
+		text := pendingRow{Signed: tt.signed, Missing: p.Missing()}.text([]client.Pending{p}, client.Inbox{Reader: tt.reader, MaySign: true}, terminal.None)
 		if !strings.Contains(text, tt.want) || strings.Contains(text, "Next: tallyvault command approve") != tt.next {
 			t.Errorf("%s: %s", name, text)
 		}

@@ -106,22 +106,38 @@ func (j *job) sendAll() (results Results, err error) {
 			}
 		}
 	}
-	j.adviseApproval(nodes, results)
+	j.printDeadline(nodes, results.waiting())
+	j.adviseApproval(results.waiting())
 	return results, nil
 }
 
-// adviseApproval prints how to approve the waiting commands together. Those of an interrupted run are a batch of their own.
-func (j *job) adviseApproval(nodes *client.Client, results Results) {
-	var waiting batch
-	for _, r := range results {
+func (l Results) waiting() (list batch) {
+	for _, r := range l {
 		if r.Waits {
-			waiting = append(waiting, r.Command)
+			list = append(list, r.Command)
 		}
 	}
-	j.printDeadline(nodes, waiting)
+	return list
+}
+
+// printsOneID reports whether a person reads the results of a batch, and needs only its ID.
+func (j *job) printsOneID() bool {
+	return (j.isStep || len(j.list) > 1) && shell.Brief(j.c, j.c.App.Writer)
+}
+
+// adviseApproval prints how to approve the waiting commands together. Those of an interrupted run are a batch of their own.
+func (j *job) adviseApproval(waiting batch) {
+	if shell.InPage(j.c) || j.isStep && j.printsOneID() {
+		return
+	}
 	for _, group := range words.GroupBy(waiting, func(e envelope.Envelope) int64 { return headerOf(e).IssuedAt }) {
-		if len(group) > 1 && !shell.InPage(j.c) {
-			shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(group), phrase.Quote(batch(group).id()))
+		switch id := batch(group).id(); {
+		case len(j.steps) > 1 && !j.printsOneID(): // Scripts run every printed approval, and each step has printed its own.
+			shell.PrintMessage(j.c, "\nThe steps must take effect in this order. The ID for all of them is %s.\n", id)
+		case len(group) > 1:
+			shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(group), phrase.Quote(id))
+		case j.printsOneID():
+			shell.PrintMessage(j.c, "Another admin approves it: tallyvault command approve %s\n", phrase.Quote(id))
 		}
 	}
 }
@@ -173,7 +189,7 @@ func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
 func (j *job) concludePosted(e envelope.Envelope, posted client.Posted) (Result, error) {
 	j.noteSent(e, "is posted")
 	ReportFailed(j.c, posted.Failed)
-	return Result{Command: e, Waits: true}, printWaiting(j.c, e, posted)
+	return Result{Command: e, Waits: true}, j.printWaiting(e, posted)
 }
 
 // conclude prints the outcome of a submission, after the wait that --wait-final demands. The error is for an end that

@@ -1,6 +1,7 @@
 // Package signing is the only way from a verb to the cluster: it builds, reviews, asks, signs and sends. A verb
-// describes its commands as a [Sequence] if each takes one signature, and as a [Multisig] if several admins sign. The
-// package also has the verbs command, sign and submit, which take the same way with commands that exist already.
+// describes its commands as a [Sequence] if each takes one signature, and as a [Multisig] if several admins sign.
+// [RunSteps] joins several kinds in one batch (steps.go, batch.go).
+// The package also has the verbs command, sign and submit, which take the same way with commands that exist already.
 //
 // A command that a verb has built is stored before it is sent, until its run is complete (stored.go). A later run with
 // the same cluster, era, signers and body adopts it instead of signing another (adopt.go), unless it has expired or can

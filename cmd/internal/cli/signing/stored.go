@@ -88,7 +88,7 @@ func (j *job) checkRest(check func() error) error {
 	if doomed, is := errors.AsType[*review.Doomed](err); is {
 		for _, f := range doomed.Reasons {
 			if f.Refusal != nil && f.Refusal.Code == string(fsm.Expired) { // a lower threshold ends a command early
-				j.forget(j.list[f.Command])
+				j.forget(j.list.ofKind(doomed.Name)[f.Command])
 			}
 		}
 	}

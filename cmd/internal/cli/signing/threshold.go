@@ -1,16 +1,14 @@
 package signing
 
 import (
-	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // A Multisig is threshold commands of one kind, which take one question.
@@ -41,6 +39,17 @@ func (m Multisig) job(c *cli.Context) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
+	list, err := m.unsigned(headers)
+	if err != nil {
+		return nil, err
+	}
+	j, err := newJob(c, list...)
+	j.author, j.out, j.keep = true, m.Out, m.Keep
+	j.onward = repeatRun
+	return j, err
+}
+
+func (m Multisig) unsigned(headers command.Headers) (batch, error) {
 	list := make(batch, m.N)
 	for i := range list {
 		h, err := headers.Threshold()
@@ -55,10 +64,7 @@ func (m Multisig) job(c *cli.Context) (*job, error) {
 			return nil, err
 		}
 	}
-	j, err := newJob(c, list...)
-	j.author, j.out, j.keep = true, m.Out, m.Keep
-	j.onward = repeatRun
-	return j, err
+	return list, nil
 }
 
 // RunThreshold runs one threshold command, for which --out names the file.
@@ -74,53 +80,6 @@ func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader)
 // RunSeveral is like [RunThreshold] for work that may need several commands.
 func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) error {
 	return RunSteps(c, []Step{{Command: name, N: n, Build: build}})
-}
-
-// A Step is the commands of one kind in a work that needs several kinds.
-type Step struct {
-	Command, Title string
-	N              int
-	Build          func(i int, h fsm.ThresholdHeader) any
-}
-
-// RunSteps runs each step that has commands, until one fails. With several steps, --out names files
-// for each: set-1-accounts.json and set-2-meters.json for set.json.
-func RunSteps(c *cli.Context, steps []Step) error {
-	steps = slices.DeleteFunc(steps, func(s Step) bool { return s.N == 0 })
-	mode, several := ModeOf(c), len(steps) > 1
-	if len(steps) > 0 && c.String("out") == "" && mode.ToFile() {
-		if several {
-			return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
-		} else if steps[0].N > 1 {
-			return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", steps[0].N)
-		}
-	}
-	var earlier batch
-	for n, s := range steps {
-		out := c.String("out")
-		if several {
-			shell.PrintMessage(c, "\nStep %d of %d: the %s\n", n+1, len(steps), s.Title)
-		}
-		if several && out != "" && out != "-" {
-			out = withSuffix(out, fmt.Sprintf("%d-%s", n+1, s.Title))
-		}
-		j, err := Multisig{Name: s.Command, N: s.N, Out: out, Build: func(i int, h fsm.ThresholdHeader) (any, error) { return s.Build(i, h), nil }}.job(c)
-		if err != nil {
-			return err
-		}
-		j.earlier = earlier
-		for _, later := range steps[n+1:] {
-			j.later += later.N
-		}
-		if err := j.finish(j.run()); err != nil {
-			return err
-		}
-		earlier = append(earlier, j.list...)
-	}
-	if several && !mode.Submit && !mode.Check {
-		shell.PrintMessage(c, "\nThe steps must take effect in this order.\n")
-	}
-	return nil
 }
 
 // withSuffix adds a suffix to the name of a file, before its ending.
