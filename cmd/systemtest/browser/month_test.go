@@ -90,12 +90,10 @@ func (m *fundMonth) addCompany() {
 	m.ann.begin("agreements", "sheet", agreements, "named", public, "meters", fileOfLines(m.t, "meters.csv", meters...))
 	m.ann.look("month-form")
 	commands := m.ann.agrees("agreements", "2,000.00 EUR", "m-4", postedForAll)
-	if commands != 4 {
-		m.t.Fatalf("%d questions, want one each for the key, the account, the agreement and the meters", commands)
+	if commands != 1 {
+		m.t.Fatalf("%d reviews, want one for the key, the account, the agreement and the meters", commands)
 	}
-	for _, words := range []string{"Registers tana as provider", companyIBAN, "0.50 EUR per kWh", "Sets terms of 5 meters"} {
-		m.ben.approves(words)
-	}
+	m.ben.approves("Add provider tana", companyIBAN, "0.50 EUR per kWh", "5 meters")
 	m.tana.comeIn()
 }
 

@@ -107,6 +107,9 @@ func commandApprove(c *cli.Context) error {
 			case isDoomed:
 				ids := doomedIDs(group, doomed)
 				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: %s\n", strings.Join(ids, ", "), doomed, howToDecline(ids))
+				if len(ids) < len(group) {
+					shell.PrintMessage(c, "The rest of the batch is NOT approved either. Approve it after that.\n")
+				}
 				status = shell.ExitStatus(shell.ExitRefused)
 			case c.Bool("all") && errors.Is(err, shell.ErrDeclined):
 				for _, p := range group {
