@@ -3,9 +3,7 @@ package explorer
 import (
 	"html/template"
 	"net/http"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/oracle"
@@ -33,7 +31,7 @@ type Action struct {
 	Question  string // identifies the open question
 	Words     string // decoded by that program from the bytes that it signs
 	Messages  string // its other output, which may repeat a node
-	Signed    bool   // the reader has agreed to sign
+	Signed    bool   // the reader's key has signed
 	Outcomes  []api.Outcome
 	Repeated  bool // the request is a form that was sent before
 
@@ -150,19 +148,15 @@ func (v *visit) action(a Action) actionView {
 	out := actionView{Frame: v.frame("", a.Title), Action: a}
 	out.Details = v.draw(out.Frame, a.Details)
 	var leaves []api.Uint64
-	var entry api.Uint64
 	for _, o := range a.Outcomes {
 		own := slices.Concat(o.Receipts, o.Notices)
 		if len(own) == 0 {
 			own = []api.Uint64{o.Leaf} // the command itself has a proof too
 		}
-		leaves, entry = append(leaves, own...), o.Entry
+		leaves = append(leaves, own...)
 	}
-	if entry > 0 { // the route of receipts does not wait for a node that is behind
-		reached, err := v.text(string(api.GetMarkets), stale("limit", "1", "min_index", decimalText(entry)))
-		if reached == nil && err == nil {
-			return out // the answer is on its way
-		}
+	if !v.reach(a.Outcomes) { // the route of receipts does not wait for a node that is behind
+		return out
 	}
 	out.More = max(0, len(leaves)-shownReceipts)
 	for _, leaf := range leaves[:len(leaves)-out.More] {
@@ -179,41 +173,36 @@ func (v *visit) action(a Action) actionView {
 	return out
 }
 
-// headerLine matches a line of the signed words that has a label and a value, such as the cluster or the nonce.
-var headerLine = regexp.MustCompile(`^  [a-z]+( [a-z]+)*  `)
-
-// Lines returns the signed words line by line, so that sentences wrap and stand out.
-func (a actionView) Lines() (lines []state) {
-	for line := range strings.Lines(a.Action.Words) {
-		class := map[bool]string{true: "in"}[strings.HasPrefix(line, " ")]
-		if headerLine.MatchString(line) {
-			class = "label"
-		}
-		lines = append(lines, state{Word: strings.TrimPrefix(line, "  "), Class: class})
+// reach waits until the node has applied some commands. It returns false while its response is on the way.
+func (v *visit) reach(outcomes []api.Outcome) bool {
+	if len(outcomes) == 0 {
+		return true
 	}
-	return lines
+	entry := outcomes[len(outcomes)-1].Entry
+	reached, err := v.text(string(api.GetMarkets), stale("limit", "1", "min_index", decimalText(entry)))
+	return reached != nil || err != nil
 }
 
-// Headline returns the title of the page for the state of the action.
-func (a actionView) Headline() string {
-	switch s := a.Action; {
-	case s.Headline != "":
-		return s.Headline
-	case s.State == ActionAsks:
-		return s.Title + "?"
-	case s.State == ActionRuns:
+// Summary returns a sentence for the state of the action.
+func (a Action) Summary() string {
+	switch {
+	case a.Headline != "":
+		return a.Headline
+	case a.State == ActionAsks:
+		return a.Title + "?"
+	case a.State == ActionRuns:
 		return "One moment."
-	case s.State == ActionUnknown:
+	case a.State == ActionUnknown:
 		return "The outcome is not known."
-	case !s.Signed:
+	case !a.Signed:
 		return "Nothing was signed."
-	case s.State == ActionRefused && len(s.Outcomes) > 0 && s.Outcomes[0].Accepted:
+	case a.State == ActionRefused && len(a.Outcomes) > 0 && a.Outcomes[0].Accepted:
 		return "Only a part was done."
-	case s.State == ActionRefused: // some of several commands may be posted
+	case a.State == ActionRefused: // some of several commands may be posted
 		return "It was not completed."
-	case len(s.Outcomes) == 0:
+	case len(a.Outcomes) == 0:
 		return "Signed. The other admins see it now."
-	case s.Outcomes[0].Result["waits_until"] != "":
+	case a.Outcomes[0].Result["waits_until"] != "":
 		return "Accepted. It waits for the admins' delay."
 	}
 	return "Signed and accepted."

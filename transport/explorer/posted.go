@@ -41,14 +41,19 @@ func (v *visit) posted(f frame) []Posted {
 	return a.posted
 }
 
+// sharedPages has the objects of the pages that show several.
+var sharedPages = map[string][]string{
+	"/treasury": {"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"},
+	"/nodes":    {"setting/committee", "protocol/", "node/"},
+}
+
 // pageObjects returns the objects that a page shows. A name that ends with a slash stands for all of its kind.
 func pageObjects(r *http.Request) []string {
 	value := r.PathValue
-	switch strings.TrimPrefix(r.Pattern, "GET ") {
+	pattern := strings.TrimPrefix(r.Pattern, "GET ")
+	switch pattern {
 	case "/payments/{id}":
 		return []string{"disbursement/" + value("id"), "withdrawal/" + value("id"), "pause/"}
-	case "/treasury":
-		return []string{"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"}
 	case "/markets/{market}":
 		return []string{"market/" + value("market")}
 	case "/disputes/{market}/{number}":
@@ -61,10 +66,8 @@ func pageObjects(r *http.Request) []string {
 		return []string{"principal/" + value("payer")}
 	case "/agreements/{payer}/{provider}":
 		return []string{"agreement/" + value("payer") + "/" + value("provider")}
-	case "/nodes":
-		return []string{"setting/committee", "protocol/", "node/"}
 	}
-	return nil
+	return sharedPages[pattern]
 }
 
 // postedOn returns the posted commands that belong to any of the objects.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html/template"
 	"maps"
 	"net/http"
 	"net/url"
@@ -245,6 +246,9 @@ func (v *visit) frame(here, title string) frame {
 	}
 	f.provisional = v.reads.Missing()
 	f.Pending = v.postedOn(f, pageObjects(v.request)...)
+	if c.Notice != nil {
+		f.Notice = v.draw(f, c.Notice(v.request, v.request.URL.Query().Get(noticeParameter)))
+	}
 	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
 		if c.Condition == "no_majority" || c.Condition == api.NodeCutOff {
@@ -265,6 +269,7 @@ type frame struct {
 	Reader   api.Reader     // without a name if there is no key
 	Outage   *api.Condition // why no figure can change now, or nil
 	Pending  []Posted       // the posted commands of the page's objects
+	Notice   template.HTML  // the outcome of the action that has led here
 	Version  string
 	Index    api.Uint64 // log entry that the page reflects
 	visit    *visit

@@ -71,6 +71,7 @@ func (v verbs) Run(ctx context.Context, a *desk.Action, line forms.Line) int {
 		}
 	}
 	args := slices.Concat([]string{"tallyvault"}, line.Words, flags, []string{"--"}, line.Arguments)
+	defer v.pages.present.Load().posted.outdated.Store(true)
 	return v.nested(shell.Within(ctx, c), args, dialog{a, v.pages, line.Passphrase})
 }
 

@@ -31,6 +31,7 @@ type ownPages struct {
 type keyPages struct {
 	c       *cli.Context // names both
 	access  *access
+	posted  *postedList
 	handler http.Handler
 }
 
@@ -101,12 +102,12 @@ func (o *ownPages) connect(c *cli.Context) error {
 	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	var pages http.Handler
 	if o.actions != nil {
-		config.FormToken, config.ButtonFor = o.guard.FormToken, desk.ButtonFor
+		config.FormToken, config.ButtonFor, config.Notice = o.guard.FormToken, desk.ButtonFor, o.actions.Notice
 		pages = o.actions.Handler(explorer.New(config))
 	} else {
 		pages = explorer.New(config)
 	}
-	o.present.Store(&keyPages{c: c, access: access, handler: access.watch(pages)})
+	o.present.Store(&keyPages{c: c, access: access, posted: posted, handler: access.watch(pages)})
 	return nil
 }
 

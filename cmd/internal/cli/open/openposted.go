@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -31,6 +32,8 @@ var errStillLoading = &api.Problem{Cause: "They are still loading, so the list m
 type postedList struct {
 	ctx  context.Context // of all reads
 	read func(context.Context, phrase.Money) ([]explorer.Posted, error)
+	// outdated is set after an action. A read that began earlier may lack its commands, and is repeated.
+	outdated atomic.Bool
 
 	mu      sync.Mutex
 	running chan struct{}     // closed at the end of the present read; nil if there is none
@@ -47,7 +50,11 @@ func (p *postedList) begin(money phrase.Money) <-chan struct{} {
 	}
 	p.running = make(chan struct{})
 	go func() { // it ends with ctx
+		p.outdated.Store(false)
 		list, err := p.read(p.ctx, money)
+		for p.outdated.Swap(false) {
+			list, err = p.read(p.ctx, money)
+		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.last, p.err = list, err

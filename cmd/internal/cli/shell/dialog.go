@@ -20,6 +20,8 @@ type Dialog interface {
 	// Show takes the review for the next question.
 	Show(screen.Review)
 	Confirm(ctx context.Context) bool
+	// Signed takes the objects of a command that the key has signed. A yes alone is no signature.
+	Signed(objects []string)
 	Sent(api.Outcome)
 
 	// Files has the uploads of the form, and takes the files for download.
@@ -101,6 +103,13 @@ func UseKeyInPage(c *cli.Context, path string) error {
 		return d.UseKey(path)
 	}
 	return nil
+}
+
+// NoteSigned lets a page report the signature of a command, and return to one of its objects.
+func NoteSigned(c *cli.Context, objects []string) {
+	if d := dialogOf(c); d != nil {
+		d.Signed(objects)
+	}
 }
 
 // NoteOutcome lets a page show the receipts of a command that was logged.

@@ -63,9 +63,18 @@ func (j *job) claimStored() {
 // signOnce signs a command, unless an interrupted run has done so.
 func (j *job) signOnce(e envelope.Envelope, keys ...crypto.Signer) (envelope.Envelope, error) {
 	if s := j.storedAs(e); s != nil {
+		shell.NoteSigned(j.c, nil)
 		return s.Signed, nil
 	}
-	return command.SignWith(e, keys...)
+	signed, err := command.SignWith(e, keys...)
+	if err != nil || !shell.InPage(j.c) {
+		return signed, err
+	}
+	parsed, err := command.Parse(e)
+	if err == nil {
+		shell.NoteSigned(j.c, review.ObjectsOf(parsed))
+	}
+	return signed, err
 }
 
 func (j *job) isDone(e envelope.Envelope) bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -34,9 +35,8 @@ type Action struct {
 	answers chan string     // of the open question
 	changed chan struct{}   // closed at the next change of the state
 	stopped bool            // the person has answered with no, or not at all
-	// agreedWords are those of all questions that she has answered with yes. isAgreed says that they include view.Words.
-	agreedWords string
-	isAgreed    bool
+	// unsigned is the review that has a yes, until the verb has signed it.
+	unsigned string
 }
 
 // A view is the state of an action at one moment.
@@ -44,6 +44,11 @@ type view struct {
 	explorer.Action
 	program   Program
 	form      forms.Prefilled
+	review    screen.Review   // of the last question about a signature
+	agreed    bool            // a question had a yes. A check can still prevent the signature
+	again     bool            // the review had a yes before
+	unticked  bool            // the last answer lacked a tick
+	objects   []string        // of the signed commands
 	doubt     *doubt.Question // the open question, if it is about a file
 	rows      []words.Rows
 	steps     []words.Step
@@ -97,7 +102,7 @@ func trimLines(text string) string { return strings.TrimLeft(strings.TrimRight(t
 
 func (a *Action) end(status int, downloads []forms.Download) {
 	a.change(func() {
-		a.view.Messages, a.view.Words = a.takeOutput(), a.agreedWords
+		a.view.Messages = a.takeOutput()
 		a.view.downloads = downloads
 		switch {
 		case a.stopped && !a.view.Signed:
@@ -105,6 +110,8 @@ func (a *Action) end(status int, downloads []forms.Download) {
 			a.view.Messages, a.view.rows, a.view.downloads = "", nil, nil
 		case status == exitUnknown:
 			a.view.State = explorer.ActionUnknown
+		case a.stopped:
+			a.view.State, a.view.Headline = explorer.ActionRefused, "You cancelled. Only the earlier steps are signed."
 		case status == 0:
 			a.view.State = explorer.ActionDone
 		default:
@@ -116,7 +123,7 @@ func (a *Action) end(status int, downloads []forms.Download) {
 // withdraw ends an action unless the person has agreed to it. It reports whether the action has ended, or soon will.
 func (a *Action) withdraw() (ends bool) {
 	a.change(func() {
-		if ends = !a.view.Signed || a.view.State != explorer.ActionRuns; ends {
+		if ends = !a.view.agreed || a.view.State != explorer.ActionRuns; ends {
 			a.stopped = true
 			a.cancel()
 		}

@@ -25,6 +25,14 @@ func showAction(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, n
 		pages.ShowContent(w, r, http.StatusOK, now.Title, now.doubtPage)
 		return
 	}
+	if now.State == explorer.ActionAsks {
+		status := http.StatusOK
+		if now.Repeated {
+			status = http.StatusConflict
+		}
+		pages.ShowContent(w, r, status, now.subject()+"?", now.reviewPage)
+		return
+	}
 	shown := now.Action
 	shown.Headline, shown.Details = now.headline(), now.details
 	if now.isRefusedForRows() {
@@ -42,15 +50,19 @@ func (v view) hasOpenRows() bool {
 	return slices.ContainsFunc(v.rows, func(rows words.Rows) bool { return rows.Open })
 }
 
-// headline returns the title of an outcome with files or open rows, or else "".
+// headline returns the title of an outcome that its state does not describe, or else "".
 func (v view) headline() string {
 	refused, done := v.State == explorer.ActionRefused, v.State == explorer.ActionDone
 	switch {
+	case v.Headline != "":
+		return v.Headline
+	case done && v.form.ID == "decline":
+		return "You have declined."
 	case (done || v.form.OnlyReads) && len(v.downloads) > 0 && v.downloads[0].Content == nil:
 		return "This download has ended."
 	case done && len(v.downloads) > 0:
 		return "Your download is ready."
-	case refused && v.form.OnlyReads && len(v.downloads) > 0:
+	case refused && (v.form.OnlyReads || v.agreed && !v.Signed) && len(v.downloads) > 0:
 		return "The download is not complete."
 	case (done || refused) && v.form.OnlyReads:
 		return "There is no download."
@@ -128,10 +140,14 @@ type step struct {
 }
 
 func (v view) details(visitor explorer.Visitor) (template.HTML, error) {
+	return render("details", v.detailsFor(visitor))
+}
+
+func (v view) detailsFor(visitor explorer.Visitor) details {
 	d := details{Visitor: visitor, program: v.program, ID: v.ID, Downloads: v.downloads}
 	if v.State == explorer.ActionRuns {
 		d.Progress = &v.progress
-		return render("details", d)
+		return d
 	}
 	ended := v.State != explorer.ActionAsks // a button would end the question
 	for _, open := range []bool{true, false} {
@@ -147,7 +163,7 @@ func (v view) details(visitor explorer.Visitor) (template.HTML, error) {
 	if ended {
 		d.Steps = append(d.stepsAfter(v), words.Each(v.steps, d.stepOf)...)
 	}
-	return render("details", d)
+	return d
 }
 
 func (d details) tableOf(rows words.Rows, withSteps bool) table {
@@ -174,7 +190,7 @@ func (d details) stepOf(s words.Step) step {
 // stepsAfter returns the form that follows a success, or the same one after a failure. Both keep the person's values.
 func (d details) stepsAfter(v view) []step {
 	switch {
-	case v.State == explorer.ActionDone && (v.Signed || len(v.downloads) > 0):
+	case v.State == explorer.ActionDone && (v.agreed || len(v.downloads) > 0):
 		next := step{Text: v.form.Then}
 		if form, has := forms.Named(v.form.Next); has {
 			next.Button, next.Link = form.Title, d.Prefix+buttonTo(forms.Prefilled{Form: form, Values: v.form.Values}).Path

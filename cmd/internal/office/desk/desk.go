@@ -1,8 +1,11 @@
 // Package desk lets one browser act in the pages of "tallyvault open".
 //
 // A form of package forms starts an [Action]: the same verb as on the command line, with the same checks. Where the verb would ask on
-// the terminal, it waits, and a page shows its words. A second form answers. So the browser never has the key or the
+// the terminal, it waits, and a page shows its review. A second form answers. So the browser never has the key or the
 // bytes to sign, and nothing can change between the question and the signature.
+//
+// A plain success returns to the page of its object, with a notice. A refused value returns to its form. Each other
+// outcome has a page of its own.
 //
 // Uploads and downloads stay in memory: uploads until the verb ends, and downloads until the next action begins.
 //
@@ -21,6 +24,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"mime"
 	"mime/multipart"
@@ -126,9 +130,9 @@ func (d *Desk) begin(w http.ResponseWriter, r *http.Request, pages *explorer.Pag
 	if !known {
 		return unknownForm
 	}
-	f, mistake := forms.Read(form, r.PostForm, cmp.Or(r.MultipartForm, &multipart.Form{}).File)
-	if mistake != nil {
-		d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: f.Values}, mistake)
+	f, err := forms.Read(form, r.PostForm, cmp.Or(r.MultipartForm, &multipart.Form{}).File)
+	if mistake, is := errors.AsType[*forms.Mistake](err); is {
+		d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: f.Values}, d.backOf(r), mistake)
 		return nil
 	}
 	a, repeated, why := d.start(idOf(f, r.PostFormValue("token")), f, d.backOf(r))
@@ -151,15 +155,23 @@ func idOf(f *forms.Filled, token string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// backOf returns the path of the page at which the person began. The page of a form passes it on.
+// backOf returns the path of the page at which the person began. The page of a form passes it on, and so does
+// that of an action, unless its open rows need further decisions.
 func (d *Desk) backOf(r *http.Request) string {
 	if back := r.FormValue("back"); strings.HasPrefix(back, "/") {
 		return back
 	}
-	if page, own := strings.CutPrefix(r.Referer(), "http://"+r.Host+d.prefix+"/"); own {
-		return "/" + page
+	page, own := strings.CutPrefix(r.Referer(), "http://"+r.Host+d.prefix+"/")
+	if !own {
+		return "/"
 	}
-	return "/"
+	id, _, _ := strings.Cut(strings.TrimPrefix("/"+page, explorer.ActPath+"/"), "?")
+	if a := d.find(id); a != nil {
+		if earlier := a.await(r.Context(), 0); !earlier.hasOpenRows() {
+			return earlier.Back
+		}
+	}
+	return "/" + page
 }
 
 // start begins an action in place of one that has signed nothing. For a form that was sent before, it returns
@@ -191,7 +203,15 @@ func (d *Desk) show(w http.ResponseWriter, r *http.Request, pages *explorer.Page
 	if a == nil {
 		return forgotten
 	}
-	showAction(w, r, pages, a.await(r.Context(), pageWait))
+	now := a.await(r.Context(), pageWait)
+	switch mistake := now.mistake(); {
+	case mistake != nil:
+		d.showForm(w, r, pages, now.form, now.Back, mistake)
+	case now.isPlainSuccess() && !r.URL.Query().Has("details"):
+		pages.Return(w, r, now.Action, now.objects)
+	default:
+		showAction(w, r, pages, now)
+	}
 	return nil
 }
 
@@ -209,7 +229,7 @@ func (d *Desk) answer(w http.ResponseWriter, r *http.Request, pages *explorer.Pa
 	if a == nil {
 		return forgotten
 	}
-	if !a.answer(r.PostFormValue("question"), r.PostFormValue("answer")) {
+	if !a.answer(r.PostForm) {
 		return d.showAgain(w, r, pages, a)
 	}
 	http.Redirect(w, r, d.prefix+explorer.ActPath+"/"+a.id, http.StatusSeeOther)

@@ -66,12 +66,13 @@ func newRig(t *testing.T) *rig {
 		if !a.Confirm(ctx) {
 			return 1
 		}
+		a.Signed(nil)
 		r.signed.Add(1)
 		<-r.sending
 		return 0
 	}
 	t.Cleanup(r.desk.Close)
-	r.handler = r.desk.Handler(explorer.New(explorer.Config{Prefix: prefix, Own: true, Clock: time.Now, Read: r.read, FormToken: r.desk.FormToken}))
+	r.handler = r.desk.Handler(explorer.New(explorer.Config{Prefix: prefix, Own: true, Clock: time.Now, Read: r.read, FormToken: r.desk.FormToken, Notice: r.desk.Notice}))
 	w := httptest.NewRecorder()
 	r.desk.Admit(w)
 	r.cookie, _ = http.ParseSetCookie(w.Header().Get("Set-Cookie"))
@@ -99,7 +100,9 @@ func (r *rig) form(verb string) url.Values {
 // page returns the page of an action once it no longer runs.
 func (r *rig) page(path string) string {
 	for {
-		if w := r.send(r.request(path, nil)); w.Header().Get("Refresh") == "" || w.Code != http.StatusOK {
+		if w := r.send(r.request(path, nil)); w.Code == http.StatusSeeOther {
+			path = w.Header().Get("Location")
+		} else if w.Header().Get("Refresh") == "" || w.Code != http.StatusOK {
 			return w.Body.String()
 		}
 	}

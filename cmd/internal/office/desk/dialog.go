@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -31,16 +32,21 @@ func (a *Action) Files() userfiles.Store { return a.files }
 
 // Show takes the review for the next question. It replaces that of an earlier step.
 func (a *Action) Show(r screen.Review) {
+	a.change(func() { a.view.review, a.view.again, a.view.Messages = r, false, "" })
+}
+
+// Signed records that the key has signed a command about some objects.
+func (a *Action) Signed(objects []string) {
 	a.change(func() {
-		if a.isAgreed {
-			a.view.Words, a.isAgreed = "", false
-		}
-		a.view.Words += phrase.Escape(r.Terminal(true))
+		a.view.Words += a.unsigned
+		a.view.Signed, a.unsigned = true, ""
+		a.view.objects = append(a.view.objects, objects...)
 	})
 }
 
-// Sent takes the outcome of a command.
+// Sent takes the outcome of a command, whose signature may be from an earlier run.
 func (a *Action) Sent(o api.Outcome) {
+	a.Signed(nil)
 	a.change(func() { a.view.Outcomes = append(slices.Clip(a.view.Outcomes), o) })
 }
 
@@ -90,7 +96,7 @@ func (a *Action) ask(ctx context.Context, q *doubt.Question) string {
 		a.answers = answers
 		a.view.State, a.view.Question, a.view.doubt = explorer.ActionAsks, id, q
 		if q == nil {
-			a.view.Messages = a.takeOutput()
+			a.liftWarnings()
 		}
 	})
 	select {
@@ -99,12 +105,22 @@ func (a *Action) ask(ctx context.Context, q *doubt.Question) string {
 	case <-ctx.Done():
 	case <-time.After(questionLife):
 	}
-	a.answer(id, "") // unless the person was faster
+	a.answer(url.Values{"question": {id}}) // unless the person was faster
 	return <-answers
 }
 
-// answer answers a question, and reports whether it was open.
-func (a *Action) answer(question, answer string) (open bool) {
+// liftWarnings moves the warnings among the new messages to the top of the review.
+func (a *Action) liftWarnings() {
+	lifted, rest := screen.SplitWarnings(a.takeOutput())
+	all := slices.Concat(lifted, a.view.review.Warnings)
+	a.view.review.Warnings = nil
+	a.view.review.Warn(all...)
+	a.view.Messages = trimLines(a.view.Messages + "\n" + rest)
+}
+
+// answer takes the form of a question, and reports whether that was open. It stays open if a tick is missing.
+func (a *Action) answer(form url.Values) (open bool) {
+	question, answer := form.Get("question"), form.Get("answer")
 	a.change(func() {
 		if open = a.view.State == explorer.ActionAsks && question == a.view.Question; !open {
 			return
@@ -113,8 +129,12 @@ func (a *Action) answer(question, answer string) (open bool) {
 		case a.stopped:
 			answer = ""
 		case a.view.doubt != nil: // without a choice, the verb names the other ways to answer
+		case answer == sign && !isTicked(a.view.review, form):
+			a.view.unticked = true
+			return
 		case answer == sign:
-			a.agree()
+			a.view.agreed, a.view.again, a.view.unticked = true, true, false
+			a.unsigned = phrase.Escape(a.view.review.Terminal(true))
 		default:
 			a.stopped = true
 		}
@@ -122,12 +142,4 @@ func (a *Action) answer(question, answer string) (open bool) {
 		a.answers <- answer
 	})
 	return open
-}
-
-// agree records the words of the open question. A second question about the same words adds nothing.
-func (a *Action) agree() {
-	if !a.isAgreed {
-		a.agreedWords += a.view.Words
-	}
-	a.view.Signed, a.isAgreed = true, true
 }

@@ -87,16 +87,17 @@ func TestEachStepShowsItsOwnWords(t *testing.T) {
 	r.verb = func(ctx context.Context, a *Action, _ forms.Line) int {
 		a.Show(screen.Review{Headline: "Registers sola"})
 		a.Confirm(ctx)
+		a.Signed(nil)
 		a.Show(screen.Review{Headline: "Sets meters"})
 		a.Confirm(ctx)
 		return 1
 	}
 	path, first := r.ask(r.upload("agreements", []byte("a")))
 	_, second := r.ask(r.request(path, first))
-	r.has(r.page(path), "Sets meters.", "!Registers sola.", "Cancel does not undo", "!Nothing is signed yet")
+	r.has(r.page(path), "Sets meters?", "!Registers sola", "Cancel does not undo", "!Nothing is signed yet")
 	second.Set("answer", "cancel")
 	r.send(r.request(path, second))
-	r.has(r.page(path), "It was not completed.", "may be posted all the same", "Registers sola.", "!Sets meters.")
+	r.has(r.page(path), "Only the earlier steps are signed.", "may be posted all the same", "Registers sola.", "!Sets meters.")
 }
 
 func TestDownloadsAreForOneBrowserUntilItsNextTask(t *testing.T) {
@@ -131,6 +132,7 @@ func TestOpenRowsGetButtonsAfterTheQuestion(t *testing.T) {
 		rows := append([]words.Row{{Line: 3, Text: "<i>odd\u202e", Steps: steps}}, make([]words.Row, shownRows)...)
 		a.List(words.Rows{Title: "Needs a decision", Open: true, List: rows})
 		a.Confirm(ctx)
+		a.Signed(nil)
 		return 1
 	}
 	path, form := r.ask(r.upload("correct-sheet", []byte("a")))

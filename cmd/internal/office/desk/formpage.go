@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -20,7 +19,10 @@ import (
 //go:embed pages/*.html
 var pageFiles embed.FS
 
-var templates = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(pageFiles, "pages/*.html")) })
+var templates = sync.OnceValue(func() *template.Template {
+	functions := template.FuncMap{"passages": passages, "hasColumns": hasColumns}
+	return template.Must(template.New("").Funcs(functions).ParseFS(pageFiles, "pages/*.html"))
+})
 
 // render draws a part of a page.
 func render(name string, data any) (template.HTML, error) {
@@ -67,16 +69,17 @@ func (d *Desk) showTasks(w http.ResponseWriter, r *http.Request, pages *explorer
 type formPage struct {
 	explorer.Visitor
 	forms.Form
-	Back, Mistake string
+	Back          string
+	Mistake       *forms.Mistake
 	Usual, Folded []input
-	Unfold        bool // a folded field has a value
+	Unfold        bool // a folded field has a value or a mistake
 }
 
 // An input is a field as a page shows it.
 type input struct {
 	forms.Field
-	Value string
-	Names []string // to choose from
+	Value, Mistake string
+	Names          []string // to choose from
 }
 
 func (d *Desk) showNewForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
@@ -84,24 +87,42 @@ func (d *Desk) showNewForm(w http.ResponseWriter, r *http.Request, pages *explor
 	if !known {
 		return unknownForm
 	}
-	d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: r.URL.Query()}, nil)
+	d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: r.URL.Query()}, d.backOf(r), nil)
 	return nil
 }
 
+// mistake returns the verb's refusal if it belongs into the form. Rows, steps and downloads need the page of the action.
+func (v view) mistake() *forms.Mistake {
+	if v.State != explorer.ActionRefused || v.agreed || v.Signed || len(v.steps)+len(v.downloads) > 0 {
+		return nil
+	}
+	messages := v.Messages
+	for _, rows := range v.rows {
+		if slices.ContainsFunc(v.form.Fields, forms.Field.IsUpload) || len(rows.List) != 1 || len(rows.List[0].Steps) > 0 {
+			return nil
+		}
+		messages += "\n" + rows.List[0].Text // the verb reads its arguments as a sheet of one row
+	}
+	return v.form.MistakeIn(trimLines(messages))
+}
+
 // showForm shows a form, and the mistake with which it was sent, if any.
-func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, f forms.Prefilled, mistake error) {
-	status, empty := http.StatusOK, formPage{Form: f.Form, Back: d.backOf(r)}
+func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, f forms.Prefilled, back string, mistake *forms.Mistake) {
+	status, empty := http.StatusOK, formPage{Form: f.Form, Back: back, Mistake: mistake}
 	if mistake != nil {
-		status, empty.Mistake = http.StatusBadRequest, sentence.End(mistake.Error())
+		status = http.StatusBadRequest
 	}
 	pages.ShowContent(w, r, status, f.Title, func(v explorer.Visitor) (template.HTML, error) {
 		page := empty
 		page.Visitor = v
 		for _, field := range f.FieldsFor(f.Values) {
 			in := d.inputOf(f, field, v)
+			if mistake != nil && mistake.Field == field.Name {
+				in.Mistake = mistake.Text
+			}
 			if field.Seldom {
 				page.Folded = append(page.Folded, in)
-				page.Unfold = page.Unfold || in.Value != ""
+				page.Unfold = page.Unfold || in.Value != "" || in.Mistake != ""
 			} else {
 				page.Usual = append(page.Usual, in)
 			}
@@ -113,7 +134,7 @@ func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.
 func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor) input {
 	in := input{Field: field, Value: f.Values.Get(field.Name), Names: namesFor(field.Suggests, v)}
 	if field.Label == "" {
-		in.Label, in.Hint = "--"+field.Name, d.program.Usage(f.Verb(f.Values), field.Name)
+		in.Label, in.Hint = field.Title(), d.program.Usage(f.Verb(f.Values), field.Name)
 	}
 	if field.Kind == forms.Month { // it has no usual value: a late file would become the claim of another month
 		for ago := range claim.Month(proposedMonths) {

@@ -1,7 +1,6 @@
 package forms
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"mime/multipart"
@@ -11,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 )
 
 // A Line is a command line without the flags for the cluster and the key.
@@ -31,7 +31,7 @@ type Filled struct {
 	digests []string // of the uploads
 }
 
-// Read turns the values and files of a request into a command line. Its error is for the person. The result has
+// Read turns the values and files of a request into a command line. Its error is a [*Mistake]. The result has
 // her values even then.
 func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHeader) (*Filled, error) {
 	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
@@ -48,11 +48,11 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 		if field.Kind == Secret {
 			f.Line.Passphrase = values.Get(field.Name)
 			if f.Line.Passphrase != values.Get(field.Name+"-again") {
-				return f, fmt.Errorf("%s: the two differ, so type both again", field.Label)
+				return f, &Mistake{field.Name, field.Title() + ": the two differ, so type both again."}
 			}
 		}
 		if err := f.add(field, uploads[field.Name]); err != nil {
-			return f, fmt.Errorf("%s: %w", cmp.Or(field.Label, field.Name), err)
+			return f, &Mistake{field.Name, field.Title() + ": " + sentence.End(err.Error())}
 		}
 	}
 	if form.Out != "" {

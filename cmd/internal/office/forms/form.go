@@ -6,6 +6,7 @@
 package forms
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -73,6 +74,9 @@ type Field struct {
 
 // Option is one value of a choice.
 type Option struct{ Value, Label string }
+
+// Title returns the label of the field, or else its flag.
+func (f Field) Title() string { return cmp.Or(f.Label, "--"+f.Name) }
 
 // IsUpload reports whether the field takes files.
 func (f Field) IsUpload() bool { return f.Kind == File || f.Kind == Files || f.Kind == Samples }

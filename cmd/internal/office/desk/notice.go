@@ -1,0 +1,48 @@
+package desk
+
+import (
+	"html/template"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/explorer"
+)
+
+// A notice is the short form of a plain success, above the page of its object.
+type notice struct {
+	Outcome, Subject, Notes, Link string
+	Steps                         []step
+}
+
+// isPlainSuccess reports whether an outcome has nothing that needs a page of its own.
+func (v view) isPlainSuccess() bool {
+	warnings, _ := screen.SplitWarnings(v.Messages)
+	refusals := slices.ContainsFunc(v.Outcomes, func(o api.Outcome) bool { return !o.Accepted || len(o.Refused) > 0 })
+	needsAttention := len(warnings) > 0 || refusals || len(v.downloads) > 0 || v.hasOpenRows()
+	return v.State == explorer.ActionDone && v.agreed && !needsAttention
+}
+
+// routine matches the messages that only repeat the headline of an outcome. A notice keeps all others.
+var routine = regexp.MustCompile(`(?m)^(accepted: .*(\n  .*)*; command \w+|\w+ \w+ waits for \d+ more admins?\.|declined: .*)$\n?`)
+
+// Notice is [explorer.Config.Notice].
+func (d *Desk) Notice(r *http.Request, id string) explorer.Content {
+	a := d.find(id)
+	if a == nil || !d.admits(r) {
+		return nil
+	}
+	v := a.await(r.Context(), 0)
+	if !v.isPlainSuccess() {
+		return nil
+	}
+	v.Headline = v.headline()
+	return func(visitor explorer.Visitor) (template.HTML, error) {
+		return render("notice", notice{
+			Outcome: v.Summary(), Subject: v.subject(), Notes: routine.ReplaceAllString(v.Messages, ""),
+			Link: d.prefix + explorer.ActPath + "/" + id + "?details", Steps: v.detailsFor(visitor).Steps,
+		})
+	}
+}

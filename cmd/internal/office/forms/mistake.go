@@ -1,0 +1,47 @@
+package forms
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A Mistake is the reason why a form was not accepted.
+type Mistake struct {
+	Field string // its name, or "" for the form as a whole
+	Text  string
+}
+
+// Error implements error.
+func (m *Mistake) Error() string { return m.Text }
+
+var (
+	lastMessage = regexp.MustCompile(`.*(\n .*)*$`)
+	// notTheCause matches quotations and suggested commands, whose flags are not those that the verb has refused.
+	notTheCause = regexp.MustCompile(`"(\\.|[^"\\])*"|tallyvault .*`)
+	namedField  = regexp.MustCompile(`(--|\bfield )([a-z-]+)`)
+)
+
+// MistakeIn finds the field whose flag or value is in the last message of a verb that has refused the form.
+// Without such a field, it returns nil unless the person has typed a text that she could correct.
+func (f Prefilled) MistakeIn(messages string) *Mistake {
+	fields := slices.DeleteFunc(f.FieldsFor(f.Values), func(field Field) bool { return field.Kind == Given })
+	refusal := lastMessage.FindString(messages)
+	for _, named := range namedField.FindAllStringSubmatch(notTheCause.ReplaceAllString(refusal, ""), -1) {
+		if i := slices.IndexFunc(fields, func(field Field) bool { return field.Name == named[2] }); i >= 0 {
+			return &Mistake{named[2], strings.Replace(messages, "--"+named[2], fields[i].Title(), 1)}
+		}
+	}
+	var general *Mistake
+	for _, field := range fields {
+		value := f.Values.Get(field.Name)
+		if field.Kind != Text || value == "" {
+			continue
+		}
+		if strings.Contains(refusal, `"`+value+`"`) || strings.HasPrefix(refusal, value+" ") {
+			return &Mistake{field.Name, messages}
+		}
+		general = &Mistake{Text: messages}
+	}
+	return general
+}
