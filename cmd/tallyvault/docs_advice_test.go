@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // Each command in a text of the program or of the web UI passes the checks of the command line, for a person
@@ -30,6 +32,36 @@ func TestPrintedCommandsRun(t *testing.T) {
 		}
 	}
 	if found < 400 {
+		t.Errorf("found only %d commands: the search misses some", found)
+	}
+}
+
+// notOffered are the beginnings of the commands that no page gets as a suggestion. Their flags stay unsafe.
+var notOffered = []string{
+	"tallyvault status --timeout", // a condition of the CLI
+	// These are parts of explanations, which pages show as text.
+	"tallyvault agreement set", "tallyvault command veto", "tallyvault deposit", "tallyvault treasury record-payout --lost",
+}
+
+func TestPagesAcceptTheCommandsOfNodes(t *testing.T) {
+	ofNode := regexp.MustCompile(`transport/(conditions|internal)/`)
+	found := 0
+	for file, texts := range printedTexts(t) {
+		if !ofNode.MatchString(filepath.ToSlash(file)) {
+			continue
+		}
+		for _, text := range texts {
+			begins := func(start string) bool { return strings.HasPrefix(text, start) }
+			if !begins("tallyvault ") || slices.ContainsFunc(notOffered, begins) {
+				continue
+			}
+			found++
+			if !advice.IsSafe(strings.ReplaceAll(text, "%s", "'a b'")) {
+				t.Errorf("%s: a page would show this as prose; see the flags in internal/advice: %s", file, text)
+			}
+		}
+	}
+	if found < 60 {
 		t.Errorf("found only %d commands: the search misses some", found)
 	}
 }
@@ -82,7 +114,7 @@ func checkAdvice(text string) (faults []string) {
 
 // checkFilledIn returns the fault of a command, unless it passes with one kind of value in its blanks.
 func checkFilledIn(line string) (wrong string) {
-	line = strings.ReplaceAll(line, " NUMBER", " 1")
+	line = strings.NewReplacer(" NUMBER", " 1", "--part %s", "--part 2").Replace(line)
 	for _, value := range []string{"0", "grant/sola", "grant/sola/2026-11", "2026-11"} {
 		fault := checkProgram(blank.ReplaceAllString(line, value))
 		if fault == "" {
@@ -139,6 +171,11 @@ func stringsIn(file string) (texts []string, err error) {
 		case *ast.KeyValueExpr:
 			key, isField := x.Key.(*ast.Ident)
 			return !isField || key.Name != "Description"
+		case *ast.CallExpr:
+			if command := built(x); command != "" {
+				texts = append(texts, command)
+				return false
+			}
 		case *ast.BasicLit, *ast.BinaryExpr:
 			text := joined(x)
 			if !strings.Contains(text, "   tallyvault ") { // an example of the help
@@ -149,6 +186,27 @@ func stringsIn(file string) (texts []string, err error) {
 		return true
 	})
 	return texts, nil
+}
+
+// built returns the command that a chain of calls on [advice.Command] makes, as a format, or else "".
+func built(node ast.Expr) string {
+	call, isCall := node.(*ast.CallExpr)
+	if !isCall {
+		return ""
+	}
+	var words []string
+	for _, argument := range call.Args {
+		words = append(words, joined(argument))
+	}
+	if types.ExprString(call.Fun) == "advice.Command" {
+		return "tallyvault " + strings.Join(words, " ")
+	}
+	if method, ok := call.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "With" {
+		if start := built(method.X); start != "" {
+			return start + " --" + strings.Join(words, " ")
+		}
+	}
+	return ""
 }
 
 // joined returns a sum of strings as a format, with %s for each part that is no literal.

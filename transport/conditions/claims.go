@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -36,7 +37,7 @@ func (s *Sight) overdueClaims() (found []Finding) {
 		found = append(found, Finding{
 			Object: n.String(), Records: Records{open[0].Market, n.Provider, n.Payer},
 			Sentence: fmt.Sprintf("In claim %s, %s. Then the provider must send the claim again.", n, waiting.Verdicts(s.View, open)),
-			Advice:   &Advice{Actor: waiting.Oracles, Command: "tallyvault claim sheet " + phrase.Quote(n.String()) + " --out FILE", Runbook: "fund.md#a-claim-is-overdue"},
+			Advice:   &Advice{Actor: waiting.Oracles, Command: advice.Command("claim sheet", n.String()).With("out", "FILE").String(), Runbook: "fund.md#a-claim-is-overdue"},
 		})
 	}
 	return sorted(found)

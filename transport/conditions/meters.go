@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -36,7 +37,7 @@ func (s *Sight) metersNotCounting() []Finding {
 // notCounting describes a meter's backlog, or the units that its last credited reading lost.
 func (s *Sight) notCounting(m oracle.Meter, lost uint64) Finding {
 	f := Finding{Since: m.BaseMeasuredAt, Advice: &Advice{
-		Actor: waiting.Provider, Command: "tallyvault explain " + phrase.Quote("meter/"+m.ID),
+		Actor: waiting.Provider, Command: advice.Command("explain", "meter/"+m.ID).String(),
 		Runbook: "energy-stalled.md#a-meter-sends-and-nothing-counts",
 	}}
 	b, read := s.backlog(m)

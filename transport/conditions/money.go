@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -297,7 +298,7 @@ func (s *Sight) owedPayouts() (found []Finding) {
 		}
 		f := Finding{Object: string(debtor), Since: list[0].Recorded.At, Account: debtor, Sentence: "The account " + text + ". No money leaves it until that is covered."}
 		if strings.HasPrefix(f.Object, string(treasury.Payer(""))) {
-			f.Advice = &Advice{waiting.PayerAndAdmins, "tallyvault explain " + phrase.Quote(f.Object), "recover-committee.md#a-lost-payout-is-owed"}
+			f.Advice = &Advice{waiting.PayerAndAdmins, advice.Command("explain", f.Object).String(), "recover-committee.md#a-lost-payout-is-owed"}
 		}
 		found = append(found, f)
 	}

@@ -1,8 +1,9 @@
 package explorer
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // suggestion is a text of a node that should be a command. One node that lies could otherwise make a reader
@@ -40,21 +41,10 @@ func buttons(commands ...*suggestion) []*suggestion {
 	return slices.DeleteFunc(commands, func(s *suggestion) bool { return s.Button == "" })
 }
 
-// known matches one simple command of those that nodes suggest, with their flags only. So --yes and --exec are
-// not among them, and nothing that a shell expands.
-var known = func() *regexp.Regexp {
-	const (
-		flag = `--(dir|genesis|help|journal|market|measured-at|meter|post|principal|reference|register|result|retry|scope|stage|status)`
-		pair = `--reason excluded|--decision-log FILE`                                            // with no other value
-		word = `([A-Za-z0-9_./:=@%+,]|'[^'\pC-][^'\pC]*')([A-Za-z0-9_./:=@%+,-]|\\'|'[^'\pC]*')*` // never a flag, also not behind a quote
-	)
-	return regexp.MustCompile(`^(timedatectl|(tallyvault|df -h|openssl x509 -enddate -noout -in)( (` + flag + `|` + pair + `|` + word + `))+)$`)
-}()
-
 // Suggestion checks the text of a command that a node suggests.
 func (f frame) Suggestion(text string) *suggestion {
 	out := f.offer(text)
-	if known.MatchString(text) {
+	if advice.IsSafe(text) {
 		out.Lines = f.lines(text)
 	}
 	return out

@@ -5,6 +5,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -67,7 +68,7 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 // spanWait returns the wait of a meter's credited readings for their settlement.
 func spanWait(s state, m oracle.Meter) api.Wait {
 	w := api.Wait{
-		For: api.WaitSettlement, Object: api.KindMeter + "/" + m.ID, Do: "tallyvault settle " + phrase.Quote(m.ID),
+		For: api.WaitSettlement, Object: api.KindMeter + "/" + m.ID, Do: advice.Command("settle", m.ID).String(),
 		Who: []string{api.KindProvider + "/" + m.Provider, api.KindPayer + "/" + m.Payer},
 	}
 	w = s.until(w, m.Span.Settles, "one settlement covers all of them")

@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -113,12 +114,12 @@ func transferWarnings(s state, w *api.Withdrawal) (text string) {
 // transferStep describes the state of a bank transfer, and returns the step that brings it on, or "" if it has ended.
 func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 	const notSent = "was not sent: it was open at a recovery, and may have been cancelled in the part that was lost"
-	id, reference := phrase.Quote(w.ID.String()), fmt.Sprintf("%+q", w.Reference)
-	pay := "tallyvault treasury payout " + id + " --reference TEXT --post"
-	record := "tallyvault treasury record-payout " + id + " --reference " + phrase.Quote(w.Reference) + " --result paid --post"
+	id, reference := w.ID.String(), fmt.Sprintf("%+q", w.Reference)
+	pay := advice.Command("treasury payout", id).With("reference", "TEXT").With("post").String()
+	record := advice.Command("treasury record-payout", id).With("reference", w.Reference).With("result", "paid").With("post").String()
 	switch {
 	case waiting.IsNotSent(w) && s.hasRules2() && !w.Account.IsPayee():
-		return notSent + "; after a recall its owner has the money back and can ask again", "tallyvault treasury recall " + id + " --post"
+		return notSent + "; after a recall its owner has the money back and can ask again", advice.Command("treasury recall", id).With("post").String()
 	case waiting.IsNotSent(w):
 		return notSent + "; ask its recipient before it is paid", "tallyvault treasury payouts --retry --post"
 	case w.State == treasury.Requested:

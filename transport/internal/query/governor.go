@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -144,7 +145,7 @@ type adviser struct {
 }
 
 // advise returns the reason of a judgement with the next step, and the command for it, if there is one.
-func (a adviser) advise(j governor.Judgement) (advice, command string) {
+func (a adviser) advise(j governor.Judgement) (reason, command string) {
 	period, details := "week", a.command("tallyvault governor history", " ")
 	if a.monthly {
 		period, details = "month", "tallyvault claim list"
@@ -178,7 +179,7 @@ func (a adviser) unchanged(j governor.Judgement) (next, command string) {
 	case !j.Steady:
 		return fmt.Sprintf("After %s more like that it is steady. Wait.", phrase.Count(uint64(a.rules.Enter-j.Streak), "epoch")), ""
 	case a.stage == oracle.StageRehearsal:
-		return "The market can go live.", "tallyvault market set --market " + phrase.Quote(a.market) + " --stage live --post"
+		return "The market can go live.", advice.Command("market set").With("market", a.market).With("stage", "live").With("post").String()
 	}
 	return "There is nothing to do.", ""
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -89,5 +90,5 @@ func startAdvice(m oracle.Meter) string {
 
 // ExchangeCommand returns the command that starts the register of a meter anew.
 func ExchangeCommand(meter string) string {
-	return "tallyvault meter exchange --meter " + phrase.Quote(meter) + " --register FIRST_VALUE --measured-at TIME --post"
+	return advice.Command("meter exchange").With("meter", meter).With("register", "FIRST_VALUE").With("measured-at", "TIME").With("post").String()
 }

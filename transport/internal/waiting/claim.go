@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -56,8 +57,8 @@ func (s claimStage) beforeRelease(markets map[string]*claim.Sums, open []ClaimRe
 		c.DecidedAt = 0
 	}
 	verified := slices.DeleteFunc(slices.Clone(open), func(r ClaimReading) bool { return r.Returned != "" })
-	sheet := "tallyvault claim sheet " + phrase.Quote(c.Name()) + " --out FILE"
-	submit := "tallyvault claim submit FILE --month " + phrase.Quote(c.Month)
+	sheet := advice.Command("claim sheet", c.Name()).With("out", "FILE").String()
+	submit := advice.Command("claim submit", "FILE").With("month", c.Month).String()
 	provider := v.Called(c.Provider)
 	switch {
 	case len(verified) > 0:
@@ -70,7 +71,7 @@ func (s claimStage) beforeRelease(markets map[string]*claim.Sums, open []ClaimRe
 		disputes := phrase.Count(uint64(all.Disputes), "dispute")
 		s.set(api.ClaimContested, Admins, sheet, "The admins must decide %s about %s.", disputes, s.amount(c.Amounts.Contested))
 	case c.Amounts.Unfunded != "0":
-		explain := "tallyvault explain " + phrase.Quote("payer/"+c.Payer)
+		explain := advice.Command("explain", "payer/"+c.Payer).String()
 		s.set(api.ClaimUnfunded, PayerAndAdmins, explain, "%s lacks the money for %s.", v.Called(c.Payer), s.amount(c.Amounts.Unfunded))
 	case resendable:
 		s.set(api.ClaimReturned, Provider, submit, "%s must send %s again.", provider, phrase.Count(uint64(c.Returned), "row"))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -68,7 +69,7 @@ func (s claimStage) payment(states ...treasury.WithdrawalState) (claim.Payment, 
 func (s claimStage) failed(p claim.Payment) {
 	provider := s.v.Called(s.name.Provider)
 	address := s.v.Book().PayoutAddress(s.account())
-	recall := "tallyvault treasury recall " + phrase.Quote(p.Withdrawal.String()) + " --post"
+	recall := advice.Command("treasury recall", p.Withdrawal.String()).With("post").String()
 	s.set(api.ClaimSent, Admins, recall, "The transfer %s has failed.", p.Reference)
 	w, known := s.v.Book().Withdrawal(treasury.ID(p.Withdrawal)) // the index can be ahead of the state
 	switch {
@@ -95,20 +96,20 @@ func (s claimStage) payable() {
 	if s.isHeldBack(s.money.Payable, address) {
 		return
 	}
-	payment := phrase.Quote(c.Name())
+	pay := advice.Command("claim pay", c.Name()).With("post")
 	if c.NextPart > 1 {
-		payment += " --part " + strconv.Itoa(c.NextPart)
+		pay = advice.Command("claim pay", c.Name()).With("part", strconv.Itoa(c.NextPart)).With("post")
 	}
-	s.set(api.ClaimPayable, Admins, "tallyvault claim pay "+payment+" --post", "The admins can pay %s.", s.amount(c.Payable))
+	s.set(api.ClaimPayable, Admins, pay.String(), "The admins can pay %s.", s.amount(c.Payable))
 	switch {
 	case address == "":
-		c.Command = "tallyvault account set " + phrase.Quote(c.Provider) + " ADDRESS --post"
+		c.Command = advice.Command("account set", c.Provider, "ADDRESS").With("post").String()
 		s.add("First they must register the account of %s.", s.v.Called(c.Provider))
 	case slices.Contains(s.v.Book().PausedScopes(), treasury.ScopeAll):
 		c.Command = "tallyvault status"
 		s.add("First they must end the pause of all payments.")
 	case c.NextPart > claim.MaxParts:
-		c.Command = "tallyvault treasury payout --to " + phrase.Quote(c.Provider) + " --amount AMOUNT --reference TEXT --post"
+		c.Command = advice.Command("treasury payout").With("to", c.Provider).With("amount", "AMOUNT").With("reference", "TEXT").With("post").String()
 		s.add("All %d parts of the claim are used, so the transfer needs another reference.", claim.MaxParts)
 	}
 }
@@ -125,7 +126,7 @@ func (s claimStage) isHeldBack(needed fsm.Amount, address string) bool {
 	left, taker := claim.AfterDebits(string(s.account()), Balance(s.v, s.account()).Big(), delayed)
 	switch {
 	case !owes.IsZero():
-		s.c.Command = "tallyvault explain " + phrase.Quote(string(s.account()))
+		s.c.Command = advice.Command("explain", string(s.account())).String()
 		s.add("%s owes money, and is paid nothing until its balance has covered that.", provider) // a payer may not read how much
 	case taker != nil && left.Cmp(needed.Big()) < 0:
 		s.c.Command = "tallyvault admin rules"

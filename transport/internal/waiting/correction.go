@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -45,13 +46,14 @@ func CorrectionsText(v *fsm.View, list []treasury.LostPayout) string {
 
 // RepayCommand returns the command that records a provider's repayment.
 func RepayCommand(account treasury.AccountID) string {
-	return "tallyvault deposit --account " + phrase.Quote(string(account)) + " --amount AMOUNT --reference TEXT --post"
+	return advice.Command("deposit").With("account", string(account)).With("amount", "AMOUNT").With("reference", "TEXT").With("post").String()
 }
 
 // DropCommand returns the command that drops an owed row of a correction.
 func DropCommand(v *fsm.View, p treasury.LostPayout) string {
-	return "tallyvault treasury record-payout --lost " + phrase.Quote(string(p.Account)) + " --amount " + phrase.Quote(v.Money().Phrase().Plain(p.Amount.String())) +
-		" --reference " + phrase.Quote(p.Reference) + " --result failed --post"
+	return advice.Command("treasury record-payout").With("lost", string(p.Account)).
+		With("amount", v.Money().Phrase().Plain(p.Amount.String())).
+		With("reference", p.Reference).With("result", "failed").With("post").String()
 }
 
 // correctionChange states the used amount of an agreement before and after a correction.

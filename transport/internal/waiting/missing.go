@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -18,7 +18,7 @@ type Missing struct {
 
 // SubmitCommand returns the command that sends a month.
 func SubmitCommand(month claim.Month) string {
-	return "tallyvault claim submit FILE --month " + phrase.Quote(month.String())
+	return advice.Command("claim submit", "FILE").With("month", month.String()).String()
 }
 
 // arrivals has the months of one pair.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 const (
@@ -15,15 +17,14 @@ const (
 
 // Patterns of the parts of a line that stay together.
 const (
-	quotation = `"(?:[^"\\]|\\.)*"`
-	argument  = `(?:` + systemArgument + `--[\w-]+ (?:` + quotation + `|\.+)|[.,;:]*(?:\\'|'[^']*'|\$\([^)]*\)|[^ ".,;:(]))+`
+	argument = `(?:` + systemArgument + `--[\w-]+ (?:` + advice.Quotation + `|\.+)|[.,;:]*(?:` + advice.QuotedWord + `|\$\([^)]*\)|[^ ".,;:(]))+`
 	// program lists the beginnings of the commands that messages suggest.
 	program      = `tallyvault|sudo|chmod|icacls|curl|df|ss|openssl|age -d|age-keygen|ssh-add|ssh-keygen`
 	substitution = `(?:echo|eval) "\w{0,8}\$\([\w -]{1,30}\)"`
 	// A command reaches to the end of its clause.
 	command = `(?:<?\(?(?:` + program + `)(?: (?:` + argument + `))+|` + substitution + `)[^ "]*`
 	amount  = `[^ "]*\d (?:[A-Z]{3}\b|%)[^ "]*`
-	word    = `(?:` + quotation + `|[^ ])+`
+	word    = `(?:` + advice.Quotation + `|[^ ])+`
 )
 
 var (

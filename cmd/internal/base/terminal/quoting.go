@@ -6,17 +6,15 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // Nodes and verbs quote the values in commands for a POSIX shell, with phrase.Quote. This file quotes them for Windows.
 
-// posixWord is a value that phrase.Quote has put into quotes. [Width.Paragraph] can break it behind an apostrophe.
-const posixWord = `'[^'\n]*'(?:\\''[^']*')*`
-
 var (
 	// shellPart matches the end of a line, a quotation, a value in quotes, or any other word.
-	shellPart   = lazyregexp.New(`\n|"(?:[^"\\\n]|\\.)*"|(?:\w+/)?` + posixWord + `|[^\s(]+`)
-	quotedValue = lazyregexp.New(`^(?:\w+/)?` + posixWord + `$`)
+	shellPart   = lazyregexp.New(`\n|` + advice.Quotation + `|` + advice.QuotedWord + `|[^\s(]+`)
+	quotedValue = lazyregexp.New(`^` + advice.QuotedWord + `$`)
 	// bareInPOSIX matches the values that need quotes only in PowerShell, such as @name and -a.b.
 	bareInPOSIX   = lazyregexp.New(`^(?:[@,][\w./:=@%+,-]*\w|@|--%|-[A-Za-z_][\w-]*[.:][\w./:=@%+,-]+)$`)
 	bareInWindows = lazyregexp.New(`^[\w.\\][\w./:\\-]*$`)
@@ -41,9 +39,9 @@ func forWindows(text string) string {
 			inCommand = false
 			part, remark = remark+part, ""
 		case !inCommand:
-			inCommand = part == "tallyvault" || part == "icacls" || strings.HasPrefix(part, "--")
+			inCommand = part == advice.Program || part == "icacls" || strings.HasPrefix(part, "--")
 		case quotedValue.MatchString(part):
-			value := unquoted(part)
+			value := advice.Unquote(part)
 			if strings.Contains(value, `"`) {
 				remark = changedValue
 			}
@@ -58,12 +56,6 @@ func forWindows(text string) string {
 
 // changedValue is a comment of PowerShell. Another reference would let one payment count twice.
 const changedValue = " # NOT EXACT: a double quote became an apostrophe. For a bank reference, use the form in the browser."
-
-// unquoted returns the value of a word that matches quotedValue.
-func unquoted(word string) string {
-	prefix, inner, _ := strings.Cut(strings.TrimSuffix(word, "'"), "'")
-	return prefix + strings.ReplaceAll(inner, `'\''`, "'")
-}
 
 // windowsWord writes a value as one word for PowerShell. It uses double quotes, since cmd.exe has no others.
 //

@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/sys/windows"
 	"golang.org/x/term"
+
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 const (
@@ -14,7 +16,7 @@ const (
 	screenPath   = "CONOUT$"
 
 	// systemArgument adds the double quotes of [ForShell] to the pattern of a command's argument.
-	systemArgument = quotation + "|"
+	systemArgument = advice.Quotation + "|"
 )
 
 // EnableEscapes makes the console that shows a stream obey escape sequences.

@@ -2,7 +2,6 @@ package shell
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // Texts advise commands without a key and a cluster, because nodes write many of them and cannot name the reader's
@@ -17,13 +17,6 @@ import (
 
 // carriedFlags name the person and her cluster.
 var carriedFlags = []string{"key", "passphrase-file", "genesis", "api"}
-
-var (
-	// commandOrQuote matches the start of a command, or a quotation, which may be text of a user.
-	commandOrQuote = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"| (?:'[^'\n]*'|\\')+|(?:^|[\s(])tallyvault\b`)
-	// nextWord matches a word of a command as [phrase.Quote] writes it, without the punctuation of the sentence.
-	nextWord = regexp.MustCompile(`^ ((?:[.,:]*(?:'[^'\n]*'|\\'|[^\s'.,:;()]))+)`)
-)
 
 // WithOwnFlags adds to each command in a text the flags that this person needs to run it, and quotes it for her shell.
 func WithOwnFlags(c *cli.Context, text string) string { return terminal.ForShell(addOwnFlags(c, text)) }
@@ -34,18 +27,13 @@ func addOwnFlags(c *cli.Context, text string) string {
 	}
 	var b strings.Builder
 	for {
-		found := commandOrQuote.FindStringIndex(text)
-		if found == nil {
+		at := advice.Start(text)
+		rest, found := strings.CutPrefix(text[at:], advice.Program)
+		if !found {
 			return b.String() + text
 		}
-		before, rest := text[:found[1]], text[found[1]:]
-		b.WriteString(before)
-		if !strings.HasSuffix(before, "tallyvault") {
-			text = rest
-			continue
-		}
 		p := ParsePrinted(c.App.Commands, rest)
-		b.WriteString(p.Text)
+		b.WriteString(text[:at] + advice.Program + p.Text)
 		if !p.IsName() && !slices.Contains(p.Flags, "help") {
 			b.WriteString(p.missingFlags(c))
 		}
@@ -68,11 +56,11 @@ func ParsePrinted(commands []*cli.Command, text string) Printed {
 	p := Printed{Command: &cli.Command{Subcommands: commands}}
 	needsValue := false
 	for {
-		found := nextWord.FindStringSubmatch(text[len(p.Text):])
-		if found == nil {
+		word := advice.NextWord(text[len(p.Text):])
+		if word == "" {
 			return p
 		}
-		word := found[1]
+		longer := p.Text + " " + word
 		name, isFlag := strings.CutPrefix(word, "--")
 		switch {
 		case needsValue:
@@ -83,12 +71,12 @@ func ParsePrinted(commands []*cli.Command, text string) Printed {
 		case p.Command.Command(word) != nil:
 			p.Command = p.Command.Command(word)
 			p.names = append(p.names, word)
-		case p.takesArgument(word, text[len(p.Text)+len(found[0]):]):
+		case p.takesArgument(word, text[len(longer):]):
 			p.arguments++
 		default:
 			return p
 		}
-		p.Text += found[0]
+		p.Text = longer
 	}
 }
 
@@ -106,7 +94,7 @@ func (p Printed) takesArgument(word, rest string) bool {
 	}
 	isPlain := strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == ""
 	isKeyword := strings.Contains(p.Command.ArgsUsage, "["+word+"]")
-	return isKeyword || !isPlain || !nextWord.MatchString(rest) || strings.HasPrefix(rest, " --")
+	return isKeyword || !isPlain || advice.NextWord(rest) == "" || strings.HasPrefix(rest, " --")
 }
 
 // IsName reports whether the text only names a command that needs more words to do anything.

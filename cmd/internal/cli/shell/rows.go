@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // rowsError refuses a file. Its text has the first problems, and a page shows all of them in its place.
@@ -63,21 +64,11 @@ func Advise(c *cli.Context, text, command string) {
 }
 
 // StepsIn returns the lines of advice, each with the command at its end. Text of other people must be quoted in it.
-func StepsIn(advice string) (steps []words.Step) {
-	for line := range strings.Lines(advice) {
+func StepsIn(text string) (steps []words.Step) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		at := startOfCommand(line)
+		at := advice.Start(line)
 		steps = append(steps, words.Step{Text: strings.TrimSpace(line[:at]), Command: line[at:]})
 	}
 	return steps
-}
-
-// startOfCommand returns the place of the first command outside of quotations, or the length of the line.
-func startOfCommand(line string) int {
-	for _, found := range commandOrQuote.FindAllStringIndex(line, -1) {
-		if before, isCommand := strings.CutSuffix(line[:found[1]], "tallyvault"); isCommand {
-			return len(before)
-		}
-	}
-	return len(line)
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
 // Prefilled is a form with the values of a printed command.
@@ -18,8 +17,8 @@ type Prefilled struct {
 // Match returns the forms that do the work of a printed command. A form must have a field for each of its words, so
 // no part of a command is lost. Only the key and the name of a written file are the form's own.
 func Match(command string) (found []Prefilled) {
-	line := split(command)
-	if len(line) < 2 || line[0] != "tallyvault" {
+	line := advice.Parse(command)
+	if len(line) < 2 || line[0] != advice.Program {
 		return nil
 	}
 	for _, form := range All() {
@@ -28,21 +27,6 @@ func Match(command string) (found []Prefilled) {
 		}
 	}
 	return found
-}
-
-var (
-	// quotedWord matches a word as [phrase.Quote] writes it, and quotedPart each of its parts with marks.
-	quotedWord = lazyregexp.New(`(?:'[^']*'|\\'|[^\s'"\\])+`)
-	quotedPart = lazyregexp.New(`'([^']*)'|\\(')`)
-)
-
-// split returns the words of a command, or nil if it has any other text.
-func split(command string) []string {
-	quoted := quotedWord.FindAllString(command, -1)
-	if strings.Join(quoted, " ") != command {
-		return nil
-	}
-	return words.Each(quoted, func(word string) string { return quotedPart.ReplaceAllString(word, "$1$2") })
 }
 
 // placeholders stand in printed commands for the values that the reader must fill in.
