@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -82,7 +83,7 @@ func (r *reviewer) sharedAccounts(ctx context.Context) error {
 	}
 	for _, b := range bodies[fsm.SetAccount](r) {
 		if sharing := slices.Compact(slices.Sorted(slices.Values(owners[account(b)]))); len(sharing) > 1 {
-			r.remark("CAUTION: %s would be paid to the SAME ACCOUNT %+q. Confirm that with each of them.", phrase.List(sharing, "and"), account(b))
+			r.remark("CAUTION: %s would be paid to the SAME ACCOUNT %s. Confirm that with each of them.", phrase.List(sharing, "and"), quoted.Text(account(b)))
 			delete(owners, account(b))
 		}
 	}

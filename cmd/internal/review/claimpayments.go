@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -100,7 +102,7 @@ func (p claimPayment) check(claims []api.Claim, money phrase.Money) payouts.Find
 	f := payouts.Finding{Row: p.position, Holds: true}
 	i := slices.IndexFunc(claims, func(c api.Claim) bool { return p.partOf(c) > 0 })
 	if i < 0 {
-		f.Cause = fmt.Sprintf("the reference %+q is that of a claim, but of none of %+q", p.Reference, p.Account)
+		f.Cause = fmt.Sprintf("the reference %s is that of a claim, but of none of %s", quoted.Text(p.Reference), quoted.Text(p.Account))
 		f.Next = "Use another reference, or pay a claim with tallyvault claim pay."
 		return f
 	}
@@ -112,7 +114,7 @@ func (p claimPayment) check(claims []api.Claim, money phrase.Money) payouts.Find
 	if f.Cause = abovePayable(c, p.Amount, money); f.Cause != "" {
 		return f
 	}
-	return payouts.Finding{Row: p.position, Informs: true, Cause: p.describe(c, money)}
+	return p.describe(c, money)
 }
 
 // partOf returns the part of a claim that the row pays, or 0.
@@ -143,7 +145,7 @@ func abovePayable(c api.Claim, amount fsm.Amount, money phrase.Money) string {
 }
 
 // describe names the claim of a payment, with its figures.
-func (p claimPayment) describe(c api.Claim, money phrase.Money) string {
+func (p claimPayment) describe(c api.Claim, money phrase.Money) payouts.Finding {
 	a := c.Amounts
 	figures := []string{money.Amount(a.Owed) + " owed", money.Amount(a.Paid) + " paid"}
 	rest := decimal.MustSum(c.Payable)
@@ -157,7 +159,21 @@ func (p claimPayment) describe(c api.Claim, money phrase.Money) string {
 	}
 	text := fmt.Sprintf("Claim %s, part %d, gets %s: %s", c.Name(), p.partOf(c), money.Amount(p.Amount.String()), strings.Join(figures, ", "))
 	if slices.ContainsFunc(c.Returns, func(back api.ClaimPayment) bool { return back.Part == p.partOf(c)-1 }) {
-		text += ". The part before CAME BACK, so confirm the account with the company first"
+		return payouts.Finding{Row: p.position, Cause: text + ". The part before CAME BACK, so confirm the account with the company first"}
 	}
-	return text
+	return payouts.Finding{Row: p.position, Informs: true, Cause: text, Figures: []screen.Fact{
+		{Label: "Claim", Value: fmt.Sprintf("%s, part %d", quoted.Name(c.Name()), p.partOf(c))},
+		{Label: "Claimed", Value: money.Amount(a.Claimed)},
+		{Label: "Struck out", Value: money.Amount(a.Struck)},
+		{Label: "Balance", Value: strings.Join(figures, ", ")},
+	}}
+}
+
+// reportClaim shows the figures of a lone claim as a table, and returns the other findings. Several claims keep a line each.
+func (r *reviewer) reportClaim(found []payouts.Finding) (others []payouts.Finding) {
+	if len(found) != 1 || found[0].Figures == nil {
+		return found
+	}
+	r.reported = append(r.reported, screen.Section{Facts: found[0].Figures})
+	return nil
 }

@@ -1,9 +1,11 @@
 package review
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -41,5 +43,17 @@ func TestAPaymentIsComparedWithBothNodes(t *testing.T) {
 		if f.Holds != test.holds || !strings.Contains(f.String(), test.text) {
 			t.Errorf("%s: %+v", title, f)
 		}
+	}
+}
+
+func TestFirstTransfersShareOneCaution(t *testing.T) {
+	first := func(account, amount string) payouts.Finding {
+		return payouts.Finding{New: true, Transfer: &api.Withdrawal{Account: account, Amount: amount, NewAddress: true}}
+	}
+	var r reviewer
+	others := r.cautionNewAccounts([]payouts.Finding{first("provider/sola", "5"), {Holds: true}, first("provider/kivu", "7")})
+	want := fmt.Sprintf("CAUTION: %s to provider/sola and %s to provider/kivu: NEW", r.money().Amount("5"), r.money().Amount("7"))
+	if len(others) != 1 || len(r.findings) != 1 || !strings.HasPrefix(r.findings[0].String(), want) {
+		t.Errorf("got %v, beside %v", r.findings, others)
 	}
 }

@@ -160,6 +160,7 @@ func (r *reviewer) describeTaken(taken []takenRow) {
 // rows that free room although they never took any.
 func (r *reviewer) warnOfFreedRoom(a api.Agreement, taken []takenRow) {
 	waiting, before := map[string]string{}, map[string]bool{}
+	freed := new(big.Int)
 	for _, t := range taken {
 		if m := t.meter; m.Waiting > 0 && !isRetired(m, r.Node.Now().UnixMilli()) {
 			waiting[m.Meter] = fmt.Sprintf("meter %s has %s for %s waiting above the ceiling. Its next reading credits them into the room that this frees. "+
@@ -168,6 +169,7 @@ func (r *reviewer) warnOfFreedRoom(a api.Agreement, taken []takenRow) {
 		}
 		if !slices.ContainsFunc(a.Lines, t.isAgreedBy) {
 			before[t.Meter] = true
+			freed.Add(freed, t.Amount.Big())
 		}
 	}
 	lines := words.Each(slices.Sorted(maps.Keys(waiting)), func(meter string) string { return waiting[meter] })
@@ -175,8 +177,8 @@ func (r *reviewer) warnOfFreedRoom(a api.Agreement, taken []takenRow) {
 		r.add(Caution, "%s", line)
 	}
 	if len(before) > 0 {
-		r.add(Caution, "the units of %s were paid before the agreement covered their market. They took no room below its ceiling, and the correction still frees as much.",
-			phrase.List(words.FirstOf(slices.Sorted(maps.Keys(before)), words.ShownProblems), "and"))
+		r.add(Caution, "the units of %s were paid before the agreement covered their market. They took no room below its ceiling, and the correction still frees as much.%s",
+			phrase.List(words.FirstOf(slices.Sorted(maps.Keys(before)), words.ShownProblems), "and"), words.AtStake(r.money(), freed))
 	}
 }
 

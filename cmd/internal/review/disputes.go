@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/big"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -293,6 +295,7 @@ func (r *reviewer) decisions(ctx context.Context) error {
 		rates[m.Market] = m.SlashingRateBps
 	}
 	var again []string
+	stake := new(big.Int)
 	r.Words.Decimals = map[string]uint8{}
 	for _, b := range bodies[fsm.Resolve](r) {
 		for _, decision := range b.Resolutions {
@@ -302,12 +305,15 @@ func (r *reviewer) decisions(ctx context.Context) error {
 			r.remark("%s%s", r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
 			if isCreditedAgain(d, decision) {
 				again = append(again, key)
+				if gross, err := decimal.Amount(d.Gross); err == nil {
+					stake.Add(stake, gross.Big())
+				}
 			}
 		}
 	}
 	if len(again) > 0 {
 		r.add(Caution, "%s: after false_reading, the refunded units are CREDITED AGAIN if the meter's next reading still has them. "+
-			"If the register keeps them, decide with --reason not_owed.", strings.Join(words.FirstOf(again, words.ShownProblems), ", "))
+			"If the register keeps them, decide with --reason not_owed.%s", strings.Join(words.FirstOf(again, words.ShownProblems), ", "), words.AtStake(r.money(), stake))
 	}
 	return nil
 }
@@ -328,7 +334,7 @@ func (r *reviewer) decisionText(d api.Dispute, upheld uint64) string {
 		text = "Claim " + d.Claim + ", dispute " + text
 	}
 	if d.Note != "" {
-		text += fmt.Sprintf(" The opener says: %+q.", d.Note)
+		text += fmt.Sprintf(" The opener says: %s.", quoted.Text(d.Note))
 	}
 	return text
 }

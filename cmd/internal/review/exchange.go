@@ -38,7 +38,8 @@ func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 }
 
 // exchangedCatchUp cautions of accepted units that do not fit the capacity yet, because a rebase forfeits them.
-func (r *reviewer) exchangedCatchUp(ctx context.Context, m api.Meter, b *fsm.RebaseMeter) error {
+func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter) error {
+	m := k.meters[b.Meter]
 	if m.Base == nil {
 		return nil
 	}
@@ -51,9 +52,13 @@ func (r *reviewer) exchangedCatchUp(ctx context.Context, m api.Meter, b *fsm.Reb
 		}
 	})
 	if highest > from {
-		r.add(Caution, "This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s. "+
+		stake := ""
+		if !k.isAgreed(m) { // an agreement has its own prices
+			stake = k.atStake(m, highest-from, oracle.Line{})
+		}
+		r.add(Caution, "This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s.%s "+
 			"Let a later reading of the old register credit them first: tallyvault explain meter/%s",
-			QuantityOf(m, highest-from), m.Meter, phrase.Quote(m.Meter))
+			QuantityOf(m, highest-from), m.Meter, stake, phrase.Quote(m.Meter))
 	}
 	return err
 }
@@ -68,7 +73,7 @@ func (r *reviewer) exchangedClaims(ctx context.Context, k MeterComparison, b *fs
 	if err != nil {
 		return err
 	}
-	for _, text := range exchangeCautions(m, words.LinesOf(a.Agreement), b) {
+	for _, text := range k.exchangeCautions(m, words.LinesOf(a.Agreement), b) {
 		r.add(Caution, "%s", text)
 	}
 	return nil
@@ -80,11 +85,12 @@ func (k MeterComparison) isAgreed(m api.Meter) bool {
 }
 
 // exchangeCautions names what a rebase does to the claims of a meter with these lines of an agreement.
-func exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter) (cautions []string) {
+func (k MeterComparison) exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter) (cautions []string) {
 	if m.Highest > 0 {
 		if counted := m.Base.Register + m.Waiting - min(m.Base.Register, m.Base.Excluded); api.Uint64(b.Register) < counted {
-			cautions = append(cautions, fmt.Sprintf("meter %s has counted %s of at most %s. With this register they can be claimed and PAID AGAIN.",
-				m.Meter, QuantityOf(m, counted), QuantityOf(m, m.Highest)))
+			line, _ := oracle.LineAt(lines, m.Market, b.MeasuredAt)
+			cautions = append(cautions, fmt.Sprintf("meter %s has counted %s of at most %s. With this register they can be claimed and PAID AGAIN.%s",
+				m.Meter, QuantityOf(m, counted), QuantityOf(m, m.Highest), k.atStake(m, counted-api.Uint64(b.Register), line)))
 		}
 		return cautions
 	}
@@ -94,4 +100,8 @@ func exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter) (cau
 			"Otherwise its units can only join the next claim: the company must %s.", m.Provider, strings.Join(months, ", "), m.Meter, claim.LateUnits))
 	}
 	return cautions
+}
+
+func (k MeterComparison) atStake(m api.Meter, units api.Uint64, line oracle.Line) string {
+	return words.AtStake(k.money, oracle.PriceOf(uint64(units), line.Price(k.prices[m.Market]), m.Decimals).Big())
 }

@@ -83,7 +83,7 @@ func (r *reviewer) rebases(ctx context.Context) error {
 			return err
 		}
 		r.note(k.Rebase(b))
-		if err := r.exchangedCatchUp(ctx, k.meters[b.Meter], b); err != nil {
+		if err := r.exchangedCatchUp(ctx, k, b); err != nil {
 			return err
 		}
 		if err := r.exchangedClaims(ctx, k, b); err != nil {

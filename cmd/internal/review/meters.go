@@ -24,7 +24,7 @@ import (
 type MeterComparison struct {
 	meters  map[string]api.Meter
 	Units   map[string]string // of the markets
-	free    map[string]bool   // the markets with the price 0
+	prices  map[string]uint64 // likewise
 	agreed  AgreedSince
 	money   phrase.Money
 	verbose bool
@@ -39,9 +39,9 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return client.ReadAll(ctx, node, api.GetMarkets, nil) }),
 		narrow.Into(&k.agreed, func(ctx context.Context) (AgreedSince, error) { return AgreedMarkets(ctx, node) }),
 		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return narrow.Meters(ctx, node, ids) }))
-	k.Units, k.free = map[string]string{}, map[string]bool{}
+	k.Units, k.prices = map[string]string{}, map[string]uint64{}
 	for _, m := range markets {
-		k.Units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
+		k.Units[m.Market], k.prices[m.Market] = m.Unit, uint64(m.UnitPrice)
 	}
 	return k, err
 }
@@ -96,7 +96,7 @@ func (k MeterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string
 	}
 	early := slices.DeleteFunc(slices.Clone(rows), func(ch fsm.MeterChange) bool {
 		deal, from := dealOf(ch), *cmp.Or(ch.CountsFrom, new(k.meters[ch.Meter].CountsFrom))
-		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.free[deal[2]] || cmp.Or(from, time.Now().UnixMilli()) >= k.agreed[deal]
+		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.prices[deal[2]] == 0 || cmp.Or(from, time.Now().UnixMilli()) >= k.agreed[deal]
 	})
 	for _, group := range words.GroupBy(early, dealOf) {
 		deal := dealOf(group[0])

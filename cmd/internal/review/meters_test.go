@@ -60,7 +60,7 @@ func TestMeterComparison(t *testing.T) {
 }
 
 func TestUnitsBeforeAnAgreementGetACaution(t *testing.T) {
-	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, free: map[string]bool{"free": true}}
+	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, prices: map[string]uint64{"energy": 1}}
 	row := func(payer, market string, from int64) fsm.MeterChange {
 		return fsm.MeterChange{Payer: &payer, Provider: new("p"), Market: &market, CountsFrom: &from}
 	}

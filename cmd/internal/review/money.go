@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/big"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -64,6 +66,9 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 		_, _, err := r.payoutUnder(ctx, rows[f.Row].Reference)
 		return err
 	})
+	if r.OnScreen {
+		ofBooks, ofClaims = r.cautionNewAccounts(ofBooks), r.reportClaim(ofClaims)
+	}
 	for _, found := range ofBooks {
 		r.addPayoutFinding(ctx, found, placed, r.losesOnlyRow)
 	}
@@ -103,12 +108,13 @@ func (r *reviewer) isLogged(ctx context.Context, command int) bool {
 
 // payoutCautions names the claims whose money a payout under another reference takes.
 func (r *reviewer) payoutCautions(ctx context.Context) error {
-	var providers []string
+	var providers, amounts []string
 	for _, one := range r.list {
 		for _, row := range spendingOf(one) {
 			provider, isProvider := strings.CutPrefix(row.Account, "provider/")
 			if isProvider && row.IsUnrequested() && !payouts.IsClaim(row.Reference) {
 				providers = append(providers, provider)
+				amounts = append(amounts, r.money().Amount(row.Amount.String()))
 			}
 		}
 	}
@@ -117,8 +123,8 @@ func (r *reviewer) payoutCautions(ctx context.Context) error {
 	})
 	for i, name := range names {
 		if name != "" {
-			r.add(Caution, "this is paid from the balance of %s, which has the money of claim %s. What exceeds its other money is missing in that claim's "+
-				"results and proof. To pay the claim: tallyvault claim pay %s --post", providers[i], name, phrase.Quote(name))
+			r.add(Caution, "%s: this is paid from the balance of %s, which has the money of claim %s. What exceeds its other money is missing in that claim's "+
+				"results and proof. To pay the claim: tallyvault claim pay %s --post", amounts[i], providers[i], name, phrase.Quote(name))
 		}
 	}
 	r.madeTransfers(ctx)
@@ -184,8 +190,8 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 		list := spendingOf(other)
 		if at := slices.IndexFunc(list, func(row fsm.PayoutRow) bool { return own[payouts.Normal(row.Reference)] }); at >= 0 && !r.has(other) {
 			id, row := other.Identity().String()[:12], list[at]
-			r.add(level, "%s: %s from %+q, with the reference %+q. %s",
-				fmt.Sprintf(cause, id), r.money().Amount(row.Amount.String()), row.Account, row.Reference, fmt.Sprintf(next, phrase.Quote(id)))
+			r.add(level, "%s: %s from %s, with the reference %s. %s",
+				fmt.Sprintf(cause, id), r.money().Amount(row.Amount.String()), quoted.Text(row.Account), quoted.Text(row.Reference), fmt.Sprintf(next, phrase.Quote(id)))
 		}
 	}
 	for _, other := range Waiting(r.admins) {
@@ -204,10 +210,24 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 // again, and its record impossible.
 func (r *reviewer) unrecordedPayouts(ctx context.Context) error {
 	for _, other := range r.otherPosted(ctx, fsm.TypePayout, fsm.TypeRecordPayout) {
-		r.add(Caution, "A record of payouts still waits for signatures. If the bank has paid them, approve it first, "+
-			"or they can be PAID TWICE: tallyvault command approve %s", ShortIdentity(other.Identity()))
+		r.add(Caution, "A record of payouts still waits for signatures.%s If the bank has paid them, approve it first, "+
+			"or they can be PAID TWICE: tallyvault command approve %s", words.AtStake(r.money(), sumOfTransfers(other)), ShortIdentity(other.Identity()))
 	}
 	return nil
+}
+
+// sumOfTransfers adds up the amounts that a payout, or a record of its results, states.
+func sumOfTransfers(c *fsm.Command) *big.Int {
+	sum := new(big.Int)
+	for _, row := range spendingOf(c) {
+		sum.Add(sum, row.Amount.Big())
+	}
+	if b, is := c.Body().(*fsm.RecordPayout); is {
+		for _, row := range words.ResultRows(b) {
+			sum.Add(sum, row.Amount.Big())
+		}
+	}
+	return sum
 }
 
 // payoutUnder returns the payout or debit that the books have under a reference.
@@ -265,7 +285,7 @@ func (r *reviewer) debits(ctx context.Context) error {
 func (r *reviewer) balanceAfter(accounts []api.Account, b *fsm.Debit) error {
 	at := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == b.Account })
 	if at < 0 {
-		r.add(Caution, "the ledger has no account %+q.", b.Account)
+		r.add(Caution, "the ledger has no account %s.", quoted.Text(b.Account))
 		return nil
 	}
 	balance, err := decimal.Amount(accounts[at].Balance)
@@ -359,7 +379,7 @@ func (r *reviewer) budgets(ctx context.Context) error {
 	known := append(words.Each(accounts, func(a api.Account) string { return a.Account }), words.Each(payees, func(p api.Payee) string { return p.Account })...)
 	for _, b := range bodies[fsm.SetBudget](r) {
 		if b.Destination != "" && b.Epochs > 0 && !slices.Contains(known, b.Destination) {
-			r.add(Caution, "%+q is not registered, so this budget limits no payment yet. Check the spelling.", b.Destination)
+			r.add(Caution, "%s is not registered, so this budget limits no payment yet. Check the spelling.", quoted.Text(b.Destination))
 		}
 	}
 	return nil

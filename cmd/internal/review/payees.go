@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -30,7 +31,7 @@ func (r *reviewer) affectedPayments(ctx context.Context) error {
 		var lines []string
 		for _, w := range open {
 			if w.Account == account {
-				lines = append(lines, fmt.Sprintf("%.12s, %s to %+q: %s", w.ID, r.money().Amount(w.Amount), w.Payee, effectOfAddress(w, b.Address)))
+				lines = append(lines, fmt.Sprintf("%.12s, %s to %s: %s", w.ID, r.money().Amount(w.Amount), quoted.Text(w.Payee), effectOfAddress(w, b.Address)))
 			}
 		}
 		if len(lines) > 0 {
@@ -38,6 +39,23 @@ func (r *reviewer) affectedPayments(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// cautionNewAccounts adds one caution for all transfers with the same [payouts.NewMark], and returns the other findings.
+func (r *reviewer) cautionNewAccounts(found []payouts.Finding) (others []payouts.Finding) {
+	var marked []api.Withdrawal
+	for _, f := range found {
+		if f.New {
+			marked = append(marked, *f.Transfer)
+		} else {
+			others = append(others, f)
+		}
+	}
+	for _, group := range words.GroupBy(marked, payouts.NewMark) {
+		transfers := words.Each(group, func(w api.Withdrawal) string { return r.money().Amount(w.Amount) + " to " + quoted.Name(w.Account) })
+		r.add(Caution, "%s: %s. Confirm it by phone.", phrase.List(transfers, "and"), payouts.NewMark(group[0]))
+	}
+	return others
 }
 
 // effectOfAddress says what becomes of an open payment once its payee has an address, which may be empty.
@@ -75,7 +93,7 @@ func (r *reviewer) returnedPayments(ctx context.Context) error {
 		}
 		w := api.Withdrawal{Account: b.Destination, Payee: b.Payee}
 		if w.MarkAddress(history); w.CameBack != "" {
-			r.add(Caution, "%+q: %s.", b.Payee, payouts.NewMark(w))
+			r.add(Caution, "%s: %s.%s", quoted.Text(b.Payee), payouts.NewMark(w), words.AtStake(r.money(), b.Amount.Big()))
 		}
 	}
 	return nil
@@ -124,7 +142,8 @@ func (r *reviewer) laterPayments(ctx context.Context, returned api.Disbursement,
 	})
 	for _, d := range later {
 		if d.ID != id && d.ID != returned.ID {
-			r.add(Caution, "the later disbursement %.12s, %+q, has the same payee and amount. Check that it has not paid this invoice.", d.ID, d.Title)
+			r.add(Caution, "the later disbursement %.12s, %s, has the same payee and amount. Check that it has not paid this invoice of %s.",
+				d.ID, quoted.Text(d.Title), r.money().Amount(d.Amount))
 		}
 	}
 	return err

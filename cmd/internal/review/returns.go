@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -26,9 +28,9 @@ func (r *reviewer) returnedTransfers(ctx context.Context) error {
 		}
 		w, _, err := r.payoutUnder(ctx, reference)
 		if err != nil {
-			r.add(Note, "The deposit %+q is NOT COMPARED with the transfer that it names. Check its account and amount yourself.", b.Reference)
+			r.add(Note, "The deposit %s is NOT COMPARED with the transfer that it names. Check its account and amount yourself.", quoted.Text(b.Reference))
 		} else if doubt := returnDoubt(b, w, r.money()); doubt != "" {
-			r.add(Caution, "the deposit %+q %s.", b.Reference, doubt)
+			r.add(Caution, "the deposit %s %s.%s", quoted.Text(b.Reference), doubt, words.AtStake(r.money(), b.Amount.Big()))
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -130,7 +131,7 @@ func (r *reviewer) accountCautions(ctx context.Context) error {
 			return err
 		}
 		if by := h.replacer("address", []string{b.Address}); by != nil && b.Address != "" {
-			r.add(Caution, "this PUTS BACK an earlier account of %s, %+q, which was replaced by %s. %s", b.Principal, b.Address, byCommand(by), oldSheet)
+			r.add(Caution, "this PUTS BACK an earlier account of %s, %s, which was replaced by %s. %s", b.Principal, quoted.Text(b.Address), byCommand(by), oldSheet)
 		}
 	}
 	return nil

@@ -2,11 +2,14 @@ package review
 
 import (
 	"context"
+	"math/big"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -25,8 +28,8 @@ func (r *reviewer) madeTransfers(ctx context.Context) {
 	for p, other := range r.otherPosted(ctx, fsm.TypePayout) {
 		for _, row := range spendingOf(other) {
 			if toMake[row.Withdrawal] && payouts.IsMade(row.Reference) && !p.DeclinedBy(r.inbox.Reader) {
-				r.add(level, "a posted command records that the bank HAS PAID %s to %+q already. Approve or decline that first: tallyvault command show %s",
-					r.money().Amount(row.Amount.String()), row.Payee, phrase.Quote(ShortID(p.Command)))
+				r.add(level, "a posted command records that the bank HAS PAID %s to %s already. Approve or decline that first: tallyvault command show %s",
+					r.money().Amount(row.Amount.String()), quoted.Text(row.Payee), phrase.Quote(ShortID(p.Command)))
 			}
 		}
 	}
@@ -34,8 +37,9 @@ func (r *reviewer) madeTransfers(ctx context.Context) {
 
 // stoppedTransfers names the posted commands that would take one of the transfers back, or change its payee.
 func (r *reviewer) stoppedTransfers(ctx context.Context) {
-	own := map[string]bool{}
+	own, sum := map[string]bool{}, new(big.Int)
 	for _, one := range r.list {
+		sum.Add(sum, sumOfTransfers(one))
 		for _, row := range spendingOf(one) {
 			own[row.Account] = true
 			own[api.KindWithdrawal+"/"+fsm.Identity(row.Withdrawal).String()] = true
@@ -43,8 +47,8 @@ func (r *reviewer) stoppedTransfers(ctx context.Context) {
 	}
 	for p, other := range r.otherPosted(ctx, fsm.TypeRecall, fsm.TypeSetPayee) {
 		if slices.ContainsFunc(moneySubjects(other.Body()), func(m mention) bool { return own[m.kind+"/"+m.id] }) {
-			r.add(Caution, "a posted %s (signed by %s) may STOP one of these transfers. Decide on that first: tallyvault command show %s",
-				other.Name(), signersOf(p), phrase.Quote(ShortID(p.Command)))
+			r.add(Caution, "a posted %s (signed by %s) may STOP one of these transfers.%s Decide on that first: tallyvault command show %s",
+				other.Name(), signersOf(p), words.AtStake(r.money(), sum), phrase.Quote(ShortID(p.Command)))
 		}
 	}
 }

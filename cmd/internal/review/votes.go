@@ -196,7 +196,7 @@ func (r *reviewer) removedOracle(ctx context.Context, oracle string) error {
 	if err != nil && !client.IsCode(err, string(fsm.NotFound)) { // a node with only rules 1 has none
 		return err
 	}
-	if stranded := words.Each(strandedClaims(claims, markets, oracle), strandedText); len(stranded) > 0 {
+	if stranded := words.Each(strandedClaims(claims, markets, oracle), r.strandedText); len(stranded) > 0 {
 		r.add(Caution, "open readings keep their oracles, so this STRANDS %s. Let %s sign first. Or give a successor the weight, "+
 			"and have each company send its file again once that weight applies, from the next epoch:\n  %s",
 			phrase.Count(uint64(len(stranded)), "claim"), oracle, strings.Join(words.FirstOf(stranded, words.ShownProblems), "\n  "))
@@ -204,8 +204,8 @@ func (r *reviewer) removedOracle(ctx context.Context, oracle string) error {
 	return nil
 }
 
-func strandedText(c api.Claim) string {
-	return c.Name() + ": tallyvault claim submit FILE --month " + phrase.Quote(c.Month)
+func (r *reviewer) strandedText(c api.Claim) string {
+	return r.money().Amount(c.Amounts.Open) + " of " + c.Name() + ": tallyvault claim submit FILE --month " + phrase.Quote(c.Month)
 }
 
 // strandedClaims returns the claims that need the vote of an oracle. A node of an older release does not state whose

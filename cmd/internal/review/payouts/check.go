@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -27,6 +28,9 @@ type Finding struct {
 	Next    string // sentences, or ""
 	New     bool   // it is the mark of [NewMark], which tables of transfers have too
 	Informs bool   // it describes the transfer, and is no reason for doubt
+
+	Transfer *api.Withdrawal // if New
+	Figures  []screen.Fact   // the cause as a table, if it informs of a claim
 
 	inList string // the cause in a line that has the account already
 }
@@ -176,7 +180,7 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 		found = append(found, Finding{Cause: transfer + ": its owner is SUSPENDED", Next: "Read why before you pay: tallyvault explain " + phrase.Quote(w.Account)})
 	}
 	if mark := NewMark(w); mark != "" {
-		found = append(found, Finding{Cause: transfer + ": " + mark, New: true})
+		found = append(found, Finding{Cause: transfer + ": " + mark, New: true, Transfer: &w})
 	}
 	if b.mayTakeClaims(w) {
 		found = append(found, Finding{Cause: transfer + ": " + claimsUnknown, Informs: true})
