@@ -2,8 +2,10 @@ package fund
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
 )
 
@@ -20,6 +22,7 @@ func (b *ballot) noteChanges(rows []*visitRow, s Sampled) {
 		return
 	}
 	var changed, takenBack []string
+	uncovered := new(big.Int)
 	for _, v := range rows {
 		then := newest.Units[v.Meter]
 		switch {
@@ -29,18 +32,20 @@ func (b *ballot) noteChanges(rows []*visitRow, s Sampled) {
 		case newest.Units == nil: // another computer has the record
 			if v.isResent || v.units() > 0 && b.isSentSince(*v.row, newest) {
 				changed = append(changed, v.Meter)
+				uncovered.Add(uncovered, v.priceOf(v.open))
 			}
 		case v.units() > then:
 			changed = append(changed, v.changeFrom(then))
+			uncovered.Add(uncovered, v.priceOf(v.units()-then))
 		}
 	}
 	if len(changed) > 0 {
-		b.Note("  warning: added or changed after the draw, so no sample covers them: %s%s. To draw again, use claim sample with --redraw.",
-			counted(len(changed), "row"), beside(changed))
+		b.caution("  warning: added or changed after the draw, so no sample covers them: %s%s. To draw again, use claim sample with --redraw.%s",
+			counted(len(changed), "row"), beside(changed), words.AtStake(b.money, uncovered))
 	}
 	if len(takenBack) > 0 {
-		b.Note("  warning: the company has lowered %s after the draw%s. A deduction (--deduct) counts that as failed.",
-			counted(len(takenBack), "drawn row"), beside(takenBack))
+		b.caution("  warning: the company has lowered %s after the draw%s. A deduction (--deduct) counts that as failed.%s",
+			counted(len(takenBack), "drawn row"), beside(takenBack), words.AtStake(b.money, b.priceOfDeduction(rows, s)))
 	}
 }
 

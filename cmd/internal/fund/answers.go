@@ -45,6 +45,7 @@ type row struct {
 	line    int               // in the sheet, or 0 if the sheet lacks the row
 	cells   map[string]string // of that line, by title
 	derived *verdict          // from a visit or a deduction; it replaces the cells Eligible and Reason
+	cast    verdict           // that the plan signs
 }
 
 func (a Answers) rowsOf(n claim.Name) []row {

@@ -31,6 +31,7 @@ type CorrectionFacts struct {
 // A correction collects the rows of the commands.
 type correction struct {
 	Plan[*fsm.Correct]
+	money       phrase.Money
 	facts       CorrectionFacts
 	settlements map[claimMeter][]*settled
 	rows        map[string][]fsm.CorrectionRow // by pair
@@ -45,10 +46,10 @@ type correction struct {
 // all that disputes and corrections have taken. So the same sheet plans nothing a second time. Left has the next step for
 // each row that it does not settle, such as the dispute for money that is still held.
 //
-// It needs the answer Rows. Units that waited above a ceiling are paid with a later claim of the pair. They are taken
+// It needs the answers Money and Rows. Units that waited above a ceiling are paid with a later claim of the pair. They are taken
 // back there if Rows has that claim, and the other claims of the pair that left units waiting.
 func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most int) Plan[*fsm.Correct] {
-	k := correction{facts: facts, settlements: settlementsIn(facts), rows: map[string][]fsm.CorrectionRow{}, reasons: map[string]bool{}}
+	k := correction{money: a.Money, facts: facts, settlements: settlementsIn(facts), rows: map[string][]fsm.CorrectionRow{}, reasons: map[string]bool{}}
 	filled := map[claim.Name][]row{}
 	for _, rows := range k.match(a, sheet) {
 		filled[rows[0].claim] = rows
@@ -64,7 +65,7 @@ func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most in
 		}
 	}
 	for _, meter := range slices.Sorted(maps.Keys(unpaid)) {
-		k.Note("warning: meter %s has false units above the ceiling, which were never paid. If they still wait, its next reading credits them: "+
+		k.caution("warning: meter %s has false units above the ceiling, which were never paid. If they still wait, its next reading credits them: "+
 			`drop them with "meter retire" or "meter exchange", or correct this sheet again then.`, meter)
 	}
 	for _, pair := range slices.Sorted(maps.Keys(k.rows)) {
@@ -172,8 +173,8 @@ func (k *correction) removedUnits(w row) uint64 {
 			k.reasons[reason] = true
 		}
 		if counting-eligible == w.restored {
-			k.Note("warning: %s, meter %s: this takes back exactly the %s that a contest has restored. If the sheet is older than that, write it again.",
-				w.claim, w.Meter, w.quantity(w.restored))
+			k.caution("warning: %s, meter %s: this takes back exactly the %s that a contest has restored. If the sheet is older than that, write it again. They are worth %s.",
+				w.claim, w.Meter, w.quantity(w.restored), k.money.Amount(w.Restored.Amount))
 		}
 		return counting - eligible
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -14,16 +15,17 @@ import (
 // decisions collects the resolutions of a sheet.
 type decisions struct {
 	Findings
+	money    phrase.Money
 	meters   map[string]api.Meter
 	excluded claimcheck.Excluded
 	byMarket map[string][]fsm.Resolution
 }
 
 // Decide plans the admins' decisions on all open disputes of the rows in a sheet with [DecisionColumns], at most so many
-// in one command. It needs the answers Rows and Disputes. Nodes of an older release name no claim in a dispute; then it
+// in one command. It needs the answers Money, Rows and Disputes. Nodes of an older release name no claim in a dispute; then it
 // also needs Settlements and Meters. The review holds a decision back while it would change another month's verdict.
 func Decide(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Resolve] {
-	k := decisions{meters: a.Meters, excluded: claimcheck.Excluded{}, byMarket: map[string][]fsm.Resolution{}}
+	k := decisions{money: a.Money, meters: a.Meters, excluded: claimcheck.Excluded{}, byMarket: map[string][]fsm.Resolution{}}
 	open := a.openDisputes()
 	for _, w := range slices.Concat(k.match(a, sheet)...) {
 		if disputes := open[w.claim.String()+"/"+w.Meter]; len(disputes) > 0 {
@@ -93,8 +95,8 @@ func (k *decisions) add(w row, disputes []api.Dispute) {
 		return
 	default:
 		for _, d := range disputes {
-			k.Note("warning: %s, meter %s: its dispute %s has no decision in the column Upheld. It is dismissed if nobody decides it. "+
-				"Write all, none or a number, and run this again.", w.claim, w.Meter, fsm.NumberKey(d.Market, uint64(d.Number)))
+			k.caution("warning: %s, meter %s: its dispute %s has no decision in the column Upheld. It is dismissed if nobody decides it. "+
+				"Write all, none or a number, and run this again. It is about %s.", w.claim, w.Meter, fsm.NumberKey(d.Market, uint64(d.Number)), k.money.Amount(d.Gross))
 		}
 		return
 	}
@@ -125,13 +127,13 @@ func (k *decisions) leftToUphold(w row, disputed uint64, onlyContests bool) uint
 // resolve adds one decision. To uphold all of a contest means the units that are still excluded.
 func (k *decisions) resolve(w row, d api.Dispute, upheld uint64, all bool) {
 	if d.Reason != oracle.WronglyExcluded {
-		k.Note("%s, meter %s: takes back %s of the %s that %s disputes as %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)), d.Opener, d.Reason)
+		k.notePiped("%s, meter %s: takes back %s of the %s that %s disputes as %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)), d.Opener, d.Reason)
 	} else {
 		if most := k.excluded.Restore(d, k.meters[w.Meter], upheld); most < upheld && all {
 			k.Note("warning: %s, meter %s: a later verdict has accepted %s already, and they count once.", w.claim, w.Meter, w.quantity(upheld-most))
 			upheld = most
 		}
-		k.Note("%s, meter %s: upholds %s of the contested %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)))
+		k.notePiped("%s, meter %s: upholds %s of the contested %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)))
 	}
 	k.byMarket[w.Market] = append(k.byMarket[w.Market], fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld})
 }

@@ -41,13 +41,42 @@ func (w row) inWords(steps *big.Int) string {
 // them an interrupted run has signed.
 func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 	share := b.shareOf(rows)
-	lost := map[string]uint64{} // by meter
+	lost := b.lossesOf(rows, order, share)
+	for _, v := range rows {
+		b.takeOff(v, lost[v.Meter], share)
+	}
+	b.noteDeduction(rows, lost, share)
+}
+
+// priceOfDeduction returns the money that a deduction would take off the open rows of a market. It changes no verdict.
+func (b *ballot) priceOfDeduction(rows []*visitRow, s Sampled) *big.Int {
+	trial := &ballot{voter: b.voter, open: b.open, drawn: map[string]bool{}}
+	rows = words.Each(rows, func(v *visitRow) *visitRow { return new(*v) })
+	order := new(claim.Sample) // without the draw, the marks in the sheet count
+	if _, found := newestDraw(rows, s.Draws); found {
+		order = cmp.Or(trial.markDrawn(rows, s.Draws), order)
+	}
+	lost := trial.lossesOf(rows, order, trial.shareOf(rows))
+	sum := new(big.Int)
+	for _, v := range rows {
+		if b.awaits(*v.row) && !v.statesDeduction() {
+			kept := v.accepts(v.own)
+			sum.Add(sum, v.priceOf(kept))
+			sum.Sub(sum, v.priceOf(kept-min(kept, lost[v.Meter])))
+		}
+	}
+	return sum
+}
+
+// lossesOf returns the units that each meter loses to a deduction.
+func (b *ballot) lossesOf(rows []*visitRow, order *claim.Sample, share *failedShare) map[string]uint64 {
+	lost := map[string]uint64{}
 	houses := map[string]*visitRow{}
 	for _, v := range rows {
 		switch {
 		case v.isReturned() || v.rest() == 0:
 		case v.isDrawn && v.restAboveDraw() > 0 && b.includesDeduction(v):
-			b.Note("  warning: all struck units of meter %s count as failed. If some were deducted, give the Eligible of your visit.", v.Meter)
+			b.caution("  warning: all struck units of meter %s count as failed. If some were deducted, give the Eligible of your visit.", v.Meter)
 		case v.isDrawn:
 			lost[v.Meter] = share.of(new(big.Int).SetUint64(v.restAboveDraw())).Uint64()
 		case v.Highest > 0:
@@ -60,10 +89,7 @@ func (b *ballot) deduct(rows []*visitRow, order *claim.Sample) {
 	for _, v := range b.housesToStrike(ordered, share) {
 		lost[v.Meter] = v.rest()
 	}
-	for _, v := range rows {
-		b.takeOff(v, lost[v.Meter], share)
-	}
-	b.noteDeduction(rows, lost, share)
+	return lost
 }
 
 // shareOf adds up the drawn rows. Each weighs as much as at the draw, so a company gains nothing by changing it.

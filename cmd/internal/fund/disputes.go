@@ -18,10 +18,11 @@ type contests struct {
 	settlements map[string][]api.Settlement         // unreleased ones with struck units, by meter
 	disputed    map[string]uint64                   // the units of open or decided contests, by the fsm.NumberKey of their settlement
 	disputes    map[string][]fsm.DisputedSettlement // by market
+	added       []row                               // with the new units as contested
 }
 
 // Contest plans the disputes of the marked rows in a sheet with [ContestColumns], at most so many in one command.
-// It needs the answers Rows, Settlements and Disputes.
+// It needs the answers Money, Rows, Settlements and Disputes.
 func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
 	k := contests{settlements: map[string][]api.Settlement{}, disputed: map[string]uint64{}, disputes: map[string][]fsm.DisputedSettlement{}}
 	for _, s := range a.Settlements {
@@ -42,6 +43,7 @@ func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
 		}
 	}
 	k.noteRounding()
+	k.reviewContests(note, a.Money)
 	if !marked {
 		k.Problem(0, "no row is marked in the column Contest")
 	}
@@ -67,7 +69,9 @@ func (k *contests) add(w row) {
 	added := k.dispute(settlements, wanted)
 	switch {
 	case added > 0:
-		k.Note("%s, meter %s: contests %s of the %s struck out.", w.claim, w.Meter, w.quantity(added), w.quantity(struck))
+		w.contested = added
+		k.added = append(k.added, w)
+		k.notePiped("%s, meter %s: contests %s of the %s struck out.", w.claim, w.Meter, w.quantity(added), w.quantity(struck))
 	case len(w.Disputes) > 0 && wanted != w.contested:
 		k.Problem(w.line, "meter %s is contested with %s, and a contest cannot be changed: unmark it", w.Meter, w.quantity(w.contested))
 	case wanted == 0:

@@ -25,6 +25,7 @@
 // # Files, in reading order
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
+//	review.go              the headlines, totals and prices that a signer reads
 //	fits.go                a row against its open readings, and the past of its meter
 //	sheet.go               writing and reading sheets; cells.go has their quantities, shares and ticks
 //	submission.go          Submit

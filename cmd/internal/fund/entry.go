@@ -30,7 +30,7 @@ type entry struct {
 func (s *submission) entryOf(m api.Meter, line int) *entry {
 	e := &entry{row: s.known[m.Meter], meter: m, excluded: uint64(m.Base.Excluded)}
 	e.Meter, e.Market, e.Unit, e.Decimals = m.Meter, m.Market, m.Unit, m.Decimals
-	e.line = line
+	e.claim, e.line = s.name, line
 	e.start = point{uint64(m.Base.Register + m.Waiting), m.Base.MeasuredAt}
 	if claim.MonthOf(m.Base.MeasuredAt) >= s.name.Month {
 		e.settled = e.claimed - min(e.claimed, e.open)

@@ -10,6 +10,7 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -21,9 +22,9 @@ import (
 
 // Payments are the transfers that are due for some claims. They are candidates for the planner of all transfers.
 type Payments struct {
-	Due   []fsm.PayoutRow
-	Notes []string // lines on the claims that are due or need nothing
-	Left  []string // the reason for each claim that must wait; it does not stop the others
+	Due []fsm.PayoutRow
+	// Its Left has the reason for each claim that must wait, which does not stop the others.
+	Findings
 }
 
 // WholeShare is the share of an [Order] that pays everything.
@@ -76,7 +77,7 @@ func (p *Payments) add(answer api.Claim, address string, order Order, money phra
 		return "the node describes it wrongly: " + err.Error()
 	}
 	if note := needsNothing(c, order, money); note != "" {
-		p.Notes = append(p.Notes, c.Name()+": "+note)
+		p.Note("%s: %s", c.Name(), note)
 		return ""
 	}
 	if reason := mustWait(c, order, money); reason != "" {
@@ -92,17 +93,23 @@ func (p *Payments) add(answer api.Claim, address string, order Order, money phra
 	reference := name.Reference(c.NextPart)
 	terms := fsm.PaymentTerms{Account: string(treasury.Provider(c.Provider)), Amount: amount, Payee: address}
 	p.Due = append(p.Due, fsm.PayoutRow{Reference: reference, PaymentTerms: terms})
-	p.Notes = append(p.Notes, fmt.Sprintf("%s: %s, with reference %s", c.Name(), money.Amount(amount.String()), reference))
+	p.notePiped("%s: %s, with reference %s", c.Name(), money.Amount(amount.String()), reference)
 	if rest := payable.Sub(amount); !rest.IsZero() {
-		p.Notes = append(p.Notes, fmt.Sprintf("  %s are retained, and paid only with --part %d", money.Amount(rest.String()), c.NextPart+1))
+		p.notePiped("  %s are retained, and paid only with --part %d", money.Amount(rest.String()), c.NextPart+1)
 	}
 	if !isDecided(c) {
-		p.Notes = append(p.Notes, "  "+c.Sentence)
+		p.warnOf(c, c.Sentence)
 	}
 	if c.Returned > 0 {
-		p.Notes = append(p.Notes, fmt.Sprintf("  without %s that %s has not sent again", phrase.Count(uint64(c.Returned), "rejected row"), c.Provider))
+		p.warnOf(c, fmt.Sprintf("without %s that %s has not sent again", phrase.Count(uint64(c.Returned), "rejected row"), c.Provider))
 	}
 	return ""
+}
+
+// warnOf adds a line below the payment of a claim.
+func (p *Payments) warnOf(c api.Claim, text string) {
+	p.notePiped("  %s", text)
+	p.Review.Warn(screen.Warning{Text: c.Name() + ": " + text})
 }
 
 // readClaim checks a node's answer, and completes that of an older one.

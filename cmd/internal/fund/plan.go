@@ -2,7 +2,9 @@ package fund
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 )
 
@@ -14,7 +16,9 @@ type Plan[Payload any] struct {
 
 // Findings are the texts of a plan for its signer.
 type Findings struct {
-	Notes    []string // lines that describe the payloads, and warnings
+	Notes []string // lines that describe the payloads, and warnings
+	// Review takes the place of Notes for a person who is about to sign.
+	Review   screen.Review
 	Problems []Problem
 	// Left has the cause and the next step for each row that the payloads leave out. They are sent, and the verb then fails.
 	Left []string
@@ -35,9 +39,31 @@ func (p Problem) String() string {
 	return fmt.Sprintf("line %d: %s", p.Line, p.Text)
 }
 
-// Note adds a note.
+// Note adds a note, which the review shows too.
 func (f *Findings) Note(format string, args ...any) {
-	f.Notes = append(f.Notes, fmt.Sprintf(format, args...))
+	warnings, rest := screen.SplitWarnings(f.notePiped(format, args...))
+	f.Review.Warn(warnings...)
+	if rest == "" {
+		return
+	}
+	if f.Review.Reported == nil {
+		f.Review.Reported = make([]screen.Section, 1)
+	}
+	notes := &f.Review.Reported[len(f.Review.Reported)-1]
+	notes.Facts = append(notes.Facts, screen.Fact{Value: strings.TrimSpace(rest)})
+}
+
+// notePiped adds and returns a note whose content the review has in another form.
+func (f *Findings) notePiped(format string, args ...any) string {
+	note := fmt.Sprintf(format, args...)
+	f.Notes = append(f.Notes, note)
+	return note
+}
+
+// caution adds a warning of a loss. It is serious in the review, and keeps its mark in the notes, which scripts read.
+func (f *Findings) caution(format string, args ...any) {
+	warnings, _ := screen.SplitWarnings(f.notePiped(format, args...))
+	f.Review.Warn(screen.Warning{Text: warnings[0].Text, Serious: true})
 }
 
 // Problem adds a problem.

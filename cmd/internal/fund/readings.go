@@ -47,6 +47,7 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 	}
 	e.claimed = totalOf(list)
 	s.claimed = append(s.claimed, e.row)
+	s.planned[m.Meter] = list
 }
 
 // isClaimable records a problem if a meter cannot have readings in the month.

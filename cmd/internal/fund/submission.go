@@ -36,7 +36,8 @@ type submission struct {
 	falseUnits map[string][]uint64    // the upheld false readings of a meter
 
 	readings []command.Reading
-	claimed  []row // the planned meters, each with its units in the sheet
+	claimed  []row                 // the planned meters, each with its units in the sheet
+	planned  map[string][]delivery // by meter
 	remarks  map[remark][]string
 	closes   closings // the months that the verdict closes
 	joins    closings // those among them whose units the registers include
@@ -61,6 +62,7 @@ func Submit(a Answers, file claimfile.File, month claim.Month, most int) Plan[*f
 		}
 	}
 	s.summarize()
+	s.reviewReadings()
 	return Plan[*fsm.SubmitReadings]{s.payloads(most), s.Findings}
 }
 
@@ -88,7 +90,7 @@ func newSubmission(a Answers, month claim.Month) *submission {
 		name: n, now: a.Now, open: a.openByMeter(), lines: words.LinesOf(a.Agreement), falseUnits: falseUnitsOf(a.Disputes),
 		markets: map[string]api.Market{}, meters: map[string]api.Meter{}, known: map[string]row{},
 		returned: map[string]claim.Month{}, refundedIn: map[string]claim.Month{},
-		remarks: map[remark][]string{}, closes: closings{}, joins: closings{},
+		remarks: map[remark][]string{}, closes: closings{}, joins: closings{}, planned: map[string][]delivery{},
 	}
 	s.money = a.Money
 	s.lowered = words.Each(a.Agreement.Earlier, func(c api.EarlierCeiling) int64 { return c.Until })

@@ -5,9 +5,11 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -68,19 +70,19 @@ func (s *submission) count(r remark, e *entry) {
 }
 
 func (s *submission) summarize() {
-	s.Note("Claim %s:", s.name)
+	s.notePiped("Claim %s:", s.name)
 	for _, rows := range words.GroupBy(s.claimed, func(w row) string { return w.Market }) {
 		market := s.markets[rows[0].Market]
-		s.Note("  %s: %s on %s", market.Market, sumOf(rows, func(w row) uint64 { return w.claimed }), counted(len(rows), "meter"))
+		s.notePiped("  %s: %s on %s", market.Market, sumOf(rows, func(w row) uint64 { return w.claimed }), counted(len(rows), "meter"))
 		if market.Stage == oracle.StageRehearsal || market.LiveSince > (s.name.Month-1).End() {
-			s.Note("    This month is a rehearsal there, so it moves no money.")
+			s.notePiped("    This month is a rehearsal there, so it moves no money.")
+			s.Review.Warn(screen.Warning{Text: "this month is a rehearsal in " + quoted.Name(market.Market) + ", so it moves no money there."})
 		}
 	}
 	s.noteWaiting("The verdict", s.claimed, s.meters, s.money)
 	for _, month := range s.closes.months() {
-		s.Note("  warning: %s is not claimed for %s, and the verdict on %s closes it. Send it before: tallyvault claim submit FILE --month %s",
-			month, someMeters(s.closes[month]), s.name.Month, phrase.Quote(month.String()))
-		s.Note("    To claim its units later, %s.", claim.LateUnits)
+		s.caution("  warning: %s is not claimed for %s, and the verdict on %s closes it. Send it before: tallyvault claim submit FILE --month %s\n"+
+			"    To claim its units later, %s.", month, someMeters(s.closes[month]), s.name.Month, phrase.Quote(month.String()), claim.LateUnits)
 	}
 	for _, month := range s.joins.months() {
 		s.Note("  warning: %s is not claimed for %s, so its units are part of these registers. To claim it by itself, send it before the verdict.",
@@ -90,7 +92,11 @@ func (s *submission) summarize() {
 		ids := s.remarks[remark(r)]
 		switch {
 		case len(ids) == 0:
-		case slices.Contains([]remark{outside, urgent, unchanged, absent}, remark(r)):
+		case remark(r) == outside: // those units have no price
+			s.caution("  "+text, counted(len(ids), "meter"))
+		case slices.Contains([]remark{urgent, repriced, countedBefore, twoDevices, afterExchange}, remark(r)):
+			s.caution("  "+text+"%s", someMeters(ids), words.AtStake(s.money, s.priceOf(ids)))
+		case slices.Contains([]remark{unchanged, absent}, remark(r)):
 			s.Note("  "+text, counted(len(ids), "meter"))
 		default:
 			s.Note("  "+text, someMeters(ids))
@@ -141,19 +147,19 @@ func (s *submission) countSkippedMonths(e *entry) {
 }
 
 // noteClosedMonths names the unclaimed months that the verdicts on some rows of a claim close.
-func (b *ballot) noteClosedMonths(n claim.Name, signed []row, verdicts map[string]verdict) {
+func (b *ballot) noteClosedMonths(n claim.Name, signed []row) {
 	var lines []oracle.Line
 	if b.agreement.Name() == n.Pair() {
 		lines = words.LinesOf(b.agreement)
 	}
 	closes := closings{}
 	for _, w := range signed {
-		if m := b.meters[w.Meter]; m.Base != nil && verdicts[w.Meter].reason != api.Resubmit {
+		if m := b.meters[w.Meter]; m.Base != nil && w.cast.reason != api.Resubmit {
 			closes.add(lines, m, m.Base.MeasuredAt, n.Month)
 		}
 	}
 	for _, month := range closes.months() {
-		b.Note("  warning: %s is not claimed for %s, and this verdict closes it. Let %s send it first. Afterwards its units can only join the next claim.",
+		b.caution("  warning: %s is not claimed for %s, and this verdict closes it. Let %s send it first. Afterwards its units can only join the next claim.",
 			month, someMeters(closes[month]), n.Provider)
 	}
 }

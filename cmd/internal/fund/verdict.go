@@ -60,6 +60,7 @@ type ballot struct {
 	meters    map[string]api.Meter
 	open      map[string][]api.Reading
 
+	signed   []row                    // of all claims
 	readings []api.Reading            // to vote on
 	rejects  map[string]bool          // by identity
 	totals   map[string]fsm.Exclusion // likewise
@@ -77,69 +78,69 @@ func newBallot(a Answers, voter string) *ballot {
 // addClaim adds the votes on the rows that have a verdict to sign.
 func (b *ballot) addClaim(n claim.Name, rows []row, verdictOf func(row) (verdict, bool)) {
 	var signed []row
-	verdicts := map[string]verdict{} // by meter
 	for _, w := range rows {
 		if w.Stage == api.ClaimReturned {
 			b.leaveReturned(w)
 		} else if v, ok := verdictOf(w); ok && b.add(w, v) {
+			w.cast = v
 			signed = append(signed, w)
-			verdicts[w.Meter] = v
 		}
 	}
-	b.Note("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(len(signed))), counted(len(rows), "row"))
-	b.noteReasons(signed, verdicts)
-	b.noteAmount(signed, verdicts)
-	accepted := slices.DeleteFunc(slices.Clone(signed), func(w row) bool { return verdicts[w.Meter].reason == api.Resubmit })
+	b.signed = append(b.signed, signed...)
+	b.notePiped("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(len(signed))), counted(len(rows), "row"))
+	for _, total := range totalsByReason(signed) {
+		b.notePiped("  %s", total)
+	}
+	b.noteAmount(signed)
+	accepted := slices.DeleteFunc(slices.Clone(signed), func(w row) bool { return w.cast.reason == api.Resubmit })
 	b.noteWaiting("This", accepted, b.meters, b.money)
-	b.noteClosedMonths(n, signed, verdicts)
+	b.noteClosedMonths(n, signed)
 	for _, w := range signed {
 		if doubt := w.doubt(); doubt != "" {
-			b.Note("  warning: meter %s: %s.", w.Meter, doubt)
+			b.caution("  warning: meter %s: %s.%s", w.Meter, doubt, words.AtStake(b.money, w.priceOf(w.accepts(w.cast))))
 		}
 	}
 }
 
-// noteReasons adds up the verdicts by reason and market.
-func (b *ballot) noteReasons(signed []row, verdicts map[string]verdict) {
+// totalsByReason adds up the verdicts by reason and market.
+func totalsByReason(signed []row) (totals []string) {
 	groups := map[string][]row{}
 	for _, w := range signed {
-		if reason := verdicts[w.Meter].reason; reason != "" {
+		if reason := w.cast.reason; reason != "" {
 			groups[reason+" "+w.Market] = append(groups[reason+" "+w.Market], w)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		group := groups[key]
-		if reason := verdicts[group[0].Meter].reason; reason == api.Resubmit {
-			b.Note("  %s, returned to the provider: %s", group[0].Market, counted(len(group), "row"))
+		if reason := group[0].cast.reason; reason == api.Resubmit {
+			totals = append(totals, fmt.Sprintf("%s, returned to the provider: %s", group[0].Market, counted(len(group), "row")))
 		} else {
-			struck := sumOf(group, func(w row) uint64 { return w.withinOpen(verdicts[w.Meter].struck) })
-			b.Note("  %s, struck out as %s: %s on %s", group[0].Market, reason, struck, counted(len(group), "row"))
+			struck := sumOf(group, func(w row) uint64 { return w.withinOpen(w.cast.struck) })
+			totals = append(totals, fmt.Sprintf("%s, struck out as %s: %s on %s", group[0].Market, reason, struck, counted(len(group), "row")))
 		}
 	}
+	return totals
+}
+
+// pricesOf adds up the open and the accepted units of signed rows, and counts the rows without a price.
+func pricesOf(signed []row) (claimed, eligible *big.Int, unpriced int) {
+	claimed, eligible = new(big.Int), new(big.Int)
+	for _, w := range signed {
+		if w.unseenRepair && w.accepts(w.cast) > 0 {
+			unpriced++
+			continue
+		}
+		claimed.Add(claimed, w.priceOf(w.open))
+		eligible.Add(eligible, w.priceOf(w.accepts(w.cast)))
+	}
+	return claimed, eligible, unpriced
 }
 
 // noteAmount states the price of the units that the verdicts accept.
-func (b *ballot) noteAmount(signed []row, verdicts map[string]verdict) {
-	var claimed, eligible big.Int
-	unpriced := 0
-	for _, w := range signed {
-		v := verdicts[w.Meter]
-		price, priced := new(big.Int).SetString(w.openAmount(), 10)
-		accepted := w.open - min(w.open, w.strikes(v))
-		switch {
-		case w.unseenRepair && accepted > 0 && v.reason != api.Resubmit:
-			unpriced++
-		case !priced || w.open == 0:
-		case v.reason == api.Resubmit:
-			claimed.Add(&claimed, price)
-		default:
-			claimed.Add(&claimed, price)
-			price.Mul(price, new(big.Int).SetUint64(accepted))
-			eligible.Add(&eligible, price.Quo(price, new(big.Int).SetUint64(w.open)))
-		}
-	}
+func (b *ballot) noteAmount(signed []row) {
+	claimed, eligible, unpriced := pricesOf(signed)
 	if len(signed) > 0 {
-		b.Note("  You accept %s of the %s that they claim. Each row is rounded down here, and a ceiling can pay less.",
+		b.notePiped("  You accept %s of the %s that they claim. Each row is rounded down here, and a ceiling can pay less.",
 			b.money.Amount(eligible.String()), b.money.Amount(claimed.String()))
 	}
 	if unpriced > 0 {
@@ -277,8 +278,10 @@ func (b *ballot) checkDecidedPart(w row, struck uint64) bool {
 	}
 	b.limited[w.Meter] = true
 	eligible := w.claimed - struck
-	b.Note("warning: a part of meter %s is decided, so it counts %s, although the visits leave %s. %s.",
-		w.Meter, w.quantity(min(max(eligible, least), most)), w.quantity(eligible), afterAVerdict)
+	counts := min(max(eligible, least), most)
+	stake := w.priceOf(max(counts, eligible) - min(counts, eligible))
+	b.caution("warning: a part of meter %s is decided, so it counts %s, although the visits leave %s. %s.%s",
+		w.Meter, w.quantity(counts), w.quantity(eligible), afterAVerdict, words.AtStake(b.money, stake))
 	return true
 }
 
@@ -385,6 +388,7 @@ func (b *ballot) plan(most int) Plan[*fsm.Attest] {
 		last = slices.Concat(b.commands(limited, most), b.commands(drawn, most))
 	}
 	payloads := slices.Concat(b.commands(first, most), last)
+	b.reviewVerdicts()
 	return Plan[*fsm.Attest]{payloads, b.Findings}
 }
 

@@ -2,6 +2,7 @@ package fund
 
 import (
 	"cmp"
+	"math/big"
 	"slices"
 	"strings"
 
@@ -75,13 +76,22 @@ func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, s Sampled) {
 		cell := cells[w.line]
 		all = append(all, &visitRow{row: &rows[i], visitCell: cell, own: own, isDrawn: cell.isMarked, atDraw: w.units()})
 	}
+	undeducted, stake := 0, new(big.Int)
 	for _, market := range words.GroupBy(all, func(v *visitRow) string { return v.Market }) {
-		b.applyMarket(market, s, hasResults)
+		if failed := b.applyMarket(market, s, hasResults); failed > 0 {
+			undeducted += failed
+			stake.Add(stake, b.priceOfDeduction(market, s))
+		}
+	}
+	if undeducted > 0 {
+		b.caution("  warning: %s of %s failed, and no deduction is computed for the other rows. It would take %s off them. "+
+			"For that, give --deduct, or cancel and tick Deduct in the form.", counted(undeducted, "visit"), rows[0].claim, b.money.Amount(stake.String()))
 	}
 }
 
 // applyMarket demands a result for each drawn row only if the verifier uses the column Visit. Older sheets lack it.
-func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
+// It returns the number of failed visits if their deduction is missing.
+func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) (undeducted int) {
 	problems := len(b.Problems)
 	var newest *claim.Sample
 	if s.Deduct {
@@ -96,7 +106,7 @@ func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
 		b.readVisit(v, s.Deduct || hasResults && v.isMarked)
 	}
 	if len(b.Problems) > problems {
-		return
+		return 0
 	}
 	failed := b.noteVisits(rows)
 	b.noteChanges(rows, s)
@@ -107,8 +117,9 @@ func (b *ballot) applyMarket(rows []*visitRow, s Sampled, hasResults bool) {
 	case s.Deduct:
 		b.Note("warning: no row of %s in %s was drawn, so nothing is deducted there.", rows[0].claim, rows[0].Market)
 	case failed > 0 && slices.ContainsFunc(rows, isSpared):
-		b.Note("  warning: no deduction is computed for the other rows. For that, give --deduct, or cancel and tick Deduct in the form.")
+		return failed
 	}
+	return 0
 }
 
 // eachDrawn calls yield for each draw of each row of a market, the oldest first.
@@ -236,7 +247,7 @@ func (b *ballot) failedUnits(v *visitRow) uint64 {
 // noteVisits names the failed visits of a market, and returns their number.
 func (b *ballot) noteVisits(rows []*visitRow) int {
 	var failed, unvisited []string
-	drawn := 0
+	drawn, stake := 0, new(big.Int)
 	for _, v := range rows {
 		if !v.isDrawn || v.staysDeducted() {
 			continue
@@ -246,14 +257,15 @@ func (b *ballot) noteVisits(rows []*visitRow) int {
 			failed = append(failed, v.Meter)
 		} else if b.lacksResult(v) {
 			unvisited = append(unvisited, v.Meter)
+			stake.Add(stake, v.priceOf(v.accepts(v.own)))
 		}
 	}
 	if drawn > 0 {
 		b.Note("Sample of %s in %s: %d of %s failed%s.", rows[0].claim, rows[0].Market, len(failed), counted(drawn, "visit"), beside(failed))
 	}
 	if len(unvisited) > 0 {
-		b.Note("  warning: the column Visit is not read, or has NO RESULT for %s%s. A proof counts them as passed. Is this the sheet that you filled in?",
-			counted(len(unvisited), "drawn row"), beside(unvisited))
+		b.caution("  warning: the column Visit is not read, or has NO RESULT for %s%s. A proof counts them as passed. Is this the sheet that you filled in? Those rows get %s.",
+			counted(len(unvisited), "drawn row"), beside(unvisited), b.money.Amount(stake.String()))
 	}
 	return len(failed)
 }

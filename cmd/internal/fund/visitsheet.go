@@ -83,15 +83,6 @@ func (s Sheet) placesOf(title string) []int {
 	return similar
 }
 
-// Visits returns the cells of the column Visit, by line.
-func (s Sheet) Visits(deducts bool) map[int]string {
-	texts := map[int]string{}
-	for line, cell := range s.visitCells(deducts) {
-		texts[line] = cell.text
-	}
-	return texts
-}
-
 // visitCells returns the cells of a sheet by line.
 func (s Sheet) visitCells(deducts bool) map[int]visitCell {
 	visit, sample := -1, -1

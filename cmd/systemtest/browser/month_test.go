@@ -147,7 +147,7 @@ func (m *fundMonth) submit() {
 			row["Delivered (kWh)"] = "100"
 		}
 	}))
-	m.tana.agrees("submit", "Your file has 400 kWh and 2 connections", accepted, "400.00 EUR claimed")
+	m.tana.agrees("submit", "400 kWh", "2 connections", accepted, "400.00 EUR claimed")
 }
 
 func (m *fundMonth) drawSample() {
@@ -182,7 +182,7 @@ func (m *fundMonth) verify() {
 	})
 	m.tana.task("rows", "month", m.month, "ending", "CSV") // before the time to contest begins
 	m.vera.begin("sign-sheet", "sheet", visited, "deduct", " ")
-	m.vera.agrees("sign-sheet", "The column Visit has 4 results.", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
+	m.vera.agrees("sign-sheet", "It would take 100.00 EUR off", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
 }
 
 func (m *fundMonth) contest() {

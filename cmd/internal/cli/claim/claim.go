@@ -44,12 +44,10 @@ func nameOf(c api.Claim) claim.Name {
 
 func (r *run) say(format string, args ...any) { shell.PrintMessage(r.c, format, args...) }
 
-// show returns the problems of a plan as an error. If there are none, it prints the notes.
-func (r *run) show(f fund.Findings) error {
+// show returns the problems of a plan as an error. If there are none, it shows the notes on so many commands.
+func (r *run) show(f fund.Findings, commands int) error {
 	if len(f.Problems) == 0 {
-		for _, note := range f.Notes {
-			r.say("%s\n", note)
-		}
+		r.showNotes(f, commands > 0)
 		return nil
 	}
 	file := cmp.Or(r.c.Args().First(), r.c.String("month"))
@@ -57,6 +55,17 @@ func (r *run) show(f fund.Findings) error {
 	rows := words.Each(problems, func(p fund.Problem) words.Row { return words.Row{Line: p.Line, Text: p.Text} })
 	err := fmt.Errorf("%s:\n%s", file, listed(words.Each(problems, fund.Problem.String)))
 	return shell.WithAdvice(shell.WithRows(err, file, rows), "Nothing was signed.")
+}
+
+// showNotes prints the notes of a plan, unless a person will read them in a review.
+func (r *run) showNotes(f fund.Findings, reviewFollows bool) {
+	if reviewFollows && shell.ShowsReviews(r.c) {
+		*shell.Preface(r.c) = f.Review
+		return
+	}
+	for _, note := range f.Notes {
+		r.say("%s\n", note)
+	}
 }
 
 // listed writes the first texts, each on a line.
@@ -111,7 +120,7 @@ func (r *run) send(s signing.Sequence) error {
 		again = "The same upload continues with the others."
 	}
 	s.Node = r.node
-	s.Summary, s.Quiet = true, true
+	s.Quiet = true
 	s.Repeatable = true
 	s.Resume = func(int) string { return again }
 	err := s.Run(r.c)

@@ -2,6 +2,7 @@ package claim
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -54,7 +55,11 @@ func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error)
 		return file, err
 	}
 	for _, note := range file.Notes {
-		r.say("%s\n", note)
+		if text, warns := strings.CutPrefix(note, "warning: "); warns { // energy is omitted, or may be misread
+			shell.PrintCaution(r.c, "warning: %s\n", text)
+		} else {
+			r.say("%s\n", note)
+		}
 	}
 	if len(file.Problems) > 0 {
 		return file, nil // the plan shows them

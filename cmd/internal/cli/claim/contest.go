@@ -46,7 +46,7 @@ func contest(r *run) error {
 		return err
 	}
 	plan := fund.Contest(a, sheet, r.c.String("note"), r.mostRows())
-	if err := r.show(plan.Findings); err != nil {
+	if err := r.show(plan.Findings, len(plan.Payloads)); err != nil {
 		return err
 	}
 	commands := signing.Singles("dispute", len(plan.Payloads), func(i int, h fsm.Header) any {
@@ -103,7 +103,7 @@ func decide(r *run) error {
 		return err
 	}
 	plan := fund.Decide(a, sheet, r.c.String("note"), r.mostRows())
-	if err := r.show(plan.Findings); err != nil {
+	if err := r.show(plan.Findings, len(plan.Payloads)); err != nil {
 		return err
 	}
 	if len(plan.Payloads) == 0 {

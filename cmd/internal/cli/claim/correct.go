@@ -39,12 +39,8 @@ admins' delay.` + signing.ThresholdHelp,
 }
 
 func correct(r *run) error {
-	sheet, err := r.readSheet(fund.CorrectionColumns) // a page quotes no row, since the command names its meters
+	sheet, a, err := r.readFilled(fund.CorrectionColumns)
 	if err != nil {
-		return err
-	}
-	var a fund.Answers
-	if a.Rows, err = r.rows(sheet.Claims()); err != nil {
 		return err
 	}
 	if err := r.addPooledClaims(&a, sheet.Claims()); err != nil {
@@ -55,7 +51,7 @@ func correct(r *run) error {
 		return err
 	}
 	plan := fund.Correct(a, sheet, r.c.String("note"), facts, r.mostRows())
-	if err := r.show(plan.Findings); err != nil {
+	if err := r.show(plan.Findings, len(plan.Payloads)); err != nil {
 		return err
 	}
 	if len(plan.Payloads)+len(plan.Left) == 0 {

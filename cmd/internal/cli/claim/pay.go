@@ -136,7 +136,7 @@ func (p *paying) ownsRows(rows []fsm.PayoutRow) (bool, error) {
 }
 
 // due returns the transfers that can be recorded, and notes the claims that must wait. It leaves out some references.
-func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
+func (p *paying) due(toSign bool, sent ...string) ([]payouts.Transfer, error) {
 	ctx, cancel := p.step()
 	defer cancel()
 	bank, err := clitreasury.ReadBank(shell.ShareReads(ctx, p.c), p.c, p.node)
@@ -149,12 +149,10 @@ func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
 		}
 	}
 	payments := fund.Pay(p.claims, bank.Accounts, p.order, p.money)
-	for _, note := range payments.Notes {
-		p.say("%s\n", note)
-	}
 	p.planned = true
 	payments.Due = slices.DeleteFunc(payments.Due, func(row fsm.PayoutRow) bool { return slices.Contains(sent, row.Reference) })
 	ready, apart := payouts.Plan(words.Each(payments.Due, bank.Unrequested), bank)
+	p.showNotes(payments.Findings, toSign && len(ready) > 0)
 	p.left = payments.Left
 	for _, t := range apart {
 		p.left = append(p.left, payouts.Describe(t.Withdrawal, p.money)+": "+t.Why())
@@ -164,7 +162,7 @@ func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
 
 // plan returns the rows of the commands. A file for the bank has the transfers of one command.
 func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
-	ready, err := p.due()
+	ready, err := p.due(true)
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +217,7 @@ func (p *paying) withoutPosted(due []fsm.PayoutRow) []fsm.PayoutRow {
 
 // writeApproved writes the transfers that the admins have recorded, and notes those that they have not.
 func (p *paying) writeApproved() error {
-	ready, err := p.due()
+	ready, err := p.due(false)
 	if err != nil {
 		return err
 	}
@@ -236,7 +234,7 @@ func (p *paying) writeApproved() error {
 // write writes the transfers that this run has sent. Without any, it writes all for which the bank has not answered.
 func (p *paying) write(sent []string) error {
 	if !p.planned {
-		rest, err := p.due(sent...)
+		rest, err := p.due(false, sent...)
 		if err != nil {
 			return err
 		}

@@ -94,7 +94,7 @@ func sample(c *cli.Context) error {
 	}
 	cannotDraw := func(f sampling.File) bool { return f.Number == "" || f.Verifier.KeyID() != key.ID() }
 	if answered := slices.DeleteFunc(slices.Clone(files), cannotDraw); len(answered) > 0 {
-		const step = "Reveals your secrets, which draws these samples. A list of customers cannot be changed afterwards."
+		step := screen.Review{Headline: "Draw " + count(len(answered), "sample"), Lead: "This reveals your secrets. A list of customers cannot be changed afterwards."}
 		if err := confirmSamples(c, step, answered); err != nil {
 			return err
 		}
@@ -103,17 +103,19 @@ func sample(c *cli.Context) error {
 }
 
 // confirmSamples asks on a page before the key takes a step of some samples.
-func confirmSamples(c *cli.Context, step string, files []sampling.File) error {
+func confirmSamples(c *cli.Context, step screen.Review, files []sampling.File) error {
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return err
 	}
-	lines := words.Each(files, func(f sampling.File) string {
+	facts := words.Each(files, func(f sampling.File) screen.Fact {
 		first := strings.Join(words.FirstOf(slices.Sorted(maps.Keys(f.Readings)), 1), " ")
 		verifier := words.Describer{Genesis: g}.Signer(f.Verifier.KeyID())
-		return fmt.Sprintf("  %d of %s of %s (%s), requested by %s\n", f.Count, count(len(f.Readings), "meter"), f.Claim, words.Line(first), verifier)
+		text := fmt.Sprintf("%d of %s of %s (%s), requested by %s", f.Count, count(len(f.Readings), "meter"), f.Claim, words.Line(first), verifier)
+		return screen.Fact{Label: "Sample", Value: text}
 	})
-	return shell.ConfirmInPage(c, screen.Review{Lead: step, Signed: []screen.Section{{Facts: []screen.Fact{{Value: strings.Join(lines, "")}}}}})
+	step.Signed = []screen.Section{{Facts: facts}}
+	return shell.ConfirmInPage(c, step)
 }
 
 // eachSample takes a step for all files, also after one has failed.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/sampling"
@@ -36,9 +37,9 @@ func (r *run) answer(files []sampling.File, key crypto.Signer) error {
 		r.say("This computer has no earlier answers of %s, so it cannot recognise a second draw. If you have answered on another one, "+
 			"copy its records to %s. The folder KEY%s of an older release must lie beside %s.\n", payer, store.Dir, sampling.KeySuffix, store.Key)
 	}
-	step := "Answers these requests with random numbers. You answer once for the same readings."
+	step := screen.Review{Headline: "Answer " + count(len(own), "sample request"), Lead: "You add a random number. You answer once for the same readings."}
 	if r.c.Bool("redraw") {
-		step += " A SECOND DRAW is allowed, and the proof will name it."
+		step.Warn(screen.Warning{Text: "A SECOND DRAW is allowed, and the proof will name it.", Serious: true})
 	}
 	if err := confirmSamples(r.c, step, own); err != nil {
 		return err

@@ -42,9 +42,10 @@ func request(r *run) error {
 	var facts []screen.Fact
 	for i, d := range drafts {
 		drafts[i].count = min(r.c.Int("count"), len(d.rows))
-		facts = append(facts, screen.Fact{Value: fmt.Sprintf("Requests a sample of %s.", drafts[i])})
+		facts = append(facts, screen.Fact{Label: "Sample", Value: drafts[i].String()})
 	}
-	if err := shell.ConfirmInPage(r.c, screen.Review{Signed: []screen.Section{{Facts: facts}}}); err != nil {
+	step := screen.Review{Headline: "Request " + count(len(drafts), "sample"), Signed: []screen.Section{{Facts: facts}}}
+	if err := shell.ConfirmInPage(r.c, step); err != nil {
 		return err
 	}
 	key, err := shell.SigningKey(r.c)

@@ -2,10 +2,6 @@ package claim
 
 import (
 	"bytes"
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/sentence"
 )
 
 const maxSheet = 64 << 20 // bytes
@@ -107,33 +102,7 @@ func (r *run) readFilled(columns []table.Column) (sheet fund.Sheet, a fund.Answe
 	if sheet, err = r.readSheet(columns); err != nil {
 		return sheet, a, err
 	}
-	if shell.InPage(r.c) {
-		for _, lines := range sheet.ByClaim() {
-			r.quote(lines, columns)
-		}
-	}
 	a.Rows, err = r.rows(sheet.Claims())
+	a.Money = r.money
 	return sheet, a, err
-}
-
-// quote adds the filled-in rows of one claim to the confirmation page, because the commands name no meter.
-func (r *run) quote(lines []table.Row, columns []table.Column) {
-	var text strings.Builder
-	filled := 0
-	for _, l := range lines {
-		if l.Cells[len(columns)-1] == "" {
-			continue
-		}
-		text.WriteString("  " + l.Cells[1])
-		for i := slices.IndexFunc(columns, func(c table.Column) bool { return c.Title == "claimed" }); i < len(columns); i++ {
-			text.WriteString(", " + columns[i].Title + " " + l.Cells[i])
-			if _, err := strconv.ParseFloat(l.Cells[i], 64); err == nil {
-				text.WriteString(" " + l.Cells[2])
-			}
-		}
-		text.WriteString("\n")
-		filled++
-	}
-	shell.Describe(r.c, fmt.Sprintf("Your sheet has %s of claim %s, %d of them with an entry in the column %s.\n%s",
-		count(len(lines), "row"), lines[0].Cells[0], filled, sentence.Capital(columns[len(columns)-1].Title), text.String()))
 }

@@ -67,9 +67,6 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
-	if shell.InPage(r.c) {
-		r.quoteVisits(sheet)
-	}
 	sampled, err := r.sampled(sheet.Claims())
 	if err != nil {
 		return err
@@ -128,7 +125,7 @@ func (r *run) planVotes(a *fund.Answers, plan func() fund.Plan[*fsm.Attest]) (fu
 
 // vote sends the votes on some claims. It fails unless each row got its vote, and counts as the verdict says.
 func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.Answers) error {
-	if err := r.show(plan.Findings); err != nil {
+	if err := r.show(plan.Findings, len(plan.Payloads)); err != nil {
 		return err
 	}
 	var failures []error

@@ -107,12 +107,9 @@ func submit(r *run) error {
 		return err
 	}
 	plan := fund.Submit(a, file, month, r.mostRows())
-	if err := r.show(plan.Findings); err != nil {
+	if err := r.show(plan.Findings, len(plan.Payloads)); err != nil {
 		r.writeNewHouses(fund.NewHouses(a, file, month))
 		return err
-	}
-	if shell.InPage(r.c) {
-		shell.Describe(r.c, fmt.Sprintf("Your file has %s, for claim %s.\n  %s\n", request.Sum(file), n, aboutRegisters))
 	}
 	if err := r.sendReadings(plan.Payloads); err != nil || signing.ModeOf(r.c).Check {
 		return err
@@ -120,9 +117,6 @@ func submit(r *run) error {
 	_, err = r.report(n)
 	return err
 }
-
-// aboutRegisters explains the signed readings, which a page shows in full.
-const aboutRegisters = "A reading below is the meter's total until that time, in its smallest steps, such as Wh. A node has stated those steps and the earlier totals."
 
 // addPair reads the further answers that [fund.RequestOf] needs, and returns the claims of the pair.
 func (r *run) addPair(a *fund.Answers, n claim.Name) (claims []api.Claim, err error) {

@@ -201,7 +201,7 @@ func (r *run) sampled(names []claim.Name) (fund.Sampled, error) {
 	s := fund.Sampled{Draws: draws, Deduct: r.c.Bool("deduct")}
 	switch {
 	case err != nil && !s.Deduct:
-		r.say("warning: the sheet is not compared with its samples: %v.\n", err)
+		shell.PrintCaution(r.c, "warning: the sheet is not compared with its samples: %v.\n", err)
 		return s, nil
 	case err == nil && s.Deduct && len(draws) == 0:
 		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")
@@ -225,20 +225,6 @@ func (r *run) draws(names []claim.Name) ([]sampling.Draw, error) {
 		return store.Draws(samples)
 	}
 	return store.Drawn(claims...)
-}
-
-// quoteVisits adds the results of the visits to the confirmation page. A failed one strikes its row out without a Reason.
-func (r *run) quoteVisits(sheet fund.Sheet) {
-	visits := sheet.Visits(r.c.Bool("deduct"))
-	var lines []string
-	for _, row := range sheet.Rows {
-		if result := visits[row.Line]; result != "" {
-			lines = append(lines, "  "+words.Line(row.Cells[1]+": "+result)+"\n")
-		}
-	}
-	if len(lines) > 0 {
-		shell.Describe(r.c, "The column Visit has "+count(len(lines), "result")+".\n"+strings.Join(lines, ""))
-	}
 }
 
 // ownSamples returns the samples that a verifier has drawn on this computer for some claims, and adds their meters to drawn.

@@ -73,7 +73,7 @@ func warnOfCredited(c *cli.Context, b fsm.Attest, list []api.Reading, meters map
 			continue
 		}
 		if most := r.Base.Excluded + *r.Register - r.Base.Register; x.Total > uint64(most) {
-			shell.PrintMessage(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute takes it back.\n",
+			shell.PrintCaution(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute takes it back.\n",
 				x.Number, shown(meters[r.Meter], most))
 		}
 	}

@@ -2,6 +2,7 @@ package shell
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,6 +16,14 @@ func ShowsReviews(c *cli.Context) bool { return InPage(c) || OnTerminal(c.App.Er
 // Preface returns the subcommand's own part of its next review, such as the totals of the signer's sheet. If it has a
 // headline, the rows of the commands are folded below it.
 func Preface(c *cli.Context) *screen.Review { return &stateOf(c).preface }
+
+// PrintCaution prints a message about a possible loss. A person gets it as a serious warning, and a pipe as it is.
+func PrintCaution(c *cli.Context, format string, args ...any) {
+	if ShowsReviews(c) {
+		format = screen.Warning{Text: strings.TrimPrefix(format, screen.Warning{}.String()), Serious: true}.String()
+	}
+	PrintMessage(c, format, args...)
+}
 
 // ShowReview shows a review with its [Preface].
 func ShowReview(c *cli.Context, r screen.Review) {
@@ -32,6 +41,12 @@ func withPreface(r, preface screen.Review) screen.Review {
 		commands := screen.Section{Facts: []screen.Fact{{Label: "Commands", Value: r.Headline}}}
 		for _, s := range r.Signed {
 			commands.More = slices.Concat(commands.More, s.Facts, s.More)
+		}
+		if n := len(preface.Reported); n > 0 {
+			for _, s := range r.Reported {
+				preface.Reported[n-1].More = slices.Concat(preface.Reported[n-1].More, s.Facts, s.More)
+			}
+			r.Reported = nil
 		}
 		r.Headline, r.Lead, r.Unproven = preface.Headline, preface.Lead, preface.Unproven
 		r.Signed = []screen.Section{commands}

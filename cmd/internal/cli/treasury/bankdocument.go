@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -38,7 +39,7 @@ func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorde
 	}
 	for _, t := range ready {
 		if sepa.CutsText(t.Text) {
-			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %+q. Tell her if it names the invoice.\n", t.Text)
+			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %s. Tell her if it names the invoice.\n", quoted.Text(t.Text))
 		}
 	}
 	if w.c.IsSet("again") { // another person than the signers may give it to the bank

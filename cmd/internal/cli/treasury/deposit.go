@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -109,7 +110,8 @@ func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amo
 	for _, d := range list {
 		recent := d.At.After(time.Now().AddDate(0, 0, -recentDays))
 		if recent && d.Account == account && d.Amount.Cmp(amount.Big()) == 0 && payouts.Normal(d.Reference) != payouts.Normal(reference) {
-			shell.PrintMessage(c, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %q.\n\n", account, words.Time(d.At.UnixMilli()), d.Reference)
+			shell.PrintCaution(c, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %s.%s\n\n",
+				account, words.Time(d.At.UnixMilli()), quoted.Text(d.Reference), words.AtStake(shell.KnownMoney(c), amount.Big()))
 		}
 	}
 	return nil

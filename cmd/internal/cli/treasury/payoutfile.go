@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -113,7 +114,7 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2 --post")
 	}
 	for _, t := range p.Apart {
-		shell.PrintMessage(c, "Not in the file: %s to %+q: %s (withdrawal %s)\n", p.bank.Money.Amount(t.Withdrawal.Amount), t.Withdrawal.Payee, t.Why(), t.Withdrawal.ID)
+		shell.PrintMessage(c, "Not in the file: %s to %s: %s (withdrawal %s)\n", p.bank.Money.Amount(t.Withdrawal.Amount), quoted.Text(t.Withdrawal.Payee), t.Why(), t.Withdrawal.ID)
 	}
 	if len(p.Ready) == 0 {
 		err := errors.New("no transfer is to be made")
@@ -124,7 +125,7 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 	}
 	for _, t := range p.Ready {
 		if !p.bank.ByHand && t.To.LacksAddress(p.bank.Own) {
-			shell.PrintMessage(c, "%+q has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", t.Withdrawal.Payee)
+			shell.PrintMessage(c, "%s has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", quoted.Text(t.Withdrawal.Payee))
 		}
 	}
 	rows, err := payouts.Rows(id, shell.FirstRows(c, p.Ready))
@@ -136,7 +137,12 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 		shell.PrintMessage(c, "One file has at most %s. Run the command again with another --out for the other %d.\n", phrase.Count(uint64(len(rows)), "transfer"), more)
 		p.Ready = p.Ready[:len(rows)]
 	}
-	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)), id, p.table())
+	list := fmt.Sprintf("%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)), id, p.table())
+	if shell.ShowsReviews(c) {
+		shell.Preface(c).Full = list
+	} else {
+		shell.PrintMessage(c, "%s", list)
+	}
 	return [][]fsm.PayoutRow{rows}, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 func treasuryPayoutsCommand() *cli.Command {
@@ -122,7 +123,7 @@ func WarnOfAddress(c *cli.Context, address string) {
 	switch byHand := money.Symbol != "" && !payouts.Euros(money); {
 	case address == "" || payouts.IsCorrection(address) || byHand && !payouts.IsMistyped(address):
 	case err != nil:
-		shell.PrintMessage(c, "CHECK THE ACCOUNT %+q: %v. No SEPA file can pay to it.\n\n", address, err)
+		shell.PrintCaution(c, "CHECK THE ACCOUNT %s: %v. No SEPA file can pay to it.\n\n", quoted.Text(address), err)
 	case r.LacksAddress(""):
 		shell.PrintMessage(c, "Some banks want a postal address for a transfer to %s. Write it behind the name: \"Alpen AG, Bahnhofstr. 1, 8001 Zuerich, IBAN\".\n\n", r.IBAN[:2])
 	}

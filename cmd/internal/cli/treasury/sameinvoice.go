@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -32,8 +33,8 @@ func sameInvoice(payments []api.Disbursement) (lines []string) {
 
 // printSameInvoice prints the other payments of an invoice before somebody signs.
 func printSameInvoice(c *cli.Context, payments []api.Disbursement) {
-	if lines := sameInvoice(payments); len(lines) > 0 {
-		shell.PrintMessage(c, "%s\n\n", strings.Join(lines, "\n"))
+	for i, line := range sameInvoice(payments) {
+		shell.PrintCaution(c, "%s Its amount is %s.\n\n", quoted.Readable(line), shell.KnownMoney(c).Amount(payments[i].Amount))
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -222,7 +223,8 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 func (s series) warnOfOthers(c *cli.Context, others map[time.Time]api.Disbursement, amount string) {
 	for _, day := range slices.SortedFunc(maps.Keys(others), time.Time.Compare) {
 		if d := others[day]; !day.Before(s.first) && day.Before(s.day(s.times+1)) {
-			shell.PrintMessage(c, "CAUTION: is this paid twice? %+q (%s) pays %s on %s.\n", d.Title, d.Status, amount, day.Format(time.DateOnly))
+			shell.PrintMessage(c, "CAUTION: is this paid twice? %s (%s) pays %s on %s: %s.\n",
+				quoted.Text(d.Title), d.Status, amount, day.Format(time.DateOnly), shell.KnownMoney(c).Amount(d.Amount))
 		}
 	}
 }
@@ -283,7 +285,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		}
 		s, n := seriesOf(one.Title)
 		if n == 0 {
-			return shell.WithAdvice(fmt.Errorf("%+q is no recurring payment", one.Title), "Leave out --series.")
+			return shell.WithAdvice(fmt.Errorf("%s is no recurring payment", quoted.Text(one.Title)), "Leave out --series.")
 		}
 		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
 		for _, d := range slices.Backward(like) {
@@ -297,7 +299,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 			if err = errors.Join(err, wrong); is {
 				ids = append(ids, d.ID)
 			} else {
-				shell.PrintMessage(c, "Left out: %+q (%s, by %s).\n", d.Title, d.Status, d.Proposer)
+				shell.PrintMessage(c, "Left out: %s (%s, by %s).\n", quoted.Text(d.Title), d.Status, d.Proposer)
 			}
 		}
 		return err

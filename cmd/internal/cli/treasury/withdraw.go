@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -72,7 +73,8 @@ func warnOfSameWithdrawal(ctx context.Context, c *cli.Context, node *client.Clie
 	}
 	for _, w := range list {
 		if w.Account == owner.Role+"/"+owner.Principal && w.Amount == amount.String() && w.ID != id.String() {
-			shell.PrintMessage(c, "warning: is this requested twice? Your withdrawal %s of %s has the same amount, and is still open.\n", w.ID, words.Time(w.Requested.At))
+			shell.PrintCaution(c, "warning: is this requested twice? Your withdrawal %s of %s has the same amount, and is still open.%s\n",
+				w.ID, words.Time(w.Requested.At), words.AtStake(shell.KnownMoney(c), amount.Big()))
 			return
 		}
 	}
@@ -92,7 +94,7 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	case a.PayoutAddress == "" && !c.IsSet("payee"):
 		return "", shell.Usage("--payee must be given, since the admins have registered no account for %s", owner.Principal)
 	case a.PayoutAddress != "" && typed != "" && !treasury.AccountID(a.Account).IsPaidTo(typed, a.PayoutAddress):
-		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %+q, and not to %+q", a.Account, a.PayoutAddress, typed),
+		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %s, and not to %s", a.Account, quoted.Text(a.PayoutAddress), quoted.Text(typed)),
 			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s ADDRESS --post", phrase.Quote(owner.Principal))
 	}
 	address := cmp.Or(c.String("payee"), a.PayoutAddress)
@@ -103,7 +105,8 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	if name, err := review.PayableClaim(ctx, node, owner.Principal); err != nil {
 		shell.PrintMessage(c, "NOT COMPARED with the claims that wait for their payment: %s.\n", words.Reason(err))
 	} else if name != "" {
-		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", name)
+		shell.PrintCaution(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.%s\n",
+			name, words.AtStake(shell.KnownMoney(c), amount.Big()))
 	}
 	if !signing.ModeOf(c).Check { // the cluster answers at once
 		return address, nil
@@ -201,7 +204,7 @@ func requestedPayout(c *cli.Context) (id [32]byte, terms fsm.PaymentTerms, err e
 		}
 		problem, err := problemOf(ctx, c, node, func(payouts.Bank) api.Withdrawal { return *e.Withdrawal })
 		if problem != "" { // This verb is the way to record such a withdrawal on purpose.
-			shell.PrintMessage(c, "CAUTION: no list would have this transfer: %s\n", problem)
+			shell.PrintMessage(c, "CAUTION: no list would have this transfer: %s (%s)\n", problem, shell.KnownMoney(c).Amount(terms.Amount.String()))
 		}
 		return err
 	})(c)
