@@ -34,7 +34,9 @@ If a paid transfer came back, --repeats proposes the same payment to the payee's
 
    tallyvault treasury submit --repeats ID --open --key ann.key
 
-A proposal with dependencies, a schedule or stricter terms needs a file instead.
+With --after, the payment waits until another one is final. It adds to the "deps" of a FILE.
+
+A proposal with a schedule or stricter terms needs a file instead.
 FILE is the proposal in JSON; "-" reads standard input. Amounts are strings, in minor
 units: if people write 15.00 EUR, the file has "1500". Only title, destination and amount are
 required:
@@ -68,6 +70,7 @@ func proposalFlags() []cli.Flag {
 		shell.AmountToType("amount", "money to pay"),
 		&cli.StringFlag{Name: "title", Usage: "purpose of the payment, one line of `TEXT`"},
 		&cli.StringFlag{Name: "memo", Usage: "further `TEXT`, such as the number of an invoice"},
+		&cli.StringSliceFlag{Name: "after", Usage: "`ID` of a disbursement that must be final first; repeat it for several"},
 		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, since its transfer came back"},
 		&cli.BoolFlag{Name: "open", Usage: "also start the vote, after which the proposal cannot be amended"},
 	}
@@ -103,6 +106,9 @@ func checkProposal(c *cli.Context) error {
 func submitProposal(c *cli.Context) error {
 	b, err := proposalOf(c)
 	if err != nil {
+		return err
+	}
+	if err := addDependencies(c, &b); err != nil {
 		return err
 	}
 	if c.IsSet("times") {
