@@ -138,11 +138,10 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 		return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", r.path), "Take a key that was never used here.")
 	}
 	if shell.NewPassphraseInPage(r.c) != "" {
-		shell.PrintMessage(r.c, "The new key gets your new passphrase. The file of the old key stays as it is.\n")
+		shell.PrintMessage(r.c, "The new key gets your new passphrase.\n")
 	}
 	if old.Role == genesis.RoleOracle {
-		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it has requested. If one is open, draw it before you rotate. "+
-			"Afterwards that takes the old key, and a terminal.\n")
+		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it requested. Draw open ones first.\n")
 	}
 	switch {
 	case !signing.ModeOf(r.c).Check && r.public.Principal == "":
