@@ -80,7 +80,7 @@ func (s *State) PrepareDispute(c Clock, o Objection, others int) (Dispute, *Refu
 		ProviderAgrees: o.Opener == set.Provider, PayerAgrees: o.Opener == set.Payer,
 		OpenedAt: c.Now, Opened: c.Height, Overdue: o.Overdue, Ends: o.Overdue + b.row.DisputeWindowBlocks,
 	}
-	if d.isAdmission() {
+	if d.IsAdmission() {
 		if ref := set.checkAgreements(); ref != nil {
 			return Dispute{}, ref
 		}
@@ -101,9 +101,9 @@ func (set *Settlement) checkAgreements() *Refusal {
 // Agreed reports whether both parties agree with the opener.
 func (d *Dispute) Agreed() bool { return d.ProviderAgrees && d.PayerAgrees }
 
-// isAdmission reports whether the opener is the party that the claim costs money. The other one
+// IsAdmission reports whether the opener is the party that the claim costs money. The other one
 // has nothing to decide, so the dispute is upheld at once.
-func (d *Dispute) isAdmission() bool {
+func (d *Dispute) IsAdmission() bool {
 	if d.Reason == WronglyExcluded {
 		return d.Opener == d.Payer
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func (w Writer) disputes(body any) []item {
@@ -38,6 +39,10 @@ func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
 		market, _ := w.Objects.Markets.get(b.Market)
 		it.headline += fmt.Sprintf(" of %s to %s", w.reportedMoney(found.Gross), name(found.Provider))
 		it.unproven = true
+		if w.isAdmission(b, found) {
+			it.lead = "This dispute costs you the difference. It is upheld immediately, needs no bond, and cannot be undone."
+			market.DisputeBond = 0
+		}
 		it.reported = facts("Meter", name(found.Meter), "Settled", s.of(uint64(*found.Delta)), "Payer", name(found.Payer),
 			"Minimum bond", when(market.DisputeBond > 0, w.Words.Amount(fsm.Amount{Lo: uint64(market.DisputeBond)})))
 	} else {
@@ -45,6 +50,15 @@ func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
 	}
 	it.facts = facts("Owed instead", s.of(row.Owed), "Reason", words.DisputeReason(b.Reason), "Note", text(b.Note))
 	return it
+}
+
+// isAdmission reports whether the signer disputes a settlement at their own expense.
+func (w Writer) isAdmission(b *fsm.Dispute, s api.Settlement) bool {
+	if b.Signer == nil {
+		return false
+	}
+	d := oracle.Dispute{Reason: b.Reason, Opener: w.ownerOf(*b.Signer).name, Provider: "provider " + name(s.Provider), Payer: "payer " + name(s.Payer)}
+	return d.IsAdmission()
 }
 
 // aboutDispute describes an action on an open dispute, and returns the scale of its meter.
