@@ -52,6 +52,8 @@ type Visitor struct {
 	HasClaims func() bool
 	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
 	Names func(kind string) []string
+	// Payments describes the newest disbursements that are under way, by their short IDs.
+	Payments func() map[string]string
 }
 
 type contentView struct {
@@ -82,7 +84,8 @@ func (v *visit) draw(f frame, content Content) template.HTML {
 		return ""
 	}
 	hasClaims := func() bool { return f.IsFund() || len(newer(v, api.GetAgreements, stale("limit", "1")).Agreements) > 0 }
-	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Names: v.names})
+	payments := func() map[string]string { return v.paymentTitles(f) }
+	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Names: v.names, Payments: payments})
 	if err != nil {
 		v.lack("a part of itself", err)
 		return ""

@@ -114,6 +114,7 @@ var pages = []struct {
 	{"/agreements/{payer}/{provider}", "agreement", agreementPage},
 	{"/claims", "claims", claimsPage},
 	{"/claims/{payer}/{provider}/{month}", "claim", claimPage},
+	{"/people", "people", peoplePage},
 	{"/journal", "journal", journalPage},
 	{"/journal/{leaf}", "receipt", receiptPage},
 	{"/check", "check", checkPage},

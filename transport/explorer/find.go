@@ -19,6 +19,8 @@ type findView struct {
 	Many  []result // if the words stand for several objects, or are a part of their names
 	More  string   // says that others fit too
 	Why   string   // if there is none
+
+	Disputable *disputable
 }
 
 // maxFound bounds the names that contain the words of a reader.
@@ -46,6 +48,7 @@ func findPage(v *visit) any {
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
+		out.Disputable = v.disputable(out.Frame, found.Settlement, found.Waits)
 		if w := found.Withdrawal; w != nil {
 			out.Frame.Pending = v.postedOn(out.Frame, api.KindWithdrawal+"/"+w.ID)
 		}
@@ -95,16 +98,8 @@ func (f findView) Page() string {
 	return ""
 }
 
-// Buttons returns the reader's buttons for a settlement or a withdrawal. These have no page of their own.
-func (f findView) Buttons() []*suggestion {
-	name, isSettlement := strings.CutPrefix(f.Found.Object, api.KindSettlement+"/")
-	if isSettlement && slices.ContainsFunc(f.Found.Waits, isBeforeRelease) {
-		return buttons(f.Frame.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
-	}
-	return f.Frame.TransferButtons(f.Found.Withdrawal)
-}
-
-func isBeforeRelease(w api.Wait) bool { return w.For == api.WaitWindow || w.For == api.WaitFunds }
+// Buttons returns the reader's buttons for a withdrawal, which has no page of its own.
+func (f findView) Buttons() []*suggestion { return f.Frame.TransferButtons(f.Found.Withdrawal) }
 
 // hasButtonsFor reports whether buttons take the place of the command that ends a wait.
 func (f findView) hasButtonsFor(w api.Wait) bool {

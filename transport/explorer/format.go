@@ -37,6 +37,7 @@ func (f frame) entries(used bool) (out []choice) {
 		{"Providers", "/providers", r.Everything || r.Role == api.KindProvider, true},
 		{"Payers", "/payers", r.Everything || r.Role == api.KindPayer, true},
 		{"Markets", "/markets", r.Everything || r.Principal != "", f.ShowsGateways()},
+		{"People", "/people", r.Everything || r.Principal != "", true},
 		{"Journal", "/journal", true, true},
 		{"Nodes", "/nodes", true, true},
 	} {

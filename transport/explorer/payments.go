@@ -2,6 +2,7 @@ package explorer
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
 	"strings"
 
@@ -46,6 +47,16 @@ func paymentsPage(v *visit) any {
 	out.Payments = list.Disbursements
 	out.Next = out.Frame.nextPage("/payments", "before", list.Next, url.Values{"status": {out.Status}})
 	return out
+}
+
+// paymentTitles is [Visitor.Payments]. The titles only save typing, so a failed read is no gap.
+func (v *visit) paymentTitles(f frame) map[string]string {
+	list, _ := try(v, api.GetDisbursements, stale("status", livePayments))
+	titles := map[string]string{}
+	for _, d := range list.Disbursements {
+		titles[fmt.Sprintf("%.12s", d.ID)] = d.Title + ", " + f.Amount(d.Amount) + " to " + f.Recipient(d)
+	}
+	return titles
 }
 
 // Filters lists the choices of the page.

@@ -29,6 +29,8 @@ type receiptView struct {
 	Facts   []fact
 	Moved   []fsm.ReceiptLeg
 	Text    string // the receipt as it is in the journal, with line breaks
+
+	Disputable *disputable
 }
 
 // sumLine is a line of a calculation. The last one is the result.
@@ -59,7 +61,9 @@ func receiptPage(v *visit) any {
 	case nil:
 	case *fsm.SettlementReceipt:
 		out.Frame.names = v.namesOf(b.Meter)
-		out.Sum, out.Facts = out.Frame.settlement(b, v.unit(b.Market), newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale()).Cut)
+		present := newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale())
+		out.Sum, out.Facts = out.Frame.settlement(b, v.unit(b.Market), present.Cut)
+		out.Disputable = v.disputable(out.Frame, &present.Settlement, out.Why.Waits)
 	case *fsm.NoticeReceipt:
 		out.Facts = out.Frame.notice(v, b)
 	default:

@@ -27,6 +27,7 @@ var views = map[string]any{
 	"nodes":      nodesView{},
 	"now":        nowView{},
 	"payer":      payerView{},
+	"people":     peopleView{},
 	"payers":     payersView{},
 	"payment":    paymentView{},
 	"payments":   paymentsView{},

@@ -117,6 +117,8 @@ func ObjectsOf(c *fsm.Command) (objects []string) {
 		objects = append(objects, api.KindAccount+"/"+row.Account)
 	}
 	switch b := c.Body().(type) {
+	case *fsm.RevokePrincipal:
+		objects = append(objects, "keyring/"+b.Principal)
 	case *fsm.Deposit:
 		objects = append(objects, api.KindAccount+"/"+b.Account)
 	case *fsm.Correct:

@@ -143,6 +143,7 @@ func TestButtonsForMembers(t *testing.T) {
 	fund := newFund(t, "", "")
 	fund.play(t, "a new verifier", registerVerifier)
 	fund.play(t, "a lost key", replaceLostKey)
+	fund.play(t, "the page People", manageKeys)
 	fund.play(t, "a key in an agent", rotateKeyInAgent)
 	fund.play(t, "a company's terms", changeTerms)
 	fund.play(t, "a delayed command", vetoDelayedCommand) // the last, since the delay stays
@@ -168,6 +169,24 @@ func replaceLostKey(s scene) {
 	if keys := s.shell(s.t).Await("key list --key found.key --genesis genesis.json", "ida"); strings.Contains(keys, lost) {
 		s.t.Errorf("the lost key %s is still listed:\n%s", lost, keys)
 	}
+}
+
+func manageKeys(s scene) {
+	const page, owner = "people?name=roof", "--principal roof --role provider"
+	s.byAdmins("provider register " + s.newKey("roof", owner))
+	ann := s.arrives("ann")
+	ann.sees(page, "submit_reading")
+	ann.begin("give-key", "public", s.newKey("device", owner), "gateway", " ")
+	s.decides(ann, "give-key", "Give roof a new key")
+
+	ann.sees(page, "Scopes: read, submit_reading\n")
+	ann.begin("revoke-key")
+	s.decides(ann, "revoke-key", "roof")
+
+	ann.sees(page, "expired or revoked")
+	ann.begin("remove")
+	s.decides(ann, "remove", "Revoke ALL keys of roof")
+	ann.sees(page, "No valid key")
 }
 
 // rotateKeyInAgent checks that no button moves a key out of a token.

@@ -14,6 +14,7 @@ func TestButtonsForDisputes(t *testing.T) {
 	fund.play(t, "a second verifier", repeatVerdicts)
 	fund.play(t, "the parties agree", disputeAndAgree)
 	fund.play(t, "the admins decide", disputeAndDecide)
+	fund.play(t, "a provider disputes", disputeAsProvider)
 }
 
 // heldClaim returns the name of a new company's claim that both verifiers have accepted.
@@ -48,6 +49,24 @@ func disputeAndAgree(s scene) {
 	page := sola.place()
 	sola.signsAlone("agree", "Agrees with the openers")
 	sola.sees(page, "Provider and payer agreed", "Back to the payer\n30.00 EUR")
+}
+
+func disputeAsProvider(s scene) {
+	claim := s.company("mara", 1)
+	reading := s.find(`"number": "(\d+)"`, s.shows("oracle readings --market mwh --json", "mara-1"))
+	s.by("vera", "oracle attest --market mwh --from "+reading+" --to "+reading+" --exclude "+reading+":40kWh:no_evidence")
+	s.by("otto", "claim approve "+claim)
+	s.shows("claim show "+claim, "held")
+
+	mara := s.arrives("mara")
+	page := mara.goesTo("meters/mara-1", "60.00 EUR")
+	mara.begin("dispute-excluded", "note", "all was delivered")
+	mara.signsAlone("dispute-excluded", "100 kWh")
+
+	mara.sees(page, "60 kWh", "40 kWh")
+	mara.begin("dispute-own", "owed", "50 kWh")
+	mara.signsAlone("dispute-own", "costs you the difference")
+	mara.sees(page, "10.00 EUR of its price went back")
 }
 
 // disputeAndDecide begins with a correction, whose rows lead to disputes while their money is held.

@@ -3,6 +3,7 @@ package desk
 import (
 	"embed"
 	"html/template"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -79,7 +80,8 @@ type formPage struct {
 type input struct {
 	forms.Field
 	Value, Mistake string
-	Names          []string // to choose from
+	Names          []string          // to choose from
+	Titles         map[string]string // of those names that are IDs
 }
 
 func (d *Desk) showNewForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
@@ -135,6 +137,10 @@ func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor)
 	in := input{Field: field, Value: f.Values.Get(field.Name), Names: namesFor(field.Suggests, v)}
 	if field.Label == "" {
 		in.Label, in.Hint = field.Title(), d.program.Usage(f.Verb(f.Values), field.Name)
+	}
+	if field.Suggests == api.KindDisbursement {
+		in.Titles = v.Payments()
+		in.Names = slices.Sorted(maps.Keys(in.Titles))
 	}
 	if field.Kind == forms.Month { // it has no usual value: a late file would become the claim of another month
 		for ago := range claim.Month(proposedMonths) {

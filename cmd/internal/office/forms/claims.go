@@ -2,8 +2,6 @@ package forms
 
 import (
 	"slices"
-
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 // The headings of the page Tasks.
@@ -112,12 +110,6 @@ func decidingForms() []Form {
 		ID: "correct-sheet", Title: "Correct accepted rows", Group: groupMonth, Roles: admins, Then: approval,
 		About: "In the rows of a claim, lower Eligible to the units that count in the end. The company then owes the price of the others.",
 		Words: "claim correct --post", Fields: []Field{filledSheet, note},
-	}, {
-		ID: "dispute", Title: "Dispute held money", Roles: []string{genesis.RoleAdmin, genesis.RolePayer},
-		About:  "Money that is still held is taken back by a dispute. It does not allege a false reading.",
-		Then:   "The admins decide it next.",
-		Words:  "dispute open --reason=not_owed",
-		Fields: []Field{object("Settlement"), {Name: "owed", Label: "Units that are owed", Hint: "With their unit, such as 40kWh"}, note},
 	}}
 }
 

@@ -1,5 +1,29 @@
 package forms
 
+import "slices"
+
+// disputeForms open a dispute about a settlement. The effect of a reason depends on the signer's side.
+func disputeForms() []Form {
+	settlement := object("Settlement")
+	settlement.Hint = "Its market and number, such as energy/17"
+	owed := Field{Name: "owed", Label: "Units that are owed", Hint: "For the whole settlement, with their unit, such as 40 kWh"}
+	return []Form{{
+		ID: "dispute", Title: "Dispute held money", Roles: slices.Concat(admins, payers),
+		About: "Money that is still held is taken back by a dispute. It does not allege a false reading.",
+		Then:  "The admins decide it next.",
+		Words: "dispute open --reason=not_owed", Fields: []Field{settlement, owed, note},
+	}, {
+		ID: "dispute-excluded", Title: "Dispute the excluded units", Roles: companies,
+		About: "Enter the credited units plus the excluded ones that you delivered, or nothing to claim all. If the admins uphold less than half, you lose any bond.",
+		Then:  "The payer can agree. Otherwise the admins decide.",
+		Words: "dispute open --reason=excluded", Fields: []Field{settlement, optional(owed), note},
+	}, {
+		ID: "dispute-own", Title: "Return an overpayment", Roles: companies,
+		About: "If you were credited too much, this dispute returns the difference to the payer immediately. It cannot be undone.",
+		Words: "dispute open --reason=not_owed", Fields: []Field{settlement, owed, note},
+	}}
+}
+
 // decisionForms stand on the pages of their objects, whose templates have the fields and decide who sees them.
 func decisionForms() []Form {
 	payment, command, dispute, claim := object("Payment"), object("Command"), object("Dispute"), object("Claim")

@@ -91,7 +91,7 @@ func (f Field) offers(value string) bool {
 // All returns all forms, in the order of the page Tasks.
 func All() []Form {
 	return slices.Concat(companyForms(), verifierForms(), decidingForms(), payingForms(), moneyForms(), bankRowForms(), treasuryForms(),
-		agreementForms(), peopleForms(), reportForms(), keyForms(), decisionForms())
+		agreementForms(), peopleForms(), reportForms(), keyForms(), disputeForms(), decisionForms())
 }
 
 // Named returns the form with an id.

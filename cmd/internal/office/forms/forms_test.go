@@ -138,9 +138,16 @@ func TestCommandsFindTheirForms(t *testing.T) {
 		"treasury record-payout 1f --reference r --result failed --post": "record-result?object=1f&reference=r&result=failed",
 		"dispute open mwh/7 --owed 40kWh --reason not_owed":              "dispute?object=mwh/7&owed=40kWh",
 
+		"dispute open mwh/7 --owed '40 kWh' --reason excluded": "dispute-excluded?object=mwh/7&owed=40 kWh",
+		"dispute open SETTLEMENT --reason excluded":            "dispute-excluded?",
+		"key rotate":               "rotate?",
+		"key revoke 1f --post":     "revoke-key?object=1f",
+		"key register FILE --post": "give-key?",
+		"key register FILE --replaces 1f --post --gateway": "replace-key?gateway=true&replaces=1f",
+		"oracle remove olga --post":                        "remove?object=olga&role=oracle",
+
 		// A form would lose or change a part of these.
 		"dispute open mwh/7 --owed 40kWh":                               "",
-		"dispute open mwh/7 --owed 40kWh --reason excluded":             "",
 		"claim pay a/b/2026-11 a/c/2026-11 --post":                      "",
 		"claim pay a/b/2026-11 --month 2026-10 --post":                  "",
 		"claim pay a/b/2026-11 --part 1 --part 2 --post":                "",

@@ -31,7 +31,7 @@ func Match(command string) (found []Prefilled) {
 
 // placeholders stand in printed commands for the values that the reader must fill in.
 var placeholders = []string{
-	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "IBAN", "MONTH", "NAME", "NUMBER", "REASON", "REFERENCE", "RESULT", "TEXT", "WITHDRAWAL",
+	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "IBAN", "MONTH", "NAME", "NUMBER", "REASON", "REFERENCE", "RESULT", "SETTLEMENT", "TEXT", "WITHDRAWAL",
 }
 
 // valuesIn returns the values that a command gives to the fields, and whether it is this form's command.

@@ -44,9 +44,11 @@ func agreementForms() []Form {
 	}}
 }
 
+const compare = "Before you sign, compare the key id with its owner, by telephone or in person."
+
+var publicKey = Field{Name: "public", Label: "Their public key file", Hint: "They saved it at their first start. Its name ends in .json.", Kind: File, Use: Argument}
+
 func peopleForms() []Form {
-	const compare = "Before you sign, compare the key id with its owner, by telephone or in person."
-	publicKey := Field{Name: "public", Label: "Her public key file", Hint: "She has saved it at her first start. Its name ends in .json.", Kind: File, Use: Argument}
 	role := Field{Name: "role", Label: "Role", Kind: Choice, Use: Aside, Options: []Option{
 		{genesis.RoleProvider, "Company (provider)"},
 		{genesis.RoleOracle, "Verifier (oracle)"},
@@ -74,14 +76,31 @@ func peopleForms() []Form {
 			{Name: "address", Label: "Holder and account", Hint: "Such as: Sola Ltd, AT61 1904 3002 3457 3201", Use: Argument},
 		},
 	}, {
-		ID: "replace-key", Title: "Replace somebody's lost key", Group: groupSetUp, Roles: admins, Then: approval,
-		About: "She creates a new key under the same name and role. " + compare,
-		Words: "key register --post", Fields: []Field{publicKey, {Name: "replaces", Label: "The key that ends", Hint: "Its owner's name, or its id."}},
+		ID: "remove", Title: "Remove a person or a company", Roles: admins, Then: approval,
+		About: "This revokes all their keys and ends their votes. Their records and money remain.",
+		Words: "{role} remove --post", Fields: []Field{object("Name"), role},
 	}}
 }
 
 func keyForms() []Form {
+	const create = "The owner creates a new key under the same name and role. "
+	gateway := Field{Name: "gateway", Label: "Limit its scopes to submitting readings (--gateway)", Hint: "For a provider's device. It cannot withdraw money.", Kind: Switch}
+	allScopes := Field{Name: "all-rights", Label: "Grant all scopes of the role (--all-rights)", Hint: "Even if the key before it had fewer.", Kind: Switch}
+	replaced := Field{Name: "replaces", Label: "The key to revoke", Hint: "Its owner's name, or its id. The new key gets its scopes, unless you tick a box."}
 	return []Form{{
+		ID: "give-key", Title: "Give somebody another key", Group: groupSetUp, Roles: admins, Then: approval,
+		About: create + compare,
+		Words: "key register --post", Fields: []Field{publicKey, gateway, allScopes},
+	}, {
+		ID: "replace-key", Title: "Replace somebody's lost key", Group: groupSetUp, Roles: admins, Then: approval,
+		About: create + compare,
+		Words: "key register --post", Fields: []Field{publicKey, replaced, gateway, allScopes},
+	}, {
+		ID: "revoke-key", Title: "Revoke a key", Roles: everybody,
+		About: "This cannot be undone. Your own key needs only your signature, and any other needs enough admins. " +
+			"Revoking the key that you use here locks you out, so rotate that one instead.",
+		Words: "key revoke --post", Fields: []Field{object("Key")},
+	}, {
 		ID: "rotate", Title: "Rotate your key", Group: groupKey, Roles: everybody,
 		About: "You get a new key with the same rights. No admin is needed.",
 		Then:  "These pages now use the new key. Make a backup of its file.",

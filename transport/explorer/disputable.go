@@ -1,0 +1,48 @@
+package explorer
+
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// disputable is a settlement that the reader can still dispute.
+type disputable struct {
+	Credited, Excluded string // with their unit; Excluded is "" for none
+	Buttons            []*suggestion
+}
+
+// disputable returns nil if the reader has no button for a settlement.
+func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disputable {
+	if !f.HasButtons() || !isDisputable(s, waits) {
+		return nil
+	}
+	meters := allowed(v, api.GetMeters, stale("meter", s.Meter)).Meters
+	if len(meters) == 0 {
+		return nil
+	}
+	m, name := meters[0], fsm.NumberKey(s.Market, uint64(s.Number))
+	out := &disputable{Credited: f.Units(*s.Delta, m.Decimals, m.Unit)}
+	if s.ExcludedAfter > s.ExcludedBefore {
+		excluded := s.ExcludedAfter - s.ExcludedBefore
+		out.Excluded = f.Units(excluded, m.Decimals, m.Unit)
+		all := unit.Plain(uint64(*s.Delta+excluded), m.Decimals) + " " + m.Unit
+		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
+	}
+	if *s.Delta > 0 {
+		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
+	}
+	if out.Buttons = buttons(out.Buttons...); len(out.Buttons) == 0 {
+		return nil
+	}
+	return out
+}
+
+func isDisputable(s *api.Settlement, waits []api.Wait) bool {
+	if s == nil || s.Delta == nil || s.Restores != 0 {
+		return false
+	}
+	return slices.ContainsFunc(waits, func(w api.Wait) bool { return w.For == api.WaitWindow || w.For == api.WaitFunds })
+}
