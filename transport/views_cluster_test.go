@@ -166,7 +166,7 @@ func TestSystemViewsOfAnAgreement(t *testing.T) {
 	v.page("sunny", "/meters/"+meterA, "Units wait", "Agreed price 100 BLOCK per kWh", "Waiting 2.49 kWh for 250 BLOCK", "12.5 kWh Cut by the agreement 2.01 kWh; 2.49 kWh above the ceiling")
 	v.page("sunny", "/journal/"+fmt.Sprint(receipt), "up to 10.009 kWh", "Cut by the agreement 2.491 kWh above the ceiling")
 	notice := readAs[api.OneSettlement](t, v.story, "city", "/v1/settlements/energy/2").Notices[0].Leaf
-	v.page("city", "/journal/"+fmt.Sprint(notice), "Outside 0.000 kWh Waiting 2.491 kWh Used 1,000 BLOCK Ceiling 1,000 BLOCK", "Settlement energy/2")
+	v.page("city", "/journal/"+fmt.Sprint(notice), "Outside 0 kWh Waiting 2.491 kWh Used 1,000 BLOCK Ceiling 1,000 BLOCK", "Settlement energy/2")
 	v.page("city", "/journal?kind=notice", "An agreement cut settlement energy/2")
 
 	terms.Version, terms.Ceiling, terms.Lines[0].Until = 2, &fsm.Amount{Lo: 9_000}, time.Now().Add(time.Hour).UnixMilli()
@@ -199,7 +199,7 @@ func TestSystemViewsOfDatesAndConnections(t *testing.T) {
 	for _, name := range []string{api.MeterSilent, "agreement_ending"} {
 		v.condition(name, "")
 	}
-	v.page("sunny", "/meters/"+meterA, "Complete", "Highest 4.00 kWh", "3.00 kWh outside the dates, never paid")
+	v.page("sunny", "/meters/"+meterA, "Complete", "Highest 4 kWh", "3.00 kWh outside the dates, never paid")
 }
 
 func TestSystemViewsOfWaitingCommands(t *testing.T) {

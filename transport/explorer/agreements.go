@@ -237,7 +237,7 @@ func (c claimView) Eligible(r api.ClaimRow) string {
 
 // Contest says how a contest of a row stands.
 func (c claimView) Contest(r api.ClaimRow, contest api.ClaimContest) fate {
-	quantity := func(n api.Uint64) string { return c.Frame.Quantity(unit.Plain(uint64(n), r.Decimals), r.Unit) }
+	quantity := func(n api.Uint64) string { return unit.Quantity(uint64(n), r.Decimals, r.Unit) }
 	switch {
 	case contest.Status == fsm.DisputeOpen:
 		return fate{Word: "Not decided yet", Why: quantity(contest.Units)}

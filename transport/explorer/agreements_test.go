@@ -40,7 +40,7 @@ func TestMWhHaveKWhBesideThem(t *testing.T) {
 	for _, c := range [][2]string{
 		{f.Price(8_120, "MWh"), "81.20 EUR per MWh (0.0812 EUR per kWh)"},
 		{f.Price(25, "kWh"), "0.25 EUR per kWh"},
-		{f.Units(1_250_500, 6, "MWh"), "1.25 MWh (1,250.5 kWh)"},
+		{f.Units(1_250_500, 6, "MWh"), "1,250.5 kWh"},
 		{f.Units(12_500, 6, "MWh"), "12.5 kWh"},
 		{f.Measured("1,204.61", "MWh"), "1,204.6 MWh (1,204,610 kWh)"},
 		{f.Measured("1204.61", "kWh"), "1,204.6 kWh"},

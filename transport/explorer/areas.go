@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 )
 
 // level has the heights of all areas of a chart, from a time on.
@@ -156,7 +156,7 @@ func (a areas) times(b *strings.Builder) {
 	days := (a.until - from) / (24 * time.Hour).Milliseconds()
 	fmt.Fprintf(b, `<text x="100%%" y="%.0f" text-anchor="end">now</text>`, y)
 	if days < 3 {
-		fmt.Fprintf(b, `<text y="%.0f">%s ago</text>`, y, html.EscapeString(phrase.Rounded(a.until-from)))
+		fmt.Fprintf(b, `<text y="%.0f">%s ago</text>`, y, html.EscapeString(span.Rounded(a.until-from)))
 		return
 	}
 	every := (days + 4) / 5

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -112,7 +113,7 @@ func (f findView) Lead() string {
 	if w == nil || !slices.ContainsFunc(f.Found.Waits, f.hasButtonsFor) {
 		return f.Found.Sentence
 	}
-	return fmt.Sprintf("%s to %+q, for %s.", f.Frame.Amount(w.Amount), w.Payee, f.Frame.Owner(*w))
+	return fmt.Sprintf("%s to %s, for %s.", f.Frame.Amount(w.Amount), quoted.Text(w.Payee), f.Frame.Owner(*w))
 }
 
 // Waits lists what the object waits for. The sentence above has most of it.

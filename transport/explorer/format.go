@@ -5,6 +5,7 @@ import (
 	"regexp"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -85,9 +86,9 @@ func (f frame) Bytes(n api.Uint64) string { return phrase.Bytes(uint64(n)) }
 func (f frame) Clock(ms int64) string {
 	switch {
 	case ms >= 1000:
-		return phrase.Duration(ms) + " ahead"
+		return span.Rounded(ms) + " ahead"
 	case ms <= -1000:
-		return phrase.Duration(-ms) + " behind"
+		return span.Rounded(-ms) + " behind"
 	}
 	return "right"
 }
@@ -96,7 +97,7 @@ func (f frame) Clock(ms int64) string {
 func (f frame) Share(ppm uint32) string { return phrase.Percent(uint64(ppm)) }
 
 // Duration writes milliseconds in words.
-func (f frame) Duration(ms int64) string { return phrase.Duration(ms) }
+func (f frame) Duration(ms int64) string { return span.Exact(ms) }
 
 // InTime writes the share of readings on which an oracle voted in time.
 func (f frame) InTime(r *api.MarketRecord) string {
@@ -112,5 +113,5 @@ func (f frame) Blocks(n api.Uint64) string {
 	if f.blockMs == 0 {
 		return phrase.Count(uint64(n), "block")
 	}
-	return phrase.Duration(int64(n) * f.blockMs)
+	return span.Exact(int64(n) * f.blockMs)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -104,7 +104,7 @@ func (m *marketView) readChanges(v *visit) {
 	words := genesis.MarketWords{
 		Price:  func(_ string, minor uint64) string { return m.Frame.Amount(decimalText(minor)) },
 		Blocks: func(n uint64) string { return m.Frame.Blocks(api.Uint64(n)) },
-		Time:   phrase.Duration,
+		Time:   span.Exact,
 		Name:   func(id string) string { return id },
 	}
 	for _, c := range slices.Backward(history.Changes) {

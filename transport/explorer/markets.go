@@ -66,7 +66,7 @@ func (f frame) Percent(bps uint32) string {
 
 // Units writes register units of a meter in the unit of its market.
 func (f frame) Units(n api.Uint64, decimals uint8, of string) string {
-	return f.Measured(phrase.Decimal(uint64(n), decimals), of)
+	return unit.Quantity(uint64(n), decimals, of)
 }
 
 func decimalText[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 10) }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -106,7 +107,7 @@ func (m *meterRow) describe(f frame) {
 	case m.Highest != 0 && m.Base != nil && m.Base.Register+m.Base.Refunded >= m.Highest:
 		m.fate = fate{"Complete", "ok", "It has reached its highest register."}
 	case m.Condition == api.MeterSilent:
-		m.fate = fate{"Silent", "wait", "It should send every " + phrase.Duration(m.IntervalMs) + "."}
+		m.fate = fate{"Silent", "wait", "It should send every " + span.Exact(m.IntervalMs) + "."}
 	case m.Condition != api.MeterNotCounting:
 	case closed != nil && closed.Paid == nil && (m.Base == nil || closed.MeasuredAt > m.Base.MeasuredAt):
 		m.fate = fate{"Earns nothing", "no", sentence.Of(closed.Cause)}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
@@ -100,7 +101,7 @@ func (m *member) describe(status *api.Status, works bool) {
 	case m.Peer != nil && m.Peer.Reached:
 		m.State, m.Class, m.Detail = "answers", "ok", leads
 	case m.Peer != nil && m.Peer.Seen:
-		m.State, m.Class, m.Detail = "silent", "no", "for "+phrase.Duration(m.Peer.AgoMs)
+		m.State, m.Class, m.Detail = "silent", "no", "for "+span.Rounded(m.Peer.AgoMs)
 	default:
 		m.State, m.Class, m.Detail = "silent", "no", "since this node started"
 	}

@@ -90,7 +90,7 @@ func TestFirstPageOfAnAdmin(t *testing.T) {
 		"/v1/disputes":               api.Disputes{Disputes: []api.Dispute{{Market: "energy", Number: 1, Opener: "city", Gross: "458", Meter: "roof"}}},
 		"/v1/payers":                 api.Payers{Payers: []api.Payer{{Payer: "city", DisplayName: "City of Harbour", Balance: "5", Receivable: "0", LastsMs: &lasts}}},
 	})
-	contains(t, text, "4 things wait for you. The money of City of Harbour lasts for only 13 h. 4 things wait for others.",
+	contains(t, text, "4 things wait for you. The money of City of Harbour lasts for only 13 hours. 4 things wait for others.",
 		"Decide the dispute of city about 4.58 EUR for meter roof", "Transfer 9.00 EUR to “Stranger, GB29” for sunny The account is new: its owner has never been paid there",
 		"Record whether 1.00 EUR arrived at “Acme, AT61” for acme", "Vote on “Roof”, 5.00 EUR to acme",
 		"Waiting for others Vote on “Cables”, 5.00 EUR to acme Ben can still vote.")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -77,7 +78,7 @@ func (f frame) Lasts(ms *int64) string {
 	case *ms > longest:
 		return "more than 2 years"
 	}
-	return phrase.Rounded(*ms)
+	return span.Rounded(*ms)
 }
 
 // Some reports whether an amount is a number other than zero.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -255,7 +256,7 @@ func (v *visit) course(f frame, height float64, all bool) template.HTML {
 	first, last := past.Moments[0], past.Moments[len(past.Moments)-1]
 	chart := areas{
 		classes: courseClasses[:1], until: past.Now, height: height, width: 650, value: f.axis,
-		label: "Free money of the treasury over " + phrase.Rounded(past.Now-first.At) + ": " + f.Amount(first.Free) + " at first, " + f.Amount(last.Free) + " now",
+		label: "Free money of the treasury over " + span.Rounded(past.Now-first.At) + ": " + f.Amount(first.Free) + " at first, " + f.Amount(last.Free) + " now",
 	}
 	if all {
 		chart.classes, chart.width = courseClasses, 1050

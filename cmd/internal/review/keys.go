@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -182,8 +183,8 @@ func (v keyView) changes() (list []keyChange) {
 
 // section lists the changes for a screen. Keys with equal scopes share a line for them.
 func (v keyView) section() screen.Section {
-	s := screen.Section{Title: "Keys of " + words.QuotedName(v.after.Owner.Role) + " " + words.QuotedName(v.after.Owner.Name)}
-	scopes := func(key keyChange) string { return RightsText(words.Each(key.Scopes, words.QuotedName)) }
+	s := screen.Section{Title: "Keys of " + quoted.Name(v.after.Owner.Role) + " " + quoted.Name(v.after.Owner.Name)}
+	scopes := func(key keyChange) string { return RightsText(words.Each(key.Scopes, quoted.Name)) }
 	for _, group := range words.GroupBy(v.changes(), scopes) {
 		for _, key := range group {
 			s.Facts = append(s.Facts, screen.Fact{Label: key.ID.String()[:12], Before: key.before, Value: key.after})

@@ -52,7 +52,7 @@ func (r *reviewer) newMeters(ctx context.Context) error {
 			list = append(list, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
 	}
-	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, nil)
+	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words, nil)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	for _, b := range bodies[fsm.SetMeters](r) {
 		list = append(list, b.Meters...)
 	}
-	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, list)
+	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words, list)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 
 func (r *reviewer) rebases(ctx context.Context) error {
 	for _, b := range bodies[fsm.RebaseMeter](r) {
-		k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, []fsm.MeterChange{{Meter: b.Meter}})
+		k, err := CompareMeters(ctx, r.Node, r.money(), r.Words, []fsm.MeterChange{{Meter: b.Meter}})
 		if err != nil {
 			return err
 		}

@@ -22,17 +22,17 @@ import (
 
 // MeterComparison compares changes with the meters and markets of the cluster.
 type MeterComparison struct {
-	meters  map[string]api.Meter
-	Units   map[string]string // of the markets
-	prices  map[string]uint64 // likewise
-	agreed  AgreedSince
-	money   phrase.Money
-	verbose bool
+	meters map[string]api.Meter
+	Units  map[string]string // of the markets
+	prices map[string]uint64 // likewise
+	agreed AgreedSince
+	money  phrase.Money
+	reader words.Describer
 }
 
 // CompareMeters reads the meters of some changes, and the markets.
-func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money, verbose bool, rows []fsm.MeterChange) (k MeterComparison, err error) {
-	k.money, k.verbose = money, verbose
+func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money, reader words.Describer, rows []fsm.MeterChange) (k MeterComparison, err error) {
+	k.money, k.reader = money, reader
 	ids := words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter })
 	var markets []api.Market
 	err = narrow.All(ctx,
@@ -138,7 +138,7 @@ func (k MeterComparison) Text(rows []fsm.MeterChange) string {
 }
 
 func (k MeterComparison) shortened(lines []string) string {
-	if more := len(lines) - words.ShownProblems; more > 0 && !k.verbose {
+	if more := len(lines) - words.ShownProblems; more > 0 && !k.reader.Verbose {
 		return strings.Join(lines[:words.ShownProblems], "") + fmt.Sprintf("and %d more; --verbose lists all\n", more)
 	}
 	return strings.Join(lines, "")
@@ -159,8 +159,8 @@ func (k MeterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][
 	if !resets(ch) {
 		after.Start = before.Start
 	}
-	old := words.MeterTerms(before, m.Unit)
-	for i, term := range words.MeterTerms(after, k.Units[*after.Market]) {
+	old := k.reader.MeterTerms(before, m.Unit)
+	for i, term := range k.reader.MeterTerms(after, k.Units[*after.Market]) {
 		if term != old[i] {
 			rows = append(rows, []string{m.Meter, term.Name, cmp.Or(old[i].Value, "none"), cmp.Or(term.Value, "none")})
 		}

@@ -44,12 +44,12 @@ func TestMeterComparison(t *testing.T) {
 	for _, want := range []string{
 		"waits until none 2026-12-01 00:00:00 UTC",
 		"fresh capacity 5.000 kWh per hour 5.000 MWh (5,000 kWh) per hour",
-		"1 new meter in steps of 0.001 MWh (1 kWh), with a capacity of 5.000 MWh (5,000 kWh) an hour; start 0.001 MWh (1 kWh); highest 0.001 MWh (1 kWh).",
-		"CAUTION: meter waits has 0.750 kWh for 0.19 EUR that wait for room below a ceiling. They are never paid",
+		"1 new meter in steps of 1 kWh, with a capacity of 5,000 kWh an hour; start 1 kWh; highest 1 kWh.",
+		"CAUTION: meter waits has 0.75 kWh for 0.19 EUR that wait for room below a ceiling. They are never paid",
 		"CAUTION: meter busy has 2 open readings, the newest measured 2026-12-01 00:00:00 UTC. Those after its end will be rejected.",
 		"CAUTION: meter used has a reading that counts",
 		"CAUTION: meter fresh leaves its agreement. q/p has none for market mwh",
-		"CAUTION: meter fresh loses its base of 1,200.500 kWh.",
+		"CAUTION: meter fresh loses its base of 1,200.5 kWh.",
 		"CAUTION: meter new starts at its highest register",
 		"New device: paid from 0.200 on", "A rebase drops them",
 	} {

@@ -2,6 +2,7 @@ package words
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -20,5 +21,5 @@ func (d Describer) correct(b *fsm.Correct) []string {
 		fmt.Sprintf("The amounts include the fee, which %s bears. Each moves as soon as its balance covers it, and that cannot be undone.", provider),
 		fmt.Sprintf("While a row is owed, %s can neither withdraw money nor be paid.", provider),
 		"The amounts no longer count against the ceiling. The cluster does not compare the rows with their settlements.")
-	return withNote(lines, b.Note)
+	return withNote(lines, b.Note, strconv.QuoteToASCII)
 }

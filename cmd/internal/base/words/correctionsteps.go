@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
@@ -17,7 +18,7 @@ func (d Describer) correctionStep(b *fsm.DisputeReceipt) []string {
 			b.Dispute, name(b.Market), phrase.Number(b.Units), d.Amount(b.Gross), b.Settlement, name(b.Meter)),
 		d.correctionEvent(b),
 	}
-	return withNote(append(lines, d.transfers(b.Legs)...), b.Note)
+	return withNote(append(lines, d.transfers(b.Legs)...), b.Note, quoted.Text)
 }
 
 // correctionEvent says what a step of a correction does with the money.

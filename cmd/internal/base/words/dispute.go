@@ -3,9 +3,11 @@ package words
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -26,14 +28,14 @@ func dispute(b *fsm.Dispute) []string {
 	if b.Reason == oracle.WronglyExcluded {
 		lines = append(lines, "A settlement with the price of an agreement takes no bond for this reason.")
 	}
-	return withNote(lines, b.Note)
+	return withNote(lines, b.Note, strconv.QuoteToASCII)
 }
 
-func withNote(lines []string, note string) []string {
+func withNote(lines []string, note string, quote func(string) string) []string {
 	if note == "" {
 		return lines
 	}
-	return append(lines, fmt.Sprintf("Note: %+q.", note))
+	return append(lines, "Note: "+quote(note)+".")
 }
 
 func (d Describer) resolve(b *fsm.Resolve) []string {
@@ -45,7 +47,7 @@ func (d Describer) resolve(b *fsm.Resolve) []string {
 		}
 		upheld := phrase.Number(r.Upheld) + " register units"
 		if decimals, known := d.Decimals[fsm.NumberKey(b.Market, r.Dispute)]; known && d.Units[b.Market] != "" {
-			upheld = unit.ForPeople(unit.Plain(r.Upheld, decimals), d.Units[b.Market])
+			upheld = unit.Quantity(r.Upheld, decimals, d.Units[b.Market])
 		}
 		line := fmt.Sprintf("Dispute %d: the opener is right about %s.", r.Dispute, upheld)
 		if r.Reason != "" {
@@ -53,7 +55,7 @@ func (d Describer) resolve(b *fsm.Resolve) []string {
 		}
 		lines = append(lines, line)
 	}
-	return withNote(lines, b.Note)
+	return withNote(lines, b.Note, strconv.QuoteToASCII)
 }
 
 // disputeStep describes a receipt of a dispute.
@@ -65,12 +67,12 @@ func (d Describer) disputeStep(b *fsm.DisputeReceipt) []string {
 	lines = append(lines, fmt.Sprintf("%s disputes %s register units that cost %s: %s.", name(b.Opener), phrase.Number(b.Units),
 		d.Amount(b.Gross), DisputeReason(b.Reason)))
 	if b.Status == fsm.DisputeUpheld {
-		lines = append(lines, fmt.Sprintf("The opener is right about %s units. Refund %s, fine %s.", phrase.Number(b.Upheld), d.Amount(b.Refund), d.Amount(b.Fine)))
+		lines = append(lines, fmt.Sprintf("The opener is right about %s of them. Refund %s, fine %s.", phrase.Number(b.Upheld), d.Amount(b.Refund), d.Amount(b.Fine)))
 	}
 	if b.BondLost {
 		lines = append(lines, fmt.Sprintf("The bond of %s went to the other party.", d.Amount(b.Bond)))
 	}
-	return withNote(append(lines, d.transfers(b.Legs)...), b.Note)
+	return withNote(append(lines, d.transfers(b.Legs)...), b.Note, quoted.Text)
 }
 
 func disputeEvent(b *fsm.DisputeReceipt) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
@@ -82,6 +83,14 @@ func MeterTerms(ch fsm.MeterChange, counted string) []fsm.Field {
 		return unit.Fixed(n, *ch.Decimals, counted)
 	}
 	return MeterTermsWith(ch, quantity, phrase.Duration)
+}
+
+// MeterTerms is the function of that name, with the quantities and durations for people if they read it.
+func (d Describer) MeterTerms(ch fsm.MeterChange, counted string) []fsm.Field {
+	if !d.Terminal || ch.Decimals == nil {
+		return MeterTerms(ch, counted)
+	}
+	return MeterTermsWith(ch, func(n uint64) string { return unit.Quantity(n, *ch.Decimals, counted) }, span.Exact)
 }
 
 // MeterTermsWith is [MeterTerms] with the given formatters.

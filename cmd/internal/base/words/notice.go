@@ -5,16 +5,18 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 // notice describes an event that moves no money. It lists all facts, since later rules may add some.
 func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 	command := fmt.Sprintf("The command %s, %s,", name(b.Fact("command")), name(fmt.Sprintf("%.12s", b.Fact("identity"))))
-	debt := fmt.Sprintf("%s under the reference %+q", d.factAmount(b.Fact("amount")), b.Fact("reference"))
+	debt := fmt.Sprintf("%s under the reference %s", d.factAmount(b.Fact("amount")), quoted.Text(b.Fact("reference")))
 	text, known := map[string]string{
 		fsm.NoticeCut:      d.cutUnits(b),
 		fsm.NoticeWaiting:  fmt.Sprintf("%s has its signatures and waits until height %s. Any admin can veto it.", command, phrase.Number(numberIn(b, "waits_until"))),
@@ -37,16 +39,17 @@ func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 // cutUnits describes the units that an agreement keeps out of a settlement.
 func (d Describer) cutUnits(b *fsm.NoticeReceipt) string {
 	var parts []string
+	market, _, _ := strings.Cut(b.Fact("settlement"), "/")
 	for _, part := range [][2]string{{"outside", "lie outside its dates and are never paid"}, {"waiting", "wait above its ceiling"}, {"lost", "are lost above its ceiling"}} {
 		if n := numberIn(b, part[0]); n > 0 {
-			parts = append(parts, phrase.Decimal(n, uint8(numberIn(b, "decimals")))+" units "+part[1])
+			parts = append(parts, d.quantity(n, uint8(numberIn(b, "decimals")), market)+" "+part[1])
 		}
 	}
 	text := fmt.Sprintf("Agreement %s cuts settlement %s: %s. It has used %s", name(b.Fact("agreement")), name(b.Fact("settlement")), phrase.List(parts, "and"), d.factAmount(b.Fact("used")))
 	if b.Fact("ceiling") != "" {
 		text += " of " + d.factAmount(b.Fact("ceiling"))
 	}
-	return text + "."
+	return text + "." + d.unitSource(market)
 }
 
 // numberIn returns a fact that is a number, or 0.
@@ -67,7 +70,7 @@ func (d Describer) factAmount(minor string) string {
 func (d Describer) quotedFacts(facts []fsm.Field) string {
 	facts = slices.Clone(facts)
 	for i, f := range facts {
-		if facts[i].Value = name(f.Value); f.Name == "line" {
+		if facts[i].Value = quoted.Name(f.Value); f.Name == "line" {
 			facts[i].Value = cmp.Or(d.agreedLine(f.Value), facts[i].Value)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -36,13 +38,22 @@ func NextCommand(o api.Outcome) string {
 	return ""
 }
 
-// BriefOutcome describes the outcome of a command without its place in the log and the journal.
+// BriefOutcome describes the outcome of a command for people, normally in one line.
 func BriefOutcome(money phrase.Money, o api.Outcome) string {
-	final := "final"
-	if !o.Final {
-		final = "not final yet (normally within seconds)"
+	if !o.Accepted {
+		return fmt.Sprintf("%s  command %.12s\n", result(money, o), o.ID)
 	}
-	return fmt.Sprintf("%s  %s; command %.12s\n", result(money, o), final, o.ID)
+	shown := map[string]string{}
+	for name, value := range o.Result {
+		if name == "disbursement" || name == "withdrawal" || name == "identity" {
+			value = fmt.Sprintf("%.12s", value)
+		}
+		shown[name] = quoted.Name(value)
+	}
+	if o.Command == "vote" { // its status would be that before the count
+		return fmt.Sprintf("accepted: vote; command %.12s\n", o.ID)
+	}
+	return fmt.Sprintf("accepted: %s%s; command %.12s\n%s", o.Command, unit.Beside(facts(money, shown)), o.ID, remarks(o))
 }
 
 // result describes what a command did, or why it was refused.
@@ -50,11 +61,16 @@ func result(money phrase.Money, o api.Outcome) string {
 	if !o.Accepted {
 		return Refusal(money, o.Code, o.Cause, o.Recovery, o.Fields)
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "accepted: %s\n", o.Command)
+	text := "accepted: " + o.Command + "\n"
 	if len(o.Result) > 0 {
-		fmt.Fprintf(&b, "  %s\n", facts(money, o.Result))
+		text += "  " + facts(money, o.Result) + "\n"
 	}
+	return text + remarks(o)
+}
+
+// remarks lists the refused parts of an accepted command, and what follows it.
+func remarks(o api.Outcome) string {
+	var b strings.Builder
 	for _, r := range o.Refused {
 		fmt.Fprintf(&b, "  but %s refused with %s: %s %s\n", refusedPositions(o.Command, r.Positions), strings.TrimSpace(r.Code+" "+r.Reason), r.Cause, r.Recovery)
 	}

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/quoted"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
@@ -102,7 +105,7 @@ func (d Describer) states(body any) []string {
 		return d.notice(b)
 	case *fsm.EvidenceReceipt:
 		return []string{
-			fmt.Sprintf("Oracle %s contradicted itself about reading %d of market %s: %+q, then %+q.", b.Oracle, b.Number, b.Market, b.First, b.Second),
+			fmt.Sprintf("Oracle %s contradicted itself about reading %d of market %s: %s, then %s.", b.Oracle, b.Number, b.Market, quoted.Text(b.First), quoted.Text(b.Second)),
 		}
 	case *fsm.CutReceipt:
 		return d.cut(b)
@@ -127,7 +130,7 @@ func (d Describer) states(body any) []string {
 		}
 		return []string{said, fmt.Sprintf("It owes %s now.", d.Amount(b.Owed))}
 	case *fsm.PauseReceipt:
-		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, name(b.Reason))}
+		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, quoted.Name(b.Reason))}
 	}
 	panic(fmt.Sprintf("words: no words for receipt %T", body))
 }
@@ -155,20 +158,59 @@ func (d Describer) settlement(b *fsm.SettlementReceipt) []string {
 	}
 	lines := d.owed(b, where)
 	for _, r := range b.Readings.List {
-		lines = append(lines, acceptedBy(b, r))
+		lines = append(lines, d.acceptedBy(b, r))
 	}
 	return lines
 }
 
+// genesisUnit returns the first unit of a market, or "". No receipt states a unit, so there is no other source offline.
+func (d Describer) genesisUnit(market string) string {
+	for _, m := range cmp.Or(d.Genesis, &genesis.Signed{}).Markets {
+		if m.Market == market {
+			return m.Unit
+		}
+	}
+	return ""
+}
+
+// unitSource returns the sentence that qualifies the quantities of a receipt, or "" if they have no unit.
+func (d Describer) unitSource(market string) string {
+	if first := d.genesisUnit(market); first != "" {
+		return " The unit " + unit.Name(first) + " is from the genesis; admins may have changed it since."
+	}
+	return ""
+}
+
+// quantity writes register units of a receipt. A script must get the number in the market's own unit.
+func (d Describer) quantity(n uint64, decimals uint8, market string) string {
+	first := d.genesisUnit(market)
+	if !d.Terminal && unit.InKWh("0", first) != "" {
+		return unit.Fixed(n, decimals, first)
+	}
+	return unit.Quantity(n, decimals, first)
+}
+
+// register is like quantity where a script gets a bare number.
+func (d Describer) register(n uint64, b *fsm.SettlementReceipt) string {
+	if !d.Terminal {
+		return phrase.Decimal(n, b.Decimals)
+	}
+	return d.quantity(n, b.Decimals, b.Market)
+}
+
 // owed describes the units and the money of a settlement.
 func (d Describer) owed(b *fsm.SettlementReceipt, where string) []string {
+	per := "unit"
+	if d.Terminal {
+		per = unit.Name(cmp.Or(d.genesisUnit(b.Market), per))
+	}
 	lines := []string{
-		fmt.Sprintf("Settlement %d of market %s: payer %s owes for %s units of meter %s of provider %s.",
-			b.Settlement, b.Market, b.Payer, phrase.Decimal(b.Delta, b.Decimals), b.Meter, b.Provider),
-		fmt.Sprintf("Register %s on %s to %s on %s.", phrase.Decimal(b.FromRegister, b.Decimals), Time(b.FromMeasuredAt),
-			phrase.Decimal(b.ToRegister, b.Decimals), Time(b.ToMeasuredAt)),
-		fmt.Sprintf("Gross %s at %s a unit; fee %s (%s), net %s: %s.", d.Amount(b.Gross),
-			d.Amount(fsm.Amount{Lo: b.UnitPrice}), d.Amount(b.Fee), phrase.Percent(uint64(b.FeeBps)*100), d.Amount(b.Net), where),
+		fmt.Sprintf("Settlement %d of market %s: payer %s owes for %s of meter %s of provider %s.",
+			b.Settlement, b.Market, b.Payer, d.quantity(b.Delta, b.Decimals, b.Market), b.Meter, b.Provider) + d.unitSource(b.Market),
+		fmt.Sprintf("Register %s on %s to %s on %s.", d.register(b.FromRegister, b), Time(b.FromMeasuredAt),
+			d.register(b.ToRegister, b), Time(b.ToMeasuredAt)),
+		fmt.Sprintf("Gross %s at %s a %s; fee %s (%s), net %s: %s.", d.Amount(b.Gross),
+			d.Amount(fsm.Amount{Lo: b.UnitPrice}), per, d.Amount(b.Fee), phrase.Percent(uint64(b.FeeBps)*100), d.Amount(b.Net), where),
 		fmt.Sprintf("Based on %s, numbers %d to %d, with the Merkle root %s.", phrase.Count(b.Readings.Count, "reading"), b.Readings.From, b.Readings.To, b.Readings.Root),
 	}
 	if b.Restores != 0 {
@@ -178,29 +220,29 @@ func (d Describer) owed(b *fsm.SettlementReceipt, where string) []string {
 		lines = append(lines, fmt.Sprintf("Of the gross, %s are not owed, because a dispute was upheld.", d.Amount(b.Refunded)))
 	}
 	if b.ExcludedBefore+b.ExcludedAfter > 0 {
-		lines = append(lines, fmt.Sprintf("Of the register, %s units did not count before, and %s do not count now.",
-			phrase.Decimal(b.ExcludedBefore, b.Decimals), phrase.Decimal(b.ExcludedAfter, b.Decimals)))
+		lines = append(lines, fmt.Sprintf("Of the register, %s did not count before, and %s do not count now.",
+			d.quantity(b.ExcludedBefore, b.Decimals, b.Market), d.register(b.ExcludedAfter, b)))
 	}
 	return lines
 }
 
 // acceptedBy describes one of the readings of a settlement.
-func acceptedBy(b *fsm.SettlementReceipt, r fsm.SettledReading) string {
+func (d Describer) acceptedBy(b *fsm.SettlementReceipt, r fsm.SettledReading) string {
 	var by []string
 	for i, oracle := range b.Oracles {
 		if r.Accepted&(1<<i) != 0 {
 			by = append(by, name(oracle))
 		}
 	}
-	return fmt.Sprintf("Reading %d, accepted by %s. Identity %s.", r.Number, strings.Join(by, ", "), r.Identity) + excluded(b, r)
+	return fmt.Sprintf("Reading %d, accepted by %s. Identity %s.", r.Number, strings.Join(by, ", "), r.Identity) + d.excluded(b, r)
 }
 
 // excluded describes the units that do not count from a reading on.
-func excluded(b *fsm.SettlementReceipt, r fsm.SettledReading) string {
+func (d Describer) excluded(b *fsm.SettlementReceipt, r fsm.SettledReading) string {
 	if r.Reason == "" {
 		return ""
 	}
-	return fmt.Sprintf(" From it on, %s units do not count (%s).", phrase.Decimal(r.Excluded, b.Decimals), r.Reason)
+	return fmt.Sprintf(" From it on, %s do not count (%s).", d.quantity(r.Excluded, b.Decimals, b.Market), r.Reason)
 }
 
 func reading(b *fsm.ReadingReceipt) []string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 // Time writes unix milliseconds in UTC.
@@ -28,20 +29,12 @@ func ShortHash(hash []byte) string {
 // Line is like [phrase.Escape], for text that must stay on one line.
 func Line(text string) string { return phrase.Escape(strings.Join(strings.Fields(text), " ")) }
 
-// name returns an id unchanged and quotes any other text. Strings in a payload are free text
-// until the cluster checks them. Without quotes, one could complete the sentence around it or
-// control the terminal.
+// name is [quoted.Name] in ASCII, as the released descriptions of commands have it.
 func name(s string) string {
-	plain := strings.IndexFunc(s, func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune("._/-%", r)
-	}) < 0
-	if plain && s != "" {
+	if quoted.Name(s) == s {
 		return s
 	}
 	return strconv.QuoteToASCII(s)
 }
 
 func names(list []string) []string { return Each(list, name) }
-
-// QuotedName returns an id unchanged and quotes any other text.
-func QuotedName(s string) string { return name(s) }

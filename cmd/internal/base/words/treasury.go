@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/values"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -212,7 +213,7 @@ func (d Describer) disbursementStep(b *fsm.DisbursementReceipt) []string {
 	if b.By != "" {
 		who = strings.ReplaceAll(b.By, ",", " and ")
 	}
-	line := fmt.Sprintf("Step %d of disbursement %s, %+q: %s (%s); it is %s", b.Step, b.Disbursement, b.Title, b.StepText(), who, b.Status)
+	line := fmt.Sprintf("Step %d of disbursement %s, %s: %s (%s); it is %s", b.Step, b.Disbursement, quoted.Text(b.Title), b.StepText(), who, b.Status)
 	if b.From != "" && b.From != b.Status {
 		line += ", and was " + b.From
 	}
@@ -234,12 +235,12 @@ func (d Describer) disbursementStep(b *fsm.DisbursementReceipt) []string {
 }
 
 func (d Describer) withdrawalStep(b *fsm.WithdrawalReceipt) []string {
-	line := fmt.Sprintf("Withdrawal %s of %s from %s to %+q: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, b.Payee, b.State)
+	line := fmt.Sprintf("Withdrawal %s of %s from %s to %s: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, quoted.Text(b.Payee), b.State)
 	if b.Reference != "" && b.Withdrawal == fsm.DebitID(b.Reference) {
-		line = fmt.Sprintf("Debit %s of %s from %s for %+q: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, b.Payee, b.State)
+		line = fmt.Sprintf("Debit %s of %s from %s for %s: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, quoted.Text(b.Payee), b.State)
 	}
 	if b.Reference != "" {
-		line += fmt.Sprintf(", under the reference %+q", b.Reference)
+		line += fmt.Sprintf(", under the reference %s", quoted.Text(b.Reference))
 	}
 	if b.By != "" {
 		line += ", by " + strings.ReplaceAll(b.By, ",", " and ")

@@ -81,11 +81,11 @@ func (d Describer) Walk(w receipt.Walked) string {
 		}
 		lines := append(d.owed(s.SettlementReceipt, where), carried(s.SettlementReceipt))
 		for _, p := range s.Disputes {
-			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt), s.Decimals))
+			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt), s.SettlementReceipt))
 		}
 		if n := len(s.Evidence); n > 0 && s.Evidence[n-1].Register > s.ToRegister && len(s.Notices) == 0 {
-			lines = append(lines, fmt.Sprintf("It ends %s units below its reading. Another settlement has them, or an agreement has cut them (receipt get --walk --notices).",
-				phrase.Decimal(s.Evidence[n-1].Register-s.ToRegister, s.Decimals)))
+			lines = append(lines, fmt.Sprintf("It ends %s below its reading. Another settlement has them, or an agreement has cut them (receipt get --walk --notices).",
+				d.quantity(s.Evidence[n-1].Register-s.ToRegister, s.Decimals, s.Market)))
 		}
 		for _, p := range s.Notices {
 			lines = append(lines, d.notice(p.Body.(*fsm.NoticeReceipt))[0])
@@ -102,13 +102,13 @@ func (d Describer) Walk(w receipt.Walked) string {
 }
 
 // walkedDispute describes the effect of a dispute on the settlement of a walk.
-func (d Describer) walkedDispute(b *fsm.DisputeReceipt, decimals uint8) string {
+func (d Describer) walkedDispute(b *fsm.DisputeReceipt, s *fsm.SettlementReceipt) string {
 	if b.IsCorrection() {
-		return fmt.Sprintf("Correction %d of %s units: %s", b.Dispute, phrase.Decimal(b.Units, decimals), d.correctionEvent(b))
+		return fmt.Sprintf("Correction %d of %s: %s", b.Dispute, d.quantity(b.Units, s.Decimals, s.Market), d.correctionEvent(b))
 	}
 	text := fmt.Sprintf("Dispute %d about %s: %s.", b.Dispute, d.Amount(b.Gross), disputeEvent(b))
 	if b.Upheld > 0 && b.Upheld < b.Units {
-		text += fmt.Sprintf(" The opener was right about %s of the %s units.", phrase.Decimal(b.Upheld, decimals), phrase.Decimal(b.Units, decimals))
+		text += fmt.Sprintf(" The opener was right about %s of the %s.", d.register(b.Upheld, s), d.quantity(b.Units, s.Decimals, s.Market))
 	}
 	for _, l := range b.Legs {
 		if l.To == string(treasury.Bonds) {
@@ -140,6 +140,6 @@ func (d Describer) evidence(s receipt.WalkedSettlement, cited fsm.SettledReading
 		signed = "signed by " + d.Signer(*r.Signer)
 	}
 	return fmt.Sprintf("Reading %d: register %s on %s; %s. Accepted by %s with weight %s of the required %s.%s", cited.Number,
-		phrase.Decimal(r.Register, s.Decimals), Time(r.MeasuredAt), signed, strings.Join(names(r.AcceptedBy), ", "),
-		phrase.Number(r.Weight), phrase.Number(s.Required), excluded(s.SettlementReceipt, cited))
+		d.register(r.Register, s.SettlementReceipt), Time(r.MeasuredAt), signed, strings.Join(names(r.AcceptedBy), ", "),
+		phrase.Number(r.Weight), phrase.Number(s.Required), d.excluded(s.SettlementReceipt, cited))
 }

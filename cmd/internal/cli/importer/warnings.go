@@ -34,9 +34,9 @@ func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 	if n == 0 && p.Mark != nil {
 		from = p.Mark.Register
 	}
-	lost := fmt.Sprintf("%s with %s", phrase.Count(uint64(len(p.Readings)-n), "reading"), unit.Quantity(p.Readings[len(p.Readings)-1].Register-from, m.Decimals, m.Unit))
+	lost := fmt.Sprintf("%s with %s", phrase.Count(uint64(len(p.Readings)-n), "reading"), unit.Fixed(p.Readings[len(p.Readings)-1].Register-from, m.Decimals, m.Unit))
 	why := fmt.Sprintf("meter %s may show at most %s. Not sent: %s. The admins can raise the limit: tallyvault meter set --meter %s --highest REGISTER --post",
-		m.Meter, unit.Quantity(uint64(m.Highest), m.Decimals, m.Unit), lost, phrase.Quote(m.Meter))
+		m.Meter, unit.Fixed(uint64(m.Highest), m.Decimals, m.Unit), lost, phrase.Quote(m.Meter))
 	if retired(p.Readings[n]) {
 		why = fmt.Sprintf("meter %s is retired since %s. Not sent: %s. If it was moved, import the file for its successor, with --meter %s",
 			m.Meter, words.Time(m.Until), lost, phrase.Quote(p.Name+"=SUCCESSOR"))
@@ -50,13 +50,13 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= intake.EarliestBaseline(m) }); m.Base == nil && n > 0 {
 		energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
 		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
-			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), unit.Quantity(energy, m.Decimals, m.Unit)))
+			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), unit.Fixed(energy, m.Decimals, m.Unit)))
 	}
 	if p.Skipped != nil && narrow.AtStart(m) {
 		list = append(list, fmt.Sprintf("meter %s starts at %s, and the file at %s. The energy between them is not in its readings", m.Meter, words.Time(m.CountsFrom), words.Time(p.Skipped.To)))
 	}
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
-		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Quantity(1, m.Decimals, m.Unit)))
+		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Fixed(1, m.Decimals, m.Unit)))
 	}
 	before, refunded := p.Mark, uint64(0)
 	if m.Base != nil && m.Newest == nil {
@@ -86,12 +86,12 @@ func (m *importedMeter) addResumption(r intake.Resumption) {
 		m.LeftOut = append(m.LeftOut, fmt.Sprintf("meter %s: its first %s will never be paid: those readings expired, "+
 			"and are too old or too far from the later ones to be its baseline. "+
 			"Settle them with the payer; meter register --start prevents this for new meters",
-			m.Meter, unit.Quantity(r.Lost, m.meter.Decimals, m.meter.Unit)))
+			m.Meter, unit.Fixed(r.Lost, m.meter.Decimals, m.meter.Unit)))
 	}
 }
 
 func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {
-	capacity := unit.Quantity(uint64(m.Capacity), m.Decimals, m.Unit) + " an hour"
+	capacity := unit.Fixed(uint64(m.Capacity), m.Decimals, m.Unit) + " an hour"
 	if elapsedMs > maxGapMs {
 		capacity += " for the market's longest gap of " + phrase.Duration(maxGapMs)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -177,7 +178,7 @@ func (r *removal) describeMoney(ctx context.Context, c *cli.Context, node *clien
 	}
 	pay := "It has no registered account. The admins can pay it out once it has one: tallyvault account set NAME ADDRESS --post"
 	if address := byID[id].PayoutAddress; address != "" {
-		pay = fmt.Sprintf("The admins can pay it to %+q without a request: tallyvault treasury payout --to NAME --amount AMOUNT --reference TEXT --post", address)
+		pay = fmt.Sprintf("The admins can pay it to %s without a request: tallyvault treasury payout --to NAME --amount AMOUNT --reference TEXT --post", quoted.Text(address))
 	}
 	shell.PrintMessage(c, "The money of %s stays its own: %s available, %s held.\n%s\nIts open withdrawals can still be paid, or cancelled: tallyvault treasury recall ID --post\n",
 		r.name, money.Amount(cmp.Or(byID[id].Balance, "0")), money.Amount(cmp.Or(byID[id+"/held"].Balance, "0")), pay)

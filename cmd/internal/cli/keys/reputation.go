@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -73,7 +74,7 @@ func reputationWords(c *cli.Context, r api.Reputation) string {
 		if r.Change.Active {
 			did = "Readmitted"
 		}
-		text += fmt.Sprintf("%s by %s on %s: %+q\n", did, strings.Join(r.Change.Signers, " and "), words.Time(r.Change.At), r.Change.Reason)
+		text += fmt.Sprintf("%s by %s on %s: %s\n", did, strings.Join(r.Change.Signers, " and "), words.Time(r.Change.At), quoted.Text(r.Change.Reason))
 	}
 	if c.Bool("explain") {
 		text += reputationArithmetic(r)

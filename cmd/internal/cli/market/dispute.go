@@ -122,18 +122,18 @@ func disputeShow(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.Prosef(c, "%s\n%s", disputeText(money, *e.Dispute, units[market]), shell.Explanation(money, e, shell.OutputWidth(c)))
+	return shell.Prosef(c, "%s\n%s", disputeText(money, *e.Dispute, units[market], resultFormatter(c)), shell.Explanation(money, e, shell.OutputWidth(c)))
 }
 
 // disputeText describes a dispute for those who decide it.
-func disputeText(money phrase.Money, d api.Dispute, counted string) string {
+func disputeText(money phrase.Money, d api.Dispute, counted string, quantity formatter) string {
 	if d.Correction { // its explanation has all other facts
 		return fmt.Sprintf("Dispute %s/%d is a correction. The admins say: %s\n", d.Market, d.Number, phrase.Escape(d.Note))
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "Dispute %s/%d, opened by %s on %s: %s.\n", d.Market, d.Number, d.Opener, words.Time(d.OpenedAt), words.DisputeReason(d.Reason))
 	fmt.Fprintf(&b, "  Settlement %s/%d of meter %s: %s pays %s.\n", d.Market, d.Settlement, d.Meter, d.Payer, d.Provider)
-	fmt.Fprintf(&b, "  Disputed: %s for %s. Bond: %s.\n", unitsText(uint64(d.Units), d.Decimals, counted), money.Amount(d.Gross), money.Amount(d.Bond))
+	fmt.Fprintf(&b, "  Disputed: %s for %s. Bond: %s.\n", quantity(uint64(d.Units), d.Decimals, counted), money.Amount(d.Gross), money.Amount(d.Bond))
 	if d.Reason == oracle.WronglyExcluded && d.Bond == "0" && d.Opener == d.Provider {
 		b.WriteString("  A claim of excluded units needs no bond under an agreement. If it is upheld, units above the ceiling wait.\n")
 	}
@@ -142,7 +142,7 @@ func disputeText(money phrase.Money, d api.Dispute, counted string) string {
 	}
 	if d.Status != fsm.DisputeOpen {
 		fmt.Fprintf(&b, "  It was %s on %s by %s: %s upheld, refund %s, fine %s.\n", d.Status, words.Time(d.EndedAt), d.EndedBy,
-			unitsText(uint64(d.Upheld), d.Decimals, counted), money.Amount(d.Refund), money.Amount(d.Fine))
+			quantity(uint64(d.Upheld), d.Decimals, counted), money.Amount(d.Refund), money.Amount(d.Fine))
 		if d.BondLost {
 			fmt.Fprintf(&b, "  The other party got the bond of %s, since less than half of the units were upheld.\n", money.Amount(d.Bond))
 		}

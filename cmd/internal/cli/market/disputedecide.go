@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -132,7 +133,7 @@ func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, mark
 		if err != nil {
 			return nil, err
 		}
-		shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market]))
+		shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market], unit.Quantity))
 		list = append(list, d)
 	}
 	return list, nil

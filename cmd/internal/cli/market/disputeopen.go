@@ -105,17 +105,17 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 		}
 	}
 	if c.String("reason") != oracle.WronglyExcluded && owed >= credited {
-		return 0, shell.Usage("the settlement credits %s, and you find %s owed: want fewer, or --reason excluded", unitsText(credited, meter.Decimals, meter.Unit), unit.Cell(owed, meter.Decimals, meter.Unit))
+		return 0, shell.Usage("the settlement credits %s, and you find %s owed: want fewer, or --reason excluded", unit.Quantity(credited, meter.Decimals, meter.Unit), unit.Quantity(owed, meter.Decimals, meter.Unit))
 	}
 	if c.String("reason") == oracle.WronglyExcluded && c.IsSet("owed") && owed <= credited {
-		return 0, shell.Usage("the settlement already credits %s: --owed is that plus the units that you claim", unitsText(credited, meter.Decimals, meter.Unit))
+		return 0, shell.Usage("the settlement already credits %s: --owed is that plus the units that you claim", unit.Quantity(credited, meter.Decimals, meter.Unit))
 	}
 	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return 0, err
 	}
 	shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s for %s. You find %s owed.\n",
-		market, number, set.Meter, unitsText(credited, meter.Decimals, meter.Unit), money.Amount(set.Gross), unitsText(owed, meter.Decimals, meter.Unit))
+		market, number, set.Meter, unit.Quantity(credited, meter.Decimals, meter.Unit), money.Amount(set.Gross), unit.Quantity(owed, meter.Decimals, meter.Unit))
 	if owed > credited && !c.IsSet("owed") {
 		shell.PrintMessage(c, "This claims all excluded units. If the admins uphold less than half, a bond is lost. "+
 			"To claim only the delivered ones, add them to the credited units and pass the sum as --owed.\n")

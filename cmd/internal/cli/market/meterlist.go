@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -31,7 +32,7 @@ func meterListCommand() *cli.Command {
 			if m.Span != nil {
 				row[7], row[8] = fmt.Sprint(m.Span.Readings), money.Amount(m.Span.Gross)
 			}
-			said := words.Each(remarks(money, m), func(remark []string) string { return strings.Join(remark, " ") })
+			said := words.Each(remarks(money, m, unit.Fixed), func(remark []string) string { return strings.Join(remark, " ") })
 			if m.Fresh {
 				said = append(said, "fresh")
 			}
@@ -40,15 +41,15 @@ func meterListCommand() *cli.Command {
 }
 
 // remarks returns the names and values of the limits and waiting units that a meter has.
-func remarks(money phrase.Money, m api.Meter) (list [][]string) {
+func remarks(money phrase.Money, m api.Meter, write formatter) (list [][]string) {
 	if m.Until != 0 {
 		list = append(list, []string{"until", words.Time(m.Until)})
 	}
 	if m.Highest != 0 {
-		list = append(list, []string{"highest", review.QuantityOf(m, m.Highest)})
+		list = append(list, []string{"highest", write(uint64(m.Highest), m.Decimals, m.Unit)})
 	}
 	if m.Waiting != 0 {
-		list = append(list, []string{"waiting", review.QuantityOf(m, m.Waiting) + " for " + money.Amount(cmp.Or(m.WaitingGross, "0"))})
+		list = append(list, []string{"waiting", write(uint64(m.Waiting), m.Decimals, m.Unit) + " for " + money.Amount(cmp.Or(m.WaitingGross, "0"))})
 	}
 	return list
 }
@@ -71,27 +72,28 @@ func meterShowCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.PrintProse(c, m, meterText(money, m))
+			return shell.PrintProse(c, m, meterText(money, m, resultFormatter(c)))
 		}),
 	}
 }
 
-func meterText(money phrase.Money, m api.Meter) string {
+func meterText(money phrase.Money, m api.Meter, write formatter) string {
+	quantity := func(n api.Uint64) string { return write(uint64(n), m.Decimals, m.Unit) }
 	rows := [][]string{
 		{"meter", m.Meter},
 		{"market", m.Market},
 		{"provider", phrase.Called(m.ProviderDisplayName, m.Provider)},
 		{"payer", phrase.Called(m.PayerDisplayName, m.Payer)},
-		{"capacity", review.QuantityOf(m, m.Capacity) + " an hour"},
+		{"capacity", quantity(m.Capacity) + " an hour"},
 		{"interval", phrase.Duration(m.IntervalMs)},
-		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, review.QuantityOf(m, 1))},
+		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, quantity(1))},
 		{"counts from", words.Time(m.CountsFrom)},
 	}
 	if m.Base != nil {
-		rows = append(rows, []string{"counted up to", review.QuantityOf(m, m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
-			[]string{"excluded", review.QuantityOf(m, m.Base.Excluded)})
+		rows = append(rows, []string{"counted up to", quantity(m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
+			[]string{"excluded", quantity(m.Base.Excluded)})
 	}
-	rows = append(append(rows, remarks(money, m)...), []string{"open readings", fmt.Sprint(m.Pending)})
+	rows = append(append(rows, remarks(money, m, write)...), []string{"open readings", fmt.Sprint(m.Pending)})
 	if m.Span != nil {
 		rows = append(rows, []string{"to settle", phrase.Count(uint64(m.Span.Readings), "reading") + " for " + money.Amount(m.Span.Gross)})
 	}

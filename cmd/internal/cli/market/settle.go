@@ -130,12 +130,15 @@ func cutText(cut *api.Cut, counted string) string {
 	return "cut by the agreement: " + strings.Join(parts, "; ")
 }
 
-// unitsText writes register units in a sentence: "12.500 units", or in a market of MWh with their unit and in kWh.
-func unitsText(n uint64, decimals uint8, counted string) string {
-	if unit.InKWh("0", counted) == "" {
-		counted = ""
+// A formatter writes register units with their unit.
+type formatter func(n uint64, decimals uint8, counted string) string
+
+// resultFormatter keeps all decimal places and the market's own unit for scripts.
+func resultFormatter(c *cli.Context) formatter {
+	if shell.OnTerminal(c.App.Writer) {
+		return unit.Quantity
 	}
-	return unit.Fixed(n, decimals, counted)
+	return unit.Fixed
 }
 
 // marketUnits returns the unit of each market.

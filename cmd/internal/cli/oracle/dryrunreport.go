@@ -47,7 +47,7 @@ func dryRunWords(counts []agent.MeterCount) string {
 func paidTable(counts []agent.MeterCount) string {
 	rows := [][]string{{"meter", "would be paid", "excluded", "still waiting"}}
 	for _, n := range counts {
-		quantity := func(steps uint64) string { return unit.ForPeople(unit.Plain(steps, n.Decimals), n.Unit) }
+		quantity := func(steps uint64) string { return unit.Quantity(steps, n.Decimals, n.Unit) }
 		rows = append(rows, []string{n.Meter, quantity(n.Paid), quantity(n.Excluded), quantity(n.Waiting)})
 	}
 	return shell.Table(rows)

@@ -3,7 +3,6 @@ package treasury
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -48,18 +48,18 @@ func treasuryReads() []*cli.Command {
 				} else if waits == "-" && d.Transfer != nil { // paid or recalled
 					status += ", " + d.Transfer.State
 				}
-				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), fmt.Sprintf("%+q", d.Title), waits}
+				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), quoted.Text(d.Title), waits}
 			}),
 		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
 			[]string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
 			func(money phrase.Money, w api.Withdrawal) []string {
-				return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, fmt.Sprintf("%+q", w.Payee), fmt.Sprintf("%+q", w.Reference)}
+				return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, quoted.Text(w.Payee), quoted.Text(w.Reference)}
 			}),
 		shell.ListCommand("payees", "recipients outside the cluster", "tallyvault treasury payees", nil,
 			func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Payee, error) {
 				return fetchPayees(ctx, node)
 			},
-			[]string{"ACCOUNT", "ADDRESS"}, func(p api.Payee) []string { return []string{p.Account, fmt.Sprintf("%+q", p.Address)} }),
+			[]string{"ACCOUNT", "ADDRESS"}, func(p api.Payee) []string { return []string{p.Account, quoted.Text(p.Address)} }),
 	}
 }
 
@@ -200,7 +200,7 @@ func owedWords(list []api.Withdrawal, money phrase.Money) string {
 	}
 	rows := [][]string{{"  ACCOUNT", "AMOUNT", "SINCE", "REFERENCE", "FOR"}}
 	for _, w := range list {
-		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), words.Time(w.Changed.At), fmt.Sprintf("%+q", w.Reference), fmt.Sprintf("%+q", w.Payee)})
+		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), words.Time(w.Changed.At), quoted.Text(w.Reference), quoted.Text(w.Payee)})
 	}
 	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + words.Columns(rows, 1)
 }
@@ -212,7 +212,7 @@ func correctionWords(list []api.Withdrawal, money phrase.Money) string {
 	}
 	rows := [][]string{{"  ACCOUNT", "AMOUNT", "TO", "METER", "SINCE", "REFERENCE"}}
 	for _, w := range list {
-		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), w.Correction.Payer, w.Correction.Meter, words.Time(w.Changed.At), fmt.Sprintf("%+q", w.Reference)})
+		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), w.Correction.Payer, w.Correction.Meter, words.Time(w.Changed.At), quoted.Text(w.Reference)})
 	}
 	return "\nOwed for corrections: no bank transfer is due. Each goes to its payer once the account has the money.\n" + words.Columns(rows, 1)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -42,7 +43,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	lookup := signing.Lookup(c, node)
 	posted := lookup.On(ctx, review.ObjectsOfPayment(d.Disbursement)...)
 	lines := []string{statusSentence(d.Disbursement, posted) + datesAhead(d)}
-	lines = append(lines, fmt.Sprintf("  %s to %s: %+q, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), d.Title, d.Proposer))
+	lines = append(lines, fmt.Sprintf("  %s to %s: %s, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), quoted.Text(d.Title), d.Proposer))
 	if d.Returned() != nil {
 		lines = append(lines, "  "+returnLine(d.Disbursement, money))
 	}
@@ -169,7 +170,7 @@ func dependencyLines(ctx context.Context, lookup review.Lookup, d api.Disburseme
 			return nil, err
 		}
 		posted := lookup.On(ctx, review.ObjectsOfPayment(dep.Disbursement)...)
-		lines = append(lines, fmt.Sprintf("  waits for %s, %+q, %s", id, dep.Title, statusSentence(dep.Disbursement, posted)))
+		lines = append(lines, fmt.Sprintf("  waits for %s, %s, %s", id, quoted.Text(dep.Title), statusSentence(dep.Disbursement, posted)))
 		if dep.Waits != nil {
 			todo = append(todo, dep.Waits.On...)
 		}
@@ -179,7 +180,7 @@ func dependencyLines(ctx context.Context, lookup review.Lookup, d api.Disburseme
 
 // transferClause describes the bank transfer to a recipient outside the cluster. It begins with a verb.
 func transferClause(t api.BankTransfer) string {
-	at, reference := words.Time(t.At), fmt.Sprintf("%+q", t.Reference)
+	at, reference := words.Time(t.At), quoted.Text(t.Reference)
 	if t.Returned != nil {
 		return "was returned: the bank transfer with the reference " + reference + " came back"
 	}

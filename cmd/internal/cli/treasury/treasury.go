@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -75,7 +76,7 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 			ids, err := disbursementIDs(c, func(_ context.Context, _ *client.Client, d api.Disbursement) (bool, error) {
 				is := slices.ContainsFunc(statuses, func(s treasury.Status) bool { return s.String() == d.Status })
 				if is {
-					shell.PrintMessage(c, "%s: %+q\n", d.ID, d.Title)
+					shell.PrintMessage(c, "%s: %s\n", d.ID, quoted.Text(d.Title))
 				}
 				return is, nil
 			})

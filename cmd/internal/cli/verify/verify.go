@@ -143,7 +143,7 @@ func verifyFiles(c *cli.Context, basis *receipt.Verifier) error {
 		return err
 	}
 	v := receiptReport{Rule: basis.Rule(), Assumes: basis.Assumes}
-	reader := words.Describer{Genesis: basis.Genesis, Release: basis.Release, Now: time.Now()}
+	reader := words.Describer{Genesis: basis.Genesis, Release: basis.Release, Now: time.Now(), Terminal: shell.OnTerminal(c.App.Writer)}
 	for _, path := range files {
 		if err := c.Context.Err(); err != nil {
 			return err

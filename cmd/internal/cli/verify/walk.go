@@ -105,7 +105,7 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	}
 	walked, wrong := basis.VerifyWalk(file)
 	wrong = nameWrongFile(wrong, file)
-	reader := words.Describer{Genesis: basis.Genesis, Now: time.Now()}
+	reader := words.Describer{Genesis: basis.Genesis, Now: time.Now(), Terminal: shell.OnTerminal(c.App.Writer)}
 	missing := unexplained(reader, walked)
 	switch {
 	case c.Bool("json"):

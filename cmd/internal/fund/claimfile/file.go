@@ -41,7 +41,7 @@ func (m Meter) isEnergy() bool {
 }
 
 func (m Meter) quantity(units uint64) string {
-	return unit.ForPeople(unit.Plain(units, m.Decimals), m.Unit)
+	return unit.Quantity(units, m.Decimals, m.Unit)
 }
 
 // Delivery is the result of one meter in the whole month, or on some of its days.

@@ -21,7 +21,7 @@ type form struct {
 const shortestID = 8
 
 const (
-	duration = `\d+(?:\.\d+)? ?(?:ms|s|min|h|days?|blocks?)\b`
+	duration = `\d+(?:\.\d+)? ?(?:ms|s|min|h|seconds?|minutes?|hours?|days?|blocks?)\b`
 	month    = `(?:January|February|March|April|May|June|July|August|September|October|November|December)`
 	// Positions in log and journal depend on the number of blocks that have passed.
 	position      = `\b(?:entry|height|epoch|term|[Ll]eaf|[Rr]eceipt) `
@@ -37,7 +37,6 @@ var forms = []form{
 	behind(`\b`, `(?:1[7-9]|2\d)\d{8}(?:\d{3}){0,3}\b`), // Unix time
 	behind(`\b(?:in|about) `, duration+`(?: `+duration+`)?`),
 	behind(`\b`, duration+` ago\b`),
-	behind(`\b`, `(?:final|not final yet \(normally within seconds\)); command`), // a checkpoint may come before the response
 	behind(`\bcosigned by `, `node-\w(?:, node-\w)+`),
 	behind(`\bleaf `, `\d+ of \d+`),
 	behind(`\breceipts at `, `\d+(?:, \d+)*`),

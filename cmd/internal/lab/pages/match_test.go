@@ -27,7 +27,6 @@ func TestMatch(t *testing.T) {
 		{"Unix time", `"time": "1798633319947"`, `"time": "1898633319000"`, []string{`"time": "0"`}},
 		{"remaining time", "in 60 min, timelock 5 min", "in 59 min 3 s, timelock 5 min", []string{"in 60 min, timelock 6 min"}},
 		{"position", "leaf 3 of 4, height 7, reading 2", "leaf 30 of 41, height 9, reading 2", []string{"leaf 3 of 4, height 7, reading 3"}},
-		{"early checkpoint", "not final yet (normally within seconds); command 1", "final; command 1", []string{"unknown; command 1"}},
 		{"cosigners", "cosigned by node-a, node-b, node-c", "cosigned by node-b, node-c", []string{"cosigned by node-a"}},
 	} {
 		if err := new(Matcher).Match(test.shown, test.equal); err != nil {

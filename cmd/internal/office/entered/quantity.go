@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -35,9 +36,9 @@ func sizeOf(typed, market string) (int, error) {
 	case market == "":
 		return 0, errors.New("the unit of the market is unknown without a node: give --api and a key that may read, or a bare number of the market's unit")
 	case strings.HasPrefix(strings.ToLower(typed), "mw") && typed[0] == 'm':
-		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", words.QuotedName(market), words.QuotedName(typed))
+		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", quoted.Name(market), quoted.Name(typed))
 	}
-	return 0, fmt.Errorf("the market counts %s, not %s", words.QuotedName(market), words.QuotedName(typed))
+	return 0, fmt.Errorf("the market counts %s, not %s", quoted.Name(market), quoted.Name(typed))
 }
 
 // Origin says whether a number may have the noise of floating point.
@@ -121,7 +122,7 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	minor := o.steps(number, int(money.Decimals)-n)
 	if strings.Contains(minor, ".") {
 		return 0, fmt.Errorf("%s has more than %s behind the point as a price for one %s%s", phrase.Escape(text),
-			phrase.Count(uint64(money.Decimals), "digit"), words.QuotedName(cmp.Or(market, "unit")), largerMarket(minor, money, market))
+			phrase.Count(uint64(money.Decimals), "digit"), quoted.Name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
 	}
 	price, err := strconv.ParseUint(minor, 10, 64)
 	if err != nil {

@@ -49,7 +49,7 @@ func TestParseQuantity(t *testing.T) {
 		{"18446744073709551615", "kWh", 0, "18446744073709551615"},
 		{"18446744073709551616", "kWh", 0, "does not fit 64 bits"},
 		{"1.5 Wh", "kWh", 3, "more than the 3 decimals of its meter, which counts steps of 0.001 kWh"},
-		{"12.5kWh", "MWh", 3, "steps of 0.001 MWh (1 kWh)"},
+		{"12.5kWh", "MWh", 3, "steps of 1 kWh"},
 		{"5 kWh", "PBh", 9, "the market counts PBh, not kWh"},
 		{"5 mWh", "MWh", 6, "a small m means milli"},
 		{"5 mwh", "kWh", 3, "a small m means milli"},

@@ -82,5 +82,5 @@ func nameOf(m api.Meter, r api.Reading) claim.Name {
 
 // quantityOf returns the function that writes register units of a meter for people.
 func quantityOf(m api.Meter) func(uint64) string {
-	return func(n uint64) string { return unit.ForPeople(unit.Plain(n, m.Decimals), m.Unit) }
+	return func(n uint64) string { return unit.Quantity(n, m.Decimals, m.Unit) }
 }
