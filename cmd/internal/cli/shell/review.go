@@ -38,22 +38,25 @@ func ShowReview(c *cli.Context, r screen.Review) {
 
 func withPreface(r, preface screen.Review) screen.Review {
 	if preface.Headline != "" {
-		commands := screen.Section{Facts: []screen.Fact{{Label: "Commands", Value: r.Headline}}}
-		for _, s := range r.Signed {
-			commands.More = slices.Concat(commands.More, s.Facts, s.More)
-		}
-		if n := len(preface.Reported); n > 0 {
-			for _, s := range r.Reported {
-				preface.Reported[n-1].More = slices.Concat(preface.Reported[n-1].More, s.Facts, s.More)
-			}
-			r.Reported = nil
-		}
+		r.Signed = foldBelow(preface.Signed, r.Signed)
+		r.Reported = foldBelow(preface.Reported, r.Reported)
 		r.Headline, r.Lead, r.Unproven = preface.Headline, preface.Lead, preface.Unproven
-		r.Signed = []screen.Section{commands}
 	}
 	r.Warn(preface.Warnings...)
 	r.Signed = slices.Concat(preface.Signed, r.Signed)
 	r.Reported = slices.Concat(preface.Reported, r.Reported)
 	r.Full = preface.Full + r.Full
 	return r
+}
+
+// foldBelow folds some sections into the last one of their summary. Without a summary, it returns them.
+func foldBelow(summary, sections []screen.Section) (unfolded []screen.Section) {
+	if len(summary) == 0 {
+		return sections
+	}
+	last := &summary[len(summary)-1]
+	for _, s := range sections {
+		last.More = slices.Concat(last.More, s.Facts, s.More)
+	}
+	return nil
 }
