@@ -25,11 +25,12 @@ import (
 
 // A person uses the pages of a fund with the keyboard, and without their scripts.
 type person struct {
-	t     *testing.T
-	tab   context.Context
-	pages string // the address of the first page
-	open  *rig.Process
-	temp  string // its directory for temporary files
+	t      *testing.T
+	tab    context.Context
+	pages  string // the address of the first page
+	landed string // the path of the page to which her last signature has returned
+	open   *rig.Process
+	temp   string // its directory for temporary files
 }
 
 func must(t *testing.T, err error) {
@@ -137,13 +138,37 @@ func (p *person) press(button string, texts ...string) string {
 func (p *person) signs(button, words string, outcome ...string) {
 	p.t.Helper()
 	p.press(button, "What you sign")
-	if shown := value[string](p.t, p.tab, `document.querySelector("#words .signed").textContent`); !strings.Contains(shown, words) {
+	if shown := value[string](p.t, p.tab, `document.querySelector("main").textContent`); !strings.Contains(shown, words) {
 		p.t.Errorf("the question lacks %q:\n%s", words, shown)
 	}
 	p.look(button + "-question")
-	p.press("sign", outcome...)
+	p.sign(outcome...)
 	usedForms.Store(button, true)
 	p.look(button + "-outcome")
+}
+
+// sign ticks the cautions of a review, and signs. If that returns to an object's page, she opens the details.
+func (p *person) sign(texts ...string) string {
+	p.t.Helper()
+	for range value[int](p.t, p.tab, `document.querySelectorAll(".warning input").length`) {
+		p.enter(".warning input:not(:checked)", " ")
+	}
+	p.press("sign")
+	p.landed = ""
+	if strings.Contains(p.awaitWork(), "Details and receipts") {
+		p.landed, _, _ = strings.Cut("/"+p.place(), "?")
+		look(p.t, p.tab, "act/notice"+p.landed, 1280, "light")
+		p.follow("#notice a")
+	}
+	return p.sees("", texts...)
+}
+
+// landedOn checks the page to which her last signature has returned.
+func (p *person) landedOn(path string) {
+	p.t.Helper()
+	if p.landed != "/"+path {
+		p.t.Errorf("signing has returned to %q, want /%s:\n%s", p.landed, path, p.sees(""))
+	}
 }
 
 func (p *person) look(name string) {
@@ -198,13 +223,14 @@ func approveAndDecline(t *testing.T, s *site, ann, ben *person) {
 	ben.press("approve", "What you sign")
 	ben.press("cancel", "Nothing was signed.")
 	ben.sees("/", "Credits 99.00 USD")
-	ben.enter("#posted summary", kb.Enter)
-	ben.enter("input[name=reason]", "--yes <b>no</b>")
-	ben.signs("decline", `Reason: "--yes <b>no</b>"`, "declined: deposit")
+	ben.press("approve", "What you sign")
+	ben.begin("decline", "reason", "--yes <b>no</b>")
+	ben.signs("decline", `"--yes <b>no</b>"`, "You have declined.")
 
 	s.typed(t, "deposit --account treasury --amount 50.00 --reference right --key ann.key --post --yes")
 	ben.sees("/", "Credits 50.00 USD")
 	ben.signs("approve", "Credits 50.00 USD", accepted, "Receipts")
+	ben.landedOn("treasury")
 
 	// A command that its reader has signed takes a question too, since it may take effect.
 	posted := s.typed(t, "deposit --account treasury --amount 7.00 --reference late --key ann.key --post --yes")
@@ -217,7 +243,7 @@ func approveAndDecline(t *testing.T, s *site, ann, ben *person) {
 	ben.enter("input[name=reason]", "no")
 	ben.press("decline", "What you sign")
 	s.typed(t, "command approve --key cleo.key --yes "+regexp.MustCompile(`command approve (\w+)`).FindStringSubmatch(posted)[1])
-	ben.press("sign", "it is too late")
+	ben.sign("Nothing was signed.", "it is too late")
 }
 
 func pay(t *testing.T, s *site, ann, ben *person) {
@@ -231,14 +257,14 @@ func pay(t *testing.T, s *site, ann, ben *person) {
 
 	page := propose("Cable")
 	ann.sees(page, "Cable")
-	ann.press("open-vote", `This is the payment "Cable": 3.00 USD`)
+	ann.press("open-vote", `"Cable"`, "3.00 USD")
 	propose("Meanwhile") // with the nonce of the open question
-	ann.press("sign", "It was not completed.", "your key has signed something else")
+	ann.sign("your key has signed something else")
 	ann.sees(page, "Cable")
 	ann.signs("open-vote", "Opens", accepted)
 	ann.sees(page, "Vote for it")
 	ann.look("payment")
-	ann.press("vote-for", `3.00 USD`, `"Cable"`, "Votes FOR")
+	ann.press("vote-for", `3.00 USD`, `"Cable"`, "Vote FOR")
 	sendOthers(t, ann)
 	ben.sees(page, "Vote for it")
 	ben.signs("vote-for", "Votes FOR", accepted, "ben voted")
@@ -317,6 +343,7 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 		t.Errorf("a posted decision is listed twice:\n%s", now)
 	}
 	ben.signs("approve", "second visit", accepted)
+	ben.landedOn(dispute)
 	tana.sees(page, "restored after a contest")
 }
 

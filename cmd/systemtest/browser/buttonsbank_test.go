@@ -39,8 +39,8 @@ func decideOpenRows(s scene) {
 		ann.enter("input[type=radio]", " ") // the column First has the amounts
 		ann.press("answer", texts...)
 	}
-	upload("What you sign", "Credits 500.00 EUR")
-	outcome := ann.press("sign", "needs a decision", "see the open rows", bankText)
+	upload("What you sign", "500.00 EUR")
+	outcome := ann.sign("needs a decision", "see the open rows", bankText)
 	usedForms.Store("deposit-statement", true)
 	ann.look("open-rows")
 	if n := value[int](s.t, ann.tab, `document.querySelectorAll('a[href*="amount=666"], .rows b b, .rows code').length`); n > 0 {

@@ -44,16 +44,23 @@ func includes(t *testing.T, text string, parts ...string) {
 // terminalWords matches a command or a flag.
 var terminalWords = regexp.MustCompile(`.*(tallyvault [a-z]|\s--[a-z]).*`)
 
-// reads waits for the end of the program's work. The page must then have the texts, and nothing for a terminal.
-func (n newcomer) reads(texts ...string) (shown string) {
-	n.t.Helper()
-	rig.AwaitWithin(n.t, patience, "the end of the work", func() (err error) {
-		shown, err = chromedp.Run(n.tab, chromedp.Evaluate[string](`document.readyState == "complete" ? document.querySelector("main").innerText : ""`))
+// awaitWork waits for the end of the program's work, and returns the text of the page.
+func (p *person) awaitWork() (shown string) {
+	p.t.Helper()
+	rig.AwaitWithin(p.t, patience, "the end of the work", func() (err error) {
+		shown, err = chromedp.Run(p.tab, chromedp.Evaluate[string](`document.readyState == "complete" ? document.querySelector("main").innerText : ""`))
 		if err == nil && (shown == "" || strings.Contains(shown, "One moment.")) {
 			return errors.New("the page is not ready: " + shown)
 		}
 		return err
 	})
+	return shown
+}
+
+// reads is awaitWork for a page that must have the texts, and nothing for a terminal.
+func (n newcomer) reads(texts ...string) string {
+	n.t.Helper()
+	shown := n.awaitWork()
 	includes(n.t, shown, texts...)
 	if found := terminalWords.FindAllString(shown, -1); found != nil {
 		n.t.Errorf("the page has words for a terminal: %q", found)
@@ -78,8 +85,9 @@ func (n newcomer) agrees(form string, texts ...string) (questions int) {
 func (n newcomer) signsAll(form string, texts ...string) (questions int) {
 	n.t.Helper()
 	pages := []string{n.reads("What you sign")}
-	for ; strings.Contains(pages[questions], "Read this, then sign"); questions++ {
-		pages = append(pages, n.sends("sign"))
+	for ; strings.Contains(pages[questions], "read on this computer"); questions++ {
+		n.sign()
+		pages = append(pages, n.reads())
 	}
 	includes(n.t, strings.Join(pages, "\n"), texts...)
 	usedForms.Store(form, true)
