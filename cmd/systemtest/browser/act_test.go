@@ -137,7 +137,7 @@ func (p *person) press(button string, texts ...string) string {
 // signs presses a button, checks the words of the question, and signs.
 func (p *person) signs(button, words string, outcome ...string) {
 	p.t.Helper()
-	p.press(button, "What you sign")
+	p.press(button, "read on this computer")
 	if shown := value[string](p.t, p.tab, `document.querySelector("main").textContent`); !strings.Contains(shown, words) {
 		p.t.Errorf("the question lacks %q:\n%s", words, shown)
 	}
@@ -241,7 +241,7 @@ func approveAndDecline(t *testing.T, s *site, ann, ben *person) {
 	ben.sees("/", "Credits 7.00 USD")
 	ben.enter("#posted summary", kb.Enter)
 	ben.enter("input[name=reason]", "no")
-	ben.press("decline", "What you sign")
+	ben.press("decline", "What you decline")
 	s.typed(t, "command approve --key cleo.key --yes "+regexp.MustCompile(`command approve (\w+)`).FindStringSubmatch(posted)[1])
 	ben.sign("Nothing was signed.", "it is too late")
 }

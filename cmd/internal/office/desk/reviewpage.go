@@ -19,7 +19,8 @@ type reviewPage struct {
 	Action          explorer.Action
 	Details         details
 	Again, Unticked bool
-	Decline         string // the posted command that the reader can decline instead
+	Declines        bool   // a yes signs nothing
+	Posted          string // the posted command that the reader can decline instead
 }
 
 // subject names the action by the headline of its last review, or else by its form.
@@ -28,9 +29,9 @@ func (v view) subject() string { return phrase.Escape(cmp.Or(v.review.Headline, 
 // reviewPage renders the question about a signature.
 func (v view) reviewPage(visitor explorer.Visitor) (template.HTML, error) {
 	page := reviewPage{Visitor: visitor, Review: v.review, Action: v.Action, Details: v.detailsFor(visitor), Again: v.again, Unticked: v.unticked}
-	page.Headline = v.subject()
+	page.Headline, page.Declines = v.subject(), v.form.ID == "decline"
 	if v.form.ID == "approve" {
-		page.Decline = v.form.Values.Get("object")
+		page.Posted = v.form.Values.Get("object")
 	}
 	return render("review", page)
 }
