@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -56,16 +55,6 @@ func dialogOf(c *cli.Context) Dialog {
 
 // InPage reports whether a page has begun the command. Then every signature needs a question.
 func InPage(c *cli.Context) bool { return dialogOf(c) != nil }
-
-// Describe shows the signer words that this program has decoded from the bytes to be signed. Words of a node take
-// [PrintMessage].
-func Describe(c *cli.Context, text string) {
-	if InPage(c) {
-		Preface(c).Signed = append(Preface(c).Signed, screen.Section{Facts: []screen.Fact{{Value: phrase.Escape(text)}}})
-	} else {
-		writeMessage(c, text)
-	}
-}
 
 // ConfirmInPage asks before a use of the key for which typing the command is consent enough. A button is not.
 func ConfirmInPage(c *cli.Context, r screen.Review) error {
