@@ -62,7 +62,7 @@ func (v *visit) pageOf(objects []string) string {
 			return objectPages[kind] + name
 		}
 	}
-	for _, page := range []string{"/treasury", "/nodes"} {
+	for _, page := range []string{"/people", "/treasury", "/nodes"} {
 		if slices.ContainsFunc(sharedPages[page], Posted{Objects: objects}.belongsTo) {
 			return page
 		}

@@ -117,6 +117,12 @@ func ObjectsOf(c *fsm.Command) (objects []string) {
 		objects = append(objects, api.KindAccount+"/"+row.Account)
 	}
 	switch b := c.Body().(type) {
+	case *fsm.RegisterPrincipal:
+		objects = append(objects, "keyring/"+b.Principal)
+	case *fsm.RegisterKey:
+		objects = append(objects, "keyring/"+b.Principal)
+	case *fsm.RotateKey, *fsm.RevokeKey:
+		objects = append(objects, "keyring/") // of the signer
 	case *fsm.RevokePrincipal:
 		objects = append(objects, "keyring/"+b.Principal)
 	case *fsm.Deposit:

@@ -177,7 +177,10 @@ func manageKeys(s scene) {
 	ann := s.arrives("ann")
 	ann.sees(page, "submit_reading")
 	ann.begin("give-key", "public", s.newKey("device", owner), "gateway", " ")
-	s.decides(ann, "give-key", "Give roof a new key")
+	ann.signs("give-key", "Give roof a new key", "waits for")
+	id := s.find(`(\w{12}) waits for`, ann.sees(""))
+	ann.sees(page, "A command waits for signatures")
+	s.by("ben", "command approve "+id)
 
 	ann.sees(page, "Scopes: read, submit_reading\n")
 	ann.begin("revoke-key")

@@ -52,7 +52,9 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("the node's answer: %w", err)
 	}
-	shell.PrintMessage(c, "Key %s belongs to %s %s.\n", id, key.Role, key.Principal)
+	if !shell.ShowsReviews(c) || onlyWrites(c) {
+		shell.PrintMessage(c, "Key %s belongs to %s %s.\n", id, key.Role, key.Principal)
+	}
 	if !key.Live {
 		return endedAlready(ctx, c, node, key.Principal, id)
 	}
