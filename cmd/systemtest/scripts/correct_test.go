@@ -70,7 +70,7 @@ func TestCorrectOffersTheActivation(t *testing.T) {
 	f.fill(monthAgo(2)+".csv", "visits.csv", "h-1 Eligible=0 Reason=not_found")
 	f.await("3 nodes know rules 3", "rules show --key ann.key")
 	term := rig.StartInTerminal(t, f.command(t.Context(), "claim correct visits.csv --key ann.key --key ben.key --submit"))
-	for _, question := range []string{`Their\s+activation\s+comes\s+first.*Activates rules 3`, `accepted: raise_rules.*Corrects 1 released settlement`} {
+	for _, question := range []string{`Their\s+activation\s+comes\s+first.*Activate protocol version 3`, `accepted: raise_rules.*Claw back 350.00 USD from sola`} {
 		awaitScreen(t, term, `(?s)`+question+`.*\[yes/no\]`)
 		term.Type(t, "yes\n")
 	}

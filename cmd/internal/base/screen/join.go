@@ -13,9 +13,9 @@ func Join(steps []Review) Review {
 		return steps[0]
 	}
 	first := steps[0]
-	all := Review{Headline: first.Headline + ", and " + phrase.Count(uint64(len(steps)-1), "more step"), Unproven: first.Unproven, Signers: first.Signers}
+	all := Review{Headline: first.Headline + " + " + phrase.Count(uint64(len(steps)-1), "more step"), Unproven: first.Unproven, Signers: first.Signers}
 	if second := steps[1]; len(steps) == 2 {
-		all.Headline = first.Headline + ", and " + strings.ToLower(second.Headline[:1]) + second.Headline[1:]
+		all.Headline = first.Headline + " + " + second.Headline
 		all.Unproven = first.Unproven || second.Unproven
 	}
 	for _, step := range steps {
@@ -35,12 +35,13 @@ func Join(steps []Review) Review {
 	return all
 }
 
-// Lines returns the headline and the facts, for a list of commands.
+// Lines returns the headline and the facts, for a list of commands. Of further steps, it has only the titles.
 func (r Review) Lines() []string {
 	lines := []string{r.markedHeadline() + "."}
 	for i, s := range slices.Concat(r.Signed, r.Reported) {
 		if s.Title != "" {
-			lines = append(lines, s.Title+":")
+			lines = append(lines, s.Title+".")
+			continue
 		}
 		for _, f := range s.Facts {
 			line := strings.ReplaceAll(f.String(), "\n", "; ")

@@ -120,7 +120,7 @@ func (r *run) send(s signing.Sequence) error {
 		again = "The same upload continues with the others."
 	}
 	s.Node = r.node
-	s.Quiet = true
+	s.Summary, s.Quiet = true, true
 	s.Repeatable = true
 	s.Resume = func(int) string { return again }
 	err := s.Run(r.c)

@@ -97,7 +97,7 @@ func oracleAttest(c *cli.Context) error {
 			parts[i].Header = h
 			return parts[i]
 		}),
-		Advisory: true,
+		Summary: len(parts) > 1, Advisory: true,
 		Resume: func(done int) string {
 			return fmt.Sprintf("To go on, run this again with --from %d.", parts[done].Ranges[0].From)
 		},

@@ -70,7 +70,7 @@ func TestReadGroupsLeavesLongPayloadsAtTheNode(t *testing.T) {
 			page.Commands = append(page.Commands, long)
 			page.Commands[0].Payload = ""
 			page.Commands[1].Payload = ""
-		} else if r.URL.Query().Get("id") != short.ID {
+		} else if r.URL.Path == string(api.GetPending) && r.URL.Query().Get("id") != short.ID {
 			t.Errorf("the request %s", r.URL)
 		}
 		_ = json.NewEncoder(w).Encode(page)

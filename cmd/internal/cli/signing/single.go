@@ -60,7 +60,7 @@ type Sequence struct {
 
 	// Unasked means that the commands are sent without a description and a question.
 	Unasked bool
-	// Summary means that the verb has shown the commands in its own form, so a terminal gets only the first lines of their description.
+	// Summary means that the verb has shown the commands in its own form, so a pipe gets only the first lines of their description.
 	Summary bool
 	// Quiet means that the verb reports the result. An accepted command then prints no outcome, and its refused rows are no failure.
 	Quiet bool
