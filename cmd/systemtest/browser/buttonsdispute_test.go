@@ -66,7 +66,7 @@ func disputeAsProvider(s scene) {
 	mara.sees(page, "60 kWh", "40 kWh")
 	mara.begin("dispute-own", "owed", "50 kWh")
 	mara.signsAlone("dispute-own", "costs you the difference")
-	mara.sees(page, "10.00 EUR of its price went back")
+	mara.sees("providers/mara", "still owes 50.00 EUR")
 }
 
 // disputeAndDecide begins with a correction, whose rows lead to disputes while their money is held.
