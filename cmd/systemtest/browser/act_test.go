@@ -218,27 +218,27 @@ func act(t *testing.T, s *site, month string) {
 
 func approveAndDecline(t *testing.T, s *site, ann, ben *person) {
 	s.typed(t, "deposit --account treasury --amount 99.00 --reference wrong --key ann.key --post --yes")
-	ben.sees("/", "Approve or decline: Credits 99.00 USD")
+	ben.sees("/", "Approve or decline: Credit 99.00 USD")
 	ben.look("now")
 	ben.press("approve", "What you sign")
 	ben.press("cancel", "Nothing was signed.")
-	ben.sees("/", "Credits 99.00 USD")
+	ben.sees("/", "Credit 99.00 USD")
 	ben.press("approve", "What you sign")
 	ben.begin("decline", "reason", "--yes <b>no</b>")
 	ben.signs("decline", `"--yes <b>no</b>"`, "You have declined.")
 
 	s.typed(t, "deposit --account treasury --amount 50.00 --reference right --key ann.key --post --yes")
-	ben.sees("/", "Credits 50.00 USD")
-	ben.signs("approve", "Credits 50.00 USD", accepted, "Receipts")
+	ben.sees("/", "Credit 50.00 USD")
+	ben.signs("approve", "Credit 50.00 USD", accepted, "Receipts")
 	ben.landedOn("treasury")
 
 	// A command that its reader has signed takes a question too, since it may take effect.
 	posted := s.typed(t, "deposit --account treasury --amount 7.00 --reference late --key ann.key --post --yes")
-	ann.sees("/", "Credits 7.00 USD")
+	ann.sees("/", "Credit 7.00 USD")
 	value[bool](t, ann.tab, `document.querySelector("button[value=decline]").outerHTML = '<button name="verb" value="approve" formnovalidate>Send</button>'; true`)
 	ann.enter("#posted summary", kb.Enter)
 	ann.press("approve", "You have signed this before")
-	ben.sees("/", "Credits 7.00 USD")
+	ben.sees("/", "Credit 7.00 USD")
 	ben.enter("#posted summary", kb.Enter)
 	ben.enter("input[name=reason]", "no")
 	ben.press("decline", "What you decline")
@@ -339,7 +339,7 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 	ann.enter("input[name=note]", "second visit")
 	ann.signs("uphold", "second visit", "The other admins see it now.")
 	ann.sees(dispute, "An admin has signed a decision")
-	if now := ben.sees("/", "Approve or decline: Decides 1 dispute"); strings.Contains(now, "Decide the dispute") {
+	if now := ben.sees("/", "Approve or decline: "); strings.Contains(now, "Decide the dispute") {
 		t.Errorf("a posted decision is listed twice:\n%s", now)
 	}
 	ben.signs("approve", "second visit", accepted)

@@ -99,8 +99,8 @@ func (m *fundMonth) addCompany() {
 
 func (m *fundMonth) deposit() {
 	m.ann.task("deposit", "account", "payer/grant", "amount", "5000.00", "reference", "tranche 1")
-	m.ann.agrees("deposit", "Credits 5,000.00 EUR", postedForAll)
-	m.ben.approves("Credits 5,000.00 EUR")
+	m.ann.agrees("deposit", "Credit 5,000.00 EUR", postedForAll)
+	m.ben.approves("Credit 5,000.00 EUR")
 }
 
 // ownSheet writes the company's sheet, with the energy of the second and the fourth meter.
@@ -285,7 +285,7 @@ func (m *fundMonth) recordReturn(reference string) {
 	m.ann.sends("record-statement", "Your file needs attention.", "came back")
 	m.ann.look("month-open-rows")
 	m.ann.begin("deposit")
-	m.ann.agrees("deposit", "Credits 330.00 EUR", "return of "+reference, postedForAll)
+	m.ann.agrees("deposit", "Credit 330.00 EUR", "return of "+reference, postedForAll)
 	m.ben.approves("return of " + reference)
 }
 
