@@ -155,8 +155,11 @@ func (p *person) sign(texts ...string) string {
 	}
 	p.press("sign")
 	p.landed = ""
-	if strings.Contains(p.awaitWork(), "Details and receipts") {
+	if shown := p.awaitWork(); strings.Contains(shown, "Details and receipts") {
 		p.landed, _, _ = strings.Cut("/"+p.place(), "?")
+		if strings.Contains(shown, postedForAll) && !strings.HasPrefix(p.landed, "/act/") {
+			includes(p.t, shown, "Commands that wait for signatures")
+		}
 		look(p.t, p.tab, "act/notice"+p.landed, 1280, "light")
 		p.follow("#notice a")
 	}
@@ -318,7 +321,7 @@ func claim(t *testing.T, s *site, month string, ann, ben *person) {
 	leaveQuestion(t, vera, page, file)
 	vera.sees(page, "Check the verdicts")
 	vera.upload(file, replace("22,22,", "22,0,not_found", "33,33,", "33,30,not_working"))
-	vera.signs("sign-sheet", "tana-2, claimed 22 kWh, eligible 0 kWh, reason not_found", accepted, "tana earned", "2.50 USD struck out")
+	vera.signs("sign-sheet", "tana-2: 0 kWh of 22 kWh (not_found)", accepted, "tana earned", "2.50 USD struck out")
 
 	tana.sees(page, "Check the contest")
 	tana.upload(file, replace("not_found,", "not_found,x"))

@@ -160,7 +160,7 @@ func (m *fundMonth) drawSample() {
 	m.grant.task("answer-sample", "sample-answer", m.vera.save())
 	m.grant.agrees("answer-sample", "Send this file back")
 	m.vera.task("rotate")
-	m.vera.sends("rotate", "draw it before you rotate")
+	m.vera.sends("rotate", "Draw open ones first.")
 	m.vera.task("draw-sample", "sample-drawn", m.grant.save())
 	m.vera.agrees("draw-sample", "house-1", "house-2")
 	m.samples = m.vera.save()
@@ -182,7 +182,7 @@ func (m *fundMonth) verify() {
 	})
 	m.tana.task("rows", "month", m.month, "ending", "CSV") // before the time to contest begins
 	m.vera.begin("sign-sheet", "sheet", visited, "deduct", " ")
-	m.vera.agrees("sign-sheet", "It would take 100.00 EUR off", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
+	m.vera.agrees("sign-sheet", "100 kWh from 2 other rows", accepted, "100.00 EUR struck out", "300.00 EUR accepted")
 }
 
 func (m *fundMonth) contest() {

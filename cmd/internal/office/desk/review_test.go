@@ -94,6 +94,7 @@ func TestARefusedValueStandsBesideItsField(t *testing.T) {
 		"a note on --account\n--amount: want digits":                  `name="amount"`,
 		"refused: MalformedPayload\n  field reference, reason long":   `name="reference"`,
 		"nobody has \"--amount\"\n  Try tallyvault deposit --account": `name="reference"`,
+		`no account "payer/a-name-that-is-longer-than-a"`:             `name="account"`,
 		"no node answers": "!name=",
 	} {
 		r.verb = func(_ context.Context, a *Action, _ forms.Line) int {
@@ -101,7 +102,7 @@ func TestARefusedValueStandsBesideItsField(t *testing.T) {
 			return 2
 		}
 		form := r.form("deposit")
-		form.Set("account", "treasury")
+		form.Set("account", "payer/a-name-that-is-longer-than-a-quotation")
 		form.Set("amount", "4,0")
 		form.Set("reference", "--amount")
 		page := r.page(r.send(r.request(act, form)).Header().Get("Location"))

@@ -1,6 +1,7 @@
 package forms
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -38,10 +39,13 @@ func (f Prefilled) MistakeIn(messages string) *Mistake {
 		if field.Kind != Text || value == "" {
 			continue
 		}
-		if strings.Contains(refusal, `"`+value+`"`) || strings.HasPrefix(refusal, value+" ") {
+		quotation := fmt.Sprintf("%.30s", `"`+value+`"`) // a message cuts a long one
+		if strings.Contains(refusal, quotation) || strings.HasPrefix(refusal, value+" ") {
 			return &Mistake{field.Name, messages}
 		}
-		general = &Mistake{Text: messages}
+		if !field.Seldom {
+			general = &Mistake{Text: messages}
+		}
 	}
 	return general
 }
