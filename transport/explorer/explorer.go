@@ -58,7 +58,8 @@ type Config struct {
 	// if the command's form is for other people. The menu then also leads to [ActPath], for a list of the reader's forms.
 	ButtonFor func(command string, reader api.Reader) (button Button, hasForm bool)
 	// Notice, if set, returns the outcome of an action for the top of a page, or nil. See [Pages.Return].
-	Notice func(r *http.Request, action string) Content
+	// If its commands still wait, it also returns their objects, and the page lists them.
+	Notice func(r *http.Request, action string) (notice Content, posted []string)
 	// ReadPosted, if set, lists the commands that wait for signatures. With an error, the list may lack some, and the page
 	// says so. An *api.Problem has the cause and the next step for the reader.
 	ReadPosted func(context.Context, phrase.Money) ([]Posted, error)

@@ -245,10 +245,15 @@ func (v *visit) frame(here, title string) frame {
 		f.money.Decimals = g.Asset.Decimals // they never change, so no node needs to be believed
 	}
 	f.provisional = v.reads.Missing()
-	f.Pending = v.postedOn(f, pageObjects(v.request)...)
+	objects := pageObjects(v.request)
 	if c.Notice != nil {
-		f.Notice = v.draw(f, c.Notice(v.request, v.request.URL.Query().Get(noticeParameter)))
+		notice, posted := c.Notice(v.request, v.request.URL.Query().Get(noticeParameter))
+		f.Notice = v.draw(f, notice)
+		if v.request.URL.Path != "/" { // the first page has its own list
+			objects = slices.Concat(objects, posted)
+		}
 	}
+	f.Pending = v.postedOn(f, objects...)
 	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
 		if c.Condition == "no_majority" || c.Condition == api.NodeCutOff {

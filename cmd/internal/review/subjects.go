@@ -130,6 +130,9 @@ func ObjectsOf(c *fsm.Command) (objects []string) {
 	case *fsm.Correct:
 		objects = append(objects, api.KindAgreement+"/"+b.Payer+"/"+b.Provider)
 	}
+	if len(objects) == 0 { // its signer's page must still find it
+		return []string{"command/" + c.Name()}
+	}
 	return slices.Compact(slices.Sorted(slices.Values(words.Each(objects, canonical))))
 }
 

@@ -157,7 +157,7 @@ func (p *person) sign(texts ...string) string {
 	p.landed = ""
 	if shown := p.awaitWork(); strings.Contains(shown, "Details and receipts") {
 		p.landed, _, _ = strings.Cut("/"+p.place(), "?")
-		if strings.Contains(shown, postedForAll) && !strings.HasPrefix(p.landed, "/act/") {
+		if strings.Contains(shown, postedForAll) {
 			includes(p.t, shown, "Commands that wait for signatures")
 		}
 		look(p.t, p.tab, "act/notice"+p.landed, 1280, "light")

@@ -29,14 +29,17 @@ func (v view) isPlainSuccess() bool {
 var routine = regexp.MustCompile(`(?m)^(accepted: .*(\n  .*)*; command \w+|\w+ \w+ waits for \d+ more admins?\.|declined: .*)$\n?`)
 
 // Notice is [explorer.Config.Notice].
-func (d *Desk) Notice(r *http.Request, id string) explorer.Content {
+func (d *Desk) Notice(r *http.Request, id string) (content explorer.Content, posted []string) {
 	a := d.find(id)
 	if a == nil || !d.admits(r) {
-		return nil
+		return nil, nil
 	}
 	v := a.await(r.Context(), 0)
 	if !v.isPlainSuccess() {
-		return nil
+		return nil, nil
+	}
+	if len(v.Outcomes) == 0 {
+		posted = v.objects
 	}
 	v.Headline = v.headline()
 	return func(visitor explorer.Visitor) (template.HTML, error) {
@@ -44,5 +47,5 @@ func (d *Desk) Notice(r *http.Request, id string) explorer.Content {
 			Outcome: v.Summary(), Subject: v.subject(), Notes: routine.ReplaceAllString(v.Messages, ""),
 			Link: d.prefix + explorer.ActPath + "/" + id + "?details", Steps: v.detailsFor(visitor).Steps,
 		})
-	}
+	}, posted
 }
