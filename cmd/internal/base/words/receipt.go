@@ -175,19 +175,18 @@ func (d Describer) genesisUnit(market string) string {
 
 // unitSource returns the sentence that qualifies the quantities of a receipt, or "" if they have no unit.
 func (d Describer) unitSource(market string) string {
-	if first := d.genesisUnit(market); first != "" {
+	if first := d.genesisUnit(market); first != "" && d.Terminal {
 		return " The unit " + unit.Name(first) + " is from the genesis; admins may have changed it since."
 	}
 	return ""
 }
 
-// quantity writes register units of a receipt. A script must get the number in the market's own unit.
+// quantity writes register units of a receipt. A script gets the released text.
 func (d Describer) quantity(n uint64, decimals uint8, market string) string {
-	first := d.genesisUnit(market)
-	if !d.Terminal && unit.InKWh("0", first) != "" {
-		return unit.Fixed(n, decimals, first)
+	if !d.Terminal {
+		return phrase.Decimal(n, decimals) + " units"
 	}
-	return unit.Quantity(n, decimals, first)
+	return unit.Quantity(n, decimals, d.genesisUnit(market))
 }
 
 // register is like quantity where a script gets a bare number.

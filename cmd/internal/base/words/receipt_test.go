@@ -29,7 +29,7 @@ func TestReceiptsInWords(t *testing.T) {
 			ReceiptHead: head(fsm.KindSettlement), Market: "energy", Settlement: 3, Status: fsm.StatusHeld, Meter: "m-1", Provider: "pv-1", Payer: "grid",
 			Readings: fsm.CitedReadings{Count: 1, From: 7, To: 7}, FromRegister: 1000, ToRegister: 1500, Delta: 500, Decimals: 3,
 			Asset: "BLOCK", UnitPrice: 2500, Gross: uint128.From64(1250), FeeBps: 100, Fee: uint128.From64(12), Net: uint128.From64(1238), ReleaseHeight: 4000,
-		}, []string{"Settlement 3 of market energy", "payer grid owes for 0.5 units", "Gross 12.50 EUR at 25.00 EUR a unit", "fee 0.12 EUR (1 %), net 12.38 EUR", "until height 4,000", "log entry 5 at height 17"}},
+		}, []string{"Settlement 3 of market energy", "payer grid owes for 0.500 units", "Gross 12.50 EUR at 25.00 EUR a unit", "fee 0.12 EUR (1 %), net 12.38 EUR", "until height 4,000", "log entry 5 at height 17"}},
 		{
 			fsm.DisputeReceipt{
 				ReceiptHead: head(fsm.KindDispute), Market: "energy", Dispute: 5, Settlement: 3, Status: fsm.DisputeUpheld, By: "agreement", Meter: "m-1", Opener: "grid",
@@ -114,14 +114,14 @@ func TestReceiptHasOnlyTheUnitOfTheGenesis(t *testing.T) {
 		reader       Describer
 		market, want string
 	}{
-		{Describer{Genesis: g}, "energy", "3.5 kWh"},
-		{Describer{Genesis: g}, "bulk", "3.500 MWh (3,500 kWh)"},
+		{Describer{Genesis: g, Terminal: true}, "energy", "3.5 kWh"},
+		{Describer{Genesis: g}, "bulk", "3.500 units"},
 		{Describer{Genesis: g, Terminal: true}, "bulk", "3,500 kWh"},
-		{Describer{Genesis: g}, "later", "3.5 units"},
-		{Describer{}, "energy", "3.5 units"},
+		{Describer{Genesis: g, Terminal: true}, "later", "3.5 units"},
+		{Describer{Terminal: true}, "energy", "3.5 units"},
 	} {
 		got := c.reader.settlement(&fsm.SettlementReceipt{Market: c.market, Delta: 3500, Decimals: 3})[0]
-		if !strings.Contains(got, "for "+c.want) || strings.Contains(got, "from the genesis") == (c.want == "3.5 units") {
+		if !strings.Contains(got, "for "+c.want) || strings.Contains(got, "from the genesis") == strings.HasSuffix(c.want, "units") {
 			t.Errorf("%s, want %s", got, c.want)
 		}
 	}
