@@ -99,6 +99,12 @@ var shortenFlagHelp = sync.OnceFunc(func() {
 	cli.FlagStringer = func(f cli.Flag) string { return again.ReplaceAllString(noise.Replace(stock(f)), "\t") }
 })
 
+// showsCommands reports whether a subcommand prints a review or an outcome.
+func showsCommands(c *cli.Command, name string) bool {
+	signs := shell.HasFlag(c, "wait-final") || shell.HasFlag(c, "yes") && shell.HasFlag(c, "check")
+	return signs || name == "tallyvault command show" || name == "tallyvault command pending"
+}
+
 // addSharedFlags gives a command and its subcommands the behaviour that all of them
 // share: --config, --verbose, environment variables, days in durations, the check of arguments, and errors
 // that refer to their help. Before runs all checks of the command line, so that tests can check examples.
@@ -114,8 +120,8 @@ func addSharedFlags(c *cli.Command, name string) {
 		c.Action = showGroupHelp
 		return
 	}
-	if shell.HasFlag(c, "wait-final") { // it prints an outcome
-		c.Flags = append(c.Flags, &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show lane, nonce, journal leaf and the whole id"})
+	if showsCommands(c, name) {
+		c.Flags = append(c.Flags, &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show folded rows, the full command and the full outcome"})
 	}
 	c.Flags = append(c.Flags, shell.ConfigFlag())
 	shell.AcceptDays(c.Flags)

@@ -63,7 +63,8 @@ func TestOneNameIsOneKindOfSetting(t *testing.T) {
 	// --decimals are also columns of a CSV file. --from and --to are readings of a vote or days of the
 	// books, and --readings and --meters are numbers in a benchmark. --node and --journal are lists where a committee
 	// is founded or recovered. --every is also the period of a recurring payment, such as month.
-	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters", "every"}
+	// The --after of a proposal counts only on the command line.
+	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters", "every", "after"}
 	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
 		for _, f := range c.Flags {
 			flag := f.Names()[0]
@@ -226,5 +227,17 @@ func TestLeadingZerosInSettingsAreNotOctal(t *testing.T) {
 	}
 	if err := app.Run([]string{"tallyvault", "receipt", "get", "--config", config}); err != nil || !slices.Equal(got, []uint64{10, 11}) {
 		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestFoldedRowsCanBeShown(t *testing.T) {
+	folding := []string{"claim submit", "claim sign", "claim contest", "command show", "command pending"}
+	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
+		if shell.HasFlag(c, "verbose") {
+			folding = slices.DeleteFunc(folding, func(words string) bool { return name == "tallyvault "+words })
+		}
+	})
+	if len(folding) > 0 {
+		t.Errorf("%q have no --verbose", folding)
 	}
 }
