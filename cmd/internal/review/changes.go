@@ -88,6 +88,11 @@ func (r *reviewer) table(ctx context.Context) (string, error) {
 			continue
 		}
 		known = true
+		if r.OnScreen {
+			for _, text := range lostTerms(before[r.keyOf(one.Body())], one.Body()) {
+				r.remark("CAUTION: %s", text)
+			}
+		}
 		for _, row := range words.Changes(old, r.Words.Values(one.Body())) {
 			if b, is := one.Body().(*fsm.SetAgreement); is && len(r.list) > 1 {
 				row[0] = b.Payer + "/" + b.Provider + ": " + row[0]

@@ -302,7 +302,7 @@ func (r *reviewer) decisions(ctx context.Context) error {
 			key := fsm.NumberKey(b.Market, decision.Dispute)
 			d := disputes[key]
 			r.Words.Decimals[key] = d.Decimals
-			r.remark("%s%s", r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
+			r.remarkDecision(key, r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
 			if isCreditedAgain(d, decision) {
 				again = append(again, key)
 				if gross, err := decimal.Amount(d.Gross); err == nil {
@@ -316,6 +316,15 @@ func (r *reviewer) decisions(ctx context.Context) error {
 			"If the register keeps them, decide with --reason not_owed.%s", strings.Join(words.FirstOf(again, words.ShownProblems), ", "), words.AtStake(r.money(), stake))
 	}
 	return nil
+}
+
+// remarkDecision describes a decision. On a screen its fine is a caution, since the headline's amount omits it.
+func (r *reviewer) remarkDecision(dispute, decision, fine string) {
+	if r.OnScreen && fine != "" {
+		r.add(Caution, "dispute %s:%s", quoted.Name(dispute), fine)
+		fine = ""
+	}
+	r.remark("%s%s", decision, fine)
 }
 
 // isCreditedAgain reports whether a decision lowers the base below the register of a device. The

@@ -28,6 +28,7 @@
 //	trial.go                   the form and the trial
 //	mentions.go, names.go      the things that a command names
 //	changes.go, inforce.go     the values before and after
+//	replaced.go                bank accounts and ceilings that a command takes away
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	subjects.go, lookup.go     the objects of a multisig command, and the posted commands of an object

@@ -189,7 +189,8 @@ func Check(ctx context.Context, q Request) (Report, error) {
 	if err != nil {
 		return report, err
 	}
-	report.InForce = r.changes(ctx) + r.remarks + r.notTried() + r.delay()
+	changes := r.changes(ctx) // it may add remarks
+	report.InForce = changes + r.remarks + r.notTried() + r.delay()
 	report.Words = r.Words // the changes have read the units
 	if r.OnScreen {
 		report.Screen = r.screenOf(ctx, report)

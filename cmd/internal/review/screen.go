@@ -73,7 +73,7 @@ func addNotes(to *screen.Review, notes []string) {
 		warnings, rest := screen.SplitWarnings(quoted.Readable(note))
 		to.Warn(warnings...)
 		switch rest = strings.TrimRight(rest, "\n"); {
-		case strings.HasPrefix(rest, "NOT "), rest == unreadParameters:
+		case strings.Contains(rest, "NOT COMPARED"), rest == unreadDisputes, rest == unreadParameters:
 			to.Warn(screen.Warning{Text: rest})
 		case rest != "":
 			section.Facts = append(section.Facts, screen.Fact{Value: rest})

@@ -99,7 +99,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, "curl")
 	dev := r.startSandbox(`--dir "Ann's \$(box)"`)
-	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,003.500") {
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,003.5 kWh") {
 		t.Fatal(out)
 	}
 	r.expect(0, "tallyvault rules raise --newest --key ann.key --key ben.key --submit", "newest")
@@ -199,7 +199,7 @@ func TestAdviceInTheSandboxFitsItsReader(t *testing.T) {
 	r.expect(1, propose+"--to nobody --key audrey.key", "set-payee .* --post --key FILE")
 	r.expect(1, propose+"--to sunny --key sunny.key", "Only admins propose")
 	r.expect(0, "TALLYVAULT_OPEN=true "+propose+"--to sunny --key ben.key",
-		"the payment needs 10,000.01 EUR", "those of the treasury's rules", `treasury open \w+ --key ben.key`)
+		"the payment needs 10,000.01 EUR", "Propose a payment of 10,000.01 EUR", `treasury open \w+ --key ben.key`)
 
 	r.must("tallyvault key new --principal newcomer --role provider --genesis genesis.json --out new.key")
 	r.expect(1, "tallyvault accounts --key new.key", "provider register FILE --post --key FILE")
@@ -246,7 +246,7 @@ func TestSandboxStartsAfterAnInterruptedFounding(t *testing.T) {
 	r.must("mkdir tallyvault-dev && cd tallyvault-dev")
 	r.must("tallyvault node init --name node-a --dir node-a --with-admin ann --peer-address 127.0.0.1:7311")
 	r.must(`echo '{"version":1,"host":"127.0.0.1","port":7300,"month":"2026-11"}' > sandbox.json && cd ..`)
-	if out := r.typeScreen(r.startSandbox("")); !strings.Contains(out, "to 1,003.500") {
+	if out := r.typeScreen(r.startSandbox("")); !strings.Contains(out, "to 1,003.5 kWh") {
 		t.Fatal(out)
 	}
 	r.must("test -f interrupted/ann.key")

@@ -18,6 +18,12 @@ func Join(steps []Review) Review {
 		all.Headline = first.Headline + " + " + second.Headline
 		all.Unproven = first.Unproven || second.Unproven
 	}
+	if len(steps) > 2 { // a long first step must not push the others off the screen
+		all.Lead = "Then:"
+		for _, step := range steps[1:] {
+			all.Lead += " " + step.markedHeadline() + "."
+		}
+	}
 	for _, step := range steps {
 		section := Section{Title: step.markedHeadline()}
 		for _, s := range step.Signed {

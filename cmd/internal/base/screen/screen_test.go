@@ -25,6 +25,9 @@ func TestJoinLosesNothing(t *testing.T) {
 		}
 	}
 	all := Join([]Review{step("a"), step("b"), step("c")})
+	if all.Lead != "Then: Step b. Step c." {
+		t.Errorf("the lead is %q", all.Lead)
+	}
 	signed, reported, _ := strings.Cut(all.Terminal(false), "Reported by a node")
 	for _, n := range []string{"a", "b", "c"} {
 		for _, part := range []string{"Step ", "lead ", "risk ", "signed "} {

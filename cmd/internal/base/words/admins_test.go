@@ -124,7 +124,7 @@ func TestNoticesInWords(t *testing.T) {
 	for _, test := range []struct{ event, facts, want string }{
 		{
 			fsm.NoticeCut, "agreement=grant/sola settlement=mwh/3 decimals=3 outside=1500 waiting=20 used=900 ceiling=1000",
-			"Agreement grant/sola cuts settlement mwh/3: 1.5 units lie outside its dates and are never paid and 0.02 units wait above its ceiling. It has used 9.00 EUR of 10.00 EUR.",
+			"Agreement grant/sola cuts settlement mwh/3: 1.500 units lie outside its dates and are never paid and 0.020 units wait above its ceiling. It has used 9.00 EUR of 10.00 EUR.",
 		},
 		{fsm.NoticeWaiting, "identity=abcdef0123456789 command=debit waits_until=4000", "The command debit, abcdef012345, has its signatures and waits until height 4,000."},
 		{fsm.NoticeLapsed, "command=debit cause=a\x1bb", `cause "a\x1bb"`},

@@ -18,6 +18,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -189,17 +190,13 @@ func meterNotes(a api.Agreement, meters []api.Meter) (text string) {
 			rows = append(rows, []string{m.Meter, unit.Fixed(uint64(m.Waiting), m.Decimals, m.Unit)})
 		}
 		if !covered[m.Market] && m.Until == 0 {
-			text, covered[m.Market] = text+"\nwarning: "+uncovered(a.Name(), m.Market)+"\n", true
+			text, covered[m.Market] = text+"\nwarning: "+review.Uncovered(a.Name(), m.Market)+"\n", true
 		}
 	}
 	if len(rows) > 1 {
 		text += "\n" + words.Columns(rows)
 	}
 	return text
-}
-
-func uncovered(pair, market string) string {
-	return fmt.Sprintf("%s has no line for market %s, so its meters there get the market's price, without an end or a ceiling.", pair, market)
 }
 
 func limit(money phrase.Money, amount string) string {

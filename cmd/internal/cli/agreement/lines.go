@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -129,7 +130,7 @@ func (p *plan) checkLines(d *draft, first row) {
 	}
 	for _, l := range d.old.Lines {
 		if !slices.ContainsFunc(d.lines, func(kept line) bool { return kept.Market == l.Market }) {
-			p.warn("%s", uncovered(d.name(), l.Market))
+			p.warn("%s", review.Uncovered(d.name(), l.Market))
 		} else if start := d.start(l.Market); d.inUse && start > l.From {
 			p.warn("In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price%s, WITHOUT THE CEILING.",
 				l.Market, d.name(), words.Time(start), p.priceNow(l.Market))

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -122,6 +123,6 @@ func (p *plan) checkMeter(path string, m fsm.MeterChange) {
 	}
 	pair := *m.Payer + "/" + *m.Provider
 	if !slices.ContainsFunc(p.agreements[pair].Lines, func(l fsm.AgreementLine) bool { return l.Market == *m.Market }) {
-		p.warn("%s", uncovered(pair, *m.Market))
+		p.warn("%s", review.Uncovered(pair, *m.Market))
 	}
 }

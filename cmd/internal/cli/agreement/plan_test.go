@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -238,7 +239,7 @@ func TestUnknownNamesTakeLinearWork(t *testing.T) {
 func TestASheetReplacesLinesAndKeepsTheCeiling(t *testing.T) {
 	f := newFund(t)
 	f.set("--ceiling 5 --from 2026-11", "provider,market,price\nsola,energy,0.12\nsola,mwh,80\n")
-	want := "warning: " + uncovered("grant/sola", "mwh") + "\nenergy 2026-11-01..no end 12, ceiling 500"
+	want := "warning: " + review.Uncovered("grant/sola", "mwh") + "\nenergy 2026-11-01..no end 12, ceiling 500"
 	if got := f.set("", "provider,market,from,price,ceiling\nsola,energy,2026-11,0.12,\n"); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}

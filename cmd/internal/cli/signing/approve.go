@@ -212,7 +212,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 func (j *job) signUnlessSigned(group []client.Pending) error {
 	for _, p := range group {
 		for _, d := range p.Declined {
-			shell.PrintMessage(j.c, "warning: %s has declined %s: %+q\n", d.Principal, review.ShortID(p.Command), d.Reason)
+			shell.PrintMessage(j.c, "warning: %s has declined %s: %s\n", d.Principal, review.ShortID(p.Command), quoted.Text(d.Reason))
 		}
 	}
 	e := j.list[0]

@@ -171,13 +171,13 @@ func (j *job) needsKey(failure error) bool {
 }
 
 // asksNode reports whether a review needs a node, and has a key to ask it. Commands for a file use the saved key only
-// if their signers would miss much without it.
+// if a person reads them, or if their signers would miss much without it.
 func (j *job) asksNode(demand review.Demand) bool {
 	resolves := j.onScreen() && !j.mode.ToFile()
 	if j.g == nil || demand == review.NoNode && !resolves {
 		return false
 	}
-	usesSavedKey := !j.mode.ToFile() || demand >= review.ComparesMuch
+	usesSavedKey := !j.mode.ToFile() || j.onScreen() || demand >= review.ComparesMuch
 	return j.c.IsSet("key") || usesSavedKey && shell.ReadingKey(j.c) != ""
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -205,7 +206,7 @@ func declinesOf(group []client.Pending) []string {
 	var all []string
 	for _, p := range group {
 		for _, d := range p.Declined {
-			all = append(all, fmt.Sprintf("Declined by %s: %q", d.Principal, d.Reason))
+			all = append(all, fmt.Sprintf("Declined by %s: %s", d.Principal, quoted.Text(d.Reason)))
 		}
 	}
 	return words.Each(words.GroupBy(all, func(text string) string { return text }), func(same []string) string {

@@ -75,10 +75,11 @@ func TestLongListsShowTheOddRowFirst(t *testing.T) {
 		payouts.Payouts = append(payouts.Payouts, fsm.PayoutRow{Reference: fmt.Sprint(i), PaymentTerms: toSunny})
 	}
 	meters.Meters[117].Provider = "windy"
+	meters.Meters[40].Capacity = 6_000
 	payouts.Payouts[117].PaymentTerms = toWindy
 
 	list := reviewed(t, writer(), withHeader(meters)).Signed[0]
-	if len(list.Facts) != 2 || !strings.Contains(list.Facts[0].Value, "windy") || len(list.More) != 200 {
+	if len(list.Facts) != 2 || !strings.Contains(list.Facts[0].Value, "windy") || !strings.Contains(list.Facts[1].Value, "largest is m-40") || len(list.More) != 200 {
 		t.Errorf("meters: %v", list.Facts)
 	}
 	r := reviewed(t, writer(), withHeader(payouts))
@@ -103,5 +104,14 @@ func TestEarlierSignaturesAreVerified(t *testing.T) {
 		if got := w.signature(e, s); !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestAnAdmissionStatesItsCost(t *testing.T) {
+	w := writer()
+	w.Words.Genesis.Principals[1].Role, w.Words.Genesis.Principals[1].Principal = "provider", "sunny"
+	r := reviewed(t, w, withHeader(&fsm.Dispute{Market: "energy", Reason: "not_owed", Disputes: []fsm.DisputedSettlement{{Settlement: 7, Owed: 10_000}}}))
+	if len(r.Warnings) != 1 || !r.Warnings[0].Serious || !strings.Contains(r.Warnings[0].Text, "30 kWh, about 3.60 EUR") {
+		t.Error(r.Terminal(false))
 	}
 }

@@ -2,7 +2,9 @@ package brief
 
 import (
 	"fmt"
+	"math/big"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -30,26 +32,47 @@ func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
 	id := Numbered{b.Market, row.Settlement}
 	it := item{
 		headline: "Dispute settlement " + id.String(), plural: "Dispute %s settlements",
-		lead: "The difference stays held. A provider or payer deposits a bond: 1 % of its price, and at least the market's minimum." +
-			when(b.Reason == oracle.WronglyExcluded, " Under an agreement there is no bond."),
+		facts: facts("Reason", words.DisputeReason(b.Reason), "Note", text(b.Note)),
 	}
-	var s scale
-	if found, known := w.Objects.Settlements.get(id); known && found.Delta != nil {
-		s = w.scaleOfMeter(found.Meter)
-		market, _ := w.Objects.Markets.get(b.Market)
-		it.headline += fmt.Sprintf(" of %s to %s", w.reportedMoney(found.Gross), name(found.Provider))
-		it.unproven = true
-		if w.isAdmission(b, found) {
-			it.lead = "This dispute costs you the difference. It is upheld immediately, needs no bond, and cannot be undone."
-			market.DisputeBond = 0
-		}
-		it.reported = facts("Meter", name(found.Meter), "Settled", s.of(uint64(*found.Delta)), "Payer", name(found.Payer),
-			"Minimum bond", when(market.DisputeBond > 0, w.Words.Amount(fsm.Amount{Lo: uint64(market.DisputeBond)})))
-	} else {
+	found, known := w.Objects.Settlements.get(id)
+	if !known || found.Delta == nil {
 		it.warnings = unresolved("settlement")
+		it.facts = append(facts("Owed instead", scale{}.of(row.Owed)), it.facts...)
+		return it
 	}
-	it.facts = facts("Owed instead", s.of(row.Owed), "Reason", words.DisputeReason(b.Reason), "Note", text(b.Note))
+	s, settled := w.scaleOfMeter(found.Meter), uint64(*found.Delta)
+	difference := max(settled, row.Owed) - min(settled, row.Owed)
+	it.amount = shareOf(found.Gross, difference, settled)
+	stake := s.of(difference)
+	if it.amount != nil {
+		stake += ", about " + w.Words.Amount(*it.amount)
+	}
+	it.headline += " of " + name(found.Provider) + ": " + stake
+	it.unproven = true
+	it.facts = append(facts("Owed instead", s.of(row.Owed)), it.facts...)
+	it.reported = facts("Meter", name(found.Meter), "Settled", s.of(settled)+" for "+w.reportedMoney(found.Gross), "Payer", name(found.Payer))
+	switch {
+	case w.isAdmission(b, found):
+		it.lead = "It is upheld immediately, and needs no bond. " + irreversible
+		it.warnings = []screen.Warning{{Serious: true, Text: "this dispute of " + id.String() + " costs you the difference: " + stake + "."}}
+	case found.Agreed && b.Reason == oracle.WronglyExcluded:
+		it.lead = "Under an agreement, this dispute needs no bond."
+	default:
+		market, _ := w.Objects.Markets.get(b.Market)
+		it.lead = "A provider or payer deposits a bond: 1 % of the money that the dispute holds up, and at least the market's minimum."
+		it.reported = append(it.reported, facts("Minimum bond", when(market.DisputeBond > 0, w.Words.Amount(fsm.Amount{Lo: uint64(market.DisputeBond)})))...)
+	}
 	return it
+}
+
+// shareOf estimates the price of some units from that of others. It returns nil if that is not possible.
+func shareOf(price string, units, priced uint64) *fsm.Amount {
+	amount := reportedAmount(price)
+	if amount == nil || priced == 0 {
+		return nil
+	}
+	share := new(big.Int).Mul(amount.Big(), new(big.Int).SetUint64(units))
+	return reportedAmount(share.Quo(share, new(big.Int).SetUint64(priced)).String())
 }
 
 // isAdmission reports whether the signer disputes a settlement at their own expense.
@@ -69,7 +92,7 @@ func (w Writer) aboutDispute(action string, id Numbered) (item, scale) {
 		it.warnings = unresolved("dispute")
 		return it, scale{}
 	}
-	it.headline += fmt.Sprintf(" of %s about %s", name(d.Opener), w.reportedMoney(d.Gross))
+	it.headline += fmt.Sprintf(" of %s over %s", name(d.Opener), w.reportedMoney(d.Gross))
 	it.amount = reportedAmount(d.Gross)
 	it.unproven = true
 	return it, w.scaleIn(id.Market, d.Decimals)

@@ -49,7 +49,7 @@ func (w Writer) reviewOf(items []item) screen.Review {
 func (w Writer) listOf(items []item) item {
 	shared := sharedBy(items, func(it item) []screen.Fact { return it.facts })
 	sharedReport := sharedBy(items, func(it item) []screen.Fact { return it.reported })
-	list := item{facts: shared, reported: sharedReport}
+	list := item{facts: words.Each(shared, forEach), reported: sharedReport}
 	list.headline = fmt.Sprintf(cmp.Or(items[0].plural, "Sign %s commands"), phrase.Number(uint64(len(items)))) + w.total(items)
 	for i, it := range items {
 		number := fmt.Sprintf("%d.", i+1)
@@ -64,6 +64,11 @@ func (w Writer) listOf(items []item) item {
 		}
 	}
 	return list
+}
+
+func forEach(f screen.Fact) screen.Fact {
+	f.Value += when(f.Label != "", " (each)")
+	return f
 }
 
 // total returns the end of a list's headline. It is "" unless all amounts are known.

@@ -86,6 +86,10 @@ func (w Writer) meters(action string, rows []fsm.MeterChange) item {
 func (w Writer) meterRow(group []fsm.MeterChange) screen.Fact {
 	least, most := words.MeterBounds(group)
 	ids := words.Between(name(least.Meter), name(most.Meter))
+	if most.Capacity != nil && *most.Capacity != *least.Capacity {
+		largest := slices.IndexFunc(group, func(ch fsm.MeterChange) bool { return *ch.Capacity == *most.Capacity })
+		ids += ", the largest is " + name(group[largest].Meter)
+	}
 	return screen.Fact{Label: phrase.Count(uint64(len(group)), "meter"), Value: ids + "; " + inline(w.meterTerms(group), nil)}
 }
 

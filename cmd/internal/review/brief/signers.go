@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,8 @@ func (w Writer) Signers(e envelope.Envelope, c *fsm.Command, own []envelope.KeyI
 		}
 	} else {
 		issued, expires = c.ThresholdHeader().IssuedAt, c.ThresholdHeader().ExpiresAt
-		needed = w.needed(len(e.Signatures), len(own))
+		isWrong := func(s envelope.Signature) bool { return w.isWrong(e, s) }
+		needed = w.needed(len(slices.DeleteFunc(slices.Clone(e.Signatures), isWrong)), len(own))
 	}
 	cluster := w.cluster(command.ClusterOf(c))
 	signed := words.Each(e.Signatures, func(s envelope.Signature) string { return w.signature(e, s) })
@@ -94,8 +96,13 @@ func (w Writer) signature(e envelope.Envelope, s envelope.Signature) string {
 	switch key := w.ownerOf(s.KeyID).key; {
 	case key == nil:
 		return w.signer(s.KeyID) + " (NOT VERIFIED)"
-	case !ed25519.Verify(key, e.PAE(), s.Sig[:]):
+	case w.isWrong(e, s):
 		return "a WRONG signature in the name of " + w.signer(s.KeyID)
 	}
 	return w.signer(s.KeyID)
+}
+
+func (w Writer) isWrong(e envelope.Envelope, s envelope.Signature) bool {
+	key := w.ownerOf(s.KeyID).key
+	return key != nil && !ed25519.Verify(key, e.PAE(), s.Sig[:])
 }
