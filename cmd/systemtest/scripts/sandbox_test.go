@@ -127,7 +127,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 	defer busy.Close()
 	r.expect(1, "tallyvault dev", "127.0.0.1:7312 is in use", "--port 7400")
 	dev = r.startSandbox("--port 7400")
-	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,007.000") {
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,007 kWh") {
 		t.Fatal(out)
 	}
 	r.expect(0, "tallyvault use", "ben.key")
