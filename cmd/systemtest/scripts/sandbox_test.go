@@ -138,7 +138,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 
 	r.must(`mv "$PWD" /path/to/moved && cd /path/to && hash -r`)
 	dev = r.startSandbox("--dir moved")
-	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,010.500") {
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,010.5 kWh") {
 		t.Fatal(out)
 	}
 	r.expect(0, "curl -fsS http://127.0.0.1:7400/providers", "sunny")
