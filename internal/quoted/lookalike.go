@@ -12,7 +12,7 @@ var (
 	// deceptive matches blank symbols, look-alikes of the double quote, and phonetic or boxed look-alikes of ASCII letters.
 	deceptive = regexp.MustCompile(`[\x{2800}\x{FFFC}\x{16FE4}\x{1D159}` + `“”‟ʺˮ˵˶״〃〝〞❝❞᳓ᐦ🙶🙷` + `ǀɑɡɢɪɴʀʏʙʜʟꜱᴀ-ᴫ🅐-🆉]`)
 	// everyday matches the compatibility characters of ordinary writing.
-	everyday = regexp.MustCompile(`[ªºµ²³¼½¾№™℃…ևำຳໜໝ（），：；！？～･-ﾟ]`)
+	everyday = regexp.MustCompile(`[ªºµ²³₂₃₄¼½¾№™℃…ևำຳໜໝ（），：；！？～･-ﾟ]`)
 	// falseNumber matches a word that can pass for a number or an IBAN, but not the house number 12а.
 	falseNumber = regexp.MustCompile(`^[0-9АВЕЗІЈКМНОРЅСТУХаезіјорѕсухбΑΒΕΖΗΙΚΜΝΟΡΤΥΧοՕօӀاهסוㅇ]*[0-9ЗзІОоΙΟοՕօӀㅇ]$`)
 	// unspaced matches the scripts whose words touch Latin words and numbers.

@@ -62,8 +62,11 @@ func (f *Findings) notePiped(format string, args ...any) string {
 
 // caution adds a warning of a loss. It is serious in the review, and keeps its mark in the notes, which scripts read.
 func (f *Findings) caution(format string, args ...any) {
-	warnings, _ := screen.SplitWarnings(f.notePiped(format, args...))
-	f.Review.Warn(screen.Warning{Text: warnings[0].Text, Serious: true})
+	text := f.notePiped(format, args...)
+	if warnings, _ := screen.SplitWarnings(text); len(warnings) > 0 {
+		text = warnings[0].Text
+	}
+	f.Review.Warn(screen.Warning{Text: text, Serious: true})
 }
 
 // Problem adds a problem.

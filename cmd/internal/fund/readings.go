@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -247,7 +248,7 @@ func (e *entry) rejection(before, p point, refunded uint64, maxGapMs int64) stri
 		return ""
 	case elapsed > maxGapMs:
 		return fmt.Sprintf("claims %s, and its capacity allows %s: market %s counts it for at most %s. Check the unit, or ask the admins for a longer --max-gap. %s",
-			e.quantity(grown), e.quantity(most), e.Market, phrase.Duration(maxGapMs), late)
+			e.quantity(grown), e.quantity(most), e.Market, span.Exact(maxGapMs), late)
 	}
 	return fmt.Sprintf("claims %s, and its capacity allows %s in that time. Check the unit, or ask the admins for a higher capacity. %s",
 		e.quantity(grown), e.quantity(most), late)
@@ -273,7 +274,7 @@ func (s *submission) add(e *entry, l link) {
 	if s.isTooOld(e.meter, l.at) {
 		s.Problem(e.line, "meter %s needs a reading of %s, and market %s takes none that is older than %s. "+
 			"The admins can allow more: tallyvault market set --help. To claim its units later instead, %s",
-			e.Meter, words.Time(l.at-l.at%1000), e.Market, phrase.Duration(s.markets[e.Market].MaxReadingAgeMs), claim.LateUnits)
+			e.Meter, words.Time(l.at-l.at%1000), e.Market, span.Exact(s.markets[e.Market].MaxReadingAgeMs), claim.LateUnits)
 	}
 	s.readings = append(s.readings, next)
 }

@@ -25,6 +25,14 @@ func headline(action string, rows []row, units func(row) uint64) string {
 	return fmt.Sprintf("%s %s for %s", action, phrase.List(sums, "and"), party)
 }
 
+// setHeadline gives the review its [headline] and its claim.
+func (f *Findings) setHeadline(action string, rows []row, units func(row) uint64) {
+	f.Review.Headline = headline(action, rows, units)
+	if len(byClaim(rows)) == 1 {
+		f.Review.Claim = rows[0].claim.String()
+	}
+}
+
 func byClaim(rows []row) [][]row {
 	return words.GroupBy(rows, func(w row) claim.Name { return w.claim })
 }
@@ -74,7 +82,7 @@ func (b *ballot) reviewVerdicts() {
 		return
 	}
 	accepted := func(w row) uint64 { return w.accepts(w.cast) }
-	b.Review.Headline = headline("Accept", b.signed, accepted)
+	b.setHeadline("Accept", b.signed, accepted)
 	b.Review.Lead = "A verdict is final."
 	claims := byClaim(b.signed)
 	for _, rows := range claims {
@@ -126,7 +134,7 @@ func (k *contests) reviewContests(note string, money phrase.Money) {
 		addException(&s, w.fact(w.quantity(w.contested)))
 		price.Add(price, priceOfPart(w.Struck.Amount, w.contested, w.struck))
 	}
-	k.Review.Headline = headline("Contest", k.added, func(w row) uint64 { return w.contested })
+	k.setHeadline("Contest", k.added, func(w row) uint64 { return w.contested })
 	k.Review.Unproven = true // the commands have only the numbers of settlements
 	k.Review.Lead = "The admins decide. A contest costs nothing, and cannot be changed."
 	k.Review.Signed = []screen.Section{s}
@@ -138,7 +146,7 @@ func (s *submission) reviewReadings() {
 	if len(s.claimed) == 0 {
 		return
 	}
-	s.Review.Headline = headline("Submit", s.claimed, func(w row) uint64 { return w.claimed })
+	s.setHeadline("Submit", s.claimed, func(w row) uint64 { return w.claimed })
 	s.Review.Lead = "You can send a corrected file until the verifier has signed."
 	s.Review.Signed = []screen.Section{{
 		Facts: []screen.Fact{{Label: "Meters", Value: phrase.Number(uint64(len(s.claimed)))}},

@@ -11,7 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -32,7 +32,7 @@ func (d Deadline) Passed() bool { return d.Cause != "" && d.At.IsZero() }
 
 // String returns the deadline as a sentence.
 func (d Deadline) String() string {
-	left := phrase.Duration(max(time.Until(d.At).Milliseconds(), 0))
+	left := span.Rounded(max(time.Until(d.At).Milliseconds(), 0))
 	switch {
 	case d.Unknown:
 		return "Expires in " + left + " at the latest; the deadline of its object could not be read."

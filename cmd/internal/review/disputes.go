@@ -15,13 +15,13 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -305,8 +305,8 @@ func (r *reviewer) decisions(ctx context.Context) error {
 			r.remarkDecision(key, r.decisionText(d, decision.Upheld), fineText(d, decision, rates[b.Market], r.money()))
 			if isCreditedAgain(d, decision) {
 				again = append(again, key)
-				if gross, err := decimal.Amount(d.Gross); err == nil {
-					stake.Add(stake, gross.Big())
+				if refund := brief.UpheldPrice(d, decision.Upheld); refund != nil {
+					stake.Add(stake, refund.Big())
 				}
 			}
 		}
@@ -348,13 +348,13 @@ func (r *reviewer) decisionText(d api.Dispute, upheld uint64) string {
 	return text
 }
 
-// fineText returns a sentence about the fine that a decision imposes, or "". The fine for all disputed units is its bound.
+// fineText returns a sentence about the fine that a decision imposes, or "".
 func fineText(d api.Dispute, decision fsm.Resolution, rateBps uint32, money phrase.Money) string {
-	gross, err := decimal.Amount(d.Gross)
-	fine := oracle.DecidedFine(cmp.Or(decision.Reason, d.Reason), gross, rateBps)
-	if err != nil || decision.Upheld == 0 || fine.IsZero() {
+	refund := cmp.Or(brief.UpheldPrice(d, decision.Upheld), &fsm.Amount{})
+	fine := oracle.DecidedFine(cmp.Or(decision.Reason, d.Reason), *refund, rateBps)
+	if fine.IsZero() {
 		return ""
 	}
-	return fmt.Sprintf(" For a false reading, %s is also FINED %s of the refund: up to %s, at the market's present rate.",
+	return fmt.Sprintf(" For a false reading, %s is also FINED %s of the refund: about %s, at the market's present rate.",
 		d.Provider, phrase.Percent(uint64(rateBps)*100), money.Amount(fine.String()))
 }

@@ -16,7 +16,8 @@ func TestSignersAreToldOfAFine(t *testing.T) {
 		decision fsm.Resolution
 		want     string
 	}{
-		{oracle.FalseReading, fsm.Resolution{Upheld: 40}, "up to 20.00 USD"},
+		{oracle.FalseReading, fsm.Resolution{Upheld: 40}, "about 20.00 USD"},
+		{oracle.FalseReading, fsm.Resolution{Upheld: 10}, "about 5.00 USD"},
 		{oracle.FalseReading, fsm.Resolution{}, ""},
 		{oracle.FalseReading, fsm.Resolution{Upheld: 40, Reason: oracle.NotOwed}, ""},
 		{oracle.WronglyExcluded, fsm.Resolution{Upheld: 40}, ""},
@@ -25,5 +26,13 @@ func TestSignersAreToldOfAFine(t *testing.T) {
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestAFineIsACautionOnAScreen(t *testing.T) {
+	r := reviewer{Request: Request{OnScreen: true}}
+	r.remarkDecision("energy/5", "Upheld.", " Fined.")
+	if len(r.findings) != 1 || r.findings[0].String() != "CAUTION: dispute energy/5: Fined." || r.remarks != "  Upheld.\n" {
+		t.Errorf("got %v and %q", r.findings, r.remarks)
 	}
 }

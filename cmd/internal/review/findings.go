@@ -40,6 +40,16 @@ func (f Finding) String() string {
 	return f.Text
 }
 
+// at returns the text after the name of its row, if it has one.
+func (f Finding) at(place func(Finding) string) string {
+	if f.Row > 0 {
+		return place(f) + ": " + f.Text
+	}
+	return f.Text
+}
+
+func rowNumber(f Finding) string { return fmt.Sprint("row ", f.Row) }
+
 // Doomed is the error for commands that nobody should sign or send.
 type Doomed struct {
 	Name    string // of the commands
@@ -47,7 +57,7 @@ type Doomed struct {
 }
 
 func (d *Doomed) Error() string {
-	reasons := d.List(func(f Finding) string { return fmt.Sprint("row ", f.Row) })
+	reasons := d.List(rowNumber)
 	if !slices.ContainsFunc(d.Reasons, func(f Finding) bool { return f.Level == Stop }) {
 		return fmt.Sprintf("%s is held back: %s", d.Name, reasons)
 	}
@@ -69,12 +79,7 @@ func (d *Doomed) Refusal() *api.Problem {
 
 // List writes the first reasons, each on a line. place names a row.
 func (d *Doomed) List(place func(Finding) string) string {
-	lines := words.Each(d.Reasons, func(f Finding) string {
-		if f.Row > 0 {
-			return place(f) + ": " + f.Text
-		}
-		return f.Text
-	})
+	lines := words.Each(d.Reasons, func(f Finding) string { return f.at(place) })
 	return strings.Join(words.FirstOf(lines, words.ShownProblems), "\n")
 }
 

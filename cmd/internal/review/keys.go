@@ -303,5 +303,5 @@ func (v keyView) lastKey() []Finding {
 		return nil
 	}
 	text := v.after.Owner.Name + " then has no key that lasts, and only the admins can register another one."
-	return []Finding{{Level: Warning, Text: text}}
+	return []Finding{{Level: Caution, Text: text}}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -17,6 +18,7 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 		if !m.Exists {
 			continue
 		}
+		r.changed = append(r.changed, words.Each(r.Words.MarketChanges(m.RowAt(b.ActivationEpoch), b.Market), changeOf)...)
 		r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
 		if err := r.marketCut(ctx, m, b.Market, b.ActivationEpoch); err != nil {
 			return err

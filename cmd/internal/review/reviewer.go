@@ -93,6 +93,7 @@ type reviewer struct {
 	findings []Finding
 	remarks  string           // on the values in force
 	deadline Deadline         // of the object, if it comes before the expiry
+	changed  []screen.Fact    // the parameters that differ, of a command that states all of them
 	reported []screen.Section // only for a terminal or a browser
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -36,6 +37,7 @@ func (r *reviewer) brief(ctx context.Context) []screen.Review {
 	for depth := 0; ; depth++ {
 		parts := w.Parts(r.list)
 		parts[0].Signers = w.Signers(r.Commands[0], r.list[0], r.Keys)
+		parts[0].Warn(slices.Concat(words.Each(r.Commands, w.WrongSignatures)...)...)
 		if r.Node == nil || depth == referenceDepth {
 			return parts
 		}
@@ -47,15 +49,18 @@ func (r *reviewer) brief(ctx context.Context) []screen.Review {
 func (r *reviewer) screenOf(ctx context.Context, report Report) []screen.Review {
 	parts := r.brief(ctx)
 	first := &parts[0]
-	if d := r.deadline; d.Cause != "" { // it takes the place of the expiry, which the full description has
-		first.Signers[len(first.Signers)-1] = screen.Fact{Label: "Deadline", Value: d.Cause + " " + span.Deadline(d.At, r.Words.Now) + screen.UnprovenMark}
+	if d := r.deadline; d.Cause != "" {
+		first.Signers = append(first.Signers, screen.Fact{Label: "Deadline", Value: d.Cause + " " + span.Deadline(d.At, r.Words.Now) + screen.UnprovenMark})
+	}
+	if len(r.changed) > 0 {
+		first.Lead = "Changes" + screen.UnprovenMark + ": " + strings.Join(words.Each(r.changed, screen.Fact.String), "; ") + "."
 	}
 	var notes []string
 	for _, f := range report.Findings {
 		if f.Level == Note {
 			notes = append(notes, f.Text)
 		} else {
-			first.Warn(screen.Warning{Text: quoted.Readable(f.Text), Serious: f.Level == Caution})
+			first.Warn(screen.Warning{Text: quoted.Readable(f.at(rowNumber)), Serious: f.Level == Caution})
 		}
 	}
 	for line := range strings.Lines(report.InForce) {

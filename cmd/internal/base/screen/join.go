@@ -13,7 +13,7 @@ func Join(steps []Review) Review {
 		return steps[0]
 	}
 	first := steps[0]
-	all := Review{Headline: first.Headline + " + " + phrase.Count(uint64(len(steps)-1), "more step"), Unproven: first.Unproven, Signers: first.Signers}
+	all := Review{Headline: first.Headline + " + " + phrase.Count(uint64(len(steps)-1), "more step"), Unproven: first.Unproven}
 	if second := steps[1]; len(steps) == 2 {
 		all.Headline = first.Headline + " + " + second.Headline
 		all.Unproven = first.Unproven || second.Unproven
@@ -36,6 +36,11 @@ func Join(steps []Review) Review {
 		all.Signed = append(all.Signed, section)
 		all.Reported = append(all.Reported, step.Reported...)
 		all.Warn(step.Warnings...)
+		for _, f := range step.Signers { // a later step may have a deadline
+			if !slices.ContainsFunc(all.Signers, func(known Fact) bool { return known.Label == f.Label }) {
+				all.Signers = append(all.Signers, f)
+			}
+		}
 	}
 	all.Signed[0].Title = ""
 	return all

@@ -22,7 +22,7 @@ func (w Warning) String() string {
 // Warn adds warnings that the review does not have yet. Serious ones come first.
 func (r *Review) Warn(list ...Warning) {
 	for _, w := range list {
-		if slices.Contains(r.Warnings, w) {
+		if slices.Contains(r.Warnings, w) || slices.Contains(r.Warnings, Warning{Text: w.Text, Serious: true}) {
 			continue
 		}
 		at := slices.IndexFunc(r.Warnings, func(other Warning) bool { return w.Serious && !other.Serious })

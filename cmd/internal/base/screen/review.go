@@ -15,6 +15,8 @@ type Review struct {
 	Unproven bool
 	// Lead is the main consequence, in a sentence or two.
 	Lead string
+	// Claim names the only claim that the commands are about, or is "". A browser returns to its page.
+	Claim string
 
 	Warnings []Warning
 	// Signed comes from the signed bytes, from text that their hash binds, or from the signer's own file.

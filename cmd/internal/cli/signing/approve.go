@@ -59,7 +59,7 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 			return nil, shell.WithAdvice(err, "It may wait at another one, so try again when that answers. It may also have taken effect: tallyvault explain %s", phrase.Quote(id))
 		case len(found) == 0:
 			advice := "It may have taken effect or expired: tallyvault explain %s. " +
-				"If the id stood for several commands, the rest may wait under a new one. All that wait are in tallyvault command pending."
+				"For the id of a batch, use tallyvault receipt list instead; the rest may wait under a new one. All that wait are in tallyvault command pending."
 			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), advice, phrase.Quote(id))
 		case len(found) > 1:
 			list := words.Each(found, func(p client.Pending) string {
@@ -212,7 +212,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 func (j *job) signUnlessSigned(group []client.Pending) error {
 	for _, p := range group {
 		for _, d := range p.Declined {
-			shell.PrintMessage(j.c, "warning: %s has declined %s: %s\n", d.Principal, review.ShortID(p.Command), quoted.Text(d.Reason))
+			shell.PrintMessage(j.c, "warning: %s has declined %s: %s (%s)\n", d.Principal, review.ShortID(p.Command), quoted.Text(d.Reason), CommandName(p.Command))
 		}
 	}
 	e := j.list[0]

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -183,6 +184,9 @@ func (j *job) asksNode(demand review.Demand) bool {
 
 func (j *job) print(findings []review.Finding) {
 	for _, f := range findings {
+		if j.onScreen() {
+			f.Text = quoted.Readable(f.Text)
+		}
 		shell.PrintMessage(j.c, "%s\n", f)
 	}
 }

@@ -115,3 +115,39 @@ func TestAnAdmissionStatesItsCost(t *testing.T) {
 		t.Error(r.Terminal(false))
 	}
 }
+
+func TestAgreeingStatesWhoPays(t *testing.T) {
+	for reason, want := range map[string]string{
+		"excluded":      "city pays sunny 3.36 EUR more",
+		"not_owed":      "city pays sunny 3.36 EUR less",
+		"false_reading": "CAUTION: dispute energy/5: sunny is also FINED for a false reading. Agreeing halves the fine of up to 1.68 EUR",
+	} {
+		w, id := writer(), Numbered{"energy", 5}
+		d, _ := w.Objects.Disputes.get(id)
+		d.Reason = reason
+		w.Objects.Disputes.Set(id, d)
+		got := reviewed(t, w, withHeader(&fsm.Agree{Market: "energy", Disputes: []uint64{5}})).Terminal(false)
+		if !strings.Contains(got, want) || strings.Contains(got, "FINED") != strings.Contains(want, "FINED") {
+			t.Errorf("%s: no %q in\n%s", reason, want, got)
+		}
+	}
+}
+
+func TestAWrongSignatureIsACautionAndDoesNotCount(t *testing.T) {
+	w := writer()
+	e, c := parsed(t, withHeader(&fsm.Unpause{Scope: "all"}))
+	e.Signatures = []envelope.Signature{{KeyID: idOf(ann)}}
+	if got := fmt.Sprint(w.Signers(e, c, []envelope.KeyID{idOf(ben)})); !strings.Contains(got, "1 of 2 with yours") {
+		t.Error(got)
+	}
+	if got := w.WrongSignatures(e); len(got) != 1 || !got[0].Serious {
+		t.Error(got)
+	}
+}
+
+func TestAHighReadingBetweenOthersIsShown(t *testing.T) {
+	rows := []fsm.ReadingRow{{Meter: "m-1", Register: 1_000}, {Meter: "m-1", Register: 900_000}, {Meter: "m-1", Register: 3_000}}
+	if got := writer().firstAndLast(rows).Value; !strings.Contains(got, "but 900 kWh") {
+		t.Error(got)
+	}
+}

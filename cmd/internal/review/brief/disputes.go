@@ -1,6 +1,7 @@
 package brief
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 
@@ -84,25 +85,44 @@ func (w Writer) isAdmission(b *fsm.Dispute, s api.Settlement) bool {
 	return d.IsAdmission()
 }
 
-// aboutDispute describes an action on an open dispute, and returns the scale of its meter.
-func (w Writer) aboutDispute(action string, id Numbered) (item, scale) {
+// UpheldPrice estimates the money that moves if some units of a dispute are upheld. It returns nil if that is unknown.
+func UpheldPrice(d api.Dispute, upheld uint64) *fsm.Amount {
+	return shareOf(d.Gross, upheld, uint64(d.Units))
+}
+
+// aboutDispute describes an action that upholds some units of an open dispute, and returns the scale of its meter.
+func (w Writer) aboutDispute(action string, id Numbered, upheld uint64) (item, scale) {
 	it := item{headline: action + " dispute " + id.String(), plural: action + " %s disputes", lead: irreversible}
 	d, known := w.Objects.Disputes.get(id)
 	if !known {
 		it.warnings = unresolved("dispute")
 		return it, scale{}
 	}
-	it.headline += fmt.Sprintf(" of %s over %s", name(d.Opener), w.reportedMoney(d.Gross))
-	it.amount = reportedAmount(d.Gross)
 	it.unproven = true
+	if it.amount = UpheldPrice(d, upheld); upheld > 0 && it.amount != nil {
+		amount := when(upheld != uint64(d.Units), "about ") + w.Words.Amount(*it.amount)
+		direction := cmp.Or(when(d.Reason == oracle.WronglyExcluded, "more"), "less")
+		it.headline += fmt.Sprintf(": %s pays %s %s %s", name(d.Payer), name(d.Provider), amount, direction)
+	} else {
+		it.amount = reportedAmount(d.Gross)
+		it.headline += fmt.Sprintf(" of %s over %s", name(d.Opener), w.reportedMoney(d.Gross))
+	}
+	it.reported = facts("Reason", words.DisputeReason(d.Reason))
 	return it, w.scaleIn(id.Market, d.Decimals)
 }
 
 func (w Writer) consent(id Numbered) item {
-	it, s := w.aboutDispute("Agree with", id)
+	d, known := w.Objects.Disputes.get(id)
+	it, s := w.aboutDispute("Agree with", id, uint64(d.Units))
 	it.lead = "Once provider and payer agree, the amount moves. " + irreversible
-	if d, known := w.Objects.Disputes.get(id); known {
-		it.reported = facts("Meter", name(d.Meter)+" of "+name(d.Provider), "Disputed", s.of(uint64(d.Units)), "Reason", words.DisputeReason(d.Reason))
+	if !known || it.amount == nil {
+		return it
+	}
+	it.reported = append(it.reported, facts("Disputed", s.of(uint64(d.Units))+" of meter "+name(d.Meter))...)
+	market, _ := w.Objects.Markets.get(id.Market)
+	if fine := oracle.DecidedFine(d.Reason, *it.amount, market.SlashingRateBps); !fine.IsZero() {
+		warning := fmt.Sprintf("dispute %s: %s is also FINED for a false reading. Agreeing halves the fine of up to %s.", id, name(d.Provider), w.Words.Amount(fine))
+		it.warnings = []screen.Warning{{Serious: true, Text: warning}}
 	}
 	return it
 }
@@ -110,12 +130,16 @@ func (w Writer) consent(id Numbered) item {
 func (w Writer) decision(b *fsm.Resolve, row fsm.Resolution) item {
 	id := Numbered{b.Market, row.Dispute}
 	action := "Uphold"
-	if d, _ := w.Objects.Disputes.get(id); row.Upheld == 0 {
+	d, _ := w.Objects.Disputes.get(id)
+	if row.Upheld == 0 {
 		action = "Dismiss"
 	} else if row.Upheld < uint64(d.Units) {
 		action = "Partly uphold"
 	}
-	it, s := w.aboutDispute(action, id)
+	it, s := w.aboutDispute(action, id, row.Upheld)
+	if bond := reportedAmount(d.Bond); bond != nil && !bond.IsZero() && row.Upheld < uint64(d.Units) {
+		it.reported = append(it.reported, facts("Bond", w.Words.Amount(*bond)+", which "+name(d.Opener)+" loses if less than half is upheld")...)
+	}
 	it.exception = row.Upheld > 0
 	it.facts = facts(
 		"Upheld", when(row.Upheld > 0, s.of(row.Upheld)),

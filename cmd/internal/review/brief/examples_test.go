@@ -55,13 +55,13 @@ func writer() Writer {
 		Content: hex.EncodeToString(content[:]), Tallies: []api.HouseTally{{House: "board", Required: 2}},
 	}})
 	o.Withdrawals.Set(hex.EncodeToString(wire[:]), api.Withdrawal{Account: "provider/sunny", Amount: "619656", Payee: address, State: "requested"})
-	o.Markets.Set("energy", api.Market{MarketRow: api.MarketRow{Unit: "kWh", DisputeBond: 100}})
+	o.Markets.Set("energy", api.Market{MarketRow: api.MarketRow{Unit: "kWh", DisputeBond: 100, SlashingRateBps: 5_000}})
 	o.Meters.Set("m-1", api.Meter{Market: "energy", Unit: "kWh", Decimals: 3})
 	for number := range uint64(9) {
 		o.Readings.Set(Numbered{"energy", number}, api.Reading{Meter: "m-1", Register: new(api.Uint64(1_000 * number)), MeasuredAt: now})
 	}
 	o.Settlements.Set(Numbered{"energy", 7}, api.Settlement{Meter: "m-1", Provider: "sunny", Payer: "city", Gross: "480", Delta: new(api.Uint64(40_000))})
-	o.Disputes.Set(Numbered{"energy", 5}, api.Dispute{Meter: "m-1", Provider: "sunny", Opener: "city", Gross: "336", Units: 28_000, Decimals: 3, Reason: "not_owed"})
+	o.Disputes.Set(Numbered{"energy", 5}, api.Dispute{Meter: "m-1", Provider: "sunny", Payer: "city", Opener: "city", Bond: "100", Gross: "336", Units: 28_000, Decimals: 3, Reason: "not_owed"})
 	o.Clock.Set(struct{}{}, api.Status{Now: now, BlockMs: 1_000})
 	g := &genesis.Signed{Cluster: [16]byte{0xc1}, Genesis: genesis.Genesis{
 		Name: "north", BlockMs: 1_000, EpochBlocks: 3_600, Asset: genesis.Asset{Name: "Euro", Symbol: "EUR", Decimals: 2},

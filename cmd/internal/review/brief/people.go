@@ -24,7 +24,7 @@ func (w Writer) people(body any) []item {
 	case *fsm.RotateKey:
 		end := cmp.Or(when(b.OverlapBlocks == 0, "expires immediately"), "stays valid for "+w.Words.Count(b.OverlapBlocks, "block"))
 		return one(item{
-			headline: "Replace your key", lead: "The new key has the same scopes.",
+			headline: "Rotate your key", lead: "The new key has the same scopes.",
 			facts: facts("New key", keyID(b.PublicKey), "Old key", end),
 		})
 	case *fsm.RevokeKey:

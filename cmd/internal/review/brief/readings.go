@@ -48,11 +48,14 @@ func (w Writer) readingsIn(market string, rows []fsm.ReadingRow) item {
 
 func count[T any](list []T, noun string) string { return phrase.Count(uint64(len(list)), noun) }
 
-// firstAndLast describes the readings of one meter.
+// firstAndLast describes the readings of one meter. Registers are cumulative, so another one adds units only if it is higher.
 func (w Writer) firstAndLast(rows []fsm.ReadingRow) screen.Fact {
 	s := w.scaleOfMeter(rows[0].Meter)
 	shown := func(row fsm.ReadingRow) string { return s.of(row.Register) + " at " + words.Time(row.MeasuredAt) }
-	return screen.Fact{Label: "Meter", Value: name(rows[0].Meter) + ": " + words.Between(shown(rows[0]), shown(rows[len(rows)-1]))}
+	first, last := rows[0], rows[len(rows)-1]
+	highest := slices.MaxFunc(rows, func(a, b fsm.ReadingRow) int { return cmp.Compare(a.Register, b.Register) })
+	peak := when(highest.Register > max(first.Register, last.Register), ", but "+shown(highest))
+	return screen.Fact{Label: "Meter", Value: name(first.Meter) + ": " + words.Between(shown(first), shown(last)) + peak}
 }
 
 // attest describes an oracle's votes in one market.
@@ -69,7 +72,7 @@ func (w Writer) attest(list []*fsm.Attest) item {
 		w.addObjections(&it, b)
 	}
 	it.headline = fmt.Sprintf("Accept %s and reject %s in market %s", phrase.Count(all-min(all, rejected), "reading"), phrase.Number(rejected), name(list[0].Market))
-	it.facts = append(it.facts, facts("Readings", strings.Join(words.FirstOf(ranges, fewRows), ", "))...)
+	it.facts = append(it.facts, facts("Readings", strings.Join(ranges, ", "))...)
 	var observed []screen.Fact
 	for _, b := range list {
 		for _, v := range b.Values {

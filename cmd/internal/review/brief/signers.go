@@ -102,6 +102,16 @@ func (w Writer) signature(e envelope.Envelope, s envelope.Signature) string {
 	return w.signer(s.KeyID)
 }
 
+// WrongSignatures warns of each signature that its key has not made for this command.
+func (w Writer) WrongSignatures(e envelope.Envelope) (list []screen.Warning) {
+	for _, s := range e.Signatures {
+		if w.isWrong(e, s) {
+			list = append(list, screen.Warning{Serious: true, Text: w.signer(s.KeyID) + " has NOT signed this: the command or the signature was changed. Ask for the original."})
+		}
+	}
+	return list
+}
+
 func (w Writer) isWrong(e envelope.Envelope, s envelope.Signature) bool {
 	key := w.ownerOf(s.KeyID).key
 	return key != nil && !ed25519.Verify(key, e.PAE(), s.Sig[:])
