@@ -1,7 +1,9 @@
 package explorer
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -28,7 +30,7 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 	if s.ExcludedAfter > s.ExcludedBefore {
 		excluded := s.ExcludedAfter - s.ExcludedBefore
 		out.Excluded = f.Units(excluded, m.Decimals, m.Unit)
-		all := unit.Plain(uint64(*s.Delta+excluded), m.Decimals) + " " + m.Unit
+		all := typable(uint64(*s.Delta+excluded), m)
 		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
 	}
 	if *s.Delta > 0 {
@@ -38,6 +40,12 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 		return nil
 	}
 	return out
+}
+
+// typable writes register units for a form, in the size of the unit that the page shows.
+func typable(n uint64, m api.Meter) string {
+	number := unit.Plain(n, m.Decimals)
+	return cmp.Or(strings.ReplaceAll(unit.InKWh(number, m.Unit), ",", ""), number+" "+m.Unit)
 }
 
 func isDisputable(s *api.Settlement, waits []api.Wait) bool {

@@ -60,6 +60,11 @@ func disputeAsProvider(s scene) {
 
 	mara := s.arrives("mara")
 	page := mara.goesTo("meters/mara-1", "60.00 EUR")
+	mara.begin("dispute-excluded", "owed", "80")
+	mara.sends("dispute-excluded", "has no unit")
+	mara.fill("owed", "101 kWh")
+	mara.sends("dispute-excluded", "can be at most 100 kWh")
+	mara.sees(page, "60 kWh")
 	mara.begin("dispute-excluded", "note", "all was delivered")
 	mara.signsAlone("dispute-excluded", "100 kWh")
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -31,7 +30,7 @@ excluded units are paid. The fine for a false reading is only half then.
 				return err
 			}
 			return signing.Single{Name: "agree", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-				_, err := showDisputes(ctx, c, node, market, numbers)
+				_, _, err := showDisputes(ctx, c, node, market, numbers)
 				return fsm.Agree{Header: h, Market: market, Disputes: numbers}, err
 			}}.Run(c)
 		},
@@ -81,7 +80,7 @@ func disputeResolve(c *cli.Context) error {
 		return err
 	}
 	defer done()
-	disputes, err := showDisputes(ctx, c, node, market, numbers)
+	disputes, counted, err := showDisputes(ctx, c, node, market, numbers)
 	if err != nil {
 		return err
 	}
@@ -92,10 +91,7 @@ func disputeResolve(c *cli.Context) error {
 		case c.Bool("uphold"):
 			upheld = uint64(d.Units)
 		case c.IsSet("upheld"):
-			if _, typed := entered.SplitQuantity(c.String("upheld")); typed == "" && shell.InPage(c) { // the page shows kWh for a market in MWh
-				return fmt.Errorf("%+q has no unit: write one, such as 5 kWh", c.String("upheld"))
-			}
-			if upheld, err = typedQuantity(ctx, node, "--upheld", c.String("upheld"), market, d.Decimals); err != nil {
+			if upheld, err = disputedQuantity(c, "upheld", counted, d.Decimals); err != nil {
 				return err
 			}
 		}
@@ -117,24 +113,25 @@ func btoi(b bool) int {
 	return 0
 }
 
-// showDisputes reads disputes and shows them to the person who signs.
-func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, market string, numbers []uint64) ([]api.Dispute, error) {
+// showDisputes reads disputes and the unit of their market. It prints those that no review will describe.
+func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, market string, numbers []uint64) (list []api.Dispute, counted string, err error) {
 	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	units, err := marketUnits(ctx, node)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	var list []api.Dispute
 	for _, n := range numbers {
 		d, err := shell.OneDispute(ctx, node, market, n)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
-		shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market], unit.Quantity))
+		if !shell.ShowsReviews(c) || d.Status != fsm.DisputeOpen {
+			shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market], unit.Quantity))
+		}
 		list = append(list, d)
 	}
-	return list, nil
+	return list, units[market], nil
 }

@@ -95,38 +95,66 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 	if err != nil {
 		return 0, err
 	}
-	credited, owed := uint64(*set.Delta), uint64(0)
-	if c.String("reason") == oracle.WronglyExcluded {
-		owed = credited + uint64(max(set.ExcludedAfter, set.ExcludedBefore)-set.ExcludedBefore)
-	}
-	if c.IsSet("owed") {
-		if owed, err = entered.ParseQuantity(c.String("owed"), meter.Unit, meter.Decimals); err != nil {
-			return 0, shell.Usage("--owed: %v", err)
-		}
-	}
-	if c.String("reason") != oracle.WronglyExcluded && owed >= credited {
-		return 0, shell.Usage("the settlement credits %s, and you find %s owed: want fewer, or --reason excluded", unit.Quantity(credited, meter.Decimals, meter.Unit), unit.Quantity(owed, meter.Decimals, meter.Unit))
-	}
-	if c.String("reason") == oracle.WronglyExcluded && c.IsSet("owed") && owed <= credited {
-		return 0, shell.Usage("the settlement already credits %s: --owed is that plus the units that you claim", unit.Quantity(credited, meter.Decimals, meter.Unit))
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
+	owed, err := enteredOwed(c, set, meter)
 	if err != nil {
 		return 0, err
 	}
-	shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s for %s. You find %s owed.\n",
-		market, number, set.Meter, unit.Quantity(credited, meter.Decimals, meter.Unit), money.Amount(set.Gross), unit.Quantity(owed, meter.Decimals, meter.Unit))
-	if owed > credited && !c.IsSet("owed") {
-		shell.PrintMessage(c, "This claims all excluded units. If the admins uphold less than half, a bond is lost. "+
-			"To claim only the delivered ones, add them to the credited units and pass the sum as --owed.\n")
+	if !shell.ShowsReviews(c) {
+		money, err := shell.ClusterMoney(ctx, c, node)
+		if err != nil {
+			return 0, err
+		}
+		shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s for %s. You find %s owed.\n", market, number, set.Meter,
+			unit.Quantity(uint64(*set.Delta), meter.Decimals, meter.Unit), money.Amount(set.Gross), unit.Quantity(owed, meter.Decimals, meter.Unit))
+		if set.Agreed && c.String("reason") == oracle.WronglyExcluded {
+			shell.PrintMessage(c, "It has the price of an agreement, so this dispute needs no bond.\n")
+		}
+	}
+	if owed > uint64(*set.Delta) && !c.IsSet("owed") && !shell.InPage(c) { // the form says so
+		shell.WarnSigner(c, "This claims all excluded units. If the admins uphold less than half, a bond is lost. "+
+			"To claim only the delivered ones, add them to the credited units and pass the sum as --owed.")
 	}
 	if set.Cut != nil {
-		shell.PrintMessage(c, "It is %s. No dispute brings these units back.\n", cutText(set.Cut, meter.Unit))
-	}
-	if set.Agreed && c.String("reason") == oracle.WronglyExcluded {
-		shell.PrintMessage(c, "It has the price of an agreement, so this dispute needs no bond.\n")
+		shell.WarnSigner(c, fmt.Sprintf("Settlement %s/%d is %s. No dispute brings these units back.", market, number, cutText(set.Cut, meter.Unit)))
 	}
 	return owed, nil
+}
+
+// enteredOwed returns --owed or its default, and refuses a value that contradicts the reason.
+func enteredOwed(c *cli.Context, set api.Settlement, meter api.Meter) (owed uint64, err error) {
+	credited := uint64(*set.Delta)
+	excluded := uint64(max(set.ExcludedAfter, set.ExcludedBefore) - set.ExcludedBefore)
+	reclaims := c.String("reason") == oracle.WronglyExcluded
+	if c.IsSet("owed") {
+		if owed, err = disputedQuantity(c, "owed", meter.Unit, meter.Decimals); err != nil {
+			return 0, err
+		}
+	} else if reclaims {
+		return credited + excluded, nil
+	}
+	quantity := func(n uint64) string { return unit.Quantity(n, meter.Decimals, meter.Unit) }
+	switch {
+	case !reclaims && owed >= credited:
+		return 0, shell.Usage("the settlement credits %s, and you find %s owed: --owed must be less, unless you dispute excluded units", quantity(credited), quantity(owed))
+	case reclaims && owed <= credited:
+		return 0, shell.Usage("the settlement already credits %s: --owed is that plus the units that you claim", quantity(credited))
+	case owed > credited+excluded && shell.ShowsReviews(c) && !c.Bool("json"): // a script reads the refusal of the cluster
+		return 0, fmt.Errorf("--owed can be at most %s: the settlement credits %s and excludes %s", quantity(credited+excluded), quantity(credited), quantity(excluded))
+	}
+	return owed, nil
+}
+
+// disputedQuantity reads a flag with units of a market. Pages show kWh for a market in MWh, so a bare number is
+// ambiguous there.
+func disputedQuantity(c *cli.Context, flag, counted string, decimals uint8) (uint64, error) {
+	n, err := entered.ParseQuantity(c.String(flag), counted, decimals)
+	if err != nil {
+		return 0, shell.Usage("--%s: %v", flag, err)
+	}
+	if number, typed := entered.SplitQuantity(c.String(flag)); shell.InPage(c) && n > 0 && typed == "" && unit.InKWh(number, counted) != "" {
+		return 0, shell.Usage("--%s: %q has no unit: write one, such as %s kWh", flag, number, number)
+	}
+	return n, nil
 }
 
 func oneSettlement(ctx context.Context, node *client.Client, market string, number uint64) (api.Settlement, error) {

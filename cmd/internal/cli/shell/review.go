@@ -25,6 +25,15 @@ func PrintCaution(c *cli.Context, format string, args ...any) {
 	PrintMessage(c, format, args...)
 }
 
+// WarnSigner adds a warning to the next review. A pipe gets the text as a message.
+func WarnSigner(c *cli.Context, text string) {
+	if ShowsReviews(c) {
+		Preface(c).Warn(screen.Warning{Text: text})
+	} else {
+		PrintMessage(c, "%s\n", text)
+	}
+}
+
 // ShowReview shows a review with its [Preface].
 func ShowReview(c *cli.Context, r screen.Review) {
 	r = withPreface(r, *Preface(c))
@@ -41,6 +50,7 @@ func withPreface(r, preface screen.Review) screen.Review {
 		r.Signed = foldBelow(preface.Signed, r.Signed)
 		r.Reported = foldBelow(preface.Reported, r.Reported)
 		r.Headline, r.Lead, r.Unproven = preface.Headline, preface.Lead, preface.Unproven
+		r.Claim = preface.Claim
 	}
 	r.Warn(preface.Warnings...)
 	r.Signed = slices.Concat(preface.Signed, r.Signed)
