@@ -139,6 +139,9 @@ func (m *fundMonth) submit() {
 	m.tana.sends("answer")
 	m.tana.look("month-question")
 	m.tana.signsAll("submit", accepted, "420.00 EUR claimed")
+	if page := m.tana.place(); !strings.Contains(page, "claims/grant/tana/") {
+		m.t.Errorf("signing leads to %s, not to the claim", page)
+	}
 
 	m.tana.task("submit", "month", m.month, "sheet", editSheet(m.t, template, func(row sheetRow) {
 		if strings.HasPrefix(row["Meter"], "house") {

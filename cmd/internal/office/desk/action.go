@@ -66,7 +66,7 @@ func startAction(ctx context.Context, id string, f *forms.Filled, back string, p
 	a := &Action{id: id, cancel: cancel, files: f.Files, ended: make(chan struct{}), changed: make(chan struct{})}
 	a.view.Action = explorer.Action{ID: id, Title: f.Title, Back: back, State: explorer.ActionRuns}
 	a.view.program = program
-	a.view.form = forms.Prefilled{Form: f.Form, Values: f.Values}
+	a.view.form = f.Entered()
 	go func() {
 		defer close(a.ended)
 		defer cancel()

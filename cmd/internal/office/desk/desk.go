@@ -132,7 +132,7 @@ func (d *Desk) begin(w http.ResponseWriter, r *http.Request, pages *explorer.Pag
 	}
 	f, err := forms.Read(form, r.PostForm, cmp.Or(r.MultipartForm, &multipart.Form{}).File)
 	if mistake, is := errors.AsType[*forms.Mistake](err); is {
-		d.showForm(w, r, pages, forms.Prefilled{Form: form, Values: f.Values}, d.backOf(r), mistake)
+		d.showForm(w, r, pages, f.Entered(), d.backOf(r), mistake)
 		return nil
 	}
 	a, repeated, why := d.start(idOf(f, r.PostFormValue("token")), f, d.backOf(r))
@@ -208,6 +208,9 @@ func (d *Desk) show(w http.ResponseWriter, r *http.Request, pages *explorer.Page
 	case mistake != nil:
 		d.showForm(w, r, pages, now.form, now.Back, mistake)
 	case now.isPlainSuccess() && !r.URL.Query().Has("details"):
+		if now.review.Claim != "" {
+			now.Back = "/claims/" + now.review.Claim
+		}
 		pages.Return(w, r, now.Action, now.objects)
 	default:
 		showAction(w, r, pages, now)

@@ -28,13 +28,14 @@ type Filled struct {
 	Line   Line
 	Files  *userfiles.Memory
 
-	digests []string // of the uploads
+	uploaded url.Values // the names of the files, by field
+	digests  []string   // of the uploads
 }
 
 // Read turns the values and files of a request into a command line. Its error is a [*Mistake]. The result has
 // her values even then.
 func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHeader) (*Filled, error) {
-	f := &Filled{Form: form, Values: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
+	f := &Filled{Form: form, Values: url.Values{}, uploaded: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
 	for _, field := range form.FieldsFor(values) {
 		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() && field.Kind != Secret {
 			f.Values.Set(field.Name, value)
@@ -68,6 +69,7 @@ func (f *Filled) add(field Field, uploads []*multipart.FileHeader) (err error) {
 		if values, err = f.receive(field, uploads); err != nil {
 			return err
 		}
+		f.uploaded[field.Name] = values
 	}
 	if len(values) == 0 && field.IsRequired() {
 		return errors.New("this is missing")
@@ -83,6 +85,11 @@ func (f *Filled) add(field Field, uploads []*multipart.FileHeader) (err error) {
 		}
 	}
 	return nil
+}
+
+// Entered returns the form without the content of its files.
+func (f *Filled) Entered() Prefilled {
+	return Prefilled{Form: f.Form, Values: f.Values, uploaded: f.uploaded}
 }
 
 // On is the value of a switch that is on.

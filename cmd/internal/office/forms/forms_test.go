@@ -101,6 +101,18 @@ func TestMistakesNameTheirField(t *testing.T) {
 	}
 }
 
+func TestARefusalUsesTheWordsOfTheForm(t *testing.T) {
+	register := must(fill("register", "role=admin", "public", "a.json", "x")).Entered()
+	if got := register.MistakeIn("a.json: not valid JSON"); got == nil || got.Field != "public" {
+		t.Errorf("for a wrong file: %+v", got)
+	}
+	deposit := must(fill("deposit", "account=treasury&amount=1&reference=a")).Entered()
+	got := deposit.MistakeIn(`--amount is "--amount": change --amount, or run tallyvault deposit --amount 1`)
+	if want := `Amount is "--amount": change Amount, or run tallyvault deposit --amount 1`; got.Text != want {
+		t.Errorf("got %s, want %s", got.Text, want)
+	}
+}
+
 func TestSamplesTravelAsOneArchive(t *testing.T) {
 	archive := zipOf("samples/a.json", "1", "../b.json", "2", "__MACOSX/samples/._a.json", "x", "samples/customers.csv", "Amina")
 	f := must(fill("answer-sample", "", "sample-answer", "request.zip", archive, "sample-answer", "a.json", "3"))

@@ -12,6 +12,8 @@ import (
 type Prefilled struct {
 	Form
 	Values url.Values
+
+	uploaded url.Values
 }
 
 // Match returns the forms that do the work of a printed command. A form must have a field for each of its words, so
@@ -23,7 +25,7 @@ func Match(command string) (found []Prefilled) {
 	}
 	for _, form := range All() {
 		if values, fits := form.valuesIn(line[1:]); fits {
-			found = append(found, Prefilled{form, values})
+			found = append(found, Prefilled{Form: form, Values: values})
 		}
 	}
 	return found

@@ -21,20 +21,25 @@ var (
 	// notTheCause matches quotations and suggested commands, whose flags are not those that the verb has refused.
 	notTheCause = regexp.MustCompile(`"(\\.|[^"\\])*"|tallyvault .*`)
 	namedField  = regexp.MustCompile(`(--|\bfield )([a-z-]+)`)
+	flagOrOther = regexp.MustCompile(`--[a-z-]+|` + notTheCause.String())
 )
 
-// MistakeIn finds the field whose flag or value is in the last message of a verb that has refused the form.
+// MistakeIn finds the field whose flag, value or file is in the last message of a verb that has refused the form.
 // Without such a field, it returns nil unless the person has typed a text that she could correct.
 func (f Prefilled) MistakeIn(messages string) *Mistake {
 	fields := slices.DeleteFunc(f.FieldsFor(f.Values), func(field Field) bool { return field.Kind == Given })
 	refusal := lastMessage.FindString(messages)
+	messages = withLabels(messages, fields)
 	for _, named := range namedField.FindAllStringSubmatch(notTheCause.ReplaceAllString(refusal, ""), -1) {
-		if i := slices.IndexFunc(fields, func(field Field) bool { return field.Name == named[2] }); i >= 0 {
-			return &Mistake{named[2], strings.Replace(messages, "--"+named[2], fields[i].Title(), 1)}
+		if slices.ContainsFunc(fields, func(field Field) bool { return field.Name == named[2] }) {
+			return &Mistake{named[2], messages}
 		}
 	}
 	var general *Mistake
 	for _, field := range fields {
+		if slices.ContainsFunc(f.uploaded[field.Name], func(file string) bool { return strings.HasPrefix(refusal, file+":") }) {
+			return &Mistake{field.Name, messages}
+		}
 		value := f.Values.Get(field.Name)
 		if field.Kind != Text || value == "" {
 			continue
@@ -48,4 +53,14 @@ func (f Prefilled) MistakeIn(messages string) *Mistake {
 		}
 	}
 	return general
+}
+
+// withLabels replaces the flags of fields with their labels, except in quotations and commands.
+func withLabels(messages string, fields []Field) string {
+	return flagOrOther.ReplaceAllStringFunc(messages, func(found string) string {
+		if i := slices.IndexFunc(fields, func(field Field) bool { return "--"+field.Name == found }); i >= 0 {
+			return fields[i].Title()
+		}
+		return found
+	})
 }

@@ -141,7 +141,7 @@ func treasuryForms() []Form {
 			{Name: "memo", Label: "Memo", Hint: "Such as the number of an invoice.", Optional: true},
 			{
 				Name: "after", Label: "Comes after", Optional: true, Suggests: "disbursement",
-				Hint: "A payment that must be final first. Choose it by its title, or enter IDs with commas between them.",
+				Hint: "A payment that must be final first. Pick it from the list that appears as you type its title, or enter IDs with commas between them.",
 			},
 			{Name: "open", Label: "Open the vote now", Hint: "Otherwise it stays a draft.", Kind: Switch},
 		},
