@@ -48,6 +48,9 @@ func (d disputeView) Headline() string {
 	case fsm.DisputeOpen:
 		return opener + " disputes " + amount + "."
 	case fsm.DisputeUpheld:
+		if d.Dispute.Upheld < d.Dispute.Units {
+			return opener + " was right about " + d.Frame.Units(d.Dispute.Upheld, d.Dispute.Decimals, d.Unit) + ", a part of the disputed " + amount + "."
+		}
 		return opener + " was right about " + amount + "."
 	}
 	return opener + " was not right about " + amount + "."

@@ -93,7 +93,7 @@ func disputeAndDecide(s scene) {
 	ann.enter("main summary", kb.Enter)
 	ann.fill("upheld", "15 kWh")
 	s.decides(ann, "uphold-part", "the opener is right about 15 kWh")
-	ann.sees(page, "The admins decided", "Back to the payer\n15.00 EUR")
+	ann.sees(page, "right about 15 kWh, a part of the disputed 40.00 EUR", "The admins decided", "Back to the payer\n15.00 EUR")
 
 	page = ann.goesTo("/", "40.00 EUR for meter tana-2")
 	ann.fill("note", "the meter was right")
