@@ -106,6 +106,10 @@ func TestARefusalUsesTheWordsOfTheForm(t *testing.T) {
 	if got := register.MistakeIn("a.json: not valid JSON"); got == nil || got.Field != "public" {
 		t.Errorf("for a wrong file: %+v", got)
 	}
+	pay, _ := Named("pay")
+	if got := (Prefilled{Form: pay}).MistakeIn("It is held. --part 1 pays the rest."); got == nil || got.Field != "" {
+		t.Errorf("for an option that is only offered: %+v", got)
+	}
 	deposit := must(fill("deposit", "account=treasury&amount=1&reference=a")).Entered()
 	got := deposit.MistakeIn(`--amount is "--amount": change --amount, or run tallyvault deposit --amount 1`)
 	if want := `Amount is "--amount": change Amount, or run tallyvault deposit --amount 1`; got.Text != want {

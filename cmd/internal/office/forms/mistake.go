@@ -31,7 +31,11 @@ func (f Prefilled) MistakeIn(messages string) *Mistake {
 	refusal := lastMessage.FindString(messages)
 	messages = withLabels(messages, fields)
 	for _, named := range namedField.FindAllStringSubmatch(notTheCause.ReplaceAllString(refusal, ""), -1) {
-		if slices.ContainsFunc(fields, func(field Field) bool { return field.Name == named[2] }) {
+		switch i := slices.IndexFunc(fields, func(field Field) bool { return field.Name == named[2] }); {
+		case i < 0:
+		case fields[i].Seldom && !f.Values.Has(named[2]) && len(f.uploaded[named[2]]) == 0: // the message only offers it
+			return &Mistake{Text: messages}
+		default:
 			return &Mistake{named[2], messages}
 		}
 	}
