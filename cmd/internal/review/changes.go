@@ -117,6 +117,9 @@ func changeOf(row []string) screen.Fact {
 	return screen.Fact{Label: strings.TrimSpace(row[0]), Before: quoted.Readable(row[1]), Value: quoted.Readable(row[2])}
 }
 
+// changeLine writes such a row for a screen. A table would be too wide for the column of a page.
+func changeLine(row []string) string { return changeOf(row).String() + "\n" }
+
 // changedSince warns of each change of the objects that took effect after the commands were issued.
 func (r *reviewer) changedSince(ctx context.Context) (text string, err error) {
 	if r.admins.Threshold == 0 {

@@ -111,8 +111,11 @@ func (m MarketState) difference(row genesis.Market, epoch uint64) string {
 	if epoch == 0 {
 		from = "from the start"
 	}
-	list := append([][]string{{"parameter", "before", from}}, m.Words.MarketChanges(before, row)...)
-	return words.Columns(append(list, []string{"oracles that may be silent", SilentOracles(before, m.Oracles), SilentOracles(row, m.Oracles)}))
+	rows := append(m.Words.MarketChanges(before, row), []string{"oracles that may be silent", SilentOracles(before, m.Oracles), SilentOracles(row, m.Oracles)})
+	if m.Words.Terminal {
+		return strings.Join(words.Each(rows, changeLine), "")
+	}
+	return words.Columns(append([][]string{{"parameter", "before", from}}, rows...))
 }
 
 // SilentOracles shows how many oracles of a market may be silent: "1 of 3".

@@ -127,7 +127,9 @@ func (k MeterComparison) Text(rows []fsm.MeterChange) string {
 		cautions = append(cautions, k.cautions(ch, m)...)
 	}
 	var b strings.Builder
-	if len(table) > 0 {
+	if k.reader.Terminal {
+		b.WriteString(k.shortened(words.Each(table, func(row []string) string { return row[0] + ", " + changeLine(row[1:]) })))
+	} else if len(table) > 0 {
 		lines := strings.SplitAfter(words.Columns(append([][]string{{"meter", "term", "before", "after"}}, table...)), "\n")
 		b.WriteString(k.shortened(lines[:len(lines)-1]))
 	}

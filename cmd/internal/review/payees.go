@@ -53,7 +53,7 @@ func (r *reviewer) cautionNewAccounts(found []payouts.Finding) (others []payouts
 	}
 	for _, group := range words.GroupBy(marked, payouts.NewMark) {
 		transfers := words.Each(group, func(w api.Withdrawal) string { return r.money().Amount(w.Amount) + " to " + quoted.Name(w.Account) })
-		r.add(Caution, "%s: %s. Confirm it by phone.", phrase.List(transfers, "and"), payouts.NewMark(group[0]))
+		r.add(Caution, "confirm the bank account by phone for %s (%s).", phrase.List(transfers, "and"), payouts.NewMark(group[0]))
 	}
 	return others
 }

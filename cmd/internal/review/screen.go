@@ -50,7 +50,8 @@ func (r *reviewer) screenOf(ctx context.Context, report Report) []screen.Review 
 	parts := r.brief(ctx)
 	first := &parts[0]
 	if d := r.deadline; d.Cause != "" {
-		first.Signers = append(first.Signers, screen.Fact{Label: "Deadline", Value: d.Cause + " " + span.Deadline(d.At, r.Words.Now) + screen.UnprovenMark})
+		deadline := screen.Fact{Label: "Deadline", Value: d.Cause + " " + span.Deadline(d.At, r.Words.Now) + screen.UnprovenMark}
+		first.Signers = slices.Insert(first.Signers, len(first.Signers)-1, deadline) // above the expiry, which is later
 	}
 	if len(r.changed) > 0 {
 		first.Lead = "Changes" + screen.UnprovenMark + ": " + strings.Join(words.Each(r.changed, screen.Fact.String), "; ") + "."

@@ -151,3 +151,13 @@ func TestAHighReadingBetweenOthersIsShown(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestWholeAndPartialDecisionsHaveOneTotal(t *testing.T) {
+	w := writer()
+	d, _ := w.Objects.Disputes.get(Numbered{"energy", 5})
+	w.Objects.Disputes.Set(Numbered{"energy", 6}, d)
+	r := reviewed(t, w, withHeader(&fsm.Resolve{Market: "energy", Resolutions: []fsm.Resolution{{Dispute: 5, Upheld: 28_000}, {Dispute: 6, Upheld: 7_000}}}))
+	if r.Headline != "Uphold 2 disputes, 4.20 EUR in all" {
+		t.Error(r.Headline)
+	}
+}

@@ -107,7 +107,7 @@ func (w Writer) aboutDispute(action string, id Numbered, upheld uint64) (item, s
 		it.amount = reportedAmount(d.Gross)
 		it.headline += fmt.Sprintf(" of %s over %s", name(d.Opener), w.reportedMoney(d.Gross))
 	}
-	it.reported = facts("Reason", words.DisputeReason(d.Reason))
+	it.reported = facts("Allegation", words.DisputeReason(d.Reason)+", says "+name(d.Opener))
 	return it, w.scaleIn(id.Market, d.Decimals)
 }
 
@@ -140,7 +140,9 @@ func (w Writer) decision(b *fsm.Resolve, row fsm.Resolution) item {
 	if bond := reportedAmount(d.Bond); bond != nil && !bond.IsZero() && row.Upheld < uint64(d.Units) {
 		it.reported = append(it.reported, facts("Bond", w.Words.Amount(*bond)+", which "+name(d.Opener)+" loses if less than half is upheld")...)
 	}
-	it.exception = row.Upheld > 0
+	if row.Upheld > 0 { // whole and partial ones have one total
+		it.exception, it.plural = true, "Uphold %s disputes"
+	}
 	it.facts = facts(
 		"Upheld", when(row.Upheld > 0, s.of(row.Upheld)),
 		"New reason", when(row.Reason != "", words.DisputeReason(row.Reason)),

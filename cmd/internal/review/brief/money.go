@@ -88,7 +88,7 @@ func (w Writer) payout(row fsm.PayoutRow) item {
 	it.headline = "Pay " + it.headline
 	it.plural = "Pay %s bank transfers"
 	it.lead = "After the last signature, an admin takes it to the bank."
-	it.facts = append(it.facts, facts("Reference", text(row.Reference), "Request", when(row.IsUnrequested(), "none; only the registered account is accepted"))...)
+	it.facts = append(it.facts, facts("Reference", text(row.Reference), "Requested", when(row.IsUnrequested(), "not by its owner, so it must go to the registered account"))...)
 	return it
 }
 
@@ -109,7 +109,7 @@ func (w Writer) payoutResult(row fsm.PayoutResult) item {
 	default:
 		it.headline = "Record the transfer of " + it.headline + " as " + name(row.Result)
 		it.plural = "Record %s transfers as " + name(row.Result)
-		it.lead = "The result is " + words.ResultMeaning(row.Result)
+		it.lead = "Compare it with the bank's statement. The result is " + words.ResultMeaning(row.Result)
 	}
 	return it
 }

@@ -65,7 +65,7 @@ func withScopes(list []string) string {
 
 func newPrincipal(b *fsm.RegisterPrincipal) item {
 	return item{
-		headline: "Add " + name(b.Role) + " " + name(b.Principal) + withScopes(b.Scopes),
+		headline: "Add " + name(b.Role) + " " + name(b.Principal) + when(b.Role != genesis.RoleAuditor || len(b.Scopes) > 0, withScopes(b.Scopes)),
 		plural:   "Add %s " + strings.ReplaceAll(name(b.Role), "%", "%%") + "s", lead: compareKey,
 		exception: b.Role == genesis.RoleAdmin,
 		facts: facts(
