@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -31,8 +32,15 @@ type Deadline struct {
 func (d Deadline) Passed() bool { return d.Cause != "" && d.At.IsZero() }
 
 // String returns the deadline as a sentence.
-func (d Deadline) String() string {
-	left := span.Rounded(max(time.Until(d.At).Milliseconds(), 0))
+func (d Deadline) String() string { return d.Sentence(true) }
+
+// Sentence rounds the time for people. Scripts get its released form.
+func (d Deadline) Sentence(forPeople bool) string {
+	ms := max(time.Until(d.At).Milliseconds(), 0)
+	left := phrase.Duration(ms)
+	if forPeople {
+		left = span.Rounded(ms)
+	}
 	switch {
 	case d.Unknown:
 		return "Expires in " + left + " at the latest; the deadline of its object could not be read."

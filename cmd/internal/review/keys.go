@@ -55,7 +55,7 @@ func (r *reviewer) keyChanges(ctx context.Context) error {
 		if id, names := endedKey(one.Body()); names {
 			key, _ := before.Key(id)
 			r.findings = append(r.findings, view.relatives(key, before.Successors(ctx, r.Node, key))...)
-			r.findings = append(r.findings, view.lastKey()...)
+			r.findings = append(r.findings, view.lastKey(r.OnScreen)...)
 			r.findings = append(r.findings, view.selfRevocation(key)...)
 		}
 		r.openWithdrawals(ctx, view)
@@ -297,11 +297,14 @@ func (v keyView) revocations(keys []fsm.Key) (lines string) {
 	return lines
 }
 
-// lastKey warns if a command ends the last key whose end is not set.
-func (v keyView) lastKey() []Finding {
+// lastKey warns if a command ends the last key whose end is not set. A pipe keeps the released mark.
+func (v keyView) lastKey(onScreen bool) []Finding {
 	if !v.before.HasLastingKey() || v.after.HasLastingKey() {
 		return nil
 	}
 	text := v.after.Owner.Name + " then has no key that lasts, and only the admins can register another one."
-	return []Finding{{Level: Caution, Text: text}}
+	if onScreen {
+		return []Finding{{Level: Caution, Text: text}}
+	}
+	return []Finding{{Level: Warning, Text: text}}
 }

@@ -116,7 +116,7 @@ func TestKeyThatRevokesItself(t *testing.T) {
 	if got := viewOf(ringAt100(genesis.RoleProvider, own), &fsm.RevokeKey{Key: own.ID}).selfRevocation(own); got != nil {
 		t.Errorf("for the only key: %s", got)
 	}
-	if got := viewOf(ringAt100(genesis.RoleProvider, own), &fsm.RevokeKey{Key: own.ID}).lastKey(); len(got) != 1 || got[0].Level != Caution {
+	if got := viewOf(ringAt100(genesis.RoleProvider, own), &fsm.RevokeKey{Key: own.ID}).lastKey(true); len(got) != 1 || got[0].Level != Caution {
 		t.Errorf("locking oneself out: %s", got)
 	}
 }

@@ -256,7 +256,7 @@ func (r pendingRow) text(group []client.Pending, in client.Inbox, width terminal
 	for _, line := range r.Does {
 		b.WriteString("  " + width.Paragraph(line, 110, "    "))
 	}
-	fmt.Fprintf(&b, "  %s %s\n", review.Signatures(group[0]), r.deadline)
+	fmt.Fprintf(&b, "  %s %s\n", review.Signatures(group[0]), r.deadline.Sentence(width > 0))
 	for _, line := range declinesOf(group) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}

@@ -56,7 +56,7 @@ func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error
 			return fmt.Errorf("you have declined all commands of %s: tallyvault command pending lists them", c.Args().First())
 		}
 		deadline := Lookup(c, node).Deadline(ctx, named...)
-		return show(batchOf(named), review.Signatures(named[0])+" "+deadline.String())
+		return show(batchOf(named), review.Signatures(named[0])+" "+deadline.Sentence(shell.OnTerminal(c.App.Writer)))
 	})
 }
 
