@@ -52,7 +52,7 @@ func TestFirstTransfersShareOneCaution(t *testing.T) {
 	}
 	var r reviewer
 	others := r.cautionNewAccounts([]payouts.Finding{first("provider/sola", "5"), {Holds: true}, first("provider/kivu", "7")})
-	want := fmt.Sprintf("CAUTION: %s to provider/sola and %s to provider/kivu: NEW", r.money().Amount("5"), r.money().Amount("7"))
+	want := fmt.Sprintf("CAUTION: confirm the bank account by phone for %s to provider/sola and %s to provider/kivu (NEW", r.money().Amount("5"), r.money().Amount("7"))
 	if len(others) != 1 || len(r.findings) != 1 || !strings.HasPrefix(r.findings[0].String(), want) {
 		t.Errorf("got %v, beside %v", r.findings, others)
 	}

@@ -47,7 +47,7 @@ func disputeAndAgree(s scene) {
 	sola.sees("/", "Disputes")
 	sola.follow(`a[href*="/disputes/"]`, "ten days dark")
 	page := sola.place()
-	sola.signsAlone("agree", "Agrees with the openers")
+	sola.signsAlone("agree", `"ten days dark" (dispute`)
 	sola.sees(page, "Provider and payer agreed", "Back to the payer\n30.00 EUR")
 }
 

@@ -37,7 +37,7 @@ func Join(steps []Review) Review {
 		all.Reported = append(all.Reported, step.Reported...)
 		all.Warn(step.Warnings...)
 		for _, f := range step.Signers { // a later step may have a deadline
-			if !slices.ContainsFunc(all.Signers, func(known Fact) bool { return known.Label == f.Label }) {
+			if !slices.Contains(all.Signers, f) {
 				all.Signers = append(all.Signers, f)
 			}
 		}

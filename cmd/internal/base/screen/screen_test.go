@@ -22,7 +22,7 @@ func TestJoinLosesNothing(t *testing.T) {
 		return Review{
 			Headline: "Step " + n, Lead: "lead " + n, Warnings: []Warning{{Text: "risk " + n}},
 			Signed:   []Section{{Facts: []Fact{{Value: "signed " + n}}, More: []Fact{{Value: "folded " + n}}}},
-			Signers:  []Fact{{Label: "due " + n}},
+			Signers:  []Fact{{Label: "Deadline", Value: "due " + n}},
 			Reported: []Section{{Facts: []Fact{{Value: "said " + n}}}},
 		}
 	}

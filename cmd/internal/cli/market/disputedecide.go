@@ -6,9 +6,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -30,11 +32,23 @@ excluded units are paid. The fine for a false reading is only half then.
 				return err
 			}
 			return signing.Single{Name: "agree", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-				_, _, err := showDisputes(ctx, c, node, market, numbers)
+				disputes, _, err := showDisputes(ctx, c, node, market, numbers)
+				shell.Preface(c).Reported = notesOf(disputes)
 				return fsm.Agree{Header: h, Market: market, Disputes: numbers}, err
 			}}.Run(c)
 		},
 	}
+}
+
+// notesOf returns the openers' notes, which the list that a review reads does not have.
+func notesOf(disputes []api.Dispute) (notes []screen.Section) {
+	for _, d := range disputes {
+		if d.Note != "" {
+			note := screen.Fact{Label: "Note", Value: fmt.Sprintf("%s (dispute %d)", quoted.Text(d.Note), d.Number)}
+			notes = append(notes, screen.Section{Facts: []screen.Fact{note}})
+		}
+	}
+	return notes
 }
 
 func disputeResolveCommand() *cli.Command {
@@ -96,7 +110,8 @@ func disputeResolve(c *cli.Context) error {
 			}
 		}
 		if upheld > uint64(d.Units) && (!c.Bool("json") || !signing.ModeOf(c).Submit) { // a program gets the refusal of the cluster, as JSON
-			return shell.WithAdvice(fmt.Errorf("%s is more than is disputed", c.String("upheld")), "Check its unit. Nothing was signed.")
+			return shell.WithAdvice(fmt.Errorf("%s is more than is disputed", c.String("upheld")),
+				"The dispute is about %s, so check the unit. Nothing was signed.", unit.Quantity(uint64(d.Units), d.Decimals, counted))
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
 	}

@@ -110,7 +110,7 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 			shell.PrintMessage(c, "It has the price of an agreement, so this dispute needs no bond.\n")
 		}
 	}
-	if owed > uint64(*set.Delta) && !c.IsSet("owed") && !shell.InPage(c) { // the form says so
+	if owed > uint64(*set.Delta) && !c.IsSet("owed") && !set.Agreed && !shell.InPage(c) { // the form says so
 		shell.WarnSigner(c, "This claims all excluded units. If the admins uphold less than half, a bond is lost. "+
 			"To claim only the delivered ones, add them to the credited units and pass the sum as --owed.")
 	}
@@ -130,15 +130,18 @@ func enteredOwed(c *cli.Context, set api.Settlement, meter api.Meter) (owed uint
 			return 0, err
 		}
 	} else if reclaims {
-		return credited + excluded, nil
+		owed = credited + excluded
 	}
 	quantity := func(n uint64) string { return unit.Quantity(n, meter.Decimals, meter.Unit) }
+	predicts := shell.ShowsReviews(c) && !c.Bool("json") // a script reads the refusal of the cluster
 	switch {
 	case !reclaims && owed >= credited:
 		return 0, shell.Usage("the settlement credits %s, and you find %s owed: --owed must be less, unless you dispute excluded units", quantity(credited), quantity(owed))
-	case reclaims && owed <= credited:
+	case reclaims && c.IsSet("owed") && owed <= credited:
 		return 0, shell.Usage("the settlement already credits %s: --owed is that plus the units that you claim", quantity(credited))
-	case owed > credited+excluded && shell.ShowsReviews(c) && !c.Bool("json"): // a script reads the refusal of the cluster
+	case predicts && reclaims && excluded == 0:
+		return 0, fmt.Errorf("settlement %s/%d excludes no units: check its number", set.Market, set.Number)
+	case predicts && owed > credited+excluded:
 		return 0, fmt.Errorf("--owed can be at most %s: the settlement credits %s and excludes %s", quantity(credited+excluded), quantity(credited), quantity(excluded))
 	}
 	return owed, nil

@@ -28,6 +28,8 @@ type item struct {
 	plural string
 	// amount is added to the total of a list. It is nil if the item has none, or if it is unknown.
 	amount *fsm.Amount
+	// estimated means that the cluster may compute another amount.
+	estimated bool
 	// unproven means that the headline repeats a node.
 	unproven bool
 	// exception puts the item at the top of a list.

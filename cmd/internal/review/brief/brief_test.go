@@ -118,9 +118,9 @@ func TestAnAdmissionStatesItsCost(t *testing.T) {
 
 func TestAgreeingStatesWhoPays(t *testing.T) {
 	for reason, want := range map[string]string{
-		"excluded":      "city pays sunny 3.36 EUR more",
-		"not_owed":      "city pays sunny 3.36 EUR less",
-		"false_reading": "CAUTION: dispute energy/5: sunny is also FINED for a false reading. Agreeing halves the fine of up to 1.68 EUR",
+		"excluded":      "city pays sunny up to 3.36 EUR more",
+		"not_owed":      "warning: dispute energy/5: sunny is also FINED at least the fee of 0.04 EUR",
+		"false_reading": "CAUTION: dispute energy/5: sunny is also FINED at least the fee of 0.04 EUR. Agreeing halves the fine for a false reading, which is 1.68 EUR",
 	} {
 		w, id := writer(), Numbered{"energy", 5}
 		d, _ := w.Objects.Disputes.get(id)
@@ -157,7 +157,7 @@ func TestWholeAndPartialDecisionsHaveOneTotal(t *testing.T) {
 	d, _ := w.Objects.Disputes.get(Numbered{"energy", 5})
 	w.Objects.Disputes.Set(Numbered{"energy", 6}, d)
 	r := reviewed(t, w, withHeader(&fsm.Resolve{Market: "energy", Resolutions: []fsm.Resolution{{Dispute: 5, Upheld: 28_000}, {Dispute: 6, Upheld: 7_000}}}))
-	if r.Headline != "Uphold 2 disputes, 4.20 EUR in all" {
+	if r.Headline != "Uphold 2 disputes, about 4.20 EUR in all" {
 		t.Error(r.Headline)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -44,6 +45,7 @@ func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
 	s, settled := w.scaleOfMeter(found.Meter), uint64(*found.Delta)
 	difference := max(settled, row.Owed) - min(settled, row.Owed)
 	it.amount = shareOf(found.Gross, difference, settled)
+	it.estimated = true
 	stake := s.of(difference)
 	if it.amount != nil {
 		stake += ", about " + w.Words.Amount(*it.amount)
@@ -99,50 +101,58 @@ func (w Writer) aboutDispute(action string, id Numbered, upheld uint64) (item, s
 		return it, scale{}
 	}
 	it.unproven = true
-	if it.amount = UpheldPrice(d, upheld); upheld > 0 && it.amount != nil {
-		amount := when(upheld != uint64(d.Units), "about ") + w.Words.Amount(*it.amount)
-		direction := cmp.Or(when(d.Reason == oracle.WronglyExcluded, "more"), "less")
-		it.headline += fmt.Sprintf(": %s pays %s %s %s", name(d.Payer), name(d.Provider), amount, direction)
-	} else {
+	it.reported = facts("Allegation", words.DisputeReason(d.Reason)+", says "+name(d.Opener))
+	pays := fmt.Sprintf(": %s pays %s ", name(d.Payer), name(d.Provider))
+	switch it.amount = UpheldPrice(d, upheld); {
+	case upheld == 0 || it.amount == nil:
 		it.amount = reportedAmount(d.Gross)
 		it.headline += fmt.Sprintf(" of %s over %s", name(d.Opener), w.reportedMoney(d.Gross))
+	case d.Reason == oracle.WronglyExcluded:
+		it.estimated = true
+		it.headline += pays + "up to " + w.Words.Amount(*it.amount) + " more"
+		it.plural += " of excluded units"
+		it.lead = "Units above an agreement's ceiling wait. " + it.lead
+	default:
+		it.estimated = upheld != uint64(d.Units)
+		it.headline += pays + when(it.estimated, "about ") + w.Words.Amount(*it.amount) + " less"
 	}
-	it.reported = facts("Allegation", words.DisputeReason(d.Reason)+", says "+name(d.Opener))
 	return it, w.scaleIn(id.Market, d.Decimals)
 }
 
 func (w Writer) consent(id Numbered) item {
 	d, known := w.Objects.Disputes.get(id)
 	it, s := w.aboutDispute("Agree with", id, uint64(d.Units))
-	it.lead = "Once provider and payer agree, the amount moves. " + irreversible
+	it.lead = "It is upheld once provider and payer agree. " + it.lead
 	if !known || it.amount == nil {
 		return it
 	}
-	it.reported = append(it.reported, facts("Disputed", s.of(uint64(d.Units))+" of meter "+name(d.Meter))...)
-	market, _ := w.Objects.Markets.get(id.Market)
-	if fine := oracle.DecidedFine(d.Reason, *it.amount, market.SlashingRateBps); !fine.IsZero() {
-		warning := fmt.Sprintf("dispute %s: %s is also FINED for a false reading. Agreeing halves the fine of up to %s.", id, name(d.Provider), w.Words.Amount(fine))
-		it.warnings = []screen.Warning{{Serious: true, Text: warning}}
+	disputed := fmt.Sprintf("%s of meter %s, settlement %d", s.of(uint64(d.Units)), name(d.Meter), d.Settlement)
+	it.reported = append(it.reported, facts("Disputed", disputed)...)
+	if d.Reason == oracle.WronglyExcluded {
+		return it
 	}
+	fine := screen.Warning{Text: fmt.Sprintf("dispute %s: %s is also FINED at least the fee of %s.", id, name(d.Provider), w.reportedMoney(d.Fee))}
+	if d.Reason == oracle.FalseReading { // no node reports the rate that the dispute has kept
+		market, _ := w.Objects.Markets.get(id.Market)
+		fine.Serious = true
+		fine.Text += fmt.Sprintf(" Agreeing halves the fine for a false reading, which is %s unless the market's rate has changed.",
+			w.Words.Amount(oracle.DecidedFine(d.Reason, *it.amount, market.SlashingRateBps)))
+	}
+	it.warnings = []screen.Warning{fine}
 	return it
 }
 
 func (w Writer) decision(b *fsm.Resolve, row fsm.Resolution) item {
 	id := Numbered{b.Market, row.Dispute}
-	action := "Uphold"
 	d, _ := w.Objects.Disputes.get(id)
-	if row.Upheld == 0 {
-		action = "Dismiss"
-	} else if row.Upheld < uint64(d.Units) {
-		action = "Partly uphold"
+	it, s := w.aboutDispute(cmp.Or(when(row.Upheld > 0, "Uphold"), "Dismiss"), id, row.Upheld)
+	if row.Upheld > 0 && row.Upheld < uint64(d.Units) {
+		it.headline = strings.Replace(it.headline, "Uphold", "Partly uphold", 1)
 	}
-	it, s := w.aboutDispute(action, id, row.Upheld)
 	if bond := reportedAmount(d.Bond); bond != nil && !bond.IsZero() && row.Upheld < uint64(d.Units) {
 		it.reported = append(it.reported, facts("Bond", w.Words.Amount(*bond)+", which "+name(d.Opener)+" loses if less than half is upheld")...)
 	}
-	if row.Upheld > 0 { // whole and partial ones have one total
-		it.exception, it.plural = true, "Uphold %s disputes"
-	}
+	it.exception = row.Upheld > 0
 	it.facts = facts(
 		"Upheld", when(row.Upheld > 0, s.of(row.Upheld)),
 		"New reason", when(row.Reason != "", words.DisputeReason(row.Reason)),

@@ -61,7 +61,7 @@ func writer() Writer {
 		o.Readings.Set(Numbered{"energy", number}, api.Reading{Meter: "m-1", Register: new(api.Uint64(1_000 * number)), MeasuredAt: now})
 	}
 	o.Settlements.Set(Numbered{"energy", 7}, api.Settlement{Meter: "m-1", Provider: "sunny", Payer: "city", Gross: "480", Delta: new(api.Uint64(40_000))})
-	o.Disputes.Set(Numbered{"energy", 5}, api.Dispute{Meter: "m-1", Provider: "sunny", Payer: "city", Opener: "city", Bond: "100", Gross: "336", Units: 28_000, Decimals: 3, Reason: "not_owed"})
+	o.Disputes.Set(Numbered{"energy", 5}, api.Dispute{Meter: "m-1", Provider: "sunny", Payer: "city", Opener: "city", Bond: "100", Fee: "4", Settlement: 7, Gross: "336", Units: 28_000, Decimals: 3, Reason: "not_owed"})
 	o.Clock.Set(struct{}{}, api.Status{Now: now, BlockMs: 1_000})
 	g := &genesis.Signed{Cluster: [16]byte{0xc1}, Genesis: genesis.Genesis{
 		Name: "north", BlockMs: 1_000, EpochBlocks: 3_600, Asset: genesis.Asset{Name: "Euro", Symbol: "EUR", Decimals: 2},

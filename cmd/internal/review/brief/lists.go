@@ -49,7 +49,7 @@ func (w Writer) reviewOf(items []item) screen.Review {
 func (w Writer) listOf(items []item) item {
 	shared := sharedBy(items, func(it item) []screen.Fact { return it.facts })
 	sharedReport := sharedBy(items, func(it item) []screen.Fact { return it.reported })
-	list := item{facts: words.Each(shared, forEach), reported: sharedReport}
+	list := item{facts: words.Each(shared, forEach), reported: words.Each(sharedReport, forEach)}
 	list.headline = fmt.Sprintf(cmp.Or(items[0].plural, "Sign %s commands"), phrase.Number(uint64(len(items)))) + w.total(items)
 	for i, it := range items {
 		number := fmt.Sprintf("%d.", i+1)
@@ -80,7 +80,8 @@ func (w Writer) total(items []item) string {
 		}
 		sum.Add(sum, it.amount.Big())
 	}
-	return ", " + w.Words.ClusterMoney().Amount(sum.String()) + " in all"
+	estimated := slices.ContainsFunc(items, func(it item) bool { return it.estimated })
+	return ", " + when(estimated, "about ") + w.Words.ClusterMoney().Amount(sum.String()) + " in all"
 }
 
 func sharedBy(items []item, factsOf func(item) []screen.Fact) []screen.Fact {
