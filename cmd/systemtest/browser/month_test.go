@@ -139,7 +139,7 @@ func (m *fundMonth) submit() {
 	m.tana.sends("answer")
 	m.tana.look("month-question")
 	m.tana.signsAll("submit", accepted, "420.00 EUR claimed")
-	if page := m.tana.place(); !strings.Contains(page, "claims/grant/tana/") {
+	if page := m.tana.landed; page != "/claims/grant/tana/"+m.month {
 		m.t.Errorf("signing leads to %s, not to the claim", page)
 	}
 
