@@ -143,8 +143,8 @@ func Name(market string) string {
 	return quoted.Text(market)
 }
 
-// Fixed writes register units with all decimal places, for released results that scripts read:
-// "12.500 kWh", or "0.012500 MWh (12.5 kWh)". People get [Quantity].
+// Fixed writes register units with all decimal places, for counters and for released results that scripts read:
+// "12.500 kWh", or "0.012500 MWh (12.5 kWh)". Reviews use [Quantity].
 func Fixed(n uint64, decimals uint8, market string) string {
 	if market == "" {
 		market = "units"

@@ -42,6 +42,8 @@ func TestMWhHaveKWhBesideThem(t *testing.T) {
 		{f.Price(25, "kWh"), "0.25 EUR per kWh"},
 		{f.Units(1_250_500, 6, "MWh"), "1,250.5 kWh"},
 		{f.Units(12_500, 6, "MWh"), "12.5 kWh"},
+		{f.counter(12_500, 6, "MWh"), "12.5 kWh"},
+		{f.counter(1_040_000, 3, "kWh"), "1,040.000 kWh"},
 		{f.Measured("1,204.61", "MWh"), "1,204.6 MWh (1,204,610 kWh)"},
 		{f.Measured("1204.61", "kWh"), "1,204.6 kWh"},
 		{f.Measured("3.5", "PBh"), "3.5 PBh"},

@@ -69,6 +69,14 @@ func (f frame) Units(n api.Uint64, decimals uint8, of string) string {
 	return unit.Quantity(uint64(n), decimals, of)
 }
 
+// counter writes a meter's register with all decimal places, so that it can be compared with the device's display.
+func (f frame) counter(n api.Uint64, decimals uint8, counted string) string {
+	if unit.InKWh("0", counted) != "" { // pages convert it to kWh
+		return f.Units(n, decimals, counted)
+	}
+	return unit.Fixed(uint64(n), decimals, counted)
+}
+
 func decimalText[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 10) }
 
 // steadiness shows whether the figures of a market, or of all markets, are steady from week to week.

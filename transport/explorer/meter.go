@@ -110,7 +110,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 	for _, r := range page.Readings {
 		row := readingRow{At: r.MeasuredAt, fate: f.fate(r, page.Unit)}
 		if r.Register != nil {
-			row.Register = f.Units(*r.Register, page.Decimals, page.Unit)
+			row.Register = f.counter(*r.Register, page.Decimals, page.Unit)
 		}
 		if r.Receipt != nil {
 			row.Leaf = &r.Receipt.Leaf
@@ -139,7 +139,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 func (m *meterView) readPresent(v *visit) {
 	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
 	for _, r := range slices.Backward(open.Readings) {
-		row := readingRow{At: r.MeasuredAt, Register: m.Frame.Units(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
+		row := readingRow{At: r.MeasuredAt, Register: m.Frame.counter(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
 		if t := r.Tally; t != nil {
 			row.Why = "Oracles with weight " + m.Frame.Number(t.Accept) + " accept it; " + m.Frame.Number(t.Required) + " is needed."
 		}

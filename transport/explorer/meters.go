@@ -127,7 +127,7 @@ func (m *meterRow) waiting(f frame) string {
 func (m *meterRow) show(f frame, register *api.Uint64, at int64, what fate) {
 	m.Last, m.fate = at, what
 	if register != nil {
-		m.Register = f.Units(*register, m.Decimals, m.Unit)
+		m.Register = f.counter(*register, m.Decimals, m.Unit)
 	}
 }
 
