@@ -163,7 +163,7 @@ func TestSystemViewsOfAnAgreement(t *testing.T) {
 	}
 	v.page("town", "/agreements", "There is no agreement that you may see")
 	v.page("city", "/find?q=city/sunny", "Used 1,000 BLOCK Ceiling 1,000 BLOCK Remaining 0 BLOCK Waiting 250 BLOCK", "Units wait on 1 meter", "An agreement cut settlement energy/2", "Version 1")
-	v.page("sunny", "/meters/"+meterA, "Units wait", "Agreed price 100 BLOCK per kWh", "Waiting 2.491 kWh for 250 BLOCK", "12.5 kWh Cut by the agreement 2.01 kWh; 2.491 kWh above the ceiling")
+	v.page("sunny", "/meters/"+meterA, "Units wait", "Agreed price 100 BLOCK per kWh", "Waiting 2.491 kWh for 250 BLOCK", "12.500 kWh Cut by the agreement 2.01 kWh; 2.491 kWh above the ceiling")
 	v.page("sunny", "/journal/"+fmt.Sprint(receipt), "up to 10.009 kWh", "Cut by the agreement 2.491 kWh above the ceiling")
 	notice := readAs[api.OneSettlement](t, v.story, "city", "/v1/settlements/energy/2").Notices[0].Leaf
 	v.page("city", "/journal/"+fmt.Sprint(notice), "Outside 0 kWh Waiting 2.491 kWh Used 1,000 BLOCK Ceiling 1,000 BLOCK", "Settlement energy/2")
