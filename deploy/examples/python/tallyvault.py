@@ -2498,6 +2498,10 @@ def _columns(db: sqlite3.Connection, table: str) -> set[str]:
     return {column[1] for column in db.execute(f"PRAGMA table_info({table})")}
 
 
+# What sqlite raises for a value that does not fit its column, such as None or a list. The transaction stays usable.
+_BAD_VALUE = (sqlite3.IntegrityError, sqlite3.InterfaceError, sqlite3.ProgrammingError, OverflowError, UnicodeError)
+
+
 class Outbox:
     """Measurements on disk (sqlite, synchronous). Any number of processes may add; only one may send.
 
@@ -2572,6 +2576,21 @@ class Outbox:
         """Stores many measurements in one transaction, all or none."""
         with self._transaction() as db:
             return [self._add(db, *row) for row in rows]
+
+    def add_each(self, rows: Iterable[tuple[str, str, int, int | None, str, str]]) -> list[int | Error]:
+        """Stores many measurements in one transaction. Returns for each its number, or the reason why it was left out."""
+        results: list[int | Error] = []
+        with self._transaction() as db:
+            # The program that sends may have corrected the clock since this one opened the outbox.
+            self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
+            for row in rows:
+                try:
+                    results.append(self._add(db, *row))
+                except Error as error:
+                    results.append(error)
+                except _BAD_VALUE as error:
+                    results.append(Error(f"a value cannot be stored: {error}"))
+        return results
 
     def _add(self, db: sqlite3.Connection, market: str, meter: str, register: int, measured_at: int | None,
              clock_sync: str, meter_status: str) -> int:
@@ -3201,32 +3220,80 @@ def _gateway(args: argparse.Namespace, clock: Clock) -> Gateway:
     return Gateway(args.outbox, Genesis.load(args.genesis, args.genesis_hash), Key.load(args.key), args.node, clock=clock, via=args.via)
 
 
+def _measurement_in(line: bytes | str, number: int, market: str) -> tuple[str, str, int, int | None, str, str]:
+    """Parses a measurement from a line of JSON."""
+    try:
+        m = _json(line, parse_float=decimal.Decimal)  # a float would round a large register
+        at = m.get("measured_at")
+        return (m.get("market", market), _string(m["meter"]), _register(m["register"]), at if at is None else _time(str(at)),
+                m.get("clock_sync", "ntp"), m.get("meter_status", "ok"))
+    except KeyError as error:
+        raise Error(f"line {number}: {error} is missing") from error
+    except Error as error:
+        raise Error(f"line {number}: {error}") from error
+    except (ValueError, TypeError, AttributeError, ArithmeticError) as error:
+        raise Error(f'line {number}: it must be like {{"meter": ..., "register": ..., "measured_at": ...}}: {error}') from error
+
+
+def _arrivals(descriptor: int) -> Iterator[dict[int, bytes]]:
+    """Yields the lines that have arrived together, by number and without blank ones. The last line needs no line break."""
+    count, rest = 0, b""
+    while chunk := os.read(descriptor, 64 << 10):
+        *lines, rest = (rest + chunk).split(b"\n")
+        yield {number: line for number, line in enumerate(lines, count + 1) if line.strip()}
+        count += len(lines)
+    if rest.strip():
+        yield {count + 1: rest}
+
+
+def _store_lines(outbox: Outbox, lines: Mapping[int, bytes], market: str) -> list[int]:
+    """Stores the good lines with one sync, and then reports the others. Returns the numbers of the readings."""
+    rows, errors, seqs = {}, {}, []
+    for number, line in lines.items():
+        try:
+            rows[number] = _measurement_in(line, number, market)
+        except Error as error:
+            errors[number] = str(error)
+    for number, result in zip(rows, outbox.add_each(rows.values())):
+        if isinstance(result, Error):
+            errors[number] = f"line {number}: {result}"
+        else:
+            seqs.append(result)
+    for number in sorted(errors):
+        _log(f"error: {errors[number]}")
+    return seqs
+
+
+def _add_arriving(args: argparse.Namespace, clock: Clock) -> int:
+    """Stores the lines of a pipe or terminal as they arrive, until its end or Ctrl-C."""
+    received = stored = last_seq = 0
+    with contextlib.closing(Outbox(args.outbox, clock)) as outbox, contextlib.suppress(KeyboardInterrupt):
+        for lines in _arrivals(sys.stdin.fileno()):
+            received += len(lines)
+            if seqs := _store_lines(outbox, lines, args.market):
+                stored += len(seqs)
+                last_seq = seqs[-1]
+    _log_stored(stored, last_seq)
+    return 0 if stored == received else 1
+
+
 def _add(args: argparse.Namespace, clock: Clock) -> int:
-    rows: list[tuple[str, str, int, int | None, str, str]] = []
     if args.meter is not None:
         if args.register is None:
             raise Error("--register is missing")
-        rows.append((args.market, args.meter, args.register, args.measured_at, "ntp", "ok"))
+        rows = [(args.market, args.meter, args.register, args.measured_at, "ntp", "ok")]
+    elif sys.stdin.seekable() and not sys.stdin.isatty():  # a file has an end, so it can be stored all or none
+        rows = [_measurement_in(line, number, args.market) for number, line in enumerate(sys.stdin, 1) if line.strip()]
     else:
-        for number, line in enumerate(sys.stdin, 1):
-            if not line.strip():
-                continue
-            try:
-                m = _json(line, parse_float=decimal.Decimal)  # a float would round a large register
-                at = m.get("measured_at")
-                rows.append((m.get("market", args.market), _string(m["meter"]), _register(m["register"]), at if at is None else _time(str(at)),
-                             m.get("clock_sync", "ntp"), m.get("meter_status", "ok")))
-            except KeyError as error:
-                raise Error(f"line {number}: {error} is missing") from error
-            except Error as error:
-                raise Error(f"line {number}: {error}") from error
-            except (ValueError, TypeError, AttributeError) as error:
-                raise Error(f'line {number}: it must be like {{"meter": ..., "register": ..., "measured_at": ...}}: {error}') from error
-    outbox = Outbox(args.outbox, clock)
-    seqs = outbox.add_all(rows)
-    outbox.close()
-    _log(f"stored {len(seqs)}" + (f": reading {seqs[0]}" if len(seqs) == 1 else ""))
+        return _add_arriving(args, clock)
+    with contextlib.closing(Outbox(args.outbox, clock)) as outbox:
+        seqs = outbox.add_all(rows)
+    _log_stored(len(seqs), seqs[-1] if seqs else 0)
     return 0
+
+
+def _log_stored(count: int, last_seq: int) -> None:
+    _log(f"stored {count}" + (f": reading {last_seq}" if count == 1 else ""))
 
 
 def _send(args: argparse.Namespace, clock: Clock) -> int:

@@ -1,14 +1,18 @@
 """Tests of tallyvault.py. Run python3 -m unittest in this directory. They use no network."""
 
+import contextlib
 import hashlib
 import json
 import os
+import selectors
+import signal
 import sqlite3
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+from typing import IO
 
 import tallyvault as tv
 
@@ -256,6 +260,85 @@ class OnDisk(unittest.TestCase):
         self.path = os.path.join(directory.name, "outbox.db")
         self.now = 1_764_000_000.0
         self.clock = tv.Clock(lambda: self.now)
+
+
+class AddedLines(OnDisk):
+    def start(self, stdin: "int | IO[bytes]" = subprocess.PIPE) -> "subprocess.Popen[bytes]":
+        add = subprocess.Popen([sys.executable, tv.__file__, "add", "--outbox", self.path], stdin=stdin, stderr=subprocess.PIPE)
+        self.addCleanup(add.__exit__, None, None, None)
+        self.addCleanup(add.kill)
+        return add
+
+    def feed(self, add: "subprocess.Popen[bytes]", data: bytes) -> None:
+        """Writes a bad line after the data. Its report follows the sync of all earlier lines."""
+        add.stdin.write(data + b"bad\n")
+        add.stdin.flush()
+        with selectors.DefaultSelector() as selector:
+            selector.register(add.stderr, selectors.EVENT_READ)
+            self.assertTrue(selector.select(30), "add waits for the end of its input")
+        self.assertRegex(add.stderr.readline(), rb"^error: line \d+: it must be like")
+
+    def readings(self) -> list[tv.Reading]:
+        with contextlib.closing(tv.Outbox(self.path)) as box:
+            return box.readings()
+
+    def test_lines_of_an_open_pipe_have_their_time_and_survive_a_kill(self) -> None:
+        add, clock = self.start(), tv.Clock()
+        times = [clock.now_ms()]
+        for meter in (b"a", b"b"):
+            self.feed(add, b'{"meter": "%s", "register": 5}\n' % meter)
+            times.append(clock.now_ms())
+        add.kill()
+        add.wait()
+        first, second = self.readings()
+        events = [times[0], first.measured_at, times[1], second.measured_at, times[2]]
+        self.assertEqual(sorted(events), events)
+
+    def test_an_open_pipe_works_beside_a_gateway_and_takes_its_clock(self) -> None:
+        add = self.start()
+        self.feed(add, b"")
+        with tv.Gateway(self.path, GENESIS, KEYS["sunny"], clock=self.clock) as gateway:
+            gateway.outbox.correct_clock(self.clock.now_ms() + 3_600_000)
+            self.feed(add, b'{"meter": "a", "register": 5}\n')
+            self.assertEqual([3_600_000], [r.correction for r in gateway.outbox.due([], 1)])
+
+    def test_ctrl_c_does_not_hide_a_bad_line(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))  # a background job ignores it
+        add = self.start()
+        self.feed(add, b"")
+        add.send_signal(signal.SIGINT)
+        self.assertEqual(1, add.wait(30))
+
+    def test_bad_lines_in_a_pipe_leave_the_others(self) -> None:
+        lines = [
+            b'{"meter": "a", "register": 1, "measured_at": 1000}',
+            b"",
+            b'{"meter": "a", "register": 2, "measured_at": 1000}',
+            b"\xff",
+            b'{"meter": "a", "register": 3, "market": null}',
+            b'{"meter": "a", "register": 4, "market": []}',
+            b'{"meter": "a", "register": ""}',
+            b'{"meter": "a", "register": 5, "measured_at": 2000}',
+        ]
+        add = self.start()
+        *errors, last = add.communicate(b"\r\n".join(lines), 30)[1].decode().splitlines()
+        self.assertEqual([f"line {n}" for n in (3, 4, 5, 6, 7)], [error.split(": ")[1] for error in errors])
+        self.assertEqual((1, "stored 2"), (add.returncode, last))
+        self.assertEqual(["1", "5"], [r.register for r in self.readings()])
+
+    def test_a_good_pipe_ends_with_its_count(self) -> None:
+        for count, log in ((0, b"stored 0\n"), (1, b"stored 1: reading 1\n"), (5000, b"stored 5000\n")):
+            add = self.start()
+            data = b"".join(b'{"meter": "a", "register": 5, "measured_at": %d}\n' % n for n in range(count))
+            self.assertEqual(log, add.communicate(data, 30)[1])
+            self.assertEqual((0, count), (add.returncode, len(self.readings())))
+
+    def test_a_file_is_stored_all_or_none(self) -> None:
+        with tempfile.TemporaryFile() as file:
+            file.write(b'{"meter": "a", "register": 5}\nbad\n')
+            file.seek(0)
+            self.assertEqual(1, self.start(file).wait(30))
+        self.assertEqual([], self.readings())
 
 
 class Stored(OnDisk):
