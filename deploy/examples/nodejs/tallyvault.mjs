@@ -58,7 +58,6 @@ import https from "node:https";
 import net from "node:net";
 import path from "node:path";
 import querystring from "node:querystring";
-import readline from "node:readline";
 import { Readable, pipeline } from "node:stream";
 import tls from "node:tls";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -2708,29 +2707,49 @@ export class Outbox {
 
   /** Stores many measurements with one sync, all or none. @param {Measurement[]} measurements */
   addAll(measurements) {
-    const rows = new Map(); // by place
-    const seqs = measurements.map((m) => {
-      const register = BigInt(m.register);
-      if (register < 0n || register >= 1n << 64n) throw new TallyvaultError(`register ${register} does not fit into 64 bits`);
-      const stamped = m.measuredAt === undefined;
-      const measuredAt = stamped ? this.clock.nowMs() : m.measuredAt;
-      if (!Number.isSafeInteger(measuredAt)) throw new TallyvaultError(`time ${measuredAt} is not in unix milliseconds`);
-      const place = `${m.meter} ${measuredAt}`;
-      const known = this.#rows.get(this.#places.get(place)) ?? rows.get(place);
-      if (known && known.register !== String(register)) {
-        throw new TallyvaultError(`meter ${m.meter} had register ${known.register} at ${measuredAt} before, now ${register}`);
-      }
-      if (known) return known.seq;
-      rows.set(place, {
-        seq: this.#last + rows.size + 1, market: m.market, meter: m.meter, register: String(register), measuredAt,
-        clockSync: m.clockSync ?? "ntp", meterStatus: m.meterStatus ?? "ok", correction: stamped ? this.clock.correctionMs : null,
-        fate: FATE.stored, nonce: null, identity: null, command: null, number: null, detail: "", recovery: "", code: "", skewed: 0,
-        acceptedLeaf: null, leaf: null, settlement: null, net: null, final: false,
-      });
-      return this.#last + rows.size;
-    });
+    const rows = new Map();
+    const seqs = measurements.map((m) => this.#stage(m, rows));
     this.#write([...rows.values()].map((row) => ({ add: row })));
     return seqs;
+  }
+
+  /**
+   * Stores many measurements with one sync.
+   * @param {Measurement[]} measurements
+   * @returns {(number | TallyvaultError)[]} for each its number, or the reason why it was left out
+   */
+  addEach(measurements) {
+    const rows = new Map();
+    const results = measurements.map((m) => resultOrError(() => this.#stage(m, rows)));
+    this.#write([...rows.values()].map((row) => ({ add: row })));
+    return results;
+  }
+
+  /**
+   * Checks a measurement and, if it is new, puts it among the rows of the next write.
+   * @param {Measurement} m
+   * @param {Map<string, Omit<Reading, "envelope">>} rows by place
+   * @returns {number} its number in this outbox
+   */
+  #stage(m, rows) {
+    const register = BigInt(m.register);
+    if (register < 0n || register >= 1n << 64n) throw new TallyvaultError(`register ${register} does not fit into 64 bits`);
+    const stamped = m.measuredAt === undefined;
+    const measuredAt = stamped ? this.clock.nowMs() : m.measuredAt;
+    if (!Number.isSafeInteger(measuredAt)) throw new TallyvaultError(`time ${measuredAt} is not in unix milliseconds`);
+    const place = `${m.meter} ${measuredAt}`;
+    const known = this.#rows.get(this.#places.get(place)) ?? rows.get(place);
+    if (known && known.register !== String(register)) {
+      throw new TallyvaultError(`meter ${m.meter} had register ${known.register} at ${measuredAt} before, now ${register}`);
+    }
+    if (known) return known.seq;
+    rows.set(place, {
+      seq: this.#last + rows.size + 1, market: m.market, meter: m.meter, register: String(register), measuredAt,
+      clockSync: m.clockSync ?? "ntp", meterStatus: m.meterStatus ?? "ok", correction: stamped ? this.clock.correctionMs : null,
+      fate: FATE.stored, nonce: null, identity: null, command: null, number: null, detail: "", recovery: "", code: "", skewed: 0,
+      acceptedLeaf: null, leaf: null, settlement: null, net: null, final: false,
+    });
+    return this.#last + rows.size;
   }
 
   /** @returns {Reading[]} in the order in which they were stored */
@@ -2961,6 +2980,21 @@ function afterRecovery(row, kept) {
 
 const byMeter = (a, b) => (a.meter < b.meter ? -1 : Number(a.meter > b.meter));
 
+/**
+ * Calls a function, and returns a TallyvaultError instead of throwing it.
+ * @template T
+ * @param {() => T} call
+ * @returns {T | TallyvaultError}
+ */
+function resultOrError(call) {
+  try {
+    return call();
+  } catch (error) {
+    if (error instanceof TallyvaultError) return error;
+    throw error;
+  }
+}
+
 const checksum = (bytes) => sha256(bytes).subarray(0, 8).toString("hex");
 
 function lineOf(changes) {
@@ -2987,7 +3021,8 @@ function lock(file) {
     if (holder > 0 && isAlive(holder)) break;
     fs.rmSync(file, { force: true });
   }
-  throw new TallyvaultError(`another program already uses ${file.replace(/\.lock$/, "")}`);
+  throw new TallyvaultError(`another program already uses ${file.replace(/\.lock$/, "")}; stop it first. `
+    + 'To store and send at the same time, pipe the measurements to "run" instead of "add"');
 }
 
 function isAlive(pid) {
@@ -3500,6 +3535,7 @@ function measurementIn(line, number, market) {
     const m = strictJSON(line, false);
     check(isObject(m) && m.meter && m.register !== undefined, m, "meter or register is missing");
     if (typeof m.register === "number") integer(m.register);
+    else check(isString(m.register) && m.register.trim() !== "", m, "the register is not a number"); // BigInt makes 0 of "" and false
     return {
       market: m.market ?? market, meter: string(m.meter), register: BigInt(m.register), clockSync: m.clock_sync, meterStatus: m.meter_status,
       measuredAt: m.measured_at === undefined ? undefined : timeOf(String(m.measured_at)),
@@ -3566,18 +3602,78 @@ function logObstacle({ obstacle }) {
   if (obstacle) log(`no answer: ${obstacle.message}`);
 }
 
-/** Yields measurements from JSON lines. Calls onError for each invalid line. */
-async function* measurementsIn(stream, market, onError) {
-  let number = 0;
-  for await (const line of readline.createInterface({ input: stream, crlfDelay: Infinity })) {
-    number++;
-    if (line.trim() === "") continue;
-    try {
-      yield measurementIn(line, number, market);
-    } catch (error) {
-      onError(error);
-    }
+/** @typedef {{number: number, text: string}} Line */
+
+/**
+ * Yields the lines that have arrived together, without blank ones. The last line needs no line break.
+ * @param {Readable} stream
+ * @returns {AsyncGenerator<Line[]>}
+ */
+async function* arrivalsIn(stream) {
+  let count = 0;
+  let rest = "";
+  for await (const chunk of stream.setEncoding("utf8")) {
+    const texts = (rest + chunk).split(/\r?\n|\r(?!$)/); // a CR at the end may be half of a CRLF
+    rest = texts.pop();
+    yield texts.map((text, i) => ({ number: count + i + 1, text })).filter(({ text }) => text.trim() !== "");
+    count += texts.length;
   }
+  if (rest.trim() !== "") yield [{ number: count + 1, text: rest }];
+}
+
+/**
+ * Stores the good lines with one sync.
+ * @param {Outbox} outbox
+ * @param {Line[]} lines
+ * @param {string} market
+ * @returns {{seqs: number[], errors: string[]}} the numbers of the readings, and a message for each other line
+ */
+function storeLines(outbox, lines, market) {
+  const good = [];
+  const errors = new Map(); // by the number of the line
+  for (const { number, text } of lines) {
+    const measurement = resultOrError(() => measurementIn(text, number, market));
+    if (measurement instanceof TallyvaultError) errors.set(number, measurement.message);
+    else good.push({ number, measurement });
+  }
+  const seqs = [];
+  for (const [i, result] of outbox.addEach(good.map((line) => line.measurement)).entries()) {
+    const { number } = good[i];
+    if (result instanceof TallyvaultError) errors.set(number, `line ${number}: ${result.message}`);
+    else seqs.push(result);
+  }
+  return { seqs, errors: lines.flatMap(({ number }) => errors.get(number) ?? []) };
+}
+
+/**
+ * Stores the lines of a pipe or terminal as they arrive.
+ * @param {{outbox: string, market: string}} flags
+ * @param {Clock} clock
+ * @returns {Promise<number>} the exit status
+ */
+async function addArriving(flags, clock) {
+  let [received, stored, lastSeq] = [0, 0, 0];
+  let outbox;
+  try {
+    for await (const lines of arrivalsIn(process.stdin)) {
+      outbox ??= new Outbox(flags.outbox, clock); // no earlier, because the producer may read this outbox first
+      const { seqs, errors } = storeLines(outbox, lines, flags.market);
+      for (const message of errors) log(`error: ${message}`);
+      received += lines.length;
+      stored += seqs.length;
+      lastSeq = seqs.at(-1) ?? lastSeq;
+    }
+    outbox ??= new Outbox(flags.outbox, clock); // an empty input also creates the file
+  } finally {
+    outbox?.close();
+  }
+  logStored(stored, lastSeq);
+  return stored === received ? 0 : 1;
+}
+
+/** @param {number} count @param {number | undefined} lastSeq @returns {void} */
+function logStored(count, lastSeq) {
+  log(`stored ${count}` + (count === 1 ? `: reading ${lastSeq}` : ""));
 }
 
 const VERBS = {
@@ -3588,12 +3684,15 @@ const VERBS = {
       if (!/^[0-9]{1,20}$/.test(flags.register)) throw new Usage("--register is a whole number of the meter's smallest unit");
       const at = flags["measured-at"];
       measurements.push({ market: flags.market, meter: flags.meter, register: flags.register, measuredAt: at && timeOf(at) });
+    } else if (fs.fstatSync(0).isFile()) { // a file has an end, so it can be stored all or none
+      for await (const lines of arrivalsIn(process.stdin)) {
+        for (const { number, text } of lines) measurements.push(measurementIn(text, number, flags.market));
+      }
     } else {
-      const onError = (error) => { throw error; };
-      for await (const measurement of measurementsIn(process.stdin, flags.market, onError)) measurements.push(measurement);
+      return addArriving(flags, clock);
     }
     const seqs = withOutbox(flags, clock, (outbox) => outbox.addAll(measurements));
-    log(`stored ${seqs.length}` + (seqs.length === 1 ? `: reading ${seqs[0]}` : ""));
+    logStored(seqs.length, seqs.at(-1));
     return 0;
   },
 
@@ -3620,17 +3719,9 @@ const VERBS = {
 
   run: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => {
     const every = secondsOf(flags.every, 10);
-    const onError = (error) => {
-      if (!(error instanceof TallyvaultError)) throw error;
-      log(error.message);
-    };
     (async () => {
-      for await (const measurement of measurementsIn(process.stdin, flags.market, onError)) {
-        try {
-          gateway.outbox.add(measurement);
-        } catch (error) {
-          onError(error);
-        }
+      for await (const lines of arrivalsIn(process.stdin)) {
+        for (const message of storeLines(gateway.outbox, lines, flags.market).errors) log(message);
       }
     })();
     for (;;) {

@@ -1,11 +1,13 @@
 // Tests of tallyvault.mjs. Run node --test in this directory. They use no network.
 
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import crypto from "node:crypto";
+import { once } from "node:events";
 import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
+import readline from "node:readline";
 import { afterEach, beforeEach, describe, it } from "node:test";
 
 import { Cluster, file, genesis, here, keys, people, sunny, vectors } from "./fixtures.mjs";
@@ -226,6 +228,80 @@ function onDisk() {
 }
 
 const m = (meter, register, measuredAt) => ({ market: "energy", meter, register, measuredAt });
+
+describe("added lines", { timeout: 60_000 }, () => {
+  onDisk();
+
+  /** @param {string} verb @returns {string[]} */
+  const words = (verb) => [path.join(here, "tallyvault.mjs"), verb, "--outbox", outboxFile];
+
+  /** @param {string} verb @param {import("node:child_process").SpawnSyncOptions} [options] */
+  const run = (verb, options) => spawnSync(process.execPath, words(verb), { ...options, encoding: "utf8" });
+
+  /** @returns {tv.Reading[]} */
+  function readings() {
+    const outbox = new tv.Outbox(outboxFile);
+    outbox.close();
+    return outbox.readings();
+  }
+
+  it("of an open pipe have their time and survive a kill", async () => {
+    const add = spawn(process.execPath, words("add"), { timeout: 30_000 });
+    const closed = once(add, "close");
+    const reports = readline.createInterface({ input: add.stderr })[Symbol.asyncIterator]();
+    const times = [Date.now()];
+    try {
+      for (const meter of ["a", "b"]) {
+        add.stdin.write(`{"meter": "${meter}", "register": 5}\nbad\n`); // the report follows the sync of all earlier lines
+        assert.match((await reports.next()).value, /^error: line \d+: it must be like/);
+        times.push(Date.now());
+      }
+      assert.match(run("show").stderr, /another program already uses .* to "run" instead of "add"/);
+    } finally {
+      add.kill("SIGKILL");
+      await closed;
+    }
+    const [first, second] = readings();
+    const events = [times[0], first.measuredAt, times[1], second.measuredAt, times[2]];
+    assert.deepEqual(events, [...events].sort((a, b) => a - b));
+  });
+
+  it("of a pipe are stored in spite of bad ones", () => {
+    const lines = [
+      '{"meter": "a", "register": 1, "measured_at": 1000}',
+      "",
+      '{"meter": "a", "register": 2, "measured_at": 1000}',
+      "bad",
+      '{"meter": "a", "register": -1}',
+      '{"meter": "a", "register": ""}',
+      '{"meter": "a", "register": 5, "measured_at": 2000}',
+    ];
+    const { status, stderr } = run("add", { input: lines.join("\r\n") });
+    assert.deepEqual(stderr.match(/(?<=^error: line )\d+|^stored.*/gm), ["3", "4", "5", "6", "stored 2"]);
+    assert.equal(status, 1);
+    assert.deepEqual(readings().map((r) => r.register), ["1", "5"]);
+  });
+
+  it("of a good pipe are counted, and share their syncs", () => {
+    for (const [count, log] of [[0, "stored 0\n"], [1, "stored 1: reading 1\n"], [5000, "stored 5000\n"]]) {
+      const input = Array.from({ length: count }, (_, n) => `{"meter": "a", "register": 5, "measured_at": ${n}}\n`).join("");
+      const { status, stderr } = run("add", { input });
+      assert.deepEqual([status, stderr], [0, log]);
+      assert.ok(fs.readFileSync(outboxFile, "utf8").split("\n").length < 500);
+      assert.equal(readings().length, count);
+    }
+  });
+
+  it("of a file are stored all or none", () => {
+    const name = path.join(directory, "lines");
+    fs.writeFileSync(name, '{"meter": "a", "register": 5}\nbad\n');
+    const descriptor = fs.openSync(name, "r");
+    const { status, stderr } = run("add", { stdio: [descriptor, "pipe", "pipe"] });
+    fs.closeSync(descriptor);
+    assert.match(stderr, /^error: line 2: /);
+    assert.deepEqual([status, readings()], [1, []]);
+  });
+});
 
 describe("outbox", () => {
   onDisk();
