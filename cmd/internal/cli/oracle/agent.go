@@ -1,24 +1,14 @@
 package oracle
 
 import (
-	"errors"
-	"fmt"
-	"log/slog"
-	"net"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/urfave/cli/v2"
-	"golang.org/x/sync/errgroup"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/agent"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func oracleAgentCommand() *cli.Command {
@@ -95,15 +85,11 @@ func oracleAgent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	log, level, err := shell.Logger(c)
+	service, err := shell.NewService(c)
 	if err != nil {
 		return err
 	}
-	noMember := shell.WhenNoMember(func(reason error) {
-		_, next := words.Cause(reason)
-		log.Warn("no node of the committee responds", "error", reason, "next", next)
-	})
-	node, err := shell.DialWith(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: noMember}, &key)
+	node, err := service.Dial(c, &key)
 	if err != nil {
 		return err
 	}
@@ -113,8 +99,8 @@ func oracleAgent(c *cli.Context) error {
 		return err
 	}
 	config := agent.Config{
-		Client: node, Signer: key.Signer, VotesPerCommand: shell.MostRows(c, oracle.MaxAttested), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: log,
-		VoteAtOnce: c.Bool("vote-at-once"),
+		Client: node, Signer: key.Signer, VotesPerCommand: shell.MostRows(c, oracle.MaxAttested), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: service.Log,
+		VoteAtOnce: c.Bool("vote-at-once"), Registry: service.Registry,
 	}
 	if path := c.String("decision-log"); path != "" {
 		config.Decisions, err = agent.OpenDecisions(path, agent.LogOptions{Bytes: c.Int64("decision-log-bytes"), Files: c.Int("decision-log-files")})
@@ -123,44 +109,12 @@ func oracleAgent(c *cli.Context) error {
 		}
 		defer func() { _ = config.Decisions.Close() }() // each decision was synced when it was written
 	} else {
-		log.Warn("without --decision-log, an agent that is killed while it votes may contradict itself after its restart")
+		service.Log.Warn("without --decision-log, an agent that is killed while it votes may contradict itself after its restart")
 	}
 	shell.PrintMessage(c, "Voting on readings of %s as %s until stopped.\n", strings.Join(policy.Markets(), ", "), key)
-	return runAgent(c, config, level)
-}
-
-// runAgent runs the agent and its listener for health checks and metrics.
-func runAgent(c *cli.Context, config agent.Config, level *slog.LevelVar) error {
-	registry := prometheus.NewRegistry()
-	config.Registry = registry
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	a, err := agent.New(config)
 	if err != nil {
 		return err
 	}
-	var listener net.Listener
-	if address := c.String("ops-addr"); address != "" {
-		if listener, err = net.Listen("tcp", address); err != nil {
-			return fmt.Errorf("--ops-addr: %w", err)
-		}
-		if err := shell.Printf(c, "ops http://%s\n", listener.Addr()); err != nil {
-			return errors.Join(err, listener.Close())
-		}
-	}
-	group, ctx := errgroup.WithContext(c.Context)
-	group.Go(func() error {
-		if err := a.Run(ctx); err != nil {
-			return err
-		}
-		return ctx.Err()
-	})
-	if listener != nil {
-		ops := transport.OpsServer{Ready: a.Ready, Gatherer: registry, Logger: config.Logger, Level: level, Hosts: shell.OpsHosts(c)}
-		group.Go(func() error { return ops.Run(ctx, listener) })
-	}
-	if err := group.Wait(); err != nil && c.Context.Err() == nil {
-		return err
-	}
-	config.Logger.Info("stopped in order")
-	return nil
+	return service.Run(c, a.Run, a.Ready)
 }
