@@ -39,7 +39,7 @@ var internalLimits = []internalGroup{
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRowAge client.longestPause
-		client.maxStalls client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
+		client.maxStalls client.mostDoublings device.longestPause outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
 		cmd/internal/base/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
