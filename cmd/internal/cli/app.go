@@ -49,6 +49,7 @@ Save cluster and key:     tallyvault use --genesis FILE --key FILE
 Submit a meter reading:   tallyvault energy submit-reading --help
                           (also storage, compute, ad, and the id of any other market)
 Import a file of them:    tallyvault energy import --help
+Connect a meter:          tallyvault energy gateway --help
 Verify a receipt:         tallyvault receipt verify --help
 
 You can set a flag with an environment variable as well: --ops-addr is

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/gateway"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -51,7 +52,7 @@ func TradeCommand(market string) *cli.Command {
 		Name:        market,
 		Usage:       fmt.Sprintf("submit readings of a %s, in %s", row.Noun, row.Unit),
 		Hidden:      !known,
-		Subcommands: []*cli.Command{submitReadingCommand(row)},
+		Subcommands: []*cli.Command{submitReadingCommand(row), gateway.Command(row)},
 	}
 	if _, err := intake.Decimals(row.Unit, preset.Decimals); err == nil || !known { // the files contain energy
 		command.Subcommands = append(command.Subcommands, importer.Command(market), importer.FormatsCommand(market))

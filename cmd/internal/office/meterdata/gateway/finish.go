@@ -1,0 +1,107 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/wait"
+)
+
+// finishEvery is the pause between two checks for unsent readings after the end of the input.
+const finishEvery = 100 * time.Millisecond
+
+// UnfinishedError lists the values of an ended input that the cluster has not accepted.
+type UnfinishedError struct {
+	Reasons []string
+	// OnlyUnsent means that all values are in the outbox, and the next run sends them.
+	OnlyUnsent bool
+}
+
+func (e *UnfinishedError) Error() string {
+	return "the input has ended, but " + strings.Join(e.Reasons, "; ")
+}
+
+// finish sends what the gateway has after the end of the input.
+func (g *Gateway) finish(ctx context.Context) error {
+	deadline := g.config.Client.Now().Add(g.config.Timeout).UnixMilli()
+	unsent, err := g.drain(ctx, deadline)
+	if err != nil {
+		return err
+	}
+	if unsent == 0 { // an exchange may have been approved since the last run
+		if err := g.lookAtFalls(ctx); err != nil {
+			return err
+		}
+		if unsent, err = g.drain(ctx, deadline); err != nil {
+			return err
+		}
+	}
+	reasons := g.leftOut()
+	onlyUnsent := len(reasons) == 0
+	if unsent > 0 {
+		reasons = append(reasons, fmt.Sprintf("the outbox keeps %s for the next run", phrase.Count(uint64(unsent), "unsent reading")))
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	return &UnfinishedError{Reasons: reasons, OnlyUnsent: onlyUnsent}
+}
+
+// drain waits until all readings are sent that are due by the deadline, and returns the number of unsent ones.
+func (g *Gateway) drain(ctx context.Context, deadline int64) (unsent int, err error) {
+	for range wait.Ticks(ctx, finishEvery) {
+		now, waiting := g.config.Client.Now().UnixMilli(), false
+		for _, m := range g.meters {
+			m.releaseWaiting(now)
+			g.touch(m)
+			if due := m.waitingUntil(); due != 0 && due <= deadline {
+				waiting = true
+			}
+		}
+		if err := g.commit(); err != nil {
+			return 0, err
+		}
+		if unsent, err = g.reportBacklog(); err != nil {
+			return 0, err
+		}
+		if now > deadline || unsent == 0 && !waiting {
+			break
+		}
+	}
+	return unsent, nil
+}
+
+func (g *Gateway) lookAtFalls(ctx context.Context) error {
+	l, err := g.newLook(func(m *served) bool { return m.fall != nil })
+	if err != nil || len(l.asked) == 0 {
+		return err
+	}
+	g.readTerms(ctx, l)
+	return g.applyLook(l)
+}
+
+// leftOut describes the values of this run that are in no accepted or unsent reading.
+func (g *Gateway) leftOut() (reasons []string) {
+	if g.ignored > 0 {
+		reasons = append(reasons, phrase.Count(uint64(g.ignored), "line")+" had no usable value")
+	}
+	if lost := g.refused.Load(); lost > 0 {
+		reasons = append(reasons, phrase.Count(uint64(lost), "reading")+" did not count; the log has the cause")
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.meters)) {
+		m := g.meters[id]
+		if due := m.waitingUntil(); due != 0 {
+			reasons = append(reasons, fmt.Sprintf("the last value of meter %s is not stored, because its next reading is due at %s", id, words.Time(due)))
+		}
+		if m.fall != nil {
+			reasons = append(reasons, fmt.Sprintf("the values of meter %s are held, because its counter fell", id))
+		}
+	}
+	return reasons
+}

@@ -1,0 +1,197 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/device"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/outbox"
+)
+
+const (
+	// repeatEvery is the pause before the log repeats a warning.
+	repeatEvery = 10 * time.Minute
+	// fewMeters is the number of meters up to which every reading is logged at the level info.
+	fewMeters = 16
+	// silentAfter is the time without a value that causes a warning, unless two intervals are longer.
+	silentAfter = time.Minute
+)
+
+var errNotConnected = errors.New("not connected yet")
+
+// limitedLog counts events, so that a device cannot flood the log.
+type limitedLog map[string]*repetitions
+
+type repetitions struct {
+	logged time.Time
+	since  int
+}
+
+// count counts an event. If it is due to be logged, times is the number of such events since the last line.
+func (l limitedLog) count(key string) (times int, due bool) {
+	r := l[key]
+	if r == nil {
+		r = new(repetitions)
+		l[key] = r
+	}
+	r.since++
+	if time.Since(r.logged) < repeatEvery {
+		return 0, false
+	}
+	times = r.since
+	*r = repetitions{logged: time.Now()}
+	return times, true
+}
+
+func quantity(register uint64, terms api.Meter) string {
+	return unit.Quantity(register, terms.Decimals, terms.Unit)
+}
+
+// Ready returns the failure of a source, or nil if all work. An unreachable cluster is no failure: the readings are safe.
+func (g *Gateway) Ready() error { return *g.unready.Load() }
+
+func (g *Gateway) updateReady() {
+	var unready error
+	down := 0
+	for _, source := range slices.Sorted(maps.Keys(g.failures)) {
+		if failure := g.failures[source]; failure != nil {
+			unready = fmt.Errorf("%s: %w", source, failure)
+			down++
+		}
+	}
+	g.metrics.sourcesDown.Set(float64(down))
+	g.unready.Store(&unready)
+}
+
+func (g *Gateway) reportSource(source string, failure error) {
+	worked := g.failures[source] == nil
+	if failure == nil && worked {
+		return
+	}
+	g.failures[source] = failure
+	g.updateReady()
+	if failure == nil {
+		g.config.Logger.Info("connected to the source", "address", source)
+	} else if times, due := g.log.count(source); due || worked {
+		g.config.Logger.Warn("the source fails; trying again", "address", source, "error", failure, "times", max(times, 1))
+	}
+}
+
+func (g *Gateway) reportIgnored(e event) {
+	fault := e.problem.Fault
+	g.ignored++
+	g.metrics.messages.WithLabelValues(string(fault)).Inc()
+	level := slog.LevelWarn
+	if fault == device.Repeated { // brokers send one after each subscription
+		level = g.readingLevel()
+	}
+	times, due := g.log.count(e.meter + " " + string(fault))
+	if !due {
+		level, times = slog.LevelDebug, 1
+	}
+	g.config.Logger.Log(context.Background(), level, "ignored a message", "meter", e.meter, "reason", fault, "error", e.problem.Detail, "times", times)
+}
+
+// reportValue reports a value and its effect. before is the track without the value.
+func (g *Gateway) reportValue(m *served, value sample, effect step, before track) {
+	g.metrics.usable.Inc()
+	g.metrics.lastValue.WithLabelValues(m.ID).Set(float64(value.MeasuredAt / 1000))
+	if effect == stepUsual {
+		return
+	}
+	log := g.config.Logger.With("meter", m.ID, "value", quantity(value.Register, m.terms), "before", quantity(before.last.Register, m.terms))
+	if effect == stepReturned && m.advised != (sample{}) {
+		m.advised = sample{}
+		g.config.Advise(fmt.Sprintf("The counter of meter %s has returned, and its readings are sent again. Do not approve the exchange.\n", m.ID))
+	}
+	times, due := g.log.count(fmt.Sprint(m.ID, " ", effect))
+	switch {
+	case !due:
+	case effect == stepFell:
+		log.Warn("the counter fell; its values are held until it returns or the admins exchange the meter", "times", times)
+	case effect == stepReturned:
+		counted := before.fall.High.Register - before.fall.Held[0].Register
+		log.Info("the counter has returned; readings are sent again", "counted_while_low", quantity(counted, m.terms), "times", times)
+	case effect == stepAboveCapacity:
+		log.Warn("the counter rose by more than the meter's capacity, so the oracles may reject or exclude it",
+			"next", "check the unit and the field, and that the meter was registered with this counter", "times", times)
+	}
+}
+
+// readingLevel is the level of the lines about single readings.
+func (g *Gateway) readingLevel() slog.Level {
+	if len(g.config.Meters) > fewMeters {
+		return slog.LevelDebug
+	}
+	return slog.LevelInfo
+}
+
+func (g *Gateway) reportStored(m outbox.Measurement) {
+	g.metrics.readings.WithLabelValues(string(outbox.Stored)).Inc()
+	value := quantity(m.Register, g.meters[m.Meter].terms)
+	g.config.Logger.Log(context.Background(), g.readingLevel(), "reading stored", "meter", m.Meter, "value", value)
+}
+
+func (g *Gateway) reportDropped(readings int, cause error) {
+	g.refused.Add(int64(readings))
+	g.metrics.readings.WithLabelValues(stageDropped).Add(float64(readings))
+	if times, due := g.log.count(stageDropped); due {
+		g.config.Logger.Error("readings are dropped; the next stored one of each meter includes their units", "error", cause, "times", times)
+	}
+}
+
+// reportStage reports the progress of a reading. The goroutines of the outbox call it.
+func (g *Gateway) reportStage(s outbox.Status) {
+	// Each stage comes again when it is final, and with each dispute.
+	if isRepeated := s.Final || s.Disputes > 0 || s.Refunded > 0; isRepeated || !slices.Contains(countedStages, s.Stage) {
+		return
+	}
+	g.metrics.readings.WithLabelValues(string(s.Stage)).Inc()
+	switch s.Stage {
+	case outbox.Refused:
+		g.refused.Add(1)
+		g.config.Logger.Warn("reading refused", "meter", s.Meter, "code", s.Code, "reason", s.Reason)
+	case outbox.Rejected, outbox.QuorumFailed:
+		g.config.Logger.Warn("reading not credited", "meter", s.Meter, "reading", s.Number, "status", s.Stage, "reason", s.Reason,
+			"next", advice.Command("explain", "reading/"+fsm.NumberKey(s.Market, s.Number)).String())
+	default:
+		g.config.Logger.Log(context.Background(), g.readingLevel(), "reading "+string(s.Stage), "meter", s.Meter, "reading", s.Number)
+	}
+}
+
+// reportBacklog reports meters that are silent, held or refused, and returns the number of unsent readings.
+func (g *Gateway) reportBacklog() (unsent int, err error) {
+	held := 0
+	for id, m := range g.meters {
+		count, oldest, err := g.box.Unsent(id)
+		if err != nil {
+			return 0, err
+		}
+		unsent += count
+		if m.fall != nil {
+			held++
+		}
+		if oldest.Code != "" {
+			if _, due := g.log.count(id + " " + oldest.Code); due {
+				g.config.Logger.Warn("the cluster refuses readings for now; they stay in the outbox", "meter", id, "code", oldest.Code, "reason", oldest.Reason)
+			}
+		}
+		if limit := max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond); time.Since(m.heard) > limit {
+			if _, due := g.log.count(id + " silent"); due {
+				g.config.Logger.Warn("the meter has sent no value", "meter", id, "within", limit, "next", "check the device, the topic and the field")
+			}
+		}
+	}
+	g.metrics.unsent.Set(float64(unsent))
+	g.metrics.held.Set(float64(held))
+	return unsent, nil
+}

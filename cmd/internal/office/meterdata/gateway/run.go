@@ -1,0 +1,155 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/tallyvault/tallyvault/transport/client/outbox"
+)
+
+// ticksEvery is the pace of the work that no message causes.
+const ticksEvery = time.Second
+
+// Run stores and sends readings until ctx ends. If all input ends before, it sends the rest, and returns an
+// [*UnfinishedError] unless the cluster has accepted all values.
+func (g *Gateway) Run(ctx context.Context) error {
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	group, running := errgroup.WithContext(running)
+	events := make(chan event, queuedEvents)
+	ended := make(chan struct{})
+	group.Go(func() error { return g.box.Run(running) })
+	group.Go(func() error {
+		defer close(ended)
+		return listen(running, g.feeds, g.config.Client.Now, events)
+	})
+	group.Go(func() error {
+		defer stop()
+		if err := g.serve(running, events, ended); err != nil || running.Err() != nil {
+			return err
+		}
+		return g.finish(running)
+	})
+	return group.Wait()
+}
+
+// serve handles events until the sources have ended. Only this goroutine uses the meters.
+func (g *Gateway) serve(ctx context.Context, events <-chan event, ended <-chan struct{}) error {
+	ticker := time.NewTicker(ticksEvery)
+	defer ticker.Stop()
+	var looked <-chan *look // nil unless a look is under way
+	for {
+		var err error
+		select {
+		case e := <-events:
+			g.take(e)
+			g.takeQueued(events)
+		case <-ticker.C:
+			g.takeQueued(events) // a queued value must not pass for silence
+			if err = g.tick(); err == nil && looked == nil {
+				looked, err = g.startLook(ctx)
+			}
+		case l := <-looked:
+			looked, err = nil, g.applyLook(l)
+		case <-ended:
+			g.takeQueued(events)
+			return g.commit()
+		}
+		if err != nil {
+			return err
+		}
+		if err := g.commit(); err != nil {
+			return err
+		}
+	}
+}
+
+// takeQueued takes the events that are waiting, so that one write covers them all.
+func (g *Gateway) takeQueued(events <-chan event) {
+	for range len(events) {
+		g.take(<-events)
+	}
+}
+
+func (g *Gateway) take(e event) {
+	if e.isState {
+		g.reportSource(e.source, e.failure)
+		return
+	}
+	m := g.meters[e.meter]
+	var register uint64
+	if e.problem == nil {
+		register, e.problem = m.register(e.number, m.terms)
+	}
+	if e.problem != nil {
+		g.reportIgnored(e)
+		return
+	}
+	before := m.track
+	value := sample{Register: register, MeasuredAt: e.at.UnixMilli()}
+	g.reportValue(m, value, m.observe(value), before)
+	m.heard = time.Now()
+	g.touch(m)
+}
+
+// touch notes a meter for the next commit, if it has something to write.
+func (g *Gateway) touch(m *served) {
+	if m.changed || len(m.readings) > 0 {
+		g.touched[m] = true
+	}
+}
+
+func (g *Gateway) tick() error {
+	now := g.config.Client.Now().UnixMilli()
+	for _, m := range g.meters {
+		m.closeSilentInterval(now)
+		g.touch(m)
+	}
+	_, err := g.reportBacklog()
+	return err
+}
+
+// commit writes the new readings, and then the changed falls.
+func (g *Gateway) commit() error {
+	var measurements []outbox.Measurement
+	var changed []*track
+	for m := range g.touched {
+		for _, r := range m.readings {
+			measurements = append(measurements, outbox.Measurement{
+				Market: g.config.Market, Meter: m.ID, Register: r.Register, MeasuredAt: time.UnixMilli(r.MeasuredAt),
+				ClockSync: "unstated", MeterStatus: "unstated",
+			})
+		}
+		if m.changed {
+			changed = append(changed, &m.track)
+		}
+		m.readings, m.changed = nil, false
+	}
+	clear(g.touched)
+	if err := g.store(measurements); err != nil {
+		return err
+	}
+	return g.state.save(changed)
+}
+
+func (g *Gateway) store(measurements []outbox.Measurement) error {
+	if len(measurements) == 0 {
+		return nil
+	}
+	err := g.box.Store(measurements...)
+	if errors.Is(err, outbox.ErrFull) { // the gateway must go on sending, to make room
+		g.reportDropped(len(measurements), err)
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("storing readings in %s: %w", g.config.Outbox, err)
+	}
+	for _, m := range measurements {
+		g.reportStored(m)
+	}
+	return nil
+}
