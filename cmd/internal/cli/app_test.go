@@ -63,8 +63,8 @@ func TestOneNameIsOneKindOfSetting(t *testing.T) {
 	// --decimals are also columns of a CSV file. --from and --to are readings of a vote or days of the
 	// books, and --readings and --meters are numbers in a benchmark. --node and --journal are lists where a committee
 	// is founded or recovered. --every is also the period of a recurring payment, such as month.
-	// The --after of a proposal counts only on the command line.
-	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters", "every", "after"}
+	// The --after of a proposal counts only on the command line. The --dispute of oracle check has a variable of its own.
+	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters", "every", "after", "dispute"}
 	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
 		for _, f := range c.Flags {
 			flag := f.Names()[0]

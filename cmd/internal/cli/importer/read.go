@@ -73,6 +73,12 @@ func understand(file intervals.File, named []NamedSeries) understood {
 	return u
 }
 
+// Describe states in three lines how the selected meters of a file were read.
+func Describe(file intervals.File, named []NamedSeries) string {
+	i := newImported(file, named)
+	return i.Read.text(len(i.Meters), i.From, i.To)
+}
+
 var kindWords = map[string]string{
 	string(intervals.IntervalEnergy): "energy of each interval", string(intervals.AveragePower): "average power of each interval",
 	string(intervals.RegisterValue): "readings of a register",

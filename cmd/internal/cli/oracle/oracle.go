@@ -29,7 +29,7 @@ func Command() *cli.Command {
 		Name:  "oracle",
 		Usage: "vote on readings as an oracle, and register and list oracles",
 		Subcommands: []*cli.Command{
-			oracleAttestCommand(), oracleAgentCommand(), oracleExplainCommand(), oraclePolicyCommand(),
+			oracleAttestCommand(), oracleAgentCommand(), oracleCheckCommand(), oracleExplainCommand(), oraclePolicyCommand(),
 			oracleReadingsCommand(), keys.RegisterCommand("oracle"), keys.PartyListCommand("oracle"), keys.RemoveCommand("oracle"), oracleWeightCommand(), keys.OracleRecordCommand(),
 		},
 	}

@@ -18,9 +18,7 @@ var (
 	// otherStatuses are not those of a reading.
 	otherStatuses = listOf("payment- pay invoice- bill- marital employment loan kyc")
 
-	// soundWords say that a value was measured. In a column of statuses, every other word needs a decision.
-	soundWords = listOf(`ok okay active on online connected actual a valid validated verified measured metered read real normal good working operational
-		functional new in service revenue quality raw approved confirmed complete paid unpaid actif activo ativo aktiv reel w gemessen wahr`)
+	soundWords = listOf(portalcsv.MeasuredWords)
 	// doubtfulWords show a status under any title.
 	doubtfulWords = listOf(`est estimat- estimad- estime- geschatzt- ersatzwert- substitut- interpolat- extrapolat- assumed fault- defect- defekt- broken disconnect-
 		tamper- bypass- inactive suspended offline invalid void voided cancelled canceled`)

@@ -1,0 +1,210 @@
+package crosscheck
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+)
+
+// Reason says why a settlement was not compared.
+type Reason string
+
+// The reasons.
+const (
+	OutsideFile Reason = "outside_file"
+	Gap         Reason = "gap"
+	Estimate    Reason = "estimate"
+	// EarlierUnits means that the settlement has units of another time, which waited for a ceiling or won a dispute.
+	EarlierUnits Reason = "earlier_units"
+)
+
+// Omission is a held settlement that was not compared.
+type Omission struct {
+	Settlement uint64
+	Reason     Reason
+	At         int64  // the start of a gap or an estimate, unix ms
+	Status     string // of an estimate, as the file has it
+}
+
+// Surplus is the part of a settlement that the file does not show.
+type Surplus struct {
+	Settlement  uint64
+	Owed, Units uint64
+	Gross       *big.Int // the price of Units, to within one minor unit; zero in a rehearsal
+	Deadline    int64    // unix ms; 0 while the settlement waits for its payer's money
+}
+
+// Comparison is the result for one meter. Quantities are register units of its compared, held settlements.
+type Comparison struct {
+	Compared          int
+	Settled, Measured uint64
+	Disputed          uint64 // open or refunded
+	// Surpluses can be disputed. There are none if their sum is within the tolerance.
+	Surpluses []Surplus
+	// Closed is a surplus beyond the tolerance that cannot be disputed now.
+	Closed   uint64
+	Omitted  []Omission
+	Deadline int64 // the first of the surpluses, or else of all settlements; 0 if there is none
+}
+
+func (c Comparison) hasSurplus() bool { return len(c.Surpluses) > 0 || c.Closed > 0 }
+
+// Tolerance bounds the surplus of a meter that is not reported. The larger of both parts applies.
+type Tolerance struct {
+	Ppm   uint64 // of the measured units in the settlements with a surplus
+	Units uint64
+}
+
+func (t Tolerance) allows(surplus, measured uint64) bool {
+	return surplus <= max(t.Units, share(measured, t.Ppm, 1_000_000))
+}
+
+// settlement has the facts of a held or released settlement.
+type settlement struct {
+	number   uint64
+	from, to int64
+	units    uint64
+	gross    *big.Int
+	deadline int64
+
+	held       bool
+	disputable bool
+	disputed   uint64 // units in open disputes, and refunded ones
+	restores   bool   // its units were excluded from another settlement
+	waiting    bool   // it leaves units waiting for a ceiling
+}
+
+// entry is a settlement beside the file.
+type entry struct {
+	settlement
+	omission *Omission
+	measured uint64
+	surplus  uint64 // after the shortfalls
+}
+
+func compare(settlements []settlement, file measurement, tolerance Tolerance) Comparison {
+	entries, omitted := entriesOf(settlements, file)
+	measure(entries, file)
+	offsetShortfalls(entries)
+	c := Comparison{Omitted: omitted}
+	var open, closed struct{ surplus, measured uint64 }
+	for _, e := range entries {
+		if !e.held {
+			continue
+		}
+		if e.disputable {
+			c.Deadline = earlier(c.Deadline, e.deadline)
+		}
+		if e.omission != nil {
+			c.Omitted = append(c.Omitted, *e.omission)
+			continue
+		}
+		c.Compared++
+		c.Settled += e.units
+		c.Measured += e.measured
+		c.Disputed += e.disputed
+		switch {
+		case e.surplus == 0:
+		case e.disputable:
+			open.surplus, open.measured = open.surplus+e.surplus, open.measured+e.measured
+			c.Surpluses = append(c.Surpluses, e.asSurplus())
+		default:
+			closed.surplus, closed.measured = closed.surplus+e.surplus, closed.measured+e.measured
+		}
+	}
+	if !tolerance.allows(closed.surplus, closed.measured) {
+		c.Closed = closed.surplus
+	}
+	if tolerance.allows(open.surplus, open.measured) {
+		c.Surpluses = nil
+		return c
+	}
+	c.Deadline = 0
+	for _, s := range c.Surpluses {
+		c.Deadline = earlier(c.Deadline, s.Deadline)
+	}
+	return c
+}
+
+// earlier returns the earlier of two deadlines. Zero is no deadline.
+func earlier(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return a + b
+	}
+	return min(a, b)
+}
+
+// entriesOf orders the settlements whose units belong to their own time, and gives each instant to one of them.
+func entriesOf(settlements []settlement, file measurement) (entries []entry, omitted []Omission) {
+	slices.SortFunc(settlements, func(a, b settlement) int { return cmp.Compare(a.number, b.number) })
+	var covered int64
+	unitsWait := false
+	for _, s := range settlements {
+		isEarlier := s.restores || unitsWait
+		if !s.restores {
+			unitsWait = s.waiting
+		}
+		if isEarlier {
+			if s.held {
+				omitted = append(omitted, Omission{Settlement: s.number, Reason: EarlierUnits})
+			}
+			continue
+		}
+		e := entry{settlement: s, omission: file.omission(s.from, s.to)}
+		if e.omission != nil {
+			e.omission.Settlement = s.number
+		}
+		e.from = min(max(s.from, covered), s.to) // a reading that shows refunded units has two settlements
+		covered = max(covered, s.to)
+		entries = append(entries, e)
+	}
+	return entries, omitted
+}
+
+// measure sets the measured units. For an entry that is not compared, they are only a part.
+func measure(entries []entry, file measurement) {
+	areJoined := func(first, second entry) bool {
+		return first.omission == nil && second.omission == nil && first.to == second.from
+	}
+	for i := range entries {
+		e := &entries[i]
+		start, end := file.at(e.from), file.at(e.to)
+		from, to := start.least, end.most
+		if e.omission != nil || i > 0 && areJoined(entries[i-1], *e) {
+			from = start.byTime
+		}
+		if e.omission != nil || i+1 < len(entries) && areJoined(*e, entries[i+1]) {
+			to = end.byTime
+		}
+		e.measured = to - from
+	}
+}
+
+// offsetShortfalls sets the surpluses. A shortfall offsets those after it, and what is left of it those before.
+func offsetShortfalls(entries []entry) {
+	var shortfall uint64
+	offset := func(e *entry) {
+		both := min(shortfall, e.surplus)
+		shortfall -= both
+		e.surplus -= both
+	}
+	for i := range entries {
+		e := &entries[i]
+		switch counted := e.units - e.disputed; {
+		case counted < e.measured:
+			shortfall += e.measured - counted
+		case e.omission == nil:
+			e.surplus = counted - e.measured
+			offset(e)
+		}
+	}
+	for i := range slices.Backward(entries) {
+		offset(&entries[i])
+	}
+}
+
+func (e entry) asSurplus() Surplus {
+	gross := new(big.Int).Mul(e.gross, new(big.Int).SetUint64(e.surplus))
+	gross.Quo(gross, new(big.Int).SetUint64(e.units))
+	return Surplus{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, Gross: gross, Deadline: e.deadline}
+}

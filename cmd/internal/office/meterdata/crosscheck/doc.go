@@ -1,0 +1,15 @@
+// Package crosscheck compares the held settlements of meters with an independent measurement, such as the file of a
+// grid operator. Every doubt counts for the provider.
+//
+//   - A settlement is compared only if the file has a measured value for all of its time. A gap, an estimate or an
+//     unknown status makes it not compared.
+//   - An interval of the file may cross the start or the end of the compared time. It then counts in full, but with no
+//     more than the meter's capacity for its part inside. Between two compared settlements it is split by time.
+//   - A meter that was stuck catches up later. So a shortfall offsets the surplus of other settlements, also if it is in a
+//     released one.
+//   - Units that are disputed or refunded no longer count as settled, so a second check finds no surplus. A settlement
+//     of which the admins have found units owed is not disputed again.
+//
+// A meter has a surplus if the rest exceeds the tolerance. The owed units of each settlement are then the measured ones,
+// plus its share of the shortfalls.
+package crosscheck
