@@ -17,7 +17,7 @@ func TestDocumentedUnits(t *testing.T) {
 	config := regexp.MustCompile(` --config (\S+)$`)
 	for unit, runbook := range map[string]string{
 		"tallyvault.service": "install.md", "tallyvault-agent.service": "install.md", "tallyvault-watch.service": "monitoring.md",
-		"tallyvault-backup.service": "backup.md",
+		"tallyvault-backup.service": "backup.md", "tallyvault-gateway.service": "gateway.md",
 	} {
 		page, err := os.ReadFile(filepath.Join(repository, "runbooks", runbook))
 		if err != nil {

@@ -20,8 +20,8 @@ func units(t *testing.T) []string {
 		t.Skip("SKIPPED: no systemd-analyze on this machine; the units were NOT checked")
 	}
 	found, err := filepath.Glob("*.service")
-	if err != nil || len(found) != 4 {
-		t.Fatalf("units: %v, %v; want one for a node, one for an agent, one for notifications and one for backups", found, err)
+	if err != nil || len(found) != 5 {
+		t.Fatalf("units: %v, %v; want one for a node, one for an agent, one for a gateway, one for notifications and one for backups", found, err)
 	}
 	return found
 }
