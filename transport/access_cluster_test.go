@@ -145,6 +145,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"reading":  numbers("/v1/readings"), "feed": {"/v1/feed?market=energy&signed=true"},
 		"opening": {"/v1/treasury/opening?day=2100-01-01", "/v1/treasury/opening?day=2100-01-01&limit=1"}, "payment-receipts": {"/v1/treasury/receipts", "/v1/treasury/receipts?limit=1"},
 		"rejected-readings": append(both("/v1/readings/rejected?meter=%s", meterA, meterB), "/v1/readings/rejected"),
+		"meter-settlements": both("/v1/meters/%s/settlements", meterA, meterB),
 		"meter-readings":    append(both("/v1/meters/%s/readings", meterA, meterB), "/v1/meters/"+meterB+"/readings?limit=1"), "meter-days": both("/v1/meters/%s/days", meterA, meterB),
 		"settlements": {"/v1/settlements?market=energy", "/v1/settlements?market=energy&limit=1"}, "settlement": numbers("/v1/settlements"),
 		"disputes": {"/v1/disputes?market=energy", "/v1/disputes?market=energy&limit=1", "/v1/disputes?market=energy&ended=true", "/v1/disputes?market=energy&notes=true"}, "dispute": {"/v1/disputes/energy/1", "/v1/disputes/energy/2"},

@@ -3,6 +3,7 @@
 package transport_test
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -102,10 +103,34 @@ func (s *story) readingsOfMeter(t *testing.T, statement api.StatementReadings, s
 			t.Errorf("reading %d from the end is %+v, want %+v", i, r, other)
 		}
 	}
+	s.settlementsOfMeter(t, settled)
 	var days api.MarketDays
 	s.get(t, "/v1/meters/"+meterA+"/days", nil, &days)
 	if len(days.Days) == 0 || days.Meter != meterA || days.Unit != "kWh" {
 		t.Errorf("days %+v", days)
+	}
+}
+
+// settlementsOfMeter: the pages have each settlement once, the newest first, and since ends the list.
+func (s *story) settlementsOfMeter(t *testing.T, settled string) {
+	t.Helper()
+	path := "/v1/meters/" + meterA + "/settlements"
+	var found []api.Settlement
+	earned := "0"
+	for after := ""; ; {
+		var page api.Settlements
+		s.get(t, path, url.Values{"limit": {"1"}, "after": {after}}, &page)
+		for _, set := range page.Settlements {
+			found, earned = append(found, set), sumOf(t, earned, set.Net)
+		}
+		if after = page.Next; after == "" {
+			break
+		}
+	}
+	var newest api.Settlements
+	s.get(t, path, url.Values{"since": {fmt.Sprint(found[0].ToMeasuredAt)}}, &newest)
+	if earned != settled || len(newest.Settlements) != 1 || newest.Settlements[0].Number != found[0].Number {
+		t.Errorf("%+v earned %s, want %s; since the newest: %+v", found, earned, settled, newest)
 	}
 }
 
@@ -120,6 +145,7 @@ func (s *story) strangeStatements(t *testing.T) {
 		"/v1/statements/sunny/meters?month=2026":                "want a month",
 		"/v1/meters/" + meterA + "/readings?before=x":           "must be next",
 		"/v1/meters/nobody/readings":                            "NotFound",
+		"/v1/meters/nobody/settlements":                         "NotFound",
 		"/v1/meters/nobody/days":                                "NotFound",
 	} {
 		if err := s.Client("ada", 0).Get(s.Context(), path, nil, new(any)); err == nil || !strings.Contains(err.Error(), want) {

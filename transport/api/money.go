@@ -48,7 +48,7 @@ type CoveredReadings struct {
 	ExcludedFor string   `json:"excluded_for,omitempty" doc:"why oracles changed it: a reason of attest, such as rate"`
 }
 
-// Settlements is a list of unreleased settlements.
+// Settlements is a list of settlements.
 type Settlements struct {
 	Page
 	Settlements []Settlement `json:"settlements"`

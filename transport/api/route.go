@@ -48,6 +48,7 @@ const (
 
 	GetFeed             Route[[]byte]           = "/v1/feed"
 	GetMeterDays        Route[MarketDays]       = "/v1/meters/{meter}/days"
+	GetMeterSettlements Route[Settlements]      = "/v1/meters/{meter}/settlements"
 	GetMeterReadings    Route[MeterReadings]    = "/v1/meters/{meter}/readings"
 	GetReadings         Route[Readings]         = "/v1/readings"
 	GetRejectedReadings Route[RejectedReadings] = "/v1/readings/rejected"

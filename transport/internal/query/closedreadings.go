@@ -27,23 +27,12 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 	if !known || !r.ReadsMeter(s.View, in.Meter) {
 		return api.MeterReadings{}, Missing(oracle.KindMeter, in.Meter)
 	}
-	var begin statements.Place
-	_, err := fmt.Sscanf(cmp.Or(in.Before, "0.0"), "%d.%d", &begin.Day, &begin.Leaf)
+	places, facts, err := placesOfMeter(ctx, s, m.ID, "before", in.Before, in.Limit)
 	if err != nil {
-		return api.MeterReadings{}, Malformed("before", errNoPosition)
+		return api.MeterReadings{}, err
 	}
 	out := api.MeterReadings{Meter: m.ID, Market: m.Market, Unit: UnitOf(s, m.Market), Decimals: m.Decimals, Readings: []api.ClosedReading{}}
-	var places []statements.Place
-	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
-		places = nil
-		return index.ReadingsOfMeter(m.ID, begin, func(p statements.Place) bool {
-			places = append(places, p)
-			return len(places) <= in.Limit
-		})
-	})
-	if err != nil {
-		return out, err
-	}
+	out.Facts = facts
 	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) error {
 		if b, uncredited := f.Body.(*fsm.ReadingReceipt); uncredited {
 			closed[0].Cause = causeOf(s, b)
@@ -55,13 +44,32 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 		return err
 	})
 	if last != nil {
-		out.Next = fmt.Sprintf("%d.%d", last.Day, last.Leaf)
+		out.Next = meterCursor(*last)
 	}
 	// A reading can be rejected before the earlier ones are settled.
 	slices.SortStableFunc(out.Readings, func(a, b api.ClosedReading) int { return cmp.Compare(b.MeasuredAt, a.MeasuredAt) })
 	explainFalls(m, out.Readings)
 	return out, err
 }
+
+// placesOfMeter returns the places of the receipts that closed readings of a meter, the newest first, and one more than
+// the limit if there is another page. The cursor is the value of the named parameter.
+func placesOfMeter(ctx context.Context, s State, meter, parameter, cursor string, limit int) (places []statements.Place, facts api.Facts, err error) {
+	var begin statements.Place
+	if _, err := fmt.Sscanf(cmp.Or(cursor, "0.0"), "%d.%d", &begin.Day, &begin.Leaf); err != nil {
+		return nil, facts, Malformed(parameter, errNoPosition)
+	}
+	facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		places = nil
+		return index.ReadingsOfMeter(meter, begin, func(p statements.Place) bool {
+			places = append(places, p)
+			return len(places) <= limit
+		})
+	})
+	return places, facts, err
+}
+
+func meterCursor(last statements.Place) string { return fmt.Sprintf("%d.%d", last.Day, last.Leaf) }
 
 // explainFalls gives their cause to outvoted readings below the last one that counted. The meter's base
 // shows such a fall only until the meter counts again. The list has the newest reading first.

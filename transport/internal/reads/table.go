@@ -85,6 +85,9 @@ func moneyReads(g Group) {
 		"The totals cover all markets and are the same on every page; only the lines are paged. "+
 			"Every page examines all unreleased settlements and draws on the address's budget accordingly, so request large pages.")
 	Read(g, "settlements", api.GetSettlements, query.Settlements, rights.OfMeters, "The unreleased settlements of a market, by number")
+	readWaiting(g, "meter-settlements", api.GetMeterSettlements, query.MeterSettlements, rights.OfMeters,
+		"The settlements of a meter, also released ones, the newest first",
+		"A released one has its original amounts, without refunds. A page with fewer settlements than the limit can have a next page.")
 	Read(g, "settlement", api.GetSettlement, query.Settlement, rights.OfMeters, "One settlement with its receipts, also after its release")
 	Read(g, "settled-readings", api.GetSettledReadings, query.SettledReadings, rights.OfMeters,
 		"The readings of a settlement in order of measuring, with the commands that submitted them",
