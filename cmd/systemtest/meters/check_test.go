@@ -275,7 +275,7 @@ func TestCatchUpAfterAReleaseIsNoSurplus(t *testing.T) {
 	s.deliver(reported, 0)
 	s.Await("settlements --key audrey.key --json", `^\[\]`)
 	s.write("grid.csv", truth.csv(0, days, nil))
-	s.Expect(1, "oracle check grid.csv --tz UTC --values interval --key olga.key", "no whole held settlement", "longer dispute window")
+	s.Expect(1, "oracle check grid.csv --tz UTC --values interval --key olga.key", "no held settlement", "longer dispute window")
 
 	s.Expect(0, "market set --dispute-window 7d"+asAdmins)
 	s.Await("market show energy --key audrey.key --json", `(?s)"dispute_window_blocks": "604800".*"scheduled": \[\]`)

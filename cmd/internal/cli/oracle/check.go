@@ -40,8 +40,8 @@ values for all of its time: gaps and estimates never count as zero.
 --dispute opens a not_owed dispute for each surplus beyond the tolerance, after a review.
 Running it again, or as another oracle, opens nothing twice.
 
-The exit status is 1 if a surplus is not disputed, if the file has unusable rows, gaps or
-estimates in a held settlement, or if nothing could be compared. See runbooks/disputes.md.`,
+The exit status is 1 if a surplus is not disputed, if a meter of the file was not compared,
+or if the file has unusable rows, gaps or estimates. See runbooks/disputes.md.`,
 		Flags: slices.Concat([]cli.Flag{
 			shell.MarketFlag(),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
@@ -104,7 +104,7 @@ func oracleCheck(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	report.RowsRefused = file.Summary.Skipped
+	report.RowsRefused, report.EmptyValues = file.Summary.Skipped, file.Summary.Empty
 	if !c.Bool("json") {
 		if err := report.print(c); err != nil {
 			return err
@@ -139,9 +139,26 @@ func readReport(c *cli.Context, request crosscheck.Request) (*checkReport, error
 	return newCheckReport(request, found, money), nil
 }
 
+// checkDisputable refuses disputes that would rest on a doubtful file, or give away the signer's money.
+func (r *checkReport) checkDisputable() error {
+	if r.RowsRefused > 0 { // of two values for one time, the reader keeps the first
+		return shell.WithAdvice(errors.New("nothing is disputed, because the file has unusable rows"), "Correct or delete them, and run the check again.")
+	}
+	for _, m := range r.Meters {
+		if len(m.Surpluses) > 0 && m.terms.Provider == r.reader {
+			return shell.WithAdvice(fmt.Errorf("meter %s is your own, so a dispute would refund its surplus immediately", m.Meter),
+				"Pass an oracle's key. To refund a settlement yourself, use tallyvault dispute open.")
+		}
+	}
+	return nil
+}
+
 // disputeSurpluses disputes the surpluses for which the signer has room, the largest first, and marks them in the report.
 func disputeSurpluses(c *cli.Context, report *checkReport) error {
 	list := report.surpluses()
+	if err := report.checkDisputable(); len(list) > 0 && err != nil {
+		return err
+	}
 	if room := max(0, oracle.MaxOpenDisputes-report.openByReader); len(list) > room {
 		shell.PrintMessage(c, "warning: you can have %d open disputes, so the %d smallest are omitted. Run the check again when the admins have decided some, or as another oracle.\n",
 			oracle.MaxOpenDisputes, len(list)-room)

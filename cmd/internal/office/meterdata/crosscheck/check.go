@@ -30,10 +30,10 @@ type Request struct {
 
 // Report is the result of a check.
 type Report struct {
-	Meters map[string]Result // the meters of the file that are in the market, as far as the key may read them
-	// Unchecked is the number of other meters with held settlements.
-	Unchecked int
-	// OpenByReader is the number of open disputes in this market that the key's owner has opened. It is counted only if
+	Meters    map[string]Result // the meters of the file that are in the market, as far as the key may read them
+	Unchecked []string          // the other meters with held settlements, in order
+	Reader    string            // the owner of the key
+	// OpenByReader is the number of open disputes in this market that the reader has opened. It is counted only if
 	// a meter has a surplus.
 	OpenByReader int
 }
@@ -73,12 +73,12 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 	if err != nil {
 		return Report{}, err
 	}
-	report := Report{Meters: map[string]Result{}}
-	for id := range held {
-		if meters[id] == nil {
-			report.Unchecked++
-		}
+	reader, err := client.Read(ctx, node, api.GetReader, nil)
+	if err != nil {
+		return Report{}, fmt.Errorf("reading the owner of the key: %w", err)
 	}
+	report := Report{Meters: map[string]Result{}, Reader: reader.Principal}
+	report.Unchecked = slices.DeleteFunc(slices.Sorted(maps.Keys(held)), func(id string) bool { return meters[id] != nil })
 	// Disputes and released settlements can only lower a surplus, so most meters need no further read.
 	var suspects []*checked
 	for id, m := range meters {
@@ -92,7 +92,7 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 	if len(suspects) == 0 {
 		return report, nil
 	}
-	if report.OpenByReader, err = addDisputes(ctx, node, request.Market, suspects); err != nil {
+	if report.OpenByReader, err = addDisputes(ctx, node, request.Market, report.Reader, suspects); err != nil {
 		return Report{}, err
 	}
 	results, err := narrow.Each(ctx, suspects, func(ctx context.Context, m *checked) (Result, error) {

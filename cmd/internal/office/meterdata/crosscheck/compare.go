@@ -2,7 +2,7 @@ package crosscheck
 
 import (
 	"cmp"
-	"math/big"
+	"math"
 	"slices"
 )
 
@@ -22,7 +22,7 @@ const (
 type Omission struct {
 	Settlement uint64
 	Reason     Reason
-	At         int64  // the start of a gap or an estimate, unix ms
+	From, To   int64  // of the gap or estimate, or else of the settlement; unix ms
 	Status     string // of an estimate, as the file has it
 }
 
@@ -30,8 +30,8 @@ type Omission struct {
 type Surplus struct {
 	Settlement  uint64
 	Owed, Units uint64
-	Gross       *big.Int // the price of Units, to within one minor unit; zero in a rehearsal
-	Deadline    int64    // unix ms; 0 while the settlement waits for its payer's money
+	UnitPrice   uint64 // for one unit of the market; zero in a rehearsal
+	Deadline    int64  // unix ms; 0 while the settlement waits for its payer's money
 }
 
 // Comparison is the result for one meter. Quantities are register units of its compared, held settlements.
@@ -51,7 +51,7 @@ func (c Comparison) hasSurplus() bool { return len(c.Surpluses) > 0 || c.Closed 
 
 // Tolerance bounds the surplus of a meter that is not reported. The larger of both parts applies.
 type Tolerance struct {
-	Ppm   uint64 // of the measured units in the settlements with a surplus
+	Ppm   uint64 // of the measured units
 	Units uint64
 }
 
@@ -64,7 +64,7 @@ type settlement struct {
 	number   uint64
 	from, to int64
 	units    uint64
-	gross    *big.Int
+	price    uint64
 	deadline int64
 
 	held       bool
@@ -77,9 +77,10 @@ type settlement struct {
 // entry is a settlement beside the file.
 type entry struct {
 	settlement
-	omission *Omission
-	measured uint64
-	surplus  uint64 // after the shortfalls
+	omission   *Omission
+	measured   uint64
+	unmeasured uint64 // the most units in its gaps and estimates
+	surplus    uint64 // after the shortfalls
 }
 
 func compare(settlements []settlement, file measurement, tolerance Tolerance) Comparison {
@@ -87,7 +88,7 @@ func compare(settlements []settlement, file measurement, tolerance Tolerance) Co
 	measure(entries, file)
 	offsetShortfalls(entries)
 	c := Comparison{Omitted: omitted}
-	var open, closed struct{ surplus, measured uint64 }
+	var open, base uint64
 	for _, e := range entries {
 		if !e.held {
 			continue
@@ -103,19 +104,22 @@ func compare(settlements []settlement, file measurement, tolerance Tolerance) Co
 		c.Settled += e.units
 		c.Measured += e.measured
 		c.Disputed += e.disputed
+		if e.surplus > 0 || e.disputed == 0 { // otherwise each dispute would widen the tolerance for the next days
+			base += e.measured
+		}
 		switch {
 		case e.surplus == 0:
 		case e.disputable:
-			open.surplus, open.measured = open.surplus+e.surplus, open.measured+e.measured
+			open += e.surplus
 			c.Surpluses = append(c.Surpluses, e.asSurplus())
 		default:
-			closed.surplus, closed.measured = closed.surplus+e.surplus, closed.measured+e.measured
+			c.Closed += e.surplus
 		}
 	}
-	if !tolerance.allows(closed.surplus, closed.measured) {
-		c.Closed = closed.surplus
+	if tolerance.allows(c.Closed, base) {
+		c.Closed = 0
 	}
-	if tolerance.allows(open.surplus, open.measured) {
+	if tolerance.allows(open, base) {
 		c.Surpluses = nil
 		return c
 	}
@@ -146,7 +150,7 @@ func entriesOf(settlements []settlement, file measurement) (entries []entry, omi
 		}
 		if isEarlier {
 			if s.held {
-				omitted = append(omitted, Omission{Settlement: s.number, Reason: EarlierUnits})
+				omitted = append(omitted, Omission{Settlement: s.number, Reason: EarlierUnits, From: s.from, To: s.to})
 			}
 			continue
 		}
@@ -176,35 +180,39 @@ func measure(entries []entry, file measurement) {
 		if e.omission != nil || i+1 < len(entries) && areJoined(*e, entries[i+1]) {
 			to = end.byTime
 		}
-		e.measured = to - from
+		e.measured, e.unmeasured = to-from, file.unmeasured(e.from, e.to)
 	}
 }
 
-// offsetShortfalls sets the surpluses. A shortfall offsets those after it, and what is left of it those before.
+// offsetShortfalls sets the surpluses. A shortfall offsets those after it, and what is left of it those before. Gaps and
+// estimates can hide a shortfall, which the meter makes up as soon as it counts again.
 func offsetShortfalls(entries []entry) {
-	var shortfall uint64
-	offset := func(e *entry) {
-		both := min(shortfall, e.surplus)
-		shortfall -= both
+	var shortfall, hidden uint64
+	offset := func(e *entry, by *uint64) {
+		both := min(*by, e.surplus)
+		*by -= both
 		e.surplus -= both
 	}
 	for i := range entries {
 		e := &entries[i]
-		switch counted := e.units - e.disputed; {
-		case counted < e.measured:
-			shortfall += e.measured - counted
-		case e.omission == nil:
-			e.surplus = counted - e.measured
-			offset(e)
+		counted := e.units - e.disputed
+		shortfall += e.measured - min(e.measured, counted)
+		above := counted - min(counted, e.measured)
+		switch {
+		case e.omission != nil:
+			hidden = min(hidden+e.unmeasured-min(e.unmeasured, above), math.MaxInt64)
+		case counted >= e.measured && counted > 0:
+			e.surplus = above
+			offset(e, &shortfall)
+			offset(e, &hidden)
+			hidden = 0
 		}
 	}
 	for i := range slices.Backward(entries) {
-		offset(&entries[i])
+		offset(&entries[i], &shortfall)
 	}
 }
 
 func (e entry) asSurplus() Surplus {
-	gross := new(big.Int).Mul(e.gross, new(big.Int).SetUint64(e.surplus))
-	gross.Quo(gross, new(big.Int).SetUint64(e.units))
-	return Surplus{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, Gross: gross, Deadline: e.deadline}
+	return Surplus{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, UnitPrice: e.price, Deadline: e.deadline}
 }

@@ -2,7 +2,6 @@ package crosscheck
 
 import (
 	"fmt"
-	"math/big"
 	"slices"
 	"testing"
 
@@ -39,7 +38,7 @@ func fileOf(wh []uint64, statuses map[int]string, isRegister bool, counted ...st
 func daily(units ...uint64) (list []settlement) {
 	for i, n := range units {
 		list = append(list, settlement{
-			number: uint64(i + 1), from: int64(i) * day, to: int64(i+1) * day, units: n, gross: big.NewInt(int64(n / 40)),
+			number: uint64(i + 1), from: int64(i) * day, to: int64(i+1) * day, units: n, price: 25,
 			deadline: int64(i+5) * day, held: true, disputable: true,
 		})
 	}
@@ -71,17 +70,18 @@ func TestCompare(t *testing.T) {
 		{name: "equal", units: []uint64{24000, 24000, 24000}},
 		{name: "at the tolerance", units: []uint64{24480, 24480, 24480}},
 		{name: "too low", units: []uint64{20000, 20000, 20000}},
-		{name: "one day too high", units: []uint64{24000, 24481, 24000}, want: "2 owes 24000; "},
+		{name: "one day too high", units: []uint64{24000, 25441, 24000}, want: "2 owes 24000; "},
+		{name: "1 % too high, unevenly", units: []uint64{26240, 22240, 24240}},
 		{name: "a catch-up", units: []uint64{14000, 34000, 24000}},
 		{name: "a clock that is ahead", units: []uint64{25000, 24000, 23000}},
 		{name: "more than a catch-up", units: []uint64{14000, 36000, 24000}, want: "2 owes 34000; "},
 		{name: "beyond the file", units: []uint64{24000, 24000, 24000, 99000}, want: "4 outside_file; "},
-		{name: "a gap", units: []uint64{24000, 24000, 26400}, statuses: map[int]string{30: "gap"}, want: "3 owes 24000; 2 gap; "},
+		{name: "a gap", units: []uint64{26400, 24000, 31000}, statuses: map[int]string{30: "gap"}, want: "1 owes 24000; 3 owes 29000; 2 gap; "},
 		{name: "an estimate", units: []uint64{24000, 26400, 24000}, statuses: map[int]string{24: "final-substitute.14.76"}, want: "2 estimate; "},
 		{name: "an unknown status", units: []uint64{26400}, statuses: map[int]string{3: "q-7"}, want: "1 estimate; "},
 		{name: "a tick without its header", units: []uint64{26400}, statuses: map[int]string{3: "wahr"}, want: "1 estimate; "},
 		{name: "measured", units: []uint64{26400}, statuses: map[int]string{3: "actual.79", 4: "revenue-quality", 5: "mine"}, want: "1 owes 24000; "},
-		{name: "a shortfall beside a gap", units: []uint64{14000, 33000}, statuses: map[int]string{3: "gap"}, want: "1 gap; "},
+		{name: "a shortfall in a gap", units: []uint64{22000, 26000, 26400}, statuses: map[int]string{22: "gap", 23: "gap"}, want: "3 owes 24000; 1 gap; "},
 		{name: "a released shortfall", units: []uint64{14000, 34000}, change: func(s []settlement) { s[0].held, s[0].disputable = false, false }},
 		{
 			name: "a released shortfall that was caught up", units: []uint64{14000, 34000, 26400}, want: "3 owes 24000; ",
@@ -95,6 +95,10 @@ func TestCompare(t *testing.T) {
 			change: func(s []settlement) {
 				s[0].addDispute(api.Dispute{Status: fsm.DisputeUpheld, EndedBy: oracle.ByAgreement, Units: 1, Upheld: 1})
 			},
+		},
+		{
+			name: "earlier disputes do not widen the tolerance", units: []uint64{26400, 26400, 25000}, want: "3 owes 24000; ",
+			change: func(s []settlement) { s[0].disputed, s[1].disputed = 2400, 2400 },
 		},
 		{name: "decided", units: []uint64{26400, 24000}, change: func(s []settlement) { s[0].addDispute(decided) }, want: "closed 2400; "},
 		{name: "units that waited", units: []uint64{24000, 50000}, change: func(s []settlement) { s[0].waiting = true }, want: "2 earlier_units; "},
@@ -127,9 +131,9 @@ func TestStepFromAnEstimatedRegisterIsNoMeasurement(t *testing.T) {
 	}
 }
 
-func TestMoneyAndDeadline(t *testing.T) {
+func TestSumsAndDeadline(t *testing.T) {
 	c := compare(daily(24000, 26400, 26400), fileOf(slices.Repeat([]uint64{1000}, 72), nil, false), usual)
-	if c.Settled != 76800 || c.Measured != 72000 || c.Deadline != 6*day || c.Surpluses[0].Gross.Int64() != 60 {
+	if c.Settled != 76800 || c.Measured != 72000 || c.Deadline != 6*day || c.Surpluses[0].Units != 2400 {
 		t.Errorf("%+v", c)
 	}
 }
@@ -149,7 +153,7 @@ func TestRehearsalsAndDebtsCanBeDisputed(t *testing.T) {
 		{api.Settlement{Status: fsm.StatusReceivable, Disputed: "1"}, false, 0},
 		{api.Settlement{Status: "released", Disputed: "1"}, false, 0},
 	} {
-		c.set.Gross, c.set.Delta = "10", height(400)
+		c.set.UnitPrice, c.set.Delta = height(25), height(400)
 		if s, err := heldSettlement(c.set, market, now); err != nil || s.disputable != c.disputable || s.deadline != c.deadline {
 			t.Errorf("%+v: %+v, %v", c.set, s, err)
 		}

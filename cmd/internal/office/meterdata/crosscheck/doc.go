@@ -6,7 +6,7 @@
 //   - An interval of the file may cross the start or the end of the compared time. It then counts in full, but with no
 //     more than the meter's capacity for its part inside. Between two compared settlements it is split by time.
 //   - A meter that was stuck catches up later. So a shortfall offsets the surplus of other settlements, also if it is in a
-//     released one.
+//     released one. Gaps and estimates may hide a shortfall up to the capacity, which offsets the next surplus.
 //   - Units that are disputed or refunded no longer count as settled, so a second check finds no surplus. A settlement
 //     of which the admins have found units owed is not disputed again.
 //

@@ -1,6 +1,7 @@
 package crosscheck
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 	"sort"
@@ -70,17 +71,34 @@ func (m measurement) end() int64   { return m.points[len(m.points)-1].MeasuredAt
 // omission returns the reason why the file has no measurement for all of a time, or nil if it has one.
 func (m measurement) omission(from, to int64) *Omission {
 	if from < m.start() || to > m.end() {
-		return &Omission{Reason: OutsideFile}
+		return &Omission{Reason: OutsideFile, From: from, To: to}
 	}
-	next := sort.Search(len(m.doubts), func(i int) bool { return m.doubts[i].to > from })
-	if next == len(m.doubts) || m.doubts[next].from >= to {
+	later := m.doubtsAfter(from)
+	if len(later) == 0 || later[0].from >= to {
 		return nil
 	}
-	d := m.doubts[next]
+	d := later[0]
 	if d.status == "" {
-		return &Omission{Reason: Gap, At: d.from}
+		return &Omission{Reason: Gap, From: d.from, To: d.to}
 	}
-	return &Omission{Reason: Estimate, At: d.from, Status: d.status}
+	return &Omission{Reason: Estimate, From: d.from, To: d.to, Status: d.status}
+}
+
+// unmeasured returns the most units that the meter can have counted in the gaps and estimates of a time.
+func (m measurement) unmeasured(from, to int64) uint64 {
+	var ms int64
+	for _, d := range m.doubtsAfter(from) {
+		if d.from >= to {
+			break
+		}
+		ms += min(d.to, to) - max(d.from, from)
+	}
+	return min(oracle.MostUnits(m.capacity, ms, ms), math.MaxInt64) // it is added to other units
+}
+
+// doubtsAfter returns the doubts that end after a time.
+func (m measurement) doubtsAfter(at int64) []doubt {
+	return m.doubts[sort.Search(len(m.doubts), func(i int) bool { return m.doubts[i].to > at }):]
 }
 
 // position is the running sum at a time. Inside an interval it is known only within bounds.

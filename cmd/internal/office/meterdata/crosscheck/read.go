@@ -3,15 +3,11 @@ package crosscheck
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
-	"math/big"
 	"net/url"
-	"slices"
 	"strconv"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -42,18 +38,26 @@ func readHeld(ctx context.Context, node *client.Client, market api.Market) (map[
 	return held, nil
 }
 
-func heldSettlement(set api.Settlement, market api.Market, now api.Status) (settlement, error) {
-	gross, isNumber := new(big.Int).SetString(set.Gross, 10)
-	if !isNumber || set.Delta == nil {
+func settlementOf(set api.Settlement) (settlement, error) {
+	if set.Delta == nil || set.UnitPrice == nil {
 		return settlement{}, fmt.Errorf("%w: settlement %d lacks its units or its price", client.ErrFalseAnswer, set.Number)
 	}
-	if set.Rehearsal {
-		gross = new(big.Int)
-	}
 	s := settlement{
-		number: uint64(set.Number), from: set.FromMeasuredAt, to: set.ToMeasuredAt, units: uint64(*set.Delta), gross: gross,
-		held: true, restores: set.Restores != 0, waiting: set.Cut != nil && set.Cut.Waiting > 0,
+		number: uint64(set.Number), from: set.FromMeasuredAt, to: set.ToMeasuredAt, units: uint64(*set.Delta),
+		restores: set.Restores != 0, waiting: set.Cut != nil && set.Cut.Waiting > 0,
 	}
+	if !set.Rehearsal {
+		s.price = uint64(*set.UnitPrice)
+	}
+	return s, nil
+}
+
+func heldSettlement(set api.Settlement, market api.Market, now api.Status) (settlement, error) {
+	s, err := settlementOf(set)
+	if err != nil {
+		return s, err
+	}
+	s.held = true
 	release := set.ReleaseHeight
 	if set.Status == fsm.StatusRehearsal && set.Height != nil { // its window begins at once, and the API omits the end
 		release = new(*set.Height + market.DisputeWindowBlocks)
@@ -69,24 +73,20 @@ func heldSettlement(set api.Settlement, market api.Market, now api.Status) (sett
 }
 
 // addDisputes adds the open and ended disputes to the held settlements of some meters. It returns the number of open
-// disputes that the owner of the key has in the market.
-func addDisputes(ctx context.Context, node *client.Client, market string, meters []*checked) (own int, err error) {
+// disputes that the opener has in the market.
+func addDisputes(ctx context.Context, node *client.Client, market, opener string, meters []*checked) (own int, err error) {
 	byNumber, since := map[api.Uint64]*settlement{}, int64(math.MaxInt64)
 	for _, m := range meters {
 		for i, s := range m.settlements {
 			byNumber[api.Uint64(s.number)], since = &m.settlements[i], min(since, s.from)
 		}
 	}
-	reader, err := client.Read(ctx, node, api.GetReader, nil)
-	if err != nil {
-		return 0, fmt.Errorf("reading the owner of the key: %w", err)
-	}
 	disputes, err := readDisputes(ctx, node, market, since)
 	if err != nil {
 		return 0, fmt.Errorf("reading the disputes: %w", err)
 	}
 	for _, d := range disputes {
-		if d.Status == fsm.DisputeOpen && d.Opener == reader.Principal {
+		if d.Status == fsm.DisputeOpen && d.Opener == opener {
 			own++
 		}
 		if s := byNumber[d.Settlement]; s != nil && d.Reason != oracle.WronglyExcluded {
@@ -138,60 +138,25 @@ func readDisputes(ctx context.Context, node *client.Client, market string, since
 // addReleased adds the released settlements, as far back as the file has their time and the meter could still catch up.
 func (m *checked) addReleased(ctx context.Context, node *client.Client, maxGapMs int64) error {
 	since := max(m.file.start(), m.settlements[0].from-maxGapMs)
-	ends, err := readEnds(ctx, node, m.terms, since)
+	all, err := client.ReadAll(ctx, node, api.GetMeterSettlements.Of(m.terms.Meter), url.Values{"since": {strconv.FormatInt(since, 10)}})
+	if client.IsCode(err, string(fsm.NotFound)) {
+		return fmt.Errorf("the node does not list the released settlements of meter %s: pass a node of v1.3.0 or later as --api", m.terms.Meter)
+	}
 	if err != nil {
 		return fmt.Errorf("reading the earlier settlements of meter %s: %w", m.terms.Meter, err)
 	}
-	isHeld := map[uint64]bool{}
+	isHeld := map[api.Uint64]bool{}
 	for _, s := range m.settlements {
-		isHeld[s.number] = true
+		isHeld[api.Uint64(s.number)] = true
 	}
-	// A settlement begins where the one before it ends, or with the register.
-	var from int64
-	for _, number := range slices.Sorted(maps.Keys(ends)) {
-		s := ends[number]
-		if m.terms.RebasedAt < s.to {
-			from = max(from, m.terms.RebasedAt)
+	for _, set := range all {
+		s, err := settlementOf(set)
+		if err != nil {
+			return err
 		}
-		if s.to <= since { // only its end is needed, and its start was not read
-			from = s.to
-		}
-		s.from, from = from, s.to
-		if !isHeld[number] {
+		if !isHeld[set.Number] {
 			m.settlements = append(m.settlements, s)
 		}
 	}
 	return nil
-}
-
-// readEnds returns the settlements of a meter without their starts, back to the first that ends by since.
-func readEnds(ctx context.Context, node *client.Client, terms api.Meter, since int64) (map[uint64]settlement, error) {
-	ends := map[uint64]settlement{}
-	for query := (url.Values{"limit": {"200"}}); ; {
-		page, err := client.Read(ctx, node, api.GetMeterReadings.Of(terms.Meter), query)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range page.Readings { // the newest first
-			if r.Paid == nil {
-				continue
-			}
-			number := uint64(r.Paid.Settlement)
-			if _, known := ends[number]; known {
-				continue
-			}
-			units, err := strconv.ParseUint(unit.Shift(r.Paid.Units, int(terms.Decimals)), 10, 64)
-			if err != nil {
-				return nil, fmt.Errorf("%w: settlement %d has the units %.40q", client.ErrFalseAnswer, number, r.Paid.Units)
-			}
-			ends[number] = settlement{number: number, to: r.MeasuredAt, units: units, waiting: r.Paid.Cut != nil && r.Paid.Cut.Waiting > 0}
-			if r.MeasuredAt <= since {
-				return ends, nil
-			}
-		}
-		if page.Next == "" {
-			return ends, nil
-		}
-		query.Set("before", page.Next)
-	}
 }

@@ -1,0 +1,123 @@
+package oracle
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/crosscheck"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// listedNotes is the number of lines or names of one kind below the table. The JSON has all.
+const listedNotes = 10
+
+// print writes a table in which the meters with a surplus come last, above the notes.
+func (r *checkReport) print(c *cli.Context) error {
+	meters := slices.Clone(r.Meters)
+	slices.SortStableFunc(meters, func(a, b checkedMeter) int { return cmp.Compare(min(len(a.Surpluses), 1), min(len(b.Surpluses), 1)) })
+	rows := [][]string{{"meter", "settled kWh", "measured kWh", "at stake", "deadline UTC", "result"}}
+	for _, m := range meters {
+		row := []string{m.Meter, "-", "-", "-", "-", strings.ReplaceAll(m.Result, "_", " ")}
+		if m.Settlements > 0 {
+			row[1], row[2], row[3] = m.SettledKWh, m.MeasuredKWh, r.money.Amount(m.AtStake)
+		}
+		if m.Deadline != 0 {
+			row[4] = time.UnixMilli(m.Deadline).UTC().Format("2006-01-02 15:04")
+		}
+		rows = append(rows, row)
+	}
+	if len(meters) > 0 {
+		if err := shell.Printf(c, "%s", words.Columns(rows, 1, 2, 3)); err != nil {
+			return err
+		}
+	}
+	for _, note := range r.notes() {
+		if err := shell.Prosef(c, "%s\n", note); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// notes describes what the table does not show.
+func (r *checkReport) notes() []string {
+	var notes []string
+	others := uint64(0)
+	for _, m := range r.Meters {
+		if m.ClosedKWh != "0" {
+			notes = append(notes, fmt.Sprintf("Meter %s has a surplus of %s kWh that cannot be disputed: the window is over, the admins have decided, "+
+				"or an unpaid settlement has a dispute already.", m.Meter, m.ClosedKWh))
+		}
+		if m.Settlements == 0 && len(m.NotCompared) == 0 {
+			notes = append(notes, m.withoutSettlements())
+		}
+		for i, n := range m.NotCompared {
+			if n.isFaultOfFile() || m.Settlements == 0 && i == 0 {
+				notes = append(notes, fmt.Sprintf("Not compared: settlement %s/%d of meter %s: %s", r.Market, n.Settlement, m.Meter, n.cause()))
+			} else {
+				others++
+			}
+		}
+	}
+	notes = words.FirstOf(notes, listedNotes)
+	if others > 0 {
+		notes = append(notes, fmt.Sprintf("Not compared: %s with units from outside the time of the file.", phrase.Count(others, "other held settlement")))
+	}
+	if len(r.NotInFile) > 0 {
+		notes = append(notes, fmt.Sprintf("The file has no values for these meters with held settlements: %s.", listed(r.NotInFile)))
+	}
+	if len(r.NotRegistered) > 0 {
+		notes = append(notes, fmt.Sprintf("Not in market %s, as far as your key may read it: %s. Pass --meter NAME=ID for each meter to check.", r.Market, listed(r.NotRegistered)))
+	}
+	return notes
+}
+
+func listed(ids []string) string { return strings.Join(words.FirstOf(ids, listedNotes), ", ") }
+
+func (m checkedMeter) withoutSettlements() string {
+	if m.terms.Span != nil {
+		return fmt.Sprintf("Meter %s has no held settlement yet. Wait for its batch, or run: tallyvault settle %s", m.Meter, phrase.Quote(m.Meter))
+	}
+	return fmt.Sprintf("Meter %s has no held settlement. If its money is released, the market needs a longer dispute window: see docs/planning.md.", m.Meter)
+}
+
+func (n notCompared) cause() string {
+	span := words.Time(n.From) + " to " + words.Time(n.To)
+	switch n.Reason {
+	case crosscheck.Gap:
+		return "the file has a gap from " + span + "."
+	case crosscheck.Estimate:
+		return fmt.Sprintf("the value from %s has the status %s. If that means measured, pass --count-status %[2]s.", span, n.Status)
+	case crosscheck.OutsideFile:
+		return "the file must cover all of " + span + "."
+	default:
+		return "its units are of an earlier time."
+	}
+}
+
+// status returns the error that ends the command after the report and the disputes.
+func (r *checkReport) status(c *cli.Context) error {
+	left, atStake := uint64(0), new(big.Int)
+	for _, s := range r.surpluses() {
+		if !s.Opened {
+			left++
+			atStake.Add(atStake, s.gross)
+		}
+	}
+	if left > 0 {
+		shell.PrintMessage(c, "Not disputed: the surplus in %s, about %s. Pass --dispute to dispute it before the deadline.\n",
+			phrase.Count(left, "settlement"), r.money.Amount(atStake.String()))
+	}
+	if left > 0 || !r.isComplete() {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return nil
+}
