@@ -56,7 +56,10 @@ func BenchmarkGateway(b *testing.B) {
 	must(b, err)
 	peakKiB, err := strconv.ParseFloat(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]), 64)
 	must(b, err)
-	b.ReportMetric(peakKiB*1024/1e6, "peak-MB")
+	peakMB := peakKiB * 1024 / 1e6
+	if b.ReportMetric(peakMB, "peak-MB"); peakMB >= 100 {
+		b.Errorf("the gateway took %.0f MB, want under 100", peakMB)
+	}
 	b.ReportMetric(float64(metric(b, ops, "process_cpu_seconds_total")), "cpu-s")
 	b.ReportMetric(float64(metric(b, ops, settled)), "settled")
 }

@@ -201,11 +201,12 @@ func TestSourcesAndMistakes(t *testing.T) {
 
 	s.pipe("1002000.9\r\n", 0, roof+"--unit Wh --key sunny.key", `value="1,002 kWh"`, "reading accepted")
 	s.pipe("1003\n1,004\n", 1, roof+"--unit kWh --key sunny.key", "reading accepted", "1 line had no usable value")
+	s.pipe("", 1, roof+"--unit kWh --key sunny.key", "it had no value")
 	s.pipe("1003000\n5\n", 0, roof+"--unit kWh --key sunny.key --dry-run", "above the meter's capacity", "below the cluster's 1,003 kWh")
-	s.pipe("1004\n", 1, roof+"--unit kW --key sunny.key", `counts kWh, not "kW"`)
-	s.pipe("1004\n", 1, roof+"--unit kWh --key ann.key", "belongs to the provider sunny, but the key to ann")
-	s.pipe("1004\n", 1, "energy gateway --meter roof-2 --source stdin --unit kWh --key sunny.key", "sunny has no meter roof-2")
-	s.pipe("1004\n", 1, "storage gateway --meter roof-1 --source stdin --unit kWh --key sunny.key", "use tallyvault energy gateway")
+	s.pipe("1004\n", 2, roof+"--unit kW --key sunny.key", `counts kWh, not "kW"`)
+	s.pipe("1004\n", 2, roof+"--unit kWh --key ann.key", "belongs to the provider sunny, but the key to ann")
+	s.pipe("1004\n", 2, "energy gateway --meter roof-2 --source stdin --unit kWh --key sunny.key", "sunny has no meter roof-2")
+	s.pipe("1004\n", 2, "storage gateway --meter roof-1 --source stdin --unit kWh --key sunny.key", "use tallyvault energy gateway")
 	s.pipe("1004\n", 2, roof+"--key sunny.key", "--unit")
 
 	s.write("login", "sunny:wrong\n")
@@ -240,6 +241,12 @@ func TestSourcesAndMistakes(t *testing.T) {
 	})
 	rig.Stop(t, gateway)
 
+	s.pipe("90000\n", 1, "energy gateway --meter pv --source stdin --unit kWh --key sunny.key", "more than the meter's capacity", "not all readings may count")
+	s.Expect(0, "meter retire --meter draw"+asAdmins)
+	s.pipe("2\n", 1, "energy gateway --meter draw --source stdin --unit kWh --key sunny.key", "meter draw is retired", "reading refused")
+	s.Expect(0, "key rotate --overlap 0s --key sunny.key --yes")
+	s.pipe("1005\n", 1, roof+"--unit kWh --key sunny.key", "KeyRevoked")
+
 	s.killNodes()
-	s.pipe("1005\n", 3, roof+"--unit kWh --key sunny.key --timeout 5s", "the outbox keeps 1 unsent reading")
+	s.pipe("1005\n", 3, roof+"--unit kWh --key sunny-2.key --timeout 5s", "the outbox keeps 1 unsent reading")
 }

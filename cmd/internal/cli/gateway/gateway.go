@@ -97,9 +97,13 @@ func run(c *cli.Context) error {
 		Advise: func(text string) { shell.PrintVerbatim(c, text) },
 	}
 	if c.Bool("dry-run") {
-		return dryRun(c, config)
+		err = dryRun(c, config)
+	} else {
+		err = serve(c, config)
 	}
-	err = serve(c, config)
+	if _, is := errors.AsType[gateway.SettingsError](err); is {
+		return shell.Usage("%v", err)
+	}
 	if unfinished, is := errors.AsType[*gateway.UnfinishedError](err); is && unfinished.OnlyUnsent {
 		shell.PrintMessage(c, "error: %v\n", err)
 		return shell.ExitStatus(shell.ExitUnknown)
@@ -122,7 +126,6 @@ func dryRun(c *cli.Context, config gateway.Config) error {
 }
 
 func serve(c *cli.Context, config gateway.Config) error {
-	go shell.PaceHeap(c.Context)
 	key, err := shell.SigningKey(c)
 	if err != nil {
 		return err

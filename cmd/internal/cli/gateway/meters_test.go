@@ -43,6 +43,7 @@ func TestParseMetersRefuses(t *testing.T) {
 		{"meter,topic\na,t\n,u\n", "line 3: invalid meter name"},
 		{"meter,topic\na,t\nA,u\n", "meter a is listed twice"},
 		{"meter,topic\na,t\nb,t\n", "paid twice"},
+		{"meter,source,topic,field\na,,t,E.Total\nb,mqtt://broker/,t,/E/Total\n", "paid twice"},
 		{"meter,topic\na,tele/+/SENSOR\n", "line 2: the topic \"tele/+/SENSOR\" has a wildcard"},
 		{"meter,field\na,total\n", "line 2: a broker needs a topic"},
 		{"meter,source,topic\na,http://device,t\n", "line 2: a URL has no topic"},

@@ -50,7 +50,7 @@ func Value(payload []byte, field string) (string, *Problem) {
 		return "", problem(Oversized, "the message has more than %d bytes", MaxMessage)
 	}
 	value := jsontext.Value(bytes.TrimSpace(bytes.TrimPrefix(payload, []byte(byteOrderMark))))
-	for _, name := range pathOf(field) {
+	for _, name := range PathOf(field) {
 		if isAbsent(string(value)) {
 			break
 		}
@@ -62,7 +62,8 @@ func Value(payload []byte, field string) (string, *Problem) {
 	return number(value)
 }
 
-func pathOf(field string) []string {
+// PathOf returns the names in a field of [Value].
+func PathOf(field string) []string {
 	switch {
 	case field == "":
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/device"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -20,7 +21,7 @@ type dryRun struct {
 	config   Config
 	meters   map[string]Meter
 	terms    map[string]api.Meter // of the meters that the gateway could serve
-	failures map[string]bool      // by source
+	failures map[device.Source]bool
 	ignored  int
 }
 
@@ -29,9 +30,9 @@ type dryRun struct {
 func DryRun(ctx context.Context, c Config, show func(line string) error) error {
 	feeds, err := openFeeds(c.Meters, c.Stdin)
 	if err != nil {
-		return err
+		return SettingsError{err}
 	}
-	d := &dryRun{config: c, meters: map[string]Meter{}, terms: map[string]api.Meter{}, failures: map[string]bool{}}
+	d := &dryRun{config: c, meters: map[string]Meter{}, terms: map[string]api.Meter{}, failures: map[device.Source]bool{}}
 	for _, m := range c.Meters {
 		d.meters[m.ID] = m
 	}
@@ -64,9 +65,10 @@ func (d *dryRun) readTerms(ctx context.Context) error {
 		terms, known := registered.terms[m.ID]
 		if known {
 			if err := m.checkTerms(terms, d.config.Market); err != nil {
-				return err
+				return SettingsError{err}
 			}
 			d.terms[m.ID] = terms
+			d.config.Advise(retirement(terms, time.Now()))
 		}
 		if err := registered.check(m, d.config.Market); err != nil {
 			d.config.Advise(fmt.Sprintf("warning: a real run would not start: %v\n", err))
@@ -121,7 +123,7 @@ func (d *dryRun) describe(e event) string {
 	switch {
 	case e.problem != nil:
 		d.ignored++
-		return fmt.Sprintf("%s: ignored: %s", cmp.Or(text, e.source), e.problem.Detail)
+		return fmt.Sprintf("%s: ignored: %s", cmp.Or(text, e.source.String()), e.problem.Detail)
 	case registered:
 		return text + ", " + compared(sample{Register: register, MeasuredAt: e.at.UnixMilli()}, terms)
 	}

@@ -21,7 +21,7 @@ func (g *Gateway) reportFall(m *served) {
 		return
 	}
 	first := m.fall.Held[0]
-	if !m.isLasting() || m.advised == first && time.Since(m.advisedAt) < adviseEvery {
+	if !m.needsExchange() || m.advised == first && time.Since(m.advisedAt) < adviseEvery {
 		return
 	}
 	m.advised, m.advisedAt = first, time.Now()
@@ -43,10 +43,10 @@ func exactTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RF
 // exchangeAdvice states the command for a lasting fall, and the units that an exchange leaves unpaid.
 func (t *track) exchangeAdvice() string {
 	before, first := t.fall.Before, t.fall.Held[0]
-	credited := *narrow.MarkOf(t.terms) // without one, no value is too low
+	credited := *narrow.MarkOf(t.terms)
 	var text strings.Builder
 	fmt.Fprintf(&text, "The counter of meter %s fell from %s to %s. The gateway stores its readings, and sends them after an exchange. "+
-		"If the device was reset or replaced, an admin runs:\n\n  %s\n\n",
+		"Only if the device was reset or replaced, and will not return to its old total, an admin runs:\n\n  %s\n\n",
 		t.terms.Meter, quantity(max(before.Register, credited.Register), t.terms), quantity(first.Register, t.terms), t.exchangeCommand())
 	fmt.Fprintf(&text, "Units from %s to %s are not paid", exactTime(credited.MeasuredAt), exactTime(first.MeasuredAt))
 	if before.Register <= credited.Register {

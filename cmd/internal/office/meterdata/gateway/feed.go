@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -22,7 +23,7 @@ type feed struct {
 
 // An event is a message for one meter, or else the state of a source.
 type event struct {
-	source string
+	source device.Source
 	// meter is empty in the event of a state, and for a message whose topic belongs to no meter.
 	meter   string
 	at      time.Time
@@ -70,19 +71,22 @@ func openFeeds(meters []Meter, stdin io.Reader) ([]feed, error) {
 func listen(ctx context.Context, feeds []feed, now func() time.Time, events chan<- event) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, f := range feeds {
-		name := f.source.String()
 		emit := func(e event) {
-			e.source = name
+			e.source = f.source
 			select {
 			case events <- e:
 			case <-ctx.Done():
 			}
 		}
 		group.Go(func() error {
-			return f.source.Run(ctx, device.Receiver{
+			err := f.source.Run(ctx, device.Receiver{
 				Message: func(m device.Message) { f.read(m, now(), emit) },
 				State:   func(err error) { emit(event{isState: true, failure: err}) },
 			})
+			if len(feeds) > 1 && ctx.Err() == nil { // the gateway goes on without it
+				emit(event{isState: true, failure: errors.New("the input has ended")})
+			}
+			return err
 		})
 	}
 	return group.Wait()

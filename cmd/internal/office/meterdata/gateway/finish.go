@@ -35,7 +35,7 @@ func (g *Gateway) finish(ctx context.Context) error {
 		return err
 	}
 	if unsent == 0 { // an exchange may have been approved since the last run
-		if err := g.lookAtFalls(ctx); err != nil {
+		if err := g.refreshFalls(ctx); err != nil {
 			return err
 		}
 		if unsent, err = g.drain(ctx, deadline); err != nil {
@@ -77,13 +77,12 @@ func (g *Gateway) drain(ctx context.Context, deadline int64) (unsent int, err er
 	return unsent, nil
 }
 
-func (g *Gateway) lookAtFalls(ctx context.Context) error {
-	l, err := g.newLook(func(m *served) bool { return m.fall != nil })
-	if err != nil || len(l.asked) == 0 {
+func (g *Gateway) refreshFalls(ctx context.Context) error {
+	r, err := g.newRefresh(func(m *served) bool { return m.fall != nil })
+	if r == nil {
 		return err
 	}
-	g.readTerms(ctx, l)
-	return g.applyLook(l)
+	return g.applyRefresh(g.readTerms(ctx, r))
 }
 
 // leftOut describes the values of this run that are in no accepted or unsent reading.
@@ -91,8 +90,11 @@ func (g *Gateway) leftOut() (reasons []string) {
 	if g.ignored > 0 {
 		reasons = append(reasons, phrase.Count(uint64(g.ignored), "line")+" had no usable value")
 	}
-	if lost := g.refused.Load(); lost > 0 {
-		reasons = append(reasons, phrase.Count(uint64(lost), "reading")+" did not count; the log has the cause")
+	if g.ignored+g.values == 0 {
+		reasons = append(reasons, "it had no value")
+	}
+	if g.doubtful.Load() {
+		reasons = append(reasons, "not all readings may count, as the log explains")
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.meters)) {
 		m := g.meters[id]

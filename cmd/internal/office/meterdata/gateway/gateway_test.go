@@ -42,6 +42,7 @@ func withoutCluster(t *testing.T) Config {
 		Market: "energy", Meters: []Meter{{ID: "roof", Endpoint: device.Endpoint{Address: device.Stdin}, Unit: "Wh"}},
 		Client: node, Signer: command.Signer{Key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))},
 		Outbox: filepath.Join(testrun.FastDir(t), "outbox"), Timeout: time.Minute, Logger: slog.New(slog.DiscardHandler),
+		Advise: func(string) {},
 	}
 }
 
@@ -77,6 +78,42 @@ func TestADayWithoutTheCluster(t *testing.T) {
 	must(t, err)
 	if f := g.meters["roof"].fall; unsent != 22*6 || oldest.Register != 5007 || f == nil || len(f.Held) != 2*6 || f.Held[0].Register != 7 {
 		t.Errorf("%d readings from %+v, and the fall %+v", unsent, oldest, f)
+	}
+}
+
+func TestHeldValuesOfAnotherOutboxAreNotAbandoned(t *testing.T) {
+	config := withoutCluster(t)
+	state, err := openState(config.Outbox)
+	must(t, err)
+	roof := newRoof()
+	play(roof, "20=3")
+	must(t, errors.Join(state.save([]*track{roof}), state.db.Close()))
+	want := config.Outbox + " holds values of meter roof"
+	config.Outbox += "-2"
+	if _, err := Open(t.Context(), config); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %q", err, want)
+	}
+}
+
+func TestEachSourceHasItsOwnState(t *testing.T) {
+	config := withoutCluster(t)
+	state, err := openState(config.Outbox)
+	must(t, err)
+	tracks := []*track{newRoof()}
+	for _, id := range []string{"a", "b"} {
+		config.Meters = append(config.Meters, Meter{ID: id, Endpoint: device.Endpoint{Address: "http://127.0.0.1/rpc?id=" + id}, Unit: "Wh"})
+		tracks = append(tracks, newRoof())
+		tracks[len(tracks)-1].terms.Meter = id
+	}
+	must(t, errors.Join(state.save(tracks), state.db.Close()))
+	g, err := Open(t.Context(), config)
+	must(t, err)
+	defer g.Close()
+	for i, failure := range []error{nil, errors.New("unplugged"), nil} {
+		g.take(event{source: g.feeds[i].source, isState: true, failure: failure})
+	}
+	if err := g.Ready(); err == nil || !strings.Contains(err.Error(), "unplugged") {
+		t.Error(err)
 	}
 }
 

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/device"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -54,7 +56,7 @@ func CheckDistinct(meters []Meter) error {
 		if listed[m.ID] {
 			return fmt.Errorf("meter %s is listed twice: keep one row", m.ID)
 		}
-		counter := [3]string{m.Endpoint.Address, m.Topic, m.Field}
+		counter := [3]string{strings.TrimSuffix(m.Endpoint.Address, "/"), m.Topic, strings.Join(device.PathOf(m.Field), "/")}
 		if other, taken := counters[counter]; taken {
 			return fmt.Errorf("the meters %s and %s have the same source, topic and field, so one counter would be paid twice", other, m.ID)
 		}
@@ -69,10 +71,18 @@ func (m Meter) checkTerms(terms api.Meter, market string) error {
 		return fmt.Errorf("meter %s belongs to market %s: use tallyvault %s gateway", m.ID, terms.Market, phrase.Quote(terms.Market))
 	}
 	if _, fits := unit.Power(m.Unit, terms.Unit); !fits {
-		return fmt.Errorf("meter %s counts %s, not %q: state the unit of the device's total, which may differ only in a prefix such as k or M",
+		return fmt.Errorf("meter %s counts %s, not %q: state the unit of the device's total, which may differ only in its prefix: k, M (a capital), G or none",
 			m.ID, unit.Name(terms.Unit), m.Unit)
 	}
 	return nil
+}
+
+// retirement returns a warning if a meter takes no readings any more, and otherwise "".
+func retirement(terms api.Meter, now time.Time) string {
+	if terms.Until == 0 || terms.Until > now.UnixMilli() {
+		return ""
+	}
+	return fmt.Sprintf("warning: meter %s is retired since %s, so its readings are refused. If it was moved, pass its successor.\n", terms.Meter, words.Time(terms.Until))
 }
 
 // register converts a number of [device.Value] to the meter's smallest steps, and cuts a fraction of a step.

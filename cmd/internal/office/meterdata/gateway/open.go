@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/device"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -34,7 +36,7 @@ type Config struct {
 	Timeout  time.Duration
 	Logger   *slog.Logger
 	Registry prometheus.Registerer
-	// Advise receives instructions for a person, with commands to paste.
+	// Advise receives instructions for a person, with commands to paste. The text may be empty.
 	Advise func(text string)
 }
 
@@ -48,10 +50,11 @@ type Gateway struct {
 	metrics *metrics
 	log     limitedLog
 
-	touched  map[*served]bool // meters with something to write
-	ignored  int              // messages without a value
-	refused  atomic.Int64     // readings that the cluster has refused
-	failures map[string]error // by source; nil if it works
+	touched  map[*served]bool        // meters with something to write
+	ignored  int                     // messages without a value
+	values   int                     // and those with one
+	doubtful atomic.Bool             // a reading has failed, or exceeds the capacity
+	failures map[device.Source]error // nil for a source that works
 	unready  atomic.Pointer[error]
 }
 
@@ -59,25 +62,28 @@ type Gateway struct {
 type served struct {
 	Meter
 	track
-	heard    time.Time // of its last value, or of the start
-	lookedAt time.Time // of the last read of its terms
+	lastValueAt time.Time // or the start of the gateway
+	refreshedAt time.Time
 	// advised is the first value of the fall whose exchange was advised last, at the time advisedAt.
 	advised   sample
 	advisedAt time.Time
 }
 
+// SettingsError is a mistake in the description of a meter or its source. Another start does not change it.
+type SettingsError struct{ error }
+
 // Open checks the meters against the cluster, and opens the files.
 func Open(ctx context.Context, c Config) (*Gateway, error) {
 	g := &Gateway{
 		config: c, log: limitedLog{}, metrics: newMetrics(c.Registry),
-		meters: map[string]*served{}, touched: map[*served]bool{}, failures: map[string]error{},
+		meters: map[string]*served{}, touched: map[*served]bool{}, failures: map[device.Source]error{},
 	}
 	var err error
 	if g.feeds, err = openFeeds(c.Meters, c.Stdin); err != nil {
-		return nil, err
+		return nil, SettingsError{err}
 	}
 	for _, f := range g.feeds {
-		g.failures[f.source.String()] = errNotConnected
+		g.failures[f.source] = errNotConnected
 	}
 	g.updateReady()
 	if g.state, err = openState(c.Outbox); err != nil {
@@ -102,13 +108,16 @@ func (g *Gateway) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := checkOtherStates(g.config.Outbox, g.config.Meters, saved); err != nil {
+		return SettingsError{err}
+	}
 	registered, err := g.readOrRecall(ctx, saved)
 	if err != nil {
 		return err
 	}
 	for _, m := range g.config.Meters {
 		if err := registered.check(m, g.config.Market); err != nil {
-			return err
+			return SettingsError{err}
 		}
 	}
 	g.box, err = outbox.Open(outbox.Config{
@@ -140,9 +149,12 @@ func (g *Gateway) readOrRecall(ctx context.Context, saved map[string]savedMeter)
 	bounded, cancel := transfer.WithTimeout(ctx, timeout)
 	defer cancel()
 	registered, err := readRegistrations(bounded, g.config.Client, g.config.Meters)
+	refusal, isRefusal := errors.AsType[*client.Refused](err)
 	switch {
 	case err == nil:
 		return registered, nil
+	case isRefusal && refusal.Status == http.StatusUnauthorized: // for example, the key has been rotated
+		return registered, err
 	case unknown != "":
 		return registered, fmt.Errorf("meter %s is new to this outbox, so the gateway needs the cluster to start: %w", unknown, err)
 	}
@@ -152,7 +164,7 @@ func (g *Gateway) readOrRecall(ctx context.Context, saved map[string]savedMeter)
 
 // resume continues a meter from its last reading, in the outbox or in the cluster.
 func (g *Gateway) resume(m Meter, terms api.Meter, saved savedMeter) error {
-	s := &served{Meter: m, track: track{terms: terms, changed: true}, heard: time.Now()}
+	s := &served{Meter: m, track: track{terms: terms, changed: true}, lastValueAt: time.Now()}
 	if hasSameScale(saved.Terms, terms) {
 		s.fall = saved.Fall
 	}
@@ -168,6 +180,8 @@ func (g *Gateway) resume(m Meter, terms api.Meter, saved savedMeter) error {
 	if mark := narrow.MarkOf(terms); mark != nil && mayMove && mark.MeasuredAt > s.last.MeasuredAt {
 		s.last = *mark
 	}
+	g.config.Advise(retirement(terms, g.config.Client.Now()))
+	g.metrics.lastValue.WithLabelValues(m.ID) // an alert must also see a meter that never sends
 	g.meters[m.ID], g.touched[s] = s, true
 	return nil
 }

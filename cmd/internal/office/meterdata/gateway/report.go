@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"time"
 
@@ -56,15 +55,17 @@ func quantity(register uint64, terms api.Meter) string {
 	return unit.Quantity(register, terms.Decimals, terms.Unit)
 }
 
+func explainMeter(id string) string { return advice.Command("explain", "meter/"+id).String() }
+
 // Ready returns the failure of a source, or nil if all work. An unreachable cluster is no failure: the readings are safe.
 func (g *Gateway) Ready() error { return *g.unready.Load() }
 
 func (g *Gateway) updateReady() {
 	var unready error
 	down := 0
-	for _, source := range slices.Sorted(maps.Keys(g.failures)) {
-		if failure := g.failures[source]; failure != nil {
-			unready = fmt.Errorf("%s: %w", source, failure)
+	for _, f := range g.feeds {
+		if failure := g.failures[f.source]; failure != nil {
+			unready = fmt.Errorf("%s: %w", f.source, failure)
 			down++
 		}
 	}
@@ -72,7 +73,7 @@ func (g *Gateway) updateReady() {
 	g.unready.Store(&unready)
 }
 
-func (g *Gateway) reportSource(source string, failure error) {
+func (g *Gateway) reportSource(source device.Source, failure error) {
 	worked := g.failures[source] == nil
 	if failure == nil && worked {
 		return
@@ -80,9 +81,9 @@ func (g *Gateway) reportSource(source string, failure error) {
 	g.failures[source] = failure
 	g.updateReady()
 	if failure == nil {
-		g.config.Logger.Info("connected to the source", "address", source)
-	} else if times, due := g.log.count(source); due || worked {
-		g.config.Logger.Warn("the source fails; trying again", "address", source, "error", failure, "times", max(times, 1))
+		g.config.Logger.Info("connected to the source", "address", source.String())
+	} else if times, due := g.log.count(source.String()); due || worked {
+		g.config.Logger.Warn("the source fails", "address", source.String(), "error", failure, "times", max(times, 1))
 	}
 }
 
@@ -103,6 +104,7 @@ func (g *Gateway) reportIgnored(e event) {
 
 // reportValue reports a value and its effect. before is the track without the value.
 func (g *Gateway) reportValue(m *served, value sample, effect step, before track) {
+	g.values++
 	g.metrics.usable.Inc()
 	g.metrics.lastValue.WithLabelValues(m.ID).Set(float64(value.MeasuredAt / 1000))
 	if effect == stepUsual {
@@ -113,17 +115,19 @@ func (g *Gateway) reportValue(m *served, value sample, effect step, before track
 		m.advised = sample{}
 		g.config.Advise(fmt.Sprintf("The counter of meter %s has returned, and its readings are sent again. Do not approve the exchange.\n", m.ID))
 	}
+	if effect == stepAboveCapacity {
+		g.doubtful.Store(true)
+	}
 	times, due := g.log.count(fmt.Sprint(m.ID, " ", effect))
 	switch {
 	case !due:
 	case effect == stepFell:
 		log.Warn("the counter fell; its values are held until it returns or the admins exchange the meter", "times", times)
 	case effect == stepReturned:
-		counted := before.fall.High.Register - before.fall.Held[0].Register
-		log.Info("the counter has returned; readings are sent again", "counted_while_low", quantity(counted, m.terms), "times", times)
+		log.Warn("the counter has returned; readings are sent again", "fell_to", quantity(before.fall.Held[0].Register, m.terms), "times", times)
 	case effect == stepAboveCapacity:
 		log.Warn("the counter rose by more than the meter's capacity, so the oracles may reject or exclude it",
-			"next", "check the unit and the field, and that the meter was registered with this counter", "times", times)
+			"next", "check the unit and the field; excluded units must be disputed in time: "+explainMeter(m.ID), "times", times)
 	}
 }
 
@@ -142,7 +146,7 @@ func (g *Gateway) reportStored(m outbox.Measurement) {
 }
 
 func (g *Gateway) reportDropped(readings int, cause error) {
-	g.refused.Add(int64(readings))
+	g.doubtful.Store(true)
 	g.metrics.readings.WithLabelValues(stageDropped).Add(float64(readings))
 	if times, due := g.log.count(stageDropped); due {
 		g.config.Logger.Error("readings are dropped; the next stored one of each meter includes their units", "error", cause, "times", times)
@@ -158,9 +162,10 @@ func (g *Gateway) reportStage(s outbox.Status) {
 	g.metrics.readings.WithLabelValues(string(s.Stage)).Inc()
 	switch s.Stage {
 	case outbox.Refused:
-		g.refused.Add(1)
-		g.config.Logger.Warn("reading refused", "meter", s.Meter, "code", s.Code, "reason", s.Reason)
+		g.doubtful.Store(true)
+		g.config.Logger.Warn("reading refused", "meter", s.Meter, "code", s.Code, "reason", s.Reason, "next", explainMeter(s.Meter))
 	case outbox.Rejected, outbox.QuorumFailed:
+		g.doubtful.Store(true)
 		g.config.Logger.Warn("reading not credited", "meter", s.Meter, "reading", s.Number, "status", s.Stage, "reason", s.Reason,
 			"next", advice.Command("explain", "reading/"+fsm.NumberKey(s.Market, s.Number)).String())
 	default:
@@ -168,30 +173,35 @@ func (g *Gateway) reportStage(s outbox.Status) {
 	}
 }
 
-// reportBacklog reports meters that are silent, held or refused, and returns the number of unsent readings.
+// reportBacklog reports meters whose readings the cluster refuses for now, and returns the number of unsent readings.
 func (g *Gateway) reportBacklog() (unsent int, err error) {
-	held := 0
-	for id, m := range g.meters {
+	for id := range g.meters {
 		count, oldest, err := g.box.Unsent(id)
 		if err != nil {
 			return 0, err
 		}
 		unsent += count
-		if m.fall != nil {
-			held++
-		}
 		if oldest.Code != "" {
-			if _, due := g.log.count(id + " " + oldest.Code); due {
-				g.config.Logger.Warn("the cluster refuses readings for now; they stay in the outbox", "meter", id, "code", oldest.Code, "reason", oldest.Reason)
-			}
-		}
-		if limit := max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond); time.Since(m.heard) > limit {
-			if _, due := g.log.count(id + " silent"); due {
-				g.config.Logger.Warn("the meter has sent no value", "meter", id, "within", limit, "next", "check the device, the topic and the field")
-			}
+			g.warn(id, "the cluster refuses readings for now; they stay in the outbox", "code", oldest.Code, "reason", oldest.Reason)
 		}
 	}
 	g.metrics.unsent.Set(float64(unsent))
-	g.metrics.held.Set(float64(held))
 	return unsent, nil
+}
+
+// reportIdle reports a meter that gets no readings, although its counter has not fallen.
+func (g *Gateway) reportIdle(m *served, now int64) {
+	if limit := max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond); time.Since(m.lastValueAt) > limit {
+		g.warn(m.ID, "the meter has sent no value", "within", limit, "next", "check the device, the topic and the field")
+	}
+	if ahead := time.Duration(m.last.MeasuredAt-now) * time.Millisecond; ahead > silentAfter {
+		g.warn(m.ID, "the last reading is dated in the future, so none is stored until then", "ahead", ahead, "next", "check the clock of this machine")
+	}
+}
+
+// warn logs a lasting condition of a meter, and repeats it after a pause.
+func (g *Gateway) warn(meter, message string, details ...any) {
+	if _, due := g.log.count(meter + " " + message); due {
+		g.config.Logger.With("meter", meter).Warn(message, details...)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -11,8 +12,12 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
 
-// ticksEvery is the pace of the work that no message causes.
-const ticksEvery = time.Second
+const (
+	// ticksEvery is the pace of the work that no message causes.
+	ticksEvery = time.Second
+	// backlogEvery is the pause between two counts of the unsent readings, which can be many.
+	backlogEvery = 15 * time.Second
+)
 
 // Run stores and sends readings until ctx ends. If all input ends before, it sends the rest, and returns an
 // [*UnfinishedError] unless the cluster has accepted all values.
@@ -39,22 +44,35 @@ func (g *Gateway) Run(ctx context.Context) error {
 
 // serve handles events until the sources have ended. Only this goroutine uses the meters.
 func (g *Gateway) serve(ctx context.Context, events <-chan event, ended <-chan struct{}) error {
-	ticker := time.NewTicker(ticksEvery)
-	defer ticker.Stop()
-	var looked <-chan *look // nil unless a look is under way
+	ticks, backlog := time.NewTicker(ticksEvery), time.NewTicker(backlogEvery)
+	defer ticks.Stop()
+	defer backlog.Stop()
+	ctx, cancel := context.WithCancel(ctx)
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	defer cancel()
+	refreshed := make(chan *refresh, 1)
+	var running *refresh
 	for {
 		var err error
 		select {
 		case e := <-events:
 			g.take(e)
 			g.takeQueued(events)
-		case <-ticker.C:
+		case <-ticks.C:
 			g.takeQueued(events) // a queued value must not pass for silence
-			if err = g.tick(); err == nil && looked == nil {
-				looked, err = g.startLook(ctx)
+			g.tick()
+			if running != nil {
+				break
 			}
-		case l := <-looked:
-			looked, err = nil, g.applyLook(l)
+			if running, err = g.newRefresh((*served).needsRefresh); running != nil {
+				r := running
+				reads.Go(func() { refreshed <- g.readTerms(ctx, r) })
+			}
+		case r := <-refreshed:
+			running, err = nil, g.applyRefresh(r)
+		case <-backlog.C:
+			_, err = g.reportBacklog()
 		case <-ended:
 			g.takeQueued(events)
 			return g.commit()
@@ -92,7 +110,7 @@ func (g *Gateway) take(e event) {
 	before := m.track
 	value := sample{Register: register, MeasuredAt: e.at.UnixMilli()}
 	g.reportValue(m, value, m.observe(value), before)
-	m.heard = time.Now()
+	m.lastValueAt = time.Now()
 	g.touch(m)
 }
 
@@ -103,14 +121,17 @@ func (g *Gateway) touch(m *served) {
 	}
 }
 
-func (g *Gateway) tick() error {
-	now := g.config.Client.Now().UnixMilli()
+func (g *Gateway) tick() {
+	now, held := g.config.Client.Now().UnixMilli(), 0
 	for _, m := range g.meters {
 		m.closeSilentInterval(now)
 		g.touch(m)
+		g.reportIdle(m, now)
+		if m.fall != nil {
+			held++
+		}
 	}
-	_, err := g.reportBacklog()
-	return err
+	g.metrics.held.Set(float64(held))
 }
 
 // commit writes the new readings, and then the changed falls.

@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -41,7 +43,7 @@ func openState(outboxPath string) (stateFile, error) {
 	path := outboxPath + stateSuffix
 	db, err := bbolt.Open(path, durable.Private, &bbolt.Options{Timeout: time.Second, OpenFile: private.OpenFile})
 	if errors.Is(err, berrors.ErrTimeout) {
-		return stateFile{}, fmt.Errorf("another gateway is using the outbox %s: stop it first", outboxPath)
+		return stateFile{}, fmt.Errorf("another gateway is using the outbox %s: stop it first, or pass another file as --outbox", outboxPath)
 	}
 	if err != nil {
 		return stateFile{}, fmt.Errorf("opening %s: %w", path, err)
@@ -78,7 +80,11 @@ func prepareState(tx *bbolt.Tx) error {
 func (f stateFile) load() (map[string]savedMeter, error) {
 	saved := map[string]savedMeter{}
 	err := f.db.View(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketMeters).ForEach(func(id, text []byte) error {
+		meters := tx.Bucket(bucketMeters)
+		if meters == nil {
+			return fmt.Errorf("%s is not the state of a gateway", f.db.Path())
+		}
+		return meters.ForEach(func(id, text []byte) error {
 			var m savedMeter
 			if err := json.Unmarshal(text, &m); err != nil {
 				return fmt.Errorf("%s is corrupt: meter %q: %w", f.db.Path(), id, err)
@@ -88,6 +94,37 @@ func (f stateFile) load() (map[string]savedMeter, error) {
 		})
 	})
 	return saved, err
+}
+
+// checkOtherStates refuses a meter that is new to an outbox, if another one in its directory holds values of it. A new
+// fall would begin at today's value, and an exchange there would forfeit the held units.
+func checkOtherStates(outboxPath string, meters []Meter, own map[string]savedMeter) error {
+	dir := filepath.Dir(outboxPath)
+	entries, _ := os.ReadDir(dir) // without the list, no other outbox is known
+	for _, entry := range entries {
+		name, isState := strings.CutSuffix(entry.Name(), stateSuffix)
+		if !isState || name == filepath.Base(outboxPath) {
+			continue
+		}
+		other := peekState(filepath.Join(dir, entry.Name()))
+		for _, m := range meters {
+			if _, known := own[m.ID]; !known && other[m.ID].Fall != nil {
+				return fmt.Errorf("the outbox %s holds values of meter %s, whose counter fell: pass it as --outbox", filepath.Join(dir, name), m.ID)
+			}
+		}
+	}
+	return nil
+}
+
+// peekState returns the meters of a state file, or none if it is in use or no such file.
+func peekState(path string) map[string]savedMeter {
+	db, err := bbolt.Open(path, durable.Private, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = db.Close() }() // nothing was written
+	saved, _ := stateFile{db}.load()
+	return saved
 }
 
 func (f stateFile) save(tracks []*track) error {

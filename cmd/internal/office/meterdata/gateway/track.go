@@ -36,7 +36,7 @@ type fall struct {
 	Before sample   `json:"before"` // the last value before the fall
 	Held   []sample `json:"held"`   // the first value, and then one for each interval
 	High   sample   `json:"high"`   // the highest value
-	Seen   int64    `json:"seen"`   // the time of the last value
+	Last   sample   `json:"last"`   // the last value
 }
 
 // step is the effect of a value on a track.
@@ -79,12 +79,12 @@ func (t *track) observe(s sample) step {
 	case t.fall != nil:
 		t.fall, t.changed, result = nil, true, stepReturned
 	}
+	if result == stepUsual && t.last.MeasuredAt > 0 && t.isJump(t.last, s) {
+		result = stepAboveCapacity
+	}
 	if s.MeasuredAt < t.dueAfter(t.last.MeasuredAt) {
 		t.newest = s
 		return result
-	}
-	if result == stepUsual && t.last.MeasuredAt > 0 && t.isJump(t.last, s) {
-		result = stepAboveCapacity
 	}
 	t.release(s)
 	return result
@@ -118,32 +118,49 @@ func (t *track) beginFall(s sample) {
 	if t.newest.Register > before.Register {
 		before = t.newest
 	}
-	t.fall = &fall{Before: before, Held: []sample{s}, High: s, Seen: s.MeasuredAt}
+	t.fall = &fall{Before: before, Held: []sample{s}, High: s, Last: s}
 	t.changed = true
 }
 
-// hasCounted reports whether the fallen counter has counted more than one interval can hold.
-func (t *track) hasCounted() bool {
+// exceedsInterval reports whether a register lies further above the first value of the fall than one interval can hold.
+func (t *track) exceedsInterval(register uint64) bool {
 	first := t.fall.Held[0]
-	return t.isJump(first, sample{Register: t.fall.High.Register, MeasuredAt: first.MeasuredAt})
+	return t.isJump(first, sample{Register: register, MeasuredAt: first.MeasuredAt})
 }
 
-// hasReturned reports whether a value continues the counter from before the fall.
+// hasCounted reports whether the held values are worth more than one interval.
+func (t *track) hasCounted() bool { return t.exceedsInterval(t.fall.High.Register) }
+
+// isBack reports whether a value lies at or above the last reading, and the fallen counter has not counted up to it.
+// If it has, resuming forfeits the depth of the fall, so only a fall of up to one interval ends in that way.
+func (t *track) isBack(s sample) bool {
+	stoodStill := t.fall.High.Register == t.fall.Held[0].Register
+	return s.Register >= t.last.Register && (stoodStill || t.isJump(t.fall.High, s) || !t.exceedsInterval(t.last.Register))
+}
+
+// hasReturned reports whether a value continues the counter from before the fall. That discards the held values, so if
+// the fallen counter has counted, it takes two such values in a row: one could be a spike.
 func (t *track) hasReturned(s sample) bool {
-	return s.Register >= t.last.Register && (t.isJump(t.fall.High, s) || !t.hasCounted())
+	return t.isBack(s) && (!t.hasCounted() || t.isBack(t.fall.Last))
 }
 
 // hold takes a value of a fallen counter.
 func (t *track) hold(s sample) {
 	f := t.fall
+	wasLasting := t.isLasting()
+	if t.isBack(s) != t.isBack(f.Last) {
+		t.changed = true // the next value may arrive after a restart
+	}
+	f.Last = s
+	if t.isBack(s) {
+		return
+	}
 	// A device may report zero while it starts. An exchange from that value would claim its whole counter.
 	if isBroken := s.Register < f.High.Register || t.isJump(f.High, s); isBroken && !t.hasCounted() {
 		t.beginFall(s)
 		t.fall.Before = f.Before
 		return
 	}
-	wasLasting := t.isLasting()
-	f.Seen = s.MeasuredAt
 	if s.Register >= f.High.Register {
 		f.High = s
 	}
@@ -162,15 +179,21 @@ func (t *track) hold(s sample) {
 	}
 }
 
-// isLasting reports whether the counter has stayed low for long enough to advise an exchange.
+// isLasting reports whether the counter has stayed low for more than a moment.
 func (t *track) isLasting() bool {
-	return t.fall != nil && t.fall.Seen-t.fall.Held[0].MeasuredAt >= min(t.terms.IntervalMs, lastingAfter.Milliseconds())
+	return t.fall != nil && t.fall.Last.MeasuredAt-t.fall.Held[0].MeasuredAt >= min(t.terms.IntervalMs, lastingAfter.Milliseconds())
+}
+
+// needsExchange reports whether to advise an exchange. Some devices report zero while they sleep, and an exchange from
+// that value would claim their whole counter. Held values that are about to be sent must close first.
+func (t *track) needsExchange() bool {
+	return t.isLasting() && t.fall.High.Register > 0 && len(t.readings) == 0 && t.terms.Base != nil
 }
 
 // followCluster compares the values of a fall with the cluster's register, and releases those that continue it. The
 // terms must be from a time at which all readings of the meter were closed.
 func (t *track) followCluster() {
-	old := t.fall
+	old, wasChanged := t.fall, t.changed
 	t.fall, t.newest, t.last.Register = nil, sample{}, 0
 	if mark := narrow.MarkOf(t.terms); mark != nil {
 		// The rules let a register fall by its excluded total.
@@ -182,10 +205,10 @@ func (t *track) followCluster() {
 			t.observe(s)
 		}
 	}
-	t.changed = t.fall == nil || t.fall.Held[0] != old.Held[0]
-	if !t.changed {
+	if t.fall != nil && t.fall.Held[0] == old.Held[0] { // the same fall, of which old has more facts
 		t.fall = old
 	}
+	t.changed = wasChanged || t.fall != old
 }
 
 // values returns the held values, and the highest one if that is later.

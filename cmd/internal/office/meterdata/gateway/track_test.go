@@ -77,7 +77,9 @@ func TestTrack(t *testing.T) {
 		{"a second reset", "21=3 30=900 40=1800 50=2 60=9 base:21=3", "30=900 40=1800", "50=2 60=9"},
 		{"a zero before the new counter", "20=0 21=4000 30=4010", "", "21=4000 30=4010"},
 		{"a new counter that passes the old one", "20=1000 30=2000 40=3000 50=4000 60=5000 70=6000 base:10=5000", "", "20=1000 30=2000 40=3000 50=4000 60=5000 70=6000"},
-		{"a restored counter", "20=0 30=1000 40=2000 50=8000", "50=8000", ""},
+		{"a young counter that is passed", "20=3700 30=4800 40=5900", "", "20=3700 30=4800 40=5900"},
+		{"a restored counter", "20=0 30=1000 40=2000 50=8000 51=8010", "51=8010", ""},
+		{"a spike of the new counter", "21=3 30=900 40=1800 50=99000 51=1900", "", "21=3 30=900 40=1800 51=1900"},
 		{"a rejected spike", "20=99000 30=5020 40=5030 base:10=5000", "20=99000 30=5020 40=5030", ""},
 		{"an excluded spike", "20=99000 30=5020 base:20=99000-94000", "20=99000 30=5020", ""},
 	} {
@@ -112,13 +114,20 @@ func TestExchangeAdvice(t *testing.T) {
 	} {
 		roof := newRoof()
 		play(roof, script)
-		if got := roof.exchangeAdvice(); !roof.isLasting() || !strings.Contains(got, exchange) || !strings.Contains(got, want) {
+		roof.readings = nil // as after a commit
+		if got := roof.exchangeAdvice(); !roof.needsExchange() || !strings.Contains(got, exchange) || !strings.Contains(got, want) {
 			t.Errorf("%s:\n%s\nwant %s", script, got, want)
 		}
 	}
-	roof := newRoof()
-	if play(roof, "23=3 27=9"); roof.isLasting() {
-		t.Error("a fall of four minutes is lasting")
+	for name, script := range map[string]string{
+		"a fall of four minutes":            "23=3 27=9",
+		"a device that sleeps":              "20=0 30=0 40=0",
+		"held values that are not yet sent": "21=3 30=900 40=1800 50=2 60=9 base:21=3",
+	} {
+		roof := newRoof()
+		if play(roof, script); roof.needsExchange() {
+			t.Errorf("%s needs an exchange", name)
+		}
 	}
 }
 
