@@ -153,7 +153,7 @@ func (g *Gateway) readOrRecall(ctx context.Context, saved map[string]savedMeter)
 	switch {
 	case err == nil:
 		return registered, nil
-	case isRefusal && refusal.Status == http.StatusUnauthorized: // for example, the key has been rotated
+	case isRefusal && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden): // for example, the key has been rotated
 		return registered, err
 	case unknown != "":
 		return registered, fmt.Errorf("meter %s is new to this outbox, so the gateway needs the cluster to start: %w", unknown, err)
