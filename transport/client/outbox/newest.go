@@ -11,12 +11,11 @@ func (o *Outbox) Newest(meter string) (Status, bool, error) {
 	var r *record
 	err := o.db.View(func(tx *bbolt.Tx) (err error) {
 		c := tx.Bucket(bucketRecords).Cursor()
-		key, text := c.Seek([]byte(meter + "\x01")) // the first key of the next meter
-		if key == nil {
-			key, text = c.Last()
-		} else {
-			key, text = c.Prev()
+		back := c.Prev
+		if next, _ := c.Seek([]byte(meter + "\x01")); next == nil { // no meter follows
+			back = c.Last
 		}
+		key, text := back()
 		if key != nil && meterIn(key) == meter {
 			r, err = decodeRecord(text)
 		}

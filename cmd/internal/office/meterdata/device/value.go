@@ -110,6 +110,7 @@ func number(value jsontext.Value) (string, *Problem) {
 		if json.Unmarshal(value, &text) != nil {
 			return "", problem(Malformed, "%.60q is not valid JSON", value)
 		}
+	default: // a plain text need not be JSON
 	}
 	if isAbsent(text) {
 		return "", problem(Unavailable, "the device reports %q", text)
