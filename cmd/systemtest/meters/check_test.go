@@ -253,9 +253,9 @@ func (s sandbox) expectPayment(truth homes, inflated []string) {
 	}
 	if testrun.Full() {
 		rig.AwaitWithin(s, 3*time.Minute, "the release", func() error {
-			var providers []api.Provider
+			var providers []struct{ Standing api.Provider }
 			s.decode(0, "provider list --key audrey.key", &providers)
-			return rig.Lacks(providers[0].Available, fmt.Sprintf("^%d$", net))
+			return rig.Lacks(providers[0].Standing.Available, fmt.Sprintf("^%d$", net))
 		})
 	}
 }
