@@ -19,6 +19,7 @@
 //	readings.go, signedreading.go    open and single readings, and the commands that submitted them
 //	closedreadings.go, rejected.go   the closed readings of a meter or provider
 //	settlements.go, disputes.go, accounts.go   money between payers and providers
+//	metersettlements.go   the settlements of a meter, also released ones
 //	claims.go claimrows.go           results by month of delivery with their money, and their rows
 //	claimevidence.go                 the receipts for the proof of a claim, and their seal
 //	agreements.go                    agreements, and the units that they cut
