@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -145,7 +146,7 @@ func ReadSheet(name string, file []byte, columns []table.Column, o table.ListOpt
 func settleFilled(list *table.List) error {
 	list.MoveTotals(isTotal)
 	for _, r := range list.Rows {
-		r.Cells[claimPlace] = strings.ToLower(table.Western(r.Cells[claimPlace]))
+		r.Cells[claimPlace] = strings.ToLower(cell.Western(r.Cells[claimPlace]))
 	}
 	if err := markShares(*list); err != nil {
 		return err
@@ -168,7 +169,7 @@ func isTotal(r table.Row) bool {
 		_, _, isSum := table.SplitUnit(r.Cells[claimedPlace])
 		return isSum
 	}
-	return len(names) == 1 && table.IsTotal(names[0])
+	return len(names) == 1 && cell.IsTotal(names[0])
 }
 
 // markShares adds the sign to the numbers below a title such as "Eligible (%)". There, 0.8 could also be 80%.

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
@@ -153,10 +154,10 @@ func (p *plan) readList(file []byte, columns []table.Column, o table.ListOptions
 		return list, fmt.Errorf("line %d has fewer cells than the titles, so the file may be cut off: get it again, or add the separators of the empty cells", list.Short)
 	}
 	for _, r := range list.Rows {
-		for _, cell := range []int{payerCell, providerCell, marketCell} {
-			r.Cells[cell] = entered.NameIn(r.Cells[cell])
+		for _, text := range []int{payerCell, providerCell, marketCell} {
+			r.Cells[text] = entered.NameIn(r.Cells[text])
 		}
-		r.Cells[accountCell] = table.Western(r.Cells[accountCell])
+		r.Cells[accountCell] = cell.Western(r.Cells[accountCell])
 	}
 	return list, settleAmounts(list, p.money.Symbol)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -74,7 +75,7 @@ func readMeters(file []byte, columns []table.Column, o table.ListOptions) (l met
 	if err != nil {
 		return l, err
 	}
-	list.MoveTotals(func(r table.Row) bool { return table.IsTotal(r.Cells[0]) && !oracle.ValidID(r.Cells[0]) })
+	list.MoveTotals(func(r table.Row) bool { return cell.IsTotal(r.Cells[0]) && !oracle.ValidID(r.Cells[0]) })
 	switch n := len(list.Rows); {
 	case n == 0:
 		return l, errors.New("it names no meters")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/portalcsv"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -250,7 +251,7 @@ func isMeterTitle(m portalcsv.Meaning) bool {
 
 // isTotal returns the test for a row with the label of a total in place of its meter or its time.
 func (g *grid) isTotal(n names) func(table.Row) bool {
-	hasLabel := func(cell string) bool { return slices.ContainsFunc(strings.Fields(cell), table.IsTotal) }
+	hasLabel := func(text string) bool { return slices.ContainsFunc(strings.Fields(text), cell.IsTotal) }
 	times := g.free(func(c *column) bool { return timeWords.in(c.meaning.Words) })
 	return func(row table.Row) bool {
 		name := g.meter.of(row)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/portalcsv"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
@@ -54,8 +54,8 @@ func (c calendar) isNear(m claim.Month) bool {
 
 // day reads a date. It prefers the order that gives a day in the expected month, or at its edge.
 func (c calendar) day(text string) (time.Time, bool) {
-	dayFirst, isDayFirst := table.ParseDay(text, false)
-	monthFirst, isMonthFirst := table.ParseDay(text, true)
+	dayFirst, isDayFirst := cell.Day(text, false)
+	monthFirst, isMonthFirst := cell.Day(text, true)
 	if !isDayFirst || isMonthFirst && c.distance(monthFirst) < c.distance(dayFirst) {
 		return monthFirst, isMonthFirst
 	}
@@ -127,8 +127,8 @@ const billingCycle = 45 * 24 * time.Hour
 func (c calendar) between(from, to string) (month claim.Month, is bool) {
 	var longest time.Duration
 	for _, monthFirst := range []bool{false, true} {
-		first, isFirst := table.ParseDay(from, monthFirst)
-		last, isLast := table.ParseDay(to, monthFirst)
+		first, isFirst := cell.Day(from, monthFirst)
+		last, isLast := cell.Day(to, monthFirst)
 		length := last.Sub(first)
 		if !isFirst || !isLast || length < 0 || length > billingCycle {
 			continue
@@ -186,7 +186,7 @@ func (c calendar) named(words []string, isMonth bool) (months []claim.Month, res
 
 // numberOfMonth returns the number of the month with a name, or 0.
 func numberOfMonth(word string, anyAbbreviation bool) int {
-	if number, isPlain := table.MonthNamed(word); isPlain || anyAbbreviation {
+	if number, isPlain := cell.MonthNamed(word); isPlain || anyAbbreviation {
 		return number
 	}
 	return 0

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
@@ -84,7 +85,7 @@ func askValues(problem string, columns []*column) error {
 	return doubt.Ask(problem, answers...)
 }
 
-func (c *column) isTotal() bool { return slices.ContainsFunc(c.meaning.Words, table.IsTotal) }
+func (c *column) isTotal() bool { return slices.ContainsFunc(c.meaning.Words, cell.IsTotal) }
 
 // explainParts finds a column with the title Total that is the sum of all others with energy, such as two tariffs.
 func (s *sheet) explainParts() {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
@@ -87,7 +88,7 @@ func (c calendar) isDay(cell string) bool {
 // hasHours reports whether a meter has several rows for a day, and they have times.
 func (g *grid) hasHours(date *column) bool {
 	dayOf := func(row table.Row) string {
-		if day, is := table.ParseDay(date.of(row), false); is {
+		if day, is := cell.Day(date.of(row), false); is {
 			return day.String()
 		}
 		day, _, _ := strings.Cut(date.of(row), " ")
@@ -151,7 +152,7 @@ func (g *grid) dayColumns() []dayColumn {
 func (g *grid) isInWeek(title string, other int64) bool {
 	const week = 7 * dayMs
 	return slices.ContainsFunc([]bool{false, true}, func(monthFirst bool) bool {
-		day, is := table.ParseDay(title, monthFirst)
+		day, is := cell.Day(title, monthFirst)
 		return is && max(other-day.UnixMilli(), day.UnixMilli()-other) <= week
 	})
 }

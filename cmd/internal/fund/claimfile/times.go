@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -199,16 +200,16 @@ func (t *times) chooseOrder(cells []string, given intervals.DateOrder) {
 	}
 	var valid, inside [2]int
 	either := 0
-	for _, cell := range cells {
+	for _, text := range cells {
 		for i, monthFirst := range []bool{false, true} {
-			if day, is := table.ParseDay(cell, monthFirst); is {
+			if day, is := cell.Day(text, monthFirst); is {
 				valid[i]++
 				if monthAt(day) == t.expected {
 					inside[i]++
 				}
 			}
 		}
-		if day, is := t.day(cell); is && monthAt(day) == t.expected {
+		if day, is := t.day(text); is && monthAt(day) == t.expected {
 			either++
 		}
 	}
@@ -223,22 +224,22 @@ func (t *times) chooseOrder(cells []string, given intervals.DateOrder) {
 }
 
 // endOfDay returns the midnight after the day in a cell. A bare number is a day of the given month.
-func (t *times) endOfDay(cell string, month claim.Month) (end int64, err error) {
-	text := cell
-	if len(cell) <= 2 {
-		text = fmt.Sprintf("%s-%02d", month, whole(cell))
+func (t *times) endOfDay(content string, month claim.Month) (end int64, err error) {
+	text := content
+	if len(content) <= 2 {
+		text = fmt.Sprintf("%s-%02d", month, whole(content))
 	}
 	if end, known := t.ends[text]; known {
 		return end, nil
 	}
 	for _, monthFirst := range t.monthFirst {
-		day, valid := table.ParseDay(text, monthFirst)
+		day, valid := cell.Day(text, monthFirst)
 		if valid && (end == 0 || monthAt(day) == t.expected) {
 			end = day.UnixMilli() + dayMs
 		}
 	}
 	if end <= 0 {
-		return 0, t.noDay(cell)
+		return 0, t.noDay(content)
 	}
 	t.ends[text] = end
 	return end, nil

@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
@@ -76,7 +77,7 @@ func (s *sheet) repeatsNeighbour(at int, columns []*column) bool {
 // checkDayTotals compares a column of totals with the columns of days.
 func (s *sheet) checkDayTotals() {
 	isTotal := func(c *column) bool {
-		return table.IsTotal(c.title) && c.hasNumbers() && !c.kind.isAside() && s.days != nil && !s.daysAreCounters
+		return cell.IsTotal(c.title) && c.hasNumbers() && !c.kind.isAside() && s.days != nil && !s.daysAreCounters
 	}
 	days := words.Each(s.days, func(d dayColumn) *column { return d.column })
 	for _, c := range s.free(isTotal) {

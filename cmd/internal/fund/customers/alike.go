@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
@@ -148,7 +149,7 @@ func withoutAccent(c rune) rune {
 
 // normal returns a cell without letter case, accents, punctuation, the order of a name's parts, and a telephone's prefix.
 func normal(text string) string {
-	text = strings.Map(withoutAccent, norm.NFD.String(strings.ToLower(table.Western(text))))
+	text = strings.Map(withoutAccent, norm.NFD.String(strings.ToLower(cell.Western(text))))
 	text = strings.TrimSuffix(text, ".0") // an export took it for a number
 	parts := strings.FieldsFunc(text, func(c rune) bool { return !unicode.In(c, unicode.Letter, unicode.Mark, unicode.Digit) })
 	if isTelephone(text) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // Calendar reads the dates and times that people type into flags and sheets.
@@ -23,7 +23,7 @@ type Calendar struct {
 
 var (
 	dayAndClock = lazyregexp.New(`^(.+?)[ T,]+(\d{1,2})(:\d\d.*)$`)
-	// dayAlone has no room for a time, which table.ParseDay would ignore. It also excludes 26-11-01, whose year is open.
+	// dayAlone has no room for a time, which cell.Day would ignore. It also excludes 26-11-01, whose year is open.
 	dayAlone = lazyregexp.New(`^(\d{8}|\d{4}[-./ ]+\d\d?[-./ ]+\d\d?|\d\d?[-./ ]+\d\d?([-./ ]+\d{4}|[./]\d\d)|\d\d?[-. /]*\pL+[-. /]*(\d\d){1,2}|\pL+[-. ]*\d\d?[-., ]+\d{4})$`)
 	midnight = lazyregexp.New(`^00:00(:00(\.0+)?)?$`)
 	offsets  = strings.NewReplacer(" UTC", "Z", " +", "+", " -", "-")
@@ -33,8 +33,8 @@ var (
 
 // Observe notes the order of day and month in one date of a sheet. So 31/12/2026 settles the meaning of 01/11/2026.
 func (c *Calendar) Observe(text string) {
-	a, dayFirst := table.ParseDay(text, false)
-	b, monthFirst := table.ParseDay(text, true)
+	a, dayFirst := cell.Day(text, false)
+	b, monthFirst := cell.Day(text, true)
 	if !a.Equal(b) {
 		c.dayFirst, c.monthFirst = c.dayFirst || !monthFirst, c.monthFirst || !dayFirst
 	}
@@ -78,8 +78,8 @@ func (c *Calendar) instant(text string, next int) (int64, error) {
 
 // day reads a date without a time. With dots, the day comes first unless the sheet shows the other order.
 func (c *Calendar) day(text string) (time.Time, error) {
-	a, dayFirst := table.ParseDay(text, false)
-	b, monthFirst := table.ParseDay(text, true)
+	a, dayFirst := cell.Day(text, false)
+	b, monthFirst := cell.Day(text, true)
 	switch {
 	case !dayAlone.MatchString(text) || !dayFirst && !monthFirst:
 		return a, errDate

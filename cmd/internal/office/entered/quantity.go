@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
@@ -152,7 +153,7 @@ func SettleQuantities(list table.List, column int) error {
 	units := make([]string, len(list.Rows))
 	for i, r := range list.Rows {
 		var isNumber bool
-		r.Cells[column], units[i], isNumber = table.SplitUnit(table.Western(r.Cells[column]))
+		r.Cells[column], units[i], isNumber = table.SplitUnit(cell.Western(r.Cells[column]))
 		switch {
 		case !isNumber:
 		case strings.HasPrefix(title, units[i]):
@@ -172,9 +173,9 @@ func SettleQuantities(list table.List, column int) error {
 }
 
 // NameIn returns the name of a principal or a market in a cell, which may have capitals. Any other text stays as it is.
-func NameIn(cell string) string {
-	if name := strings.ToLower(table.Western(cell)); oracle.ValidID(name) {
+func NameIn(text string) string {
+	if name := strings.ToLower(cell.Western(text)); oracle.ValidID(name) {
 		return name
 	}
-	return cell
+	return text
 }

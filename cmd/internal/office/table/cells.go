@@ -19,7 +19,7 @@ const (
 )
 
 // A cell is a filled cell of a workbook. Its text shows its type.
-type cell struct {
+type storedCell struct {
 	column int // from 0
 	text   string
 	kind   cellKind
@@ -40,7 +40,7 @@ type cellReader struct {
 	row    int
 	column int // of the last cell, from 1
 	size   int // of the row's texts
-	cells  []cell
+	cells  []storedCell
 
 	inPercent        bool // the style of the row shows percentages
 	columnsInPercent [sheetColumns]bool
@@ -51,7 +51,7 @@ func newCellReader(book *Workbook, content io.Reader) *cellReader {
 }
 
 // each calls do for each row that has filled cells.
-func (r *cellReader) each(do func(line int, cells []cell) error) error {
+func (r *cellReader) each(do func(line int, cells []storedCell) error) error {
 	for {
 		token, err := r.tokens.next()
 		if errors.Is(err, io.EOF) {
@@ -154,40 +154,40 @@ func (r *cellReader) lacksResult(kind, value string) bool {
 }
 
 // cellOf writes a value as its type and its style mean it.
-func (r *cellReader) cellOf(element xml.StartElement, value string) (cell, error) {
+func (r *cellReader) cellOf(element xml.StartElement, value string) (storedCell, error) {
 	formats := r.book.formats
 	switch attribute(element, "t") {
 	case "", "n":
 		return r.numberOf(element, strings.TrimSpace(value)), nil
 	case "b":
-		return cell{text: booleanText(isTrue(strings.TrimSpace(value))), kind: typedCell}, nil
+		return storedCell{text: booleanText(isTrue(strings.TrimSpace(value))), kind: typedCell}, nil
 	case "e":
-		return cell{text: "#" + strings.TrimPrefix(oneSpace(value), "#"), kind: typedCell}, nil
+		return storedCell{text: "#" + strings.TrimPrefix(oneSpace(value), "#"), kind: typedCell}, nil
 	case "d":
-		return cell{text: formats.isoText(oneSpace(value), numberAttribute(element, "s")), kind: typedCell}, nil
+		return storedCell{text: formats.isoText(oneSpace(value), numberAttribute(element, "s")), kind: typedCell}, nil
 	case "s":
 		text, known := r.book.texts.at(strings.TrimSpace(value))
 		if !known {
-			return cell{}, damaged(fmt.Errorf("the text in row %d, column %d is missing", r.row, r.column))
+			return storedCell{}, damaged(fmt.Errorf("the text in row %d, column %d is missing", r.row, r.column))
 		}
-		return cell{text: text}, nil
+		return storedCell{text: text}, nil
 	}
-	return cell{text: cleanText(value)}, nil
+	return storedCell{text: cleanText(value)}, nil
 }
 
 // numberOf writes a number. A cell without a style has the first one in Excel, but other programs show it in the style
 // of its row or column. So 0.8 among percentages gets a mark with which no reader takes it.
-func (r *cellReader) numberOf(element xml.StartElement, number string) cell {
+func (r *cellReader) numberOf(element xml.StartElement, number string) storedCell {
 	style := numberAttribute(element, "s")
 	text := r.book.formats.text(number, style)
 	if as := r.book.formats.of(style); as.isTime() || as.percent || as.boolean {
-		return cell{text: text, kind: typedCell}
+		return storedCell{text: text, kind: typedCell}
 	}
 	amongShares := r.inPercent || r.columnsInPercent[r.column-1]
 	if amongShares && attribute(element, "s") == "" && (text == "1" || strings.HasPrefix(text, "0.")) {
-		return cell{text: text + " (or a percentage)", kind: typedCell}
+		return storedCell{text: text + " (or a percentage)", kind: typedCell}
 	}
-	return cell{text: text, kind: amountCell}
+	return storedCell{text: text, kind: amountCell}
 }
 
 // readValue reads up to the end of a cell or of a shared text. It joins the runs of a text with several fonts.

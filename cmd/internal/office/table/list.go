@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // Column is a column that a list is known to have. Letter case, spaces, underscores and a remark in brackets make no
@@ -122,7 +123,7 @@ func placeOf(name string, titles Row) int {
 // looksLikeRow reports whether a row has a number, and a cell in each known column.
 func (l List) looksLikeRow(r Row) bool {
 	lacks := func(place int) bool { return place >= 0 && r.Cell(place) == "" }
-	return !slices.ContainsFunc(l.Places, lacks) && slices.ContainsFunc(r.Cells, withPoint.MatchString)
+	return !slices.ContainsFunc(l.Places, lacks) && slices.ContainsFunc(r.Cells, isNumber)
 }
 
 // addRows takes the known cells of the rows below the titles.
@@ -139,7 +140,7 @@ func (l *List) addRows(rows []Row) error {
 		}
 		beyond := Row{Cells: r.Cells[min(l.width(), len(r.Cells)):]}
 		switch {
-		case len(filled) < len(titles)-1 && IsTotal(filled[0]):
+		case len(filled) < len(titles)-1 && cell.IsTotal(filled[0]):
 			l.Totals = append(l.Totals, known)
 		case l.separator == ',' && !beyond.isEmpty():
 			return fmt.Errorf("line %d has more cells than the titles: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
@@ -218,12 +219,7 @@ func (l List) IgnoredWith(kind func(cell string) bool) (titles []string) {
 }
 
 // IsDate reports whether a cell has a day or a month, in any usual order.
-func IsDate(cell string) bool {
-	_, dayFirst := ParseDay(cell, false)
-	_, monthFirst := ParseDay(cell, true)
-	_, month := ParseDay(cell+"-01", false)
-	return dayFirst || monthFirst || month
-}
+func IsDate(text string) bool { return cell.IsDay(text) || cell.IsDay(text+"-01") }
 
 // findColumns finds the place of each column among the titles.
 func (l *List) findColumns(columns []Column) error {
@@ -282,7 +278,7 @@ func (c Column) remarkIn(title string) (remark string, has bool) {
 
 // splitTitle returns the words of a title in lower case, and its remark.
 func splitTitle(title string) (name, remark string) {
-	title = strings.TrimPrefix(Western(title), "ï»¿") // a byte order mark that a spreadsheet has read as Latin-1
+	title = strings.TrimPrefix(cell.Western(title), "ï»¿") // a byte order mark that a spreadsheet has read as Latin-1
 	if at := strings.IndexAny(title, "(["); at > 0 {
 		title, remark = title[:at], strings.Trim(title[at:], "()[]:* ")
 	}

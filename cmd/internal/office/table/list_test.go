@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // listOf returns the rows of a list with names and numbers, or the error.
@@ -76,7 +77,7 @@ func sizesOf(file []byte, flags ...doubt.Flag) string {
 	if err != nil {
 		return err.Error()
 	}
-	l.MoveTotals(func(r Row) bool { return IsTotal(r.Cells[0]) })
+	l.MoveTotals(func(r Row) bool { return cell.IsTotal(r.Cells[0]) })
 	if err := l.SettleNumbers(1); err != nil {
 		return err.Error()
 	}

@@ -1,14 +1,17 @@
 package table
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
-	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 const decimalFlag = "decimal"
@@ -19,69 +22,73 @@ var marks = map[string]rune{"point": '.', "comma": ','}
 // usualMarks has the decimal mark that goes with a separator of cells.
 var usualMarks = map[rune]rune{',': '.', ';': ','}
 
-var (
-	// withPoint and withComma match numbers by their decimal mark. The other one, spaces or apostrophes may separate
-	// thousands.
-	withPoint = lazyregexp.New(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
-	withComma = lazyregexp.New(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
-
-	power = lazyregexp.New(`^-?[0-9]([.,][0-9]{1,17})?[eE][-+]?[0-9]{1,2}$`) // of ten
-
-	// withUnit matches a number and the unit after it.
-	withUnit = lazyregexp.New(`^([-+0-9](?:[0-9.,'’ \x{a0}\x{202f}]*[0-9])?(?:[eE][-+]?[0-9]+)?(?: \(as text\))?)[\s\x{a0}\x{202f}]*([\pL\p{Sc}/].*)?$`)
-
-	errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
-)
+var errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
 
 // SplitUnit separates a number in any spelling from the unit after it. It returns false for other cells.
-func SplitUnit(cell string) (number, unit string, ok bool) {
-	found := withUnit.FindStringSubmatch(cell)
-	if found == nil {
-		return cell, "", false
+func SplitUnit(text string) (number, unit string, ok bool) {
+	n, ok := cell.Number(text)
+	if !ok || n.Before != "" {
+		return text, "", false
 	}
-	return found[1], found[2], true
+	number, unit = n.Sign+n.Digits, n.After
+	if n.Exponent != "" {
+		number += "e" + n.Exponent
+	}
+	if rest, isText := strings.CutPrefix(" "+unit, asText); isText {
+		number, unit = number+asText, strings.TrimSpace(rest)
+	}
+	if first, _ := utf8.DecodeRuneInString(unit); unit != "" && first != '/' && !unicode.In(first, unicode.Letter, unicode.Sc) {
+		return text, "", false
+	}
+	return number, unit, true
+}
+
+// bareNumber returns a number that has no words beside it. A list has none below zero.
+func bareNumber(text string) (cell.Numeral, bool) {
+	n, ok := cell.Number(strings.TrimSuffix(text, asText))
+	return n, ok && n.Before+n.After == "" && n.Sign != "-"
+}
+
+// isNumber reports whether a cell has only a number with a decimal point, or a whole one.
+func isNumber(text string) bool {
+	n, ok := bareNumber(text)
+	_, withPoint := n.Plain('.')
+	return ok && withPoint
 }
 
 // markOf returns the decimal mark that a number proves, or 0. open reports a number such as 1,250, whose value
 // depends on the mark.
-func markOf(cell string) (mark rune, open bool) {
-	if !strings.ContainsAny(cell, ".,") {
+func markOf(text string) (mark rune, open bool) {
+	n, ok := bareNumber(text)
+	shown, open := n.Mark()
+	if !ok || shown == 0 || n.Exponent != "" {
 		return 0, false
 	}
-	cell = strings.TrimSuffix(cell, asText)
-	switch point, comma := withPoint.MatchString(cell), withComma.MatchString(cell); {
-	case point == comma:
-		return 0, point
-	case point:
-		return '.', false
+	if _, valid := n.Plain(shown); open || !valid {
+		return 0, open
 	}
-	return ',', false
+	return rune(shown), false
 }
 
 // plain rewrites a number as 1234.5. The mark is for an open one. Other cells stay as they are.
-func plain(cell string, mark rune) string {
-	if strings.Trim(cell, "0123456789") == "" {
-		return cell
+func plain(text string, mark rune) string {
+	n, ok := bareNumber(text)
+	if own, open := n.Mark(); !open {
+		mark = rune(cmp.Or(own, '.'))
 	}
-	if power.MatchString(cell) {
-		value, _ := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64) // it is a number
-		return strconv.FormatFloat(value, 'f', -1, 64)
+	digits, valid := n.Plain(byte(mark))
+	const longestExponent = len("-99")
+	if !ok || !valid || len(n.Exponent) > longestExponent {
+		return text
 	}
-	switch own, open := markOf(cell); {
-	case own != 0:
-		mark = own
-	case !open && !withPoint.MatchString(cell):
-		return cell
+	if n.Exponent == "" {
+		return digits
 	}
-	return strings.Map(func(c rune) rune {
-		switch {
-		case c == mark:
-			return '.'
-		case c < '0' || c > '9':
-			return -1
-		}
-		return c
-	}, cell)
+	value, err := strconv.ParseFloat(digits+"e"+n.Exponent, 64)
+	if err != nil {
+		return text
+	}
+	return strconv.FormatFloat(value, 'f', -1, 64)
 }
 
 // evidence is what the numbers of a column show of their decimal mark.

@@ -136,7 +136,7 @@ func newRowWriter(o *outline, padded int) *rowWriter {
 }
 
 // of returns the row of some cells.
-func (w *rowWriter) of(line int, cells []cell) Row {
+func (w *rowWriter) of(line int, cells []storedCell) Row {
 	w.cells = w.cells[:0]
 	for _, c := range cells {
 		text := w.textOf(c)
@@ -154,7 +154,7 @@ func (w *rowWriter) of(line int, cells []cell) Row {
 }
 
 // textOf returns the text of a cell, and follows the kind of its column.
-func (w *rowWriter) textOf(c cell) string {
+func (w *rowWriter) textOf(c storedCell) string {
 	switch c.kind {
 	case amountCell:
 		w.inAmounts[c.column] = true
@@ -171,9 +171,9 @@ func (w *rowWriter) textOf(c cell) string {
 }
 
 // repeatMerged copies the text of a merged cell into the rows below it. An amount is never repeated.
-func (w *rowWriter) repeatMerged(line int, cells []cell) {
+func (w *rowWriter) repeatMerged(line int, cells []storedCell) {
 	for _, s := range w.outline.merged[line] {
-		at, filled := slices.BinarySearchFunc(cells, s.column, func(c cell, column int) int { return c.column - column })
+		at, filled := slices.BinarySearchFunc(cells, s.column, func(c storedCell, column int) int { return c.column - column })
 		if filled && cells[at].kind != amountCell && !plainNumber.MatchString(strings.Replace(cells[at].text, ",", ".", 1)) {
 			s.text = cells[at].text
 			w.open[w.places[s.column]] = s

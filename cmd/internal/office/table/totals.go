@@ -6,21 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
-
-// total matches the label of a row of totals. It takes no digits outside brackets, since "total-1" may be a meter.
-var total = lazyregexp.New(`(?i)^(grand |sub[- ]?|sous-|zwischen|gesamt)?(totals?|sum|summe|gesamt|totaal|totale|suma|soma|jumla)( ?\(.*\))? ?:?$`)
-
-// IsTotal reports whether a cell is the label of a row of totals.
-func IsTotal(cell string) bool { return total.MatchString(cell) }
-
-// totalWord matches a part of a longer label, such as "Total fees".
-var totalWord = lazyregexp.New(`(?i)total|summe`)
-
-// MentionsTotal reports whether a cell may be the label of any total, also of one that is not the sum of the rows.
-func MentionsTotal(cell string) bool { return IsTotal(cell) || totalWord.MatchString(cell) }
 
 // MoveTotals moves further rows to the totals. [ReadList] finds only those with a label and with several empty cells,
 // since another row may have such a name.

@@ -3,12 +3,9 @@ package table
 import (
 	"math/big"
 	"strings"
-	"unicode"
-	"unicode/utf8"
-
-	"golang.org/x/text/width"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // ticks has the cells of a ticked box and of an empty one: TRUE and FALSE as spreadsheets save them in their languages,
@@ -42,32 +39,10 @@ var percentage = lazyregexp.New(`(?i)^(?:` + shareDigits + `[\s\p{Zs}]*(?:[%٪]|
 const shareDigits = `([0-9]{1,20}(?:[.,][0-9]{1,40})?)`
 
 // Share reads a percentage as a part of 1.
-func Share(cell string) (*big.Rat, bool) {
-	found := percentage.FindStringSubmatch(Western(cell))
+func Share(text string) (*big.Rat, bool) {
+	found := percentage.FindStringSubmatch(cell.Western(text))
 	if found == nil {
 		return nil, false
 	}
 	return new(big.Rat).SetString(strings.Replace(found[1]+found[2], ",", ".", 1) + "e-2")
-}
-
-// Western returns a text with the digits 0 to 9 for those of other scripts, and with the usual forms of wide
-// characters, as East Asian keyboards type them.
-func Western(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
-		return text
-	}
-	return strings.Map(func(r rune) rune {
-		const arabicPoint = '٫'
-		if r == arabicPoint {
-			return '.'
-		}
-		if !unicode.IsDigit(r) {
-			return r
-		}
-		zero := r // Unicode has the digits of each script in a row.
-		for unicode.IsDigit(zero - 1) {
-			zero--
-		}
-		return '0' + (r-zero)%10
-	}, width.Fold.String(text))
 }

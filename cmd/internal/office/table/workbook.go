@@ -224,7 +224,7 @@ func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
 	}
 	rows := newRowWriter(&shape, padded)
 	return w.read(l.part(), func(content io.Reader) error {
-		return newCellReader(w, content).each(func(line int, cells []cell) error {
+		return newCellReader(w, content).each(func(line int, cells []storedCell) error {
 			row := rows.of(line, cells)
 			if err := w.count(len(row.Cells)); err != nil {
 				return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // none stands for a column that a table lacks.
@@ -158,7 +159,7 @@ func (t *sheet) isFree(column int) bool { return !t.hasRole(column) && !t.hasTit
 // findCurrency finds the column with the currency of the amounts. Another one may have the currency that was sent.
 func (t *sheet) findCurrency() {
 	for _, column := range t.titled(titleMoney) {
-		if t.hasTitle(column, titleSent) || slices.ContainsFunc(t.words(column), isDay) {
+		if t.hasTitle(column, titleSent) || slices.ContainsFunc(t.words(column), cell.IsDay) {
 			continue
 		}
 		if t.currency == none || t.isTitleOfAmounts(column-1) && !t.hasTitle(t.currency-1, exactAmount) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // decide returns the reading that the file proves, or the flags confirm. Otherwise it returns a question.
@@ -138,7 +139,7 @@ func (t *sheet) checkFlags(r *reading) error {
 	if err := t.checkSignWords(r); err != nil {
 		return err
 	}
-	if m := t.marksOf(r); t.Decimal != "" && m.shown == string(rune(otherMark(r.mark))) && !t.workbook {
+	if m := t.marksOf(r); t.Decimal != "" && m.shown == string(rune(cell.OtherMark(r.mark))) && !t.workbook {
 		return fmt.Errorf("its amounts have the decimal mark %q, so --decimal %s does not fit this file", m.shown, t.Decimal)
 	}
 	hasAnswers := t.money.flagged || t.InWords != nil || t.OutWords != nil

@@ -3,6 +3,8 @@ package bankstatement
 import (
 	"maps"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // evidence is what speaks for a reading, and what it assumes.
@@ -192,7 +194,7 @@ func (t *sheet) allowsMark(r *reading) bool {
 	if m.shown != "" {
 		return hasMark(m.shown, r.mark)
 	}
-	return !t.separatesThousands(m, r.mark) || t.separatesThousands(m, otherMark(r.mark))
+	return !t.separatesThousands(m, r.mark) || t.separatesThousands(m, cell.OtherMark(r.mark))
 }
 
 // separatesThousands reports whether a mark before three digits cannot be the decimal one, because the money has

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"math/big"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // footerOf returns the index of the first line below the movements, if the balances prove all of these. Otherwise it
@@ -36,7 +38,7 @@ func (t *sheet) isSummary(r *reading, l *line, p *page) bool {
 	if l.kind != undated && !errors.Is(l.problem, errNoDate) {
 		return false
 	}
-	if day := plain(l.Cell(t.day)); day != "" && isDigit(day[0]) && !t.hasValue(r, day, p.Opening) {
+	if day := cell.Normal(l.Cell(t.day)); day != "" && cell.IsDigit(day[0]) && !t.hasValue(r, day, p.Opening) {
 		return false
 	}
 	if balance := l.Cell(r.balance); isAmount(balance) && !t.hasValue(r, balance, p.Closing) {

@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // classes are the different cells of a column in the rows that may be movements. An empty cell is [emptyWord].
@@ -120,12 +121,12 @@ func isHarmlessCell(word string) bool {
 	if isMoney || countDigits(word) >= longNumber {
 		return true
 	}
-	return isDay(word) || clockIn(word) != "" || isCurrency(strings.ToUpper(word))
+	return cell.IsDay(word) || clockIn(word) != "" || isCurrency(strings.ToUpper(word))
 }
 
 func countDigits(word string) (count int) {
 	for i := range len(word) {
-		if isDigit(word[i]) {
+		if cell.IsDigit(word[i]) {
 			count++
 		}
 	}

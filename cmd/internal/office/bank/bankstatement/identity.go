@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // Identity tells a movement from others with its day and amount, also across downloads. Apart from the time it has
@@ -147,12 +147,19 @@ func (id *Identity) setCodes(amount *big.Int, codes map[string]weight) {
 	}
 }
 
+// digestedDay matches the spellings of days that are no words of a row. References in the ledger depend on it, so it
+// must not grow with the grammar of cells.
+var digestedDay = lazyregexp.New(`^(\d{8}|\pL{3,}[-. ]*\d\d?[-., ]+\d{4}|(\d{1,4}[-./ ]+\d\d?[-./ ]+\d{1,4}|\d\d?[-. /]*\pL{3,}[-. /]*\d{2,4})([ T,].*)?)$`)
+
+func isDigestedDay(text string) bool {
+	const bytes = 40
+	return len(text) <= bytes && digestedDay.MatchString(text) && cell.IsDay(text)
+}
+
 // otherTexts returns the texts of a movement without its marks, references, days and idle cells.
 func (m Movement) otherTexts() []string {
 	return slices.DeleteFunc(slices.Clone(m.Texts), func(text string) bool {
-		_, dayFirst := table.ParseDay(text, false)
-		_, monthFirst := table.ParseDay(text, true)
-		if dayFirst || monthFirst {
+		if isDigestedDay(text) {
 			return true
 		}
 		return slices.Contains(m.Marks, text) || slices.Contains(m.References, text) || slices.Contains(m.Weak.Idle, text)

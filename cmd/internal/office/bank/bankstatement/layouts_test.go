@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/testrun/property"
@@ -71,7 +72,7 @@ func newExport(seed uint64) *export {
 	e := &export{Rand: r, money: oneOf(r, yen, euros, dinars), way: r.IntN(ways), titles: oneOf(r, "known", "unknown", "unknown", "none")}
 	e.drawMovements()
 	e.mark = oneOf(r, ".", ",")
-	e.group = oneOf(r, "", " ", string(rune(otherMark(e.mark[0]))))
+	e.group = oneOf(r, "", " ", string(rune(cell.OtherMark(e.mark[0]))))
 	e.trimmed = r.IntN(4) == 0
 	e.workbook = r.IntN(12) == 0
 	if e.workbook {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
@@ -45,7 +46,7 @@ var (
 )
 
 // mentionsSum reports whether a cell may be the name of a total or of a balance.
-func mentionsSum(cell string) bool { return table.MentionsTotal(cell) || balanceWord.MatchString(cell) }
+func mentionsSum(text string) bool { return cell.MentionsTotal(text) || balanceWord.MatchString(text) }
 
 // placeOf reports whether a text is that of a balance, and whether it opens or closes a period.
 func placeOf(text string) (place int, is bool) {
@@ -81,7 +82,7 @@ func (t *sheet) findLines() error {
 		if len(cells) == 1 && r.Cell(0) != "" {
 			pending = pendingHeading.MatchString(fold(cells[0]))
 		}
-		date, hasDate := parseDay(r.Cell(t.day), t.monthFirst)
+		date, hasDate := cell.Day(r.Cell(t.day), t.monthFirst)
 		inHead := i < len(t.above)
 		if inHead || !hasDate {
 			if l, is := statedBalance(r.Line, cells); is {
@@ -132,11 +133,11 @@ func (t *sheet) isRemark(r table.Row) bool {
 
 // isUndated reports whether a row has no day at all. Another row without a readable day is a damaged movement.
 func (t *sheet) isUndated(r table.Row) bool {
-	day := plain(r.Cell(t.day))
+	day := cell.Normal(r.Cell(t.day))
 	if mentionsSum(day) {
 		return len(r.Filled()) > 1
 	}
-	return !strings.ContainsAny(day, "0123456789") && !slices.ContainsFunc(r.Cells, isDay) && !t.isUnbooked(fold(day))
+	return !strings.ContainsAny(day, "0123456789") && !slices.ContainsFunc(r.Cells, cell.IsDay) && !t.isUnbooked(fold(day))
 }
 
 // takeAccount refuses a row of another account than the rows before.
@@ -187,7 +188,7 @@ func (t *sheet) checkRow(r table.Row, hasDate bool) error {
 			return fmt.Errorf("%w: its status is %s", errUnbooked, r.Cell(column))
 		}
 	}
-	if err := checkCurrency(plain(r.Cell(t.currency)), t.Money); err != nil {
+	if err := checkCurrency(cell.Normal(r.Cell(t.currency)), t.Money); err != nil {
 		return err
 	}
 	if !hasDate {
@@ -211,10 +212,10 @@ func (t *sheet) labelOf(r table.Row) (label string, place int) {
 
 // phrases returns the different cells of a row that people have written.
 func (t *sheet) phrases(r table.Row) (list []string) {
-	for column, cell := range r.Cells {
+	for column, text := range r.Cells {
 		isText := !t.hasRole(column) || column == t.party || slices.Contains(t.texts, column)
-		if _, isSign := knownSign(fold(cell)); isText && !isSign && !isBlank(cell) && !isDay(cell) && !isAmount(cell) {
-			list = append(list, cell)
+		if _, isSign := knownSign(fold(text)); isText && !isSign && !isBlank(text) && !cell.IsDay(text) && !isAmount(text) {
+			list = append(list, text)
 		}
 	}
 	return filled(list...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // markRole is what the cells of a column say about which row they belong to.
@@ -88,7 +89,7 @@ func (t *sheet) numbersRows(column int, rows []*line) bool {
 
 // isTimeOfDownload reports whether a column has one moment for all rows, on a later day than one of them.
 func (t *sheet) isTimeOfDownload(column int, rows []*line) bool {
-	on, valid := parseDay(rows[0].Cell(column), t.monthFirst)
+	on, valid := cell.Day(rows[0].Cell(column), t.monthFirst)
 	isEarlier := func(l *line) bool { return !l.date.IsZero() && on.Sub(l.date) >= 24*time.Hour }
 	return valid && isFixed(column, rows) && slices.ContainsFunc(rows, isEarlier)
 }
@@ -96,19 +97,19 @@ func (t *sheet) isTimeOfDownload(column int, rows []*line) bool {
 func (k marker) read(l *line) (list []string, weak WeakCells) {
 	weak.Fixed = k.fixed
 	for column, role := range k.roles {
-		cell := l.Cell(column)
-		if role == noMarks || !strings.ContainsAny(plain(cell), "0123456789") {
+		text := l.Cell(column)
+		if role == noMarks || !strings.ContainsAny(cell.Normal(text), "0123456789") {
 			continue
 		}
 		if role == idleCells {
-			weak.Idle = append(weak.Idle, cell)
+			weak.Idle = append(weak.Idle, text)
 			continue
 		}
 		if role == unknownCodes {
-			weak.Unproven = append(weak.Unproven, cell)
+			weak.Unproven = append(weak.Unproven, text)
 		}
-		if !strings.Contains(cell, " ") && clockIn(cell) == "" && !isDay(cell) {
-			list = append(list, cell)
+		if !strings.Contains(text, " ") && clockIn(text) == "" && !cell.IsDay(text) {
+			list = append(list, text)
 		}
 	}
 	at, column := k.clockOf(l)
@@ -144,12 +145,12 @@ func (k marker) clockOf(l *line) (at string, column int) {
 var clock = lazyregexp.New(`(?i)(?:^|[ T])([012]?\d)(:[0-5]\d(?::[0-5]\d)?)(?:\.\d+)? ?([AP]M)?`)
 
 // clockIn returns the time of day in a cell as 15:04 or 15:04:05, or "".
-func clockIn(cell string) string {
-	if cell = plain(cell); !strings.Contains(cell, ":") {
+func clockIn(text string) string {
+	if text = cell.Normal(text); !strings.Contains(text, ":") {
 		return ""
 	}
-	part := clock.FindStringSubmatch(cell)
-	if part == nil || part[0] != cell && !isDay(cell) {
+	part := clock.FindStringSubmatch(text)
+	if part == nil || part[0] != text && !cell.IsDay(text) {
 		return ""
 	}
 	hour, _ := strconv.Atoi(part[1]) // it has only digits

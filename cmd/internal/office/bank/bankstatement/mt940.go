@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -118,7 +118,7 @@ func (p *page) swiftBalance(f field, money phrase.Money) (minor *big.Int, day ti
 	return p.takeBalance(strings.Replace(part[4], ",", ".", 1), part[3], part[1] == "D", money), day, part[3], nil
 }
 
-func swiftDay(text string) (time.Time, bool) { return table.DayOf(text[:2], text[2:4], text[4:]) }
+func swiftDay(text string) (time.Time, bool) { return cell.DayOf(text[:2], text[2:4], text[4:]) }
 
 // bookingDay returns the day of an entry. The booking date has no year, and is near the value date. That can be the
 // 30th of February, on which banks count interest.
@@ -132,7 +132,7 @@ func bookingDay(valued, booked string) (time.Time, bool) {
 		return month.AddDate(0, 1, -1), known && valued[2:] >= "0229" && valued[2:] <= "0230"
 	}
 	for year := month.Year() - 1; year <= month.Year()+1; year++ {
-		if day, ok := table.DayOf(fmt.Sprint(year), booked[:2], booked[2:]); ok && day.Sub(month).Abs() <= 183*24*time.Hour {
+		if day, ok := cell.DayOf(fmt.Sprint(year), booked[:2], booked[2:]); ok && day.Sub(month).Abs() <= 183*24*time.Hour {
 			return day, known
 		}
 	}

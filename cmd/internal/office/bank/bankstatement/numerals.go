@@ -3,122 +3,67 @@ package bankstatement
 import (
 	"math/big"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 var (
-	// written matches an amount without spaces, in upper case: sign, currency, digits, currency, sign.
-	written = lazyregexp.New(`^'?(\(?[-+]?)([A-Z]{3}|\p{Sc}|)([-+]?)(\d[\d.,']*|[.,]\d\d?\d?)([A-Z]{3}|\p{Sc}|)([-+]?)(DR\.?|CR\.?|DB|D|C|S|H|)\)?$`)
-	// grouped matches the digits before the point.
-	grouped = lazyregexp.New(`^(\d*|[1-9]\d{0,2}([.,']\d{2,3})*[.,']\d{3})$`)
-	digits  = strings.NewReplacer(".", "", ",", "", "'", "")
+	// beforeAmount and afterAmount match the texts beside an amount without spaces, in upper case: a currency, and a sign in letters.
+	beforeAmount = lazyregexp.New(`^([A-Z]{3}|\p{Sc}|)$`)
+	afterAmount  = lazyregexp.New(`^([A-Z]{3}|\p{Sc}|)(DR\.?|CR\.?|DB|D|C|S|H|)$`)
 )
 
 // arabicPoint is never anything but a decimal mark.
 const arabicPoint = '٫'
 
-// plain returns a cell with the digits and punctuation of ASCII, and without the marks for the direction of writing.
-func plain(cell string) string {
-	if utf8.RuneCountInString(cell) == len(cell) {
-		return cell
-	}
-	return strings.TrimSpace(table.Western(strings.Map(plainRune, cell)))
-}
-
-func plainRune(c rune) rune {
-	switch {
-	case c < utf8.RuneSelf:
-		return c
-	case unicode.Is(unicode.Cf, c):
-		return -1
-	case unicode.IsSpace(c):
-		return ' '
-	case c == '−', c == '–':
-		return '-'
-	case c == '’', c == '٬':
-		return '\''
-	}
-	return c
-}
-
 // numeral is an amount as a table has it.
 type numeral struct {
-	digits     string // with points and commas
-	sign       string
-	currencies [2]string
-	mark       byte // before the fraction, if the cell shows that
-	typed      bool // it is a text among the numbers of a workbook
+	cell.Numeral      // its sign may be in letters, and its other texts are currencies
+	mark         byte // before the fraction, if the cell shows that
+	open         byte // the mark of an amount such as 750.250, which may have a fraction or thousands
+	typed        bool // it is a text among the numbers of a workbook
 }
 
-func splitAmount(cell string) (n numeral, ok bool) {
-	text := plain(cell)
-	if len(text) > 80 || !strings.ContainsAny(text, "0123456789") {
-		return n, false
-	}
+func splitAmount(text string) (n numeral, ok bool) {
+	isArabic := strings.ContainsRune(text, arabicPoint)
 	text, n.typed = strings.CutSuffix(text, " (as text)")
-	text = strings.ToUpper(strings.Join(strings.Fields(text), ""))
-	if utf8.RuneCountInString(text) != len(text) {
-		text = localCurrencies.Replace(text)
-	}
-	part := written.FindStringSubmatch(text)
-	if part == nil {
+	if n.Numeral, ok = cell.Number(text); !ok || len(text) > 80 || n.Exponent != "" {
 		return n, false
 	}
-	n.digits = part[4]
-	n.sign = part[1] + part[3] + part[6] + part[7]
-	n.currencies = [2]string{part[2], part[5]}
-	n.mark = shownMark(n.digits)
-	if strings.ContainsRune(cell, arabicPoint) {
-		n.mark = '.'
+	if n.Before+n.After != "" {
+		n.Before = currencyText(n.Before)
+		after := afterAmount.FindStringSubmatch(currencyText(n.After))
+		if after == nil || !beforeAmount.MatchString(n.Before) {
+			return n, false
+		}
+		n.After, n.Sign = after[1], n.Sign+after[2]
+	}
+	if mark, isOpen := n.Mark(); isOpen && !isArabic {
+		n.open = mark
+	} else {
+		n.mark = mark
 	}
 	return n, true
 }
 
-// shownMark returns the character before the fraction, as far as the digits show it, or 0. One mark before three
-// digits can also separate thousands.
-func shownMark(digits string) byte {
-	i := strings.LastIndexAny(digits, ".,")
-	switch {
-	case i < 0:
-		return 0
-	case len(digits)-i != 4 || i == 0 || digits[0] == '0':
-		return digits[i]
-	case strings.IndexByte(digits, digits[i]) < i:
-		return otherMark(digits[i])
-	case i > 3:
-		return digits[i]
-	}
-	return 0
+func currencyText(text string) string {
+	return localCurrencies.Replace(strings.ToUpper(strings.ReplaceAll(text, " ", "")))
 }
 
-func otherMark(mark byte) byte { return '.' + ',' - mark }
-
-// openMark returns the mark of an amount such as 750.250, which may have a fraction or thousands, or 0.
-func (n numeral) openMark() byte {
-	if i := strings.IndexAny(n.digits, ".,"); i >= 0 && n.mark == 0 {
-		return n.digits[i]
-	}
-	return 0
-}
-
-func (n numeral) isZero() bool { return strings.Trim(n.digits, "0.,'") == "" }
-
-func (n numeral) isNegative() bool { return strings.ContainsAny(n.sign, "(-DS") }
+func (n numeral) isNegative() bool { return strings.ContainsAny(n.Sign, "-DS") }
 
 // isCode reports whether the letters beside the digits are no currency, as in INV123.
 func (n numeral) isCode(money phrase.Money) bool {
-	letters := first(n.currencies[0], n.currencies[1])
+	letters := first(n.Before, n.After)
 	return checkCurrency(letters, money) != nil && !isCurrency(letters)
 }
 
 // minorUnits returns the value. The mark is the character before the fraction, unless the amount shows its own.
 func (n numeral) minorUnits(money phrase.Money, mark byte) (*big.Int, error) {
-	for _, currency := range n.currencies {
+	for _, currency := range []string{n.Before, n.After} {
 		if err := checkCurrency(currency, money); err != nil {
 			return nil, err
 		}
@@ -126,11 +71,13 @@ func (n numeral) minorUnits(money phrase.Money, mark byte) (*big.Int, error) {
 	if n.mark != 0 {
 		mark = n.mark
 	}
-	whole, fraction, _ := strings.Cut(table.WithoutNoise(n.digits, int(money.Decimals)), string(rune(mark)))
-	if !grouped.MatchString(whole) || strings.ContainsAny(fraction, ".,'") {
+	n.Digits = table.WithoutNoise(n.Digits, int(money.Decimals))
+	digits, ok := n.Plain(mark)
+	if !ok {
 		return nil, errNoAmount
 	}
-	minor, err := minorUnits(digits.Replace(whole), fraction, money)
+	whole, fraction, _ := strings.Cut(digits, ".")
+	minor, err := minorUnits(whole, fraction, money)
 	if err == nil && n.isNegative() {
 		minor.Neg(minor)
 	}
@@ -146,7 +93,7 @@ type value struct {
 
 func (v value) isBlank() bool { return v.minor == nil && v.err == nil }
 
-func isBlank(cell string) bool { return strings.Trim(plain(cell), "-—") == "" }
+func isBlank(text string) bool { return strings.Trim(cell.Normal(text), "-—") == "" }
 
 func parseValue(cell string, money phrase.Money, mark byte) value {
 	if isBlank(cell) {
@@ -157,11 +104,11 @@ func parseValue(cell string, money phrase.Money, mark byte) value {
 		return value{err: errNoAmount}
 	}
 	minor, err := n.minorUnits(money, mark)
-	return value{minor, n.sign != "", err}
+	return value{minor, n.Sign != "", err}
 }
 
 // isAmount reports whether a cell could be an amount.
-func isAmount(cell string) bool {
-	_, ok := splitAmount(cell)
-	return ok && !isDay(cell)
+func isAmount(text string) bool {
+	_, ok := splitAmount(text)
+	return ok && !cell.IsDay(text)
 }

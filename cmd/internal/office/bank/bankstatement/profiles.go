@@ -3,6 +3,8 @@ package bankstatement
 import (
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // profile is what the cells of a column show before any of them is an amount of money.
@@ -29,15 +31,15 @@ type marks struct {
 
 func (m *marks) add(n numeral, decimals int) {
 	m.typed = m.typed || n.typed
-	switch open := n.openMark(); {
+	switch open := n.open; {
 	case n.mark != 0:
 		m.shown = withMark(m.shown, n.mark)
 	case open == 0:
-		m.whole = m.whole || !n.isZero()
+		m.whole = m.whole || !n.IsZero()
 	default:
 		m.open = withMark(m.open, open)
-		m.example = first(m.example, n.digits)
-		if len(strings.TrimRight(n.digits[len(n.digits)-3:], "0")) > decimals {
+		m.example = first(m.example, n.Digits)
+		if len(strings.TrimRight(n.Digits[len(n.Digits)-3:], "0")) > decimals {
 			m.fine = withMark(m.fine, open)
 		}
 	}
@@ -103,7 +105,7 @@ func (t *sheet) profileOf(column int) (p profile) {
 		}
 		if p.amounts++; p.amounts > 1 {
 			p.changes = p.changes || n != before
-			steps += stepBetween(before.digits, n.digits)
+			steps += stepBetween(before.Digits, n.Digits)
 		}
 		before = n
 		p.add(n, l)
@@ -116,19 +118,19 @@ func (t *sheet) profileOf(column int) (p profile) {
 }
 
 // isDayAmongDays tells a day such as 20261203 from an amount with the same digits.
-func (t *sheet) isDayAmongDays(cell string, column int) bool {
-	return isDay(cell) && only(t.words(column), isDay) && !t.hasTitle(column, titleAmount)
+func (t *sheet) isDayAmongDays(text string, column int) bool {
+	return cell.IsDay(text) && only(t.words(column), cell.IsDay) && !t.hasTitle(column, titleAmount)
 }
 
 func (p *profile) add(n numeral, l *line) {
-	whole := !strings.ContainsAny(n.digits, ".,")
+	whole := !strings.ContainsAny(n.Digits, ".,")
 	p.fraction = p.fraction || !whole
-	p.code = p.code || whole && !n.isZero() && (n.digits[0] == '0' || len(n.digits) >= codeDigits)
-	if !l.mayMove() || n.isZero() {
+	p.code = p.code || whole && !n.IsZero() && (n.Digits[0] == '0' || len(n.Digits) >= codeDigits)
+	if !l.mayMove() || n.IsZero() {
 		return
 	}
-	p.signed = p.signed || n.sign != ""
-	p.bare = p.bare || n.sign == ""
+	p.signed = p.signed || n.Sign != ""
+	p.bare = p.bare || n.Sign == ""
 	if n.isNegative() {
 		p.minus++
 	} else {

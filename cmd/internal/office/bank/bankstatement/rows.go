@@ -10,12 +10,13 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // isData reports whether a row could be a movement.
 func isData(r table.Row) bool {
-	return slices.ContainsFunc(r.Cells, isDay) && slices.ContainsFunc(r.Cells, isAmount)
+	return slices.ContainsFunc(r.Cells, cell.IsDay) && slices.ContainsFunc(r.Cells, isAmount)
 }
 
 var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
@@ -235,7 +236,7 @@ func usualWidth(rows []table.Row) (usual int) {
 
 // fold returns a title or a word as it is compared.
 func fold(text string) string {
-	text = strings.ToLower(strings.TrimPrefix(plain(text), "#"))
+	text = strings.ToLower(strings.TrimPrefix(cell.Normal(text), "#"))
 	return strings.Join(strings.Fields(strings.ReplaceAll(text, "_", " ")), " ")
 }
 
@@ -243,11 +244,11 @@ func isTitles(r table.Row) bool { return len(r.Cells) > 1 && titleScore(r) > 1 }
 
 // titleScore counts the cells of a row that look like titles of days and amounts. It is below zero if one is either.
 func titleScore(r table.Row) (score int) {
-	if slices.ContainsFunc(r.Cells, isDay) || slices.ContainsFunc(r.Cells, isNoTitle) {
+	if slices.ContainsFunc(r.Cells, cell.IsDay) || slices.ContainsFunc(r.Cells, isNoTitle) {
 		return -1
 	}
-	for _, cell := range r.Cells {
-		title := fold(cell)
+	for _, text := range r.Cells {
+		title := fold(text)
 		if titleDay.MatchString(title) || titleAmount.MatchString(title) || titleOut.MatchString(title) || titleIn.MatchString(title) {
 			score++
 		}

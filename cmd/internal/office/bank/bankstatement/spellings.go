@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
@@ -50,8 +51,8 @@ func (s spelling) usual(r table.Row) table.Row {
 
 var packedDay = lazyregexp.New(`^([0-3]\d)([0-3]\d)(20\d\d)$`)
 
-func (s spelling) usualCell(cell string) string {
-	text := strings.ToLower(plain(cell))
+func (s spelling) usualCell(content string) string {
+	text := strings.ToLower(cell.Normal(content))
 	if slices.Contains(s.given, strings.TrimSuffix(text, ".")) {
 		return s.symbol
 	}
@@ -67,7 +68,7 @@ func (s spelling) usualCell(cell string) string {
 	if s.packedDays && packedDay.MatchString(text) {
 		return packedDay.ReplaceAllString(text, "$1/$2/$3")
 	}
-	return cell
+	return content
 }
 
 // withoutWord returns the amount in a text that has nothing else but a word for its currency.
@@ -86,13 +87,13 @@ var amountWithWord = lazyregexp.New(`^[-+(]?([\pL\pM.$/]{0,8}) ?[-+]?\d[\d.,' ]*
 // askForCurrency returns a question if a row has a day and an amount with an unknown word, or else errNoMovement.
 func askForCurrency(rows []table.Row, o Options) error {
 	for _, r := range rows[:min(len(rows), 2*headLines)] {
-		for _, cell := range slices.Backward(r.Cells) {
-			part := amountWithWord.FindStringSubmatch(plain(cell))
-			if part == nil || isDay(cell) || !slices.ContainsFunc(r.Cells, isDay) {
+		for _, text := range slices.Backward(r.Cells) {
+			part := amountWithWord.FindStringSubmatch(cell.Normal(text))
+			if part == nil || cell.IsDay(text) || !slices.ContainsFunc(r.Cells, cell.IsDay) {
 				continue
 			}
 			if word := first(part[1], part[2]); word != "" && !hasWord(o.CurrencyWords, fold(word)) {
-				problem := fmt.Sprintf("line %d has %q, and %q is no known word for a currency", r.Line, cell, word)
+				problem := fmt.Sprintf("line %d has %q, and %q is no known word for a currency", r.Line, text, word)
 				return doubt.Ask(problem, doubt.With("currency-word", word).Means("it is "+o.Money.Symbol))
 			}
 		}
@@ -101,23 +102,23 @@ func askForCurrency(rows []table.Row, o Options) error {
 }
 
 // numberedDay returns the day that a number of five or six digits stands for in a form of --dates.
-func numberedDay(cell, form string) (time.Time, bool) {
+func numberedDay(text, form string) (time.Time, bool) {
 	const earliest, latest = 36526, 73050 // the serial numbers of the years 2000 to 2099
-	cell = plain(cell)
-	number, err := strconv.Atoi(cell)
+	text = cell.Normal(text)
+	number, err := strconv.Atoi(text)
 	switch {
 	case err != nil || number < 0:
 		return time.Time{}, false
 	case form == serialDays:
 		return time.Date(2000, 1, 1+number-earliest, 0, 0, 0, 0, time.UTC), number >= earliest && number <= latest
-	case len(cell) != len("261221"):
+	case len(text) != len("261221"):
 		return time.Time{}, false
 	case form == yearFirst:
-		return table.DayOf(cell[:2], cell[2:4], cell[4:])
+		return cell.DayOf(text[:2], text[2:4], text[4:])
 	case form == MonthFirst:
-		return table.DayOf(cell[4:], cell[:2], cell[2:4])
+		return cell.DayOf(text[4:], text[:2], text[2:4])
 	}
-	return table.DayOf(cell[4:], cell[2:4], cell[:2])
+	return cell.DayOf(text[4:], text[2:4], text[:2])
 }
 
 // columnOfDays returns the column that --date-column or a title names for the days, and the index of the row below the titles.

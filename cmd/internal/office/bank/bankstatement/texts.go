@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // textReader reads the cells that have no amount and no word with a meaning.
@@ -57,16 +59,16 @@ func (tr textReader) movement(e entry) Movement {
 	return m
 }
 
-func (tr textReader) isWrittenByPayer(column int, cell string) bool {
+func (tr textReader) isWrittenByPayer(column int, text string) bool {
 	switch {
 	case tr.texts != nil:
 		return slices.Contains(tr.texts, column)
 	case column == tr.reference, column == tr.account, column == tr.currency:
 		return false
 	case column == tr.party:
-		return strings.Contains(cell, "/")
+		return strings.Contains(text, "/")
 	}
-	return !isDay(cell)
+	return !cell.IsDay(text)
 }
 
 // addMoreText adds the lines below a movement that have neither a day nor an amount.

@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // totalOf matches what may follow the label of a total that must be that of the movements. "Total fees" need not be.
 var totalOf = lazyregexp.New(` (amount|debits?|credits?|withdrawals?|deposits?):?$`)
 
 func (t *sheet) isNamedTotal(l *line) bool {
-	return slices.ContainsFunc(l.Cells, func(cell string) bool {
-		return !strings.Contains(cell, "(") && table.IsTotal(totalOf.ReplaceAllString(fold(cell), ""))
+	return slices.ContainsFunc(l.Cells, func(text string) bool {
+		return !strings.Contains(text, "(") && cell.IsTotal(totalOf.ReplaceAllString(fold(text), ""))
 	})
 }
 
@@ -32,7 +32,7 @@ func (t *sheet) maySummarise(i, side int) bool {
 	texts := slices.DeleteFunc(t.phrases(l.Row), func(text string) bool {
 		return text == l.Cell(side) || onlyIBAN(text) != "" && len(t.words(slices.Index(l.Cells, text))) == 1
 	})
-	return len(texts) == 1 && balanceName.MatchString(plain(texts[0]))
+	return len(texts) == 1 && balanceName.MatchString(cell.Normal(texts[0]))
 }
 
 // balanceName matches some words, which may end with a day. The text of a payment has a number or an account.
@@ -236,7 +236,7 @@ func (c *totalsCheck) check(i int) {
 		c.page.Gaps = append(c.page.Gaps, fmt.Sprintf("the total in line %d is not that of the movements, which have %s in and %s out",
 			l.Line, c.Money.Amount(c.all.in.String()), c.Money.Amount(c.all.out.String())))
 	case isSummary || i >= c.footer && c.isSummary(c.r, l, c.page):
-		if strings.ContainsAny(plain(strings.Join(l.Cells, "")), "0123456789") {
+		if strings.ContainsAny(cell.Normal(strings.Join(l.Cells, "")), "0123456789") {
 			c.page.noteSummary(l)
 		}
 	case isAmount(l.Cell(max(c.r.amount, c.r.in))) || isAmount(l.Cell(c.r.out)) || l.Cell(c.day) == "":
@@ -278,7 +278,7 @@ func (c *totalsCheck) fillsBoth(i int) bool {
 func (c *totalsCheck) isSumOfSeveral(i int) bool {
 	total, _ := c.asWritten(i) // its cells were read
 	texts := c.phrases(c.lines[i].Row)
-	if c.above.count != c.all.count || len(texts) > 1 || len(texts) == 1 && !balanceName.MatchString(plain(texts[0])) {
+	if c.above.count != c.all.count || len(texts) > 1 || len(texts) == 1 && !balanceName.MatchString(cell.Normal(texts[0])) {
 		return false
 	}
 	if c.sizes == nil {

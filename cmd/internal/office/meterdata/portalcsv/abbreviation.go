@@ -6,27 +6,8 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
-
-// zones has the UTC offsets in hours of abbreviations that are clear without knowing the country.
-var zones = map[string]int{
-	"wet": 0, "west": 1, "bst": 1, "cet": 1, "cest": 2, "mez": 1, "mesz": 2, "eet": 2, "eest": 3,
-	"mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "akst": -9, "akdt": -8, "hst": -10,
-	"awst": 8, "aest": 10, "aedt": 11, "nzst": 12, "nzdt": 13, "sast": 2,
-}
-
-// sharedZones are abbreviations that several countries use, with the option for two of them.
-var sharedZones = map[string][]string{
-	"est": {"America/New_York", "Australia/Sydney"},
-	"edt": {"America/New_York", "Australia/Sydney"},
-	"cst": {"America/Chicago", "Asia/Shanghai"},
-	"cdt": {"America/Chicago", "America/Havana"},
-}
-
-func isZone(word string) bool {
-	_, known := zones[word]
-	return known || sharedZones[word] != nil
-}
 
 // offsetOf returns the UTC offset in seconds that an abbreviation stands for. The zone of the file
 // decides, if its clocks use the abbreviation in that year.
@@ -39,8 +20,9 @@ func offsetOf(word string, year int, zone *time.Location) (seconds int, err erro
 			}
 		}
 	}
-	if names := sharedZones[word]; names != nil {
-		return 0, doubt.Ask(fmt.Sprintf("several countries call their time %s", strings.ToUpper(word)), oneOf("tz", names...)...)
+	seconds, shared := cell.Zone(word)
+	if shared != nil {
+		return 0, doubt.Ask(fmt.Sprintf("several countries call their time %s", strings.ToUpper(word)), oneOf("tz", shared...)...)
 	}
-	return zones[word] * 3600, nil
+	return seconds, nil
 }

@@ -18,9 +18,9 @@ func meterAbove(before []record) (number string) {
 	for row, r := range before {
 		for i, text := range r.cells {
 			name, value, _ := strings.Cut(text, ":")
-			found := []string{value, cell(r.cells, i+1)}
+			found := []string{value, cellAt(r.cells, i+1)}
 			if row+1 < len(before) {
-				found = append(found, cell(before[row+1].cells, i))
+				found = append(found, cellAt(before[row+1].cells, i))
 			}
 			for _, text := range found {
 				text = strings.TrimSpace(text)

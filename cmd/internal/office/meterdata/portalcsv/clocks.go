@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // clockOfDigits reads a time of day without a colon, such as 45 for 00:45, 0100 or 013000.
 func clockOfDigits(digits string) (time.Duration, bool) {
-	if !isDigits(digits) || len(digits) > 6 {
+	if !cell.IsDigits(digits) || len(digits) > 6 {
 		return 0, false
 	}
 	number, _ := strconv.Atoi(digits) // it has digits only
@@ -48,17 +49,17 @@ func (c *column) hasClockNumbers() bool {
 }
 
 // parseClock parses the time of day beside a date.
-func parseClock(text string) (start, end moment, isSpan, ok bool) {
+func parseClock(text string) (start, end cell.Moment, isSpan, ok bool) {
 	text = strings.TrimSpace(text)
 	if clock, isClock := clockOfDigits(text); isClock {
-		return moment{hasTime: true, clock: clock}, end, false, true
+		return cell.Moment{HasTime: true, Clock: clock}, end, false, true
 	}
 	if isDayFraction(text) && strings.Trim(text[1:], "0123456789") == text[1:2] {
 		clock, _ := clockOfFraction(strings.TrimLeft(text[1:], ".,")) // it has digits only
-		return moment{hasTime: true, clock: clock}, end, false, true
+		return cell.Moment{HasTime: true, Clock: clock}, end, false, true
 	}
-	start, end, isSpan, ok = parseSpan(text)
-	return start, end, isSpan, ok && start.hasTime
+	start, end, isSpan, ok = cell.Span(text)
+	return start, end, isSpan, ok && start.HasTime
 }
 
 // numbered matches the number of an interval within its day, such as 1, H01 or "3. Stunde", and the
@@ -67,7 +68,7 @@ var numbered = lazyregexp.New(`^(?i:h|he|hour|hora|heure|stunde|std|uur|sp)?[ .]
 
 // periodOf returns the number, and whether the cell has the end too.
 func periodOf(text string) (number int, isRange, ok bool) {
-	found := numbered.FindStringSubmatch(fold(strings.TrimSpace(text)))
+	found := numbered.FindStringSubmatch(cell.Fold(strings.TrimSpace(text)))
 	if found == nil {
 		return 0, false, false
 	}
@@ -126,7 +127,7 @@ func (p hourPart) read(cells []string) (time.Duration, error) {
 	if p.column == none {
 		return 0, nil
 	}
-	number, err := strconv.Atoi(strings.TrimSpace(cell(cells, p.column)))
+	number, err := strconv.Atoi(strings.TrimSpace(cellAt(cells, p.column)))
 	if err != nil || number < p.first {
 		return 0, errMoment
 	}
@@ -159,11 +160,11 @@ func (l *layout) findCalendar() {
 // dateText returns the cell with the date, or the date that several columns have together.
 func (l *layout) dateText(cells []string, date int) string {
 	if len(l.calendar) == 0 || date != l.start {
-		return cell(cells, date)
+		return cellAt(cells, date)
 	}
 	var parts []string
 	for _, i := range l.calendar {
-		parts = append(parts, strings.TrimSpace(cell(cells, i)))
+		parts = append(parts, strings.TrimSpace(cellAt(cells, i)))
 	}
 	if strings.Trim(parts[1], "0123456789") == "" {
 		return strings.Join(parts, "-")

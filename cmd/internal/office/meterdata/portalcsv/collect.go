@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
@@ -140,7 +141,7 @@ func (c *collector) add(r record) error {
 func (c *collector) skip(r record, id string, reason error) error {
 	sum, energy := int64(0), ""
 	for _, v := range c.layout.values {
-		text := strings.TrimSpace(cell(r.cells, v.index))
+		text := strings.TrimSpace(cellAt(r.cells, v.index))
 		u, wrong := c.unitOf(r, v, text)
 		if number, err := c.numberOf(text, u); err == nil && wrong == nil && u.kind != otherUnit {
 			sum = evidence.Sum(sum, number.Abs().Micros())
@@ -156,7 +157,7 @@ func (c *collector) numberOf(text string, u unit) (intervals.Decimal, error) {
 	if !ok {
 		return intervals.Decimal{}, errNumber
 	}
-	number, err := n.parse(c.mark)
+	number, err := valueOf(n, c.mark)
 	if err != nil {
 		return number, err
 	}
@@ -209,7 +210,7 @@ func (c *collector) noData(r record) (error, bool) {
 
 // timeText returns the cell that has the time in rows of data.
 func (c *collector) timeText(r record) string {
-	return strings.TrimSpace(cell(r.cells, c.layout.labelColumn()))
+	return strings.TrimSpace(cellAt(r.cells, c.layout.labelColumn()))
 }
 
 // isTotal reports whether a row has a word such as total instead of a time, or as its first text
@@ -219,7 +220,7 @@ func (c *collector) isTotal(r record) bool {
 		l := newLabel(text)
 		return l.is(topicTotal) || l.is(topicPeak)
 	}
-	if slices.ContainsFunc(c.layout.timeColumns(), func(i int) bool { return kindOf(cell(r.cells, i)) == textCell && names(cell(r.cells, i)) }) {
+	if slices.ContainsFunc(c.layout.timeColumns(), func(i int) bool { return kindOf(cellAt(r.cells, i)) == textCell && names(cellAt(r.cells, i)) }) {
 		return true
 	}
 	first := slices.IndexFunc(r.cells, func(text string) bool { return kindOf(text) == textCell })
@@ -237,11 +238,11 @@ func (c *collector) idOf(cells []string) string {
 	if len(c.layout.ids) == 0 {
 		return c.layout.meter
 	}
-	id := strings.TrimSpace(cell(cells, c.layout.ids[0]))
+	id := strings.TrimSpace(cellAt(cells, c.layout.ids[0]))
 	if number, isFloat := strings.CutSuffix(id, ".0"); isFloat && strings.Trim(number, "0123456789") == "" {
 		return number // Programs write 17 as 17.0.
 	}
-	if !isASCII(id) {
+	if !cell.IsASCII(id) {
 		id = norm.NFC.String(id) // Macs write ä as two characters.
 	}
 	return id
@@ -260,7 +261,7 @@ func (c *collector) entryOf(r record, id string) (e entry, err error) {
 	}
 	c.key = c.key[:0]
 	for _, i := range c.layout.allTimes {
-		c.key = append(append(c.key, cell(r.cells, i)...), 0)
+		c.key = append(append(c.key, cellAt(r.cells, i)...), 0)
 	}
 	t, known := c.times[string(c.key)]
 	if !known {
@@ -303,7 +304,7 @@ func (c *collector) entryOf(r record, id string) (e entry, err error) {
 		return e, fmt.Errorf("line %d, time %.40q: %w", r.line, text, intervals.ErrNoZone)
 	}
 	if c.layout.quality != none {
-		e.quality = c.qualities.get(cell(r.cells, c.layout.quality), c.marks.Index)
+		e.quality = c.qualities.get(cellAt(r.cells, c.layout.quality), c.marks.Index)
 	}
 	return e, nil
 }
@@ -359,8 +360,7 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 	}
 	if c.open {
 		n, _ := splitNumeral(text)
-		form, _, _ := n.form()
-		e.open = form == openForm
+		_, e.open = n.Mark()
 	}
 	if v.length > 0 {
 		e.start += v.after.Milliseconds()
@@ -385,7 +385,7 @@ func (c *collector) categoryOf(cells []string) string {
 		parts = append(parts, c.section)
 	}
 	for _, i := range c.layout.categories {
-		if text := strings.TrimSpace(cell(cells, i)); text != "" {
+		if text := strings.TrimSpace(cellAt(cells, i)); text != "" {
 			parts = append(parts, text)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -97,9 +98,9 @@ func (l *layout) ignoreBeside(list []valueColumn, chosen bool) error {
 func (l *layout) columnsByTime() (list []valueColumn) {
 	for i, c := range l.columns {
 		name := strings.TrimSpace(withoutUnit(c.name))
-		if at, _, _, ok := parseSpan(name); ok && !at.hasDate && !l.isUsed(i) {
+		if at, _, _, ok := cell.Span(name); ok && !at.HasDate && !l.isUsed(i) {
 			v := l.newValue(i)
-			v.after = at.clock
+			v.after = at.Clock
 			list = append(list, v)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	tables "github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -18,37 +19,6 @@ const (
 )
 
 var decimalMarks = [2]intervals.DecimalMark{intervals.DecimalPoint, intervals.DecimalComma}
-
-// numberForm is what the separators of a number show.
-type numberForm int
-
-const (
-	wholeForm     numberForm = iota // no point or comma
-	fractionForm                    // the last mark surely separates a fraction
-	thousandsForm                   // the marks surely separate thousands
-	openForm                        // either, as in 1.650 or 1,650
-)
-
-// form returns the form of a number, its last mark, and the digits after that.
-func (n numeral) form() (form numberForm, mark int, after string) {
-	text, _, hasExponent := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(n.digits, "+"), "-"), "e")
-	point, comma := strings.LastIndexByte(text, '.'), strings.LastIndexByte(text, ',')
-	if point < 0 && comma < 0 {
-		return wholeForm, pointMark, ""
-	}
-	at := point
-	if comma > point {
-		mark, at = commaMark, comma
-	}
-	before, after := text[:at], text[at+1:]
-	switch {
-	case strings.Count(text, text[at:at+1]) > 1: // 1,234,567
-		return thousandsForm, mark, after
-	case point >= 0 && comma >= 0, hasExponent, len(after) != 3, len(before) > 3, before == "", before[0] == '0':
-		return fractionForm, mark, after
-	}
-	return openForm, mark, after
-}
 
 // marks counts the forms of numbers in a column. They show the decimal mark of the file.
 type marks struct {
@@ -64,37 +34,37 @@ type marks struct {
 }
 
 // add counts one number.
-func (m *marks) add(n numeral) {
-	form, mark, after := n.form()
-	switch form {
-	case wholeForm:
-		if strings.ContainsAny(n.digits, " '") {
+func (m *marks) add(n cell.Numeral) {
+	shown, isOpen := n.Mark()
+	mark := pointMark
+	if shown == ',' {
+		mark = commaMark
+	}
+	switch {
+	case shown == 0:
+		if strings.ContainsAny(n.Digits, " '") {
 			return
 		}
 		m.whole++
-		if strings.Trim(n.digits, "+-0") == "" {
+		if n.IsZero() {
 			m.nothing++
 		}
-		return
-	case thousandsForm:
-		mark = 1 - mark
-	case fractionForm:
-		if strings.Trim(after, "0") == "" {
-			m.zeros++
-		}
-	case openForm:
+	case isOpen:
 		m.open[mark]++
 		if m.shown == "" {
-			m.shown = strings.Clone(n.digits)
+			m.shown = strings.Clone(n.Sign + n.Digits)
 		}
-		if strings.HasSuffix(after, "0") {
+		if strings.HasSuffix(n.Digits, "0") {
 			m.openZero[mark]++
 		}
-		return
-	}
-	m.sure[mark]++
-	if m.example[mark] == "" {
-		m.example[mark] = strings.Clone(n.digits)
+	default:
+		if trimmed := strings.TrimRight(n.Digits, "0"); trimmed[len(trimmed)-1] == shown {
+			m.zeros++
+		}
+		m.sure[mark]++
+		if m.example[mark] == "" {
+			m.example[mark] = strings.Clone(n.Sign + n.Digits)
+		}
 	}
 }
 

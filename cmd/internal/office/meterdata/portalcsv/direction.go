@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -44,7 +45,7 @@ const afterBalance = "po bilans"
 
 // direction returns the flow of energy that a name implies, seen from the customer.
 func (l label) direction() intervals.Direction {
-	text, words := fold(l.text), strings.Join(l.words, " ")
+	text, words := cell.Fold(l.text), strings.Join(l.words, " ")
 	into := intoGrid.MatchString(words)
 	spelled := spellSigns(l.text)
 	switch {

@@ -23,8 +23,7 @@
 //	words, units           names of columns in the common languages, and units
 //	direction, aside       energy from or into the grid, and energy that its meter does not count
 //	unitplaces             units beside a value, in a type of rows, and above the header
-//	moment, fold, number   dates, times and numbers in a cell
-//	hours, clocks          short forms of times, and times beside a date
+//	number, clocks         numbers with their units, and times beside a date; package cell has the grammar
 //	abbreviation           zones such as CET, and EST, which several countries use
 //	yearorder, namedzone   the place of the year, and the zone that the file names
 //	read, decimalmark      the order of day and month, and the decimal mark

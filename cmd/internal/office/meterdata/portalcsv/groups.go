@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/portals"
 )
@@ -83,7 +84,7 @@ func groupTables(parts []Part) (groups [][]*table, err error) {
 func recognize(header []string) (portals.Format, bool) {
 	folded := make([]string, len(header))
 	for i, name := range header {
-		folded[i] = fold(name)
+		folded[i] = cell.Fold(name)
 	}
 	return portals.Recognize(folded)
 }

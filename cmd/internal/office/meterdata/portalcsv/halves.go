@@ -3,6 +3,8 @@ package portalcsv
 import (
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // Some programs write 0,412 without quotes into a file with commas between the columns. Each such
@@ -81,7 +83,7 @@ func (t *table) join(cells []string) []string {
 }
 
 // isFraction reports whether a cell begins with digits only, as in 412 or 412 kWh.
-func isFraction(cell string) bool {
-	n, ok := splitNumeral(cell)
-	return ok && strings.Trim(n.digits, "0123456789") == ""
+func isFraction(text string) bool {
+	n, ok := splitNumeral(text)
+	return ok && n.Sign+n.Exponent == "" && cell.IsDigits(n.Digits)
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -40,7 +41,7 @@ func (t *table) findHeader(sample []record) {
 	t.header = append(t.header, make([]string, max(0, width-len(t.header)))...)
 	for i, name := range t.header {
 		name = strings.TrimSpace(norm.NFC.String(wideBrackets.Replace(name)))
-		if form := strings.TrimSpace(cell(t.forms, i)); form != "" && headerUnit(name).kind == noUnit {
+		if form := strings.TrimSpace(cellAt(t.forms, i)); form != "" && headerUnit(name).kind == noUnit {
 			name = strings.TrimSpace(name + " (" + strings.Trim(form, "[]()") + ")")
 		}
 		if t.nameless {
@@ -66,7 +67,7 @@ func (t *table) distinguish() {
 		all[name]++
 	}
 	for i, name := range t.header {
-		group = cmp.Or(strings.TrimSpace(cell(groups, i)), group)
+		group = cmp.Or(strings.TrimSpace(cellAt(groups, i)), group)
 		if name != "" && group != "" && all[name] > 1 {
 			name = group + " " + name
 		}
@@ -168,8 +169,8 @@ func isHeader(r record, width int) bool {
 // isUnitRow reports whether a row only has units and forms of dates, such as [dd.MM.yyyy];[Wh].
 func isUnitRow(r record) bool {
 	found := false
-	for _, cell := range r.cells {
-		text := fold(strings.Trim(strings.TrimSpace(cell), "[](){}"))
+	for _, text := range r.cells {
+		text = cell.Fold(strings.Trim(strings.TrimSpace(text), "[](){}"))
 		switch {
 		case text == "":
 		case unitOf(text).kind != noUnit:
@@ -189,7 +190,7 @@ func (t *table) dateHint() intervals.DateOrder {
 		texts = append(texts, r.cells...)
 	}
 	for _, text := range append(texts, t.header...) {
-		text = strings.NewReplacer("-", "/", ".", "/", "t", "d", "j", "d", "g", "d").Replace(fold(text))
+		text = strings.NewReplacer("-", "/", ".", "/", "t", "d", "j", "d", "g", "d").Replace(cell.Fold(text))
 		switch {
 		case strings.Contains(text, "yy/mm/dd") && !strings.Contains(text, "yyyy"):
 			return intervals.YearFirst

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -117,8 +118,10 @@ func checkOptions(o intervals.Options) error {
 func (l *layout) find(name, kind string) (int, error) {
 	for _, same := range []func(string) bool{
 		func(other string) bool { return other == name },
-		func(other string) bool { return fold(strings.TrimSpace(other)) == fold(strings.TrimSpace(name)) },
-		func(other string) bool { return fold(withoutUnit(other)) == fold(withoutUnit(name)) },
+		func(other string) bool {
+			return cell.Fold(strings.TrimSpace(other)) == cell.Fold(strings.TrimSpace(name))
+		},
+		func(other string) bool { return cell.Fold(withoutUnit(other)) == cell.Fold(withoutUnit(name)) },
 	} {
 		if at := slices.IndexFunc(l.names, same); at >= 0 {
 			return at, nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // unchanged are parts of texts that say that clocks do not change in summer.
@@ -25,7 +26,7 @@ var utcOffset = lazyregexp.New(`(?:^|[^a-z])(?:utc|gmt)[ ]*([+-][0-9:]+)?([^a-z/
 // fixedZone returns the zone that a text gives to all times of the file: UTC, or the winter time of
 // the given zone.
 func fixedZone(text string, zone *time.Location) *time.Location {
-	text = fold(text)
+	text = cell.Fold(text)
 	if zone != nil && hasPart(text, unchanged...) && (winterName(text) != "" || hasPart(text, aboutTimes...)) {
 		winter, _ := offsetsOf(zone)
 		return zoneWith(winter)
@@ -40,8 +41,7 @@ func fixedZone(text string, zone *time.Location) *time.Location {
 		}
 		return time.UTC
 	}
-	s := scanner{found[1]}
-	offset, ok := s.offset()
+	offset, ok := cell.Offset(found[1])
 	if !ok || found[3] != "" && unitOf(found[3]).kind == noUnit {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (l *layout) findZone(before []record) {
 // winterName returns the abbreviation of a winter time that a text names without that of summer.
 // Many people call the time of their clocks so all year.
 func winterName(text string) (name string) {
-	for _, word := range splitWords(fold(text)) {
+	for _, word := range splitWords(cell.Fold(text)) {
 		switch word {
 		case "mez", "cet", "wet", "eet", "est", "cst", "mst", "pst", "aest", "acst", "nzst":
 			name = strings.ToUpper(word)

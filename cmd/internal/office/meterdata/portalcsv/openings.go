@@ -47,7 +47,7 @@ func (l label) without(t topic) string {
 
 // sinceOpening subtracts the reading at the start of an interval from that at its end.
 func (c *collector) sinceOpening(r record, v valueColumn, u unit, reading intervals.Decimal) (intervals.Decimal, error) {
-	text := strings.TrimSpace(cell(r.cells, v.opening-1))
+	text := strings.TrimSpace(cellAt(r.cells, v.opening-1))
 	opening, err := c.numberOf(text, u)
 	if err != nil {
 		return reading, fmt.Errorf("opening reading %.40q: %w", text, err)

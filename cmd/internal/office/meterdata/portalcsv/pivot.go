@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -20,8 +21,8 @@ func (t *table) isPivoted() bool {
 }
 
 func isDated(name string) bool {
-	at, _, _, ok := parseSpan(name)
-	return ok && at.hasDate
+	at, _, _, ok := cell.Span(name)
+	return ok && at.HasDate
 }
 
 // unpivot returns a part with one value per row: the other columns, the time, and the value.
@@ -58,19 +59,19 @@ func (t *table) writeRows(to io.Writer) error {
 	}
 	names := func(cells []string) (list []string) {
 		for _, i := range others {
-			list = append(list, cell(cells, i))
+			list = append(list, cellAt(cells, i))
 		}
 		return list
 	}
 	columns := names(t.header)
-	if len(columns) > 0 && slices.Contains([]string{"", "id", "name"}, fold(columns[0])) {
+	if len(columns) > 0 && slices.Contains([]string{"", "id", "name"}, cell.Fold(columns[0])) {
 		columns[0] = "meter"
 	}
 	_ = rows.Write(append(columns, "time", "value")) // Error returns it
 	err := t.each(new(intervals.Builder), func(r record) error {
 		for _, i := range times {
 			if r.line >= t.firstLine {
-				_ = rows.Write(append(names(r.cells), t.header[i], cell(r.cells, i)))
+				_ = rows.Write(append(names(r.cells), t.header[i], cellAt(r.cells, i)))
 			}
 		}
 		return rows.Error()

@@ -119,7 +119,7 @@ func endsAfterIn(order intervals.DateOrder, start, end *column) bool {
 func (c *column) earlyTimes(order intervals.DateOrder) map[int]int64 {
 	times := make(map[int]int64, len(c.early))
 	for _, one := range c.early {
-		if at, err := one.place(order, nil); err == nil {
+		if at, err := placeOf(one.Moment, order, nil); err == nil {
 			times[one.line] = at.at
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
-	tables "github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -99,7 +99,7 @@ func (c *collector) explainMeters(groups []*group) error {
 		if s == nil {
 			continue
 		}
-		if isSum && tables.IsTotal(s.id) {
+		if isSum && cell.IsTotal(s.id) {
 			g.streams = slices.DeleteFunc(g.streams, func(other *stream) bool { return other == s })
 			c.measure([]*group{g})
 			if err := c.b.Ignore(c.nameOf(s), "the sum of other rows", len(s.entries)); err != nil {
@@ -130,7 +130,7 @@ func (c *collector) findSumOfMeters(g *group) (found *stream, isSum bool) {
 			found, largest = s, sum
 		}
 	}
-	if at := slices.IndexFunc(g.streams, func(s *stream) bool { return tables.IsTotal(s.id) }); at >= 0 {
+	if at := slices.IndexFunc(g.streams, func(s *stream) bool { return cell.IsTotal(s.id) }); at >= 0 {
 		return g.streams[at], isRounded(all-sumOf(g.streams[at]), sumOf(g.streams[at]))
 	}
 	if counting > 2 && isRounded(all-largest, largest) && c.isSumInEachRow(found, g) {

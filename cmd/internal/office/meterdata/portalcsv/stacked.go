@@ -36,7 +36,7 @@ func stackHeader(above []record) []record {
 	}
 	names := record{line: best.line, cells: []string{"time"}}
 	for i := 1; i < len(best.cells); i++ {
-		names.cells = append(names.cells, strings.TrimSpace(cell(serials.cells, i)+" "+best.cells[i]))
+		names.cells = append(names.cells, strings.TrimSpace(cellAt(serials.cells, i)+" "+best.cells[i]))
 	}
 	return append(above[:first:first], names)
 }

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // The forms of times that are plain numbers.
@@ -46,14 +48,14 @@ func stampForm(digits string) int {
 }
 
 // parseStamp converts a number to a moment.
-func parseStamp(cell string, form int) (moment, bool) {
-	whole, fraction, _ := strings.Cut(strings.Replace(strings.TrimSpace(cell), ",", ".", 1), ".")
+func parseStamp(text string, form int) (cell.Moment, bool) {
+	whole, fraction, _ := strings.Cut(strings.Replace(strings.TrimSpace(text), ",", ".", 1), ".")
 	if stampForm(whole) != form {
-		return moment{}, false
+		return cell.Moment{}, false
 	}
 	number, err := strconv.ParseInt(whole, 10, 64)
 	if err != nil {
-		return moment{}, false
+		return cell.Moment{}, false
 	}
 	switch form {
 	case stampDay:
@@ -71,16 +73,16 @@ func parseStamp(cell string, form int) (moment, bool) {
 	return momentAt(time.UnixMilli(number).UTC(), true), true
 }
 
-func momentAt(at time.Time, isUTC bool) moment {
+func momentAt(at time.Time, isUTC bool) cell.Moment {
 	year, month, day := at.Date()
-	return moment{
-		year: year, month: int(month), day: day, hasDate: true, hasTime: true, hasOffset: isUTC,
-		clock: at.Sub(time.Date(year, month, day, 0, 0, 0, 0, time.UTC)),
+	return cell.Moment{
+		Year: year, Month: int(month), Day: day, HasDate: true, HasTime: true, HasOffset: isUTC,
+		Clock: at.Sub(time.Date(year, month, day, 0, 0, 0, 0, time.UTC)),
 	}
 }
 
 // parseDigits parses a date such as 20260914, 202609141530 or 20260914153000.
-func parseDigits(text string) (moment, bool) {
+func parseDigits(text string) (cell.Moment, bool) {
 	part := func(from, to int) int {
 		if to > len(text) {
 			return 0
@@ -88,7 +90,7 @@ func parseDigits(text string) (moment, bool) {
 		n, _ := strconv.Atoi(text[from:to]) // it has digits only
 		return n
 	}
-	m := moment{year: part(0, 4), month: part(4, 6), day: part(6, 8), hasDate: true, hasTime: len(text) > 8}
-	m.clock = time.Duration(part(8, 10))*time.Hour + time.Duration(part(10, 12))*time.Minute + time.Duration(part(12, 14))*time.Second
-	return m, m.month >= 1 && m.month <= 12 && m.day >= 1 && m.clock <= 24*time.Hour
+	m := cell.Moment{Year: part(0, 4), Month: part(4, 6), Day: part(6, 8), HasDate: true, HasTime: len(text) > 8}
+	m.Clock = time.Duration(part(8, 10))*time.Hour + time.Duration(part(10, 12))*time.Minute + time.Duration(part(12, 14))*time.Second
+	return m, m.Month >= 1 && m.Month <= 12 && m.Day >= 1 && m.Clock <= 24*time.Hour
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -32,7 +33,7 @@ type column struct {
 	withOffset int
 	order      dateEvidence
 	years      yearEvidence
-	last       moment
+	last       cell.Moment
 	times      int64         // a hash of all moments
 	early      []timed       // the first moments that differ from the one before
 	moved      bool          // not all moments are the same
@@ -122,22 +123,22 @@ func (c *column) add(cell string, parsed memo[*content]) cellKind {
 	return p.kind
 }
 
-func (c *column) addMoment(m moment) {
+func (c *column) addMoment(m cell.Moment) {
 	c.moments++
 	c.moved = c.moved || c.moments > 1 && m != c.last
-	c.last, c.times = m, c.times*1_000_003+int64((m.year*13+m.month)*32+m.day)+int64(m.clock)
-	if m.hasDate {
+	c.last, c.times = m, c.times*1_000_003+int64((m.Year*13+m.Month)*32+m.Day)+int64(m.Clock)
+	if m.HasDate {
 		c.withDate++
 		c.order.add(m)
 		c.years.add(m)
 	}
-	if m.hasTime {
-		if m.clock%(24*time.Hour) != 0 {
+	if m.HasTime {
+		if m.Clock%(24*time.Hour) != 0 {
 			c.withClock++
 		}
-		c.latest = max(c.latest, m.clock)
+		c.latest = max(c.latest, m.Clock)
 	}
-	if m.hasOffset || m.zone != "" {
+	if m.HasOffset || m.Zone != "" {
 		c.withOffset++
 	}
 }
@@ -145,53 +146,50 @@ func (c *column) addMoment(m moment) {
 // timed is a moment with its line.
 type timed struct {
 	line int
-	moment
+	cell.Moment
 }
 
 // noteEarly keeps the last moment, if it is one of the first different ones.
 func (c *column) noteEarly(line int) {
 	const sample = 200
-	if n := len(c.early); n < sample && c.last.hasDate && (n == 0 || c.early[n-1].moment != c.last) {
+	if n := len(c.early); n < sample && c.last.HasDate && (n == 0 || c.early[n-1].Moment != c.last) {
 		c.early = append(c.early, timed{line, c.last})
 	}
 }
 
-func (c *column) addNumber(n numeral) {
+func (c *column) addNumber(n cell.Numeral) {
 	c.numbers++
 	c.marks.add(n)
-	if !isZero(n.digits) {
+	if !n.IsZero() {
 		c.filled++
 	}
-	if n.affix != c.affix && c.numbers > 1 {
+	if affix := affixOf(n); affix != c.affix && c.numbers > 1 {
 		c.affix = "?"
 	} else {
-		c.affix = n.affix
+		c.affix = affix
 	}
-	if _, is := clockOfDigits(n.digits); is {
-		c.clocks++
+	if n.Sign != "-" && n.Exponent == "" {
+		c.addTimeForms(n.Digits)
 	}
-	if isDayFraction(n.digits) {
-		c.fractions++
-	}
-	if form := stampForm(n.digits); form != noStamp {
-		c.stamps[form]++
-	}
-	if number, err := n.parse(intervals.DecimalPoint); err == nil {
+	if number, err := valueOf(n, intervals.DecimalPoint); err == nil {
 		c.low, c.high = min(c.low, number.Micros()), max(c.high, number.Micros())
 	}
-	if !c.many && !strings.Contains(n.digits, ".") && !strings.Contains(n.digits, ",") {
-		c.distinct(n.digits)
+	if !c.many && !strings.Contains(n.Digits, ".") && !strings.Contains(n.Digits, ",") {
+		c.distinct(n.Sign + n.Digits + n.Exponent)
 	}
 }
 
-// isZero reports whether a number has no digit but 0. It runs for each cell, and is faster than a search for a set.
-func isZero(digits string) bool {
-	for i := range len(digits) {
-		if digits[i] >= '1' && digits[i] <= '9' {
-			return false
-		}
+// addTimeForms counts the forms of times that a number can be.
+func (c *column) addTimeForms(digits string) {
+	if _, is := clockOfDigits(digits); is {
+		c.clocks++
 	}
-	return true
+	if isDayFraction(digits) {
+		c.fractions++
+	}
+	if form := stampForm(digits); form != noStamp {
+		c.stamps[form]++
+	}
 }
 
 func (c *column) distinct(text string) {
@@ -223,35 +221,35 @@ type dateEvidence struct {
 	example, bigExample     string // a date, and one that shows the order
 }
 
-func (e *dateEvidence) add(m moment) {
-	if !m.swappable {
+func (e *dateEvidence) add(m cell.Moment) {
+	if !m.Swappable {
 		return
 	}
 	e.swappable++
-	if m.day > 12 {
+	if m.Day > 12 {
 		e.firstBig++
 	}
-	if m.month > 12 {
+	if m.Month > 12 {
 		e.secondBig++
 	}
-	if e.bigExample == "" && max(m.day, m.month) > 12 {
-		e.bigExample = m.dateText()
+	if e.bigExample == "" && max(m.Day, m.Month) > 12 {
+		e.bigExample = dateText(m)
 	}
 	if e.swappable > 1 {
-		if m.day != e.lastFirst {
+		if m.Day != e.lastFirst {
 			e.firstMoved++
 		}
-		if m.month != e.lastSecond {
+		if m.Month != e.lastSecond {
 			e.secondMoved++
 		}
 	}
-	e.lastFirst, e.lastSecond = m.day, m.month
+	e.lastFirst, e.lastSecond = m.Day, m.Month
 	if e.example == "" {
-		e.example = m.dateText()
+		e.example = dateText(m)
 	}
 }
 
-func (m moment) dateText() string { return fmt.Sprintf("%02d/%02d/%d", m.day, m.month, m.year) }
+func dateText(m cell.Moment) string { return fmt.Sprintf("%02d/%02d/%d", m.Day, m.Month, m.Year) }
 
 // decide returns the order. It decides by numbers above 12. Otherwise the number that changes is the day, because
 // the values of a file follow each other. Only a file with one value a day can also have one a

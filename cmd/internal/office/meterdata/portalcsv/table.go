@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	tables "github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
@@ -34,16 +35,16 @@ func kindOf(cell string) cellKind {
 // content is a cell that is not blank.
 type content struct {
 	kind       cellKind
-	start, end moment
+	start, end cell.Moment
 	isSpan     bool
-	number     numeral
+	number     cell.Numeral
 }
 
-func parse(cell string) *content {
-	if start, end, isSpan, ok := parseSpan(cell); ok {
+func parse(text string) *content {
+	if start, end, isSpan, ok := cell.Span(text); ok {
 		return &content{kind: momentCell, start: start, end: end, isSpan: isSpan}
 	}
-	if n, ok := splitNumeral(cell); ok {
+	if n, ok := splitNumeral(text); ok {
 		return &content{kind: numberCell, number: n}
 	}
 	return &content{kind: textCell}

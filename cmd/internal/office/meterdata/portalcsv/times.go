@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -82,7 +83,7 @@ func (l *layout) findOtherEnd() {
 // haveOneZone reports whether neither the cells nor the titles of two columns show different zones.
 func haveOneZone(a, b *column) bool {
 	zoneOf := func(c *column) []string {
-		return slices.DeleteFunc(slices.Clone(c.label.words), func(word string) bool { return !zoneWords.has(word) && !isZone(word) })
+		return slices.DeleteFunc(slices.Clone(c.label.words), func(word string) bool { return !zoneWords.has(word) && !cell.IsZone(word) })
 	}
 	return (a.withOffset > 0) == (b.withOffset > 0) && slices.Equal(zoneOf(a), zoneOf(b))
 }
@@ -287,7 +288,7 @@ var errMoment = errors.New("invalid time")
 // timesOf returns the start and the end of a row's interval. One of them may be missing.
 func (l *layout) timesOf(cells []string, order intervals.DateOrder) (start, end *place, text string, err error) {
 	if l.start != none {
-		text = strings.TrimSpace(l.dateText(cells, l.start) + " " + cell(cells, l.startClock) + cell(cells, l.period))
+		text = strings.TrimSpace(l.dateText(cells, l.start) + " " + cellAt(cells, l.startClock) + cellAt(cells, l.period))
 		if start, end, err = l.read(cells, l.start, l.startClock, order); err != nil {
 			return nil, nil, text, err
 		}
@@ -301,7 +302,7 @@ func (l *layout) timesOf(cells []string, order intervals.DateOrder) (start, end 
 	}
 	end, _, err = l.read(cells, date, l.endClock, order)
 	if start == nil || err != nil {
-		return start, end, strings.TrimSpace(cell(cells, date) + " " + cell(cells, l.endClock)), err
+		return start, end, strings.TrimSpace(cellAt(cells, date) + " " + cellAt(cells, l.endClock)), err
 	}
 	if l.end == none {
 		l.follow(start, end)
@@ -328,72 +329,78 @@ const dayMs = int64(24 * time.Hour / time.Millisecond)
 // read reads a date and its time of day. A cell such as 00:00 - 00:30 has the end too.
 func (l *layout) read(cells []string, date, clock int, order intervals.DateOrder) (at, until *place, err error) {
 	first, second, isSpan, ok := l.parse(l.dateText(cells, date))
-	if !ok || !first.hasDate {
+	if !ok || !first.HasDate {
 		return nil, nil, errMoment
 	}
 	switch {
 	case clock != none:
-		ofDay, untilOfDay, span, ok := parseClock(cell(cells, clock))
+		ofDay, untilOfDay, span, ok := parseClock(cellAt(cells, clock))
 		if !ok {
 			return nil, nil, errMoment
 		}
-		first.clock, first.zone, isSpan = ofDay.clock, ofDay.zone, span
+		first.Clock, first.Zone, isSpan = ofDay.Clock, ofDay.Zone, span
 		second = untilOfDay
 	case l.period != none && date == l.start:
-		number, _, ok := periodOf(cell(cells, l.period))
+		number, _, ok := periodOf(cellAt(cells, l.period))
 		if !ok || number < l.periodFirst {
 			return nil, nil, errMoment
 		}
 		number -= l.periodFirst
-		first.clock = time.Duration(number) * l.periodLength
+		first.Clock = time.Duration(number) * l.periodLength
 		after, err := l.hourPart.read(cells)
 		if err != nil {
 			return nil, nil, err
 		}
-		first.clock += after
+		first.Clock += after
 	}
-	if at, err = first.place(order, l.zone); err != nil {
+	if at, err = placeOf(first, order, l.zone); err != nil {
 		return nil, nil, err
 	}
 	if !isSpan {
 		return at, nil, nil
 	}
-	if !second.hasDate {
-		second.year, second.month, second.day, second.swappable, second.shortYear = first.year, first.month, first.day, first.swappable, first.shortYear
+	if !second.HasDate {
+		second.Year, second.Month, second.Day, second.Swappable, second.ShortYear = first.Year, first.Month, first.Day, first.Swappable, first.ShortYear
 	}
-	if until, err = second.place(order, l.zone); err == nil && !second.hasDate {
+	if until, err = placeOf(second, order, l.zone); err == nil && !second.HasDate {
 		l.follow(at, until)
 	}
 	return at, until, err
 }
 
-func (l *layout) parse(text string) (first, second moment, isSpan, ok bool) {
+func (l *layout) parse(text string) (first, second cell.Moment, isSpan, ok bool) {
 	if l.stamp != noStamp {
 		first, ok = parseStamp(text, l.stamp)
 		return first, second, false, ok
 	}
-	return parseSpan(text)
+	return cell.Span(text)
 }
 
-// place converts a moment, and fails if the calendar does not have its day.
-func (m moment) place(order intervals.DateOrder, zone *time.Location) (*place, error) {
-	day, ok := m.date(order)
+// placeOf converts a moment, and fails if the calendar does not have its day.
+func placeOf(m cell.Moment, order intervals.DateOrder, zone *time.Location) (*place, error) {
+	switch {
+	case m.Swappable && order == intervals.MonthFirst:
+		m.Month, m.Day = m.Day, m.Month
+	case m.ShortYear && order == intervals.YearFirst:
+		m.Year, m.Day = 2000+m.Day, m.Year-2000
+	}
+	day, ok := m.Date()
 	if !ok || !intervals.PlausibleTime(day) {
 		return nil, errMoment
 	}
-	offset := m.offset
-	if m.zone != "" {
+	offset := m.Offset
+	if m.Zone != "" {
 		var err error
-		if offset, err = offsetOf(m.zone, m.year, zone); err != nil {
+		if offset, err = offsetOf(m.Zone, m.Year, zone); err != nil {
 			return nil, err
 		}
 	}
 	return &place{
-		at: day.Add(m.clock).UnixMilli() - int64(offset)*1000, clock: int32(m.clock / time.Millisecond), exact: m.hasOffset || m.zone != "", offset: offset, extent: m.extent(),
+		at: day.Add(m.Clock).UnixMilli() - int64(offset)*1000, clock: int32(m.Clock / time.Millisecond), exact: m.HasOffset || m.Zone != "", offset: offset, extent: extentOf(m),
 	}, nil
 }
 
-func cell(cells []string, i int) string {
+func cellAt(cells []string, i int) string {
 	if i < 0 || i >= len(cells) {
 		return ""
 	}

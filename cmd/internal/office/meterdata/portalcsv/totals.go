@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
@@ -22,11 +23,11 @@ const (
 	severalDays // from one date to another
 )
 
-func (m moment) extent() extent {
+func extentOf(m cell.Moment) extent {
 	switch {
-	case m.monthOnly:
+	case m.MonthOnly:
 		return wholeMonth
-	case m.hasTime:
+	case m.HasTime:
 		return timeOfDay
 	}
 	return wholeDay
@@ -51,7 +52,7 @@ func (c *collector) isSum(r record) bool {
 	}
 	found := false
 	for column, v := range c.layout.values {
-		number, err := c.numberOf(cell(r.cells, v.index), v.unit)
+		number, err := c.numberOf(cellAt(r.cells, v.index), v.unit)
 		if err != nil {
 			continue
 		}
@@ -72,7 +73,7 @@ var period = lazyregexp.New(`^(?:[0-9]{1,2}[./])?20[0-9]{2}(?:[-/ ]?[QWqw][0-9]{
 // hasBrokenTime reports whether a row has digits in the place of its time that name no period.
 func (c *collector) hasBrokenTime(r record) bool {
 	return !c.layout.isPositional() && !slices.ContainsFunc(c.layout.timeColumns(), func(i int) bool {
-		text := strings.TrimSpace(cell(r.cells, i))
+		text := strings.TrimSpace(cellAt(r.cells, i))
 		return text == "" || text[0] < '0' || text[0] > '9' || period.MatchString(text)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -59,7 +60,7 @@ var (
 
 // hasUnknownUnit reports whether a title without a known unit has something like one in its usual place.
 func hasUnknownUnit(title string) bool {
-	found := unitPlace.FindStringSubmatch(strings.TrimSpace(fold(title)))
+	found := unitPlace.FindStringSubmatch(strings.TrimSpace(cell.Fold(title)))
 	return found != nil && unitLike.MatchString(found[1]) && headerUnit(title).kind == noUnit
 }
 
@@ -123,9 +124,9 @@ func unitAbove(before []record) (titles []unit) {
 	for row, r := range before {
 		for i, text := range r.cells {
 			name, value, joined := strings.Cut(text, ":")
-			beside, below := cell(r.cells, i+1), ""
+			beside, below := cellAt(r.cells, i+1), ""
 			if row+1 < len(before) && !joined {
-				below = cell(before[row+1].cells, i)
+				below = cellAt(before[row+1].cells, i)
 			}
 			if newLabel(name).is(topicUnit) {
 				for _, text := range []string{value, beside, below} {
@@ -152,7 +153,7 @@ var (
 // statedUnit returns the unit that a text gives to values elsewhere, as in "Active Import (kW)". An
 // amount has the unit for itself alone.
 func statedUnit(text string) unit {
-	text = strings.TrimSpace(codes.ReplaceAllString(fold(text), " "))
+	text = strings.TrimSpace(codes.ReplaceAllString(cell.Fold(text), " "))
 	if text == "" || text[len(text)-1] >= '0' && text[len(text)-1] <= '9' || amounts.MatchString(text) {
 		return unit{}
 	}
@@ -176,7 +177,7 @@ func (c *column) namesUnits() bool {
 // unitOf returns the unit of one value: the one beside the number, in the row, or of the column.
 func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
 	if v.unitAt != none {
-		if text := cell(r.cells, v.unitAt); strings.TrimSpace(text) != "" {
+		if text := cellAt(r.cells, v.unitAt); strings.TrimSpace(text) != "" {
 			u := unitOf(text)
 			if u.kind == noUnit {
 				return u, fmt.Errorf("unknown unit %.20q", text)
@@ -185,15 +186,15 @@ func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
 		}
 	}
 	if c.layout.columns[v.index].affix == "?" {
-		if n, ok := splitNumeral(text); ok && n.affix != "" {
-			if u := unitOf(n.affix); u.kind != otherUnit {
+		if n, ok := splitNumeral(text); ok && affixOf(n) != "" {
+			if u := unitOf(affixOf(n)); u.kind != otherUnit {
 				return u, nil
 			}
 			return unit{}, fmt.Errorf("value %.40q: its unit is not one of energy", text)
 		}
 	}
 	if v.assumed && c.layout.typed != none {
-		if u := c.typeUnits.get(cell(r.cells, c.layout.typed), statedUnit); u.kind != noUnit {
+		if u := c.typeUnits.get(cellAt(r.cells, c.layout.typed), statedUnit); u.kind != noUnit {
 			return u, nil
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -66,14 +67,14 @@ var units = func() map[string]unit {
 
 // unitOf returns the unit that a whole text names, in brackets or not.
 func unitOf(text string) unit {
-	text = fold(strings.Trim(strings.TrimSpace(text), "[](){}"))
+	text = cell.Fold(strings.Trim(strings.TrimSpace(text), "[](){}"))
 	return units[shortUnits(withoutIn(text))]
 }
 
 // shortUnits converts the long names and odd spellings of units of energy and power.
 func shortUnits(text string) string {
 	text = spelledOut.Replace(text)
-	if !isASCII(text) {
+	if !cell.IsASCII(text) {
 		text = otherScripts.Replace(cyrillicHours.ReplaceAllString(text, "wh"))
 	}
 	if !strings.Contains(text, "wh") {
@@ -116,7 +117,7 @@ var (
 // headerUnit returns the unit in the name of a column: in brackets, as a word of its own, or
 // as the last letter.
 func headerUnit(name string) unit {
-	text := shortUnits(joinUnit(fold(name)))
+	text := shortUnits(joinUnit(cell.Fold(name)))
 	switch {
 	case specific.MatchString(text):
 		return unit{kind: otherUnit, reason: "a ratio"}

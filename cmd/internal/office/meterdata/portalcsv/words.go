@@ -3,6 +3,8 @@ package portalcsv
 import (
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 )
 
 // topic is a subject that the name of a column or the text of a cell can have, given by its words.
@@ -46,7 +48,7 @@ var (
 	// topicInterval names the energy of an interval. Import and export are also the names of registers.
 	topicInterval = topicOf(`usage use used consum- consom- conso -verbrauch verbruik forbrug forbruk- kulutus zuzycie interval- delta`)
 	topicBalance  = topicOf(`balance remaining remain left saldo solde guthaben- restguthaben- restant- prepaid`)
-	topicTotal    = topicOf(`total- merged- combined- sum summe somme suma somma gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt razem`)
+	topicTotal    = topicOf(cell.TotalWords + ` total- merged- combined- gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt`)
 )
 
 // term is one word of a topic.
@@ -78,7 +80,7 @@ func newLabel(name string) label {
 		}
 		spaced.WriteRune(r)
 	}
-	text := joinUnit(fold(spaced.String()))
+	text := joinUnit(cell.Fold(spaced.String()))
 	return label{text: name, words: splitWords(text)}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -14,26 +15,26 @@ type yearEvidence struct {
 	first, last           [2]int // the lowest and the highest first and last numbers
 	neverFirst, neverLast bool   // a date would not be one
 	firstMoved, lastMoved int    // changes from one row to the next
-	before                moment
+	before                cell.Moment
 }
 
-func (e *yearEvidence) add(m moment) {
-	if !m.shortYear {
+func (e *yearEvidence) add(m cell.Moment) {
+	if !m.ShortYear {
 		return
 	}
-	first, last := m.day, m.year-2000
+	first, last := m.Day, m.Year-2000
 	if e.dates == 0 {
 		e.first, e.last, e.before = [2]int{first, first}, [2]int{last, last}, m
 	}
 	e.dates++
 	e.first = [2]int{min(e.first[0], first), max(e.first[1], first)}
 	e.last = [2]int{min(e.last[0], last), max(e.last[1], last)}
-	e.neverFirst = e.neverFirst || m.month > 12 || last < 1 || last > 31
-	e.neverLast = e.neverLast || first < 1 || first > 31 || min(first, m.month) > 12
-	if first != e.before.day {
+	e.neverFirst = e.neverFirst || m.Month > 12 || last < 1 || last > 31
+	e.neverLast = e.neverLast || first < 1 || first > 31 || min(first, m.Month) > 12
+	if first != e.before.Day {
 		e.firstMoved++
 	}
-	if m.year != e.before.year {
+	if m.Year != e.before.Year {
 		e.lastMoved++
 	}
 	e.before = m
@@ -55,7 +56,7 @@ func (e yearEvidence) decide(hasHours bool) (yearFirst, decided bool) {
 		return false, true
 	case e.lastMoved > e.firstMoved && (hasHours || e.last[1]-e.last[0] > 10):
 		return true, true
-	case !e.before.swappable:
+	case !e.before.Swappable:
 		return false, true
 	case e.lastMoved > e.firstMoved:
 		return false, false
@@ -80,7 +81,7 @@ func (c *collector) hasYearFirst(given, hint intervals.DateOrder) (bool, error) 
 			first = hint == intervals.YearFirst
 		case !decided:
 			e := column.years.before
-			problem := fmt.Sprintf("dates such as %02d/%02d/%02d may have the year first or last", e.day, e.month, e.year-2000)
+			problem := fmt.Sprintf("dates such as %02d/%02d/%02d may have the year first or last", e.Day, e.Month, e.Year-2000)
 			return false, doubt.Ask(problem, oneOf("dates", "year-first", "day-first", "month-first")...)
 		}
 		if first {
