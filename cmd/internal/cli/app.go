@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/demo"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/node"
@@ -65,7 +66,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		HideVersion: true, HideHelpCommand: true,
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
 		Commands: []*cli.Command{
-			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), serve.Command(),
+			useCommand(), mapping.Command(), keys.Command(), node.Command(), node.GenesisCommand(), serve.Command(),
 			keys.PrincipalCommand("provider"), keys.PrincipalCommand("payer"), oracle.Command(),
 			keys.PrincipalCommand("admin"), keys.PrincipalCommand("auditor"), keys.RenameCommand(),
 			market.MeterCommand(), market.ReadingCommand(), market.Command(), market.GovernorCommand(), market.SettleCommand(), market.AssetCommand(), treasury.DepositCommand(), treasury.Command(), treasury.GovCommand(),

@@ -13,7 +13,7 @@ type group struct{ title, commands string }
 
 var nounGroups = []group{
 	{"GETTING STARTED", "dev demo use key status explain open help completion version"},
-	{"PROVIDERS AND PAYERS", "claim energy storage compute ad reading settle settlements statement dispute"},
+	{"PROVIDERS AND PAYERS", "claim energy mapping storage compute ad reading settle settlements statement dispute"},
 	{"ORACLES", "oracle"},
 	{"ADMINS: MEMBERS AND MARKETS", "provider payer admin auditor rename agreement meter market governor"},
 	{"ADMINS: MONEY", "deposit treasury gov accounts account asset"},

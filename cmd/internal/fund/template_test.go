@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
@@ -25,7 +26,7 @@ func (w *world) readWorkbook(n claim.Name, s table.Sheet) (claimfile.File, error
 	if err := errors.Join(s.Write(&file, "a.xlsx"), store.Give("a.xlsx", &file)); err != nil {
 		w.t.Fatal(err)
 	}
-	return claimfile.Read(store, "a.xlsx", RequestOf(w.answers(), n.Month))
+	return claimfile.Read(&meterdata.File{Store: store, Name: "a.xlsx"}, RequestOf(w.answers(), n.Month))
 }
 
 func TestTheTemplateHasTheMetersThatCanBeClaimed(t *testing.T) {

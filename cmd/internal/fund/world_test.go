@@ -18,6 +18,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -246,7 +247,9 @@ func (w *world) tryRead(n claim.Name, text string) (claimfile.File, error) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		w.t.Fatal(err)
 	}
-	return claimfile.Read(userfiles.Disk{}, path, RequestOf(w.answers(), n.Month))
+	source := meterdata.File{Store: userfiles.Disk{}, Name: path}
+	defer source.Close()
+	return claimfile.Read(&source, RequestOf(w.answers(), n.Month))
 }
 
 func (w *world) read(n claim.Name, text string) claimfile.File { return must(w.tryRead(n, text)) }

@@ -111,7 +111,7 @@ func TestAPlatformsExportIsAClaim(t *testing.T) {
 	}
 
 	claimed := fmt.Sprintf(`mwh: %d kWh on 1 meter`, len(files[first])-1)
-	f.expect(1, submit(first, first), "1 estimated", fmt.Sprintf("with --count-status estimated: %d kWh", len(files[first])-1), "Nothing was signed")
+	f.expect(1, submit(first, first), "1 estimated", "answer with --count-status estimated", "Nothing was signed")
 	f.expect(0, submit(first, first)+" --count-status estimated --save-format sola", claimed, "Next time: --format sola")
 	f.run("claim sheet --month %s --out check.csv --key vera.key", first)
 	f.run("claim sign check.csv --key vera.key --yes")

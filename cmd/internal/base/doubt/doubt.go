@@ -4,8 +4,8 @@
 // only this reading, or by counters that fit their differences. If two readings give different money or energy and
 // nothing proves one, the reader returns a [Question]. Each [Answer] is a list of flags.
 //
-// A reader states no sums. [Resolve] reads the file again with each answer, so the sum that a person sees is the
-// sum that her answer gives.
+// A reader also returns the [Layout] of each table. A person checks a new one on a [Screen], with its sums. Its mapping
+// then reads the next table with the same headers.
 package doubt
 
 import (
@@ -44,7 +44,7 @@ type Answer struct {
 	Pattern string // stands in their place then, such as "--value-column NAME"
 	Meaning string // optional, such as "money that went out"
 
-	// Result is the sum of the file with this answer, or the reason why it has none. [Resolve] fills it in.
+	// Result is the sum of the file with this answer, or the reason why it has none. [Resolve] may fill it in.
 	Result string
 }
 

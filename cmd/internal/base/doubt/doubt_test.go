@@ -38,8 +38,8 @@ func nobody(*Question) (Answer, bool) { return Answer{}, false }
 func TestAnOpenQuestionShowsTheSumOfEachAnswer(t *testing.T) {
 	_, _, err := Resolve(amount, nobody)
 	want := `bank.csv: the title DR is unknown: answer with --in-column DR (money that came in) or --out-column DR or --ignore-column DR or --in-column TITLE
-  with --in-column DR: by a further question, 1250 / 1250000
-  with --out-column DR: by a further question, -1250 / -1250000
+  with --in-column DR: a further question follows
+  with --out-column DR: a further question follows
   with --ignore-column DR: the file is refused`
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
@@ -71,19 +71,27 @@ func TestAnAnswerThatChangesNothingEndsTheQuestions(t *testing.T) {
 	}
 }
 
-func TestTheFileIsReadALimitedNumberOfTimes(t *testing.T) {
+func TestWithoutSumsAQuestionCostsOneReading(t *testing.T) {
 	reads := 0
-	endless := Reader[int]{Read: func(answers []Flag) (int, error) {
+	counted := Reader[int]{Read: func(answers []Flag) (int, error) {
 		reads++
-		column := strconv.Itoa(len(answers))
-		return 0, Ask("one more", With("value-column", column), With("ignore-column", column))
+		return amount.Read(answers)
 	}}
-	_, _, err := Resolve(endless, nobody)
-	want := `one more: answer with --value-column 0 or --ignore-column 0
-  with --value-column 0: a further question follows
-  with --ignore-column 0: a further question follows`
-	if reads != 1+trials || err.Error() != want {
+	if _, _, err := Resolve(counted, nobody); err == nil || reads != 1 {
 		t.Errorf("%d reads: %v", reads, err)
+	}
+}
+
+func TestANewRoleEndsTheFlagsThatContradictIt(t *testing.T) {
+	s := Screen{Layout: Layout{
+		Columns: []Column{{Names: []string{"gross", "1"}, Role: "amount"}, {Names: []string{"net", "2"}, Role: "not read"}},
+		Roles:   []Role{Only("amount", "amount-column"), Several("not read", "ignore-column")},
+		Assumed: []Assumption{{Value: "point", Flag: "decimal", Choices: []string{"point", "comma"}}},
+		Mapping: []Flag{{"amount-column", "gross"}, {"ignore-column", "net"}, {"dates", "day-first"}},
+	}}
+	mapping, flags := s.Changed(Reply{Changes: map[int]int{1: 0, 2: 0}}, []Flag{{"ignore-column", "2"}, {"ignore-line", "2"}})
+	if got := Typed(mapping) + "; " + Typed(flags); got != "--dates day-first --amount-column net; --ignore-line 2 --decimal comma" {
+		t.Error(got)
 	}
 }
 

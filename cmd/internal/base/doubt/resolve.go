@@ -6,14 +6,12 @@ import (
 	"strings"
 )
 
-// trials is the number of times that a file is read again for the results of one question.
-const trials = 24
-
 // Reader reads one file.
 type Reader[T any] struct {
 	// Read reads the file with the person's own flags and with further answers. It prints and saves nothing.
 	Read func(answers []Flag) (T, error)
-	// Sum describes the money or energy of a reading, such as "13.2 kWh".
+	// Sum describes the money or energy of a reading, such as "13.2 kWh". With it, the file is read once more for each
+	// answer. That suits short lists; other files show their sums on a [Screen].
 	Sum func(T) string
 }
 
@@ -22,7 +20,7 @@ type Reader[T any] struct {
 type Chooser func(*Question) (Answer, bool)
 
 // Resolve reads a file, and lets a person answer its questions. It returns her answers too. A question without an
-// answer is returned as the error, with the result of each answer.
+// answer is returned as the error.
 func Resolve[T any](r Reader[T], choose Chooser) (T, []Flag, error) {
 	var given []Flag
 	for {
@@ -33,7 +31,11 @@ func Resolve[T any](r Reader[T], choose Chooser) (T, []Flag, error) {
 		}
 		whole := err.Error()
 		before := question.Error()
-		r.fillResults(question, given)
+		for i, answer := range question.Answers {
+			if r.Sum != nil && isNew(answer, given) {
+				question.Answers[i].Result = r.resultOf(slices.Concat(given, answer.Flags))
+			}
+		}
 		answer, chosen := choose(question)
 		if !chosen || !isNew(answer, given) {
 			return reading, given, &restated{err, strings.Replace(whole, before, question.Error(), 1)}
@@ -56,64 +58,13 @@ func isNew(a Answer, given []Flag) bool {
 	return slices.ContainsFunc(a.Flags, func(f Flag) bool { return !slices.Contains(given, f) })
 }
 
-// fillResults tries each answer of a question.
-func (r Reader[T]) fillResults(q *Question, given []Flag) {
-	share := max(1, trials/max(1, len(q.Answers)))
-	for i, answer := range q.Answers[:min(len(q.Answers), trials)] {
-		if !isNew(answer, given) {
-			continue
-		}
-		s := search[T]{reader: r, left: share}
-		s.try(slices.Concat(given, answer.Flags))
-		q.Answers[i].Result = s.result()
-	}
-}
-
-// A search finds the sums to which an answer can lead, through the further questions of the file.
-type search[T any] struct {
-	reader Reader[T]
-	left   int // trials
-	sums   []string
-	asks   bool // a further question follows
-	open   bool // and some of its answers were not tried
-}
-
-func (s *search[T]) try(answers []Flag) {
-	s.left--
-	reading, err := s.reader.Read(answers)
+func (r Reader[T]) resultOf(answers []Flag) string {
+	reading, err := r.Read(answers)
 	if err == nil {
-		if sum := s.reader.Sum(reading); !slices.Contains(s.sums, sum) {
-			s.sums = append(s.sums, sum)
-		}
-		return
+		return r.Sum(reading)
 	}
-	next, isQuestion := errors.AsType[*Question](err)
-	if !isQuestion {
-		return
-	}
-	s.asks = true
-	for _, answer := range next.Answers {
-		switch {
-		case !isNew(answer, answers):
-		case s.left > 0:
-			s.try(slices.Concat(answers, answer.Flags))
-		default:
-			s.open = true
-		}
-	}
-}
-
-// mostSums are shown for one answer.
-const mostSums = 3
-
-func (s *search[T]) result() string {
-	switch {
-	case len(s.sums) == 0 && !s.asks:
-		return "the file is refused"
-	case len(s.sums) == 0 || len(s.sums) > mostSums || s.open:
+	if _, isQuestion := errors.AsType[*Question](err); isQuestion {
 		return "a further question follows"
-	case len(s.sums) == 1:
-		return s.sums[0]
 	}
-	return "by a further question, " + strings.Join(s.sums, " / ")
+	return "the file is refused"
 }

@@ -205,6 +205,9 @@ func (p *plan) reportUnread(list table.List) error {
 	if len(list.Ignored) > 0 {
 		shell.PrintMessage(p.c, "not read: the columns %.40q\n", list.Ignored)
 	}
+	if list.Hidden != "" {
+		shell.PrintMessage(p.c, "note: %s\n", list.Hidden)
+	}
 	if len(list.Unread) > 0 {
 		shell.PrintMessage(p.c, "not read: the sheets %.40q, which lack the titles\n", list.Unread)
 	}

@@ -8,8 +8,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // fileFlags describe a company's file: those of the importer, and the decisions that only a claim needs.
@@ -28,8 +31,8 @@ func fileFlags() []cli.Flag {
 	)
 }
 
-// readCompanyFile reads the file of claim submit. It asks the questions that the file leaves open.
-func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error) {
+// readCompanyFile reads the file of claim submit, with its confirmed mapping. It asks the questions that the file leaves open.
+func (r *run) readCompanyFile(provider string, request claimfile.Request) (claimfile.File, error) {
 	if err := importer.RejectRepeats(r.c, func(string) bool { return true }); err != nil {
 		return claimfile.File{}, err
 	}
@@ -39,14 +42,21 @@ func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error)
 	}
 	path := r.c.Args().First()
 	request.Format = source.Format
-	read := func(answers []doubt.Flag) (file claimfile.File, err error) {
+	content := meterdata.File{Store: r.files(), Name: path}
+	defer content.Close()
+	read := func(flags []doubt.Flag, find doubt.Finder) (file claimfile.File, _ []doubt.Layout, err error) {
 		answered := request
-		if answered.Options, err = source.Options(answers); err != nil {
-			return file, err
+		if answered.Options, err = source.Options(flags, find); err != nil {
+			return file, nil, err
 		}
-		return claimfile.Read(r.files(), path, answered)
+		file, err = claimfile.Read(&content, answered)
+		return file, file.Summary.Layouts, err
 	}
-	file, answers, err := shell.ReadAsking(r.c, doubt.Reader[claimfile.File]{Read: read, Sum: request.Sum})
+	described := mapping.File[claimfile.File]{
+		Path: path, Owner: mapping.Owner{Kind: mapping.Claim, Party: func() (string, error) { return provider, nil }},
+		Read: read, Sum: request.Sum, IsSound: func(f claimfile.File) bool { return len(f.Problems) == 0 },
+	}
+	file, err := mapping.Read(r.c, importer.Describing(r.c, source, described, func(f claimfile.File) intervals.Summary { return f.Summary }))
 	importer.PrintProblems(r.c, file.Summary)
 	if err != nil {
 		return file, shell.WithAdvice(fmt.Errorf("%s: %w", path, err), "Nothing was signed.")
@@ -61,8 +71,5 @@ func (r *run) readCompanyFile(request claimfile.Request) (claimfile.File, error)
 			r.say("%s\n", note)
 		}
 	}
-	if len(file.Problems) > 0 {
-		return file, nil // the plan shows them
-	}
-	return file, source.SaveFormat(r.c, answers, file.Summary)
+	return file, nil
 }

@@ -91,6 +91,9 @@ func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 	sheet, err := importer.ReadList(r.c, func(o table.ListOptions) (fund.Sheet, error) {
 		return fund.ReadSheet(r.c.Args().First(), file, columns, o)
 	}, fund.Sheet.Sum)
+	if sheet.Hidden != "" {
+		r.say("%s\n", sheet.Hidden)
+	}
 	if len(sheet.Unread) > 0 {
 		r.say("Not read: the sheets %.40q, which lack the titles.\n", sheet.Unread)
 	}

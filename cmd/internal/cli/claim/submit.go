@@ -47,8 +47,8 @@ ceiling changed within the month; a Register is then needed for the day before t
 An export has hourly or daily values or counters, in any form that energy import reads, and takes
 the same flags. Its days and its month are those of its own clocks, or of --tz.
 
-If a file can be read in two ways, submit shows both sums and asks, or names the flag.
---save-format keeps the answers for the next month.
+On a terminal you confirm the layout of your file once. In a script, --save-format does so,
+and a question stops the command and names its flags.
 
    tallyvault claim submit november.xlsx --month 2026-11 --key sola.key
    tallyvault claim submit hours.csv --month 2026-11 --skip-status faulty --save-format sola --key sola.key
@@ -99,7 +99,7 @@ func submit(r *run) error {
 	}
 	a, n, month := own.Answers, own.name, own.name.Month
 	request := fund.RequestOf(a, month)
-	file, err := r.readCompanyFile(request)
+	file, err := r.readCompanyFile(n.Provider, request)
 	if err != nil {
 		return err
 	}

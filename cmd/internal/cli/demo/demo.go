@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -70,6 +71,7 @@ The times in a file are shifted so that its newest reading is now.`,
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "seed of the simulation"},
 			&cli.StringFlag{Name: "input", Usage: "`FILE` of interval values, instead of simulated households and PV plants"},
 			&cli.IntFlag{Name: "meters", Value: 64, Usage: "maximum number of meters to use from the file"},
+			mapping.YesFlag(),
 		}, importer.FormatFlags()...),
 		Before: shell.OwnChecks,
 		Action: runDemo,

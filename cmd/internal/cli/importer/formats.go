@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -24,7 +25,7 @@ func FormatsCommand(market string) *cli.Command {
 		Name:  "formats",
 		Usage: "list the exports of portals that import knows",
 		Description: fmt.Sprintf(`Lists the portals and devices whose exports %[1]s import was tested with. It recognizes
-their files by the columns; most others are read too. With --format NAME, times without an
+their files by the columns; you confirm the layout of others once. With --format NAME, times without an
 offset are in the time zone of the format. The list also has the formats that you have saved
 with import --save-format NAME.
 
@@ -64,49 +65,48 @@ func savedFormat(name string) (portals.Format, error) {
 	return portals.ParseFormat(name, text)
 }
 
-// isShipped reports whether a name belongs to the program.
-func isShipped(name string) bool {
-	_, err := meterdata.ParseFormat(name)
-	return err == nil || slices.ContainsFunc(portals.Formats(), func(f portals.Format) bool { return f.Name == name })
-}
-
-// chooseFormat returns the format that a name stands for. A portal's name, or that of a saved
-// format, gives answers about CSV files, and leaves open whether the file is one.
-func chooseFormat(name string) (meterdata.Format, intervals.Options, error) {
+// chooseFormat takes the format that a name stands for. A portal's name, or that of a saved format, gives answers about
+// CSV files, and leaves open whether the file is one. A saved format comes first, since a later release may ship its name.
+func (s *Source) chooseFormat(name string) error {
 	name = strings.ToLower(name)
-	for _, f := range portals.Formats() {
-		if f.Name == name {
-			return meterdata.Auto, f.Answers(), nil
+	format, unknown := meterdata.ParseFormat(name)
+	if unknown == nil {
+		s.Format = format
+		return nil
+	}
+	text, err := settings.ReadFormat(name)
+	s.named = mapping.Format{Name: name, Text: text}
+	if errors.Is(err, fs.ErrNotExist) {
+		shipped := portals.Formats()
+		at := slices.IndexFunc(shipped, func(f portals.Format) bool { return f.Name == name })
+		if at < 0 {
+			return fmt.Errorf("%w, or a name that tallyvault energy formats lists", unknown)
 		}
+		s.saved = shipped[at].Answers()
+		return nil
 	}
-	format, err := meterdata.ParseFormat(name)
-	if err == nil {
-		return format, intervals.Options{}, nil
+	if err != nil {
+		return err
 	}
-	f, savedErr := savedFormat(name)
-	if errors.Is(savedErr, fs.ErrNotExist) {
-		return format, intervals.Options{}, fmt.Errorf("%w, or a name that tallyvault energy formats lists", err)
-	}
-	return meterdata.Auto, f.Answers(), savedErr
+	f, err := portals.ParseFormat(name, text)
+	s.saved = f.Answers()
+	return err
 }
 
-// SaveFormat saves the flags, the answers and the file's own decisions under the name in --save-format, if it has one.
-func (s Source) SaveFormat(c *cli.Context, answers []doubt.Flag, read intervals.Summary) error {
+// saveFormat saves the flags, the file's own decisions and its mappings under the name in --save-format.
+func (s Source) saveFormat(c *cli.Context, flags []doubt.Flag, read intervals.Summary, mappings string) error {
 	name := c.String("save-format")
-	switch {
-	case name == "":
-		return nil
-	case isShipped(name):
+	if _, err := meterdata.ParseFormat(name); err == nil {
 		return shell.Usage("--save-format %s: the program has a format with this name; choose another one", name)
 	}
-	o, err := s.Options(answers)
+	o, err := s.Options(flags, nil)
 	if err != nil {
 		return err
 	}
 	if read.Format != string(meterdata.CSV) && o.Claim.IsEmpty() {
 		return shell.Usage("--save-format is for csv files; %s files need no answers", read.Format)
 	}
-	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read).String())
+	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read).String()+mappings)
 	if err != nil {
 		return fmt.Errorf("saving the format: %w", err)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
@@ -39,9 +40,9 @@ func Command(market string) *cli.Command {
 end of each interval. It reads csv, xlsx, nem12 (AEMO's NEM12 and NEM13), greenbutton (ESPI)
 and dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows the format.
 Exports of portals are read as downloaded. Import prints how it understood the file, and the
-energy of one day: compare it with the portal. If the file leaves a question open, import
-shows the sum of each answer and asks; without a terminal it stops and names the flags.
---save-format keeps the answers for the next file.
+energy of one day: compare it with the portal. On a terminal you confirm a new layout once,
+and later files with its headers are read in the same way. Without a terminal a new layout
+gets a note, and a question stops the import and names its flags; --save-format confirms.
 
 Register values continue from the meter's newest one in the cluster. You can therefore import
 the same or an overlapping file again, also after a crash or from another machine: nothing is
@@ -66,7 +67,7 @@ You can always run the command again.`, market),
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 		}, FormatFlags()...),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
-			SaveFormatFlag(),
+			SaveFormatFlag(), mapping.YesFlag(),
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
 			&cli.BoolFlag{Name: "skip-rejected", Usage: "go on after rejected readings whose energy the file lacks; that energy is never paid"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
@@ -103,6 +104,11 @@ func importFile(c *cli.Context) error {
 	}
 	if err := rebase(c, g, &file); err != nil {
 		return err
+	}
+	if g != nil {
+		if err := UseRegistered(c, named); err != nil {
+			return err
+		}
 	}
 	if c.IsSet("meters-out") {
 		if err := writeMeters(c, named, file); err != nil {

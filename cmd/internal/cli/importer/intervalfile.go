@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -12,7 +13,7 @@ import (
 
 // FormatFlags describe the format of a file of interval values.
 func FormatFlags() []cli.Flag {
-	return []cli.Flag{
+	return append([]cli.Flag{
 		&cli.StringFlag{Name: "format", Usage: "format of the file: " + meterdata.FormatNames + ", or one of energy formats (default: detected)"},
 		&cli.StringSliceFlag{Name: "worksheet", Usage: "xlsx: `NAME` of a sheet to read, repeatable; * and ? are wildcards. The flags for csv apply too (default: the one with readings)"},
 		&cli.StringFlag{Name: "layout", Usage: "csv: long (one value per row) or wide (one meter per column) (default: detected)"},
@@ -21,6 +22,7 @@ func FormatFlags() []cli.Flag {
 		&cli.StringFlag{Name: "clock-column", Usage: "csv: column with the time of day, or the number of the interval, beside a date"},
 		&cli.StringFlag{Name: "end-column", Usage: "csv: column with the end of the interval"},
 		&cli.StringFlag{Name: "value-column", Usage: "csv: column with the energy, if there are others"},
+		&cli.StringSliceFlag{Name: "energy-column", Usage: "csv: one of several columns with energy, or a further one beside those of a mapping; repeatable"},
 		&cli.StringFlag{Name: "opening-column", Usage: "csv: column with the reading at the start, which is subtracted from --value-column"},
 		&cli.StringFlag{Name: "unit-column", Usage: "csv: column with the unit of each value"},
 		&cli.StringFlag{Name: "type-column", Usage: "csv: column that names the register or direction of each row"},
@@ -37,12 +39,12 @@ func FormatFlags() []cli.Flag {
 		&cli.StringFlag{Name: "labels", Usage: "csv: whether a time is the start or the end of its interval (default: detected)"},
 		&cli.StringFlag{Name: "values", Usage: "csv: interval for the energy of each interval, register for readings of a running total (default: detected)"},
 		&cli.StringFlag{Name: "negative", Usage: "csv: meaning of values below zero: export for energy in the other direction, zero for noise (default: detected)"},
-	}
+	}, mapping.Flags()...)
 }
 
-// SaveFormatFlag is the flag that [Source.SaveFormat] reads.
+// SaveFormatFlag saves how a file was read.
 func SaveFormatFlag() cli.Flag {
-	return &cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"}
+	return &cli.StringFlag{Name: "save-format", Usage: "csv: confirm how the table was read, for files with its headers and for --format `NAME`"}
 }
 
 // maxProblems is the number of problems printed as text. import --json has all of them.

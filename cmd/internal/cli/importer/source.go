@@ -4,13 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -20,28 +25,29 @@ import (
 // Source has the description of a file of meter data that [FormatFlags] give.
 type Source struct {
 	Format meterdata.Format
-	Given  intervals.Options // by the flags
-	saved  intervals.Options // by --format; the flags have precedence
+	flags  []doubt.Flag
+	named  mapping.Format    // by --format
+	saved  intervals.Options // of that format; the flags have precedence
 }
 
-// NewSource parses the flags of [FormatFlags], and --meter and --strict if the command has them.
+// NewSource parses the flags of [FormatFlags], and --meter if the command has it.
 func NewSource(c *cli.Context) (Source, error) {
+	var s Source
 	if err := RejectRepeats(c, func(name string) bool { return strings.Contains(name, "-column") }); err != nil {
-		return Source{}, err
+		return s, err
 	}
-	format, saved, err := chooseFormat(c.String("format"))
-	if err != nil {
-		return Source{}, shell.Usage("--format: %v", err)
+	if err := s.chooseFormat(c.String("format")); err != nil {
+		return s, shell.Usage("--format: %v", err)
 	}
-	s := Source{Format: format, Given: intervals.Options{Strict: c.Bool("strict")}, saved: saved}
 	for _, setting := range intervals.Settings() {
 		for _, value := range flagValues(c, setting) {
-			if err := s.Given.Set(setting.Name, value); err != nil {
-				return Source{}, shell.Usage("--%s: %v", setting.Name, err)
-			}
+			s.flags = append(s.flags, doubt.Flag{Name: setting.Name, Value: value})
 		}
 	}
-	return s, checkCSVFlags(c, format)
+	if _, err := s.Options(s.flags, nil); err != nil {
+		return s, shell.Usage("%v", err)
+	}
+	return s, checkCSVFlags(c, s.Format)
 }
 
 func flagValues(c *cli.Context, setting intervals.Setting) []string {
@@ -54,42 +60,57 @@ func flagValues(c *cli.Context, setting intervals.Setting) []string {
 	return nil
 }
 
-// Options returns the options with the answers to questions, which count like flags.
-func (s Source) Options(answers []doubt.Flag) (intervals.Options, error) {
-	o := s.Given
-	for _, answer := range answers {
-		if err := o.Set(answer.Name, answer.Value); err != nil {
-			return o, fmt.Errorf("--%s: %w", answer.Name, err)
+// Options returns the options of some flags on top of the named format.
+func (s Source) Options(flags []doubt.Flag, find doubt.Finder) (intervals.Options, error) {
+	o := intervals.Options{Find: find}
+	for _, f := range flags {
+		if err := o.Set(f.Name, f.Value); err != nil {
+			return o, fmt.Errorf("--%s: %w", f.Name, err)
 		}
+		o.Flags = append(o.Flags, f.Name)
 	}
 	o.Answer(s.saved)
 	return o, nil
 }
 
-// Read reads a file with the answers to questions. It prints and saves nothing.
-func (s Source) Read(path string, answers []doubt.Flag) (intervals.File, error) {
-	o, err := s.Options(answers)
-	if err != nil {
-		return intervals.File{}, err
+// Describing completes a file with the flags of a source, and with --save-format. summary says how a reading came about.
+func Describing[T any](c *cli.Context, s Source, f mapping.File[T], summary func(T) intervals.Summary) mapping.File[T] {
+	f.Format, f.Flags, f.SaveFlag = s.named, s.flags, "save-format"
+	f.Save = func(reading T, flags []doubt.Flag, mappings string) error {
+		return s.saveFormat(c, flags, summary(reading), mappings)
 	}
-	// The values have no pointers, so frequent collections cost little, and halve the memory for a large file.
-	defer debug.SetGCPercent(debug.SetGCPercent(10))
-	file, err := meterdata.ReadFile(path, s.Format, o)
-	file.Meters = o.Meters
-	return file, err
+	return f
 }
 
-// ReadIntervals reads the file that the flags describe. On a terminal it asks the questions that the file leaves open.
+// ReadIntervals reads the file that the flags describe, with its confirmed mapping. On a terminal it asks the questions
+// that the file leaves open.
 func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (intervals.File, error) {
 	source, err := NewSource(c)
 	if err != nil {
 		return intervals.File{}, err
 	}
-	source.Given.Limit = limit
-	file, answers, err := shell.ReadAsking(c, doubt.Reader[intervals.File]{
-		Read: func(answers []doubt.Flag) (intervals.File, error) { return source.Read(path, answers) },
-		Sum:  SumOf,
-	})
+	content := meterdata.File{Store: userfiles.Disk{}, Name: path}
+	defer content.Close()
+	read := func(flags []doubt.Flag, find doubt.Finder) (intervals.File, []doubt.Layout, error) {
+		o, err := source.Options(flags, find)
+		if err != nil {
+			return intervals.File{}, nil, err
+		}
+		o.Limit, o.Strict = limit, c.Bool("strict")
+		// The values have no pointers, so frequent collections cost little, and halve the memory for a large file.
+		defer debug.SetGCPercent(debug.SetGCPercent(10))
+		file, err := content.Read(source.Format, o)
+		file.Meters = o.Meters
+		return file, file.Summary.Layouts, err
+	}
+	described := mapping.File[intervals.File]{
+		Path: path, Owner: mapping.Owner{Kind: mapping.Meters, Party: func() (string, error) { return partyOf(c) }}, Read: read, Sum: SumOf,
+		IsSound: func(file intervals.File) bool {
+			_, err := SelectedMeters(file)
+			return err == nil
+		},
+	}
+	file, err := mapping.Read(c, Describing(c, source, described, func(f intervals.File) intervals.Summary { return f.Summary }))
 	if err == nil {
 		err = source.CheckFlags(c, file.Summary)
 	}
@@ -100,10 +121,27 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 		return file, fmt.Errorf("%s: %w", path, err)
 	}
 	PrintProblems(c, file.Summary)
-	return file, source.SaveFormat(c, answers, file.Summary)
+	return file, nil
 }
 
-// SumOf describes the energy of a file beside the answer to a question, such as "13.2 kWh import in 2 meters".
+// partyOf returns the owner of --key. Without a cluster nobody can name her, and the path of the key stands for her.
+func partyOf(c *cli.Context) (string, error) {
+	switch {
+	case !c.IsSet("key"):
+		return "", nil
+	case !c.IsSet("genesis") || c.IsSet("input"): // a dry run of the agent needs no node
+		return filepath.Abs(c.String("key"))
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	key, err := shell.KeyOwner(ctx, c, node)
+	return key.Principal, err
+}
+
+// SumOf describes the energy of a file, such as "13.2 kWh import in 2 meters (roof, barn)".
 func SumOf(file intervals.File) string {
 	named, err := SelectedMeters(file)
 	if err != nil {
@@ -122,10 +160,14 @@ func SumOf(file intervals.File) string {
 			sums = append(sums, strings.TrimSpace(intervals.FormatExact(sum)+" kWh "+string(direction)))
 		}
 	}
-	text := strings.Join(sums, ", ") + " in " + phrase.Count(uint64(len(named)), "meter")
-	if file.Summary.Day.Date != "" {
-		text += ", with values on " + file.Summary.Day.Date
+	const shown = 4
+	ids := words.Each(named[:min(len(named), shown)], func(n NamedSeries) string { return n.ID })
+	if len(named) > shown {
+		ids = append(ids, "…")
 	}
+	at := func(ms int64) string { return time.UnixMilli(ms).In(file.Summary.Zone).Format("2006-01-02 15:04") }
+	text := fmt.Sprintf("%s in %s (%s), from %s to %s", strings.Join(sums, ", "), phrase.Count(uint64(len(named)), "meter"),
+		strings.Join(ids, ", "), at(file.Summary.From), at(file.Summary.To))
 	if file.Summary.Skipped > 0 {
 		text += "; " + phrase.Count(uint64(file.Summary.Skipped), "row") + " not used"
 	}

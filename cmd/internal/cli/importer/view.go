@@ -19,51 +19,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// NamedSeries is a meter of the file with its id in the cluster.
-type NamedSeries struct {
-	ID     string
-	Series intervals.Series
-}
-
-// SelectedMeters returns the meters of the file that --meter or the format names, or all of them.
-func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
-	var list []NamedSeries
-	chosen := map[int]bool{}
-	taken, places := map[string]bool{}, map[string]int{}
-	for i, s := range slices.Backward(file.Series) {
-		places[s.Name], places[s.ID] = i, i
-	}
-	for _, text := range file.Meters {
-		if text == "*" {
-			continue
-		}
-		name, id, given := strings.Cut(text, "=")
-		at, found := places[name]
-		if !found {
-			return nil, shell.Usage("--meter %s: the file has no such meter; --dry-run lists its meters", text)
-		}
-		if !given {
-			id = file.Series[at].ID
-		}
-		if taken[id] {
-			return nil, shell.Usage("--meter names the id %s twice", id)
-		}
-		taken[id], chosen[at], list = true, true, append(list, NamedSeries{ID: id, Series: file.Series[at]})
-	}
-	if len(file.Meters) > 0 && !slices.Contains(file.Meters, "*") {
-		return list, nil
-	}
-	for i, s := range file.Series {
-		if !chosen[i] && taken[s.ID] {
-			return nil, shell.Usage("--meter gives the id %s, which another meter of the file has", s.ID)
-		}
-		if !chosen[i] {
-			list = append(list, NamedSeries{ID: s.ID, Series: s})
-		}
-	}
-	return list, nil
-}
-
 // imported is the JSON output: the contents of the file, compared with the cluster.
 type imported struct {
 	From    int64               `json:"from"`

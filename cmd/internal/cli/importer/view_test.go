@@ -50,7 +50,7 @@ func TestImportCounts(t *testing.T) {
 
 func TestSelectedMeters(t *testing.T) {
 	file := intervals.File{Series: []intervals.Series{{ID: "a", Name: "A"}, {ID: "b", Name: "B"}}}
-	for flags, want := range map[string]string{"": "a b", "B=roof": "roof", "B=roof *": "roof a", "B=a *": "--meter gives the id a, which another meter of the file has"} {
+	for flags, want := range map[string]string{"": "a b", "B=roof": "roof", "B=roof *": "roof a", "B=a *": "--meter or the mapping gives the id a, which another meter of the file has"} {
 		file.Meters = strings.Fields(flags)
 		named, err := SelectedMeters(file)
 		var got []string

@@ -31,6 +31,7 @@ type meterList struct {
 	path   string // empty for flags
 	rows   []listedMeter
 	unread []string // columns, sheets and flags
+	hidden string   // the note on hidden rows
 	dated  []string // unread columns that have dates
 }
 
@@ -64,6 +65,9 @@ func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterLi
 	if l.path = path; err != nil {
 		return l, l.named(err)
 	}
+	if l.hidden != "" {
+		shell.PrintMessage(c, "note: %s\n", l.hidden)
+	}
 	for _, text := range l.unread {
 		shell.PrintMessage(c, "not read: %s\n", text)
 	}
@@ -88,6 +92,7 @@ func readMeters(file []byte, columns []table.Column, o table.ListOptions) (l met
 	if err := checkUnread(list, columns); err != nil {
 		return l, err
 	}
+	l.hidden = list.Hidden
 	l.dated = list.IgnoredWith(table.IsDate)
 	for _, r := range list.Rows {
 		l.rows = append(l.rows, listedIn(r, columns))

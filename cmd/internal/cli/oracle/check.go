@@ -95,6 +95,9 @@ func oracleCheck(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := importer.UseRegistered(c, named); err != nil {
+		return err
+	}
 	request.Series = map[string]intervals.Series{}
 	for _, n := range named {
 		request.Series[n.ID] = n.Series

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -33,7 +34,7 @@ func dryRunFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "meter", Usage: "with --input: `NAME[=ID]` of a meter in the file and its id in the policy, repeatable (default: all meters)"},
 		&cli.IntFlag{Name: "decimals", Value: 3, Usage: "with --input: decimals of the registers; without --genesis, of a kWh (default: those for Wh)"},
 		&cli.StringFlag{Name: "capacity", Usage: "with --input: registered capacity of the meters, such as 5kW (default: the one that an import proposes)"},
-		shell.JSONFlag(),
+		shell.JSONFlag(), mapping.YesFlag(),
 	}, importer.FormatFlags()...)
 }
 

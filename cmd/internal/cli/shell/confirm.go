@@ -39,11 +39,13 @@ func Confirm(c *cli.Context, question string) error {
 	}
 	PrintMessage(c, "%s [yes/no] ", question)
 	said, err := awaitAnswer(c.Context, in)
-	if err != nil || said == "yes" || said == "y" {
+	if err != nil || isYes(said) {
 		return err
 	}
 	return fmt.Errorf("%w: the answer was %q, not yes (--yes signs without asking)", ErrDeclined, said)
 }
+
+func isYes(said string) bool { return said == "yes" || said == "y" }
 
 // awaitAnswer waits for a line. A read from a terminal cannot be cancelled. After a signal, its goroutine stays
 // blocked until the process ends, which follows at once.

@@ -27,6 +27,8 @@ type Dialog interface {
 	Files() userfiles.Store
 	// Choose waits for the answer to a question of a file. It returns false if the person gives none.
 	Choose(ctx context.Context, q *doubt.Question) (doubt.Answer, bool)
+	// Review waits until the person accepts or changes the layout of a table.
+	Review(ctx context.Context, s doubt.Screen) doubt.Reply
 	List(words.Rows)
 	Advise(words.Step)
 	// Progress reports how far the work has come. A total of 0 ends the report.

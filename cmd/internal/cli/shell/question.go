@@ -21,7 +21,7 @@ func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, erro
 		if d := dialogOf(c); d != nil {
 			return d.Choose(c.Context, q)
 		}
-		if !mayAsk(c) {
+		if !CanAsk(c) {
 			return doubt.Answer{}, false
 		}
 		return chooseAnswer(c, q)
@@ -32,8 +32,11 @@ func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, erro
 	return reading, answers, err
 }
 
-// mayAsk reports whether a person sees the messages and types the input.
-func mayAsk(c *cli.Context) bool {
+// CanAsk reports whether a person sees the messages and can answer, on a terminal or a page.
+func CanAsk(c *cli.Context) bool {
+	if InPage(c) {
+		return true
+	}
 	input, isFile := c.App.Reader.(io.Writer)
 	if !isFile || c.Bool("yes") {
 		return false
@@ -53,13 +56,18 @@ func chooseAnswer(c *cli.Context, q *doubt.Question) (doubt.Answer, bool) {
 		}
 	}
 	PrintMessage(c, "%sType the number of the right answer, or anything else to stop: ", text.String())
+	if at, chosen := awaitNumber(c, len(choices)); chosen {
+		return choices[at], true
+	}
+	return doubt.Answer{}, false
+}
+
+// awaitNumber reads one of the numbers from 1, and returns it as an index.
+func awaitNumber(c *cli.Context, count int) (index int, chosen bool) {
 	said, err := awaitAnswer(c.Context, c.App.Reader)
 	if err != nil {
-		return doubt.Answer{}, false
+		return 0, false
 	}
 	n, err := strconv.Atoi(said)
-	if err != nil || n < 1 || n > len(choices) {
-		return doubt.Answer{}, false
-	}
-	return choices[n-1], true
+	return n - 1, err == nil && n >= 1 && n <= count
 }

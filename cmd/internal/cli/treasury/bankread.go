@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
@@ -49,101 +50,106 @@ func readingFlags() (flags []cli.Flag) {
 			flags = append(flags, &cli.StringFlag{Name: s.Name, Usage: "csv: " + s.Usage, EnvVars: variables})
 		}
 	}
-	return append(flags,
-		&cli.StringFlag{Name: "bank-format", Usage: "csv: read the table with the answers that you have saved under this `NAME`"},
-		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: save how the table was read under a `NAME`, for --bank-format NAME next time"},
+	return append(append(flags, mapping.Flags()...),
+		&cli.StringFlag{Name: "bank-format", Usage: "csv: read the table with the format that you have saved under this `NAME`, or with " + phrase.List(bankstatement.ShippedFormats(), "or")},
+		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: confirm how the table was read, for files with its headers and for --bank-format `NAME`"},
 		AccountFlags()[1],
 		&cli.StringFlag{Name: "bank-account", Usage: "`NUMBER` of the committee's bank account as the file has it, if that is no IBAN"},
 		signing.UsedReferencesFlag(),
 	)
 }
 
-// readStatement reads the file of a bank, and asks the questions that it leaves open. It refuses that of another
-// account than the committee's, if that is known.
-func readStatement(c *cli.Context, path string, money phrase.Money) (bankstatement.Statement, error) {
-	o, err := statementOptions(c, money)
+// readStatement reads the file of a bank with its confirmed mapping, and asks the questions that it leaves open. It refuses
+// that of another account than the committee's, if that is known.
+func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstatement.Statement, err error) {
+	o, format, err := namedBankFormat(c.String("bank-format"))
 	if err != nil {
-		return bankstatement.Statement{}, err
-	}
-	s, _, err := shell.ReadAsking(c, bankstatement.Reader(shell.Files(c), path, o))
-	switch name := c.String("bank-format"); {
-	case errors.As(err, new(*bankstatement.OtherAccountError)):
-		return s, shell.WithAdvice(err, "Download the statement of the committee's account. If this is one of its accounts, name it with --iban, or with --bank-account if it is no IBAN.")
-	case err != nil && name != "":
-		return s, shell.WithAdvice(err, "It was read with --bank-format %[1]s. If the bank has changed its table, read it without that, and with --save-bank-format %[1]s.", phrase.Quote(name))
-	case err != nil:
 		return s, err
 	}
-	return s, saveBankFormat(c, s)
+	own, err := ownIBAN(c)
+	if err != nil {
+		return s, err
+	}
+	o.Money, o.Account = money, cmp.Or(c.String("bank-account"), own)
+	given := tableFlags(c)
+	if _, err := o.With(given); err != nil {
+		return s, shell.Usage("%v", err)
+	}
+	s, err = mapping.Read(c, mapping.File[bankstatement.Statement]{
+		Path: path, Owner: mapping.Owner{Kind: mapping.Bank, Account: o.Account}, Format: format, Flags: given,
+		Read: func(flags []doubt.Flag, find doubt.Finder) (s bankstatement.Statement, _ []doubt.Layout, err error) {
+			answered, err := o.With(flags)
+			if err != nil {
+				return s, nil, err
+			}
+			answered.Find = find
+			s, err = bankstatement.Read(shell.Files(c), path, answered)
+			return s, s.Layouts, err
+		},
+		Sum:      func(s bankstatement.Statement) string { return s.Sums(money) },
+		IsSound:  func(s bankstatement.Statement) bool { return s.Check() == nil },
+		SaveFlag: "save-bank-format",
+		Save: func(s bankstatement.Statement, _ []doubt.Flag, mappings string) error {
+			return saveBankFormat(c, s, mappings)
+		},
+	})
+	switch {
+	case errors.As(err, new(*bankstatement.OtherAccountError)):
+		return s, shell.WithAdvice(err, "Download the statement of the committee's account. If this is one of its accounts, name it with --iban, or with --bank-account if it is no IBAN.")
+	case err != nil && format.Text != "" && shell.NextStep(err) == "":
+		return s, shell.WithAdvice(err, "It was read with --bank-format %[1]s. If the bank has changed its table, read it without that, and with --save-bank-format %[1]s.", phrase.Quote(format.Name))
+	}
+	return s, err
 }
 
-// statementOptions returns the saved format with the flags on top.
-func statementOptions(c *cli.Context, money phrase.Money) (bankstatement.Options, error) {
-	o, err := savedBankFormat(c.String("bank-format"))
-	if err != nil {
-		return o, err
-	}
+// tableFlags returns the flags of the command line that say how a table is read.
+func tableFlags(c *cli.Context) (flags []doubt.Flag) {
 	for _, s := range bankstatement.Settings() {
 		values := c.StringSlice(s.Name)
 		if !s.Repeatable() {
 			values = []string{c.String(s.Name)}
 		}
 		for _, value := range values {
-			if value == "" && s.Name != "booked-word" { // an empty cell can mark a booked row
-				continue
-			}
-			if err := o.Set(s.Name, value); err != nil {
-				return o, shell.Usage("%v", err)
+			if value != "" || s.Name == "booked-word" { // an empty cell can mark a booked row
+				flags = append(flags, doubt.Flag{Name: s.Name, Value: value})
 			}
 		}
 	}
-	own, err := ownIBAN(c)
-	if err != nil {
-		return o, err
-	}
-	o.Money = money
-	o.Account = cmp.Or(c.String("bank-account"), own)
-	return o, nil
+	return flags
 }
 
-// savedBankFormat returns the options that are saved under a name, or none for "".
-func savedBankFormat(name string) (o bankstatement.Options, err error) {
-	if name == "" {
-		return o, nil
+// namedBankFormat returns the options of a saved or shipped format, or none for "". A saved one comes first, since a
+// later release may ship its name.
+func namedBankFormat(name string) (o bankstatement.Options, format mapping.Format, err error) {
+	if format.Name = name; name == "" {
+		return o, format, nil
 	}
-	text, err := settings.ReadBankFormat(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return o, shell.Usage("--bank-format %s: you have saved none with this name; save one with --save-bank-format", phrase.Quote(name))
+	format.Text, err = settings.ReadBankFormat(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && slices.Contains(bankstatement.ShippedFormats(), name):
+		return bankstatement.Options{Shipped: name}, format, nil
+	case errors.Is(err, fs.ErrNotExist):
+		return o, format, shell.Usage("--bank-format %s: you have saved none with this name; save one with --save-bank-format", phrase.Quote(name))
+	case err != nil:
+		return o, format, err
 	}
-	if err != nil {
-		return o, err
+	if o, err = bankstatement.ParseAnswers(format.Text); err != nil {
+		return o, format, fmt.Errorf("the bank format %s: %w", name, err)
 	}
-	if o, err = bankstatement.ParseAnswers(text); err != nil {
-		return o, fmt.Errorf("the bank format %s, %w", name, err)
-	}
-	return o, nil
+	return o, format, nil
 }
 
 // saveBankFormat saves how a table was read, for the next file of the same bank.
-func saveBankFormat(c *cli.Context, s bankstatement.Statement) error {
-	name := c.String("save-bank-format")
-	switch {
-	case name == "":
-		return nil
-	case s.Answers == nil:
+func saveBankFormat(c *cli.Context, s bankstatement.Statement, mappings string) error {
+	if s.Answers == nil {
 		return shell.Usage("--save-bank-format is for csv files and workbooks; other files need no answers")
-	case s.Check() != nil:
-		shell.PrintMessage(c, "The answers are not saved, because the file has problems with them.\n")
-		return nil //nolint:nilerr // the verb reports these problems
 	}
-	path, err := settings.WriteBankFormat(name, bankstatement.FormatAnswers(s.Answers))
+	name := c.String("save-bank-format")
+	path, err := settings.WriteBankFormat(name, bankstatement.FormatAnswers(s.Answers)+mappings)
 	if err != nil {
 		return fmt.Errorf("saving the bank format: %w", err)
 	}
 	shell.PrintMessage(c, "Saved the answers in %s. Next time: --bank-format %s\n", path, name)
-	if len(s.Unsaved) > 0 {
-		shell.PrintMessage(c, "Not saved, because it holds only for this file: %s\n", doubt.Typed(s.Unsaved))
-	}
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
@@ -35,12 +36,11 @@ have. Nothing is changed.
 
    tallyvault treasury reconcile statement.csv --month 2026-11 --key auditor.key --genesis genesis.json
 
-A table is read if its titles or balances prove one reading. Otherwise you see the sums of each,
-and choose one; --save-bank-format keeps your answers for the next file.
+On a terminal you confirm the layout of a table once; --save-bank-format does so in a script.
 Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
 
    tallyvault treasury reconcile statement.csv --in-column Inn --out-column Ut --save-bank-format sparebank`,
-		Flags:  slices.Concat(PeriodFlags(), readingFlags(), shell.ReadFlags()),
+		Flags:  slices.Concat(PeriodFlags(), readingFlags(), shell.ReadFlags(mapping.YesFlag())),
 		Action: treasuryReconcile,
 	}
 }

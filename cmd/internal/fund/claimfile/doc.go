@@ -29,6 +29,7 @@
 //	parts.go, tariffs.go    energy in several columns, or in several rows
 //	series.go               daily energy, or daily counters
 //	totals.go               its rows of totals
+//	mapping.go              its layout for a person, and the mapping that she has confirmed
 //	importer.go             the options with which the importer reads an export
 //	export.go               the importer's result; channels.go chooses among the series of a meter
 //	days.go                 the days of an export

@@ -26,8 +26,8 @@ type export struct {
 }
 
 // readExport reads a file with the importer's reader. g has its columns, if it is a table with a column of meters.
-func (r *reader) readExport(path string, g *grid) error {
-	file, err := r.importFile(path, g)
+func (r *reader) readExport(g *grid) error {
+	file, err := r.importFile(g)
 	r.file.Summary = file.Summary
 	if err != nil {
 		return err

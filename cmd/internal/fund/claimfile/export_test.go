@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 )
 
 // use is the energy of an hour or a day, in kWh. Four of them have 1.1 kWh.
@@ -88,7 +86,7 @@ func TestAnHourBelongsToTheFilesOwnDay(t *testing.T) {
 		{hourly(0, 718, ""), "", "197.75 kWh.*warning: values are missing for 1 meter"},
 		{hourly(0, 47, ""), "", "13.2 kWh.*warning: values are missing for 1 meter"},
 	})
-	file, err := Read(userfiles.Disk{}, save(t, "in.csv", hourly(0, 719, "+03:00")), company())
+	file, err := readPath(save(t, "in.csv", hourly(0, 719, "+03:00")), company())
 	if days := file.Deliveries["m-47001"]; err != nil || len(days) != 30 || days[0].Units != 6600 || days[29].Until != november.End() {
 		t.Errorf("%v, %v", days, err)
 	}

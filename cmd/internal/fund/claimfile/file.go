@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -81,7 +81,7 @@ type File struct {
 	Problems   []Problem
 	Notes      []string
 
-	// Summary describes how an export was read. For a sheet it has only the format.
+	// Summary describes how an export was read. For a sheet it has only the format and the layout.
 	Summary intervals.Summary
 }
 
@@ -95,7 +95,7 @@ func (f File) HasCounters() bool {
 	return false
 }
 
-// Sum describes the units of a file beside the answer to a question, such as "13.2 kWh on 2 meters".
+// Sum describes the units of a file, such as "13.2 kWh on 2 meters".
 func (r Request) Sum(f File) string {
 	if len(f.Problems) > 0 {
 		return "the file is refused: " + f.Problems[0].Text
@@ -161,7 +161,9 @@ func (m Meter) unitsOf(list []Delivery) (sum uint64) {
 // A reader has the state that sheets and exports share while one file is read.
 type reader struct {
 	Request
-	store    userfiles.Store
+	source   *meterdata.File
+	find     doubt.Finder // that of the request
+	headers  []string     // of a table with a column of meters
 	file     File
 	names    names
 	unknown  map[string]int // the place of each name in file.Unknown
@@ -171,14 +173,14 @@ type reader struct {
 }
 
 // Read reads a company's sheet, or the export of its metering platform. The error may be a question of package doubt.
-func Read(store userfiles.Store, path string, request Request) (File, error) {
+func Read(source *meterdata.File, request Request) (File, error) {
 	if _, err := intervals.NewBuilder(request.Options); err != nil {
 		return File{}, err
 	}
-	r := &reader{Request: request, store: store, file: File{Deliveries: map[string][]Delivery{}}, unknown: map[string]int{}}
-	r.names = newNames(request)
-	r.status = statuses{options: request.Options.Claim}
-	if err := r.readEither(path); err != nil {
+	r := &reader{Request: request, source: source, find: request.Options.Find}
+	r.file.Deliveries, r.unknown = map[string][]Delivery{}, map[string]int{}
+	r.takeOptions()
+	if err := r.readEither(); err != nil {
 		return File{Summary: r.file.Summary}, err
 	}
 	if err := r.names.unused(); err != nil {
@@ -191,16 +193,22 @@ func Read(store userfiles.Store, path string, request Request) (File, error) {
 	return r.file, nil
 }
 
+// takeOptions prepares all that depends on the options. A mapping changes these once the titles are known.
+func (r *reader) takeOptions() {
+	r.names = newNames(r.Request)
+	r.status = statuses{options: r.Options.Claim}
+}
+
 // readEither chooses between the reader of sheets and that of the importer.
-func (r *reader) readEither(path string) error {
-	g, err := r.readGrid(path)
+func (r *reader) readEither() error {
+	g, err := r.readGrid()
 	switch {
 	case errors.Is(err, errNoSheet):
-		return r.readExport(path, nil)
+		return r.readExport(nil)
 	case err != nil:
 		return err
 	case g.isExport(r.Options):
-		return r.readExport(path, g)
+		return r.readExport(g)
 	}
 	r.file.Summary.Format = string(meterdata.CSV)
 	return r.readSheet(g)

@@ -36,8 +36,8 @@ type grid struct {
 }
 
 // readGrid reads a file as a table, and finds its titles and its column of meters.
-func (r *reader) readGrid(path string) (*grid, error) {
-	info, err := r.store.Stat(path)
+func (r *reader) readGrid() (*grid, error) {
+	info, err := r.source.Store.Stat(r.source.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (r *reader) readGrid(path string) (*grid, error) {
 	if !isTable || info.Size() > sheetBytes {
 		return nil, errNoSheet
 	}
-	content, err := userfiles.Read(r.store, path, sheetBytes)
+	content, err := userfiles.Read(r.source.Store, r.source.Name, sheetBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +59,10 @@ func (r *reader) readGrid(path string) (*grid, error) {
 	}
 	g := &grid{calendar: calendar{r.Month}, heading: append([]table.Row{{Cells: []string{t.Sheet}}}, t.Rows[:first]...)}
 	t.Rows = r.joinTitles(t.Rows, first)
+	r.headers = headersOf(t.Rows[first].Cells)
+	if _, err := r.takeMapping(r.headers); err != nil {
+		return nil, err
+	}
 	separator := table.SeparatorName(t.Separator)
 	r.file.Summary.Titles = t.Rows[first].Cells
 	r.file.Summary.Understood.Separator = separator
@@ -81,10 +85,7 @@ func (r *reader) readTable(content []byte) (table.Table, error) {
 		matches := func(pattern string) bool { return meterdata.MatchesSheet(pattern, sheet) }
 		return len(r.Options.Sheets) == 0 || slices.ContainsFunc(r.Options.Sheets, matches)
 	}
-	t, err := table.ReadChosen(content, isChosen, r.titlesIn)
-	if err == nil && len(t.Rows) == 0 {
-		t, err = table.ReadChosen(content, isChosen, r.metersIn)
-	}
+	t, err := table.ReadChosen(content, isChosen, r.titlesIn, r.metersIn)
 	if kind, is := errors.AsType[table.KindError](err); is && isPacked(kind.Kind) || errors.Is(err, table.ErrTooLarge) {
 		return t, errNoSheet
 	}

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // importFile calls the importer. It answers those questions that do not concern a claim, or that its meters settle.
-func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
+func (r *reader) importFile(g *grid) (intervals.File, error) {
 	if c := r.Options.Claim; len(c.AddedColumns) > 0 || c.FactorColumn != "" {
 		return intervals.File{}, errors.New("--add-column and --factor-column are for sheets, and this is an export: --channel adds its series")
 	}
@@ -22,8 +21,12 @@ func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
 	if err != nil {
 		return intervals.File{}, err
 	}
+	o.Find = nil // A grid has its mapping already.
+	if g == nil {
+		o.Find = r.takeMapping
+	}
 	for {
-		file, err := meterdata.ReadFrom(r.store, path, r.Format, o)
+		file, err := r.source.Read(r.Format, o)
 		question, asks := errors.AsType[*doubt.Question](err)
 		switch {
 		case errors.Is(err, intervals.ErrNoZone) && o.TZ == nil: // a claim needs only the days, which local times name
@@ -32,14 +35,28 @@ func (r *reader) importFile(path string, g *grid) (intervals.File, error) {
 			o.Interval = time.Hour
 		case asks && o.MeterColumns == nil && r.meterColumnsIn(question) != nil:
 			o.MeterColumns = r.meterColumnsIn(question)
-		case err == nil && o.MeterColumns == nil && r.droppedMeters(file.Summary) != nil:
+		case err == nil && o.MeterColumns == nil && r.Options.Forms == nil && r.droppedMeters(file.Summary) != nil:
 			o.MeterColumns = slices.Concat(file.Summary.ValueColumns, r.droppedMeters(file.Summary))
 		case err == nil && o.QualityColumn == "" && g.unreadMarks(file.Summary) != nil:
 			o.QualityColumn = g.unreadMarks(file.Summary).flag
 		case err != nil && !asks && g == nil:
 			return file, fmt.Errorf("%w. A sheet of the month needs the title Meter, or --meter-column", err)
 		default:
+			r.adaptLayouts(file.Summary.Layouts, g)
 			return file, err
+		}
+	}
+}
+
+// adaptLayouts removes from the mappings of an export what [reader.importFile] decides for each file. That of a grid is
+// found by its own titles.
+func (r *reader) adaptLayouts(layouts []doubt.Layout, g *grid) {
+	isOwn := map[string]bool{"tz": r.Options.TZ == nil, "interval": r.Options.Interval == 0, "quality-column": r.Options.QualityColumn == ""}
+	for i := range layouts {
+		l := &layouts[i]
+		l.Mapping = slices.DeleteFunc(l.Mapping, func(f doubt.Flag) bool { return isOwn[f.Name] })
+		if g != nil {
+			l.Headers = r.headers
 		}
 	}
 }
@@ -98,7 +115,7 @@ func (g *grid) withColumns(o intervals.Options) (intervals.Options, error) {
 	if c := g.unitColumn(); c != nil {
 		o.UnitColumn = cmp.Or(o.UnitColumn, c.flag)
 	}
-	if from, to := g.findChain(); from != nil && o.ValueColumn+o.OpeningColumn == "" && o.Values != intervals.IntervalEnergy {
+	if from, to := g.findChain(); from != nil && o.ValueColumn+o.OpeningColumn == "" && len(o.EnergyColumns) == 0 && o.Values != intervals.IntervalEnergy {
 		o.OpeningColumn, o.ValueColumn = from.flag, to.flag
 	}
 	if c := g.openingFor(o); c != nil {

@@ -1,6 +1,7 @@
 package claimfile
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 type names struct {
 	meters  map[string]Meter
 	given   map[string]string // by --meter NAME=ID: the ids, by the spelled name
+	mapped  map[string]string // likewise by a mapping, for meters that the file need not have
 	only    bool              // --meter leaves out the meters that it does not name
 	seen    map[string]bool   // of given
 	leftOut map[string]bool
@@ -20,6 +22,11 @@ type names struct {
 
 func newNames(r Request) names {
 	n := names{meters: r.Meters, given: map[string]string{}, seen: map[string]bool{}, leftOut: map[string]bool{}}
+	n.mapped = map[string]string{}
+	for _, text := range r.Options.IDs {
+		name, id, _ := strings.Cut(text, "=")
+		n.mapped[spelled(name)] = spelled(id)
+	}
 	n.only = len(r.Options.Meters) > 0 && !slices.Contains(r.Options.Meters, "*")
 	for _, text := range r.Options.Meters {
 		name, id, renamed := strings.Cut(text, "=")
@@ -42,10 +49,7 @@ func spelled(name string) string {
 // find returns the meter with a name.
 func (n names) find(name string) (Meter, bool) {
 	id := spelled(name)
-	if given, renamed := n.given[id]; renamed {
-		id = given
-	}
-	m, known := n.meters[id]
+	m, known := n.meters[cmp.Or(n.given[id], n.mapped[id], id)]
 	return m, known
 }
 

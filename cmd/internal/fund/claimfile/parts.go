@@ -156,6 +156,8 @@ func (s *sheet) followsFromEnergy(c *column) bool {
 	switch {
 	case s.used.documented && s.used.kind == usedEnergy && c.isUndelivered():
 		return true
+	case deliveredTitle.Has(s.used.title) && c.kind == someEnergy && c.qualifier() != "": // The manual allows any other column beside it.
+		return true
 	case s.share(func(i int) bool { return c.at(i) != 0 }, c) == 0:
 		return true
 	}

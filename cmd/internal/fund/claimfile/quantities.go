@@ -84,7 +84,11 @@ func (s *sheet) unitInRow(row table.Row) string {
 
 // unitOf returns the unit of a number without one: that of its title, of its row, of --unit, or of the sheet.
 func (s *sheet) unitOf(c *column, row table.Row) string {
-	return cmp.Or(c.unit, s.unitInRow(row), spelledUnit("", string(s.Options.Unit)), s.commonUnit)
+	named := cmp.Or(c.unit, s.unitInRow(row), spelledUnit("", string(s.Options.Unit)))
+	if c.meaning.Power { // No other title says that power is in kWh.
+		return named
+	}
+	return cmp.Or(named, s.commonUnit)
 }
 
 // findCommonUnit sets the only unit that the titles of energy name, or that of a line such as "All values in kWh".

@@ -2,16 +2,19 @@ package claimfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -67,18 +70,33 @@ func save(t testing.TB, name, lines string) string {
 	return path
 }
 
-// readerOf reads a file with flags and further answers.
-func readerOf(path string, r Request) doubt.Reader[File] {
-	read := func(answers []doubt.Flag) (File, error) {
-		answered := r
-		for _, f := range answers {
-			if err := answered.Options.Set(f.Name, f.Value); err != nil {
-				return File{}, err
-			}
+// readWith reads a file with flags and further answers.
+func readWith(path string, r Request, answers []doubt.Flag) (File, error) {
+	for _, f := range answers {
+		if err := r.Options.Set(f.Name, f.Value); err != nil {
+			return File{}, err
 		}
-		return Read(userfiles.Disk{}, path, answered)
+		r.Options.Flags = append(slices.Clip(r.Options.Flags), f.Name)
 	}
-	return doubt.Reader[File]{Read: read, Sum: r.Sum}
+	return readPath(path, r)
+}
+
+func readerOf(path string, r Request) doubt.Reader[File] {
+	return doubt.Reader[File]{Read: func(answers []doubt.Flag) (File, error) { return readWith(path, r, answers) }, Sum: r.Sum}
+}
+
+// sumsAfter returns the sums to which some answers lead, through a few further questions.
+func sumsAfter(path string, r Request, answers []doubt.Flag, depth int) (sums []string) {
+	file, err := readWith(path, r, answers)
+	if err == nil {
+		return []string{r.Sum(file)}
+	}
+	if q, asks := errors.AsType[*doubt.Question](err); asks && depth > 0 {
+		for _, a := range q.Choices() {
+			sums = append(sums, sumsAfter(path, r, slices.Concat(answers, a.Flags), depth-1)...)
+		}
+	}
+	return slices.Compact(sums)
 }
 
 // outcome describes how a file is read: its sum and its notes, "asks" with the results of the answers, or "refused".
@@ -92,9 +110,14 @@ func outcome(t testing.TB, path string, r Request, flags string) string {
 			}
 		}
 	}
-	file, _, err := doubt.Resolve(readerOf(path, r), func(*doubt.Question) (doubt.Answer, bool) { return doubt.Answer{}, false })
-	if _, asks := errors.AsType[*doubt.Question](err); asks {
-		return "asks: " + err.Error()
+	file, err := readPath(path, r)
+	if q, asks := errors.AsType[*doubt.Question](err); asks {
+		var results string
+		for _, a := range q.Choices() {
+			sums := strings.Join(sumsAfter(path, r, a.Flags, 2), " / ")
+			results += fmt.Sprintf("\n  with %s: %s", doubt.Typed(a.Flags), cmp.Or(sums, "the file is refused"))
+		}
+		return "asks: " + err.Error() + results
 	}
 	switch {
 	case err != nil:
@@ -123,4 +146,10 @@ func rows(first, last int, line func(i int) string) (lines string) {
 		lines += "|" + line(i)
 	}
 	return lines
+}
+
+func readPath(path string, r Request) (File, error) {
+	source := meterdata.File{Store: userfiles.Disk{}, Name: path}
+	defer source.Close()
+	return Read(&source, r)
 }

@@ -53,7 +53,7 @@ func (g *grid) isExport(o intervals.Options) bool {
 func hasExportFlags(o intervals.Options) bool {
 	texts := []string{o.ClockColumn, o.EndColumn, o.ExportColumn, o.TypeColumn, string(o.Negative)}
 	isPower := o.Unit == intervals.W || o.Unit == intervals.KW
-	isWide := o.Layout == intervals.Wide || len(o.MeterColumns) > 0
+	isWide := o.Layout == intervals.Wide || len(o.MeterColumns)+len(o.EnergyColumns) > 0
 	return strings.Join(texts, "") != "" || isPower || isWide
 }
 

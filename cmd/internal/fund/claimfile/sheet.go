@@ -50,6 +50,9 @@ func (r *reader) readSheet(g *grid) error {
 			return err
 		}
 	}
+	if err := s.checkConfirmed(); err != nil {
+		return err
+	}
 	totals, err := s.checkTotals()
 	if err != nil {
 		return err
@@ -72,6 +75,7 @@ func (r *reader) readSheet(g *grid) error {
 	}
 	s.checkDayTotals()
 	s.noteColumns()
+	s.file.Summary.Layouts = []doubt.Layout{s.layout()}
 	return nil
 }
 
@@ -315,6 +319,9 @@ func (s *sheet) noteColumns() {
 	}
 	if len(s.remarks) > 0 {
 		s.note("Not read: %s without a known meter and without a value, first line %d.", count(len(s.remarks), "row"), s.remarks[0].Line)
+	}
+	if s.Hidden != "" {
+		s.note("%s", s.Hidden)
 	}
 	if len(s.Unread) > 0 {
 		s.note("Not read: the sheets %.40q, which lack the titles.", s.Unread)

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 )
 
 func TestSheetsWithOneReadingNeedNoFlag(t *testing.T) {
@@ -198,7 +196,7 @@ func TestAWorkbookIsReadLikeItsText(t *testing.T) {
 
 func TestAnUnknownMeterIsListedOnce(t *testing.T) {
 	hours := "meter,time,kwh" + rows(0, 199, func(i int) string { return fmt.Sprintf("x-%d,2026-11-03T%02d:00:00Z,0.%d", i/20, i%20, 1+i%7) })
-	file, err := Read(userfiles.Disk{}, save(t, "in.csv", hours), company())
+	file, err := readPath(save(t, "in.csv", hours), company())
 	if err != nil || len(file.Unknown) != 10 || len(file.Problems) > 0 {
 		t.Errorf("%v, %v", file.Unknown, err)
 	}
@@ -210,7 +208,7 @@ func FuzzRead(f *testing.F) {
 	f.Add("meter,time,kwh|m-1,2026-11-01 00:00,1|m-1,2026-11-01 01:00,2")
 	f.Fuzz(func(t *testing.T, lines string) {
 		r := company()
-		file, _ := Read(userfiles.Disk{}, save(t, "in.csv", lines), r)
+		file, _ := readPath(save(t, "in.csv", lines), r)
 		for id, list := range file.Deliveries {
 			for _, d := range list {
 				if _, known := r.Meters[id]; !known || d.Until != 0 && (d.Until <= r.begins() || d.Until > november.End()) {
@@ -231,7 +229,7 @@ func BenchmarkASheetOfTenThousandMeters(b *testing.B) {
 	}
 	r, path := company(ids...), save(b, "in.csv", lines.String())
 	for b.Loop() {
-		if file, err := Read(userfiles.Disk{}, path, r); err != nil || len(file.Deliveries) != len(ids) {
+		if file, err := readPath(path, r); err != nil || len(file.Deliveries) != len(ids) {
 			b.Fatal(err)
 		}
 	}

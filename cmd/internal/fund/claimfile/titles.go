@@ -66,7 +66,7 @@ func (l wordList) covers(words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !l.has(word) })
 }
 
-// Words that the importer's vocabulary lacks. A title without any of them leads to a question, never to a guess.
+// Words that the importer's vocabulary lacks. They are frozen: a title without any of them leads to a question, never to a guess.
 var (
 	openingWords  = listOf("prev from before first open bf debut inicial iniziale")
 	closingWords  = listOf("present this to after curr close cf fin finale atual")
@@ -82,6 +82,8 @@ var (
 
 	// plainEnergyWords make a title that names energy, and nothing else.
 	plainEnergyWords = listOf("units energy kwh wh mwh in billed")
+	// plainQualifiers say nothing against the energy of the month.
+	plainQualifiers = listOf("this current monthly period billing claimed metered")
 	// undeliveredWords name energy beside that which a meter has delivered.
 	undeliveredWords = listOf("generat- produc- loss- lost")
 	// prepaidWords name energy that a customer has paid for, and may not have used.
@@ -149,6 +151,26 @@ func (c *column) isPrepaid() bool {
 	words := c.meaning.Words
 	isTopUp := strings.Contains(" "+strings.Join(words, " "), " top up")
 	return (isTopUp || prepaidWords.in(words)) && !usageWords.in(words)
+}
+
+// qualifier returns a word of the title that may change its meaning, as "date" does in Consumption to date, or "".
+func (c *column) qualifier() string {
+	_, words := c.grid.mentions(c.title)
+	if len(c.months) == 0 {
+		words = c.meaning.Words
+	}
+	known := slices.Concat(usageWords, fillerWords, plainEnergyWords, tariffWords, monthWords, plainQualifiers)
+	for _, word := range words {
+		if !known.has(word) && !portalcsv.IsKnownWord(word) || portalcsv.MeaningOf(word).Register {
+			return word
+		}
+	}
+	return ""
+}
+
+// namesEnergy reports whether a title has a word for energy beside its unit.
+func (c *column) namesEnergy() bool {
+	return c.kind == usedEnergy || slices.Contains(c.meaning.Words, "energy")
 }
 
 // isUndelivered reports whether the title of a column names energy that never adds to the delivered one.

@@ -282,11 +282,14 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 			return kind == intervals.RegisterValue, err
 		}
 	}
+	interval := doubt.With("values", string(intervals.IntervalEnergy)).Means("the energy of the month")
+	register := doubt.With("values", string(intervals.RegisterValue)).Means("the counter at its end")
+	if word := c.qualifier(); word != "" && s.opening == nil && c.namesEnergy() {
+		return false, doubt.Ask(fmt.Sprintf("the word %q leaves open whether the column %s has the energy of the month", word, c), interval, register)
+	}
 	if c.kind == usedEnergy && !s.isNearOpening(c) {
 		return false, nil
 	}
-	interval := doubt.With("values", string(intervals.IntervalEnergy)).Means("the energy of the month")
-	register := doubt.With("values", string(intervals.RegisterValue)).Means("the counter at its end")
 	lower := s.lowerThan(c)
 	switch {
 	case s.opening != nil && !s.opening.isBelow(c):

@@ -3,6 +3,7 @@ package desk
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -32,7 +33,7 @@ type Action struct {
 	mu      sync.Mutex
 	view    view
 	output  strings.Builder // since the last question about a signature
-	answers chan string     // of the open question
+	answers chan url.Values // of the open question
 	changed chan struct{}   // closed at the next change of the state
 	stopped bool            // the person has answered with no, or not at all
 	// unsigned is the review that has a yes, until the verb has signed it.
@@ -42,18 +43,24 @@ type Action struct {
 // A view is the state of an action at one moment.
 type view struct {
 	explorer.Action
+	aboutFile
 	program   Program
 	form      forms.Prefilled
-	review    screen.Review   // of the last question about a signature
-	agreed    bool            // a question had a yes. A check can still prevent the signature
-	again     bool            // the review had a yes before
-	unticked  bool            // the last answer lacked a tick
-	objects   []string        // of the signed commands
-	doubt     *doubt.Question // the open question, if it is about a file
+	review    screen.Review // of the last question about a signature
+	agreed    bool          // a question had a yes. A check can still prevent the signature
+	again     bool          // the review had a yes before
+	unticked  bool          // the last answer lacked a tick
+	objects   []string      // of the signed commands
 	rows      []words.Rows
 	steps     []words.Step
 	progress  progress
 	downloads []forms.Download // without their content once another action has begun
+}
+
+// aboutFile is an open question that concerns a file. It has one of its fields.
+type aboutFile struct {
+	doubt  *doubt.Question
+	layout *doubt.Screen
 }
 
 type progress struct {

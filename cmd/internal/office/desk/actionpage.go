@@ -25,6 +25,10 @@ func showAction(w http.ResponseWriter, r *http.Request, pages *explorer.Pages, n
 		pages.ShowContent(w, r, http.StatusOK, now.Title, now.doubtPage)
 		return
 	}
+	if now.layout != nil {
+		pages.ShowContent(w, r, http.StatusOK, now.Title, now.layoutPage)
+		return
+	}
 	if now.State == explorer.ActionAsks {
 		status := http.StatusOK
 		if now.Repeated {

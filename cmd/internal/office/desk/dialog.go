@@ -69,11 +69,26 @@ func (a *Action) Progress(things string, done, total uint64) {
 const sign = "sign"
 
 // Confirm waits for the person, and reports whether she wants to sign.
-func (a *Action) Confirm(ctx context.Context) bool { return a.ask(ctx, nil) == sign }
+func (a *Action) Confirm(ctx context.Context) bool {
+	return a.ask(ctx, aboutFile{}).Get("answer") == sign
+}
+
+// Review waits until the person accepts or changes the layout of her file.
+func (a *Action) Review(ctx context.Context, s doubt.Screen) doubt.Reply {
+	for {
+		reply, goesOn := replyOf(s, a.ask(ctx, aboutFile{layout: &s}))
+		if !goesOn {
+			a.change(func() { a.stopped = true })
+		}
+		if !goesOn || reply.Accepts || len(reply.Changes) > 0 {
+			return reply
+		}
+	}
+}
 
 // Choose waits for the person's answer to a question about her file.
 func (a *Action) Choose(ctx context.Context, q *doubt.Question) (doubt.Answer, bool) {
-	answer, chosen := choiceOf(q, a.ask(ctx, q))
+	answer, chosen := choiceOf(q, a.ask(ctx, aboutFile{doubt: q}).Get("answer"))
 	if chosen {
 		_, _ = fmt.Fprintf(a, "Your answer: %s\n", phrase.Escape(answerWords(answer))) // never fails
 	}
@@ -89,13 +104,13 @@ func choiceOf(q *doubt.Question, number string) (doubt.Answer, bool) {
 	return doubt.Answer{}, false
 }
 
-// ask shows a question about a file or, without one, about a signature. It returns the answer, or "".
-func (a *Action) ask(ctx context.Context, q *doubt.Question) string {
-	answers, id := make(chan string, 1), rand.Text()
+// ask shows a question about a file or, without one, about a signature. It returns the form with the answer, or nil.
+func (a *Action) ask(ctx context.Context, q aboutFile) url.Values {
+	answers, id := make(chan url.Values, 1), rand.Text()
 	a.change(func() {
 		a.answers = answers
-		a.view.State, a.view.Question, a.view.doubt = explorer.ActionAsks, id, q
-		if q == nil {
+		a.view.State, a.view.Question, a.view.aboutFile = explorer.ActionAsks, id, q
+		if q == (aboutFile{}) {
 			a.liftWarnings()
 		}
 	})
@@ -127,8 +142,8 @@ func (a *Action) answer(form url.Values) (open bool) {
 		}
 		switch {
 		case a.stopped:
-			answer = ""
-		case a.view.doubt != nil: // without a choice, the verb names the other ways to answer
+			form = nil
+		case a.view.aboutFile != aboutFile{}: // without a choice, the verb names the other ways to answer
 		case answer == sign && !isTicked(a.view.review, form):
 			a.view.unticked = true
 			return
@@ -138,8 +153,8 @@ func (a *Action) answer(form url.Values) (open bool) {
 		default:
 			a.stopped = true
 		}
-		a.view.State, a.view.doubt = explorer.ActionRuns, nil
-		a.answers <- answer
+		a.view.State, a.view.aboutFile = explorer.ActionRuns, aboutFile{}
+		a.answers <- form
 	})
 	return open
 }

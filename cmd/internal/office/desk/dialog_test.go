@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
@@ -199,5 +200,34 @@ func TestEachRoleHasItsTasks(t *testing.T) {
 	r.has(r.page(prefix+formPath+"deposit"), "for another role")
 	if len(r.lines) > 0 {
 		t.Error("the page of a form has run its verb")
+	}
+}
+
+func TestAChangedLayoutIsShownBeforeItIsAccepted(t *testing.T) {
+	r := newRig(t)
+	r.verb = func(ctx context.Context, a *Action, _ forms.Line) int {
+		s := doubt.Screen{File: "in.csv", Sum: "7 kWh", Layout: doubt.Layout{
+			Columns: []doubt.Column{{Title: "<B>", Samples: []string{"<1>", "2", "4"}, Role: "energy"}},
+			Roles:   []doubt.Role{{Words: "energy"}, {Words: "not read"}},
+		}}
+		if reply := a.Review(ctx, s); reply.Accepts || !maps.Equal(reply.Changes, map[int]int{0: 0}) {
+			t.Errorf("the first reply is %v", reply)
+		}
+		s.Sum = "0 kWh"
+		if a.Review(ctx, s).Accepts && a.Confirm(ctx) {
+			return 0
+		}
+		return 1
+	}
+	for button, text := range map[string]string{"accept": "What you sign", "cancel": "<h1>Nothing was signed.", "sign": "<h1>Nothing was signed."} {
+		path, first := r.ask(r.upload("sign-sheet", []byte("a")))
+		r.has(r.page(path), "&lt;B&gt;", "&lt;1&gt;", `<option value="0">not read`, "7 kWh")
+		first.Set("answer", "accept")
+		first.Set("line-0", "0")
+		_, second := r.ask(r.request(path, first))
+		r.has(r.page(path), "0 kWh")
+		second.Set("answer", button)
+		r.send(r.request(path, second))
+		r.has(r.page(path), text)
 	}
 }

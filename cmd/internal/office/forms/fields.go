@@ -32,6 +32,7 @@ var (
 	account       = Field{Name: "account", Label: "Account", Hint: "payer/NAME, provider/NAME or treasury", Suggests: "account"}
 	bankReference = Field{Name: "reference", Label: "The bank's reference", Hint: "Each reference counts once."}
 	drawnSamples  = Field{Name: "sample", Label: "The drawn samples (--sample)", Hint: "The verifier's last file of each month, if she drew a sample.", Kind: Samples, Optional: true}
+	reviewMapping = Field{Name: "review-mapping", Label: "Check the columns again (--review-mapping)", Kind: Switch, Seldom: true}
 	sheetFormat   = Field{Name: "ending", Label: "Format", Kind: Choice, Use: Aside, Options: []Option{{"xlsx", "Excel (xlsx)"}, {"csv", "CSV"}}}
 )
 
@@ -52,13 +53,13 @@ func seldom(flags ...string) []Field {
 
 func companyFileOptions() []Field {
 	settings := words.Each(intervals.Settings(), func(s intervals.Setting) string { return s.Name })
-	return seldom(append([]string{"save-format", "format"}, settings...)...)
+	return slices.Concat([]Field{reviewMapping}, seldom("save-format", "format"), seldom(settings...))
 }
 
 func statementFields() []Field {
 	file := Field{Name: "statement", Label: "The bank's statement", Hint: "CSV, xlsx, camt or MT940, also several in a zip archive.", Kind: File}
 	settings := words.Each(bankstatement.Settings(), func(s bankstatement.Setting) string { return s.Name })
-	return slices.Concat([]Field{file}, seldom("save-bank-format", "bank-format", "iban", "bank-account"), seldom(settings...))
+	return slices.Concat([]Field{file, reviewMapping}, seldom("save-bank-format", "bank-format", "iban", "bank-account"), seldom(settings...))
 }
 
 // payingAccount returns the fields of a SEPA file. They are optional, since "tallyvault use" may have saved them.

@@ -36,6 +36,7 @@ type part struct {
 	open opener
 	content
 	sheet string // its name, if it is one of a workbook
+	note  string // on its hidden rows
 }
 
 // unpacker lists all files in an archive, also in archives within it.
@@ -46,14 +47,7 @@ type unpacker struct {
 	unpacked int64             // bytes
 	copies   userfiles.Scratch // of files that can only be read once from their archive
 	copied   int64             // length of copies
-}
-
-// close removes the copies.
-func (u *unpacker) close() error {
-	if u.copies == nil {
-		return nil
-	}
-	return u.copies.Close()
+	book     *workbook         // if the given file is one
 }
 
 // opener opens a file at its beginning.

@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/dsmr"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/greenbutton"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -42,40 +40,9 @@ func ParseFormat(text string) (Format, error) {
 	return "", fmt.Errorf("format %q is not known: want %s", text, FormatNames)
 }
 
-// ReadFile reads a file or archive. The summary names the format of its content.
-func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error) {
-	return ReadFrom(userfiles.Disk{}, name, f, o)
-}
-
-// ReadFrom is [ReadFile] for a file of any store. Its unpacked content stays in that store.
-func ReadFrom(store userfiles.Store, name string, f Format, o intervals.Options) (intervals.File, error) {
-	if err := checkRegular(store, name); err != nil {
-		return intervals.File{}, err
-	}
-	file, err := store.Open(name)
-	if err != nil {
-		return intervals.File{}, err
-	}
-	defer file.Close() //nolint:errcheck // it was only read
-	b, err := intervals.NewBuilder(o)
-	if err != nil {
-		return intervals.File{}, err
-	}
-	if err := readUnchanged(file, func(size int64) (err error) {
-		f, err = readContent(store, b, io.NewSectionReader(file, 0, size), f)
-		return err
-	}); err != nil {
-		return intervals.File{}, err
-	}
-	built, err := b.Build()
-	built.Summary.Format = string(f)
-	return built, err
-}
-
 // readContent reads all files with readings in a file, and returns their format.
-func readContent(store userfiles.Store, b *intervals.Builder, file *io.SectionReader, f Format) (found Format, err error) {
-	u := unpacker{store: store, sheets: b.Options().Sheets}
-	defer func() { err = errors.Join(err, u.close()) }()
+func readContent(u *unpacker, b *intervals.Builder, file *io.SectionReader, f Format) (Format, error) {
+	u.sheets, u.parts, u.unpacked = b.Options().Sheets, nil, 0
 	if err := u.add("", 0, openerOf(file), file); err != nil {
 		return f, err
 	}
@@ -101,44 +68,14 @@ func readContent(store userfiles.Store, b *intervals.Builder, file *io.SectionRe
 	return parts[0].format, errors.Join(log.Finish(), days.Finish())
 }
 
-// checkRegular returns an error unless the name is that of a regular file. It runs before
-// the file is opened, because opening a pipe without a writer blocks forever.
-func checkRegular(store userfiles.Store, name string) error {
-	info, err := store.Stat(name)
-	switch {
-	case err != nil:
-		return err
-	case info.IsDir():
-		return fmt.Errorf("%s is a directory", name)
-	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is a pipe or a device: import a regular file, which can be read again", name)
-	}
-	return nil
-}
-
-// readUnchanged calls read and fails if the file changed meanwhile. The content could end in
-// the middle of a number, or mix an old and a new version.
-func readUnchanged(file fs.File, read func(size int64) error) error {
-	before, err := file.Stat()
-	if err != nil {
-		return err
-	}
-	readErr := read(before.Size())
-	after, err := file.Stat()
-	switch {
-	case err != nil:
-		return err
-	case after.Size() != before.Size() || !after.ModTime().Equal(before.ModTime()):
-		return errors.New("the file changed while it was read: try again when it is complete")
-	}
-	return readErr
-}
-
 // readCSV reads all files together, because they decide together what a date or a number means.
 func readCSV(b *intervals.Builder, parts []part) error {
 	files := make([]portalcsv.Part, len(parts))
 	for i, p := range parts {
 		files[i] = portalcsv.Part{Name: p.name, Title: p.sheet, Open: p.open}
+		if p.note != "" {
+			b.Note("%s", p.note)
+		}
 	}
 	if len(files) == 1 {
 		files[0].Name, files[0].Title = "", ""

@@ -7,7 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
@@ -117,22 +120,15 @@ func TestReadFileRefuses(t *testing.T) {
 }
 
 func TestChangedWhileRead(t *testing.T) {
-	name := writeFile(t, "time,B\n2024-01-01T00:00:00Z,1")
-	file, err := os.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close() //nolint:errcheck // it was only read
-	if err := readUnchanged(file, func(int64) error { return nil }); err != nil {
+	const text = "time,B\n2024-01-01T00:00:00Z,1"
+	file := File{Store: userfiles.Disk{}, Name: writeFile(t, text)}
+	defer file.Close()
+	o := intervals.Options{Interval: time.Hour}
+	if _, err := file.Read(Auto, o); err != nil {
 		t.Errorf("an unchanged file: %v", err)
 	}
-	err = readUnchanged(file, func(size int64) error {
-		if size != 29 {
-			t.Errorf("read %d bytes", size)
-		}
-		return os.WriteFile(name, []byte("time,B\n2024-01-01T00:00:00Z,12"), 0o600)
-	})
-	if err == nil || !strings.Contains(err.Error(), "the file changed while it was read") {
+	o.Find = func([]string) ([]doubt.Flag, error) { return nil, os.WriteFile(file.Name, []byte(text+"2"), 0o600) }
+	if _, err := file.Read(Auto, o); err == nil || !strings.Contains(err.Error(), "the file changed while it was read") {
 		t.Errorf("a growing file: %v", err)
 	}
 }

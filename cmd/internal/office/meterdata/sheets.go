@@ -12,10 +12,31 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
+// workbook keeps the sheets that were parsed, as texts.
+type workbook struct {
+	*table.Workbook
+	texts map[string]*io.SectionReader
+}
+
+func (u *unpacker) openWorkbook(name string, file *io.SectionReader) (*workbook, error) {
+	if name == "" && u.book != nil {
+		return u.book, nil
+	}
+	opened, err := table.OpenWorkbook(file, file.Size())
+	if err != nil {
+		return nil, err
+	}
+	book := &workbook{opened, map[string]*io.SectionReader{}}
+	if name == "" { // An archive may have several files of one name.
+		u.book = book
+	}
+	return book, nil
+}
+
 // addWorkbook lists the sheets of a workbook as CSV files. Several sheets often have the same energy, for example by
 // the hour and by the day, so only the user can choose among them.
 func (u *unpacker) addWorkbook(name string, file *io.SectionReader) error {
-	book, err := table.OpenWorkbook(file, file.Size())
+	book, err := u.openWorkbook(name, file)
 	if err != nil {
 		return err
 	}
@@ -65,12 +86,15 @@ func MatchesSheet(pattern, sheet string) bool {
 
 // readSheet copies the text of a sheet, and finds out whether it has readings. The user has said so if --worksheet has its
 // whole name.
-func (u *unpacker) readSheet(p *part, book *table.Workbook, sheet string) error {
-	text, err := u.keep(func(to io.Writer) error { return book.WriteText(sheet, to) })
-	if err != nil {
-		return err
+func (u *unpacker) readSheet(p *part, book *workbook, sheet string) error {
+	if book.texts[sheet] == nil {
+		text, err := u.keep(func(to io.Writer) error { return book.WriteText(sheet, to) })
+		if err != nil {
+			return err
+		}
+		book.texts[sheet] = text
 	}
-	p.open = openerOf(text)
+	p.open, p.note = openerOf(book.texts[sheet]), book.HiddenNote(sheet)
 	head, err := readHead(p.open)
 	named := slices.ContainsFunc(u.sheets, func(name string) bool { return strings.EqualFold(name, sheet) })
 	switch text := strings.TrimSpace(string(head)); {

@@ -29,6 +29,7 @@ type List struct {
 	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
 	Ignored []string // titles of the other columns that have cells
 	Unread  []string // names of the other sheets that have cells
+	Hidden  string   // see [Workbook.HiddenNote]
 	Short   int      // line of the last row of a CSV file, if only that has fewer cells than the titles: the file may be cut off
 
 	Header Row   // all titles
@@ -86,7 +87,7 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 			first, most = i, count
 		}
 	}
-	l := List{Unread: t.Unread, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
+	l := List{Unread: t.Unread, Hidden: t.Hidden, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
 	if err := l.findColumns(columns); err != nil {
 		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
 	}

@@ -15,6 +15,9 @@ import (
 // mergedDown matches the tag of cells that are merged, behind its first character.
 var mergedDown = lazyregexp.New(`^(?:\w+:)?mergeCell\s[^>]*ref=["']([A-Z]+)([0-9]+):[A-Z]+([0-9]+)`)
 
+// hiddenRow matches the tag of a row that is hidden, also by a filter.
+var hiddenRow = lazyregexp.New(`\shidden=["'](1|true)["']`)
+
 const (
 	// leastMerged rows share a day or a meter. Titles are often merged over two.
 	leastMerged = 3
@@ -28,6 +31,9 @@ type outline struct {
 	spans  int
 	used   [sheetColumns]bool
 	column int // of the last cell, from 1
+
+	hidden   int  // rows with content that a spreadsheet does not show
+	isHidden bool // the last row is one, and is not counted yet
 }
 
 // A span is a cell that is merged with those below it.
@@ -50,6 +56,7 @@ func (o *outline) read(sheet io.Reader) error {
 		switch string(nameOf(tag)) {
 		case "row":
 			o.column = 0
+			o.isHidden = bytes.Contains(tag, []byte("hidden")) && hiddenRow.Match(tag)
 		case "c":
 			o.addCell(tag)
 		case "mergeCell":
@@ -83,6 +90,10 @@ func (o *outline) addCell(tag []byte) {
 	}
 	if o.column <= sheetColumns && !bytes.Contains(tag, []byte("/>")) {
 		o.used[o.column-1] = true
+		if o.isHidden {
+			o.hidden++
+			o.isHidden = false
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -28,6 +29,7 @@ type Table struct {
 	Separator rune
 	Sheet     string   // its name, in a workbook
 	Unread    []string // names of the other sheets that have cells
+	Hidden    string   // see [Workbook.HiddenNote]
 }
 
 // Read reads a text or workbook. The separator is the one with which the first rows have the highest score. There are
@@ -36,18 +38,22 @@ func Read(file []byte, score func(Row) int) (Table, error) {
 	return ReadChosen(file, func(string) bool { return true }, score)
 }
 
-// ReadChosen is like [Read], and looks only at the chosen sheets of a workbook.
-func ReadChosen(file []byte, isChosen func(sheet string) bool, score func(Row) int) (t Table, err error) {
+// ReadChosen is like [Read], and looks only at the chosen sheets of a workbook. A further score applies if those
+// before it find no rows.
+func ReadChosen(file []byte, isChosen func(sheet string) bool, scores ...func(Row) int) (t Table, err error) {
 	switch kind := KindOf(file); kind {
 	case "":
 		text := Decode(file)
-		if d, _, most := bestDialect(text, score); most > 0 {
-			t.Rows, _, err = split(text, d.Separator, 0)
-			t.Separator = d.Separator
+		for _, score := range scores {
+			if d, _, most := bestDialect(text, score); most > 0 {
+				t.Rows, _, err = split(text, d.Separator, 0)
+				t.Separator = d.Separator
+				break
+			}
 		}
 		return t, err
 	case Excel:
-		return readSheet(file, isChosen, score)
+		return readSheet(file, isChosen, scores)
 	default:
 		return t, KindError{kind}
 	}
@@ -66,13 +72,14 @@ func KindOf(file []byte) string {
 	return cmp.Or(ArchiveKind(archive), kind)
 }
 
-// readSheet returns the rows of the sheet that has a score.
-func readSheet(file []byte, isChosen func(string) bool, score func(Row) int) (found Table, err error) {
+// readSheet returns the rows of the sheet that has the first score which any has.
+func readSheet(file []byte, isChosen func(string) bool, scores []func(Row) int) (found Table, err error) {
 	w, err := OpenWorkbook(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
 		return Table{}, err
 	}
-	var names []string
+	var filled, names []string
+	best := len(scores) - 1
 	for _, name := range w.Sheets() {
 		if !isChosen(name) {
 			continue
@@ -81,17 +88,26 @@ func readSheet(file []byte, isChosen func(string) bool, score func(Row) int) (fo
 		if err := w.each(name, paddedCells, kept.add); err != nil {
 			return Table{}, fmt.Errorf("sheet %q: %w", name, err)
 		}
-		if sum(kept.rows, score) > 0 {
-			found.Rows = kept.rows
-			found.Separator = '\t'
-			found.Sheet = name
-			names = append(names, name)
-		} else if len(kept.rows) > 0 {
-			found.Unread = append(found.Unread, name)
+		if len(kept.rows) > 0 {
+			filled = append(filled, name)
 		}
+		rank := slices.IndexFunc(scores[:best+1], func(score func(Row) int) bool { return sum(kept.rows, score) > 0 })
+		if rank < 0 {
+			continue
+		}
+		if rank < best {
+			best, names = rank, nil
+		}
+		found = Table{Rows: kept.rows, Separator: '\t', Sheet: name, Hidden: w.HiddenNote(name)}
+		names = append(names, name)
 	}
 	if len(names) > 1 {
 		return Table{}, SheetsError{names}
+	}
+	for _, name := range filled {
+		if name != found.Sheet {
+			found.Unread = append(found.Unread, name)
+		}
 	}
 	return found, nil
 }

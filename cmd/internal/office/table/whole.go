@@ -7,7 +7,7 @@ func (c Column) Has(title string) bool { return c.has(title) }
 
 // Below returns the list below one row of a table, with all its columns. It is for a reader that finds the titles itself.
 func (t Table) Below(titles int, decimal string) (List, error) {
-	l := List{Unread: t.Unread, Header: t.Rows[titles], separator: t.Separator, decimal: decimal}
+	l := List{Unread: t.Unread, Hidden: t.Hidden, Header: t.Rows[titles], separator: t.Separator, decimal: decimal}
 	rows := t.Rows[titles+1:]
 	used := make([]bool, len(l.Header.Cells))
 	for _, r := range rows {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 const (
@@ -27,7 +29,8 @@ type Workbook struct {
 	sheets  map[string]link      // by name
 	texts   sharedTexts
 	formats formats
-	cells   int // that were read
+	cells   int            // that were read
+	hidden  map[string]int // the number of hidden rows, by the sheets that were read
 }
 
 // A link leads to another part of the workbook.
@@ -55,7 +58,7 @@ func OpenWorkbook(file io.ReaderAt, size int64) (*Workbook, error) {
 	if err := checkSize(archive); err != nil {
 		return nil, err
 	}
-	w := &Workbook{parts: map[string]*zip.File{}, sheets: map[string]link{}}
+	w := &Workbook{parts: map[string]*zip.File{}, sheets: map[string]link{}, hidden: map[string]int{}}
 	for _, f := range archive.File {
 		w.parts[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
 	}
@@ -183,6 +186,15 @@ func checkSize(archive *zip.Reader) error {
 // Sheets returns the names of the sheets, also of hidden ones.
 func (w *Workbook) Sheets() []string { return w.names }
 
+// HiddenNote returns the note on the hidden rows of a sheet that was read, or "". The sums of a filtered sheet lack them.
+func (w *Workbook) HiddenNote(sheet string) string {
+	if w.hidden[sheet] == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The sheet %.40q has %s. Hidden rows count like the others, so delete those that must not.",
+		sheet, phrase.Count(uint64(w.hidden[sheet]), "hidden row"))
+}
+
 // WriteText writes a sheet as a text with tabs between the cells. Each row has the line of its number. Cells have
 // their values, not the rounded ones that a spreadsheet shows; days and times are written as 2026-11-30 14:00:00.
 // Numbers are without the noise that [WithoutNoise] finds in steps of millionths, which meter data have.
@@ -222,6 +234,7 @@ func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
 	if err := w.read(l.part(), shape.read); err != nil {
 		return err
 	}
+	w.hidden[sheet] = shape.hidden
 	rows := newRowWriter(&shape, padded)
 	return w.read(l.part(), func(content io.Reader) error {
 		return newCellReader(w, content).each(func(line int, cells []storedCell) error {

@@ -140,3 +140,12 @@ func FuzzSheet(f *testing.F) {
 		}
 	})
 }
+
+func TestHiddenRowsThatCountGetANote(t *testing.T) {
+	const cell = `<c t="inlineStr"><is><t>a</t></is></c>`
+	file := workbookOf(t, "", `<row>`+cell+`</row><row hidden="1">`+cell+cell+`</row><row hidden="1"><c s="1"/></row><row hidden="0">`+cell+`</row>`)
+	got, err := Read(file, func(Row) int { return 1 })
+	if err != nil || len(got.Rows) != 3 || !strings.Contains(got.Hidden, `"S0" has 1 hidden row.`) {
+		t.Errorf("%d rows, %q: %v", len(got.Rows), got.Hidden, err)
+	}
+}

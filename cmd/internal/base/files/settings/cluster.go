@@ -7,6 +7,9 @@ import (
 	"github.com/tallyvault/tallyvault/internal/private"
 )
 
+// ClusterName returns the short hash of a genesis.
+func ClusterName(genesisHash [32]byte) string { return hex.EncodeToString(genesisHash[:8]) }
+
 // ClusterDir returns the directory for the genesis and the keys that a person has chosen in the browser. It lies
 // beside the saved values, and has the short hash of the genesis as its name.
 func ClusterDir(genesisHash [32]byte) (string, error) {
@@ -14,7 +17,7 @@ func ClusterDir(genesisHash [32]byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(filepath.Dir(saved), "clusters", hex.EncodeToString(genesisHash[:8])), nil
+	return filepath.Join(filepath.Dir(saved), "clusters", ClusterName(genesisHash)), nil
 }
 
 // MakeClusterDir creates the [ClusterDir] for its owner only, unless it exists.

@@ -1,5 +1,5 @@
-// Package settings reads the configuration file of the command line, and the values that
-// "tallyvault use" saves.
+// Package settings reads the configuration file of the command line, the values that
+// "tallyvault use" saves, and the saved formats and mappings of tables.
 //
 // The configuration file is a small, strict subset of YAML, so that editors support it. Each
 // line is "name: value", where name is the name of a flag, or "- item" in a list. Comments

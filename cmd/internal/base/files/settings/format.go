@@ -13,8 +13,8 @@ import (
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
-// maxFormat limits the length of a saved format.
-const maxFormat = 64 << 10
+// maxFormat limits the length of a saved format or mapping. A table may have a column for each of many meters.
+const maxFormat = 32 << 20
 
 // formats is a kind of saved format. Each has its own folder, so a list of one kind has none of another.
 type formats struct {

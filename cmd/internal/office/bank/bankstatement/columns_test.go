@@ -200,7 +200,7 @@ func TestASavedFormatHidesNoNewWordOrCharge(t *testing.T) {
 		}
 	}
 	s, err := readWith("Date,Amount\n2026-12-13,8.00\n,1.00\n", Options{}, flagsOf("--ignore-line 3"))
-	if got := doubt.Typed(s.Unsaved); err != nil || got != "--ignore-line 3" {
+	if got := doubt.Typed(s.Layouts[0].Unsaved); err != nil || got != "--ignore-line 3" {
 		t.Errorf("not saved: %q, %v", got, err)
 	}
 }

@@ -33,6 +33,12 @@ func (t *sheet) decide() (*reading, error) {
 	if err := t.askForBareAmounts(r); err != nil {
 		return nil, err
 	}
+	if err := t.askForPayments(r); err != nil {
+		return nil, err
+	}
+	if err := t.checkMapping(r); err != nil {
+		return nil, err
+	}
 	return r, t.askForStatus(r)
 }
 

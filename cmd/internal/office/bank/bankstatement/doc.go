@@ -51,7 +51,9 @@
 //
 // A table:
 //
-//	options.go     the flags, and saved answers
+//	options.go     the flags
+//	formats.go     saved answers, and the formats of known banks
+//	mapping.go     its layout for a person, and the mapping that she has confirmed
 //	rows.go        its titles and rows
 //	titles.go      the titles and words that are known
 //	numerals.go    amounts as people write them

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // classes are the different cells of a column in the rows that may be movements. An empty cell is [emptyWord].
@@ -98,7 +99,14 @@ func (t *sheet) mayDivide(c classes, amount int) bool {
 	case len(c.words) > 2 && len(t.money.balances) > 0: // the balances test all rows but one
 		return false
 	}
-	return len(c.words) <= fewWords && (len(c.words) > 1 || !t.hasTitle(c.column, titleGroup))
+	return len(c.words) <= fewWords && (len(c.words) > 1 || !t.hasTitle(c.column, titleGroup) || t.maySortExpenses(c.column))
+}
+
+// maySortExpenses reports whether a column may have the categories of a card's expenses. No balance speaks against that,
+// and no row names an account such as payer/city, as a deposit does.
+func (t *sheet) maySortExpenses(column int) bool {
+	namesAccount := func(r table.Row) bool { return slices.ContainsFunc(r.Cells, accountName.MatchString) }
+	return t.hasTitle(column, titleCategory) && len(t.money.balances) == 0 && !slices.ContainsFunc(t.rows, namesAccount)
 }
 
 // hasHarmlessTitle reports whether a title names a party, a number, a place, a time or money.
@@ -224,10 +232,8 @@ func mentionsDebit(cell string) bool {
 
 // showsOwnSide reports whether a column of senders or recipients may show that the holder of the account has paid.
 func (t *sheet) showsOwnSide(c classes) bool {
-	own := first(t.Account, t.ownAccount)
-	isOwn := func(word string) bool { return own != "" && ibanIn(strings.ToUpper(word)) == own }
-	if slices.ContainsFunc(c.words, isOwn) {
-		return c.column != t.account && (!only(c.words, isOwn) || t.hasTitle(c.column, titleSender))
+	if slices.ContainsFunc(c.words, t.isOwnAccount) {
+		return c.column != t.account && (!only(c.words, t.isOwnAccount) || t.hasTitle(c.column, titleSender))
 	}
 	if !t.hasTitle(c.column, titleRecipient) || t.hasTitle(c.column, titleSender) {
 		return t.tradesPlaces(c)
@@ -237,6 +243,11 @@ func (t *sheet) showsOwnSide(c classes) bool {
 		senders := t.classesOf(other).written()
 		return len(senders) > 0 && (len(c.words) > 1 || len(senders) == 1)
 	})
+}
+
+func (t *sheet) isOwnAccount(word string) bool {
+	own := first(t.Account, t.ownAccount)
+	return own != "" && ibanIn(strings.ToUpper(word)) == own
 }
 
 // tradesPlaces reports whether an IBAN of a column stands in an earlier column of other rows, under any titles.

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -40,7 +41,11 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		s.Notes = filled(append(s.Notes, p.Notes...)...)
 		if s.Answers == nil {
 			s.Answers = p.Answers
-			s.Unsaved = p.Unsaved
+		}
+		for _, l := range p.Layouts {
+			if !slices.ContainsFunc(s.Layouts, func(known doubt.Layout) bool { return slices.Equal(known.Headers, l.Headers) }) {
+				s.Layouts = append(s.Layouts, l)
+			}
 		}
 		for _, gap := range p.Gaps {
 			s.Gaps = append(s.Gaps, p.name+": "+gap)

@@ -17,6 +17,9 @@ type Options struct {
 	// Account is the IBAN of the account, or the number by which the file names it. If it is empty, the file
 	// must have only one.
 	Account string
+	// Find finds the confirmed mapping of a table, and may be nil. Shipped is one of [ShippedFormats], or "".
+	Find    doubt.Finder
+	Shipped string
 
 	Amount  string // the column with all amounts; beside Out, that with money that came in
 	In, Out string // the columns with money that came in and went out
@@ -37,6 +40,8 @@ type Options struct {
 
 	savedIgnores int      // how many of Ignore are saved
 	seen         []string // the words that these columns had, if they could have signs
+	savedSigns   string   // whether the amounts had signs when a mapping was confirmed
+	savedEnds    bool     // only a mapping has Ends
 }
 
 // The orders of a date such as 03/04/26.
@@ -152,8 +157,8 @@ func (o *Options) Set(flag, value string) error {
 	return nil
 }
 
-// with returns a copy of the options with further flags.
-func (o Options) with(flags []doubt.Flag) (Options, error) {
+// With returns a copy of the options with further flags.
+func (o Options) With(flags []doubt.Flag) (Options, error) {
 	for _, f := range flags {
 		if err := o.Set(f.Name, f.Value); err != nil {
 			return o, err
@@ -162,41 +167,12 @@ func (o Options) with(flags []doubt.Flag) (Options, error) {
 	return o, nil
 }
 
-// The keys that stand among saved answers beside the flags.
-const (
-	shapeKey = "table"
-	seenKey  = "seen"
-)
-
-// FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
-func FormatAnswers(answers []doubt.Flag) string {
-	var text strings.Builder
-	for _, f := range answers {
-		fmt.Fprintln(&text, f.Name, f.Value)
-	}
-	return text.String()
-}
-
-// ParseAnswers returns the options in a text of [FormatAnswers].
-func ParseAnswers(text string) (Options, error) {
-	o := Options{saved: true}
-	for i, line := range strings.Split(text, "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
-		}
-		flag, value, _ := strings.Cut(line, " ")
-		value = strings.TrimSpace(value)
-		switch flag {
-		case shapeKey:
-			o.shape = value
-		case seenKey:
-			o.seen = append(o.seen, value)
-		default:
-			if err := o.Set(flag, value); err != nil {
-				return Options{}, fmt.Errorf("line %d: %w", i+1, err)
-			}
+// flags returns the settings that have a value.
+func (o Options) flags() (flags []doubt.Flag) {
+	for _, s := range o.settings() {
+		for _, value := range s.values() {
+			flags = append(flags, doubt.Flag{Name: s.Name, Value: value})
 		}
 	}
-	o.savedIgnores = len(o.Ignore)
-	return o, nil
+	return flags
 }

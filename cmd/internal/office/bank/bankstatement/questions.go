@@ -304,11 +304,9 @@ func (t *sheet) answers(r *reading) []doubt.Flag {
 		own.Ignore = append(slices.Clip(own.Ignore), t.name(other.column))
 	}
 	flags := t.amountFlags(r).Flags
-	for _, s := range own.settings() {
-		for _, value := range s.values() {
-			if f := (doubt.Flag{Name: s.Name, Value: fold(value)}); !slices.Contains(flags, f) {
-				flags = append(flags, f)
-			}
+	for _, f := range own.flags() {
+		if f.Value = fold(f.Value); !slices.Contains(flags, f) {
+			flags = append(flags, f)
 		}
 	}
 	for _, word := range t.seenWords(r) {

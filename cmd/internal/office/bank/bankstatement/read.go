@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -48,20 +47,6 @@ func Read(from userfiles.Store, path string, o Options) (Statement, error) {
 		return Statement{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return s, nil
-}
-
-// Reader reads a file of a bank with the answers to its questions.
-func Reader(from userfiles.Store, path string, o Options) doubt.Reader[Statement] {
-	return doubt.Reader[Statement]{
-		Read: func(answers []doubt.Flag) (Statement, error) {
-			answered, err := o.with(answers)
-			if err != nil {
-				return Statement{}, err
-			}
-			return Read(from, path, answered)
-		},
-		Sum: func(s Statement) string { return s.Sums(o.Money) },
-	}
 }
 
 // Parse reads the content of such a file.

@@ -25,7 +25,7 @@ func flagsOf(typed string) (list []doubt.Flag) {
 }
 
 func readWith(text string, o Options, flags []doubt.Flag) (Statement, error) {
-	o, err := o.with(flags)
+	o, err := o.With(flags)
 	if err != nil {
 		return Statement{}, err
 	}
@@ -121,7 +121,8 @@ func TestTheDirectionIsProvenOrAsked(t *testing.T) {
 		"a lone unknown word":             {text: "Date,Text,Amount,Slag\n2026-12-13,a 1,800.00,Uttag\n", want: either},
 		"the same with a balance":         {text: "Date,Type,Amount,Balance\n2026-12-13,Uttag,8.00,9.00\n", want: "(12-13 800; 100 to 900 or 12-13 -800; 1700 to 900)"},
 		"a means of payment":              {text: "Date,Type,Amount\n2026-12-13,Transfer,800.00\n", want: "12-13 80000"},
-		"a category":                      {text: "Date,Category,Amount\n2026-12-13,Grants,800.00\n", want: "12-13 80000"},
+		"a category":                      {text: "Date,Text,Category,Amount\n2026-12-13,payer/city,Grants,800.00\n", want: "12-13 80000"},
+		"the category of a card":          {text: "Date,Text,Amount,Category\n2026-12-13,CAR WASH,27.00,Automotive\n", want: "(12-13 2700 or 12-13 -2700)"},
 		"a word for debits only":          {text: "Date,Amount,D/C\n2026-12-13,800.00,\n2026-12-14,30.50,D\n", want: "(" + inAndOut + " or 12-13 -80000; 12-14 -3050)"},
 		"one unknown word among known":    {text: "Date,Amount,D/C\n2026-12-13,8.00,C\n2026-12-14,1.00,RC\n", want: "(12-13 800; 12-14 100 or 12-13 800; 12-14 -100)"},
 		"the word for money in":           {text: "Date,Amount,Was\n2026-12-13,800.00,Plus\n2026-12-14,30.50,Minus\n", flags: "--in-word PLUS", want: inAndOut},

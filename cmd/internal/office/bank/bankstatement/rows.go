@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
@@ -27,7 +28,16 @@ func readTable(file []byte, o Options) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	t := newSheet(all.Rows, o)
+	mapped, isShipped, err := newSheet(all.Rows, o).mapped()
+	if err != nil {
+		return page{}, err
+	}
+	if len(mapped.CurrencyWords) > len(o.CurrencyWords) { // they change the spelling of cells
+		if all, err = readRows(file, mapped); err != nil {
+			return page{}, err
+		}
+	}
+	t := newSheet(all.Rows, mapped)
 	t.commas = all.Separator == ','
 	t.workbook = table.KindOf(file) == table.Excel
 	if err := t.prepare(); err != nil {
@@ -38,6 +48,10 @@ func readTable(file []byte, o Options) (page, error) {
 		return page{}, err
 	}
 	p := t.page(r)
+	layout := t.layoutOf(r)
+	layout.IsKnown = layout.IsKnown || isShipped
+	p.Layouts = []doubt.Layout{layout}
+	p.Notes = append(p.Notes, filled(all.Hidden)...)
 	for _, r := range all.Rows {
 		if t.isIgnored(r) {
 			p.Notes = append(p.Notes, fmt.Sprintf("Line %d is left out: %q.", r.Line, strings.Join(r.Filled(), " | ")))
@@ -103,6 +117,7 @@ type sheet struct {
 	Options
 	above    []table.Row // before the titles
 	titles   table.Row   // in lower case; without cells if there are none
+	written  table.Row   // the titles as the file has them
 	rows     []table.Row
 	width    int
 	commas   bool // they separate the cells
@@ -159,7 +174,7 @@ func newSheet(rows []table.Row, o Options) *sheet {
 	t.classes = map[int]classes{}
 	at, begin := findTitles(rows)
 	if at >= 0 {
-		t.titles.Line = rows[at].Line
+		t.written, t.titles.Line = rows[at], rows[at].Line
 		for _, title := range rows[at].Cells {
 			t.titles.Cells = append(t.titles.Cells, fold(title))
 		}

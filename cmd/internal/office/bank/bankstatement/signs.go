@@ -173,6 +173,28 @@ func (t *sheet) askForBareAmounts(r *reading) error {
 		doubt.With("out-column", name).Means("those without a sign went out"))
 }
 
+// askForPayments returns a question if amounts have no sign, and the only other side is their beneficiary. Such a table may
+// list the payments that the holder has made.
+func (t *sheet) askForPayments(r *reading) error {
+	isConfirmed := t.money.flagged && t.savedSigns != signsShown
+	if !t.isUnsigned(r) || isConfirmed || r.fit == fits || slices.ContainsFunc(lettersOf(t.titles.Cell(r.amount)), isCredit) {
+		return nil
+	}
+	isFilled := func(column int) bool { return len(t.classesOf(column).written()) > 0 }
+	if slices.ContainsFunc(t.titled(titleSender), isFilled) {
+		return nil
+	}
+	for _, column := range t.titled(titleRecipient) {
+		isOwn := only(t.classesOf(column).words, t.isOwnAccount)
+		if isFilled(column) && !isOwn && !t.hasTitle(column, titleEitherSide) {
+			name := t.name(r.amount)
+			return doubt.Ask(fmt.Sprintf("no amount has a sign, and the column %q names who got the money", t.name(column)),
+				doubt.With("out-column", name).Means("all of it went out"), doubt.With("amount-column", name).Means("all of it came in"))
+		}
+	}
+	return nil
+}
+
 // hasMinusDebits reports whether most amounts that a reading marks as debits have a minus too.
 func (t *sheet) hasMinusDebits(r *reading) bool {
 	if r.out != none {

@@ -26,8 +26,8 @@ type Statement struct {
 
 	// Answers are the flags that describe how a table was read, for the next file of its bank. Other formats have none.
 	Answers []doubt.Flag
-	// Unsaved are the given flags that are not among them, because they hold only for this file.
-	Unsaved []doubt.Flag
+	// Layouts describe its tables, one for each set of titles.
+	Layouts []doubt.Layout
 
 	// Opening and Closing are the balances before the first and after the last movement, in minor units.
 	// Both are nil if the file has none.

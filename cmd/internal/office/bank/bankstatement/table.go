@@ -13,7 +13,6 @@ import (
 func (t *sheet) page(r *reading) page {
 	p := page{kind: "CSV", name: "the table", account: t.ownAccount}
 	p.Answers = t.answers(r)
-	p.Unsaved = t.unsaved()
 	if t.undecided {
 		order, other := DayFirst, MonthFirst
 		if t.monthFirst {

@@ -2,13 +2,16 @@ package bankstatement
 
 import "github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 
-// Titles of columns, as fold returns them.
+// wordStart precedes a word for a direction, which must begin a word or follow one for money: Guthaben is no Haben.
+const wordStart = `(^|\PL)(amount|betrag|umsatz|total|zahlungs|geld|konto|überweisungs)?`
+
+// Titles of columns, as fold returns them. These lists are frozen: a new bank is a file in the directory formats.
 var (
 	titleDay     = lazyregexp.New(`date|datum|buchungstag|valuta|fecha|^data|^tag$|^buchung$|päivä`)
 	titleBooked  = lazyregexp.New(`book|buchung|completed|post(ed|ing)|boekdatum|comptab|contab`)
 	titleAmount  = lazyregexp.New(`amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb|^value$|^wert$|^valor|^summa$|^määrä`)
-	titleOut     = lazyregexp.New(`paid out|money out|withdraw|debit|débit|debet|soll|ausgang|belastung|lastschrift|cargo|addebit|^dare|uscit|uitga|^af$|^out$|^dr\b|\bdr\.?\)?$`)
-	titleIn      = lazyregexp.New(`paid in|money in|deposit|lodge?ment|credit|crédit|kredit|haben|eingang|gutschrift|abono|accredit|^avere|entrat|^bij$|^in$|^cr\b|\bcr\.?\)?$`)
+	titleOut     = lazyregexp.New(wordStart + `(paid out|money out|withdraw|debit|débit|debet|soll|ausgang|belastung|lastschrift|cargo|addebit|uscit|uitga)|^dare|^af$|^out$|^dr\b|\bdr\.?\)?$`)
+	titleIn      = lazyregexp.New(wordStart + `(paid in|money in|deposit|lodge?ment|credit|crédit|kredit|haben|eingang|gutschrift|abono|accredit|entrat)|^avere|^bij$|^in$|^cr\b|\bcr\.?\)?$`)
 	titleBalance = lazyregexp.New(`balance|saldo|solde|kontostand|\bbal\b`)
 	titleFee     = lazyregexp.New(`\bfees?\b|charges?\b|commis|comisi|gebühr|gebuehr|entgelt|spesen|provision|frais|kosten|\bspese\b`)
 	titleNet     = lazyregexp.New(`^net(to)?\b`)
@@ -34,13 +37,17 @@ var (
 	titleNumber = lazyregexp.New(`beleg|voucher|invoice|document|serial|\b(ref|pos|seq|row|line|page|sn|s/n|sl|lp|nº|n°|№)(\b|$)|numéro|número|numero`)
 	// titleSender and titleRecipient match the titles of the two sides of a payment.
 	titleSender    = lazyregexp.New(`^(from|von|van|de)\b|sender|payer|debtor|remitter|originator|^auftraggeber$|zahlungspflichtig|avsändare|ordenante|ordinante|nadawca|плательщик`)
-	titleRecipient = lazyregexp.New(`^(to|an|naar)\b|recipient|receiver|payee|b[eé]n[eé]ficia|creditor|empfänger|mottagare|mottaker|modtager|odbiorca|получатель`)
+	titleRecipient = lazyregexp.New(`^(to|an|naar)\b|recipient|receiver|payee|b[eé]n[eé]ficia|creditor|empfänger|beg(ü|ue)nstigt|mottagare|mottaker|modtager|odbiorca|получатель`)
+	// titleEitherSide matches that of a column which has the sender of credits too.
+	titleEitherSide = lazyregexp.New(`/|auftraggeber`)
 	// titleDescription matches that of the text which describes a movement.
 	titleDescription = lazyregexp.New(`descri|narrat|text|zweck`)
 	// titleComment matches further titles of what people write.
 	titleComment = lazyregexp.New(`comment|kommentar|bemerkung`)
 	// titleGroup matches the title of a column that sorts the rows, perhaps into income and expenses.
 	titleGroup = lazyregexp.New(`[ck]at[eé]gor|product|^(method|mode|source|tags?|labels?)$|^payment (method|mode)$`)
+	// titleCategory matches those of them that cards have.
+	titleCategory = lazyregexp.New(`[ck]at[eé]gor`)
 	// titleOutcome matches a title that may be that of a status.
 	titleOutcome = lazyregexp.New(`r[eé]sult|outcome|ergebnis|esito|situa[cçtz]|^(läge|tila|stav|durum|статус|состояние|状态|状態|الحالة)$|` +
 		`^(is )?(cleared|booked|posted|settled|executed|completed?|success(ful)?|approved|confirmed|gebucht)\??$`)

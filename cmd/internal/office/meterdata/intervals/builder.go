@@ -145,6 +145,13 @@ func (m *MeterBuilder) Describe(u Unit, k Kind) {
 	}
 }
 
+// SetFormerName records the name that gives [Series.FormerID].
+func (m *MeterBuilder) SetFormerName(name string) {
+	if m != nil {
+		m.series.FormerID, _ = MeterID(name) // a wrong name was never an ID
+	}
+}
+
 // atRowLimit reports whether a meter has as many rows as [Limit.RowsPerMeter] selects.
 func (b *Builder) atRowLimit(meter *MeterBuilder) bool {
 	limit := b.options.Limit.RowsPerMeter

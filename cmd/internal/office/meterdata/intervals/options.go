@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 )
 
 // Layout is the arrangement of values in a CSV file.
@@ -120,6 +122,8 @@ type Options struct {
 	// UnitColumn has the unit of each value, and TypeColumn the register or the direction of each row.
 	UnitColumn, TypeColumn string
 
+	// EnergyColumns have the energy. Unlike MeterColumns, they leave it to the rows to name the meters.
+	EnergyColumns []string
 	// IgnoredColumns get no role.
 	IgnoredColumns []string
 
@@ -169,6 +173,17 @@ type Options struct {
 	// DefaultDecimals; WholeKWh means no decimals.
 	Decimals int
 
+	// IgnoredRows is COLUMN=PATTERN. The rows whose cell matches have no electricity.
+	IgnoredRows string
+
+	// Find finds the confirmed mapping of a table, and may be nil. The mapping adds the Forms of the columns, and IDs as
+	// NAME=ID for meters that the file may have.
+	Find  doubt.Finder
+	Forms []Form
+	IDs   []string
+	// Flags are the names of the settings that a person has given for this file. No value questions them.
+	Flags []string
+
 	Limit Limit
 
 	Claim ClaimOptions
@@ -208,11 +223,42 @@ func (o *Options) Answer(with Options) {
 	if o.Start.IsZero() {
 		o.TimeColumn = cmp.Or(o.TimeColumn, with.TimeColumn)
 	}
+	o.IgnoredRows = cmp.Or(o.IgnoredRows, with.IgnoredRows)
+	o.IDs = slices.Concat(o.IDs, with.IDs)
+	if len(o.Forms) == 0 {
+		o.Forms = with.Forms
+	}
+	o.answerColumns(with)
+}
+
+// answerColumns takes the columns of energy from other options, unless these name different ones.
+func (o *Options) answerColumns(with Options) {
+	differs := func(own, other string) bool { return own != "" && !strings.EqualFold(own, other) }
+	namesOthers := differs(o.ValueColumn, with.ValueColumn) || differs(strings.Join(o.MeterColumns, ","), strings.Join(with.MeterColumns, ","))
+	if !namesOthers {
+		o.EnergyColumns = slices.Concat(with.EnergyColumns, o.EnergyColumns)
+	}
 	if o.ValueColumn == "" && o.ExportColumn == "" && len(o.MeterColumns) == 0 && o.MeterColumn == "" && o.Layout == Auto {
 		o.Layout = with.Layout
 		o.OpeningColumn = cmp.Or(o.OpeningColumn, with.OpeningColumn)
 		o.ValueColumn, o.ExportColumn, o.MeterColumns, o.MeterColumn = with.ValueColumn, with.ExportColumn, with.MeterColumns, with.MeterColumn
+	} else if len(with.Forms) > 0 { // A mapping is complete, so a flag changes only its own role.
+		if o.Layout != Wide {
+			o.MeterColumn = cmp.Or(o.MeterColumn, with.MeterColumn)
+		}
+		if !namesOthers {
+			o.ValueColumn, o.OpeningColumn = with.ValueColumn, cmp.Or(o.OpeningColumn, with.OpeningColumn)
+			o.ExportColumn, o.MeterColumns = cmp.Or(o.ExportColumn, with.ExportColumn), with.MeterColumns
+		}
 	}
+}
+
+// HasFlag reports whether a person has given a setting for this file.
+func (o Options) HasFlag(name string) bool { return slices.Contains(o.Flags, name) }
+
+// NamesEnergy reports whether the options say which columns have the energy.
+func (o Options) NamesEnergy() bool {
+	return o.ValueColumn != "" || len(o.MeterColumns) > 0 || len(o.EnergyColumns) > 0
 }
 
 // DecimalBeside returns the decimal mark for a file with a separator of columns, or "". A saved mark does not hold for

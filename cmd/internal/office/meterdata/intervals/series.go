@@ -40,7 +40,9 @@ type File struct {
 
 // Series holds the interval values of one meter in time order; it has at least one.
 type Series struct {
-	ID, Name  string
+	ID, Name string
+	// FormerID is the ID that releases up to v1.1.1 may have derived, or "".
+	FormerID  string
 	Direction Direction
 	register  *Decimal // the first reading, if the file has those of a register
 	unit      Unit

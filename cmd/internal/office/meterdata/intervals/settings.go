@@ -49,6 +49,7 @@ var settings = []Setting{
 	word("type-column", func(o *Options) *string { return &o.TypeColumn }),
 	word("quality-column", func(o *Options) *string { return &o.QualityColumn }),
 	{Name: "meter-columns", get: (*Options).meterColumnsText, set: (*Options).setMeterColumns},
+	list("energy-column", func(o *Options) *[]string { return &o.EnergyColumns }),
 	list("ignore-column", func(o *Options) *[]string { return &o.IgnoredColumns }),
 	list("meter", func(o *Options) *[]string { return &o.Meters }),
 	list("worksheet", func(o *Options) *[]string { return &o.Sheets }),

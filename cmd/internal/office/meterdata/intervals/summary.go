@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 )
 
 // Summary describes the content of a file and the rows that could not be used.
@@ -23,6 +25,9 @@ type Summary struct {
 
 	Columns []Column // all of them
 	Titles  []string // of the columns by their places, if the file has any
+
+	Layouts []doubt.Layout // of its tables
+	IDs     []string       // see [Options]
 
 	// Zone is the time zone of the file's days. Day is one day that is complete for most
 	// meters; people compare its energy with another source.

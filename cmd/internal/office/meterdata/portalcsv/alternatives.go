@@ -69,8 +69,7 @@ func (g *group) suspect(other *group, words string) {
 // pattern, or are at least three alike, as in a sheet of meters.
 func (c *collector) checkAlternatives(groups []*group) error {
 	o := c.b.Options()
-	named := o.ValueColumn != "" || len(o.MeterColumns) > 0
-	if named || len(groups) == 0 || c.layout.values[groups[0].column].length > 0 {
+	if o.NamesEnergy() || len(groups) == 0 || c.layout.values[groups[0].column].length > 0 {
 		return nil
 	}
 	if g := groups[0]; len(groups) == 1 && c.isDoubtful(g) {
@@ -186,9 +185,9 @@ func usualGroup(groups []*group) *group {
 func (c *collector) unlike(g, usual *group, columns int) string {
 	peers, few := arePeers(g, usual), columns <= fewColumns
 	switch {
-	case g.column == usual.column, g.figures.IsZero(), haveOwnFlows(g, usual), g.explains && !c.isUnknownBesideMeter(g):
+	case g.column == usual.column, g.figures.IsZero(), haveOwnFlows(g, usual), g.explains && !c.isUnknownBesideMeter(g, usual):
 		return ""
-	case c.isUnknownBesideMeter(g):
+	case c.isUnknownBesideMeter(g, usual):
 		return unknownMeaning
 	case peers && c.b.Options().Values != "" && !few:
 		return ""
@@ -204,9 +203,10 @@ func (c *collector) unlike(g, usual *group, columns int) string {
 	return ""
 }
 
-// isUnknownBesideMeter reports whether a title is unknown, and cannot name a meter because each row does.
-func (c *collector) isUnknownBesideMeter(g *group) bool {
-	return len(c.layout.ids) > 0 && g.foreign && !g.label.is(series)
+// isUnknownBesideMeter reports whether a title is unknown, and cannot name a meter because each row does. Titles that
+// differ from the usual one only in a number, such as that of a phase, have its meaning.
+func (c *collector) isUnknownBesideMeter(g, usual *group) bool {
+	return len(c.layout.ids) > 0 && g.foreign && !g.label.is(series) && !arePeers(g, usual)
 }
 
 // mayCount reports whether a group may be a register.

@@ -83,6 +83,7 @@ type collector struct {
 	zone          *time.Location // of the first time with an offset
 	positions     int            // rows of a file without times
 	values        int
+	shares        []share
 	subtotals     []subtotal // of the value columns, in this part
 }
 
@@ -123,12 +124,16 @@ func (c *collector) add(r record) error {
 	if id == "" && len(c.layout.ids) > 0 {
 		return c.skip(r, "", errors.New("the row names no meter"))
 	}
+	if c.layout.ignoredRows.matches(r.cells) {
+		return c.b.Ignore(id, "no electricity, by the format", 1)
+	}
 	if limit := c.b.Options().Limit; limit.RowsPerMeter > 0 || limit.Meters > 0 {
 		if _, known := c.rows[id]; !known && limit.Meters > 0 && len(c.rows) >= limit.Meters || limit.RowsPerMeter > 0 && c.rows[id] >= limit.RowsPerMeter {
 			return nil
 		}
 		c.rows[strings.Clone(id)]++
 	}
+	c.addShares(r)
 	for column := range c.layout.values {
 		if err := c.addValue(r, id, column, e); err != nil {
 			return err
@@ -329,7 +334,7 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 		}
 		return nil
 	}
-	name := id + v.suffix
+	name := id + v.suffixBy(v.naming)
 	if id == "" {
 		name = v.name
 	}

@@ -33,11 +33,14 @@
 //	parts                  files of an archive, and rows of meters without a name
 //	rows, signs            rows that repeat others, and values below zero
 //	totals                 rows and columns with the sum of others
+//	shares                 columns that their titles call a part of another one
 //	kinds, explain         intervals or registers, and columns that follow from others
 //	alternatives           the question about columns that may count the same energy
 //	emitter, holds         intervals for the builder, and the time for which a value lasts
+//	describe, mapped       the layout for a person, and the next file with the mapping that she has confirmed
 //
-// Package portals has the answers for known portals, and those that users save.
+// Package portals has the answers for known portals, and those that users save. The word lists and heuristics here are
+// frozen: a new portal is a file in that package.
 //
 // # Decisions
 //

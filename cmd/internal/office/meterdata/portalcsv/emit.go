@@ -42,28 +42,28 @@ func (c *collector) skipEntry(s *stream, e entry, reason error) error {
 	return c.b.SkipEnergy(int(e.line), c.nameOf(s), e.number.WithUnit(s.unit.kind == powerUnit), reason)
 }
 
-// emit decides the kind of each column's values and passes them to the builder.
-func (c *collector) emit() error {
+// emit decides the kind of each column's values and passes them to the builder. It returns the groups that count.
+func (c *collector) emit() ([]*group, error) {
 	for _, i := range c.layout.ignored {
 		if err := c.b.Ignore(c.layout.names[i.index], i.reason, c.layout.columns[i.index].numbers); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := c.joinParts(); err != nil {
-		return err
+		return nil, err
 	}
 	if err := c.mergeCategories(); err != nil {
-		return err
+		return nil, err
 	}
 	if err := c.checkKeys(); err != nil {
-		return err
+		return nil, err
 	}
 	if err := c.placeAll(); err != nil {
-		return err
+		return nil, err
 	}
 	groups, err := c.decide()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	given := c.b.Options().Interval > 0
 	step := cmp.Or(c.b.Options().Interval.Milliseconds(), stepOf(c.streams))
@@ -77,12 +77,12 @@ func (c *collector) emit() error {
 		for _, s := range g.streams {
 			e := emitter{c: c, group: g, stream: s, step: step, given: given, atEnd: atEnd}
 			if err := e.emit(); err != nil {
-				return err
+				return nil, err
 			}
 			s.entries = nil // The builder has them now.
 		}
 	}
-	return nil
+	return groups, nil
 }
 
 // isNumbered reports whether labels such as 24:00 or numbers stand for the intervals of a day.
@@ -201,6 +201,9 @@ func (c *collector) decide() (groups []*group, err error) {
 	if groups, err = c.explain(groups); err != nil {
 		return nil, err
 	}
+	if err := c.checkShares(groups); err != nil {
+		return nil, err
+	}
 	c.renameValues(groups)
 	followOthers(groups)
 	if err := c.explainMeters(groups); err != nil {
@@ -215,6 +218,9 @@ func (c *collector) decide() (groups []*group, err error) {
 	c.streams = nil
 	for _, g := range groups {
 		if err := c.decideKind(g); err != nil {
+			return nil, err
+		}
+		if err := c.checkConfirmed(g); err != nil {
 			return nil, err
 		}
 		if g.negative, err = c.negativeOf(g, c.directionOf(g.streams[0])); err != nil {
@@ -235,7 +241,10 @@ func (c *collector) renameValues(groups []*group) {
 	for _, g := range groups {
 		delete(explained, g.column)
 	}
-	c.layout.nameValues(func(column int) bool { return !explained[column] })
+	for column := range explained {
+		c.layout.values[column].isExplained = true
+	}
+	c.layout.nameValues(c.b.Options())
 }
 
 // directionOf returns the flow of a stream: that of its category, else that of its column.
@@ -246,9 +255,24 @@ func (c *collector) directionOf(s *stream) intervals.Direction {
 // nameOf returns the name of the meter of a stream.
 func (c *collector) nameOf(s *stream) string {
 	v := c.layout.values[s.column]
+	return nameBy(v.naming, s, v)
+}
+
+// formerNameOf returns the name that a stream had while the columns that were left out still took the plain names, or "".
+func (c *collector) formerNameOf(s *stream) string {
+	v := c.layout.values[s.column]
+	for i, before := range c.layout.columns[:v.index] {
+		if s.id != "" && v.naming != intervals.ByTitle && v.length == 0 && !c.layout.isUsed(i) && before.mayHaveEnergy() {
+			return nameBy(intervals.ByTitle, s, v)
+		}
+	}
+	return ""
+}
+
+func nameBy(naming intervals.Naming, s *stream, v valueColumn) string {
 	name := s.id
 	switch {
-	case name == "" && s.category != "" && len(c.layout.values) == 1:
+	case name == "" && s.category != "" && naming == intervals.OnlyColumn:
 		return shortName(s.category, v.index)
 	case name == "" && v.length > 0: // The column has a time as its name.
 		name = "meter"
@@ -257,8 +281,8 @@ func (c *collector) nameOf(s *stream) string {
 		}
 	case name == "":
 		name = shortName(cmp.Or(v.name, "meter"), v.index)
-	case v.suffix != "":
-		name += "-" + shortName(v.suffix[1:], v.index)
+	case v.suffixBy(naming) != "":
+		name += "-" + shortName(v.suffixBy(naming)[1:], v.index)
 	}
 	if s.category != "" {
 		name += "/" + shortName(s.category, v.index)

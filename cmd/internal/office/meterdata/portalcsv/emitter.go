@@ -107,6 +107,12 @@ func (e *emitter) openMeters() (bool, error) {
 		}
 		e.meter, err = e.open(name, direction)
 	}
+	if former := e.c.formerNameOf(e.stream); former != "" {
+		cmp.Or(e.meter, e.reverse).SetFormerName(former)
+		if e.meter != nil {
+			e.reverse.SetFormerName(former + "-" + string(below))
+		}
+	}
 	if !errors.Is(err, intervals.ErrMeterName) {
 		return err == nil, err
 	}

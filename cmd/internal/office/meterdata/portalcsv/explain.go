@@ -26,7 +26,7 @@ const (
 // explain leaves out the groups that others explain, and names each with its reason. A group whose relation to
 // another may be chance keeps that suspicion.
 func (c *collector) explain(groups []*group) ([]*group, error) {
-	if o := c.b.Options(); len(groups) < 2 || o.ValueColumn != "" || len(o.MeterColumns) > 0 {
+	if len(groups) < 2 || c.b.Options().NamesEnergy() {
 		return groups, nil
 	}
 	x := explainer{c: c, groups: groups}

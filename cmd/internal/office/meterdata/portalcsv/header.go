@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
@@ -44,10 +45,10 @@ func (t *table) findHeader(sample []record) {
 		if form := strings.TrimSpace(cellAt(t.forms, i)); form != "" && headerUnit(name).kind == noUnit {
 			name = strings.TrimSpace(name + " (" + strings.Trim(form, "[]()") + ")")
 		}
-		if t.nameless {
-			name = fmt.Sprintf("column %d", i+1)
-		}
 		t.header[i] = name
+	}
+	if t.nameless {
+		t.header = doubt.Nameless(len(t.header))
 	}
 	t.distinguish()
 }

@@ -152,7 +152,7 @@ const otherScale = 10
 
 // decideKind decides the kind of a group's values, or returns a question.
 func (c *collector) decideKind(g *group) error {
-	given := c.b.Options().Values
+	given := cmp.Or(c.b.Options().Values, c.confirmedKind(g))
 	switch {
 	case g.unit.kind == powerUnit:
 		g.kind = intervals.AveragePower
@@ -169,6 +169,7 @@ func (c *collector) decideKind(g *group) error {
 		g.kind = intervals.RegisterValue
 		g.restarts = g.shape == evidence.DailyRegister
 		return g.checkUnit(evidence.Watts(g.figures.Counted, g.figures.Span))
+	case g.shape == evidence.Unclear && g.isSteady():
 	case g.shape == evidence.Unclear:
 		return g.askKind()
 	case g.shape == evidence.Falling:
@@ -180,6 +181,9 @@ func (c *collector) decideKind(g *group) error {
 	g.kind = intervals.IntervalEnergy
 	if err := c.checkMeters(g); err != nil {
 		return err
+	}
+	if g.mayBeLoad() {
+		return askUnit("the column %q may have power, and has no unit", g.label.text)
 	}
 	return g.checkUnit(g.highPower)
 }
@@ -230,9 +234,16 @@ func (s *stream) highest() (value int64) {
 // noteFlatRate names the first group that counts as intervals only because its value is small and round.
 func (c *collector) noteFlatRate(groups []*group) {
 	at := slices.IndexFunc(groups, func(g *group) bool { return g.shape == evidence.FlatRate && !g.figures.IsZero() })
-	if at >= 0 && c.b.Options().Values == "" {
+	if at >= 0 && c.b.Options().Values == "" && c.confirmedKind(groups[at]) == "" {
 		c.b.Note("the small, round values of %q count as energy of each interval; for readings of a register, give --values register", groups[at].label.text)
 	}
+}
+
+// isSteady reports whether values that hardly move fall about as often as they rise, which no register does.
+func (g *group) isSteady() bool {
+	const manySteps = 10
+	f := g.figures
+	return !g.label.isRegister() && min(f.Rises, f.Falls) >= manySteps && max(f.Rises, f.Falls) < 2*min(f.Rises, f.Falls)
 }
 
 func (g *group) askKind() error {
@@ -253,6 +264,12 @@ func (c *collector) askBalance(g *group) error {
 	}
 	problem := fmt.Sprintf("the values of %q fall as those of a balance do; if they are one, the import needs a column with the use", g.label.text)
 	return doubt.Ask(problem, answers...)
+}
+
+// mayBeLoad reports whether a title without a unit names a load or a demand, and kW would give other energy than kWh.
+func (g *group) mayBeLoad() bool {
+	isLoad := g.label.is(topicLoad) && !g.label.is(topicInterval) && !g.label.has("energy")
+	return isLoad && g.unit.kind == noUnit && g.step > 0 && g.step < hourMs && !g.figures.IsZero()
 }
 
 // checkUnit returns a question if the file names no unit, and the power would be too much for a home

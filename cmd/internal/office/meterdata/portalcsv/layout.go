@@ -3,6 +3,7 @@ package portalcsv
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,6 +54,7 @@ type layout struct {
 	values       []valueColumn
 	directions   map[intervals.Direction]int // of the values
 	ignored      []ignoredColumn
+	ignoredRows  rowFilter
 	hasUnknown   bool // a column is ignored only because its title is unknown
 
 	zone       *time.Location // of the file, if given
@@ -64,6 +66,20 @@ type layout struct {
 type ignoredColumn struct {
 	index  int
 	reason string
+}
+
+// rowFilter selects the rows whose cell in a column matches a pattern. The zero value selects none.
+type rowFilter struct {
+	column  int
+	pattern string
+}
+
+func (f rowFilter) matches(cells []string) bool {
+	if f.pattern == "" {
+		return false
+	}
+	matches, _ := path.Match(f.pattern, strings.TrimSpace(cellAt(cells, f.column))) // a wrong pattern matches nothing
+	return matches
 }
 
 func newLayout(columns []*column) *layout {
@@ -90,6 +106,13 @@ func findLayout(columns []*column, t *table, o intervals.Options) (*layout, erro
 	if err := l.findKeys(o); err != nil {
 		return nil, err
 	}
+	if name, pattern, is := strings.Cut(o.IgnoredRows, "="); is {
+		at, err := l.find(name, "ignore-rows")
+		if err != nil {
+			return nil, err
+		}
+		l.ignoredRows = rowFilter{at, pattern}
+	}
 	if len(o.MeterColumns) == 0 {
 		l.meter = meterAbove(t.before)
 	}
@@ -107,7 +130,7 @@ func checkOptions(o intervals.Options) error {
 		return fmt.Errorf("the file has one column per meter: name the columns with --meter-columns, and no meter column")
 	case len(o.MeterColumns) > 0 && o.ValueColumn != "":
 		return fmt.Errorf("--value-column and --meter-columns exclude each other: give one of them")
-	case o.OpeningColumn != "" && o.ValueColumn == "":
+	case o.OpeningColumn != "" && o.ValueColumn == "" && len(o.EnergyColumns) != 1:
 		return fmt.Errorf("--opening-column needs --value-column, which names the reading at the end")
 	}
 	return nil
@@ -176,7 +199,7 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 		if c.hasMoments() && !l.isUsed(i) {
 			l.otherTimes = append(l.otherTimes, i)
 		}
-		if l.isUsed(i) || c.hasMoments() || l.isNamed(i, o.ValueColumn, o.ExportColumn) || c.texts+c.numbers == 0 {
+		if l.isUsed(i) || c.hasMoments() || l.isNamed(i, o.ValueColumn, o.ExportColumn) || c.isConfirmedEnergy() || c.texts+c.numbers == 0 {
 			continue
 		}
 		switch {
@@ -293,7 +316,7 @@ func (l *layout) findMeter() {
 		return
 	}
 	for i, c := range l.columns {
-		if l.isUsed(i) || !l.hasNumbersBeside(i) || !c.label.is(topicMeter) || !c.canName() || c.label.is(topicQuality) || c.label.is(topicRegister) || c.hasDirections() {
+		if l.isUsed(i) || c.isConfirmedEnergy() || !l.hasNumbersBeside(i) || !c.label.is(topicMeter) || !c.canName() || c.label.is(topicQuality) || c.label.is(topicRegister) || c.hasDirections() {
 			continue
 		}
 		if c.variety() > most {

@@ -25,8 +25,9 @@ type Part struct {
 // readTables passes the values of tables with the same columns to the builder. They count as one
 // file. If there are several such files, their intervals may differ in length.
 func readTables(b *intervals.Builder, tables []*table, several bool) error {
-	if f, known := recognize(tables[0].header); known {
-		b.Answer(f.Recognized())
+	isShipped, err := takeFormats(b, tables[0])
+	if err != nil {
+		return err
 	}
 	o := b.Options()
 	all, err := survey(tables)
@@ -36,6 +37,7 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	if err := hideColumns(all, o); err != nil {
 		return err
 	}
+	attachForms(all, o)
 	if !tables[0].nameless {
 		b.Summary().Titles = newLayout(all).names
 	}
@@ -59,7 +61,7 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	}
 	c := &collector{
 		b: b, layout: l, parts: parts, several: several,
-		byKey: map[streamKey]*stream{}, finest: severalDays, rows: map[string]int{},
+		shares: l.findShares(), byKey: map[streamKey]*stream{}, finest: severalDays, rows: map[string]int{},
 		known: memo[category]{}, typeUnits: memo[unit]{}, qualities: memo[uint16]{}, times: memo[rowTimes]{},
 	}
 	if err := c.decideMark(tables[0].Separator); err != nil {
@@ -74,12 +76,18 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 		}
 	}
 	c.summarize(tables[0])
-	err = c.emit()
+	groups, err := c.emit()
 	for _, beside := range slices.Concat(all[:from], all[to:]) {
 		b.Summary().Columns = append(b.Summary().Columns, intervals.Column{Name: beside.name, Role: intervals.IgnoredRole})
 	}
 	b.Summary().Columns = append(b.Summary().Columns, l.roles(b.Summary().Ignored)...)
-	return err
+	if err != nil {
+		return err
+	}
+	layout := c.layoutOf(tables[0], all, o, groups)
+	layout.IsKnown = layout.IsKnown || isShipped
+	b.Summary().Layouts = append(b.Summary().Layouts, layout)
+	return nil
 }
 
 func inPart(part Part, err error) error {

@@ -444,6 +444,7 @@ func TestSummary(t *testing.T) {
 		},
 		Rows: 3, Empty: 1, Skipped: 1,
 	}
+	summary.Layouts = nil // package meterdata tests them
 	if !reflect.DeepEqual(summary, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", summary, want)
 	}

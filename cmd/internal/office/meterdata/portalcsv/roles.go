@@ -131,7 +131,7 @@ func (c *column) earlyTimes(order intervals.DateOrder) map[int]int64 {
 func chooseTable(columns []*column, o intervals.Options) (from, to int, err error) {
 	l := newLayout(columns)
 	var named []valueColumn
-	if o.ValueColumn != "" || len(o.MeterColumns) > 0 {
+	if o.NamesEnergy() {
 		o.ExportColumn = ""
 		named, _ = l.namedValues(o) // findLayout reports a wrong name
 	}

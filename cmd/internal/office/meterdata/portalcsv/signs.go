@@ -52,19 +52,13 @@ func (f *signs) add(s *stream, zone *time.Location) {
 func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negative, error) {
 	v, o, f := c.layout.values[g.column], c.b.Options(), g.signs
 	l := c.layout.columns[v.index].label
-	if g.figures.Lowest >= 0 || o.Negative != "" {
-		return o.Negative, nil
+	if given, err := c.confirmedNegative(g); g.figures.Lowest >= 0 || given != "" || err != nil {
+		return given, err
 	}
 	if g.isRegister() && f.positive > 0 { // see withoutWrongSigns
 		return "", nil
 	}
-	power := func(value int64) int64 {
-		if g.kind == intervals.AveragePower {
-			return value / million
-		}
-		return evidence.Watts(value, g.step)
-	}
-	deepest := power(-f.deepest)
+	deepest := g.deepestPower()
 	imported, exported := c.hasOther(v, intervals.Import), c.hasOther(v, intervals.Export)
 	small := deepest <= mostOwnUse && -f.negative <= f.positive/ownUseShare
 	produces := l.is(topicProduction)
@@ -76,7 +70,7 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 			doubt.With("export-column", c.layout.columns[v.index].ref()), otherDirection)
 	case f.positive == 0 && (!produces || deepest > mostOwnUse):
 		return intervals.NegativeExport, nil
-	case small && (produces || exported || d == "" && power(-f.deepestByDay) <= noise && power(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= g.figures.Values/leastIdle)):
+	case small && (produces || exported || d == "" && g.powerOf(-f.deepestByDay) <= noise && g.powerOf(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= g.figures.Values/leastIdle)):
 		return intervals.NegativeZero, nil
 	case produces || exported || d == intervals.Export && imported:
 		return "", doubt.Ask(fmt.Sprintf("the column %q has values below zero", c.layout.names[v.index]),
@@ -84,6 +78,16 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 	}
 	return intervals.NegativeExport, nil
 }
+
+// powerOf returns the average power of a value in W.
+func (g *group) powerOf(value int64) int64 {
+	if g.kind == intervals.AveragePower {
+		return value / million
+	}
+	return evidence.Watts(value, g.step)
+}
+
+func (g *group) deepestPower() int64 { return g.powerOf(-g.signs.deepest) }
 
 // hasOther reports whether another column has the energy of a direction.
 func (c *collector) hasOther(v valueColumn, d intervals.Direction) bool {

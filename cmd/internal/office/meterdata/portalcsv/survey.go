@@ -16,7 +16,8 @@ type column struct {
 	name   string
 	number int // in the file, from 1
 	label  label
-	hidden bool // the options ignore it
+	hidden bool            // the options ignore it
+	form   *intervals.Form // that a person has confirmed, or nil
 
 	blank, numbers, moments, texts int
 

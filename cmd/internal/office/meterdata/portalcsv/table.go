@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	tables "github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -101,13 +102,14 @@ type table struct {
 	text tables.Text
 	tables.Dialect
 	header              []string
-	nameless            bool     // no row has the names of the columns
-	forms               []string // units and forms of dates, from the row below the header
-	before              []record // the records above the header
-	from, to            int      // its columns, if other tables stand beside it
-	firstLine, lastLine int      // of the data
-	halves              []int    // columns whose numbers have two cells, see findHalves
-	unnamed             bool     // there are numbers behind the last name of the header
+	nameless            bool       // no row has the names of the columns
+	forms               []string   // units and forms of dates, from the row below the header
+	before              []record   // the records above the header
+	sample              [][]string // the first rows of data
+	from, to            int        // its columns, if other tables stand beside it
+	firstLine, lastLine int        // of the data
+	halves              []int      // columns whose numbers have two cells, see findHalves
+	unnamed             bool       // there are numbers behind the last name of the header
 }
 
 // openTable finds the separator and the header of a part.
@@ -125,6 +127,11 @@ func openTable(part Part) (t *table, err error) {
 		sample[i] = record{part.lineOf(r.Line), r.Cells}
 	}
 	t.findHeader(sample)
+	for _, r := range sample {
+		if r.line >= t.firstLine && len(t.sample) < doubt.SampleRows {
+			t.sample = append(t.sample, t.join(r.cells))
+		}
+	}
 	return t, nil
 }
 

@@ -31,6 +31,9 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	case o.Unit != "" && v.unit.name != given.name:
 		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
 			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
+	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(v.index):
+		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
+		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	case hasOwn:
 	case l.strangeUnits != none:
 		strange := l.columns[l.strangeUnits]
@@ -38,13 +41,10 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 			doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("meter-column", strange.ref()))
 	case len(above) > 1:
 		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
+	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower() && (len(above) == 0 || above[0].kind != powerUnit):
+		return askUnit("the column %q has power, but no unit", l.names[v.index])
 	case len(above) == 1:
 		v.unit, v.assumed = above[0], true
-	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower():
-		return askUnit("the column %q has power, but no unit", l.names[v.index])
-	case l.typed == none && v.unitAt == none && hasUnknownUnit(l.names[v.index]):
-		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
-		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	default:
 		v.unit, v.assumed = unit{}, true
 	}
@@ -52,16 +52,45 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 }
 
 var (
-	// unitPlace matches a short text without digits at the end of a title, in brackets or after a comma.
-	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],0-9]{1,12})[)\]]?$`)
+	// unitPlace matches a short text at the end of a title, in brackets or after a comma.
+	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],]{1,16})[)\]]?$`)
 	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
 	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
+	// powerLike matches a word such as kWatts or kWp.
+	powerLike = lazyregexp.New(`\b[kKM]W\pL|\b(?i:kilo|mega|[km]watt)`)
+	// scaled matches a factor, alone or beside a unit: x10, 0.1 kWh, Wh/10.
+	scaled = lazyregexp.New(`^[x×*] ?[0-9]|^(0[.,]0*1|10+) ?[km]?wh?$|wh? ?[x×*/] ?(0[.,]0*1|10+)$`)
 )
 
-// hasUnknownUnit reports whether a title without a known unit has something like one in its usual place.
-func hasUnknownUnit(title string) bool {
-	found := unitPlace.FindStringSubmatch(strings.TrimSpace(cell.Fold(title)))
-	return found != nil && unitLike.MatchString(found[1]) && headerUnit(title).kind == noUnit
+// hasUnknownUnit reports whether a title may state a unit that is not understood. Any unknown word in the usual place
+// may, unless such words tell the columns apart.
+func (l *layout) hasUnknownUnit(at int) bool {
+	title := l.names[at]
+	place := placeOfUnit(title)
+	switch {
+	case scaled.MatchString(place):
+		return true
+	case headerUnit(title).kind != noUnit || l.columns[at].affix != "":
+		return false
+	case powerLike.MatchString(title):
+		return true
+	case place == "" || hasDigit(place):
+		return false
+	case unitLike.MatchString(place):
+		return true
+	}
+	namesColumns := slices.ContainsFunc(l.columns, func(other *column) bool {
+		own := placeOfUnit(other.name)
+		return own != "" && own != place && other.mayHaveEnergy() && headerUnit(other.name).kind == noUnit
+	})
+	return newLabel(place).isForeign() && strings.ContainsAny(title, ")]") && !namesColumns
+}
+
+func placeOfUnit(title string) string {
+	if found := unitPlace.FindStringSubmatch(strings.TrimSpace(cell.Fold(title))); found != nil {
+		return found[1]
+	}
+	return ""
 }
 
 // unitColumn returns the column with the units of a column's values, or none. It is the next one behind the values, or

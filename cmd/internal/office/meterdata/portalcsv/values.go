@@ -12,17 +12,18 @@ import (
 
 // valueColumn is a column with values to import.
 type valueColumn struct {
-	index     int
-	name      string // of the column, without its unit
-	unit      unit
-	direction intervals.Direction
-	suffix    string // for the name of the meter, if another column names it
-	opening   int    // the number of the column with the reading before, from 1; 0 if there is none
-	unitAt    int    // the column with the unit of each value, or none
-	known     bool   // its unit or name is one of energy
-	doubtful  bool   // it is unknown beside such columns, and counts only if it explains them
-	tentative bool   // it is doubtful too, but is left out without a question
-	assumed   bool   // its unit is that of the lines above the header, or kWh
+	index       int
+	name        string // of the column, without its unit
+	unit        unit
+	direction   intervals.Direction
+	naming      intervals.Naming
+	opening     int  // the number of the column with the reading before, from 1; 0 if there is none
+	unitAt      int  // the column with the unit of each value, or none
+	known       bool // its unit or name is one of energy
+	doubtful    bool // it is unknown beside such columns, and counts only if it explains them
+	tentative   bool // it is doubtful too, but is left out without a question
+	isExplained bool // other columns have its energy, so it does not count
+	assumed     bool // its unit is that of the lines above the header, or kWh
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
 	length time.Duration
@@ -53,8 +54,14 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 			return err
 		}
 	}
+	if len(o.EnergyColumns) > 0 && !isDay {
+		if err := l.ignoreOthers(chosen, o); err != nil {
+			return err
+		}
+	}
+	isNamed := o.ValueColumn != "" || o.ExportColumn != "" || len(o.MeterColumns) > 0
 	for i := range chosen {
-		if err := l.setUnit(&chosen[i], o, above, len(explicit) > 0); err != nil {
+		if err := l.setUnit(&chosen[i], o, above, isNamed); err != nil {
 			return err
 		}
 	}
@@ -62,12 +69,18 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 	for _, v := range chosen {
 		l.directions[v.direction]++
 	}
-	l.nameValues(func(int) bool { return true })
+	l.nameValues(o)
 	return nil
 }
 
 // namedValues returns the columns that the options name.
 func (l *layout) namedValues(o intervals.Options) (list []valueColumn, err error) {
+	if list, err = l.energyColumns(o); err != nil {
+		return nil, err
+	}
+	if len(list) > 0 { // They include the columns of the other flags.
+		o.ValueColumn, o.MeterColumns = "", nil
+	}
 	if o.ValueColumn != "" {
 		at, err := l.find(o.ValueColumn, "value")
 		if err != nil {
@@ -112,8 +125,9 @@ func (l *layout) namedValues(o intervals.Options) (list []valueColumn, err error
 		if list, err = l.recognizeValues(); err != nil {
 			return nil, err
 		}
-		list = slices.DeleteFunc(list, func(v valueColumn) bool { return v.index == at || v.direction == intervals.Export })
+		list = slices.DeleteFunc(list, func(v valueColumn) bool { return v.direction == intervals.Export })
 	}
+	list = slices.DeleteFunc(list, func(v valueColumn) bool { return v.index == at })
 	for i := range list {
 		list[i].direction = intervals.Import
 	}
@@ -140,6 +154,15 @@ var calendarNames = []string{
 // factors are names for the ratio of a transformer.
 var factors = topicOf(`-faktor factor facteur fattore multipli- -konstante constant- coefficient- ratio wandler- mnozn-`)
 
+func (c *column) isFactor() bool {
+	return c.label.is(factors) && c.isWhole() && c.low > 0 && c.high > million
+}
+
+func factorProblem(c *column) string {
+	return fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet",
+		c.name, c.high/million)
+}
+
 // recognizeValues selects the columns of energy. If some have a unit of energy or a usual name,
 // the others are something else.
 func (l *layout) recognizeValues() ([]valueColumn, error) {
@@ -150,8 +173,8 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 		if l.isUsed(i) || c.hasMoments() || !c.hasNumbers() && (hasNumbers || c.texts > 0) || slices.Contains(calendarNames, strings.ToLower(c.name)) || c.isIdentifier() && l.hasNumbersBeside(i) {
 			continue
 		}
-		if c.label.is(factors) && c.isWhole() && c.low > 0 && c.high > million {
-			return nil, l.askValueColumn(fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet, else name their column", c.name, c.high/million))
+		if c.isFactor() {
+			return nil, l.askValueColumn(factorProblem(c) + ", else name their column")
 		}
 		v := l.newValue(i)
 		reason := c.notEnergy(v.unit)
@@ -337,21 +360,34 @@ func (l *layout) dropNet(list []valueColumn) []valueColumn {
 	return l.drop(list, "the difference of import and export", func(v valueColumn) bool { return v.direction == intervals.Net })
 }
 
-// nameValues sets the suffixes of meters in files that name the meter in each row: none for the
-// first column, -export for energy fed into the grid, and the name of the column for others. Only the columns
-// that count take part.
-func (l *layout) nameValues(counts func(column int) bool) {
+// nameValues decides the names of meters in files that name the meter in each row: the plain name for the first column
+// that counts, -export for energy fed into the grid, and the title for others.
+func (l *layout) nameValues(o intervals.Options) {
 	plain, exported := false, false
 	for i := range l.values {
 		v := &l.values[i]
 		switch {
-		case !counts(i):
-		case v.direction == intervals.Export && !exported && len(l.values) > 1:
-			v.suffix, exported = "-export", true
+		case v.isExplained:
+		case len(l.values) == 1:
+			v.naming = intervals.OnlyColumn
+		case v.direction == intervals.Export && !exported:
+			v.naming, exported = intervals.ByExport, true
 		case !plain:
-			v.suffix, plain = "", true
+			v.naming, plain = intervals.FirstColumn, true
 		default:
-			v.suffix = "-" + v.name
+			v.naming = intervals.ByTitle
 		}
+	}
+	l.nameAsConfirmed(o)
+}
+
+func (v valueColumn) suffixBy(naming intervals.Naming) string {
+	switch naming {
+	case intervals.ByExport:
+		return "-export"
+	case intervals.ByTitle:
+		return "-" + v.name
+	default:
+		return ""
 	}
 }

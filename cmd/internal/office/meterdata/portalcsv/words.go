@@ -44,6 +44,7 @@ var (
 	topicIssued = topicOf(`revision- creat- updat- modif- issue- print- process- invoice- due bill- erstellt- rechnungs- facture- factur- import-`)
 	topicDaily  = topicOf(`today- daily- tages- heute- eday day jour- dia diario- giornalier- dag- vandaag- etoday`)
 	topicPower  = topicOf(`leistung- -leistung puissance- potencia- potenza- vermogen- effekt effekten moc`)
+	topicLoad   = topicOf(`load demand lastgang`)
 	topicUsage  = topicOf(`usage use used consum- import- export- purchas- bought sold`)
 	// topicInterval names the energy of an interval. Import and export are also the names of registers.
 	topicInterval = topicOf(`usage use used consum- consom- conso -verbrauch verbruik forbrug forbruk- kulutus zuzycie interval- delta`)
@@ -144,6 +145,7 @@ type Meaning struct {
 	Energy           bool // a general word, such as energy or value
 	Export           bool
 	Money, Other     bool // no energy
+	Power            bool // without a unit
 }
 
 // MeaningOf returns the meaning of a title.
@@ -156,6 +158,7 @@ func MeaningOf(title string) Meaning {
 		Words: l.words, Meter: l.is(topicMeter), Quality: l.is(topicQuality), Opening: l.is(openingWords), Closing: l.is(closingWords),
 		Register: l.is(topicRegister), Usage: l.is(topicImport), Energy: l.is(topicEnergy), Export: l.is(topicExport),
 		Money: u.reason == money || u.kind != energyUnit && l.is(topicCost),
+		Power: u.kind == noUnit && (l.isPower() || powerLike.MatchString(title)),
 		Other: u.kind == otherUnit || u.kind == powerUnit || l.is(topicGas),
 	}
 	if u.kind == energyUnit {
@@ -166,3 +169,6 @@ func MeaningOf(title string) Meaning {
 
 // WordsOf returns [Meaning.Words] alone, which is much cheaper.
 func WordsOf(text string) []string { return newLabel(text).words }
+
+// IsKnownWord reports whether the vocabulary of energy, flows and tariffs has a word.
+func IsKnownWord(word string) bool { return !label{words: []string{word}}.isForeign() }

@@ -8,11 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // ParseFormat parses a format's file: lines with a name and a value, empty lines, and comments
-// after #. The names are portal, column, separator, and those of [intervals.Settings].
+// after #. The names are portal, column, separator, ignore-rows, and those of [intervals.Settings]. A mapping also has form and id.
 func ParseFormat(name, text string) (Format, error) {
 	f := Format{Name: name}
 	for i, line := range strings.Split(text, "\n") {
@@ -43,6 +44,14 @@ func (f *Format) set(name, value string) error {
 		f.columns = append(f.columns, value)
 	case "separator":
 		f.answers.DecimalSeparator = value
+	case "ignore-rows":
+		f.answers.IgnoredRows = value
+	case "id":
+		f.answers.IDs = append(f.answers.IDs, value)
+	case "form":
+		form, err := intervals.ParseForm(value)
+		f.answers.Forms = append(f.answers.Forms, form)
+		return err
 	case "tz":
 		f.Zone = value
 		_, err := intervals.ParseZone(value)
@@ -58,10 +67,17 @@ func (f *Format) set(name, value string) error {
 // String writes the format in the form that ParseFormat reads.
 func (f Format) String() string {
 	var text strings.Builder
+	for _, line := range f.lines() {
+		fmt.Fprintln(&text, line.Name, line.Value)
+	}
+	return text.String()
+}
+
+func (f Format) lines() (lines []doubt.Flag) {
 	write := func(name string, values ...string) {
 		for _, value := range values {
 			if value != "" {
-				fmt.Fprintf(&text, "%s %s\n", name, value)
+				lines = append(lines, doubt.Flag{Name: name, Value: value})
 			}
 		}
 	}
@@ -72,7 +88,8 @@ func (f Format) String() string {
 		write(s.Name, s.Values(f.answers)...)
 	}
 	write("separator", f.answers.DecimalSeparator)
-	return text.String()
+	write("ignore-rows", f.answers.IgnoredRows)
+	return lines
 }
 
 // NewFormat returns the answers that read a file: those of the user, and the decisions by the
@@ -101,7 +118,7 @@ func withTitles(o intervals.Options, titles []string) intervals.Options {
 	} {
 		*column = titleOf(*column, titles)
 	}
-	for _, list := range []*[]string{&o.IgnoredColumns, &o.Claim.AddedColumns} {
+	for _, list := range []*[]string{&o.IgnoredColumns, &o.EnergyColumns, &o.Claim.AddedColumns} {
 		*list = slices.Clone(*list)
 		for i, column := range *list {
 			(*list)[i] = titleOf(column, titles)

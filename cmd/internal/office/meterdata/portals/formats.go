@@ -53,8 +53,15 @@ var formats = func() (list []Format) {
 	return list
 }()
 
-// Recognized returns the options for a file that has the columns of this format.
-func (f Format) Recognized() intervals.Options { return f.answers }
+// Recognized returns the options for a file that has the columns of this format. Its columns of energy yield to any
+// choice of columns in the given options.
+func (f Format) Recognized(given intervals.Options) intervals.Options {
+	answers := f.answers
+	if len(given.IgnoredColumns) > 0 && len(given.EnergyColumns) == 0 || given.ExportColumn != "" || len(given.Forms) > 0 {
+		answers.EnergyColumns = nil
+	}
+	return answers
+}
 
 // Answers returns the options for a file that the user says is in this format.
 func (f Format) Answers() intervals.Options {

@@ -1,0 +1,118 @@
+package mapping
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+)
+
+// remember saves the layouts that a person has confirmed, or all of them if a flag says so. It reports the others.
+func (s session[T]) remember(a attempt[T], confirmed []string) error {
+	s.nameMappings(a, "")
+	if len(confirmed) == 0 && !s.saves() {
+		return s.checkConfirmed(a)
+	}
+	if s.IsSound != nil && !s.IsSound(a.reading) {
+		shell.PrintMessage(s.c, "The mapping is not saved, because the file has problems with it.\n")
+		return nil // the verb reports them
+	}
+	if s.saves() {
+		return s.saveFormat(a)
+	}
+	for _, l := range a.layouts {
+		if !slices.Contains(confirmed, keyOf(l)) {
+			continue
+		}
+		if err := s.save(l); err != nil { // this file is confirmed all the same
+			shell.PrintMessage(s.c, "warning: %v\n", err)
+		}
+	}
+	return nil
+}
+
+// nameMappings says which mappings have read the file.
+func (s session[T]) nameMappings(a attempt[T], advice string) {
+	for _, key := range slices.Sorted(maps.Keys(a.found)) {
+		m := a.found[key]
+		name := m.ID()
+		if m.isNamed {
+			name = "of the format " + s.Format.Name
+		}
+		shell.PrintMessage(s.c, "Read with the mapping %s, confirmed on %s.%s\n", name, m.Confirmed, advice)
+	}
+}
+
+// checkConfirmed gives a note on a layout that nobody has confirmed, or refuses it.
+func (s session[T]) checkConfirmed(a attempt[T]) error {
+	if s.c.Bool(reviewFlag) && len(a.layouts) > 0 {
+		return shell.Usage("--%s needs a terminal, and no --yes", reviewFlag)
+	}
+	if !slices.ContainsFunc(a.layouts, func(l doubt.Layout) bool { return !s.isConfirmed(a, l) }) {
+		return nil
+	}
+	advice := "Confirm it once at a terminal"
+	if shell.HasFlag(s.c.Command, s.SaveFlag) {
+		advice += ", or check the sums and add --" + s.SaveFlag + " NAME"
+	}
+	if s.c.Bool(requireFlag) {
+		refusal := errors.New("its layout is unconfirmed, and --" + requireFlag + " is set")
+		return shell.WithAdvice(refusal, "It would be read as %s. %s.", s.Sum(a.reading), advice)
+	}
+	shell.PrintMessage(s.c, "note: the layout of this file is unconfirmed. %s.\n", advice)
+	return nil
+}
+
+// saveFormat saves the format with its mappings, and these for commands that name no format.
+func (s session[T]) saveFormat(a attempt[T]) error {
+	var lines strings.Builder
+	s.shelf.scope.Format = ""
+	for _, l := range a.layouts {
+		m, err := s.shelf.mappingOf(l)
+		if err != nil {
+			return err
+		}
+		m.Format = s.c.String(s.SaveFlag)
+		if err := settings.RemoveMapping(m.ID()); err != nil && !errors.Is(err, fs.ErrNotExist) { // it corrected the older format
+			return err
+		}
+		m.Scope = settings.Scope{Kind: m.Kind}
+		lines.WriteString(m.FormatLine())
+	}
+	if err := s.Save(a.reading, a.flags, lines.String()); err != nil {
+		return err
+	}
+	for _, l := range a.layouts {
+		if l.IsNameless {
+			continue
+		}
+		if err := s.save(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s session[T]) save(l doubt.Layout) error {
+	if l.IsNameless && s.shelf.scope.Format == "" {
+		return fmt.Errorf("a table without headers cannot be found again; --%s NAME saves its mapping under a name", s.SaveFlag)
+	}
+	m, err := s.shelf.mappingOf(l)
+	if err == nil {
+		err = settings.WriteMapping(m)
+	}
+	if err != nil {
+		return fmt.Errorf("saving the mapping: %w", err)
+	}
+	shell.PrintMessage(s.c, "Saved the mapping %s for files with these headers.\n", m.ID())
+	if len(l.Unsaved) > 0 {
+		shell.PrintMessage(s.c, "Not in the mapping, because it may not hold for the next file: %s\n", doubt.Typed(l.Unsaved))
+	}
+	return nil
+}

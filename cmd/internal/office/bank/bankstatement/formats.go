@@ -1,0 +1,100 @@
+package bankstatement
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+)
+
+// formatFiles has the mappings of known banks. A line "column TITLE" names a title by which a table is recognized; a
+// format without such lines applies only by its name. The other lines are flags. They may name columns that a table lacks.
+//
+//go:embed formats/*.format
+var formatFiles embed.FS
+
+// ShippedFormats returns the names of the formats that the program has.
+func ShippedFormats() (names []string) {
+	files, _ := formatFiles.ReadDir("formats") // it is a part of the program
+	for _, file := range files {
+		names = append(names, strings.TrimSuffix(file.Name(), ".format"))
+	}
+	return names
+}
+
+// shippedFormat returns the flags of the format that the options name, or else of the one with the titles of a table.
+func (t *sheet) shippedFormat() (flags []doubt.Flag, found bool) {
+	for _, name := range ShippedFormats() {
+		text, _ := formatFiles.ReadFile("formats/" + name + ".format") // it was just listed
+		titles, missing := 0, 0
+		flags = slices.DeleteFunc(linesOf(string(text)), func(f doubt.Flag) bool {
+			lacks := !slices.Contains(t.titles.Cells, f.Value)
+			if f.Name != "column" {
+				return f.NamesColumn() && lacks
+			}
+			titles++
+			if lacks {
+				missing++
+			}
+			return true
+		})
+		if name == t.Shipped || t.Shipped == "" && !t.saved && titles > 0 && missing == 0 {
+			return flags, true
+		}
+	}
+	return nil, false
+}
+
+// The keys that stand among saved answers beside the flags.
+const (
+	shapeKey = "table"
+	seenKey  = "seen"
+	signsKey = "signs"
+)
+
+// The values of signsKey: whether amounts had a sign of their own.
+const signsShown, signsAbsent = "shown", "absent"
+
+// FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
+func FormatAnswers(answers []doubt.Flag) string {
+	var text strings.Builder
+	for _, f := range answers {
+		fmt.Fprintln(&text, f.Name, f.Value)
+	}
+	return text.String()
+}
+
+// ParseAnswers returns the options in a text of [FormatAnswers].
+func ParseAnswers(text string) (Options, error) { return savedOptions(linesOf(text)) }
+
+func linesOf(text string) (lines []doubt.Flag) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			name, value, _ := strings.Cut(line, " ")
+			lines = append(lines, doubt.Flag{Name: name, Value: strings.TrimSpace(value)})
+		}
+	}
+	return lines
+}
+
+func savedOptions(lines []doubt.Flag) (Options, error) {
+	o := Options{saved: true}
+	for _, line := range lines {
+		switch line.Name {
+		case shapeKey:
+			o.shape = line.Value
+		case seenKey:
+			o.seen = append(o.seen, line.Value)
+		case signsKey:
+			o.savedSigns = line.Value
+		default:
+			if err := o.Set(line.Name, line.Value); err != nil {
+				return Options{}, err
+			}
+		}
+	}
+	o.savedIgnores = len(o.Ignore)
+	return o, nil
+}
