@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -98,5 +99,14 @@ func TestANewRoleEndsTheFlagsThatContradictIt(t *testing.T) {
 func TestTitlesStayTextInFlags(t *testing.T) {
 	if typed := With("value-column", "it's $(x)").And("strict", "").String(); typed != `--value-column 'it'\''s $(x)' --strict` {
 		t.Errorf("got %s", typed)
+	}
+}
+
+func TestSamplesDifferAndKeepTheirOrder(t *testing.T) {
+	for column, want := range map[string]string{"a,a,b": "a,a,b", "a,,a,a,b,a,c,d": "a,b,c", "a,a,a,a": "a,a,a", "a,": "a"} {
+		cells := strings.Split(column, ",")
+		if got := strings.Join(Samples(len(cells), func(row int) string { return cells[row] }), ","); got != want {
+			t.Errorf("%s: %s, want %s", column, got, want)
+		}
 	}
 }

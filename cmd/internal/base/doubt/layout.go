@@ -68,21 +68,37 @@ type Assumption struct {
 // SampleRows is the number of rows in which [Samples] looks for different cells.
 const SampleRows = 200
 
-// Samples returns three cells of a column, different ones if it has them.
-func Samples(rows int, cellIn func(row int) string) []string {
+// Samples returns three cells of a column in their order, different ones if it has them.
+func Samples(rows int, cellIn func(row int) string) (samples []string) {
 	const shown = 3
-	var different, repeated []string
-	for row := 0; row < min(rows, SampleRows) && len(different) < shown; row++ {
-		switch text := strings.TrimSpace(cellIn(row)); {
-		case text == "":
-		case slices.Contains(different, text):
-			repeated = append(repeated, text)
-		default:
-			different = append(different, text)
+	for row := range min(rows, SampleRows) {
+		text := strings.TrimSpace(cellIn(row))
+		if text == "" {
+			continue
+		}
+		if len(samples) == shown {
+			repeat := firstRepeat(samples)
+			if repeat < 0 {
+				break
+			}
+			if slices.Contains(samples, text) {
+				continue
+			}
+			samples = slices.Delete(samples, repeat, repeat+1)
+		}
+		samples = append(samples, text)
+	}
+	return samples
+}
+
+// firstRepeat returns the index of the first text that equals an earlier one, or -1.
+func firstRepeat(texts []string) int {
+	for i, text := range texts {
+		if slices.Contains(texts[:i], text) {
+			return i
 		}
 	}
-	all := append(different, repeated...)
-	return all[:min(len(all), shown)]
+	return -1
 }
 
 // NamesColumn reports whether the value of a flag is one column.
@@ -91,4 +107,14 @@ func (f Flag) NamesColumn() bool { return strings.HasSuffix(f.Name, "-column") }
 // isNamedBy reports whether a flag gives a role to the column.
 func (c Column) isNamedBy(f Flag) bool {
 	return f.NamesColumn() && slices.ContainsFunc(c.Names, func(name string) bool { return strings.EqualFold(name, f.Value) })
+}
+
+// ValueOf returns the last value that some flags have for a name, or "".
+func ValueOf(flags []Flag, name string) (value string) {
+	for _, f := range flags {
+		if f.Name == name {
+			value = f.Value
+		}
+	}
+	return value
 }

@@ -38,3 +38,12 @@ func name(s string) string {
 }
 
 func names(list []string) []string { return Each(list, name) }
+
+// Cut returns the [Line] of a text in at most some letters, and marks where it is cut.
+func Cut(text string, width int) string {
+	letters := []rune(Line(text))
+	if len(letters) <= width {
+		return string(letters)
+	}
+	return string(letters[:width-1]) + "…"
+}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -103,8 +102,12 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 		file.Meters = o.Meters
 		return file, file.Summary.Layouts, err
 	}
+	owner := mapping.Owner{Kind: mapping.Meters}
+	if c.IsSet("key") && !c.IsSet("input") { // a dry run of the agent needs no node
+		owner.Party = func() (string, error) { return partyOf(c) }
+	}
 	described := mapping.File[intervals.File]{
-		Path: path, Owner: mapping.Owner{Kind: mapping.Meters, Party: func() (string, error) { return partyOf(c) }}, Read: read, Sum: SumOf,
+		Path: path, Owner: owner, Read: read, Sum: SumOf,
 		IsSound: func(file intervals.File) bool {
 			_, err := SelectedMeters(file)
 			return err == nil
@@ -124,14 +127,8 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 	return file, nil
 }
 
-// partyOf returns the owner of --key. Without a cluster nobody can name her, and the path of the key stands for her.
+// partyOf asks a node for the owner of --key.
 func partyOf(c *cli.Context) (string, error) {
-	switch {
-	case !c.IsSet("key"):
-		return "", nil
-	case !c.IsSet("genesis") || c.IsSet("input"): // a dry run of the agent needs no node
-		return filepath.Abs(c.String("key"))
-	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return "", err

@@ -71,10 +71,13 @@ var tableTitles = []string{"id", "kind", "cluster", "party or account", "confirm
 
 func (l listed) row() []string {
 	const width = 60
-	headers := fmt.Sprintf("%.*s", width, words.Line(strings.Join(l.Headers, ", ")))
+	headers := words.Cut(strings.Join(l.Headers, ", "), width)
 	kind := l.Kind
 	if l.Format != "" {
 		kind += ", format " + l.Format
+	}
+	if len(l.SavedAs) > 1 {
+		kind += ", unused: the formats " + strings.Join(l.SavedAs, ", ") + " differ"
 	}
 	return []string{l.ID, kind, cmp.Or(l.Cluster, "any"), words.Line(cmp.Or(l.Party, l.Account, "-")), l.Confirmed, headers}
 }

@@ -1,6 +1,8 @@
 package mapping
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -32,21 +34,31 @@ type Owner struct {
 type shelf struct {
 	scope settings.Scope // without its party
 	party func() (string, error)
+	key   string             // the path of --key, which stands for a party that no node can name
+	saved string             // the path of the key that "tallyvault use" has saved
 	named []settings.Mapping // of the saved format that the command names
 }
 
 func newShelf(c *cli.Context, owner Owner, format Format) (*shelf, error) {
 	s := &shelf{scope: settings.Scope{Kind: owner.Kind, Account: owner.Account, Format: format.Name}}
-	s.party = func() (string, error) { return "", nil }
-	if owner.Party != nil {
-		s.party = sync.OnceValues(owner.Party)
-	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return nil, err
 	}
+	if owner.Kind != Bank && c.IsSet("key") {
+		if s.key, err = filepath.Abs(c.String("key")); err != nil {
+			return nil, err
+		}
+	}
+	s.party = func() (string, error) { return s.key, nil }
+	if saved, err := settings.ReadSaved(); err == nil { // a command that needs the saved values reports their damage
+		s.saved = saved.Key
+	}
 	if g != nil {
 		s.scope.Cluster = settings.ClusterName(g.Hash)
+		if owner.Party != nil {
+			s.party = sync.OnceValues(owner.Party)
+		}
 	}
 	if s.named, err = settings.MappingsIn(format.Text); err != nil {
 		return nil, shell.Usage("the format %s: %v", format.Name, err)
@@ -55,7 +67,7 @@ func newShelf(c *cli.Context, owner Owner, format Format) (*shelf, error) {
 }
 
 // applying returns the saved mappings for this command whose IDs begin with a text. Those of its own cluster and party
-// come first. One that was confirmed without both, as in a dry run, applies to all.
+// come first. One that was confirmed without a cluster or a key, as in a dry run, applies with any.
 func (s *shelf) applying(prefix string) ([]settings.Mapping, error) {
 	ids, err := settings.MappingIDs(prefix)
 	if err != nil {
@@ -64,14 +76,22 @@ func (s *shelf) applying(prefix string) ([]settings.Mapping, error) {
 	var own, general []settings.Mapping
 	for _, id := range ids {
 		m, err := settings.ReadMapping(id)
+		if err != nil && prefix == "" { // It may be for other headers. The search by its own reports it.
+			continue
+		}
 		if err != nil {
 			return nil, shell.WithAdvice(err, "Remove it, and confirm the layout again: tallyvault mapping remove %s", phrase.Quote(id))
 		}
 		switch {
 		case m.Kind != s.scope.Kind || m.Account != s.scope.Account || m.Format != s.scope.Format:
+		case s.scope.Cluster == "" && m.KeyFile != "" && m.KeyFile == cmp.Or(s.key, s.saved):
+			own = append(own, m)
+		case m.Cluster != "" && m.Cluster != s.scope.Cluster:
 		case m.Cluster == "" && m.Party == "":
 			general = append(general, m)
-		case m.Cluster == s.scope.Cluster:
+		case m.Party == "" || m.Party == s.key:
+			general = slices.Insert(general, 0, m)
+		case m.Cluster != "":
 			party, err := s.party()
 			if err != nil {
 				return nil, err
@@ -90,15 +110,17 @@ type match struct {
 	isNamed bool // it is a part of the saved format
 }
 
-// find returns the mapping for some headers, or nil.
-func (s *shelf) find(headers []string) (*match, error) {
+// find returns the mapping for some headers, or nil. onlyNamed leaves out those that are no part of the named format.
+func (s *shelf) find(headers []string, onlyNamed bool) (*match, error) {
 	key := settings.HeadersKey(headers)
-	saved, err := s.applying(key)
-	if err != nil {
-		return nil, err
-	}
-	if len(saved) > 0 {
-		return &match{Mapping: saved[0]}, nil
+	if !onlyNamed {
+		saved, err := s.applying(key)
+		if err != nil {
+			return nil, err
+		}
+		if len(saved) > 0 && len(saved[0].SavedAs) < 2 {
+			return &match{Mapping: saved[0]}, nil
+		}
 	}
 	at := slices.IndexFunc(s.named, func(m settings.Mapping) bool { return m.Kind == s.scope.Kind && settings.HeadersKey(m.Headers) == key })
 	if at < 0 {
@@ -107,14 +129,21 @@ func (s *shelf) find(headers []string) (*match, error) {
 	return &match{Mapping: s.named[at], isNamed: true}, nil
 }
 
-// mappingOf returns the mapping of a layout that is confirmed today.
+// mappingOf returns the mapping of a layout that is confirmed today. A dry run corrects the one of its key.
 func (s *shelf) mappingOf(l doubt.Layout) (m settings.Mapping, err error) {
 	m = settings.Mapping{Scope: s.scope, Confirmed: time.Now().Format(time.DateOnly), Headers: l.Headers}
 	for _, f := range l.Mapping {
 		m.Lines = append(m.Lines, f.Name+" "+f.Value)
 	}
-	m.Party, err = s.party()
-	return m, err
+	if m.Party, err = s.party(); err != nil {
+		return m, err
+	}
+	if m.Cluster != "" {
+		m.KeyFile = s.key
+	} else if old, _ := s.applying(keyOf(l)); len(old) > 0 && old[0].KeyFile != "" { // a damaged one cannot be corrected
+		m.Scope, m.KeyFile = old[0].Scope, old[0].KeyFile
+	}
+	return m, nil
 }
 
 func linesOf(m settings.Mapping) []doubt.Flag {

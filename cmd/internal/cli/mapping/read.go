@@ -8,7 +8,9 @@
 package mapping
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -78,6 +80,9 @@ func Read[T any](c *cli.Context, f File[T]) (reading T, err error) {
 	}
 	if err != nil {
 		s.nameMappings(a, " To change it, add --"+reviewFlag+".")
+		if c.Bool(requireFlag) && a.found != nil && len(a.found) == 0 {
+			shell.PrintMessage(c, "No mapping is confirmed for these headers and this party or account. See tallyvault mapping list.\n")
+		}
 		return a.reading, err
 	}
 	var confirmed []string
@@ -119,7 +124,7 @@ func (s session[T]) readOnce(flags []doubt.Flag, edited map[string][]doubt.Flag)
 		if lines, isEdited := edited[key]; isEdited {
 			return lines, nil
 		}
-		m, err := s.shelf.find(headers)
+		m, err := s.shelf.find(headers, s.startsAnew())
 		if m == nil {
 			return nil, err
 		}
@@ -130,26 +135,41 @@ func (s session[T]) readOnce(flags []doubt.Flag, edited map[string][]doubt.Flag)
 }
 
 // readPastQuestion handles a question that comes before the headers, such as that about the sheet of a workbook. A
-// mapping answers it if its answer leads to its own headers.
+// mapping answers it if its answer leads to its own headers, and no other sheet has them too.
 func (s session[T]) readPastQuestion(asked attempt[T], q *doubt.Question, open error) (attempt[T], error) {
 	all, err := s.shelf.applying("")
-	if err != nil {
-		return asked, err
+	if err != nil || s.startsAnew() {
+		return asked, cmp.Or(err, open)
 	}
-	isAsked := func(f doubt.Flag) bool {
-		return slices.ContainsFunc(q.Answers, func(a doubt.Answer) bool { return slices.Contains(a.Flags, f) })
+	var offered []doubt.Flag
+	for _, a := range q.Answers {
+		offered = append(offered, a.Flags...)
 	}
 	for _, m := range all {
-		answer := slices.DeleteFunc(linesOf(m), func(f doubt.Flag) bool { return !isAsked(f) })
-		if len(answer) == 0 {
+		key := settings.HeadersKey(m.Headers)
+		answer := slices.DeleteFunc(linesOf(m), func(f doubt.Flag) bool { return !slices.Contains(offered, f) })
+		isRival := func(f doubt.Flag) bool {
+			return f.Name == allSheets.Name && f != allSheets && !slices.Contains(answer, f) && s.keyAfter(asked.flags, f) == key
+		}
+		if len(answer) == 0 || len(m.SavedAs) > 1 || s.keyAfter(asked.flags, answer...) != key {
 			continue
 		}
-		a, err := s.readOnce(slices.Concat(asked.flags, answer), asked.edited)
-		if found := a.found[settings.HeadersKey(m.Headers)]; found != nil && found.ID() == m.ID() {
-			return a, err
+		if slices.Contains(answer, allSheets) || !slices.ContainsFunc(offered, isRival) {
+			return s.readOnce(slices.Concat(asked.flags, answer), asked.edited)
 		}
 	}
 	return asked, open
+}
+
+var allSheets = doubt.Flag{Name: "worksheet", Value: "*"}
+
+// keyAfter returns the key of the first headers that the reader finds with further flags, or "". It reads no rows.
+func (s session[T]) keyAfter(flags []doubt.Flag, further ...doubt.Flag) (key string) {
+	_, _, _ = s.Read(slices.Concat(flags, further), func(headers []string) ([]doubt.Flag, error) {
+		key = cmp.Or(key, settings.HeadersKey(headers))
+		return nil, errors.New("the headers are enough")
+	})
+	return key
 }
 
 // isConfirmed reports whether a layout needs nobody's look. A format without mappings is shipped, or an earlier release
@@ -171,7 +191,11 @@ func (s session[T]) needsScreen(a attempt[T], l doubt.Layout) bool {
 
 func (s session[T]) saves() bool { return s.c.String(s.SaveFlag) != "" }
 
-var errNotConfirmed = errors.New("its layout was not confirmed, so the file is not used")
+// startsAnew reports whether a new format is saved. It must not inherit from the mapping of another one.
+func (s session[T]) startsAnew() bool { return s.saves() && s.Format.Name == "" }
+
+// ErrUnconfirmed ends a command whose file has a layout that nobody has confirmed.
+var ErrUnconfirmed = errors.New("its layout is unconfirmed")
 
 // confirm shows one layout until the person accepts it, and returns the reading with her changes.
 func (s session[T]) confirm(a attempt[T], layout int) (attempt[T], error) {
@@ -181,7 +205,7 @@ func (s session[T]) confirm(a attempt[T], layout int) (attempt[T], error) {
 		reply := shell.ShowLayout(s.c, screen)
 		if len(reply.Changes) == 0 {
 			if !reply.Accepts {
-				return a, errNotConfirmed
+				return a, fmt.Errorf("%w, so the file is not used", ErrUnconfirmed)
 			}
 			return a, nil
 		}

@@ -10,12 +10,15 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // remember saves the layouts that a person has confirmed, or all of them if a flag says so. It reports the others.
 func (s session[T]) remember(a attempt[T], confirmed []string) error {
 	s.nameMappings(a, "")
+	s.warnOfOtherZone(a)
 	if len(confirmed) == 0 && !s.saves() {
 		return s.checkConfirmed(a)
 	}
@@ -49,6 +52,16 @@ func (s session[T]) nameMappings(a attempt[T], advice string) {
 	}
 }
 
+// warnOfOtherZone warns if a flag moves the times of a file against those of the files that its mapping has read.
+func (s session[T]) warnOfOtherZone(a attempt[T]) {
+	for _, key := range slices.Sorted(maps.Keys(a.found)) {
+		old := doubt.ValueOf(linesOf(a.found[key].Mapping), "tz")
+		if zone := doubt.ValueOf(a.flags, "tz"); old != "" && zone != "" && zone != old {
+			shell.PrintMessage(s.c, "warning: the mapping has the time zone %s. If earlier files were sent in it, the hours between the zones count twice or not at all.\n", old)
+		}
+	}
+}
+
 // checkConfirmed gives a note on a layout that nobody has confirmed, or refuses it.
 func (s session[T]) checkConfirmed(a attempt[T]) error {
 	if s.c.Bool(reviewFlag) && len(a.layouts) > 0 {
@@ -62,7 +75,7 @@ func (s session[T]) checkConfirmed(a attempt[T]) error {
 		advice += ", or check the sums and add --" + s.SaveFlag + " NAME"
 	}
 	if s.c.Bool(requireFlag) {
-		refusal := errors.New("its layout is unconfirmed, and --" + requireFlag + " is set")
+		refusal := fmt.Errorf("%w, and --%s is set", ErrUnconfirmed, requireFlag)
 		return shell.WithAdvice(refusal, "It would be read as %s. %s.", s.Sum(a.reading), advice)
 	}
 	shell.PrintMessage(s.c, "note: the layout of this file is unconfirmed. %s.\n", advice)
@@ -82,7 +95,7 @@ func (s session[T]) saveFormat(a attempt[T]) error {
 		if err := settings.RemoveMapping(m.ID()); err != nil && !errors.Is(err, fs.ErrNotExist) { // it corrected the older format
 			return err
 		}
-		m.Scope = settings.Scope{Kind: m.Kind}
+		m.Scope, m.KeyFile = settings.Scope{Kind: m.Kind}, ""
 		lines.WriteString(m.FormatLine())
 	}
 	if err := s.Save(a.reading, a.flags, lines.String()); err != nil {
@@ -104,15 +117,35 @@ func (s session[T]) save(l doubt.Layout) error {
 		return fmt.Errorf("a table without headers cannot be found again; --%s NAME saves its mapping under a name", s.SaveFlag)
 	}
 	m, err := s.shelf.mappingOf(l)
-	if err == nil {
-		err = settings.WriteMapping(m)
-	}
 	if err != nil {
+		return err
+	}
+	if s.saves() {
+		m.SavedAs = namesOf(m, s.c.String(s.SaveFlag))
+	}
+	if err := settings.WriteMapping(m); err != nil {
 		return fmt.Errorf("saving the mapping: %w", err)
+	}
+	if len(m.SavedAs) > 1 {
+		shell.PrintMessage(s.c, "The formats %s read the same headers differently, so name one each time.\n", phrase.List(m.SavedAs, "and"))
+		return nil
 	}
 	shell.PrintMessage(s.c, "Saved the mapping %s for files with these headers.\n", m.ID())
 	if len(l.Unsaved) > 0 {
 		shell.PrintMessage(s.c, "Not in the mapping, because it may not hold for the next file: %s\n", doubt.Typed(l.Unsaved))
 	}
 	return nil
+}
+
+// sizes matches the only part of a mapping that differs between two files of one kind.
+var sizes = lazyregexp.New(` ?usual=\d+`)
+
+// namesOf returns the name of a new format, and those of the formats that read its headers in another way.
+func namesOf(m settings.Mapping, name string) []string {
+	meaning := func(m settings.Mapping) string { return sizes.ReplaceAllString(strings.Join(m.Lines, "\n"), "") }
+	old, err := settings.ReadMapping(m.ID())
+	if err != nil || len(old.SavedAs) < 2 && meaning(old) == meaning(m) {
+		return []string{name}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(append(old.SavedAs, name))))
 }

@@ -47,8 +47,8 @@ func layoutText(s doubt.Screen) string {
 	columns, assumed := s.Lines()
 	rows := [][]string{{"", "", "column", "role", "samples"}}
 	for i, line := range columns {
-		samples := words.Each(line.Samples, func(text string) string { return cutTo(text, sampleWidth) })
-		rows = append(rows, []string{"", strconv.Itoa(i + 1), cutTo(line.Subject, titleWidth), line.Value, strings.Join(samples, " | ")})
+		samples := words.Each(line.Samples, func(text string) string { return words.Cut(text, sampleWidth) })
+		rows = append(rows, []string{"", strconv.Itoa(i + 1), words.Cut(line.Subject, titleWidth), line.Value, strings.Join(samples, " | ")})
 	}
 	text := fmt.Sprintf("\nCheck how %s is read:\n%s", words.Line(s.File), words.Columns(rows, 1))
 	if further := s.FurtherColumns(); further != "" {
@@ -56,7 +56,11 @@ func layoutText(s doubt.Screen) string {
 	}
 	rows = nil
 	for i, line := range assumed {
-		rows = append(rows, []string{"", strconv.Itoa(len(columns) + i + 1), cutTo(line.Subject, titleWidth), words.Line(line.Value)})
+		number := ""
+		if len(line.Choices) > 0 {
+			number = strconv.Itoa(len(columns) + i + 1)
+		}
+		rows = append(rows, []string{"", number, words.Cut(line.Subject, titleWidth), words.Line(line.Value)})
 	}
 	if rows != nil {
 		text += "Assumed:\n" + words.Columns(rows, 1)
@@ -66,12 +70,4 @@ func layoutText(s doubt.Screen) string {
 		text += "Your last change was not made: " + s.Problem + "\n"
 	}
 	return text
-}
-
-func cutTo(text string, width int) string {
-	letters := []rune(words.Line(text))
-	if len(letters) <= width {
-		return string(letters)
-	}
-	return string(letters[:width-1]) + "…"
 }

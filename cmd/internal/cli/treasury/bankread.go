@@ -96,7 +96,9 @@ func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstate
 	switch {
 	case errors.As(err, new(*bankstatement.OtherAccountError)):
 		return s, shell.WithAdvice(err, "Download the statement of the committee's account. If this is one of its accounts, name it with --iban, or with --bank-account if it is no IBAN.")
-	case err != nil && format.Text != "" && shell.NextStep(err) == "":
+	case errors.Is(err, mapping.ErrUnconfirmed):
+		return s, fmt.Errorf("%s: %w", path, err)
+	case err != nil && format.Text != "":
 		return s, shell.WithAdvice(err, "It was read with --bank-format %[1]s. If the bank has changed its table, read it without that, and with --save-bank-format %[1]s.", phrase.Quote(format.Name))
 	}
 	return s, err

@@ -26,6 +26,7 @@ type column struct {
 	kind       kind
 	documented bool // the title is
 	taken      bool // it has a role, or a flag ignores it
+	ignored    bool
 
 	cells   []string // see distinct
 	settled *table.List
@@ -59,7 +60,7 @@ func (g *grid) findColumns(ignored []string) error {
 	g.sampleRows(func(table.Row) bool { return true })
 	for _, name := range ignored {
 		if c, err := g.named("ignore-column", name); err == nil { // a saved format may name one that this file lacks
-			c.taken = true
+			c.taken, c.ignored = true, true
 		}
 	}
 	return nil

@@ -59,7 +59,7 @@ func (r *reader) readGrid() (*grid, error) {
 	}
 	g := &grid{calendar: calendar{r.Month}, heading: append([]table.Row{{Cells: []string{t.Sheet}}}, t.Rows[:first]...)}
 	t.Rows = r.joinTitles(t.Rows, first)
-	r.headers = headersOf(t.Rows[first].Cells)
+	r.headers = g.headersOf(t.Rows[first].Cells)
 	if _, err := r.takeMapping(r.headers); err != nil {
 		return nil, err
 	}

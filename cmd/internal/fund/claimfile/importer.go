@@ -51,12 +51,13 @@ func (r *reader) importFile(g *grid) (intervals.File, error) {
 // adaptLayouts removes from the mappings of an export what [reader.importFile] decides for each file. That of a grid is
 // found by its own titles.
 func (r *reader) adaptLayouts(layouts []doubt.Layout, g *grid) {
-	isOwn := map[string]bool{"tz": r.Options.TZ == nil, "interval": r.Options.Interval == 0, "quality-column": r.Options.QualityColumn == ""}
+	isOwn := map[string]bool{"tz": r.Options.TZ == nil, "quality-column": r.Options.QualityColumn == ""}
 	for i := range layouts {
 		l := &layouts[i]
 		l.Mapping = slices.DeleteFunc(l.Mapping, func(f doubt.Flag) bool { return isOwn[f.Name] })
 		if g != nil {
 			l.Headers = r.headers
+			g.byNumbers(l.Mapping)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
@@ -14,14 +15,33 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
-// headersOf returns the titles by which the mapping of a sheet is found. The days of one month stand for those of any.
-func headersOf(titles []string) []string {
+// headersOf returns the titles by which the mapping of a sheet is found. They are the same in each month.
+func (c calendar) headersOf(titles []string) (headers []string) {
 	isDay := func(title string) bool { return cell.IsDay(title) || dayNumber.MatchString(title) }
-	others := slices.DeleteFunc(slices.Clone(titles), isDay)
-	if len(titles)-len(others) < shortestMonth {
-		return titles
+	if others := slices.DeleteFunc(slices.Clone(titles), isDay); len(titles)-len(others) >= shortestMonth {
+		titles = append(others, "(a column for each day)")
 	}
-	return append(others, "(a column for each day)")
+	for _, title := range titles {
+		headers = append(headers, c.inAnyMonth(title))
+	}
+	return headers
+}
+
+// inAnyMonth returns a title without its day, or with the distance of its month from that of the claim.
+func (c calendar) inAnyMonth(title string) string {
+	if months, words := c.mentions(title); len(months) > 0 {
+		return fmt.Sprintf("%s (month %+d)", strings.Join(words, " "), int(months[0])-int(c.expected))
+	}
+	return dayInText.ReplaceAllString(title, "(a day)")
+}
+
+// byNumbers names the columns whose titles change each month by their numbers.
+func (g *grid) byNumbers(mapping []doubt.Flag) {
+	for i, f := range mapping {
+		if at := g.PlaceOf(f.Value); f.NamesColumn() && at >= 0 && g.inAnyMonth(g.Titles[at]) != g.Titles[at] {
+			mapping[i].Value = strconv.Itoa(g.Places[at] + 1)
+		}
+	}
 }
 
 // takeMapping completes the options by the mapping for some headers, and returns its lines.
@@ -84,6 +104,7 @@ func (s *sheet) layout() doubt.Layout {
 		})
 	}
 	l.Mapping, l.Unsaved = portals.NewMapping(s.pinned(), s.file.Summary, true)
+	s.byNumbers(l.Mapping)
 	if c := s.onlyValues(); c != nil {
 		asEnergy, asCounter := s.sizes(c)
 		form := intervals.Form{Values: s.kind(), Usual: asEnergy}

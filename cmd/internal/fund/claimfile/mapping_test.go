@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +18,13 @@ func (r Request) mapped(t *testing.T, earlier Request, lines string, flags ...do
 	if err != nil || len(file.Problems) > 0 {
 		t.Fatal(lines, err, file.Problems)
 	}
-	r.Options.Find = func([]string) ([]doubt.Flag, error) { return file.Summary.Layouts[0].Mapping, nil }
+	layout := file.Summary.Layouts[0]
+	r.Options.Find = func(headers []string) ([]doubt.Flag, error) {
+		if !slices.Equal(headers, layout.Headers) {
+			return nil, nil
+		}
+		return layout.Mapping, nil
+	}
 	return r
 }
 
@@ -54,6 +61,14 @@ func TestAMappingGivesTheTruthOrAQuestion(t *testing.T) {
 	}
 }
 
+func TestAMappingIsFoundUnderTheNextMonthsTitles(t *testing.T) {
+	october := company()
+	october.Month--
+	r := company().mapped(t, october, "Meter,October A (kWh),October B (kWh)|m-1,40,7",
+		doubt.Flag{Name: "value-column", Value: "October A (kWh)"}, doubt.Flag{Name: "values", Value: "interval"})
+	check(t, r, []example{{"Meter,Nov 2026 A (kWh),Nov 2026 B (kWh)|m-1,45,9", "", "45 kWh"}})
+}
+
 func TestAMappingReadsTheNextExport(t *testing.T) {
 	hours := func(factor int) string {
 		return "Meter,Time,Thamani" + rows(0, 47, func(i int) string {
@@ -68,6 +83,7 @@ func TestAnUnknownQualifierIsAQuestion(t *testing.T) {
 	check(t, company().counted("m-1", 700*kWh), []example{
 		{"Meter,Consumption to date (kWh)|m-1,741.5", "", `asks: the word "date".*: 741.5 kWh.*: 41.5 kWh`},
 		{"Meter,Consumption (kWh since installation)|m-1,741.5", "", `asks: the word "since"`},
+		{"Meter,Consumption 2026 (kWh)|m-1,741.5", "", `asks: the word "2026"`},
 		{"Meter,Monthly consumption (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Energy consumed in November (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Delivered (kWh),Year to date (kWh)|m-1,41.5,439.2", "", `41.5 kWh.*Not read.*Year to date`},

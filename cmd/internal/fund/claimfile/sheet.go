@@ -311,8 +311,10 @@ func (s *sheet) noteColumns() {
 		s.note("Multiplied, as you chose: by the column %s.", s.factor)
 	}
 	var unread []string
-	for _, c := range s.free(func(c *column) bool { return len(c.distinct()) > 0 }) {
-		unread = append(unread, c.title)
+	for _, c := range s.columns {
+		if (c.ignored || !c.taken) && len(c.distinct()) > 0 {
+			unread = append(unread, c.title)
+		}
 	}
 	if len(unread) > 0 {
 		s.note("Not read, and never sent: the columns %.40q.", unread)

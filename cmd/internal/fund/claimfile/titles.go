@@ -161,7 +161,8 @@ func (c *column) qualifier() string {
 	}
 	known := slices.Concat(usageWords, fillerWords, plainEnergyWords, tariffWords, monthWords, plainQualifiers)
 	for _, word := range words {
-		if !known.has(word) && !portalcsv.IsKnownWord(word) || portalcsv.MeaningOf(word).Register {
+		isYear := len(word) == len("2026") && whole(word) > 0
+		if isYear || !known.has(word) && !portalcsv.IsKnownWord(word) || portalcsv.MeaningOf(word).Register {
 			return word
 		}
 	}

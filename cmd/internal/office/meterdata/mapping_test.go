@@ -170,6 +170,25 @@ func TestAMappingKeepsItsRoles(t *testing.T) {
 	}
 }
 
+func TestAMappingYieldsToWhatTheFileStates(t *testing.T) {
+	days := func(form string) string {
+		text := "Day,Usage (kWh)\n"
+		for day := 1; day <= 10; day++ {
+			text += fmt.Sprintf(form+",%s\n", day, use(day))
+		}
+		return text
+	}
+	for name, c := range map[string]struct{ first, flag, next, want string }{
+		"a unit above": {quarters("Time,Value", use), "unit=kwh", "Unit: kW\n" + quarters("Time,Value", use), "asks: the mapping has kwh"},
+		"other steps":  {quarters("Time,Load (kW)", use), "interval=15m", "Time,Load (kW)\n2026-06-15 10:00,2\n2026-06-15 11:00,1\n", "load=3"},
+		"other dates":  {days("%02d/11/2026"), "dates=day-first", days("12/%02d/2026"), "asks: the mapping has dates day-first"},
+	} {
+		if got := described(readMapped(t, c.next, confirm(t, c.first, c.flag))); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestAMappingSuppliesNoIDThatTheFileLacks(t *testing.T) {
 	if mapping := doubt.Typed(confirm(t, quarters("Time,Usage (kWh)", use), "meter=Usage=roof")); strings.Contains(mapping, "roof") {
 		t.Error(mapping)
@@ -180,7 +199,8 @@ func TestTitlesThatProveNothing(t *testing.T) {
 	const unknownUnit, power = "asks: the title", "asks: the column"
 	for title, want := range map[string]string{
 		"Mains (kWatts)": unknownUnit, "Mains kWatts": unknownUnit, "Usage (pulses)": unknownUnit, "Energy (0.1 kWh)": unknownUnit, "Usage [x10]": unknownUnit,
-		"Demand": power, "Active power": power,
+		"Usage in hWh": unknownUnit,
+		"Demand":       power, "Active power": power,
 		"Mains (kW)": "mains=6", "Usage (actual)": "usage--actual-=24", "Usage (kWh/15 min)": "usage--kwh-15-min-=24",
 	} {
 		if got := described(readMapped(t, quarters("Time,"+title, use), nil)); !strings.HasPrefix(got, want) {

@@ -43,10 +43,11 @@ func SplitUnit(text string) (number, unit string, ok bool) {
 	return number, unit, true
 }
 
-// bareNumber returns a number that has no words beside it. A list has none below zero.
+// bareNumber returns a number that has no words beside it. A list has none below zero, except for the noise
+// of a formula, such as -2.8E-14.
 func bareNumber(text string) (cell.Numeral, bool) {
 	n, ok := cell.Number(strings.TrimSuffix(text, asText))
-	return n, ok && n.Before+n.After == "" && n.Sign != "-"
+	return n, ok && n.Before+n.After == "" && (n.Sign != "-" || n.Exponent != "")
 }
 
 // isNumber reports whether a cell has only a number with a decimal point, or a whole one.
@@ -84,7 +85,7 @@ func plain(text string, mark rune) string {
 	if n.Exponent == "" {
 		return digits
 	}
-	value, err := strconv.ParseFloat(digits+"e"+n.Exponent, 64)
+	value, err := strconv.ParseFloat(n.Sign+digits+"e"+n.Exponent, 64)
 	if err != nil {
 		return text
 	}

@@ -28,6 +28,10 @@ type Scope struct {
 // Mapping is the confirmed meaning of the tables with some headers.
 type Mapping struct {
 	Scope
+	// KeyFile is the path of the party's key. A dry run asks no node for the party, and finds the mapping by it.
+	KeyFile string `json:"key_file,omitempty"`
+	// SavedAs names the formats that were saved with these headers. If there are several, they differ, and none applies.
+	SavedAs   []string `json:"saved_as,omitempty"`
 	Confirmed string   `json:"confirmed"` // the day
 	Headers   []string `json:"headers"`
 	Lines     []string `json:"lines"` // each is a name, a space and a value

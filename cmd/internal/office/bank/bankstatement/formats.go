@@ -10,7 +10,8 @@ import (
 )
 
 // formatFiles has the mappings of known banks. A line "column TITLE" names a title by which a table is recognized; a
-// format without such lines applies only by its name. The other lines are flags. They may name columns that a table lacks.
+// format without such lines applies only by its name. The other lines are flags, which may name columns that a table lacks,
+// and "signs always" if every debit has a minus.
 //
 //go:embed formats/*.format
 var formatFiles embed.FS
@@ -49,13 +50,14 @@ func (t *sheet) shippedFormat() (flags []doubt.Flag, found bool) {
 
 // The keys that stand among saved answers beside the flags.
 const (
-	shapeKey = "table"
-	seenKey  = "seen"
-	signsKey = "signs"
+	shapeKey     = "table"
+	seenKey      = "seen"
+	signsKey     = "signs"
+	separatorKey = "separator" // of the file that has shown the decimal mark
 )
 
-// The values of signsKey: whether amounts had a sign of their own.
-const signsShown, signsAbsent = "shown", "absent"
+// The values of signsKey: whether the confirmed amounts had a sign, or a bank is known to give one to every debit.
+const signsShown, signsAbsent, signsAlways = "shown", "absent", "always"
 
 // FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
 func FormatAnswers(answers []doubt.Flag) string {
@@ -87,6 +89,7 @@ func savedOptions(lines []doubt.Flag) (Options, error) {
 			o.shape = line.Value
 		case seenKey:
 			o.seen = append(o.seen, line.Value)
+		case separatorKey:
 		case signsKey:
 			o.savedSigns = line.Value
 		default:

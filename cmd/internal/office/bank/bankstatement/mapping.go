@@ -11,8 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 )
 
-// manualTitles are those of the example in the manual.
-var manualTitles = []string{"date", "description", "amount"}
+// manualTitles are those of the examples in the manual.
+var manualTitles = []string{"date", "description", "reference", "amount"}
 
 // moneyFlagNames say together where the amounts and their signs are.
 var moneyFlagNames = []string{"amount-column", "in-column", "out-column", "sign-column", "in-word", "out-word", "fee-column", signsKey}
@@ -47,7 +47,9 @@ func (t *sheet) mapped() (o Options, isShipped bool, err error) {
 	o.savedIgnores += t.savedIgnores
 	o.savedEnds = o.Ends != "" && t.Ends == ""
 	if t.Amount+t.In+t.Out != "" && !t.saved { // a flag confirms the amounts of this file
-		o.savedSigns = ""
+		if o.savedSigns != signsAlways {
+			o.savedSigns = ""
+		}
 		o.saved = o.InWords != nil
 	}
 	o, err = o.With(t.flags())
@@ -70,6 +72,8 @@ func (t *sheet) withoutOverruled(lines []doubt.Flag) []doubt.Flag {
 		switch {
 		case hasOtherMoney && slices.Contains(moneyFlagNames, line.Name):
 			return true
+		case line.Name == "decimal": // Another separator means that another program has written the file.
+			return !slices.Contains(lines, doubt.Flag{Name: separatorKey, Value: t.separator})
 		case line.NamesColumn():
 			return slices.ContainsFunc(t.flags(), hasOtherRole)
 		}
@@ -83,33 +87,42 @@ func (t *sheet) checkMapping(r *reading) error {
 		return doubt.Ask("its mapping has a total or a balance in the first or last row, but the other rows do not add up to that",
 			doubt.With("end-rows", endsMove), doubt.With("end-rows", r.ends))
 	}
-	if t.savedSigns != signsAbsent || !t.takesAllForDebits(r) || r.fit == fits {
+	if t.savedSigns != signsAbsent || !t.takesAllOneWay(r) || r.fit == fits {
 		return nil
 	}
-	name := t.name(r.out)
-	if t.profiles[r.out].minus > 0 {
+	column := r.moneyIn()[0]
+	name := t.name(column)
+	if r.out != none && t.profiles[column].minus > 0 {
 		return doubt.Ask(fmt.Sprintf("the column %q has a minus, and had none when its mapping was confirmed", name),
 			doubt.With("amount-column", name).Means("money with a minus went out"), doubt.With("out-column", name).Means("it came back"))
 	}
-	for _, c := range t.possibleSigns(r) {
+	signs := t.possibleSigns(column)
+	if at := slices.IndexFunc(t.seen, isSignWord); at >= 0 && len(signs) == 0 {
+		return doubt.Ask(fmt.Sprintf("the amounts were marked %q when the mapping was confirmed, and are not in this file", t.seen[at]),
+			doubt.With("in-column", name).Means("all of it came in"), doubt.With("out-column", name).Means("all of it went out"))
+	}
+	for _, c := range signs {
 		if !only(c.words, func(word string) bool { return slices.Contains(t.seen, word) }) {
 			return doubt.Ask(fmt.Sprintf("the column %q has new words that may be signs: %s", t.name(c.column), strings.Join(c.words, ", ")),
-				doubt.With("amount-column", name).And("sign-column", t.name(c.column)), doubt.With("out-column", name).Means("all of it went out"))
+				doubt.With("amount-column", name).And("sign-column", t.name(c.column)), t.moneyFlags(r).Means("they are no signs"))
 		}
 	}
 	return nil
 }
 
-// takesAllForDebits reports whether only a flag says that the one column of amounts has money that went out.
-func (t *sheet) takesAllForDebits(r *reading) bool {
-	return r.in == none && r.out != none && t.directionOf(r.out) == ""
+func isSignWord(word string) bool { return isCredit(word) || mentionsDebit(word) }
+
+// takesAllOneWay reports whether only a flag says that all amounts came in, or that all went out.
+func (t *sheet) takesAllOneWay(r *reading) bool {
+	return r.amount == none && len(r.moneyIn()) == 1 && t.directionOf(r.moneyIn()[0]) == ""
 }
 
-// possibleSigns returns the columns with a few words that could tell credits from the debits of such a reading.
-func (t *sheet) possibleSigns(r *reading) (list []classes) {
+// possibleSigns returns the columns with a few words that could have the signs of some amounts.
+func (t *sheet) possibleSigns(amounts int) (list []classes) {
 	for column := range t.width {
 		c := t.classesOf(column)
-		if len(c.words) <= allMeanings && (t.maySign(column, r.out) || t.isFree(column) && only(c.words, isCredit)) {
+		hasSigns := slices.ContainsFunc(c.words, isSignWord)
+		if len(c.words) <= allMeanings && t.maySign(column, amounts) || t.isFree(column) && hasSigns {
 			list = append(list, c)
 		}
 	}
@@ -154,18 +167,20 @@ func (t *sheet) layoutOf(r *reading) doubt.Layout {
 	if t.Date == "" {
 		l.Mapping = append(l.Mapping, doubt.Flag{Name: "date-column", Value: t.name(t.day)})
 	}
-	if t.takesAllForDebits(r) {
-		for _, c := range t.possibleSigns(r) {
+	if t.takesAllOneWay(r) {
+		for _, c := range t.possibleSigns(r.moneyIn()[0]) {
 			for _, word := range c.words {
 				l.Mapping = append(l.Mapping, doubt.Flag{Name: seenKey, Value: word})
 			}
 		}
 	}
 	signs := signsAbsent
-	if t.profiles[r.moneyIn()[0]].minus > 0 {
+	if t.savedSigns == signsAlways {
+		signs = signsAlways
+	} else if t.profiles[r.moneyIn()[0]].minus > 0 {
 		signs = signsShown
 	}
-	l.Mapping = append(l.Mapping, doubt.Flag{Name: signsKey, Value: signs})
+	l.Mapping = append(l.Mapping, doubt.Flag{Name: signsKey, Value: signs}, doubt.Flag{Name: separatorKey, Value: t.separator})
 	return l
 }
 

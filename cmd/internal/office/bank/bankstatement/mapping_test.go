@@ -23,7 +23,7 @@ func confirmed(t *testing.T, text, flags string) Options {
 type convention struct {
 	flags string
 	write func(cents int) (kind, sum string)
-	pays  bool // it lists only money that went out
+	only  int // the sign of all its movements, or 0
 }
 
 func (c convention) table(random *rand.Rand) (text, truth string) {
@@ -31,7 +31,7 @@ func (c convention) table(random *rand.Rand) (text, truth string) {
 	var movements []string
 	for day := 13; day < 15+random.IntN(8); day++ {
 		cents := 101 + random.IntN(90_000)
-		if c.pays || day == 13 || day > 14 && random.IntN(2) == 0 {
+		if c.only < 0 || c.only == 0 && (day == 13 || day > 14 && random.IntN(2) == 0) {
 			cents = -cents
 		}
 		kind, sum := c.write(cents)
@@ -51,7 +51,8 @@ func TestAMappingGivesTheTruthOrAQuestion(t *testing.T) {
 	}
 	conventions := []convention{
 		{flags: "--amount-column sum", write: func(c int) (string, string) { return "", by(c, "", "-") + size(c) }},
-		{flags: "--out-column sum", pays: true, write: func(c int) (string, string) { return "", size(c) }},
+		{flags: "--out-column sum", only: -1, write: func(c int) (string, string) { return "", size(c) }},
+		{flags: "--in-column sum", only: 1, write: func(c int) (string, string) { return "C", size(c) }},
 		{flags: "--amount-column sum --sign-column kind --in-word inn --out-word ut", write: func(c int) (string, string) { return by(c, "inn", "ut"), size(c) }},
 		{flags: "--amount-column sum", write: func(c int) (string, string) { return by(c, "C", "D"), size(c) }},
 	}
@@ -89,6 +90,21 @@ func TestAMappingTakesNoMovementForATotal(t *testing.T) {
 	}
 }
 
+func TestAMappingKeepsItsDecimalMarkOnlyForItsSeparator(t *testing.T) {
+	o := confirmed(t, "Datum;Text;Betrag\n2026-12-13;a;100,50\n", "")
+	if got := outcome("Datum,Text,Betrag\n2026-12-13,a,\"1,250\"\n", o, nil); got != "(12-13 125000 or 12-13 125)" {
+		t.Error(got)
+	}
+}
+
+func TestPayPalNeedsNoDebitAndNoBalance(t *testing.T) {
+	const text = "Date,Name,Gross,Fee,Net,From Email Address,To Email Address,Transaction ID\n" +
+		"2026-12-13,City,820.00,-20.00,800.00,a@example.org,fund@example.org,1AB\n"
+	if got := outcome(text, Options{}, nil); got != "12-13 80000" {
+		t.Error(got)
+	}
+}
+
 func TestTitlesThatProveNoDirection(t *testing.T) {
 	runTables(t, map[string]tableTest{
 		"a balance that ends in haben": {
@@ -96,10 +112,11 @@ func TestTitlesThatProveNoDirection(t *testing.T) {
 				"2026-12-14;-500,00;0,00;-500,00;7.475,00\n2026-12-15;520,00;-20,00;500,00;7.975,00\n",
 			flags: "--fee-column entgelt", want: "12-13 97500; 12-14 -50000; 12-15 50000; 700000 to 797500",
 		},
-		"compounds":          {text: "Datum,Zahlungseingang,Geldausgang\n2026-12-13,800.00,\n2026-12-14,,30.50\n", want: inAndOut},
-		"a list of payments": {text: "Date,Beneficiary,Amount\n2026-12-13,Foundation,400.00\n", want: "(12-13 -40000 or 12-13 40000)"},
-		"with signs":         {text: "Date,Beneficiary,Amount\n2026-12-13,Fund,800.00\n2026-12-14,Foundation,-30.50\n", want: inAndOut},
-		"either side":        {text: "Datum,Auftraggeber/Empfänger,Betrag\n2026-12-13,Stadt,400.00\n", want: "12-13 40000"},
+		"compounds":            {text: "Datum,Zahlungseingang,Geldausgang\n2026-12-13,800.00,\n2026-12-14,,30.50\n", want: inAndOut},
+		"a list of payments":   {text: "Date,Beneficiary,Amount\n2026-12-13,Foundation,400.00\n", want: "(12-13 -40000 or 12-13 40000)"},
+		"a slash in the title": {text: "Date,Beneficiary A/C Name,Amount\n2026-12-13,Foundation,400.00\n", want: "(12-13 -40000 or 12-13 40000)"},
+		"with signs":           {text: "Date,Beneficiary,Amount\n2026-12-13,Fund,800.00\n2026-12-14,Foundation,-30.50\n", want: inAndOut},
+		"either side":          {text: "Datum,Auftraggeber/Empfänger,Betrag\n2026-12-13,Stadt,400.00\n", want: "12-13 40000"},
 	})
 }
 

@@ -28,7 +28,7 @@ func readTable(file []byte, o Options) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	mapped, isShipped, err := newSheet(all.Rows, o).mapped()
+	mapped, isShipped, err := newSheet(all, o).mapped()
 	if err != nil {
 		return page{}, err
 	}
@@ -37,8 +37,7 @@ func readTable(file []byte, o Options) (page, error) {
 			return page{}, err
 		}
 	}
-	t := newSheet(all.Rows, mapped)
-	t.commas = all.Separator == ','
+	t := newSheet(all, mapped)
 	t.workbook = table.KindOf(file) == table.Excel
 	if err := t.prepare(); err != nil {
 		return page{}, err
@@ -115,13 +114,14 @@ func splitRows(file []byte, s spelling) (table.Table, error) {
 // sheet is a table with all that is known of it before a reading is chosen.
 type sheet struct {
 	Options
-	above    []table.Row // before the titles
-	titles   table.Row   // in lower case; without cells if there are none
-	written  table.Row   // the titles as the file has them
-	rows     []table.Row
-	width    int
-	commas   bool // they separate the cells
-	workbook bool
+	above     []table.Row // before the titles
+	titles    table.Row   // in lower case; without cells if there are none
+	written   table.Row   // the titles as the file has them
+	rows      []table.Row
+	width     int
+	commas    bool   // they separate the cells
+	separator string // its name
+	workbook  bool
 
 	monthFirst  bool
 	undecided   bool   // the days exist in both orders
@@ -169,9 +169,11 @@ func (t *sheet) describeShape() string {
 	return fmt.Sprintf("the titles %q", t.titles.Cells)
 }
 
-func newSheet(rows []table.Row, o Options) *sheet {
+func newSheet(all table.Table, o Options) *sheet {
+	rows := all.Rows
 	t := &sheet{Options: o, values: map[valuesKey][]value{}, partnersOf: map[int][]int{}, totalled: map[int]bool{}}
 	t.classes = map[int]classes{}
+	t.commas, t.separator = all.Separator == ',', table.SeparatorName(all.Separator)
 	at, begin := findTitles(rows)
 	if at >= 0 {
 		t.written, t.titles.Line = rows[at], rows[at].Line

@@ -77,7 +77,7 @@ func (t *sheet) signColumns(amount int) (list []signColumn) {
 		c.certain = true
 		return []signColumn{c}
 	}
-	if t.profiles[amount].signed || t.InWords != nil || t.OutWords != nil {
+	if t.profiles[amount].signed || t.savedSigns == signsAlways || t.InWords != nil || t.OutWords != nil {
 		return nil
 	}
 	for column := range t.width {

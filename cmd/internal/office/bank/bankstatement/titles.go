@@ -3,7 +3,7 @@ package bankstatement
 import "github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 
 // wordStart precedes a word for a direction, which must begin a word or follow one for money: Guthaben is no Haben.
-const wordStart = `(^|\PL)(amount|betrag|umsatz|total|zahlungs|geld|konto|überweisungs)?`
+const wordStart = `(^|\PL)(amount|betrag|umsatz|total|txn|transaction|bank|zahlungs|geld|konto|überweisungs)?`
 
 // Titles of columns, as fold returns them. These lists are frozen: a new bank is a file in the directory formats.
 var (
@@ -39,7 +39,7 @@ var (
 	titleSender    = lazyregexp.New(`^(from|von|van|de)\b|sender|payer|debtor|remitter|originator|^auftraggeber$|zahlungspflichtig|avsändare|ordenante|ordinante|nadawca|плательщик`)
 	titleRecipient = lazyregexp.New(`^(to|an|naar)\b|recipient|receiver|payee|b[eé]n[eé]ficia|creditor|empfänger|beg(ü|ue)nstigt|mottagare|mottaker|modtager|odbiorca|получатель`)
 	// titleEitherSide matches that of a column which has the sender of credits too.
-	titleEitherSide = lazyregexp.New(`/|auftraggeber`)
+	titleEitherSide = lazyregexp.New(`auftraggeber|zahler|absender`)
 	// titleDescription matches that of the text which describes a movement.
 	titleDescription = lazyregexp.New(`descri|narrat|text|zweck`)
 	// titleComment matches further titles of what people write.

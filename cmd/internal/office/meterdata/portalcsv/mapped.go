@@ -11,8 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/portals"
 )
 
-// A confirmed mapping takes the place of inference: it names the columns of energy, and has a form for each. The values
-// are only compared with these forms.
+// A confirmed mapping names the columns of energy, and has a form for each. The evidence of the values then decides
+// nothing. It only raises a question if it contradicts a form.
 
 // takeFormats completes the options by the mapping of a table, and then by the shipped format with its columns. It reports
 // whether there is such a format.
@@ -173,9 +173,10 @@ func askAgain(g *group, confirmed, found string) error {
 	return doubt.Ask(problem, oneOf("values", "interval", "register")...)
 }
 
-// statesUnit reports whether the title or the rows of a column have its unit.
+// statesUnit reports whether the title of a column, its rows or the lines above have its unit.
 func (l *layout) statesUnit(v valueColumn) bool {
-	return l.newValue(v.index).unit.kind != noUnit || v.unitAt != none || l.columns[v.index].affix == "?"
+	isAbove := v.assumed && v.unit.kind != noUnit
+	return isAbove || l.newValue(v.index).unit.kind != noUnit || v.unitAt != none || l.columns[v.index].affix == "?"
 }
 
 // contradictsIntervals reports whether values keep one direction for days or in small steps, or are much higher than the confirmed

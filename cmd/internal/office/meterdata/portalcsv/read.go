@@ -127,6 +127,10 @@ func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) e
 		own, decided := e.decide(l.hasHours())
 		switch {
 		case o.Dates != "":
+			if decided && own != o.Dates && e.firstMoved+e.secondMoved > 0 && len(o.Forms) > 0 && !o.HasFlag("dates") {
+				problem := fmt.Sprintf("the mapping has dates %s, but those from %s on follow each other as %s", o.Dates, e.example, own)
+				return doubt.Ask(problem, oneOf("dates", "day-first", "month-first")...)
+			}
 			if decided && own != o.Dates && e.firstBig+e.secondBig > 0 {
 				return doubt.Ask(fmt.Sprintf("--dates is %s, but the file has dates such as %s", o.Dates, e.bigExample), doubt.With("dates", string(own)))
 			}

@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,6 +27,9 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 			doubt.With("unit", string(v.unit.name)), unitAnswer(beside))
 	case hasOwn && beside != "":
 		v.unit, v.unitAt = given, none
+	case !hasOwn && len(above) == 1 && above[0] != given && o.Unit != "" && len(o.Forms) > 0 && !o.HasFlag("unit"):
+		return doubt.Ask(fmt.Sprintf("the mapping has %s, but the lines above the header name %s", o.Unit, above[0].name),
+			oneOf("unit", string(cmp.Or(above[0].name, intervals.KWh)), string(o.Unit))...)
 	case o.Unit != "" && (!hasOwn || explicit):
 		v.unit = given
 	case o.Unit != "" && v.unit.name != given.name:
@@ -56,8 +60,8 @@ var (
 	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],]{1,16})[)\]]?$`)
 	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
 	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
-	// powerLike matches a word such as kWatts or kWp.
-	powerLike = lazyregexp.New(`\b[kKM]W\pL|\b(?i:kilo|mega|[km]watt)`)
+	// powerLike matches a word such as kWatts, kWp or hWh.
+	powerLike = lazyregexp.New(`\b[kKM]W\pL|\b[a-z]{1,2}Wh\b|\b(?i:kilo|mega|[km]watt)`)
 	// scaled matches a factor, alone or beside a unit: x10, 0.1 kWh, Wh/10.
 	scaled = lazyregexp.New(`^[x×*] ?[0-9]|^(0[.,]0*1|10+) ?[km]?wh?$|wh? ?[x×*/] ?(0[.,]0*1|10+)$`)
 )

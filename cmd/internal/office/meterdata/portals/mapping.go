@@ -23,7 +23,7 @@ func ParseMapping(lines []doubt.Flag) (intervals.Options, error) {
 }
 
 // forOneFile are the settings that leave out energy, or that concern the times or counters of one file.
-var forOneFile = []string{"start", "meter", "other-months", "unusable-rows", "count-from"}
+var forOneFile = []string{"start", "interval", "meter", "other-months", "unusable-rows", "count-from"}
 
 // NewMapping returns the lines that read the next table with the same headers as the options have read this one, and the
 // flags that are not among them. The ID of a meter is kept only if the file names that meter: another meter's file may
