@@ -204,6 +204,8 @@ func (p *person) upload(name string, change func(csv string) string) {
 
 const accepted = "Signed and accepted."
 
+const layoutTitle = "Check how your file is read."
+
 // act lets the people of a fund do their work without a terminal.
 func act(t *testing.T, s *site, month string) {
 	s.typed(t, "market set --market mwh --dispute-window 1h --dispute-time 1h --key ann.key --key ben.key --submit --yes") // time for the contest

@@ -24,7 +24,8 @@ func showUnreadRow(s scene) {
 	ann.task("deposit-statement", "statement", s.file("unread.csv", "Date,Details,Amount,Status\n"+
 		"2020-02-03,payer/city,500.00,booked\n"+
 		"2020-02-04,"+bankText+",70.00,K1\n"))
-	ann.press("deposit-statement", "Nothing was signed.", "Line 3", bankText+" | 70.00 | K1", "does not say whether it is booked")
+	ann.press("deposit-statement", layoutTitle, "<b>x</b>")
+	ann.press("accept", "Nothing was signed.", "Line 3", bankText+" | 70.00 | K1", "does not say whether it is booked")
 }
 
 func decideOpenRows(s scene) {
@@ -33,13 +34,16 @@ func decideOpenRows(s scene) {
 		"2020-02-04,"+bankText+",70.00,77.00\n"+
 		"2020-02-05,Account fee,-4.90,-5.39\n")
 	ann := s.arrives("ann")
-	upload := func(texts ...string) {
-		ann.task("deposit-statement", "statement", statement)
-		ann.press("deposit-statement", "Your file leaves a question open.")
-		ann.enter("input[type=radio]", " ") // the column First has the amounts
-		ann.press("answer", texts...)
-	}
-	upload("What you sign", "500.00 EUR")
+	ann.task("deposit-statement", "statement", statement)
+	ann.press("deposit-statement", "Your file leaves a question open.")
+	ann.enter("input[type=radio]", " ") // the column First has the amounts
+	ann.press("answer", layoutTitle, "570.00")
+	ann.enter("select[aria-label=Second]", "amount")
+	ann.press("change", layoutTitle, "627.00")
+	ann.enter("select[aria-label=First]", "amount")
+	ann.press("change", layoutTitle, "570.00")
+	ann.look("layout")
+	ann.press("accept", "What you sign", "500.00 EUR")
 	outcome := ann.sign("needs a decision", "see the open rows", bankText)
 	usedForms.Store("deposit-statement", true)
 	ann.look("open-rows")
@@ -58,7 +62,8 @@ func decideOpenRows(s scene) {
 	s.decides(ann, "debit", "DEBITS 4.90 EUR from treasury")
 	s.shows("accounts", `(?s)payer/city +500.00.*treasury +65.10`)
 
-	upload("Recorded before\n3")
+	ann.task("deposit-statement", "statement", statement)
+	ann.press("deposit-statement", "Recorded before\n3")
 }
 
 func reverseWrongDeposit(s scene) {

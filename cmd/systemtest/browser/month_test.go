@@ -132,11 +132,13 @@ func (m *fundMonth) submit() {
 	m.tana.look("month-download")
 
 	m.tana.begin("submit", "sheet", m.ownSheet("Tokens (kWh)", "140", "100", "house-2,,1"))
-	m.tana.sends("submit", "Your file leaves a question open.", "440 kWh")
+	m.tana.sends("submit", "Your file leaves a question open.", "Tokens (kWh)")
 	m.tana.look("month-doubt")
 	m.tana.leavesNoTrace(customerName) // while the program has the file
 	m.tana.fill("answer", " ")
-	m.tana.sends("answer")
+	m.tana.sends("answer", layoutTitle, "440 kWh")
+	m.tana.look("month-layout")
+	m.tana.sends("accept")
 	m.tana.look("month-question")
 	m.tana.signsAll("submit", accepted, "420.00 EUR claimed")
 	if page := m.tana.landed; page != "/claims/grant/tana/"+m.month {
