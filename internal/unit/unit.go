@@ -46,6 +46,9 @@ func InAnHour(rate string) string {
 
 // spelled returns the usual spelling of a unit of energy, and any other unit unchanged.
 func spelled(unit string) string {
+	if unit == "Wh" || unit == "kWh" || unit == "MWh" { // A sheet asks this for each row.
+		return unit
+	}
 	if m := energy.FindStringSubmatch(unit); m != nil {
 		return strings.Replace(strings.ToUpper(m[1]), "K", "k", 1) + "Wh"
 	}

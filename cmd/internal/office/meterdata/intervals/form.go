@@ -54,18 +54,18 @@ const nearFactor = 5
 // Line returns the form as a line of a mapping.
 func (f Form) Line() doubt.Flag {
 	var words []string
-	for _, field := range [][2]any{
-		{"column", f.Column},
-		{"values", f.Values},
-		{"unit", f.Unit},
-		{"negative", f.Negative},
-		{"direction", f.Direction},
-		{"opening", f.Opening},
-		{"naming", f.Naming},
-		{"usual", f.Usual},
+	for _, field := range [][2]string{
+		{"column", strconv.Itoa(f.Column)},
+		{"values", string(f.Values)},
+		{"unit", string(f.Unit)},
+		{"negative", string(f.Negative)},
+		{"direction", string(f.Direction)},
+		{"opening", strconv.Itoa(f.Opening)},
+		{"naming", string(f.Naming)},
+		{"usual", strconv.FormatInt(f.Usual, 10)},
 	} {
-		if value := fmt.Sprint(field[1]); value != "" && value != "0" {
-			words = append(words, fmt.Sprintf("%s=%s", field[0], value))
+		if name, value := field[0], field[1]; value != "" && value != "0" {
+			words = append(words, name+"="+value)
 		}
 	}
 	return doubt.Flag{Name: "form", Value: strings.Join(words, " ")}

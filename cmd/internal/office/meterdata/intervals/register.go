@@ -33,7 +33,11 @@ func (r *register) count(value Decimal, length int64) {
 		r.denominator.Mul(&r.denominator, powersOfTen[finer])
 		r.exponent -= finer
 	}
-	r.term.Mul(r.product.SetUint64(value.coefficient), powersOfTen[int(value.exponent)-r.exponent])
+	if coarser := int(value.exponent) - r.exponent; coarser > 0 {
+		r.term.Mul(r.product.SetUint64(value.coefficient), powersOfTen[coarser])
+	} else {
+		r.term.SetUint64(value.coefficient)
+	}
 	if r.power {
 		r.term.Mul(r.product.Set(&r.term), r.rest.SetInt64(length))
 	}

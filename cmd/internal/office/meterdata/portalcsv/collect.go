@@ -84,6 +84,7 @@ type collector struct {
 	positions     int            // rows of a file without times
 	values        int
 	shares        []share
+	limit         intervals.Limit
 	subtotals     []subtotal // of the value columns, in this part
 }
 
@@ -127,7 +128,7 @@ func (c *collector) add(r record) error {
 	if c.layout.ignoredRows.matches(r.cells) {
 		return c.b.Ignore(id, "no electricity, by the format", 1)
 	}
-	if limit := c.b.Options().Limit; limit.RowsPerMeter > 0 || limit.Meters > 0 {
+	if limit := c.limit; limit.RowsPerMeter > 0 || limit.Meters > 0 {
 		if _, known := c.rows[id]; !known && limit.Meters > 0 && len(c.rows) >= limit.Meters || limit.RowsPerMeter > 0 && c.rows[id] >= limit.RowsPerMeter {
 			return nil
 		}
@@ -334,9 +335,9 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 		}
 		return nil
 	}
-	name := id + v.suffixBy(v.naming)
-	if id == "" {
-		name = v.name
+	name := v.name
+	if id != "" {
+		name = id + v.suffixBy(v.naming)
 	}
 	u, err := c.unitOf(r, v, text)
 	if err != nil {

@@ -261,8 +261,11 @@ func (c *collector) nameOf(s *stream) string {
 // formerNameOf returns the name that a stream had while the columns that were left out still took the plain names, or "".
 func (c *collector) formerNameOf(s *stream) string {
 	v := c.layout.values[s.column]
+	if s.id == "" || v.naming == intervals.ByTitle || v.length > 0 {
+		return ""
+	}
 	for i, before := range c.layout.columns[:v.index] {
-		if s.id != "" && v.naming != intervals.ByTitle && v.length == 0 && !c.layout.isUsed(i) && before.mayHaveEnergy() {
+		if !c.layout.isUsed(i) && before.mayHaveEnergy() {
 			return nameBy(intervals.ByTitle, s, v)
 		}
 	}

@@ -176,7 +176,7 @@ func askAgain(g *group, confirmed, found string) error {
 // statesUnit reports whether the title of a column, its rows or the lines above have its unit.
 func (l *layout) statesUnit(v valueColumn) bool {
 	isAbove := v.assumed && v.unit.kind != noUnit
-	return isAbove || l.newValue(v.index).unit.kind != noUnit || v.unitAt != none || l.columns[v.index].affix == "?"
+	return isAbove || v.hasOwnUnit || v.unitAt != none || l.columns[v.index].affix == "?"
 }
 
 // contradictsIntervals reports whether values keep one direction for days or in small steps, or are much higher than the confirmed

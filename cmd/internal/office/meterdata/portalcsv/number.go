@@ -3,7 +3,6 @@ package portalcsv
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
@@ -90,6 +89,15 @@ func valueOf(n cell.Numeral, mark intervals.DecimalMark) (intervals.Decimal, err
 
 // isPlain reports whether digits have no separator but one point. It spares most cells a copy.
 func isPlain(digits string) bool {
-	whole, fraction, hasFraction := strings.Cut(digits, ".")
-	return cell.IsDigits(whole) && (!hasFraction || cell.IsDigits(fraction))
+	hasPoint := false
+	for i := range len(digits) {
+		if cell.IsDigit(digits[i]) {
+			continue
+		}
+		if digits[i] != '.' || hasPoint || i == 0 || i == len(digits)-1 {
+			return false
+		}
+		hasPoint = true
+	}
+	return digits != ""
 }

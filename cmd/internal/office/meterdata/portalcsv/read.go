@@ -60,7 +60,7 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 		return err
 	}
 	c := &collector{
-		b: b, layout: l, parts: parts, several: several,
+		b: b, layout: l, parts: parts, several: several, limit: b.Options().Limit,
 		shares: l.findShares(), byKey: map[streamKey]*stream{}, finest: severalDays, rows: map[string]int{},
 		known: memo[category]{}, typeUnits: memo[unit]{}, qualities: memo[uint16]{}, times: memo[rowTimes]{},
 	}

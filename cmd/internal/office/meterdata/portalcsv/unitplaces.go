@@ -35,7 +35,7 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	case o.Unit != "" && v.unit.name != given.name:
 		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
 			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
-	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(v.index):
+	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(*v):
 		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
 		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	case hasOwn:
@@ -68,13 +68,13 @@ var (
 
 // hasUnknownUnit reports whether a title may state a unit that is not understood. Any unknown word in the usual place
 // may, unless such words tell the columns apart.
-func (l *layout) hasUnknownUnit(at int) bool {
-	title := l.names[at]
+func (l *layout) hasUnknownUnit(v valueColumn) bool {
+	title := l.names[v.index]
 	place := placeOfUnit(title)
 	switch {
 	case scaled.MatchString(place):
 		return true
-	case headerUnit(title).kind != noUnit || l.columns[at].affix != "":
+	case v.hasOwnUnit || l.columns[v.index].affix != "":
 		return false
 	case powerLike.MatchString(title):
 		return true
@@ -82,12 +82,13 @@ func (l *layout) hasUnknownUnit(at int) bool {
 		return false
 	case unitLike.MatchString(place):
 		return true
+	case !newLabel(place).isForeign() || !strings.ContainsAny(title, ")]"):
+		return false
 	}
-	namesColumns := slices.ContainsFunc(l.columns, func(other *column) bool {
+	return !slices.ContainsFunc(l.columns, func(other *column) bool {
 		own := placeOfUnit(other.name)
 		return own != "" && own != place && other.mayHaveEnergy() && headerUnit(other.name).kind == noUnit
 	})
-	return newLabel(place).isForeign() && strings.ContainsAny(title, ")]") && !namesColumns
 }
 
 func placeOfUnit(title string) string {

@@ -119,7 +119,7 @@ var (
 func headerUnit(name string) unit {
 	text := shortUnits(joinUnit(cell.Fold(name)))
 	switch {
-	case specific.MatchString(text):
+	case strings.Contains(text, "/") && specific.MatchString(text):
 		return unit{kind: otherUnit, reason: "a ratio"}
 	case price.MatchString(text) && !strings.Contains(text, "kwh/"):
 		return unit{kind: otherUnit, reason: "a price"}

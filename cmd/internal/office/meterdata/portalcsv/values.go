@@ -24,6 +24,7 @@ type valueColumn struct {
 	tentative   bool // it is doubtful too, but is left out without a question
 	isExplained bool // other columns have its energy, so it does not count
 	assumed     bool // its unit is that of the lines above the header, or kWh
+	hasOwnUnit  bool // its title or its cells state one
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
 	length time.Duration
@@ -142,7 +143,7 @@ func (l *layout) newValue(i int) valueColumn {
 	if u.kind == noUnit && c.affix != "?" {
 		u = unitOf(c.affix)
 	}
-	return valueColumn{index: i, name: withoutUnit(c.name), unit: u, direction: c.label.direction()}
+	return valueColumn{index: i, name: withoutUnit(c.name), unit: u, hasOwnUnit: u.kind != noUnit, direction: c.label.direction()}
 }
 
 // calendarNames are names of columns whose numbers are never energy.

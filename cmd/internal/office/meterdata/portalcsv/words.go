@@ -92,7 +92,7 @@ func (l label) mentions(parts ...string) bool { return hasPart(strings.Join(l.wo
 func (l label) is(t topic) bool { return slices.ContainsFunc(l.words, t.has) }
 
 func (t topic) has(word string) bool {
-	return slices.ContainsFunc(t, func(one term) bool { return one.matches(word) })
+	return slices.ContainsFunc(t, func(one term) bool { return len(one.text) <= len(word) && one.matches(word) })
 }
 
 func (t term) matches(word string) bool {
