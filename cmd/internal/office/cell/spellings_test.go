@@ -32,7 +32,9 @@ func readExport(day, energy string) (intervals.Summary, error) {
 	if err := store.Give("export", strings.NewReader(fmt.Sprintf("Time\tEnergy (Wh)\n%s\t%s\n", day, energy))); err != nil {
 		return intervals.Summary{}, err
 	}
-	file, err := meterdata.ReadFrom(store, "export", meterdata.Auto, intervals.Options{TZ: time.UTC, Interval: time.Hour, Values: intervals.IntervalEnergy})
+	export := meterdata.File{Store: store, Name: "export"}
+	defer export.Close()
+	file, err := export.Read(meterdata.Auto, intervals.Options{TZ: time.UTC, Interval: time.Hour, Values: intervals.IntervalEnergy})
 	return file.Summary, err
 }
 

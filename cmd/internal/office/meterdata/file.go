@@ -20,20 +20,8 @@ type File struct {
 	unpacker unpacker
 }
 
-// ReadFile reads a file or archive. The summary names the format of its content.
-func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error) {
-	return ReadFrom(userfiles.Disk{}, name, f, o)
-}
-
-// ReadFrom is [ReadFile] for a file of any store.
-func ReadFrom(store userfiles.Store, name string, f Format, o intervals.Options) (intervals.File, error) {
-	file := File{Store: store, Name: name}
-	defer file.Close()
-	return file.Read(f, o)
-}
-
-// Read is [ReadFile] for this file. It fails if the file has changed since the first reading began: the content could end
-// in the middle of a number, or mix an old and a new version.
+// Read reads the file. The summary names the format of its content. It fails if the file has changed since the first
+// reading began: the content could end in the middle of a number, or mix an old and a new version.
 func (f *File) Read(format Format, o intervals.Options) (intervals.File, error) {
 	if err := f.open(); err != nil {
 		return intervals.File{}, err

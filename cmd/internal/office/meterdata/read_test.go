@@ -153,3 +153,15 @@ func TestExampleOfTheManual(t *testing.T) {
 		t.Errorf("docs/import-formats.md does not state%s", want)
 	}
 }
+
+// ReadFile reads a file once.
+func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error) {
+	return ReadFrom(userfiles.Disk{}, name, f, o)
+}
+
+// ReadFrom is [ReadFile] for a file of any store.
+func ReadFrom(store userfiles.Store, name string, f Format, o intervals.Options) (intervals.File, error) {
+	file := File{Store: store, Name: name}
+	defer file.Close()
+	return file.Read(f, o)
+}
