@@ -179,14 +179,15 @@ func (s session[T]) isConfirmed(a attempt[T], l doubt.Layout) bool {
 }
 
 // needsScreen reports whether a person looks at a layout. After a question she does, because she has not seen its sums yet.
+// A flag that saves a format is a confirmation itself.
 func (s session[T]) needsScreen(a attempt[T], l doubt.Layout) bool {
 	switch {
 	case !shell.CanAsk(s.c):
 		return false
-	case s.c.Bool(reviewFlag), len(a.answers) > 0:
+	case s.c.Bool(reviewFlag):
 		return true
 	}
-	return !s.isConfirmed(a, l) && !s.saves()
+	return !s.saves() && (len(a.answers) > 0 || !s.isConfirmed(a, l))
 }
 
 func (s session[T]) saves() bool { return s.c.String(s.SaveFlag) != "" }

@@ -105,11 +105,25 @@ func (s session[T]) saveFormat(a attempt[T]) error {
 		if l.IsNameless {
 			continue
 		}
-		if err := s.save(l); err != nil {
+		if err := s.save(withoutIDs(l)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// withoutIDs leaves the IDs of meters to the format. A script that names no format may rely on the IDs that the file gives.
+func withoutIDs(l doubt.Layout) doubt.Layout {
+	var kept []doubt.Flag
+	for _, line := range l.Mapping {
+		if line.Name == "id" {
+			l.Unsaved = append(slices.Clip(l.Unsaved), doubt.Flag{Name: "meter", Value: line.Value})
+		} else {
+			kept = append(kept, line)
+		}
+	}
+	l.Mapping = kept
+	return l
 }
 
 func (s session[T]) save(l doubt.Layout) error {
