@@ -20,6 +20,7 @@ import (
 type Terminal struct {
 	*Process
 	keyboard *os.File
+	copied   chan struct{} // closed once the log has all output
 }
 
 // StartInTerminal is [Start] in a terminal of 80 columns. The children of the process end with the test too.
@@ -53,7 +54,22 @@ func StartInTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 		}
 		p.CleanUp(t)
 	})
-	return &Terminal{Process: p, keyboard: person}
+	return &Terminal{Process: p, keyboard: person, copied: copied}
+}
+
+// Wait is [Process.Wait], and also waits for the last output, which may still be in the terminal when the process ends.
+func (term *Terminal) Wait(t testing.TB) error {
+	t.Helper()
+	result := term.Process.Wait(t)
+	Await(t, "the end of the output", func() error {
+		select {
+		case <-term.copied:
+			return nil
+		default:
+			return errors.New("the terminal is still open")
+		}
+	})
+	return result
 }
 
 // Type presses keys.
