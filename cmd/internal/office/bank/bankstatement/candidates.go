@@ -147,12 +147,16 @@ func (t *sheet) withBalances(r reading) (list []reading) {
 }
 
 // mayHaveBalances reports whether a column has no title of amounts. Beside known amounts, numbers that follow each
-// other are those of the rows.
+// other are those of the rows. A direction in the title proves little without a column for the other one: Available credit.
 func (t *sheet) mayHaveBalances(r *reading, column int) bool {
 	if t.profiles[column].counts && t.isStated(r) {
 		return false
 	}
-	return t.directionOf(column) == "" && !t.hasTitle(column, exactAmount)
+	if t.directionOf(column) != "" {
+		isPair := t.money.in != none && t.money.out != none
+		return !isPair && !t.isStated(r)
+	}
+	return !t.hasTitle(column, exactAmount)
 }
 
 // withFees returns a reading with its fees included in the amounts and on top of them. Beside a balance, any other

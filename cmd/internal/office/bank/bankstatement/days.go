@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // findDays chooses the column with the day of the booking, or else that with the most days.
@@ -39,27 +40,39 @@ func (t *sheet) findOrderOfDays() {
 		t.provenDates = t.Dates
 		return
 	}
-	var days [2][]time.Time
-	slashes := false
-	for _, r := range t.rows {
-		for order := range days {
-			if day, ok := cell.Day(r.Cell(t.day), order == 1); ok {
-				days[order] = append(days[order], day)
-				slashes = slashes || strings.Contains(r.Cell(t.day), "/")
-			}
-		}
-	}
-	span := func(list []time.Time) time.Duration {
-		return slices.MaxFunc(list, time.Time.Compare).Sub(slices.MinFunc(list, time.Time.Compare))
-	}
+	dayFirst, monthFirst := t.daysIn(false), t.daysIn(true)
 	switch {
-	case len(days[0]) > len(days[1]):
+	case len(dayFirst) > len(monthFirst):
 		t.provenDates = DayFirst
-	case len(days[0]) < len(days[1]):
+	case len(dayFirst) < len(monthFirst):
 		t.monthFirst = true
 		t.provenDates = MonthFirst
-	case slashes && !slices.Equal(days[0], days[1]): // nobody writes the month first with points
-		t.monthFirst = span(days[1]) < span(days[0])
+	case !slices.Equal(dayFirst, monthFirst) && t.hasSlashes():
+		t.monthFirst = spanOf(monthFirst) < spanOf(dayFirst)
 		t.undecided = true
 	}
+}
+
+// daysIn returns the days that exist in one order of day and month.
+func (t *sheet) daysIn(monthFirst bool) (days []time.Time) {
+	for _, r := range t.rows {
+		if day, ok := cell.Day(r.Cell(t.day), monthFirst); ok {
+			days = append(days, day)
+		}
+	}
+	return days
+}
+
+// hasSlashes reports whether a day has a slash. Nobody writes the month first with points.
+func (t *sheet) hasSlashes() bool {
+	return slices.ContainsFunc(t.rows, func(r table.Row) bool {
+		return strings.Contains(r.Cell(t.day), "/") && cell.IsDay(r.Cell(t.day))
+	})
+}
+
+func spanOf(days []time.Time) time.Duration {
+	if len(days) == 0 {
+		return 0
+	}
+	return slices.MaxFunc(days, time.Time.Compare).Sub(slices.MinFunc(days, time.Time.Compare))
 }

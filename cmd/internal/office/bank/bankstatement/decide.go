@@ -146,7 +146,8 @@ func (t *sheet) checkFlags(r *reading) error {
 		return err
 	}
 	if m := t.marksOf(r); t.Decimal != "" && m.shown == string(rune(cell.OtherMark(r.mark))) && !t.workbook {
-		return fmt.Errorf("its amounts have the decimal mark %q, so --decimal %s does not fit this file", m.shown, t.Decimal)
+		fitting := doubt.Typed(markAnswer(&reading{mark: m.shown[0]}).Flags)
+		return fmt.Errorf("its amounts have the decimal mark %q, so --decimal %s does not fit this file: pass %s", m.shown, t.Decimal, fitting)
 	}
 	hasAnswers := t.money.flagged || t.InWords != nil || t.OutWords != nil
 	if r.fit != untested || !hasAnswers {

@@ -26,7 +26,8 @@ func ShippedFormats() (names []string) {
 }
 
 // shippedFormat returns the flags of the format that the options name, or else of the one with the titles of a table.
-func (t *sheet) shippedFormat() (flags []doubt.Flag, found bool) {
+// A named format that lacks its titles may be another bank's, so it confirms neither the layout nor the signs.
+func (t *sheet) shippedFormat() (flags []doubt.Flag, confirms bool) {
 	for _, name := range ShippedFormats() {
 		text, _ := formatFiles.ReadFile("formats/" + name + ".format") // it was just listed
 		titles, missing := 0, 0
@@ -41,6 +42,9 @@ func (t *sheet) shippedFormat() (flags []doubt.Flag, found bool) {
 			}
 			return true
 		})
+		if name == t.Shipped && missing > 0 {
+			return slices.DeleteFunc(flags, func(f doubt.Flag) bool { return f.Name == signsKey || f.Name == "amount-column" }), false
+		}
 		if name == t.Shipped || t.Shipped == "" && !t.saved && titles > 0 && missing == 0 {
 			return flags, true
 		}
@@ -56,8 +60,13 @@ const (
 	separatorKey = "separator" // of the file that has shown the decimal mark
 )
 
-// The values of signsKey: whether the confirmed amounts had a sign, or a bank is known to give one to every debit.
-const signsShown, signsAbsent, signsAlways = "shown", "absent", "always"
+// The values of signsKey.
+const (
+	signsShown  = "shown"  // the confirmed amounts had a minus
+	signsAbsent = "absent" // they had none
+	signsMixed  = "mixed"  // some were marked as credits, and the others came in too
+	signsAlways = "always" // the bank gives a minus to every debit
+)
 
 // FormatAnswers returns the text under which [Statement.Answers] is saved: a line for each flag.
 func FormatAnswers(answers []doubt.Flag) string {

@@ -36,7 +36,7 @@ func (t *sheet) mapped() (o Options, isShipped bool, err error) {
 			lines = confirmed
 		}
 	}
-	if lines == nil {
+	if len(lines) == 0 {
 		return t.Options, isShipped, nil
 	}
 	if o, err = savedOptions(t.withoutOverruled(lines)); err != nil {
@@ -46,6 +46,7 @@ func (t *sheet) mapped() (o Options, isShipped bool, err error) {
 	o.seen = slices.Concat(o.seen, t.seen)
 	o.savedIgnores += t.savedIgnores
 	o.savedEnds = o.Ends != "" && t.Ends == ""
+	o.savedDates = t.Dates == "" && (o.Dates == DayFirst || o.Dates == MonthFirst)
 	if t.Amount+t.In+t.Out != "" && !t.saved { // a flag confirms the amounts of this file
 		if o.savedSigns != signsAlways {
 			o.savedSigns = ""
@@ -83,6 +84,10 @@ func (t *sheet) withoutOverruled(lines []doubt.Flag) []doubt.Flag {
 
 // checkMapping returns a question if the rows are of another kind than those for which a mapping was confirmed.
 func (t *sheet) checkMapping(r *reading) error {
+	if t.savedDates && t.contradictsDates() {
+		return doubt.Ask(fmt.Sprintf("its mapping has dates %s, but they fit the other order better", t.Dates),
+			doubt.With("dates", DayFirst), doubt.With("dates", MonthFirst))
+	}
 	if t.savedEnds && r.ends != endsMove && !t.endsAddUp(r) {
 		return doubt.Ask("its mapping has a total or a balance in the first or last row, but the other rows do not add up to that",
 			doubt.With("end-rows", endsMove), doubt.With("end-rows", r.ends))
@@ -110,6 +115,16 @@ func (t *sheet) checkMapping(r *reading) error {
 	return nil
 }
 
+// contradictsDates reports whether more days exist in the other order of day and month, or several of them lie closer together.
+func (t *sheet) contradictsDates() bool {
+	const severalDays = 3
+	own, other := t.daysIn(t.monthFirst), t.daysIn(!t.monthFirst)
+	if len(own) != len(other) {
+		return len(own) < len(other)
+	}
+	return t.hasSlashes() && spanOf(other) < spanOf(own) && len(slices.Compact(own)) >= severalDays
+}
+
 func isSignWord(word string) bool { return isCredit(word) || mentionsDebit(word) }
 
 // takesAllOneWay reports whether only a flag says that all amounts came in, or that all went out.
@@ -121,7 +136,7 @@ func (t *sheet) takesAllOneWay(r *reading) bool {
 func (t *sheet) possibleSigns(amounts int) (list []classes) {
 	for column := range t.width {
 		c := t.classesOf(column)
-		hasSigns := slices.ContainsFunc(c.words, isSignWord)
+		hasSigns := column != amounts && slices.ContainsFunc(c.words, isSignWord)
 		if len(c.words) <= allMeanings && t.maySign(column, amounts) || t.isFree(column) && hasSigns {
 			list = append(list, c)
 		}
@@ -174,14 +189,21 @@ func (t *sheet) layoutOf(r *reading) doubt.Layout {
 			}
 		}
 	}
-	signs := signsAbsent
-	if t.savedSigns == signsAlways {
-		signs = signsAlways
-	} else if t.profiles[r.moneyIn()[0]].minus > 0 {
-		signs = signsShown
-	}
-	l.Mapping = append(l.Mapping, doubt.Flag{Name: signsKey, Value: signs}, doubt.Flag{Name: separatorKey, Value: t.separator})
+	l.Mapping = append(l.Mapping, doubt.Flag{Name: signsKey, Value: t.signsOf(r)}, doubt.Flag{Name: separatorKey, Value: t.separator})
 	return l
+}
+
+// signsOf returns the value of [signsKey] for a reading.
+func (t *sheet) signsOf(r *reading) string {
+	switch amounts := t.profiles[r.moneyIn()[0]]; {
+	case t.savedSigns == signsAlways:
+		return signsAlways
+	case amounts.minus > 0:
+		return signsShown
+	case r.amount != none && amounts.marksOnlyCredits():
+		return signsMixed
+	}
+	return signsAbsent
 }
 
 func (t *sheet) rolesOf(r *reading) map[int]string {

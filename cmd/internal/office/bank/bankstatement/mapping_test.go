@@ -55,6 +55,7 @@ func TestAMappingGivesTheTruthOrAQuestion(t *testing.T) {
 		{flags: "--in-column sum", only: 1, write: func(c int) (string, string) { return "C", size(c) }},
 		{flags: "--amount-column sum --sign-column kind --in-word inn --out-word ut", write: func(c int) (string, string) { return by(c, "inn", "ut"), size(c) }},
 		{flags: "--amount-column sum", write: func(c int) (string, string) { return by(c, "C", "D"), size(c) }},
+		{flags: "--out-column sum", write: func(c int) (string, string) { return "", size(c) + by(c, " CR", "") }},
 	}
 	random := rand.New(rand.NewPCG(89, 2))
 	for range 20 {
@@ -97,6 +98,36 @@ func TestAMappingKeepsItsDecimalMarkOnlyForItsSeparator(t *testing.T) {
 	}
 }
 
+func TestAMappingKeepsOnlyAnswersThatFit(t *testing.T) {
+	const mixed = "2026-12-13,a,8.00 CR\n2026-12-14,b,3.00\n"
+	for name, c := range map[string]struct{ first, flags, next, want string }{
+		"bare amounts are new": {"2026-12-13,a,8.00 CR\n", "", mixed, "(12-13 800; 12-14 300 or 12-13 800; 12-14 -300)"},
+		"or were confirmed":    {mixed, "--amount-column betrag", mixed, "12-13 800; 12-14 300"},
+		"open dates":           {"25/11/2026,a,-1.00\n", "", "01/11/2026,a,-1.00\n01/12/2026,b,-2.00\n", "11-01 -100; 12-01 -200"},
+		"turned dates": {
+			"25/11/2026,a,-1.00\n", "", "12/01/2026,a,-1.00\n12/02/2026,b,-2.00\n12/03/2026,c,-7.00\n",
+			"(01-12 -100; 02-12 -200; 03-12 -700 or 12-01 -100; 12-02 -200; 12-03 -700)",
+		},
+		"another mark": {"2026-12-13,a,-8.50\n", "", "2026-12-14,a,\"-1.250,00\"\n", `refused: its amounts have the decimal mark ",", so --decimal point does not fit this file: pass --decimal comma`},
+	} {
+		const titles = "Datum,Text,Betrag\n"
+		if got := outcome(titles+c.next, confirmed(t, titles+c.first, c.flags), nil); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAShippedFormatConfirmsNoOtherTable(t *testing.T) {
+	const payments = "Date,Beneficiary,Amount\n2026-12-13,Foundation,400.00\n"
+	if got := outcome(payments, Options{Shipped: "wise"}, nil); got != "(12-13 -40000 or 12-13 40000)" {
+		t.Error(got)
+	}
+	s, err := readWith(payments, Options{Shipped: "wise"}, flagsOf("--out-column amount"))
+	if err != nil || s.Layouts[0].IsKnown {
+		t.Errorf("%+v: %v", s.Layouts, err)
+	}
+}
+
 func TestPayPalNeedsNoDebitAndNoBalance(t *testing.T) {
 	const text = "Date,Name,Gross,Fee,Net,From Email Address,To Email Address,Transaction ID\n" +
 		"2026-12-13,City,820.00,-20.00,800.00,a@example.org,fund@example.org,1AB\n"
@@ -112,6 +143,13 @@ func TestTitlesThatProveNoDirection(t *testing.T) {
 				"2026-12-14;-500,00;0,00;-500,00;7.475,00\n2026-12-15;520,00;-20,00;500,00;7.975,00\n",
 			flags: "--fee-column entgelt", want: "12-13 97500; 12-14 -50000; 12-15 50000; 700000 to 797500",
 		},
+		"a balance that is called credit": {
+			text:  "Date,Gross,Fee,Available credit\n2026-12-13,1000.00,-25.00,7975.00\n2026-12-14,-500.00,0.00,7475.00\n",
+			flags: "--fee-column fee",
+			want: `(refused: the balances in the column "available credit" fit another reading, --amount-column gross: ` +
+				"use these flags, or add --ignore-column 'available credit' if it has no balances or 12-13 97500; 12-14 -50000)",
+		},
+		"joined words":         {text: "Date,AmtCredit,AmtDebit\n2026-12-13,800.00,\n2026-12-14,,30.50\n", want: inAndOut},
 		"compounds":            {text: "Datum,Zahlungseingang,Geldausgang\n2026-12-13,800.00,\n2026-12-14,,30.50\n", want: inAndOut},
 		"a list of payments":   {text: "Date,Beneficiary,Amount\n2026-12-13,Foundation,400.00\n", want: "(12-13 -40000 or 12-13 40000)"},
 		"a slash in the title": {text: "Date,Beneficiary A/C Name,Amount\n2026-12-13,Foundation,400.00\n", want: "(12-13 -40000 or 12-13 40000)"},

@@ -42,6 +42,7 @@ type Options struct {
 	seen         []string // the words that these columns had, if they could have signs
 	savedSigns   string   // whether the amounts had signs when a mapping was confirmed
 	savedEnds    bool     // only a mapping has Ends
+	savedDates   bool     // only a mapping has the order of day and month
 }
 
 // The orders of a date such as 03/04/26.

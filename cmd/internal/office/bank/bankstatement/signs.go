@@ -160,7 +160,8 @@ func (t *sheet) isUnsigned(r *reading) bool {
 
 // askForBareAmounts returns a question if a column marks some amounts as credits, and nothing shows what the others are.
 func (t *sheet) askForBareAmounts(r *reading) error {
-	isSettled := t.money.flagged || r.fit == fits || r.fit == fitsAtEnds
+	isNewToMapping := t.savedSigns == signsShown || t.savedSigns == signsAbsent
+	isSettled := t.money.flagged && !isNewToMapping || r.fit == fits || r.fit == fitsAtEnds
 	if isSettled || r.amount == none || r.side != none {
 		return nil
 	}
