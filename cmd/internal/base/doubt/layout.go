@@ -41,6 +41,7 @@ type Column struct {
 	Names   []string // by which flags can name it, the best one first
 	Samples []string
 	Role    string // in words
+	Resets  []Flag // lines that a mapping needs if the column loses this role
 }
 
 // Role is a meaning that a column can have.
@@ -48,6 +49,7 @@ type Role struct {
 	Words    string
 	Sets     []Flag   // a flag without a value gets the name of the column
 	Replaces []string // the flags that no other column can keep then
+	Extends  []string // the flags that would overrule it, and that only the mapping keeps then
 }
 
 // Only returns a role that one column has, and one flag gives.

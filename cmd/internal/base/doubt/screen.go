@@ -87,7 +87,8 @@ func (s Screen) Changed(reply Reply, given []Flag) (mapping, flags []Flag) {
 		column := columns[line]
 		role := s.otherRoles(column)[choice]
 		contradicts := func(f Flag) bool { return column.isNamedBy(f) || slices.Contains(role.Replaces, f.Name) }
-		mapping, flags = slices.DeleteFunc(mapping, contradicts), slices.DeleteFunc(flags, contradicts)
+		mapping = append(slices.DeleteFunc(mapping, contradicts), column.Resets...)
+		flags = slices.DeleteFunc(flags, func(f Flag) bool { return contradicts(f) || slices.Contains(role.Extends, f.Name) })
 		for _, f := range role.Sets {
 			if f.Value == "" {
 				mapping = append(mapping, Flag{f.Name, column.Names[0]})

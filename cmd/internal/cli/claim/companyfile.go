@@ -54,7 +54,7 @@ func (r *run) readCompanyFile(provider string, request claimfile.Request) (claim
 	}
 	described := mapping.File[claimfile.File]{
 		Path: path, Owner: mapping.Owner{Kind: mapping.Claim, Party: func() (string, error) { return provider, nil }},
-		Read: read, Sum: request.Sum, IsSound: func(f claimfile.File) bool { return len(f.Problems) == 0 },
+		Read: read, Sum: request.Sum, IsSound: request.IsSound,
 	}
 	file, err := mapping.Read(r.c, importer.Describing(r.c, source, described, func(f claimfile.File) intervals.Summary { return f.Summary }))
 	importer.PrintProblems(r.c, file.Summary)

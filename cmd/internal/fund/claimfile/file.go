@@ -124,6 +124,17 @@ func (r Request) Sum(f File) string {
 	return text
 }
 
+// IsSound reports whether a file has no problems, and most of its counters do not fall. Otherwise its mapping may be wrong.
+func (r Request) IsSound(f File) bool {
+	falling := 0
+	for id, list := range f.Deliveries {
+		if r.Meters[id].falls(list) {
+			falling++
+		}
+	}
+	return len(f.Problems) == 0 && 2*falling <= len(f.Deliveries)
+}
+
 // falls reports whether a counter of a meter is below the one before it. [Meter.unitsOf] has nothing for that row.
 func (m Meter) falls(list []Delivery) bool {
 	counter := m.Start

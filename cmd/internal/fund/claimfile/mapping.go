@@ -52,7 +52,7 @@ func (r *reader) takeMapping(headers []string) (lines []doubt.Flag, err error) {
 	if lines, err = r.find(headers); err != nil || lines == nil {
 		return nil, err
 	}
-	mapping, err := portals.ParseMapping(lines)
+	mapping, err := portals.ParseMapping(portals.WithoutOverruled(lines, r.Options, headers))
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ var (
 	usedRole    = valueRole("energy", intervals.IntervalEnergy)
 	counterRole = valueRole("counter at the end", intervals.RegisterValue)
 	openingRole = doubt.Only("counter at the start", "opening-column")
-	addedRole   = doubt.Several("added to the values", "add-column")
+	addedRole   = doubt.Role{Words: "added to the values", Sets: []doubt.Flag{{Name: "add-column"}}, Extends: []string{"value-column", "add-column"}}
 	factorRole  = doubt.Only("factor", "factor-column")
 	dateRole    = doubt.Only("date", "time-column")
 	unitRole    = doubt.Only("unit", "unit-column")
@@ -134,6 +134,7 @@ func (s *sheet) roles() map[*column]string {
 	for _, d := range s.days {
 		give("values of a day", d.column)
 	}
+	give("part of the energy", s.parts...)
 	give(statusRole.Words, s.statuses...)
 	give(addedRole.Words, s.added...)
 	give(meterRole.Words, s.meter)
@@ -147,13 +148,14 @@ func (s *sheet) roles() map[*column]string {
 }
 
 // pinned returns the options with a flag for each role that the cells of the next sheet could change. A column with one
-// number in all rows stays open, because it has shown nothing yet.
+// number in all rows stays open, because it has shown nothing yet. So do a sum and its parts, which must agree again.
 func (s *sheet) pinned() intervals.Options {
 	o := s.Options
 	o.MeterColumn = s.meter.flag
 	if c := s.onlyValues(); c != nil {
 		o.Values = s.kind()
-		if s.days == nil && (!c.documented || c.kind == someEnergy) {
+		isOpen := !c.documented || c.kind == someEnergy
+		if isOpen && s.days == nil && s.parts == nil {
 			o.ValueColumn = c.flag
 		}
 	}
@@ -161,7 +163,9 @@ func (s *sheet) pinned() intervals.Options {
 		o.OpeningColumn = s.opening.flag
 	}
 	for _, c := range s.free(func(c *column) bool { return c.hasNumbers() && len(c.distinct()) > 1 && !c.documented }) {
-		o.IgnoredColumns = append(slices.Clip(o.IgnoredColumns), c.flag)
+		if !slices.Contains(s.parts, c) {
+			o.IgnoredColumns = append(slices.Clip(o.IgnoredColumns), c.flag)
+		}
 	}
 	return o
 }
@@ -237,7 +241,8 @@ func (s *sheet) checkConfirmed() error {
 			doubt.With("values", string(intervals.IntervalEnergy)), doubt.With("values", string(intervals.RegisterValue)))
 	}
 	if !s.Options.HasFlag("unit") && !s.statesUnit(c) && form.IsOutOfScale(own) {
-		return askUnit(fmt.Sprintf("the values of the column %s would be about %d Wh, and were %d Wh when the mapping was confirmed", c, own, form.Usual))
+		problem := fmt.Sprintf("the values of the column %s would be about %d Wh, and were %d Wh when the mapping was confirmed", c, own, form.Usual)
+		return doubt.Ask(problem, doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("unit", "mwh"))
 	}
 	return nil
 }
@@ -263,10 +268,6 @@ func (s *sheet) contradicts(form intervals.Form, c *column, own, other int64) bo
 	if other == 0 || own == other {
 		return false
 	}
-	distance := func(size int64) float64 {
-		ratio := float64(size+1) / float64(form.Usual+1)
-		return max(ratio, 1/ratio)
-	}
 	room := 1.0
 	if s.kind() == intervals.IntervalEnergy { // Counters that pass for energy are paid again, so a near miss is enough.
 		if form.IsExceededBy(own) {
@@ -274,7 +275,7 @@ func (s *sheet) contradicts(form intervals.Form, c *column, own, other int64) bo
 		}
 		room = 1.5
 	}
-	return form.Resembles(other) && distance(other) < room*distance(own) && s.areAllCounters(c)
+	return form.Resembles(other) && form.Distance(other) < room*form.Distance(own) && s.areAllCounters(c)
 }
 
 // areAllCounters reports whether no value of a column is below the cluster's register.

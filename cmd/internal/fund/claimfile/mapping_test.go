@@ -84,8 +84,65 @@ func TestAnUnknownQualifierIsAQuestion(t *testing.T) {
 		{"Meter,Consumption to date (kWh)|m-1,741.5", "", `asks: the word "date".*: 741.5 kWh.*: 41.5 kWh`},
 		{"Meter,Consumption (kWh since installation)|m-1,741.5", "", `asks: the word "since"`},
 		{"Meter,Consumption 2026 (kWh)|m-1,741.5", "", `asks: the word "2026"`},
+		{"Meter,Jahresverbrauch (kWh)|m-1,741.5", "", `asks: the word "jahresverbrauch"`},
+		{"Meter,Gesamtverbrauch (kWh)|m-1,741.5", "", `asks: .*: 741.5 kWh.*: 41.5 kWh`},
+		{"Meter,Verbrauch gesamt (kWh)|m-1,741.5", "", `asks: .*: 741.5 kWh.*: 41.5 kWh`},
+		{"Meter,Consumption Jan-Nov (kWh)|m-1,741.5", "", `asks: .*several months`},
+		{"Meter,Gesamtverbrauch (kWh)|m-1,41.5", "", "41.5 kWh"},
+		{"Meter,Stromverbrauch (kWh)|m-1,741.5", "", "741.5 kWh"},
+		{"Meter,Monatsverbrauch (kWh)|m-1,741.5", "", "741.5 kWh"},
+		{"Meter,Consommation mensuelle (kWh)|m-1,741.5", "", "741.5 kWh"},
+		{"Meter,Consumption 26 Oct - 25 Nov (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Monthly consumption (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Energy consumed in November (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Delivered (kWh),Year to date (kWh)|m-1,41.5,439.2", "", `41.5 kWh.*Not read.*Year to date`},
 	})
+}
+
+func TestAMappingStillComparesASumWithItsParts(t *testing.T) {
+	for _, sum := range []string{"Total", "Consumption"} {
+		titles := "Meter,Day (kWh),Night (kWh)," + sum + " (kWh)"
+		check(t, company().mapped(t, company(), titles+"|m-1,41.5,3,44.5|m-2,12.5,4,16.5"), []example{
+			{titles + "|m-1,40,3,43|m-2,12,5,17", "", "60 kWh"},
+			{titles + "|m-1,40,3,143|m-2,12,5,17", "", "asks"},
+		})
+	}
+}
+
+func TestFlagsWinOverAMapping(t *testing.T) {
+	const lines = "Meter,Consumption (kWh),Night (kWh)|m-1,41.5,5|m-2,12.5,7"
+	r := company().mapped(t, company(), lines, doubt.Flag{Name: "value-column", Value: "2"}, doubt.Flag{Name: "add-column", Value: "3"})
+	check(t, r, []example{
+		{lines, "", "66 kWh"},
+		{lines, "value-column=2;add-column=3", "66 kWh"},
+		{lines, "value-column=2", "54 kWh"},
+		{lines, "ignore-column=Night (kWh)", "54 kWh"},
+		{lines, "value-column=3", "12 kWh"},
+	})
+}
+
+func TestTheScreenAddsAColumnToThatOfAFlag(t *testing.T) {
+	path, r := save(t, "in.csv", "Meter,Consumption (kWh),Night (kWh)|m-1,41.5,5|m-2,12.5,7"), company()
+	flags := []doubt.Flag{{Name: "value-column", Value: "2"}}
+	file, err := readWith(path, r, flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	screen := doubt.Screen{Layout: file.Summary.Layouts[0]}
+	columns, _ := screen.Lines()
+	mapping, flags := screen.Changed(doubt.Reply{Changes: map[int]int{2: slices.Index(columns[2].Choices, addedRole.Words)}}, flags)
+	r.Options.Find = func([]string) ([]doubt.Flag, error) { return mapping, nil }
+	if file, err = readWith(path, r, flags); err != nil || r.Sum(file) != "66 kWh on 2 meters" {
+		t.Error(r.Sum(file), err)
+	}
+}
+
+func TestFallingCountersConfirmNoMapping(t *testing.T) {
+	r := company().counted("m-1", 700*kWh)
+	for value, want := range map[string]bool{"41.5": false, "741.5": true} {
+		file, err := readWith(save(t, "in.csv", "Meter,Matumizi (kWh)|m-1,"+value), r, []doubt.Flag{{Name: "values", Value: "register"}})
+		if err != nil || r.IsSound(file) != want {
+			t.Errorf("%s: want sound %v: %v", value, want, err)
+		}
+	}
 }

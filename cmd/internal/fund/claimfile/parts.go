@@ -97,7 +97,7 @@ func (s *sheet) explainParts() {
 	total := all[at]
 	parts := slices.Delete(all, at, at+1)
 	if s.share(func(i int) bool { return math.Abs(sumAt(parts, i)-total.at(i)) < noise }, total) == 1 {
-		total.kind = usedEnergy
+		total.kind, s.parts = usedEnergy, parts
 		for _, c := range parts {
 			c.kind = harmless
 		}
@@ -145,6 +145,7 @@ func (s *sheet) checkBesideEnergy() error {
 		return (c.mayHaveMore() || isPart && c.kind == unknownKind && c.mayHaveEnergy()) && !s.followsFromEnergy(c)
 	})
 	if len(rivals) == 0 || s.equals(s.used, func(i int) float64 { return sumAt(rivals, i) }, rivals...) {
+		s.parts = append(s.parts, rivals...)
 		return nil
 	}
 	return askValues(fmt.Sprintf("the columns %s and %s both have energy", s.used, rivals[0]), append([]*column{s.used}, rivals...))

@@ -108,6 +108,7 @@ func outcome(t testing.TB, path string, r Request, flags string) string {
 			if err := r.Options.Set(name, value); err != nil {
 				t.Fatal(err)
 			}
+			r.Options.Flags = append(slices.Clip(r.Options.Flags), name)
 		}
 	}
 	file, err := readPath(path, r)

@@ -17,6 +17,7 @@ type values struct {
 	used             *column   // the energy of the period
 	opening, closing *column   // the counters at its ends
 	added            []*column // to the energy, or else to the closing counter
+	parts            []*column // their sum proves the energy
 	factor           *column   // it multiplies them
 	includedFactor   *column   // the energy has it, and the counters do not
 	tariff           *column   // it tells the rows of a meter apart
@@ -287,7 +288,10 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 	if word := c.qualifier(); word != "" && s.opening == nil && c.namesEnergy() {
 		return false, doubt.Ask(fmt.Sprintf("the word %q leaves open whether the column %s has the energy of the month", word, c), interval, register)
 	}
-	if c.kind == usedEnergy && !s.isNearOpening(c) {
+	if c.spansMonths() && s.opening == nil {
+		return false, doubt.Ask(fmt.Sprintf("the title %s names several months", c), interval, register)
+	}
+	if c.kind == usedEnergy && !s.isNearOpening(c) && !s.mayBeRunningTotal(c) {
 		return false, nil
 	}
 	lower := s.lowerThan(c)
@@ -306,6 +310,11 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 		return false, nil
 	}
 	return false, doubt.Ask(fmt.Sprintf("the column %s may have the energy of the month, or counters", c), interval, register)
+}
+
+// mayBeRunningTotal reports whether a title names a total that no parts explain, and the values can be counters.
+func (s *sheet) mayBeRunningTotal(c *column) bool {
+	return c.meaning.Total && s.parts == nil && s.mayContinue(c)
 }
 
 // mayContinue reports whether a column can have counters, and would then give other units.

@@ -70,6 +70,12 @@ func (c filling) export(random *rand.Rand, title string, step time.Duration, usu
 	level := int64(usual) * int64(300+random.IntN(5000))
 	season := usual/2 + random.IntN(usual*3/2)
 	rows := 12 + random.IntN(90)
+	if step == 24*time.Hour && random.IntN(2) == 0 {
+		rows = 8
+	}
+	if step == 24*time.Hour && c.kind == "register" && random.IntN(2) == 0 {
+		level = 0 // a new meter
+	}
 	if c.kind == "daily" {
 		rows, level = int(72*time.Hour/step), 0
 	}
@@ -178,10 +184,31 @@ func TestAMappingYieldsToWhatTheFileStates(t *testing.T) {
 		}
 		return text
 	}
+	daily := func(values string) string {
+		text := "Time,Yield (kWh)\n"
+		for i, value := range strings.Fields(values) {
+			text += fmt.Sprintf("2026-06-%02d,%s\n", 1+i, value)
+		}
+		return text
+	}
+	typed := func(direction string) string {
+		return quarters("Time,Meter,Type,Value (kWh)", func(q int) string { return "a," + direction + "," + use(q) })
+	}
+	parts := func(part string) string {
+		return quarters("Time,Verbrauch (kWh),davon Pumpe (kWh)", func(q int) string { return use(q) + "," + part })
+	}
 	for name, c := range map[string]struct{ first, flag, next, want string }{
-		"a unit above": {quarters("Time,Value", use), "unit=kwh", "Unit: kW\n" + quarters("Time,Value", use), "asks: the mapping has kwh"},
-		"other steps":  {quarters("Time,Load (kW)", use), "interval=15m", "Time,Load (kW)\n2026-06-15 10:00,2\n2026-06-15 11:00,1\n", "load=3"},
-		"other dates":  {days("%02d/11/2026"), "dates=day-first", days("12/%02d/2026"), "asks: the mapping has dates day-first"},
+		"a unit above":             {quarters("Time,Value", use), "unit=kwh", "Unit: kW\n" + quarters("Time,Value", use), "asks: the mapping has kwh"},
+		"no unit above":            {"Unit: kW\n" + quarters("Time,Value", use), "labels=start", quarters("Time,Value", use), "asks: the confirmed file stated kw"},
+		"the same rows":            {typed("Import"), "labels=start", typed("Import"), "a=24"},
+		"other rows":               {typed("Import"), "labels=start", typed("Export"), "asks: the mapping is for rows of import"},
+		"a small part":             {parts("0.05"), "labels=start", parts("0.07"), "verbrauch=24"},
+		"a large part":             {parts("0.05"), "labels=start", parts("0.7"), `asks: the title "davon Pumpe (kWh)" names a part`},
+		"a week that rises":        {daily("9.1 4.2 12.3 8.4"), "labels=start", daily("5.4 13.8 27.2 34.4 37.1 54.4 63.2"), "asks: the mapping has the energy"},
+		"days that add up":         {daily("9.1 4.2 12.3 8.4"), "labels=start", daily("8.4 17.8 27.2"), "asks: the mapping has the energy"},
+		"days that rise by chance": {daily("9.1 4.2 12.3 8.4"), "labels=start", daily("7.4 8.8 11.2"), "yield=27.4"},
+		"other steps":              {quarters("Time,Load (kW)", use), "interval=15m", "Time,Load (kW)\n2026-06-15 10:00,2\n2026-06-15 11:00,1\n", "load=3"},
+		"other dates":              {days("%02d/11/2026"), "dates=day-first", days("12/%02d/2026"), "asks: the mapping has dates day-first"},
 	} {
 		if got := described(readMapped(t, c.next, confirm(t, c.first, c.flag))); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
@@ -199,8 +226,8 @@ func TestTitlesThatProveNothing(t *testing.T) {
 	const unknownUnit, power = "asks: the title", "asks: the column"
 	for title, want := range map[string]string{
 		"Mains (kWatts)": unknownUnit, "Mains kWatts": unknownUnit, "Usage (pulses)": unknownUnit, "Energy (0.1 kWh)": unknownUnit, "Usage [x10]": unknownUnit,
-		"Usage in hWh": unknownUnit,
-		"Demand":       power, "Active power": power,
+		"Usage in hWh": unknownUnit, "shed_kwatts": unknownUnit, "Energy MJ": unknownUnit,
+		"Demand": power, "Active power": power,
 		"Mains (kW)": "mains=6", "Usage (actual)": "usage--actual-=24", "Usage (kWh/15 min)": "usage--kwh-15-min-=24",
 	} {
 		if got := described(readMapped(t, quarters("Time,"+title, use), nil)); !strings.HasPrefix(got, want) {
@@ -222,6 +249,11 @@ func TestFilesOfEarlierReleasesNeedNoAnswer(t *testing.T) {
 	phases := quarters("Time,Serial,Diverter (L1) (kWh),Diverter (L2) (kWh)", func(q int) string { return "c4," + use(q) + "," + use(q/2) })
 	if got := described(readMapped(t, phases, nil)); got != "c4=24 c4-diverter--l2-=24" {
 		t.Errorf("two phases: %s", got)
+	}
+	for _, title := range []string{"Consumption (Smith)", "Solar Power"} {
+		if got := described(readMapped(t, "Unit: kWh\n"+quarters("Time,"+title, use), nil)); !strings.HasSuffix(got, "=24") {
+			t.Errorf("%s below its unit: %s", title, got)
+		}
 	}
 	steady := quarters("Start,Energy (kWh)", func(q int) string { return "6" + use(q) })
 	if got := described(readMapped(t, steady, nil)); got != "energy=5784" {
@@ -253,5 +285,50 @@ func TestAWorkbookIsParsedOnce(t *testing.T) {
 	got := described(file.Read(Auto, intervals.Options{TZ: time.UTC, Sheets: []string{"Days"}}))
 	if got != "kwh=2.25" || file.unpacker.copied != parsed {
 		t.Errorf("%s, after parsing %d more bytes", got, file.unpacker.copied-parsed)
+	}
+}
+
+func TestOneNewRegisterAmongIntervalsIsAQuestion(t *testing.T) {
+	export := func(third func(hour int) string) string {
+		text := "Meter,Time,Usage (kWh)\n"
+		for hour := range 72 {
+			at := fmt.Sprintf("2026-06-%02d %02d:00", 1+hour/24, hour%24)
+			text += fmt.Sprintf("a,%[1]s,%[2]s\nb,%[1]s,%[3]s\nc,%[1]s,%[4]s\n", at, use(hour), use(hour+1), third(hour))
+		}
+		return text
+	}
+	next := export(func(hour int) string { return fmt.Sprintf("%.2f", 0.27*float64(hour)) })
+	for _, mapping := range [][]doubt.Flag{nil, confirm(t, export(func(hour int) string { return use(hour / 2) }))} {
+		if got := described(readMapped(t, next, mapping)); !strings.HasPrefix(got, `asks: the values of meter "c" never fall`) {
+			t.Error(got)
+		}
+	}
+}
+
+func TestAFlagReadsAColumnThatTheMappingIgnores(t *testing.T) {
+	text := quarters("Time,Roof (kWh),Barn (kWh)", func(q int) string { return use(q) + "," + use(q/2) })
+	if got := described(readMapped(t, text, confirm(t, text, "ignore-column=Barn (kWh)"), "energy-column=3")); got != "barn=24 roof=24" {
+		t.Error(got)
+	}
+}
+
+func TestTheScreenChangesADirectionBothWays(t *testing.T) {
+	for _, title := range []string{"Usage (kWh)", "Export (kWh)"} {
+		text := quarters("Time,"+title, use)
+		var mapping []doubt.Flag
+		want := ""
+		for range 3 {
+			file, err := readMapped(t, text, mapping)
+			if err != nil {
+				t.Fatal(err)
+			}
+			screen := doubt.Screen{Layout: file.Summary.Layouts[0]}
+			columns, _ := screen.Lines()
+			if want != "" && columns[1].Value != want {
+				t.Fatalf("%s is %s, want %s", title, columns[1].Value, want)
+			}
+			want = columns[1].Choices[0] // the other direction
+			mapping, _ = screen.Changed(doubt.Reply{Changes: map[int]int{1: 0}}, nil)
+		}
 	}
 }

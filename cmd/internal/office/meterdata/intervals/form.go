@@ -17,9 +17,11 @@ type Form struct {
 	Unit      Unit
 	Negative  Negative
 	Direction Direction
-	Opening   int    // the number of the column with the readings at the start, or 0
-	Naming    Naming // of its meters
-	Usual     int64  // the size of its values: W for an export, and Wh for a sheet
+	Rows      Direction // that all rows stated, in a column of types
+	IsPart    bool      // it was not read, because another column includes it
+	Opening   int       // the number of the column with the readings at the start, or 0
+	Naming    Naming    // of its meters
+	Usual     int64     // the size of its values: W for an export, and Wh for a sheet
 }
 
 // NoEnergy is the kind of a column whose numbers do not count.
@@ -51,6 +53,12 @@ func (f Form) IsExceededBy(size int64) bool { return size/nearFactor > f.Usual }
 
 const nearFactor = 5
 
+// Distance returns the factor between some size and the confirmed one, in either direction.
+func (f Form) Distance(size int64) float64 {
+	ratio := float64(size+1) / float64(f.Usual+1)
+	return max(ratio, 1/ratio)
+}
+
 // Line returns the form as a line of a mapping.
 func (f Form) Line() doubt.Flag {
 	var words []string
@@ -60,11 +68,13 @@ func (f Form) Line() doubt.Flag {
 		{"unit", string(f.Unit)},
 		{"negative", string(f.Negative)},
 		{"direction", string(f.Direction)},
+		{"rows", string(f.Rows)},
+		{"part", strconv.FormatBool(f.IsPart)},
 		{"opening", strconv.Itoa(f.Opening)},
 		{"naming", string(f.Naming)},
 		{"usual", strconv.FormatInt(f.Usual, 10)},
 	} {
-		if name, value := field[0], field[1]; value != "" && value != "0" {
+		if name, value := field[0], field[1]; !slices.Contains([]string{"", "0", "false"}, value) {
 			words = append(words, name+"="+value)
 		}
 	}
@@ -92,6 +102,10 @@ func ParseForm(text string) (f Form, err error) {
 			f.Unit = Unit(value)
 		case "direction":
 			f.Direction = Direction(value)
+		case "rows":
+			f.Rows = Direction(value)
+		case "part":
+			f.IsPart, err = strconv.ParseBool(value)
 		case "naming":
 			f.Naming = Naming(value)
 		default:

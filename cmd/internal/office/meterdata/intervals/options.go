@@ -183,6 +183,8 @@ type Options struct {
 	IDs   []string
 	// Flags are the names of the settings that a person has given for this file. No value questions them.
 	Flags []string
+	// IsConfirmed says that the user has named a format which holds for any headers.
+	IsConfirmed bool
 
 	Limit Limit
 

@@ -20,12 +20,15 @@ var neutral = topicOf(`from to the in into of and per for by on at with my our y
 	fra til av fran och i z ze do od przed po bilans- godzin- active activ- activa attiv- actief aktiv- wirk- czynn- act aktywn- main- mains ac gross brutto hour- hourly quarter- daily real actual gemessen- measured wolumen- energii elektrycznej
 	sieci siec red rede rete reseau nettet natet net nett da na della dalla rete id no nr raw value- s`)
 
+// vocabulary has the topics of energy and its flows.
+var vocabulary = []topic{topicImport, topicExport, topicDelivery, topicProduction, topicEnergy, topicRegister, topicNet, topicMeter, topicTotal, topicDaily, topicUnit}
+
 // isForeign reports whether a name has a word that the reader does not know. It may be that of a
 // room or a device, or change the meaning of the others.
 func (l label) isForeign() bool {
 	return slices.ContainsFunc(l.words, func(word string) bool {
 		known := isSeries(word) || isYear(word) || neutral.has(word) || units[word].kind != noUnit
-		for _, t := range []topic{topicImport, topicExport, topicDelivery, topicProduction, topicEnergy, topicRegister, topicNet, topicMeter, topicTotal, topicDaily, topicUnit} {
+		for _, t := range vocabulary {
 			known = known || t.has(word)
 		}
 		return !known

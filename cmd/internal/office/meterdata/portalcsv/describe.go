@@ -39,11 +39,15 @@ func (c *collector) layoutOf(t *table, all []*column, given intervals.Options, g
 	d.IsKnown = !slices.ContainsFunc(d.Headers, func(title string) bool { return !slices.Contains(manualTitles, cell.Fold(title)) })
 	roles := c.screenRolesOf()
 	for _, column := range all {
-		d.Columns = append(d.Columns, doubt.Column{
+		shown := doubt.Column{
 			Title: cmp.Or(column.name, "column "+strconv.Itoa(column.number)), Names: []string{column.ref(), strconv.Itoa(column.number)},
 			Samples: doubt.Samples(len(t.sample), func(row int) string { return cellAt(t.sample[row], column.number-1) }),
 			Role:    cmp.Or(roles[column], ignoredRole.Words),
-		})
+		}
+		if shown.Role == exportRole.Words {
+			shown.Resets = []doubt.Flag{intervals.Form{Column: column.number}.Line()}
+		}
+		d.Columns = append(d.Columns, shown)
 	}
 	l := c.layout
 	d.Mapping, d.Unsaved = portals.NewMapping(l.pinned(given), *c.b.Summary(), len(l.ids) > 0 || l.meter != "")
@@ -110,6 +114,7 @@ func (l *layout) pinned(o intervals.Options) intervals.Options {
 // forms returns the form of each column with numbers that matter.
 func (c *collector) forms(groups []*group) (list []intervals.Form) {
 	l := c.layout
+	rows := l.rowsDirection()
 	counts := map[int]bool{}
 	byColumn := map[int][]*group{}
 	for _, g := range groups {
@@ -127,12 +132,14 @@ func (c *collector) forms(groups []*group) (list []intervals.Form) {
 		if own := byColumn[i]; len(own) == 1 && !own[0].figures.IsZero() { // Rows of several types have no one form.
 			g := own[0]
 			f.Values, f.Unit, f.Negative, f.Usual = g.kind, cmp.Or(g.unit.name, intervals.KWh), g.negative, g.size(g.kind)
+			f.Rows = rows
 		}
 		list = append(list, f)
 	}
 	for i, column := range l.columns {
 		if !counts[i] && !l.isUsed(i) && column.hasNumbers() && !column.isIdle() {
-			list = append(list, intervals.Form{Column: column.number, Values: intervals.NoEnergy})
+			isPart := slices.ContainsFunc(c.shares, func(s share) bool { return s.column == i })
+			list = append(list, intervals.Form{Column: column.number, Values: intervals.NoEnergy, IsPart: isPart})
 		}
 	}
 	return list

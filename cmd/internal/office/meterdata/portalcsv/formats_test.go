@@ -29,6 +29,7 @@ func TestFormats(t *testing.T) {
 		{"eww-wels-netztarif.csv", "eww-wels-netztarif", "", "netztarif-n-gem-d11--1-1-1.9.0-p.01- import 1.4"},
 		{"fronius-solarweb.csv", "fronius", "Europe/Vienna", "energie-ins-netz-eingespeist export 27.45693; energie-vom-netz-bezogen import 9.89745; pv-produktion  36.47538"},
 		{"home-assistant-energy.csv", "home-assistant", "", "sensor.grid_export export 14.444; sensor.grid_import import 17.075; sensor.pv_energy  15.963"},
+		{"home-assistant-energy.csv", "home-assistant-energy", "", "sensor.grid_export export 14.444; sensor.grid_import import 17.075; sensor.pv_energy  15.963"},
 		{"home-assistant-history.csv", "home-assistant", "", "sensor.electricity_meter_export export 32.104; sensor.electricity_meter_import import 24.52"},
 		{"liander.csv", "liander", "", "m-871000000000000001 import 17.8; m-871000000000000001-usage2 import 38.7"},
 		{"octopus.csv", "octopus", "", "consumption import 42.148"},

@@ -150,6 +150,9 @@ func (f *family) hasScaleOf(g *group) bool {
 // otherScale is the ratio at which two columns no longer resemble each other.
 const otherScale = 10
 
+// manySteps is the number of steps in one direction that chance does not explain.
+const manySteps = 10
+
 // decideKind decides the kind of a group's values, or returns a question.
 func (c *collector) decideKind(g *group) error {
 	given := cmp.Or(c.b.Options().Values, c.confirmedKind(g))
@@ -204,6 +207,9 @@ func (c *collector) checkMeters(g *group) error {
 		if f.Values > 1 && f.Creeps() && f.Lowest > level {
 			still, level = s, f.Lowest
 		}
+		if f.Rises >= manySteps && f.Span >= dayMs && f.Highest > level { // A new register begins as low as the intervals.
+			still, level = s, f.Highest
+		}
 	}
 	if still == nil {
 		return nil
@@ -241,7 +247,6 @@ func (c *collector) noteFlatRate(groups []*group) {
 
 // isSteady reports whether values that hardly move fall about as often as they rise, which no register does.
 func (g *group) isSteady() bool {
-	const manySteps = 10
 	f := g.figures
 	return !g.label.isRegister() && min(f.Rises, f.Falls) >= manySteps && max(f.Rises, f.Falls) < 2*min(f.Rises, f.Falls)
 }

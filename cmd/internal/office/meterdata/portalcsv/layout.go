@@ -48,6 +48,7 @@ type layout struct {
 	meter        string // its number above the header, if no column names it
 	categories   []int  // they may distinguish several registers of a meter
 	units        []int  // their texts are units
+	hasUnitLabel bool   // a line above the header is such as "Unit: kWh"
 	strangeUnits int    // it is called Unit, and has none
 	typed        int    // its texts name units among other words
 	quality      int
@@ -116,7 +117,9 @@ func findLayout(columns []*column, t *table, o intervals.Options) (*layout, erro
 	if len(o.MeterColumns) == 0 {
 		l.meter = meterAbove(t.before)
 	}
-	return l, l.findValues(o, unitAbove(t.before))
+	above, hasLabel := unitAbove(t.before)
+	l.hasUnitLabel = hasLabel
+	return l, l.findValues(o, above)
 }
 
 // checkOptions rejects options that exclude each other.

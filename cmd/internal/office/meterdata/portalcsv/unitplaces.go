@@ -35,7 +35,7 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	case o.Unit != "" && v.unit.name != given.name:
 		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
 			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
-	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(*v):
+	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(*v, len(above) > 0 || o.IsConfirmed):
 		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
 		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	case hasOwn:
@@ -45,7 +45,7 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 			doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("meter-column", strange.ref()))
 	case len(above) > 1:
 		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
-	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower() && (len(above) == 0 || above[0].kind != powerUnit):
+	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower() && !l.isUnitOfPower(above):
 		return askUnit("the column %q has power, but no unit", l.names[v.index])
 	case len(above) == 1:
 		v.unit, v.assumed = above[0], true
@@ -55,20 +55,26 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	return nil
 }
 
+// isUnitOfPower reports whether the unit above the header holds for a column of power. That of a heading such as
+// "Energy report (kWh)" may be for other columns.
+func (l *layout) isUnitOfPower(above []unit) bool {
+	return len(above) == 1 && (above[0].kind == powerUnit || l.hasUnitLabel)
+}
+
 var (
 	// unitPlace matches a short text at the end of a title, in brackets or after a comma.
 	unitPlace = lazyregexp.New(`[(\[,] ?([^()\[\],]{1,16})[)\]]?$`)
 	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
 	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
-	// powerLike matches a word such as kWatts, kWp or hWh.
-	powerLike = lazyregexp.New(`\b[kKM]W\pL|\b[a-z]{1,2}Wh\b|\b(?i:kilo|mega|[km]watt)`)
+	// powerLike matches a word such as kWatts, kWp, hWh or MJ.
+	powerLike = lazyregexp.New(`(\b|_)([kKM]W\pL|([a-z]{1,2}Wh|[kMG]J)\b|(?i:kilo|mega|[km]watt))`)
 	// scaled matches a factor, alone or beside a unit: x10, 0.1 kWh, Wh/10.
 	scaled = lazyregexp.New(`^[x×*] ?[0-9]|^(0[.,]0*1|10+) ?[km]?wh?$|wh? ?[x×*/] ?(0[.,]0*1|10+)$`)
 )
 
 // hasUnknownUnit reports whether a title may state a unit that is not understood. Any unknown word in the usual place
-// may, unless such words tell the columns apart.
-func (l *layout) hasUnknownUnit(v valueColumn) bool {
+// may, unless the unit is settled elsewhere or such words tell the columns apart.
+func (l *layout) hasUnknownUnit(v valueColumn, isSettled bool) bool {
 	title := l.names[v.index]
 	place := placeOfUnit(title)
 	switch {
@@ -82,6 +88,8 @@ func (l *layout) hasUnknownUnit(v valueColumn) bool {
 		return false
 	case unitLike.MatchString(place):
 		return true
+	case isSettled, l.columns[v.index].isConfirmedEnergy():
+		return false
 	case !newLabel(place).isForeign() || !strings.ContainsAny(title, ")]"):
 		return false
 	}
@@ -154,7 +162,7 @@ func (l label) isPower() bool {
 
 // unitAbove returns the units that the lines above the header name: after a label as in
 // "UOM: kWh", in a small table with the column "Unit", or else in a title such as "Load in kW".
-func unitAbove(before []record) (titles []unit) {
+func unitAbove(before []record) (titles []unit, hasLabel bool) {
 	for row, r := range before {
 		for i, text := range r.cells {
 			name, value, joined := strings.Cut(text, ":")
@@ -165,7 +173,7 @@ func unitAbove(before []record) (titles []unit) {
 			if newLabel(name).is(topicUnit) {
 				for _, text := range []string{value, beside, below} {
 					if u := unitOf(text); u.kind == energyUnit || u.kind == powerUnit {
-						return []unit{u}
+						return []unit{u}, true
 					}
 				}
 			}
@@ -174,7 +182,7 @@ func unitAbove(before []record) (titles []unit) {
 			}
 		}
 	}
-	return titles
+	return titles, false
 }
 
 var (

@@ -146,6 +146,7 @@ type Meaning struct {
 	Export           bool
 	Money, Other     bool // no energy
 	Power            bool // without a unit
+	Total            bool // it names a sum
 }
 
 // MeaningOf returns the meaning of a title.
@@ -156,7 +157,7 @@ func MeaningOf(title string) Meaning {
 	}
 	m := Meaning{
 		Words: l.words, Meter: l.is(topicMeter), Quality: l.is(topicQuality), Opening: l.is(openingWords), Closing: l.is(closingWords),
-		Register: l.is(topicRegister), Usage: l.is(topicImport), Energy: l.is(topicEnergy), Export: l.is(topicExport),
+		Register: l.is(topicRegister), Usage: l.is(topicImport), Energy: l.is(topicEnergy), Export: l.is(topicExport), Total: l.is(topicTotal),
 		Money: u.reason == money || u.kind != energyUnit && l.is(topicCost),
 		Power: u.kind == noUnit && (l.isPower() || powerLike.MatchString(title)),
 		Other: u.kind == otherUnit || u.kind == powerUnit || l.is(topicGas),
@@ -170,5 +171,12 @@ func MeaningOf(title string) Meaning {
 // WordsOf returns [Meaning.Words] alone, which is much cheaper.
 func WordsOf(text string) []string { return newLabel(text).words }
 
-// IsKnownWord reports whether the vocabulary of energy, flows and tariffs has a word.
-func IsKnownWord(word string) bool { return !label{words: []string{word}}.isForeign() }
+// IsKnownWord reports whether the vocabulary of energy, flows and tariffs has a word. It must have the beginning of
+// a compound, which qualifies the rest: Jahresverbrauch is the use of a year.
+func IsKnownWord(word string) bool {
+	if isSeries(word) || neutral.has(word) || units[word].kind != noUnit {
+		return true
+	}
+	begins := func(t term) bool { return strings.HasPrefix(word, t.text) && t.matches(word) }
+	return slices.ContainsFunc(vocabulary, func(t topic) bool { return slices.ContainsFunc(t, begins) })
+}

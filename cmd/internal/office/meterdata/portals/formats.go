@@ -72,10 +72,13 @@ func (f Format) Answers() intervals.Options {
 	return answers
 }
 
+// IsGeneric reports whether no headers identify the format, so that it applies only by its name.
+func (f Format) IsGeneric() bool { return len(f.columns) == 0 }
+
 // Recognize returns the format whose columns a header has. Its names must be in lower case and without accents.
 func Recognize(header []string) (Format, bool) {
 	at := slices.IndexFunc(formats, func(f Format) bool {
-		return len(f.columns) > 0 && !slices.ContainsFunc(f.columns, func(pattern string) bool {
+		return !f.IsGeneric() && !slices.ContainsFunc(f.columns, func(pattern string) bool {
 			return !slices.ContainsFunc(header, func(name string) bool {
 				matches, _ := path.Match(pattern, name) // a test matches all patterns
 				return matches

@@ -22,6 +22,27 @@ func ParseMapping(lines []doubt.Flag) (intervals.Options, error) {
 	return f.Answers(), err
 }
 
+// WithoutOverruled removes the lines of a mapping that the flags for this file contradict.
+func WithoutOverruled(lines []doubt.Flag, o intervals.Options, headers []string) []doubt.Flag {
+	title := func(column string) string { return strings.ToLower(titleOf(column, headers)) }
+	flagged := map[string][]string{} // the flags that name a column, by its title
+	for _, f := range (Format{answers: o}).lines() {
+		if f.NamesColumn() && o.HasFlag(f.Name) {
+			flagged[title(f.Value)] = append(flagged[title(f.Value)], f.Name)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(lines), func(line doubt.Flag) bool {
+		switch {
+		case !line.NamesColumn(), line.Name == "energy-column": // The reader lets these yield to any other role.
+			return false
+		case line.Name == "add-column" && o.HasFlag("value-column"):
+			return true
+		}
+		roles := flagged[title(line.Value)]
+		return len(roles) > 0 && !slices.Contains(roles, line.Name)
+	})
+}
+
 // forOneFile are the settings that leave out energy, or that concern the times or counters of one file.
 var forOneFile = []string{"start", "interval", "meter", "other-months", "unusable-rows", "count-from"}
 
