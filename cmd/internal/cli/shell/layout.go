@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 )
 
@@ -18,7 +19,7 @@ func ShowLayout(c *cli.Context, s doubt.Screen) doubt.Reply {
 	}
 	columns, assumed := s.Lines()
 	lines := append(columns, assumed...)
-	PrintVerbatim(c, layoutText(s))
+	PrintVerbatim(c, layoutText(s, terminal.WidthOf(c.App.ErrWriter)))
 	for {
 		PrintVerbatim(c, "Type yes to accept and remember this, a number to change its line, or anything else to stop: ")
 		said, err := awaitAnswer(c.Context, c.App.Reader)
@@ -42,19 +43,33 @@ func ShowLayout(c *cli.Context, s doubt.Screen) doubt.Reply {
 	}
 }
 
-func layoutText(s doubt.Screen) string {
-	const titleWidth, sampleWidth = 40, 22
-	columns, assumed := s.Lines()
+const titleWidth, sampleWidth = 40, 22
+
+// columnsText returns a row for each column. If the terminal is too narrow for that, the samples stand below it.
+func columnsText(columns []doubt.Line, width terminal.Width) string {
 	rows := [][]string{{"", "", "column", "role", "samples"}}
 	for i, line := range columns {
 		samples := words.Each(line.Samples, func(text string) string { return words.Cut(text, sampleWidth) })
 		rows = append(rows, []string{"", strconv.Itoa(i + 1), words.Cut(line.Subject, titleWidth), line.Value, strings.Join(samples, " | ")})
 	}
-	text := fmt.Sprintf("\nCheck how %s is read:\n%s", words.Line(s.File), words.Columns(rows, 1))
+	if table := words.Columns(rows, 1); width.Fits(table) {
+		return table
+	}
+	var text strings.Builder
+	for _, row := range rows[1:] {
+		number, title, role, samples := row[1], row[2], row[3], row[4]
+		fmt.Fprintf(&text, "%3s  %s: %s\n       %s\n", number, title, role, samples)
+	}
+	return text.String()
+}
+
+func layoutText(s doubt.Screen, width terminal.Width) string {
+	columns, assumed := s.Lines()
+	text := fmt.Sprintf("\nCheck how %s is read:\n%s", words.Line(s.File), columnsText(columns, width))
 	if further := s.FurtherColumns(); further != "" {
 		text += "  " + further + "\n"
 	}
-	rows = nil
+	var rows [][]string
 	for i, line := range assumed {
 		number := ""
 		if len(line.Choices) > 0 {
