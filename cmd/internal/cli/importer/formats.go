@@ -75,13 +75,13 @@ func (s *Source) chooseFormat(name string) error {
 		return nil
 	}
 	text, err := settings.ReadFormat(name)
-	s.named = mapping.Format{Name: name, Text: text}
 	if errors.Is(err, fs.ErrNotExist) {
 		shipped := portals.Formats()
 		at := slices.IndexFunc(shipped, func(f portals.Format) bool { return f.Name == name })
 		if at < 0 {
 			return fmt.Errorf("%w, or a name that tallyvault energy formats lists", unknown)
 		}
+		s.named = mapping.Format{Name: name, FitsAnyHeaders: shipped[at].IsGeneric()}
 		s.saved = shipped[at].Answers()
 		return nil
 	}
@@ -89,7 +89,7 @@ func (s *Source) chooseFormat(name string) error {
 		return err
 	}
 	f, err := portals.ParseFormat(name, text)
-	s.saved = f.Answers()
+	s.named, s.saved = mapping.SavedFormat(name, text), f.Answers()
 	return err
 }
 

@@ -61,7 +61,7 @@ func flagValues(c *cli.Context, setting intervals.Setting) []string {
 
 // Options returns the options of some flags on top of the named format.
 func (s Source) Options(flags []doubt.Flag, find doubt.Finder) (intervals.Options, error) {
-	o := intervals.Options{Find: find}
+	o := intervals.Options{Find: find, IsConfirmed: s.named.FitsAnyHeaders}
 	for _, f := range flags {
 		if err := o.Set(f.Name, f.Value); err != nil {
 			return o, fmt.Errorf("--%s: %w", f.Name, err)

@@ -144,6 +144,7 @@ func remove(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	noteCopies(c, id)
 	if err := settings.RemoveMapping(id); err != nil {
 		return fmt.Errorf("removing the mapping: %w", err)
 	}

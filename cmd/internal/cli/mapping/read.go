@@ -43,6 +43,15 @@ type File[T any] struct {
 type Format struct {
 	Name string
 	Text string // of a saved one
+
+	// FitsAnyHeaders marks a format that has no headers to compare, so that its name confirms a layout.
+	FitsAnyHeaders bool
+}
+
+// SavedFormat returns a format that the user has saved. Those of earlier releases have no mapping, and thus no headers.
+func SavedFormat(name, text string) Format {
+	mappings, _ := settings.MappingsIn(text) // Read reports a corrupt one
+	return Format{Name: name, Text: text, FitsAnyHeaders: len(mappings) == 0}
 }
 
 // An attempt is one reading of a file.
@@ -172,10 +181,9 @@ func (s session[T]) keyAfter(flags []doubt.Flag, further ...doubt.Flag) (key str
 	return key
 }
 
-// isConfirmed reports whether a layout needs nobody's look. A format without mappings is shipped, or an earlier release
-// has saved it, so its name is enough.
+// isConfirmed reports whether a layout needs nobody's look.
 func (s session[T]) isConfirmed(a attempt[T], l doubt.Layout) bool {
-	return l.IsKnown || a.found[keyOf(l)] != nil || s.Format.Name != "" && len(s.shelf.named) == 0
+	return l.IsKnown || a.found[keyOf(l)] != nil || s.Format.FitsAnyHeaders
 }
 
 // needsScreen reports whether a person looks at a layout. After a question she does, because she has not seen its sums yet.

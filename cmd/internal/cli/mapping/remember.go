@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
@@ -72,7 +74,7 @@ func (s session[T]) checkConfirmed(a attempt[T]) error {
 	}
 	advice := "Confirm it once at a terminal"
 	if shell.HasFlag(s.c.Command, s.SaveFlag) {
-		advice += ", or check the sums and add --" + s.SaveFlag + " NAME"
+		advice += ", or check the sums and run it once with --" + s.SaveFlag + " NAME"
 	}
 	if s.c.Bool(requireFlag) {
 		refusal := fmt.Errorf("%w, and --%s is set", ErrUnconfirmed, requireFlag)
@@ -134,7 +136,9 @@ func (s session[T]) save(l doubt.Layout) error {
 	if err != nil {
 		return err
 	}
-	if s.saves() {
+	if !s.saves() {
+		noteCopies(s.c, m.ID())
+	} else {
 		m.SavedAs = namesOf(m, s.c.String(s.SaveFlag))
 	}
 	if err := settings.WriteMapping(m); err != nil {
@@ -149,6 +153,17 @@ func (s session[T]) save(l doubt.Layout) error {
 		shell.PrintMessage(s.c, "Not in the mapping, because it may not hold for the next file: %s\n", doubt.Typed(l.Unsaved))
 	}
 	return nil
+}
+
+// noteCopies names the saved formats that keep their copy of a mapping when it is replaced or removed.
+func noteCopies(c *cli.Context, id string) {
+	old, err := settings.ReadMapping(id)
+	if err != nil {
+		return // there is none, or it is corrupt
+	}
+	for _, name := range old.SavedAs {
+		shell.PrintMessage(c, "note: the format %s keeps the old mapping. Save it again if a script names it.\n", phrase.Quote(name))
+	}
 }
 
 // sizes matches the only part of a mapping that differs between two files of one kind.

@@ -138,7 +138,7 @@ func namedBankFormat(name string) (o bankstatement.Options, format mapping.Forma
 	if o, err = bankstatement.ParseAnswers(format.Text); err != nil {
 		return o, format, fmt.Errorf("the bank format %s: %w", name, err)
 	}
-	return o, format, nil
+	return o, mapping.SavedFormat(name, format.Text), nil
 }
 
 // saveBankFormat saves how a table was read, for the next file of the same bank.

@@ -5,9 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -70,10 +68,10 @@ func MappingIDs(prefix string) (ids []string, err error) {
 	if err != nil {
 		return nil, nil //nolint:nilerr // Without a configuration directory, nothing is saved.
 	}
-	files, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+	if _, err := os.Stat(dir); err != nil {
+		return nil, nil //nolint:nilerr // A service may have no access to its home, and saves nothing there.
 	}
+	files, err := os.ReadDir(dir)
 	for _, file := range files {
 		if id, is := strings.CutSuffix(file.Name(), ".json"); is && strings.HasPrefix(id, prefix) {
 			ids = append(ids, id)
