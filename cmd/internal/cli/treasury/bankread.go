@@ -75,6 +75,10 @@ func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstate
 	if _, err := o.With(given); err != nil {
 		return s, shell.Usage("%v", err)
 	}
+	file, err := bankstatement.Open(shell.Files(c), path)
+	if err != nil {
+		return s, err
+	}
 	s, err = mapping.Read(c, mapping.File[bankstatement.Statement]{
 		Path: path, Owner: mapping.Owner{Kind: mapping.Bank, Account: o.Account}, Format: format, Flags: given,
 		Read: func(flags []doubt.Flag, find doubt.Finder) (s bankstatement.Statement, _ []doubt.Layout, err error) {
@@ -83,8 +87,10 @@ func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstate
 				return s, nil, err
 			}
 			answered.Find = find
-			s, err = bankstatement.Read(shell.Files(c), path, answered)
-			return s, s.Layouts, err
+			if s, err = bankstatement.Read(file, answered); err != nil {
+				return s, nil, fmt.Errorf("%s: %w", path, err)
+			}
+			return s, s.Layouts, nil
 		},
 		Sum:      func(s bankstatement.Statement) string { return s.Sums(money) },
 		IsSound:  func(s bankstatement.Statement) bool { return s.Check() == nil },

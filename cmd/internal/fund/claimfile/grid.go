@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/cell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/portalcsv"
@@ -45,7 +44,7 @@ func (r *reader) readGrid() (*grid, error) {
 	if !isTable || info.Size() > sheetBytes {
 		return nil, errNoSheet
 	}
-	content, err := userfiles.Read(r.source.Store, r.source.Name, sheetBytes)
+	content, err := r.source.Whole(sheetBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -80,12 +79,12 @@ func (r *reader) readGrid() (*grid, error) {
 }
 
 // readTable returns the sheet with the documented title of meters, or else that with registered meters.
-func (r *reader) readTable(content []byte) (table.Table, error) {
+func (r *reader) readTable(content *table.File) (table.Table, error) {
 	isChosen := func(sheet string) bool {
 		matches := func(pattern string) bool { return meterdata.MatchesSheet(pattern, sheet) }
 		return len(r.Options.Sheets) == 0 || slices.ContainsFunc(r.Options.Sheets, matches)
 	}
-	t, err := table.ReadChosen(content, isChosen, r.titlesIn, r.metersIn)
+	t, err := content.ReadChosen(isChosen, r.titlesIn, r.metersIn)
 	if kind, is := errors.AsType[table.KindError](err); is && isPacked(kind.Kind) || errors.Is(err, table.ErrTooLarge) {
 		return t, errNoSheet
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
 // File is a file or an archive that can be read with several options. Each sheet of a workbook is parsed only once.
@@ -18,6 +19,7 @@ type File struct {
 	file     userfiles.File
 	opened   fs.FileInfo
 	unpacker unpacker
+	whole    *table.File
 }
 
 // Read reads the file. The summary names the format of its content. It fails if the file has changed since the first
@@ -43,6 +45,18 @@ func (f *File) Read(format Format, o intervals.Options) (intervals.File, error) 
 	built, err := b.Build()
 	built.Summary.Format = string(format)
 	return built, err
+}
+
+// Whole returns the file for a reader that needs all rows in memory. The first call reads it, up to a number of bytes.
+func (f *File) Whole(limit int) (*table.File, error) {
+	if f.whole == nil {
+		content, err := userfiles.Read(f.Store, f.Name, limit)
+		if err != nil {
+			return nil, err
+		}
+		f.whole = &table.File{Content: content}
+	}
+	return f.whole, nil
 }
 
 // open opens the file at the first call. It checks the kind before, because opening a pipe without a writer blocks forever.

@@ -35,15 +35,20 @@ type Table struct {
 // Read reads a text or workbook. The separator is the one with which the first rows have the highest score. There are
 // no rows if that is zero. Only one sheet of a workbook may have a score.
 func Read(file []byte, score func(Row) int) (Table, error) {
-	return ReadChosen(file, func(string) bool { return true }, score)
+	return (&File{Content: file}).Read(score)
+}
+
+// Read is like the function [Read]. Each call returns rows of its own.
+func (f *File) Read(score func(Row) int) (Table, error) {
+	return f.ReadChosen(func(string) bool { return true }, score)
 }
 
 // ReadChosen is like [Read], and looks only at the chosen sheets of a workbook. A further score applies if those
 // before it find no rows.
-func ReadChosen(file []byte, isChosen func(sheet string) bool, scores ...func(Row) int) (t Table, err error) {
-	switch kind := KindOf(file); kind {
+func (f *File) ReadChosen(isChosen func(sheet string) bool, scores ...func(Row) int) (t Table, err error) {
+	switch kind := KindOf(f.Content); kind {
 	case "":
-		text := Decode(file)
+		text := Decode(f.Content)
 		for _, score := range scores {
 			if d, _, most := bestDialect(text, score); most > 0 {
 				t.Rows, _, err = split(text, d.Separator, 0)
@@ -53,7 +58,7 @@ func ReadChosen(file []byte, isChosen func(sheet string) bool, scores ...func(Ro
 		}
 		return t, err
 	case Excel:
-		return readSheet(file, isChosen, scores)
+		return f.readSheet(isChosen, scores)
 	default:
 		return t, KindError{kind}
 	}
@@ -73,8 +78,8 @@ func KindOf(file []byte) string {
 }
 
 // readSheet returns the rows of the sheet that has the first score which any has.
-func readSheet(file []byte, isChosen func(string) bool, scores []func(Row) int) (found Table, err error) {
-	w, err := OpenWorkbook(bytes.NewReader(file), int64(len(file)))
+func (f *File) readSheet(isChosen func(string) bool, scores []func(Row) int) (found Table, err error) {
+	w, err := f.workbook()
 	if err != nil {
 		return Table{}, err
 	}
@@ -84,21 +89,21 @@ func readSheet(file []byte, isChosen func(string) bool, scores []func(Row) int) 
 		if !isChosen(name) {
 			continue
 		}
-		var kept keeper
-		if err := w.each(name, paddedCells, kept.add); err != nil {
+		rows, err := f.rowsOf(name)
+		if err != nil {
 			return Table{}, fmt.Errorf("sheet %q: %w", name, err)
 		}
-		if len(kept.rows) > 0 {
+		if len(rows) > 0 {
 			filled = append(filled, name)
 		}
-		rank := slices.IndexFunc(scores[:best+1], func(score func(Row) int) bool { return sum(kept.rows, score) > 0 })
+		rank := slices.IndexFunc(scores[:best+1], func(score func(Row) int) bool { return sum(rows, score) > 0 })
 		if rank < 0 {
 			continue
 		}
 		if rank < best {
 			best, names = rank, nil
 		}
-		found = Table{Rows: kept.rows, Separator: '\t', Sheet: name, Hidden: w.HiddenNote(name)}
+		found = Table{Rows: rows, Separator: '\t', Sheet: name, Hidden: w.HiddenNote(name)}
 		names = append(names, name)
 	}
 	if len(names) > 1 {
@@ -109,6 +114,7 @@ func readSheet(file []byte, isChosen func(string) bool, scores []func(Row) int) 
 			found.Unread = append(found.Unread, name)
 		}
 	}
+	found.Rows = cloneRows(found.Rows)
 	return found, nil
 }
 

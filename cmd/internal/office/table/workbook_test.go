@@ -149,3 +149,18 @@ func TestHiddenRowsThatCountGetANote(t *testing.T) {
 		t.Errorf("%d rows, %q: %v", len(got.Rows), got.Hidden, err)
 	}
 }
+
+func TestAFileParsesEachSheetOnce(t *testing.T) {
+	file := File{Content: workbookOf(t, "", "<row>"+firstCell+"</row>")}
+	score := func(Row) int { return 1 }
+	first, err := file.Read(score)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.Rows[0].Cells[0] = "changed by a reader"
+	book, parsed := file.book, file.book.cells
+	second, err := file.Read(score)
+	if err != nil || second.Rows[0].Cell(0) != "x" || file.book != book || book.cells != parsed {
+		t.Errorf("%v, after parsing %d more cells: %v", second.Rows, book.cells-parsed, err)
+	}
+}

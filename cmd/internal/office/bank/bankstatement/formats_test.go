@@ -253,7 +253,11 @@ func TestPublicStatements(t *testing.T) {
 		{"okane/iso_camt.xml", "CHF", 1354445, false},
 		{"iso20022-js/example_camt.xml", "EUR", 860000, true},
 	} {
-		s, err := Read(userfiles.Disk{}, filepath.Join(folder, "iso20022", test.file), Options{Money: phrase.Money{Symbol: test.currency, Decimals: 2}})
+		file, err := Open(userfiles.Disk{}, filepath.Join(folder, "iso20022", test.file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := Read(file, Options{Money: phrase.Money{Symbol: test.currency, Decimals: 2}})
 		if err != nil || s.Total().Cmp(big.NewInt(test.sum)) != 0 || (s.Check() == nil) != test.addsUp || (len(s.Gaps) == 0) != test.addsUp {
 			t.Errorf("%s: %v, %v, %v", test.file, s.Total(), err, s.Check())
 		}

@@ -36,23 +36,24 @@ type page struct {
 	from, until time.Time // days of its balances
 }
 
-// Read reads a file of a bank.
-func Read(from userfiles.Store, path string, o Options) (Statement, error) {
-	file, err := userfiles.Read(from, path, maxFile)
+// Open loads a file of a bank, so that it can be read with several options.
+func Open(from userfiles.Store, path string) (*table.File, error) {
+	content, err := userfiles.Read(from, path, maxFile)
 	if err != nil {
-		return Statement{}, fmt.Errorf("reading the statement: %w", err)
+		return nil, fmt.Errorf("reading the statement: %w", err)
 	}
-	s, err := Parse(file, o)
-	if err != nil {
-		return Statement{}, fmt.Errorf("%s: %w", path, err)
-	}
-	return s, nil
+	return &table.File{Content: content}, nil
 }
 
 // Parse reads the content of such a file.
-func Parse(file []byte, o Options) (Statement, error) {
+func Parse(content []byte, o Options) (Statement, error) {
+	return Read(&table.File{Content: content}, o)
+}
+
+// Read reads a file that [Open] has loaded.
+func Read(file *table.File, o Options) (Statement, error) {
 	read := readFile
-	if table.KindOf(file) == table.Zip || bytes.HasPrefix(file, []byte("PK\x05\x06")) {
+	if table.KindOf(file.Content) == table.Zip || bytes.HasPrefix(file.Content, []byte("PK\x05\x06")) {
 		read = readArchive
 	}
 	pages, err := read(file, o)
@@ -75,8 +76,8 @@ var errTooMany = fmt.Errorf("it has more than %d transactions: download a shorte
 const wanted = "download the statement as camt.053, camt.052, MT940 or CSV"
 
 // readFile reads a file in the format that its content shows.
-func readFile(file []byte, o Options) ([]page, error) {
-	switch kind := table.KindOf(file); {
+func readFile(file *table.File, o Options) ([]page, error) {
+	switch kind := table.KindOf(file.Content); {
 	case kind == table.Empty:
 		return nil, errNoMovement
 	case table.IsSpreadsheet(kind), kind == table.Damaged:
@@ -84,7 +85,7 @@ func readFile(file []byte, o Options) ([]page, error) {
 	case kind != "" && kind != table.Excel:
 		return nil, fmt.Errorf("%w: %s", table.KindError{Kind: kind}, wanted)
 	case kind == "":
-		text := table.Decode(file)
+		text := table.Decode(file.Content)
 		head := strings.TrimSpace(text)
 		if strings.HasPrefix(head, "<") {
 			return readXML(text, o.Money)
@@ -97,8 +98,8 @@ func readFile(file []byte, o Options) ([]page, error) {
 	return []page{p}, err
 }
 
-func readArchive(file []byte, o Options) (all []page, err error) {
-	archive, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+func readArchive(file *table.File, o Options) (all []page, err error) {
+	archive, err := zip.NewReader(bytes.NewReader(file.Content), int64(len(file.Content)))
 	if err != nil {
 		return nil, fmt.Errorf("the archive is damaged, download it again: %w", err)
 	}
@@ -115,7 +116,7 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 		if left -= int64(len(content)); bytes.HasPrefix(content, []byte("%PDF")) {
 			notes = append(notes, fmt.Sprintf("The PDF document %q in the archive is not read.", f.Name))
 		} else if err == nil {
-			pages, err = readFile(content, o)
+			pages, err = readFile(&table.File{Content: content}, o)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%q in the archive: %w", f.Name, err)

@@ -23,7 +23,7 @@ func isData(r table.Row) bool {
 var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
 
 // readTable reads a CSV file or a workbook.
-func readTable(file []byte, o Options) (page, error) {
+func readTable(file *table.File, o Options) (page, error) {
 	all, err := readRows(file, o)
 	if err != nil {
 		return page{}, err
@@ -38,7 +38,7 @@ func readTable(file []byte, o Options) (page, error) {
 		}
 	}
 	t := newSheet(all, mapped)
-	t.workbook = table.KindOf(file) == table.Excel
+	t.workbook = table.KindOf(file.Content) == table.Excel
 	if err := t.prepare(); err != nil {
 		return page{}, err
 	}
@@ -66,7 +66,7 @@ func readTable(file []byte, o Options) (page, error) {
 }
 
 // readRows splits a file into rows, of which some have a day and an amount.
-func readRows(file []byte, o Options) (table.Table, error) {
+func readRows(file *table.File, o Options) (table.Table, error) {
 	s := spellingOf(o)
 	all, err := splitRows(file, s)
 	if errors.Is(err, errNoMovement) {
@@ -83,8 +83,8 @@ func readRows(file []byte, o Options) (table.Table, error) {
 }
 
 // splitRows splits a file with the separator that gives the most rows with a day and an amount.
-func splitRows(file []byte, s spelling) (table.Table, error) {
-	all, err := table.Read(file, func(r table.Row) int {
+func splitRows(file *table.File, s spelling) (table.Table, error) {
+	all, err := file.Read(func(r table.Row) int {
 		switch r = s.usual(r); {
 		case isTitles(r):
 			return 2 // a decimal comma separates the rows too, but not their titles

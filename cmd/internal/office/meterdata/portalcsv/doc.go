@@ -38,6 +38,7 @@
 //	alternatives           the question about columns that may count the same energy
 //	emitter, holds         intervals for the builder, and the time for which a value lasts
 //	describe, mapped       the layout for a person, and the next file with the mapping that she has confirmed
+//	contradiction          the questions about values that do not fit their mapping
 //
 // Package portals has the answers for known portals, and those that users save. The word lists and heuristics here are
 // frozen: a new portal is a file in that package.
