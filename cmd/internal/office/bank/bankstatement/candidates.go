@@ -147,13 +147,14 @@ func (t *sheet) withBalances(r reading) (list []reading) {
 }
 
 // mayHaveBalances reports whether a column has no title of amounts. Beside known amounts, numbers that follow each
-// other are those of the rows. A direction in the title proves little without a column for the other one: Available credit.
+// other are those of the rows. A direction in the title proves little, as in Available credit, unless the column
+// alternates with one for the other direction.
 func (t *sheet) mayHaveBalances(r *reading, column int) bool {
 	if t.profiles[column].counts && t.isStated(r) {
 		return false
 	}
 	if t.directionOf(column) != "" {
-		isPair := t.money.in != none && t.money.out != none
+		isPair := t.money.in != none && t.money.out != none && t.alternate(t.money.in, t.money.out)
 		return !isPair && !t.isStated(r)
 	}
 	return !t.hasTitle(column, exactAmount)

@@ -43,7 +43,7 @@ func (t *sheet) shippedFormat() (flags []doubt.Flag, confirms bool) {
 			return true
 		})
 		if name == t.Shipped && missing > 0 {
-			return slices.DeleteFunc(flags, func(f doubt.Flag) bool { return f.Name == signsKey || f.Name == "amount-column" }), false
+			return append(flags, doubt.Flag{Name: signsKey, Value: signsShown}), false
 		}
 		if name == t.Shipped || t.Shipped == "" && !t.saved && titles > 0 && missing == 0 {
 			return flags, true

@@ -36,7 +36,7 @@ func (t *sheet) mapped() (o Options, isShipped bool, err error) {
 			lines = confirmed
 		}
 	}
-	if len(lines) == 0 {
+	if lines == nil {
 		return t.Options, isShipped, nil
 	}
 	if o, err = savedOptions(t.withoutOverruled(lines)); err != nil {
@@ -117,7 +117,7 @@ func (t *sheet) checkMapping(r *reading) error {
 
 // contradictsDates reports whether more days exist in the other order of day and month, or several of them lie closer together.
 func (t *sheet) contradictsDates() bool {
-	const severalDays = 3
+	const severalDays = 4 // a quarter may have nothing but three monthly payments
 	own, other := t.daysIn(t.monthFirst), t.daysIn(!t.monthFirst)
 	if len(own) != len(other) {
 		return len(own) < len(other)

@@ -103,10 +103,10 @@ func TestAMappingKeepsOnlyAnswersThatFit(t *testing.T) {
 	for name, c := range map[string]struct{ first, flags, next, want string }{
 		"bare amounts are new": {"2026-12-13,a,8.00 CR\n", "", mixed, "(12-13 800; 12-14 300 or 12-13 800; 12-14 -300)"},
 		"or were confirmed":    {mixed, "--amount-column betrag", mixed, "12-13 800; 12-14 300"},
-		"open dates":           {"25/11/2026,a,-1.00\n", "", "01/11/2026,a,-1.00\n01/12/2026,b,-2.00\n", "11-01 -100; 12-01 -200"},
+		"open dates":           {"25/11/2026,a,-1.00\n", "", "01/10/2026,a,-7.00\n01/11/2026,a,-1.00\n01/12/2026,b,-2.00\n", "10-01 -700; 11-01 -100; 12-01 -200"},
 		"turned dates": {
-			"25/11/2026,a,-1.00\n", "", "12/01/2026,a,-1.00\n12/02/2026,b,-2.00\n12/03/2026,c,-7.00\n",
-			"(01-12 -100; 02-12 -200; 03-12 -700 or 12-01 -100; 12-02 -200; 12-03 -700)",
+			"25/11/2026,a,-1.00\n", "", "12/01/2026,a,-1.00\n12/02/2026,b,-2.00\n12/03/2026,c,-7.00\n12/04/2026,d,-4.00\n",
+			"(01-12 -100; 02-12 -200; 03-12 -700; 04-12 -400 or 12-01 -100; 12-02 -200; 12-03 -700; 12-04 -400)",
 		},
 		"another mark": {"2026-12-13,a,-8.50\n", "", "2026-12-14,a,\"-1.250,00\"\n", `refused: its amounts have the decimal mark ",", so --decimal point does not fit this file: pass --decimal comma`},
 	} {
@@ -125,6 +125,20 @@ func TestAShippedFormatConfirmsNoOtherTable(t *testing.T) {
 	s, err := readWith(payments, Options{Shipped: "wise"}, flagsOf("--out-column amount"))
 	if err != nil || s.Layouts[0].IsKnown {
 		t.Errorf("%+v: %v", s.Layouts, err)
+	}
+}
+
+func TestANamedFormatReadsADownloadWithFewerColumns(t *testing.T) {
+	const text = "Date,Gross,Fee,Net,Transaction ID\n2026-12-13,820.00,-20.00,800.00,1AB\n"
+	if got := outcome(text, Options{Shipped: "paypal"}, nil); got != "12-13 80000" {
+		t.Error(got)
+	}
+}
+
+func TestABalanceBesideDebitsIsNoCredit(t *testing.T) {
+	const text = "Date,Debit,Available credit\n2026-12-13,100.00,7975.00\n2026-12-14,50.00,7925.00\n"
+	if got := outcome(text, Options{}, nil); !strings.Contains(got, "12-13 -10000; 12-14 -5000") {
+		t.Error(got)
 	}
 }
 

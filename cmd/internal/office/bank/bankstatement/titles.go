@@ -3,7 +3,7 @@ package bankstatement
 import "github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 
 // wordStart precedes a word for a direction, which must begin a word or follow one for money: Guthaben is no Haben.
-const wordStart = `(^|\PL)(amount|amt|local|betrag|umsatz|total|txn|transaction|bank|zahlungs|geld|konto|überweisungs)?`
+const wordStart = `(^|\PL)(amount|amt|betrag|umsatz|total|txn|transaction|bank|zahlungs|geld|konto|überweisungs)?`
 
 // Titles of columns, as fold returns them. These lists are frozen: a new bank is a file in the directory formats.
 var (
