@@ -58,6 +58,9 @@ func (r *reader) takeMapping(headers []string) (lines []doubt.Flag, err error) {
 	}
 	r.Options.Answer(mapping)
 	r.takeOptions()
+	if added := doubt.ValueOf(lines, "add-column"); added != "" && len(r.Options.Claim.AddedColumns) == 0 {
+		r.note("warning: the mapping adds the column %q, but a flag overrules that. Omit the flag to claim it too.", added)
+	}
 	return lines, nil
 }
 

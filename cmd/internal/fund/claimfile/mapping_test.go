@@ -89,6 +89,10 @@ func TestAnUnknownQualifierIsAQuestion(t *testing.T) {
 		{"Meter,Verbrauch gesamt (kWh)|m-1,741.5", "", `asks: .*: 741.5 kWh.*: 41.5 kWh`},
 		{"Meter,Consumption Jan-Nov (kWh)|m-1,741.5", "", `asks: .*several months`},
 		{"Meter,Gesamtverbrauch (kWh)|m-1,41.5", "", "41.5 kWh"},
+		{"Meter,Consumption 1 Jan - 30 Nov (kWh)|m-1,741.5", "", `asks: .*several months`},
+		{"Meter,Verbrauch 12 Monate (kWh)|m-1,741.5", "", `asks: the word "monate"`},
+		{"Meter,Gesamtverbrauch November (kWh)|m-1,741.5", "", "741.5 kWh"},
+		{"Meter,Istverbrauch (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Stromverbrauch (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Monatsverbrauch (kWh)|m-1,741.5", "", "741.5 kWh"},
 		{"Meter,Consommation mensuelle (kWh)|m-1,741.5", "", "741.5 kWh"},
@@ -104,6 +108,7 @@ func TestAMappingStillComparesASumWithItsParts(t *testing.T) {
 		titles := "Meter,Day (kWh),Night (kWh)," + sum + " (kWh)"
 		check(t, company().mapped(t, company(), titles+"|m-1,41.5,3,44.5|m-2,12.5,4,16.5"), []example{
 			{titles + "|m-1,40,3,43|m-2,12,5,17", "", "60 kWh"},
+			{titles + "|m-1,40.1,3.1,43.3|m-2,,,17", "", "60.3 kWh"},
 			{titles + "|m-1,40,3,143|m-2,12,5,17", "", "asks"},
 		})
 	}
@@ -115,7 +120,7 @@ func TestFlagsWinOverAMapping(t *testing.T) {
 	check(t, r, []example{
 		{lines, "", "66 kWh"},
 		{lines, "value-column=2;add-column=3", "66 kWh"},
-		{lines, "value-column=2", "54 kWh"},
+		{lines, "value-column=2", "54 kWh.*warning: the mapping adds"},
 		{lines, "ignore-column=Night (kWh)", "54 kWh"},
 		{lines, "value-column=3", "12 kWh"},
 	})

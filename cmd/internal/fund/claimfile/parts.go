@@ -96,12 +96,22 @@ func (s *sheet) explainParts() {
 	}
 	total := all[at]
 	parts := slices.Delete(all, at, at+1)
-	if s.share(func(i int) bool { return math.Abs(sumAt(parts, i)-total.at(i)) < noise }, total) == 1 {
+	if s.isSumOf(total, parts) {
 		total.kind, s.parts = usedEnergy, parts
 		for _, c := range parts {
 			c.kind = harmless
 		}
 	}
+}
+
+// isSumOf reports whether a column has the rounded sum of others. Once a mapping is confirmed, a row may lack all parts.
+func (s *sheet) isSumOf(total *column, parts []*column) bool {
+	return s.equals(total, func(i int) float64 {
+		if len(s.Options.Forms) > 0 && !isFilled(s.Rows[s.sample[i]], parts) {
+			return total.at(i)
+		}
+		return sumAt(parts, i)
+	}, parts...)
 }
 
 // mayHaveMore reports whether a column has energy of this month by its title, and is no counter by it.
@@ -144,7 +154,7 @@ func (s *sheet) checkBesideEnergy() error {
 	rivals := s.free(func(c *column) bool {
 		return (c.mayHaveMore() || isPart && c.kind == unknownKind && c.mayHaveEnergy()) && !s.followsFromEnergy(c)
 	})
-	if len(rivals) == 0 || s.equals(s.used, func(i int) float64 { return sumAt(rivals, i) }, rivals...) {
+	if len(rivals) == 0 || s.isSumOf(s.used, rivals) {
 		s.parts = append(s.parts, rivals...)
 		return nil
 	}

@@ -83,7 +83,8 @@ var (
 	// plainEnergyWords make a title that names energy, and nothing else.
 	plainEnergyWords = listOf("units energy kwh wh mwh in billed")
 	// plainQualifiers say nothing against the energy of the month.
-	plainQualifiers = listOf("this current monthly monat- maand- mensuel- mensual mensal mensile period billing claimed metered")
+	plainQualifiers = listOf(`this current monthly period billing claimed metered monatlich- maandelijks- mensuel- mensual mensal mensile
+		monatsverbrauch maandverbruik istverbrauch haushaltsverbrauch abrechnungsverbrauch`)
 	// undeliveredWords name energy beside that which a meter has delivered.
 	undeliveredWords = listOf("generat- produc- loss- lost")
 	// prepaidWords name energy that a customer has paid for, and may not have used.
@@ -172,7 +173,9 @@ func (c *column) qualifier() string {
 // spansMonths reports whether a title names several months, and not the days of one billing period.
 func (c *column) spansMonths() bool {
 	months, words := c.grid.mentions(c.title)
-	return len(slices.Compact(months)) > 1 && !slices.ContainsFunc(words, dayNumber.MatchString)
+	months = slices.Compact(months)
+	isOnePeriod := len(months) == 2 && months[1] == months[0]+1 && slices.ContainsFunc(words, dayNumber.MatchString)
+	return len(months) > 1 && !isOnePeriod
 }
 
 // namesEnergy reports whether a title has a word for energy beside its unit.

@@ -312,9 +312,10 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 	return false, doubt.Ask(fmt.Sprintf("the column %s may have the energy of the month, or counters", c), interval, register)
 }
 
-// mayBeRunningTotal reports whether a title names a total that no parts explain, and the values can be counters.
+// mayBeRunningTotal reports whether a title names a total that neither parts nor a month explain, and the values can be counters.
 func (s *sheet) mayBeRunningTotal(c *column) bool {
-	return c.meaning.Total && s.parts == nil && s.mayContinue(c)
+	isExplained := s.parts != nil || len(c.months) > 0
+	return c.meaning.Total && !isExplained && s.mayContinue(c)
 }
 
 // mayContinue reports whether a column can have counters, and would then give other units.

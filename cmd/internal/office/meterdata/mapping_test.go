@@ -236,6 +236,13 @@ func TestTitlesThatProveNothing(t *testing.T) {
 	}
 }
 
+func TestAHeadingSettlesNoUnknownUnit(t *testing.T) {
+	text := "Energy report (kWh)\n" + quarters("Time,Usage (pulses)", use)
+	if got := described(readMapped(t, text, nil)); !strings.HasPrefix(got, "asks: the title") {
+		t.Error(got)
+	}
+}
+
 func TestAPartCannotExceedItsWhole(t *testing.T) {
 	for whole, want := range map[string]string{"0": "asks: the title \"Restnetzbezug (kWh)\" names a part", "0.1": "asks", "0.5": "verbrauch=48"} {
 		text := quarters("Time,Restnetzbezug (kWh),Verbrauch (kWh)", func(q int) string { return use(q) + "," + whole })

@@ -35,7 +35,7 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	case o.Unit != "" && v.unit.name != given.name:
 		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
 			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
-	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(*v, len(above) > 0 || o.IsConfirmed):
+	case v.unitAt == none && o.Unit == "" && l.hasUnknownUnit(*v, l.hasUnitLabel || o.IsConfirmed):
 		problem := fmt.Sprintf("the title %q may name a unit that the program does not know", l.names[v.index])
 		return doubt.Ask(problem, oneOf("unit", "kwh", "wh", "kw", "w")...)
 	case hasOwn:
@@ -67,7 +67,7 @@ var (
 	// unitLike matches a product, a text in another script, and a symbol that ends like Ah, kcal or TJ.
 	unitLike = lazyregexp.New(`[·⋅*]|[^\p{Latin}\p{Common}]|^[a-z]{0,3}(wh|ah|j|cal)$`)
 	// powerLike matches a word such as kWatts, kWp, hWh or MJ.
-	powerLike = lazyregexp.New(`(\b|_)([kKM]W\pL|([a-z]{1,2}Wh|[kMG]J)\b|(?i:kilo|mega|[km]watt))`)
+	powerLike = lazyregexp.New(`\b[kKM]W\pL|\b[a-z]{1,2}Wh\b|\b(?i:kilo|mega)|(\b|_)((?i:[km]watt)|[kMG]J$)`)
 	// scaled matches a factor, alone or beside a unit: x10, 0.1 kWh, Wh/10.
 	scaled = lazyregexp.New(`^[x×*] ?[0-9]|^(0[.,]0*1|10+) ?[km]?wh?$|wh? ?[x×*/] ?(0[.,]0*1|10+)$`)
 )
