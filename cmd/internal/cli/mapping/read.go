@@ -147,8 +147,11 @@ func (s session[T]) readOnce(flags []doubt.Flag, edited map[string][]doubt.Flag)
 // mapping answers it if its answer leads to its own headers, and no other sheet has them too.
 func (s session[T]) readPastQuestion(asked attempt[T], q *doubt.Question, open error) (attempt[T], error) {
 	all, err := s.shelf.applying("")
-	if err != nil || s.startsAnew() {
-		return asked, cmp.Or(err, open)
+	if err != nil {
+		return asked, err
+	}
+	if s.startsAnew() {
+		return asked, open
 	}
 	var offered []doubt.Flag
 	for _, a := range q.Answers {
