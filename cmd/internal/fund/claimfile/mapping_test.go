@@ -114,6 +114,14 @@ func TestAMappingStillComparesASumWithItsParts(t *testing.T) {
 	}
 }
 
+func TestRoundingExplainsNoWrongTotalInMWh(t *testing.T) {
+	const titles = "Meter,Day (MWh),Night (MWh),Total (MWh)"
+	check(t, company(), []example{
+		{titles + "|m-1,0.0401,0.0031,0.0433", "", "43.3 kWh"},
+		{titles + "|m-1,0.0401,0.0031,0.0933", "", "asks"},
+	})
+}
+
 func TestFlagsWinOverAMapping(t *testing.T) {
 	const lines = "Meter,Consumption (kWh),Night (kWh)|m-1,41.5,5|m-2,12.5,7"
 	r := company().mapped(t, company(), lines, doubt.Flag{Name: "value-column", Value: "2"}, doubt.Flag{Name: "add-column", Value: "3"})

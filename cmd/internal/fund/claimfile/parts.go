@@ -96,7 +96,10 @@ func (s *sheet) explainParts() {
 	}
 	total := all[at]
 	parts := slices.Delete(all, at, at+1)
-	if s.isSumOf(total, parts) {
+	power, _ := unit.Power(total.unit, unit.KWh)
+	rounding := 0.1 / math.Pow10(power) // a tenth of a kWh
+	isSum := func(i int) bool { return math.Abs(s.dueTotal(total, parts, i)-total.at(i)) < rounding+noise }
+	if s.share(isSum, total) == 1 {
 		total.kind, s.parts = usedEnergy, parts
 		for _, c := range parts {
 			c.kind = harmless
@@ -104,14 +107,12 @@ func (s *sheet) explainParts() {
 	}
 }
 
-// isSumOf reports whether a column has the rounded sum of others. Once a mapping is confirmed, a row may lack all parts.
-func (s *sheet) isSumOf(total *column, parts []*column) bool {
-	return s.equals(total, func(i int) float64 {
-		if len(s.Options.Forms) > 0 && !isFilled(s.Rows[s.sample[i]], parts) {
-			return total.at(i)
-		}
-		return sumAt(parts, i)
-	}, parts...)
+// dueTotal returns the total that its parts give in a row of the sample. Once a mapping is confirmed, a row may lack all parts.
+func (s *sheet) dueTotal(total *column, parts []*column, sampled int) float64 {
+	if len(s.Options.Forms) > 0 && !isFilled(s.Rows[s.sample[sampled]], parts) {
+		return total.at(sampled)
+	}
+	return sumAt(parts, sampled)
 }
 
 // mayHaveMore reports whether a column has energy of this month by its title, and is no counter by it.
@@ -154,7 +155,7 @@ func (s *sheet) checkBesideEnergy() error {
 	rivals := s.free(func(c *column) bool {
 		return (c.mayHaveMore() || isPart && c.kind == unknownKind && c.mayHaveEnergy()) && !s.followsFromEnergy(c)
 	})
-	if len(rivals) == 0 || s.isSumOf(s.used, rivals) {
+	if len(rivals) == 0 || s.equals(s.used, func(i int) float64 { return s.dueTotal(s.used, rivals, i) }, rivals...) {
 		s.parts = append(s.parts, rivals...)
 		return nil
 	}
