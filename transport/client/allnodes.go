@@ -29,7 +29,7 @@ const (
 	slowNodeGrace = 30 * time.Second
 )
 
-var errSlowNode = errors.New("it answers much more slowly than the other nodes")
+var errSlowNode = errors.New("it responds much more slowly than the other nodes")
 
 // noneAnswered returns the refusal that a node gave, or the reasons why there is none.
 func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
@@ -38,7 +38,7 @@ func (c *Client) noneAnswered(all []attempt, failed NodeErrors) error {
 			return refused(t.answer.problem)
 		}
 	}
-	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("no answer was readable")))))
+	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, c.unanswered(failed.or(errors.New("no response was readable")))))
 }
 
 // readAll is requestAll for a read, which the memory of the context may have.

@@ -182,7 +182,7 @@ func (c *Client) readBatch(ctx context.Context, won attempt, sent []*submission)
 		line, won.answer.body, _ = bytes.Cut(won.answer.body, []byte("\n"))
 		got, err := decodeLine(line, n+1, s.id)
 		if err != nil {
-			s.keepPending(true, fmt.Errorf("reading the answer to a batch: %w", err))
+			s.keepPending(true, fmt.Errorf("reading the response to a batch: %w", err))
 		} else if c.readLine(ctx, s, got, won); s.pending {
 			wait = max(wait, waitOf(got.Problem))
 		}
@@ -202,7 +202,7 @@ func decodeLine(line []byte, number int, id envelope.Identity) (api.BatchLine, e
 	case got.Outcome != nil:
 		return got, checkIdentity(*got.Outcome, id)
 	case got.Problem == nil:
-		return got, errors.New("a line of the answer is empty")
+		return got, errors.New("a line of the response is empty")
 	}
 	return got, nil
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
 const (
@@ -24,6 +26,8 @@ const (
 	// defaultPatience is longer than a busy cluster needs to answer, and shorter than an
 	// election takes.
 	defaultPatience = time.Second
+	// defaultLane avoids 14 and 15, which the CLI uses, and the low lanes of oracle agents.
+	defaultLane = "13"
 )
 
 // Config names a cluster and sets how the client talks to it.
@@ -41,11 +45,15 @@ type Config struct {
 	Via []string
 	// Cluster is the cluster's id in hex, for tokens. With a Genesis it may be empty.
 	Cluster string
-	// Key signs the tokens for reads that need one. Without it only public data can be read.
+	// Key signs the tokens for reads that need one, and the commands of [Client.SignAndSend]. Without it only
+	// public data can be read.
 	Key ed25519.PrivateKey
 	// Signer takes the place of Key, for an Ed25519 key that is in a hardware token or in another
-	// program. It signs once for each token. If it fails, a read ends with its error.
+	// program. It signs once for each token or command. If it fails, a read ends with its error.
 	Signer crypto.Signer
+	// Lane is the sequence of nonces that [Client.SignAndSend] and [Client.Sign] use. Programs that share a key
+	// are faster with a lane each. Default "13".
+	Lane string
 	// Tokens keeps the token. Nil means a cache of this client's own.
 	Tokens *TokenCache
 	// Connections keeps connections and pins. Nil means this client's own.
@@ -99,6 +107,10 @@ type Client struct {
 	searches  pacer
 	viaFailed atomic.Pointer[NodeErrors] // in the last search
 
+	signing  chan struct{} // has a value while a call signs or sends with a nonce of config.Lane
+	reserved uint64        // the last nonce that [Client.Sign] has used; guarded by signing
+	unknown  unknownCommands
+
 	mu sync.Mutex
 	// stated holds the differences between the cluster's time and the local clock that single
 	// nodes have stated.
@@ -118,12 +130,39 @@ func ParseGenesis(name string, file []byte) (*genesis.Signed, error) {
 	return nil, fmt.Errorf("%s: %w", name, err)
 }
 
+// Open makes a client from the cluster's genesis file and a key file without a passphrase. They replace the
+// Genesis and the Key of c, whose other fields are optional. If keyFile is "", the client uses the Key or the
+// Signer of c. The client connects when it makes the first request.
+func Open(genesisFile, keyFile string, c Config) (*Client, error) {
+	text, err := limited.ReadFile(genesisFile, genesis.MaxFile)
+	if err != nil {
+		return nil, fmt.Errorf("reading the genesis file: %w", err)
+	}
+	if _, err := keytext.ParseSigningKey(string(text)); err == nil {
+		return nil, fmt.Errorf("%s is a key file: pass the genesis file first, and then the key file", genesisFile)
+	}
+	if c.Genesis, err = ParseGenesis(genesisFile, text); err != nil {
+		return nil, err
+	}
+	if keyFile == "" {
+		return Dial(c)
+	}
+	if c.Signer != nil {
+		return nil, errors.New("connecting to a cluster: pass a key file or a Signer, not both")
+	}
+	if c.Key, err = keytext.ReadSigningKey(keyFile); err != nil {
+		return nil, err
+	}
+	return Dial(c)
+}
+
 // Dial makes a client. The client connects when it makes the first request.
 func Dial(c Config) (*Client, error) {
 	if len(c.URLs) == 0 && c.Genesis == nil {
 		return nil, errors.New("connecting to a cluster: no node URL given")
 	}
 	c.NoRetry = c.NoRetry || c.OneRound
+	c.Lane = cmp.Or(c.Lane, defaultLane)
 	c.Timeout, c.Patience = cmp.Or(c.Timeout, defaultTimeout), cmp.Or(c.Patience, defaultPatience)
 	if c.Clock == nil {
 		c.Clock = time.Now
@@ -152,7 +191,7 @@ func Dial(c Config) (*Client, error) {
 
 // newClient makes a client with a complete Config.
 func newClient(c Config) (*Client, error) {
-	client := &Client{ownConnections: c.Connections == nil, searching: make(chan struct{}, 1)}
+	client := &Client{ownConnections: c.Connections == nil, searching: make(chan struct{}, 1), signing: make(chan struct{}, 1)}
 	if client.ownConnections {
 		c.Connections = &Connections{}
 	}

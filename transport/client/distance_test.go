@@ -435,7 +435,7 @@ func TestAHostileNodeCannotHoldARequest(t *testing.T) {
 				t.Errorf("%s: after %v: %v", path, time.Since(began), err)
 			}
 		}
-		fails("/drip", "below the least rate of 16 kbit/s")
+		fails("/drip", "below the minimum throughput of 16 kbit/s")
 		fails("/bomb", "longer than")
 		go func() {
 			for t.Context().Err() == nil {

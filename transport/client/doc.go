@@ -1,5 +1,12 @@
 // Package client connects programs to a Tallyvault cluster over the HTTP API of its nodes.
 //
+// [Open] makes a client from a genesis file and a key file. [Client.SignAndSend] signs a command and
+// returns its outcome. [Read] reads any endpoint, and [Client.Follow] yields events.
+//
+//	ben, err := client.Open("genesis.json", "ben.key", client.Config{})
+//	...
+//	outcome, err := ben.SignAndSend(ctx, &fsm.Pause{Scope: "treasury", Reason: "a drill"})
+//
 // # Packages
 //
 // The client sends and reads. These packages below it need no network:
@@ -12,7 +19,7 @@
 //
 // # Trust
 //
-// The genesis, the file that founded the cluster, lists the node keys. With a genesis in
+// The genesis, the file that bootstrapped the cluster, lists the node keys. With a genesis in
 // [Config], the client accepts the certificate of a node only if the node has signed its TLS
 // key with its node key. Such a signed key is a pin. A connection must show a pinned key before the client sends a byte
 // of a request. If the client has no such pin, it requests the pins from /v1/nodes over that connection, and checks them
@@ -30,6 +37,10 @@
 // other answers, use [Client.GetFrom]. A client with one URL trusts that node.
 //
 // # Sending
+//
+// [Client.SignAndSend] and its two halves, [Client.Sign] and [Client.Send], manage the header and the nonce of a
+// command with one signature. For multisig commands, batches or your own nonces, sign with package command and
+// call [Client.Submit], [Client.SubmitBatch] or [Client.Post].
 //
 // [Client.Submit] sends the same bytes to one node after the other until one reports the
 // outcome or ctx ends. When a node is late, the next node gets the same

@@ -49,7 +49,7 @@ type endpoint struct {
 func parseNodeURL(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
 	if err == nil && u.Scheme == "http" {
-		return nil, fmt.Errorf("%q is not the https URL of a node: nodes answer https only, so use https://%s", raw, u.Host)
+		return nil, fmt.Errorf("%q is not the https URL of a node: nodes serve https only, so use https://%s", raw, u.Host)
 	}
 	if err != nil || u.Host == "" || u.Scheme != "https" || u.User != nil || u.RawQuery != "" {
 		return nil, fmt.Errorf("%q is not the https URL of a node", raw)

@@ -16,7 +16,7 @@ import (
 var ErrUnknown = errors.New("the outcome is not known")
 
 // ErrUnavailable means that no node answered and that nothing took effect.
-var ErrUnavailable = errors.New("no node answered")
+var ErrUnavailable = errors.New("no node responded")
 
 // NodeError is the reason why one node gave no usable answer.
 type NodeError struct {

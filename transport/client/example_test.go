@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"log"
 	"net/http"
@@ -11,12 +12,11 @@ import (
 	"os"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
-	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
 // A journal is read leaf by leaf, up to the newest checkpoint.
@@ -65,72 +65,87 @@ func startNode(leaves ...string) (*httptest.Server, *x509.CertPool) {
 	return server, certificates
 }
 
-// The client sends a command until its outcome is known, then waits until it is final.
-func ExampleClient_Submit() {
+// A provider submits a reading, and waits until the committee has cosigned it.
+// Run it in the directory of tallyvault dev.
+func ExampleClient_SignAndSend() {
+	sunny, err := client.Open("genesis.json", "sunny.key", client.Config{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer sunny.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	key, err := keytext.ReadSigningKey("sunny.key")
-	if err != nil {
-		log.Fatal(err)
-	}
-	text, err := os.ReadFile("genesis.json")
-	if err != nil {
-		log.Fatal(err)
-	}
-	g, err := genesis.Parse(text)
-	if err != nil {
-		log.Fatal(err)
-	}
-	c, err := client.Dial(client.Config{URLs: []string{"https://node-a.example:7201", "https://node-b.example:7201"}, Genesis: g, Key: key})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer c.Close()
-	signer := command.Signer{Key: key, Cluster: g.Cluster}
-	nonce, err := c.NextNonce(ctx, signer.KeyID(), command.MeterLane("roof-1"))
-	if err != nil {
-		log.Fatal(err)
-	}
-	e, err := signer.Reading(command.Reading{Market: "energy", Meter: "roof-1", Register: 1_200_500, MeasuredAt: c.Now()}, nonce, c.Now(), 4*time.Minute)
-	if err != nil {
-		log.Fatal(err)
-	}
-	outcome, err := c.Submit(ctx, e)
+
+	outcome, err := sunny.SignAndSend(ctx, &fsm.SubmitReading{
+		Market: "energy", Meter: "roof-1", Register: 1_002_000, MeasuredAt: time.Now().UnixMilli(),
+		Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
+	})
 	if err != nil {
 		log.Fatal(err) // a *client.Refused has the cause and the next step
 	}
-	if _, err := c.AwaitFinal(ctx, e.Identity()); err != nil {
+	if _, err := sunny.AwaitCheckpoint(ctx, outcome); err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println("reading", outcome.Result["number"], "is final")
+	fmt.Println("reading", outcome.Result["number"], "is cosigned")
 }
 
-// A program that follows events saves the leaf of the last event that it has processed. After
-// a restart it continues from there, at any node.
-func ExampleClient_Follow() {
-	text, err := os.ReadFile("genesis.json")
+// A payer stores a withdrawal before sending it, so that it is never signed twice.
+// Run it in the directory of tallyvault dev.
+func ExampleClient_Send() {
+	city, err := client.Open("genesis.json", "city.key", client.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}
-	g, err := genesis.Parse(text)
-	if err != nil {
-		log.Fatal(err)
-	}
-	c, err := client.Dial(client.Config{URLs: []string{"https://node-a.example:7201", "https://node-b.example:7201"}, Genesis: g})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer c.Close()
-	position := uint64(0) // saved by the last run of the program
-	filter := client.EventFilter{Kinds: []string{"settlement", "release", api.EventCheckpoint}, Provider: "sunny"}
-	for event, err := range c.Follow(context.Background(), filter, position) {
+	defer city.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+
+	const file = "withdrawal.json"
+	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) { // a later run sends the stored command
+		signed, err := city.Sign(ctx, &fsm.Withdraw{Amount: fsm.Amount{Lo: 500}, Payee: "DE89370400440532013000"})
 		if err != nil {
 			log.Fatal(err)
 		}
-		switch {
-		case event.Checkpoint != nil:
-			fmt.Println("final up to leaf", event.Checkpoint.Size)
-		default:
+		if err := os.WriteFile(file, signed.JSON(), 0o600); err != nil { // a real program also syncs it to disk
+			log.Fatal(err)
+		}
+	}
+	stored, err := os.ReadFile(file)
+	if err != nil {
+		log.Fatal(err)
+	}
+	signed, err := command.Read(stored)
+	if err != nil {
+		log.Fatal(err)
+	}
+	outcome, err := city.Send(ctx, signed)
+	switch {
+	case errors.Is(err, client.ErrUnknown):
+		fmt.Println("the outcome is unknown: run this program again")
+	case err != nil:
+		fmt.Println("refused:", err)
+	default:
+		fmt.Println("accepted:", outcome.Command)
+	}
+}
+
+// A program that follows events saves the leaf of the last event that it has processed. After
+// a restart it continues from there, at any node. Run it in the directory of tallyvault dev.
+func ExampleClient_Follow() {
+	sunny, err := client.Open("genesis.json", "sunny.key", client.Config{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer sunny.Close()
+	position := uint64(0) // saved by the last run of the program
+	filter := client.EventFilter{Kinds: []string{"settlement", "release", api.EventCheckpoint}, Provider: "sunny"}
+	for event, err := range sunny.Follow(context.Background(), filter, position) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		if event.Checkpoint != nil {
+			fmt.Println("cosigned up to leaf", event.Checkpoint.Size)
+		} else {
 			fmt.Println(event.Kind, string(event.Receipt))
 		}
 		position = uint64(event.Leaf)

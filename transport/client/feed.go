@@ -91,7 +91,7 @@ func nextSigned(values []fsm.SignedReading, frames *[]string, id fsm.Identity) (
 		case len(values) > 0:
 			values = values[1:]
 		case len(*frames) == 0:
-			return nil, errors.New("the answer has no signed command with it")
+			return nil, errors.New("the response has no signed command with it")
 		default:
 			c, err := fsm.ParseFrame([]byte((*frames)[0]))
 			if err != nil {

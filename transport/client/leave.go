@@ -23,7 +23,7 @@ const leaveTimeout = 5 * time.Second
 var ErrTwoEras = errors.New("two eras have the same number, so the client follows neither by itself (runbooks/recover-committee.md#two-eras-were-signed)")
 
 // ErrOldSeats means that a new era leaves out a change of the committee. The sheets of nodes that have left may have signed it.
-var ErrOldSeats = errors.New("the new era leaves out a change of the committee that the client knows; if the era is right, add it to the genesis file with tallyvault genesis follow --era FILE")
+var ErrOldSeats = errors.New("the new era omits a change of the committee that the client knows; if the era is right, add it to the genesis file with tallyvault genesis follow --era FILE")
 
 // ErrEraServes means that a new era was signed while the committee before it still works.
 var ErrEraServes = errors.New("the committee before the new era still works, so the client stays with it (runbooks/recover-committee.md#old-nodes-come-back)")

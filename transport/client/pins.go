@@ -238,7 +238,7 @@ func decodePublic(response *http.Response, into any) error {
 	}
 	switch status := response.StatusCode; {
 	case status == http.StatusOK && !json.Valid(body):
-		return fmt.Errorf("its answer is not JSON, so %w", errWebPage)
+		return fmt.Errorf("its response is not JSON, so %w", errWebPage)
 	case status == http.StatusOK:
 		return json.Unmarshal(body, into)
 	case status/100 == 3, status == http.StatusForbidden, status == http.StatusUnavailableForLegalReasons:

@@ -235,7 +235,7 @@ func keptOf(answer api.PendingCommand, e envelope.Envelope) (kept, error) {
 		return kept{}, err
 	}
 	if has.Identity() != id {
-		return kept{}, errors.New("it answers about another command")
+		return kept{}, errors.New("it responded about another command")
 	}
 	return kept{has, answer.Missing()}, nil
 }

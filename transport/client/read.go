@@ -28,7 +28,7 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, out any
 		return err
 	}
 	if err := decode(body, out); err != nil {
-		return fmt.Errorf("reading the answer to %s: %w", path, err)
+		return fmt.Errorf("reading the response to %s: %w", path, err)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (c *Client) getFrom(ctx context.Context, path string, query url.Values, dec
 		return a, err
 	}
 	if err := decode(a.answer.body); err != nil {
-		return a, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, path, err)
+		return a, fmt.Errorf("reading the response of %s to %s: %w", a.answer.by, path, err)
 	}
 	return a, nil
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrFalseAnswer means that a node's answer contradicts itself, a signed command or another node.
-var ErrFalseAnswer = errors.New("a node gave a false answer")
+var ErrFalseAnswer = errors.New("a node gave a false response")
 
 // OpenReadings is a page of open readings for an oracle.
 type OpenReadings struct {
@@ -144,7 +144,7 @@ func agreedReadings(older, newer api.Readings) (OpenReadings, error) {
 		}
 		i, ok := sort.Find(len(older.Readings), func(i int) int { return cmp.Compare(r.Number, older.Readings[i].Number) })
 		if !ok {
-			return out, fmt.Errorf("one of them leaves out reading %d", r.Number)
+			return out, fmt.Errorf("one of them omits reading %d", r.Number)
 		}
 		both := &out.Readings.Readings[i]
 		if both.Identity != r.Identity || both.AcceptedAt != r.AcceptedAt {

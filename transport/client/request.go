@@ -220,7 +220,7 @@ func (k *call) roundTrip() attempt {
 	}
 	body, err := readAll(response)
 	if err != nil {
-		return attempt{node: k.node, sent: true, err: fmt.Errorf("reading the answer: %w", err)}
+		return attempt{node: k.node, sent: true, err: fmt.Errorf("reading the response: %w", err)}
 	}
 	a := answer{by: by, status: response.StatusCode, body: body}
 	if response.StatusCode >= 400 {

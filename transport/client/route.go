@@ -37,7 +37,7 @@ func ReadFromTwo[T any](ctx context.Context, c *Client, route api.Route[T], quer
 	answers := make([]T, len(got.attempts))
 	for i, a := range got.attempts {
 		if err := decode(a.answer.body, &answers[i]); err != nil {
-			return nil, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
+			return nil, fmt.Errorf("reading the response of %s to %s: %w", a.answer.by, route, err)
 		}
 	}
 	return answers, nil
@@ -57,7 +57,7 @@ func ReadToCompare[T any](ctx context.Context, c *Client, route api.Route[T], qu
 	for _, a := range got.attempts {
 		one := Stated[T]{Node: a.answer.by}
 		if err := decode(a.answer.body, &one.Answer); err != nil {
-			return all, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
+			return all, fmt.Errorf("reading the response of %s to %s: %w", a.answer.by, route, err)
 		}
 		all = append(all, one)
 	}

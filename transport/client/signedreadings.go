@@ -33,7 +33,7 @@ func useSignedValues(page *api.Readings, market string) error {
 // useSignedValue replaces the values of a reading by those that its provider signed.
 func useSignedValue(r *api.Reading, signed []fsm.SignedReading, market string) error {
 	if r.Position < 0 || r.Position >= len(signed) {
-		return errors.New("the answer has no signed command with it")
+		return errors.New("the response has no signed command with it")
 	}
 	b := signed[r.Position]
 	if id := b.Identity.String(); id != r.Identity {

@@ -22,10 +22,14 @@ const (
 )
 
 // Submit sends a command until its outcome is known or ctx ends. For a replicated refusal it
-// returns both the outcome and a *Refused.
+// returns both the outcome and a *Refused. For a command that an earlier call may have sent, use [Client.Send].
 func (c *Client) Submit(ctx context.Context, e envelope.Envelope) (Outcome, error) {
+	return c.submit(ctx, e, false)
+}
+
+// submit sends a command. open means that an earlier attempt has an unknown result.
+func (c *Client) submit(ctx context.Context, e envelope.Envelope, open bool) (Outcome, error) {
 	r := request{method: http.MethodPost, path: "/v1/commands", body: e.JSON(), contentType: "application/json"}
-	open := false // whether an attempt was made whose result is unknown
 	var last error
 	var failed NodeErrors
 	for round := 0; ; round++ {
@@ -105,7 +109,7 @@ func isTemporary(p *api.Problem) bool { return p.Code == codeUnavailable || p.Co
 // checkIdentity rejects the outcome of another command.
 func checkIdentity(o Outcome, id envelope.Identity) error {
 	if o.ID != id.String() {
-		return fmt.Errorf("the answer for command %s names command %.64q", id, o.ID)
+		return fmt.Errorf("the response for command %s names command %.64q", id, o.ID)
 	}
 	return nil
 }

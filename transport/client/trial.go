@@ -154,7 +154,7 @@ func (c *Client) trialFailure(ctx context.Context, all []attempt) error {
 	for i, t := range all {
 		switch p := t.answer.problem; {
 		case t.succeeded():
-			all[i].err = errors.New("its answer is no trial of these commands")
+			all[i].err = errors.New("its response is not a trial of these commands")
 		case p == nil:
 		case p.Code == string(fsm.Unauthorized):
 			return ErrNotAdmin

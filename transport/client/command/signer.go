@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"time"
+	"unicode/utf8"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
@@ -36,14 +37,27 @@ func (s Signer) headers(now time.Time, life time.Duration) Headers {
 // value as it is. With a life of 0 the command is valid for [SingleLife]. Like [Sign], Build
 // and BuildThreshold reject words that the cluster would refuse.
 func (s Signer) Build(payload any, lane string, nonce uint64, now time.Time, life time.Duration) (envelope.Envelope, error) {
+	e, err := s.Unsigned(payload, lane, nonce, now, life)
+	if err != nil {
+		return envelope.Envelope{}, err
+	}
+	return s.sign(e)
+}
+
+// Unsigned is [Signer.Build] without the signature.
+func (s Signer) Unsigned(payload any, lane string, nonce uint64, now time.Time, life time.Duration) (envelope.Envelope, error) {
 	id := s.KeyID()
-	return s.build(payload, s.headers(now, life).Single(lane, nonce, &id))
+	return withHeader(payload, s.headers(now, life).Single(lane, nonce, &id))
 }
 
 // BuildThreshold signs a threshold command with the first signature; others add theirs
 // with [Signer.AddSignature]. salt must be random: it makes two equal commands differ.
 func (s Signer) BuildThreshold(payload any, salt [16]byte, now time.Time, life time.Duration) (envelope.Envelope, error) {
-	return s.build(payload, s.headers(now, life).salted(salt))
+	e, err := withHeader(payload, s.headers(now, life).salted(salt))
+	if err != nil {
+		return envelope.Envelope{}, err
+	}
+	return s.sign(e)
 }
 
 // AddSignature returns the envelope with the signer's signature added. It rejects a
@@ -59,23 +73,61 @@ func (s Signer) AddSignature(e envelope.Envelope) (envelope.Envelope, error) {
 	return SignWith(e, s.key())
 }
 
-// build puts the header into a copy of the payload, encodes and signs it.
-func (s Signer) build(payload, header any) (envelope.Envelope, error) {
+// withHeader puts the header into a copy of the payload, and encodes it.
+func withHeader(payload, header any) (envelope.Envelope, error) {
 	name, err := nameOf(payload)
 	if err != nil {
 		return envelope.Envelope{}, err
+	}
+	if reflect.ValueOf(payload).IsNil() {
+		return envelope.Envelope{}, fmt.Errorf("the payload is a nil %T", payload)
 	}
 	whole := reflect.New(reflect.TypeOf(payload).Elem()).Elem()
 	whole.Set(reflect.ValueOf(payload).Elem())
 	field := whole.FieldByName(reflect.TypeOf(header).Name())
 	if !field.IsValid() {
-		return envelope.Envelope{}, fmt.Errorf("%T has no %T", payload, header)
+		return envelope.Envelope{}, fmt.Errorf("%T has no %T: sign multisig commands, and only those, with Signer.BuildThreshold", payload, header)
 	}
 	field.Set(reflect.ValueOf(header))
 	if err := checkWords(name, whole.Addr().Interface()); err != nil {
 		return envelope.Envelope{}, err
 	}
-	e := Unsigned(name, whole.Interface())
+	if err := checkText(whole); err != nil {
+		return envelope.Envelope{}, fmt.Errorf("%s: %w", name, err)
+	}
+	return Unsigned(name, whole.Interface()), nil
+}
+
+// checkText rejects a payload with a string that JSON cannot encode.
+func checkText(v reflect.Value) error {
+	var parts []reflect.Value
+	switch v.Kind() {
+	case reflect.String:
+		if !utf8.ValidString(v.String()) {
+			return fmt.Errorf("%.64q is not valid UTF-8", v.String())
+		}
+	case reflect.Pointer:
+		parts = append(parts, v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			parts = append(parts, v.Field(i))
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			parts = append(parts, v.Index(i))
+		}
+	default:
+	}
+	for _, part := range parts {
+		if err := checkText(part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sign adds the first signature.
+func (s Signer) sign(e envelope.Envelope) (envelope.Envelope, error) {
 	own, err := keysign.Envelope(s.key(), e.PayloadType, e.Payload)
 	if err != nil {
 		return envelope.Envelope{}, err

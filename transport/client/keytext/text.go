@@ -24,7 +24,7 @@ func Encrypted(content []byte) bool {
 }
 
 // ErrDamaged is the cause of every error about the content of a key file, unless a newer release wrote it.
-var ErrDamaged = errors.New("damaged key file")
+var ErrDamaged = errors.New("corrupt key file")
 
 // Text formats a private key file. name goes into the comment for people.
 func (k Key) Text(name string) string {

@@ -25,7 +25,7 @@ type sentCommand struct {
 func readCommand(text []byte) (*sentCommand, error) {
 	e, err := envelope.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("reading the outbox: a signed command is damaged: %w", err)
+		return nil, fmt.Errorf("reading the outbox: a signed command is corrupt: %w", err)
 	}
 	c, refusal := fsm.FromEnvelope(e)
 	if refusal == nil {

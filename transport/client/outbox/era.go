@@ -77,7 +77,7 @@ func (o *Outbox) updateIn(eras []client.Recovery, fn func(t table, changed chang
 func (t table) recoveries() (list []client.Recovery, err error) {
 	if text := t.bucket(bucketMeta).Get(metaEras); text != nil {
 		if err := json.Unmarshal(text, &list); err != nil {
-			return nil, fmt.Errorf("reading the outbox: its eras are damaged: %w", err)
+			return nil, fmt.Errorf("reading the outbox: its eras are corrupt: %w", err)
 		}
 	}
 	return list, nil

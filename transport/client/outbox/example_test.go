@@ -8,41 +8,27 @@ import (
 	"os/signal"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
-	"github.com/tallyvault/tallyvault/transport/client/keytext"
 	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
 
-// A gateway stores a measurement and prints each change of its status.
+// A gateway stores a measurement and prints each change of its status, until Ctrl-C.
+// Run it in the directory of tallyvault dev.
 func Example() {
-	text, err := os.ReadFile("genesis.json")
-	if err != nil {
-		log.Fatal(err)
-	}
-	g, err := genesis.Parse(text)
-	if err != nil {
-		log.Fatal(err)
-	}
-	key, err := keytext.ReadSigningKey("sunny.key")
-	if err != nil {
-		log.Fatal(err)
-	}
-	c, err := client.Dial(client.Config{URLs: []string{"https://node-a.example:7201"}, Genesis: g, Key: key})
+	c, err := client.Open("genesis.json", "sunny.key", client.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer c.Close()
 	box, err := outbox.Open(outbox.Config{
-		Path: "sunny.outbox", Cluster: c, Signer: command.Signer{Key: key, Cluster: g.Cluster}, Provider: "sunny",
-		OnChange: func(f outbox.Status) { fmt.Println(f.Meter, f.MeasuredAt, f.Stage, f.Final) },
+		Path: "sunny.outbox", Cluster: c, Signer: c.Signer(), Provider: "sunny",
+		OnChange: func(f outbox.Status) { fmt.Println(f.Meter, f.Register, f.Stage) },
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer box.Close()
-	if err := box.Store(outbox.Measurement{Market: "energy", Meter: "roof-1", Register: 1_200_500, MeasuredAt: time.Now()}); err != nil {
+	if err := box.Store(outbox.Measurement{Market: "energy", Meter: "roof-1", Register: 1_004_000, MeasuredAt: time.Now()}); err != nil {
 		log.Fatal(err)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)

@@ -28,7 +28,7 @@ func (t table) checkVersion() error {
 	}
 	var stamp format.Stamp
 	if err := json.Unmarshal(meta.Get(metaFormat), &stamp); err != nil {
-		return fmt.Errorf("its version is damaged: %w", err)
+		return fmt.Errorf("its version is corrupt: %w", err)
 	}
 	return stamp.Check("the file", fileVersion)
 }

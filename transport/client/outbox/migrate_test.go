@@ -231,11 +231,11 @@ func TestRefusedFilesStayUntouched(t *testing.T) {
 	}{
 		{"e62c18a4", "the same key as before", func(config *Config) { config.Signer = c.signer("city") }, nil},
 		{"e62c18a4", "migrate --help", func(config *Config) { config.Signer.Cluster = [16]byte(must(hex.DecodeString(olderCluster))) }, new(*e62c18a4.DataError)},
-		{"e62c18a4", "a record is damaged", put(bucketRecords, []byte("meter-9"), "{"), nil},
+		{"e62c18a4", "a record is corrupt", put(bucketRecords, []byte("meter-9"), "{"), nil},
 		{"dbe36273", "the outbox belongs to", func(config *Config) { config.Signer.Key = storedSigner().Key }, nil},
 		{"dbe36273", "once with the earlier key", func(config *Config) { config.Signer.Cluster = storedSigner().Cluster }, nil},
 		{"dbe36273", "written by release v9.0.0 in format version 2", put(bucketMeta, metaFormat, `{"version":2,"written_by":"v9.0.0","more":1}`), new(*format.NewerError)},
-		{"dbe36273", "its version is damaged", put(bucketMeta, metaFormat, `{"version":`), nil},
+		{"dbe36273", "its version is corrupt", put(bucketMeta, metaFormat, `{"version":`), nil},
 	} {
 		config := storedBy(t, test.release, c)
 		test.change(&config)

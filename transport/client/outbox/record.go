@@ -166,7 +166,7 @@ func (r *record) encode() []byte {
 func decodeRecord(text []byte) (*record, error) {
 	var r record
 	if err := json.Unmarshal(text, &r); err != nil {
-		return nil, fmt.Errorf("reading the outbox: a record is damaged: %w", err)
+		return nil, fmt.Errorf("reading the outbox: a record is corrupt: %w", err)
 	}
 	return &r, nil
 }

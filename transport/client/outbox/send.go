@@ -54,7 +54,7 @@ func (o *Outbox) send(ctx context.Context) error {
 }
 
 // errUnreachable marks errors after which another attempt may succeed.
-var errUnreachable = errors.New("no answer from the cluster")
+var errUnreachable = errors.New("no response from the cluster")
 
 // idleTime is the time until the first pause ends, and at most maxIdle.
 func (o *Outbox) idleTime() time.Duration {
