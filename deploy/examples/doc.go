@@ -1,4 +1,4 @@
-// Package examples holds the example files that the program prints.
+// Package examples holds the example files that the CLI prints.
 //
 // Its tests run those of the client libraries for Python and Node.js. Each library must
 // pass the test vectors beside it and read from a node that joined the committee after genesis. A

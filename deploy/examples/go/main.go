@@ -28,8 +28,6 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
-	"github.com/tallyvault/tallyvault/transport/client/keytext"
 	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
 
@@ -73,32 +71,20 @@ func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(s.genesis)
-	if err != nil {
-		return err
-	}
-	g, err := client.ParseGenesis(s.genesis, text)
-	if err != nil {
-		return err
-	}
-	key, err := keytext.ReadSigningKey(s.key)
-	if err != nil {
-		return err
-	}
 	// Without URLs the client follows the committee, and it remembers the changes beside the outbox.
-	config := client.Config{Genesis: g, Key: key, ChainFile: s.outbox + ".chain"}
+	config := client.Config{ChainFile: s.outbox + ".chain"}
 	config.OnNoMember = func(reason error) { _, _ = fmt.Fprintln(stderr, "no node responds:", reason) }
 	if s.via != "" {
 		config.Via = []string{s.via}
 	}
-	c, err := client.Dial(config)
+	c, err := client.Open(s.genesis, s.key, config)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	lines := json.NewEncoder(out)
 	box, err := outbox.Open(outbox.Config{
-		Path: s.outbox, Cluster: c, Signer: command.Signer{Key: key, Cluster: g.Cluster}, Provider: s.provider,
+		Path: s.outbox, Cluster: c, Signer: c.Signer(), Provider: s.provider,
 		OnChange: func(f outbox.Status) { _ = lines.Encode(f) }, // standard output may be closed
 		Logger:   slog.New(slog.NewTextHandler(stderr, nil)),
 	})

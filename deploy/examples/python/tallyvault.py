@@ -199,18 +199,18 @@ class Key:
         if text.startswith("-----BEGIN AGE"):
             raise Error("the key file is encrypted with a passphrase: decrypt it first, with: age -d FILE")
         if not text.endswith("\n"):
-            raise Error("damaged key file: it is cut off in its last line")
+            raise Error("corrupt key file: it is cut off in its last line")
         lines = [line for line in text[:-1].split("\n") if not line.startswith("#")]
         if lines[0] != cls.FORMAT:
-            raise Error(f'damaged key file: its first line is not "{cls.FORMAT}"')
+            raise Error(f'corrupt key file: its first line is not "{cls.FORMAT}"')
         fields = [re.fullmatch(rf"{name} ([0-9a-f]{{{digits}}})", line)
                   for line, (name, digits) in zip(lines[1:], (("id", 32), ("public", 64), ("seed", 64)))]
         if len(lines) != 4 or not all(fields):
-            raise Error("damaged key file: it needs the lines id, public and seed, in lower-case hex")
+            raise Error("corrupt key file: it needs the lines id, public and seed, in lower-case hex")
         stated, public, seed = (field[1] for field in fields if field)
         key = cls(bytes.fromhex(seed))
         if key.public.hex() != public or key.id != stated:
-            raise Error("damaged key file: its id, public key and seed do not belong together")
+            raise Error("corrupt key file: its id, public key and seed do not belong together")
         return key
 
     @classmethod
@@ -1004,7 +1004,7 @@ class Genesis:
     def check_current(self) -> None:
         """Raises an Error if this file cannot send to the cluster of this genesis."""
         if self.is_e62c18a4:
-            raise Error(f"the genesis of cluster {self.cluster} was written by release v0.1.0. It is not damaged, and its receipts "
+            raise Error(f"the genesis of cluster {self.cluster} was written by release v0.1.0. It is not corrupt, and its receipts "
                         "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help")
 
     # Deprecated
@@ -2028,7 +2028,7 @@ def _fetch_chain(connection: _Connection) -> bytes:
 
 
 def _body(response: http.client.HTTPResponse) -> io.BufferedReader:
-    """The unpacked body of a response, as it arrives. One that is cut off or damaged raises an HTTPException."""
+    """The unpacked body of a response, as it arrives. One that is cut off or corrupt raises an HTTPException."""
     def read(most: int) -> bytes:
         data = response.read1(most)
         if not data and response.length:
@@ -2053,7 +2053,7 @@ def _unpacking(read_packed: Callable[[int], bytes]) -> Callable[[int], bytes]:
                 idle += len(packed)
                 data = inflater.decompress(packed, most)
         except zlib.error as error:
-            raise http.client.HTTPException(f"a packed answer is damaged: {error}") from error
+            raise http.client.HTTPException(f"a packed answer is corrupt: {error}") from error
         if inflater.unused_data or not data and not inflater.eof:
             raise http.client.HTTPException("a packed answer is cut off or padded")
         return data
@@ -2487,11 +2487,11 @@ def _check_version(db: sqlite3.Connection, path: str) -> None:
     stamp = dict(db.execute("SELECT name, value FROM facts WHERE name IN ('version', 'written_by')").fetchall())
     version, name = str(stamp.get("version", 1)), str(stamp.get("written_by", ""))
     if not re.fullmatch(r"[0-9]{1,10}", version):
-        raise Error(f"{path} is damaged: its version is not a number")
+        raise Error(f"{path} is corrupt: its version is not a number")
     if int(version) > OUTBOX_VERSION:
         writer, install = (f"release {name}",) * 2 if re.fullmatch(r"[!-~]{1,64}", name) else ("a newer release", "the release that wrote it")
         raise Error(f"{path} was written by {writer} in format version {version}, and this program ({RELEASE}) reads only up to version "
-                    f"{OUTBOX_VERSION}. It is not damaged, and was left untouched: install {install} or a newer one")
+                    f"{OUTBOX_VERSION}. It is not corrupt, and was left untouched: install {install} or a newer one")
 
 
 def _columns(db: sqlite3.Connection, table: str) -> set[str]:

@@ -98,7 +98,7 @@ class Packing(WithMembers):
             ("too long", (200, gzip.compress(LONG + b"."), PACKED)),
             ("cut off", (200, whole[:-4], PACKED)),
             ("padded", (200, empty_blocks, PACKED)),
-            ("damaged", (200, b"plain text", PACKED)),
+            ("corrupt", (200, b"plain text", PACKED)),
             ("unknown coding", (200, whole, {"Content-Encoding": "br"})),
         ):
             self.a.routes["/bad"] = lambda answer=answer: answer

@@ -271,7 +271,7 @@ class Migration(WithGateway):
         self.assertGreater(last, 30)
 
     def test_the_old_genesis_stores_but_does_not_send(self) -> None:
-        gateway, refusal = self.gateway(OLD_GENESIS), "written by release v0.1.0. It is not damaged.*run tallyvault migrate --help"
+        gateway, refusal = self.gateway(OLD_GENESIS), "written by release v0.1.0. It is not corrupt.*run tallyvault migrate --help"
         gateway.outbox.belong(OLD_GENESIS.cluster, KEYS["sunny"].id)
         gateway.outbox.add("energy", "py-1", 6000, NOW_MS)
         self.assertRaisesRegex(tv.Error, refusal, gateway.send)
