@@ -1,12 +1,15 @@
-// Proposes a disbursement and approves it. Run it in the directory of tallyvault dev.
+// Proposes a disbursement and votes. Run it in the sandbox's directory.
 import { Refused } from "tallyvault";
 import { connect } from "tallyvault/api";
 
 const ben = connect("genesis.json", "ben.key");
 const cleo = connect("genesis.json", "cleo.key");
 
-const fields = { title: "New inverter", destination: "provider/sunny", amount: 2400 };
-const { id: disbursement } = await ben.submit("propose", fields);
+const { id: disbursement } = await ben.submit("propose", {
+  title: "New inverter",
+  destination: "provider/sunny",
+  amount: 2400,
+});
 await ben.submit("open", { disbursement });
 
 // A vote names the hash of the text that the voter has read.

@@ -273,7 +273,7 @@ describe("migration", () => {
   });
 
   it("the old genesis stores but does not send", async () => {
-    const refusal = /written by release v0.1.0. It is not damaged.*run tallyvault migrate --help/;
+    const refusal = /written by release v0.1.0. It is not corrupt.*run tallyvault migrate --help/;
     const { outbox } = open(oldGenesis);
     outbox.belong(oldGenesis.cluster, sunny.id);
     outbox.add({ ...m("js-1", 6000), measuredAt: NOW_MS });

@@ -123,6 +123,7 @@ export class Refused extends TallyvaultError {
 
 /** No node answered in time. A command that was sent may have taken effect. */
 export class Unavailable extends TallyvaultError {
+  /** @param {string} message */
   constructor(message, retryAfterMs = 0) {
     super(message);
     this.retryAfterMs = retryAfterMs;
@@ -135,6 +136,7 @@ export class Untrusted extends Unavailable {}
 // ---------------------------------------------------------------------------
 // Signing: keys, envelopes, tokens
 
+/** @param {...(Buffer | string)} parts @returns {Buffer} */
 const sha256 = (...parts) => parts.reduce((hash, part) => hash.update(part), crypto.createHash("sha256")).digest();
 
 /**
@@ -146,16 +148,25 @@ export function pae(payloadType, payload) {
   return Buffer.concat([Buffer.from(`DSSEv1 ${Buffer.byteLength(payloadType)} ${payloadType} ${payload.length} `), payload]);
 }
 
-/** The identity of a command, in hex: SHA-256 of the signed bytes. */
+/**
+ * The identity of a command, in hex: SHA-256 of the signed bytes.
+ * @param {string} payloadType @param {Buffer} payload
+ */
 export const identity = (payloadType, payload) => sha256(pae(payloadType, payload)).toString("hex");
 
-/** The id of a public key, in hex: the first 16 bytes of its SHA-256. */
+/**
+ * The id of a public key, in hex: the first 16 bytes of its SHA-256.
+ * @param {Buffer} publicKey
+ */
 export const keyId = (publicKey) => sha256(publicKey).subarray(0, 16).toString("hex");
 
 const SPKI = Buffer.from("302a300506032b6570032100", "hex"); // the DER header of an Ed25519 public key
 const PKCS8 = Buffer.from("302e020100300506032b657004220420", "hex");
 
-/** Whether an Ed25519 signature of a message by a raw public key is valid. */
+/**
+ * Whether an Ed25519 signature of a message by a raw public key is valid.
+ * @param {Buffer} publicKey @param {Buffer} message @param {Buffer} signature
+ */
 export function isValidSignature(publicKey, message, signature) {
   try {
     const key = crypto.createPublicKey({ key: Buffer.concat([SPKI, publicKey]), format: "der", type: "spki" });
@@ -182,27 +193,33 @@ export class Key {
     return crypto.sign(null, message, this.#private);
   }
 
-  /** Parses a key file. Errors never quote it, because the text may be most of a seed. */
+  /**
+   * Parses a key file. Errors never quote it, because the text may be most of a seed.
+   * @param {string} text
+   */
   static parse(text) {
     if (text.startsWith("-----BEGIN AGE")) {
       throw new TallyvaultError("the key file is encrypted with a passphrase: decrypt it first, with: age -d FILE");
     }
-    if (!text.endsWith("\n")) throw new TallyvaultError("damaged key file: it is cut off in its last line");
+    if (!text.endsWith("\n")) throw new TallyvaultError("corrupt key file: it is cut off in its last line");
     const lines = text.slice(0, -1).split("\n").filter((line) => !line.startsWith("#"));
-    if (lines[0] !== Key.FORMAT) throw new TallyvaultError(`damaged key file: its first line is not "${Key.FORMAT}"`);
+    if (lines[0] !== Key.FORMAT) throw new TallyvaultError(`corrupt key file: its first line is not "${Key.FORMAT}"`);
     const [id, publicKey, seed] = [["id", 32], ["public", 64], ["seed", 64]].map(([name, digits], i) =>
       new RegExp(`^${name} ([0-9a-f]{${digits}})$`).exec(lines[i + 1] ?? "")?.[1]);
     if (lines.length !== 4 || !id || !publicKey || !seed) {
-      throw new TallyvaultError("damaged key file: it needs the lines id, public and seed, in lower-case hex");
+      throw new TallyvaultError("corrupt key file: it needs the lines id, public and seed, in lower-case hex");
     }
     const key = new Key(Buffer.from(seed, "hex"));
     if (key.public.toString("hex") !== publicKey || key.id !== id) {
-      throw new TallyvaultError("damaged key file: its id, public key and seed do not belong together");
+      throw new TallyvaultError("corrupt key file: its id, public key and seed do not belong together");
     }
     return key;
   }
 
-  /** Reads a key file. Rejects a file that other users can read. */
+  /**
+   * Reads a key file. Rejects a file that other users can read.
+   * @param {string} file
+   */
   static load(file) {
     const descriptor = fs.openSync(file, "r");
     try {
@@ -344,7 +361,10 @@ export class Envelope {
     return identity(this.payloadType, this.payload);
   }
 
-  /** Whether the envelope has a valid signature by a raw public key. */
+  /**
+   * Whether the envelope has a valid signature by a raw public key.
+   * @param {Buffer} publicKey
+   */
   signedBy(publicKey) {
     const wanted = keyId(publicKey);
     const message = pae(this.payloadType, this.payload);
@@ -494,6 +514,7 @@ export function parseReading(text, keys) {
  * A token (JWT) to read the API as the owner of the key, valid for at most five minutes.
  * @param {Key} key
  * @param {string} cluster
+ * @param {number} nowSeconds
  */
 export function token(key, cluster, nowSeconds, lifeSeconds = MAX_TOKEN_LIFE_S) {
   if (!(lifeSeconds > 0 && lifeSeconds <= MAX_TOKEN_LIFE_S)) throw new TallyvaultError(`a token is valid for at most ${MAX_TOKEN_LIFE_S} s`);
@@ -508,6 +529,7 @@ export function token(key, cluster, nowSeconds, lifeSeconds = MAX_TOKEN_LIFE_S) 
 
 /** Invalid evidence. part names the invalid part. */
 export class EvidenceError extends TallyvaultError {
+  /** @param {string} part @param {string} why */
   constructor(part, why) {
     super(`${part}: ${why}`);
     this.part = part;
@@ -667,7 +689,7 @@ export class Policy {
     }
   }
 
-  /** Verifies a signed note; see PolicyFile.verify. */
+  /** Verifies a signed note; see PolicyFile.verify. @param {Buffer} note */
   verify(note) {
     return new PolicyFile(this.text()).verify(note);
   }
@@ -796,7 +818,10 @@ export class PolicyFile {
   }
 }
 
-/** RFC 6962: the hash of a leaf. */
+/**
+ * RFC 6962: the hash of a leaf.
+ * @param {Buffer} leaf
+ */
 export const leafHash = (leaf) => sha256(Buffer.from([0]), leaf);
 
 /** The largest power of two below size. */
@@ -842,6 +867,8 @@ const RECEIPT_KINDS = new Map(Object.entries({
 export class Receipt {
   /** @type {Buffer} */ leaf;
   /** @type {number} */ index;
+  /** @type {Checkpoint} */ checkpoint;
+  /** @type {string[]} */ cosigners;
 
   /** @param {Buffer} leaf @param {number} index @param {Checkpoint} checkpoint @param {string[]} cosigners */
   constructor(leaf, index, checkpoint, cosigners) {
@@ -853,7 +880,10 @@ export class Receipt {
     return this.leaf[0] === 0x7b ? lenientJSON(this.leaf, ({ kind }) => ({ ...RECEIPT, ...RECEIPT_KINDS.get(kind) })) : null;
   }
 
-  /** Whether this is the receipt of how a reading closed, given by its identity. A settlement can cover several. */
+  /**
+   * Whether this is the receipt of how a reading closed, given by its identity. A settlement can cover several.
+   * @param {string} readingIdentity @returns {boolean}
+   */
   provesReading(readingIdentity) {
     const body = this.body;
     if (body?.kind === "reading") return body.identity === readingIdentity;
@@ -984,7 +1014,10 @@ export class Genesis {
     });
   }
 
-  /** Reads a genesis file; hash is its SHA-256 in hex, if you got it from another source. */
+  /**
+   * Reads a genesis file; hash is its SHA-256 in hex, if you got it from another source.
+   * @param {string} file @param {string} [hash]
+   */
   static load(file, hash) {
     const genesis = new Genesis(readLimited(file, MAX_FILE));
     if (hash !== undefined && genesis.hash !== hash) throw new TallyvaultError(`${file} is the genesis ${genesis.hash}, not ${hash}`);
@@ -994,7 +1027,7 @@ export class Genesis {
   /** Raises an error if this file cannot send to the cluster of this genesis. @returns {void} */
   checkCurrent() {
     if (!this.isE62c18a4) return;
-    throw new TallyvaultError(`the genesis of cluster ${this.cluster} was written by release v0.1.0. It is not damaged, and its receipts `
+    throw new TallyvaultError(`the genesis of cluster ${this.cluster} was written by release v0.1.0. It is not corrupt, and its receipts `
       + "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help");
   }
 
@@ -2329,7 +2362,7 @@ export class Client {
     return JSON.parse(await this.getBytes(target, query, timeoutMs));
   }
 
-  /** @returns {Promise<Buffer>} */
+  /** @param {string} target @param {Record<string, any>} query @returns {Promise<Buffer>} */
   async getBytes(target, query = {}, timeoutMs = _asDefault(30_000)) {
     return this._read(this._withQuery(target, query), _asDefault(performance.now() + timeoutMs, timeoutMs));
   }
@@ -2481,7 +2514,10 @@ export class Client {
     return envelopes.map((_, i) => (lines[i]?.line === i + 1 ? lines[i] : missing));
   }
 
-  /** The outcome of a command, or null if it was never logged. */
+  /**
+   * The outcome of a command, or null if it was never logged.
+   * @param {string} command its ID
+   */
   async outcome(command) {
     try {
       return await this.get(`/v1/commands/${command}`);
@@ -2615,12 +2651,12 @@ export class Outbox {
     const changes = lines.flat();
     checkVersion(this.#file, changes); // first, because the other lines of a newer release may have any form
     if (damaged) {
-      throw new TallyvaultError(`${this.#file} is damaged in line ${lines.length + 1}: move it away and start with a new outbox; the cluster still has all accepted readings`);
+      throw new TallyvaultError(`${this.#file} is corrupt in line ${lines.length + 1}: move it away and start with a new outbox; the cluster still has all accepted readings`);
     }
     this.#isE62c18a4 = isOfE62c18a4(changes);
     this.#apply(changes);
     if (at < data.length) {
-      if (data.indexOf(10, at) >= 0 && data.indexOf(10, at) < data.length - 1) throw new TallyvaultError(`${this.#file} is damaged after byte ${at}`);
+      if (data.indexOf(10, at) >= 0 && data.indexOf(10, at) < data.length - 1) throw new TallyvaultError(`${this.#file} is corrupt after byte ${at}`);
       fs.ftruncateSync(this.#descriptor, at);
       fs.fsyncSync(this.#descriptor);
     }
@@ -2762,7 +2798,7 @@ export class Outbox {
     return { ...row, envelope: this.#commands.get(row.command) ?? (row.fate === FATE.sent && row.envelope || null) };
   }
 
-  /** @returns {Reading} */
+  /** @param {number} seq @returns {Reading} */
   reading(seq) {
     const row = this.#rows.get(seq);
     if (!row) throw new TallyvaultError(`there is no reading ${seq} in this outbox`);
@@ -2897,7 +2933,10 @@ export class Outbox {
     this.#write([...changes.filter((change) => change.set), { fact: "recoveries", value: recoveries }]);
   }
 
-  /** Deletes finished readings that were measured before a time. */
+  /**
+   * Deletes finished readings that were measured before a time.
+   * @param {number} beforeMs
+   */
   prune(beforeMs) {
     const old = [...this.#rows.values()].filter((row) => row.measuredAt < beforeMs && isDone(row));
     this.#write([{ last: this.#last }, ...old.map((row) => ({ forget: row.seq }))]);
@@ -2936,11 +2975,11 @@ const STAMP = [{ fact: "version", value: OUTBOX_VERSION }, { fact: "written_by",
  */
 function checkVersion(file, changes) {
   const [version = 1, name = ""] = STAMP.map(({ fact }) => changes.findLast((change) => change?.fact === fact)?.value);
-  if (!/^[0-9]{1,10}$/.test(version)) throw new TallyvaultError(`${file} is damaged: its version is not a number`);
+  if (!/^[0-9]{1,10}$/.test(version)) throw new TallyvaultError(`${file} is corrupt: its version is not a number`);
   if (Number(version) <= OUTBOX_VERSION) return;
   const [writer, install] = /^[!-~]{1,64}$/.test(name) ? [`release ${name}`, `release ${name}`] : ["a newer release", "the release that wrote it"];
   throw new TallyvaultError(`${file} was written by ${writer} in format version ${version}, and this program (${RELEASE}) reads only up to version `
-    + `${OUTBOX_VERSION}. It is not damaged, and was left untouched: install ${install} or a newer one`);
+    + `${OUTBOX_VERSION}. It is not corrupt, and was left untouched: install ${install} or a newer one`);
 }
 
 /** Whether v0.1.0 has added readings, and no later release has signed or migrated any. @param {Change[]} changes @returns {boolean} */
@@ -3361,6 +3400,7 @@ export class Gateway {
   /**
    * Fetches the receipt of a closed reading and checks that it belongs to this reading.
    * @returns {Promise<{file: Buffer, receipt: Receipt}>}
+   * @param {number} seq
    */
   async receipt(seq, timeoutMs = 40_000) {
     const row = this.outbox.reading(seq);

@@ -349,7 +349,7 @@ describe("outbox", () => {
       const damaged = Buffer.from(whole);
       damaged[at] ^= 1;
       fs.writeFileSync(outboxFile, damaged);
-      assert.throws(() => new tv.Outbox(outboxFile, clock()), /damaged/, `byte ${at}`);
+      assert.throws(() => new tv.Outbox(outboxFile, clock()), /corrupt/, `byte ${at}`);
     }
   });
 
