@@ -152,7 +152,7 @@ func TestAuditorKeepsItsBooks(t *testing.T) {
 	if err := os.Truncate(path, 100); err != nil {
 		t.Fatal(err)
 	}
-	if resumed, log := run(other); resumed != 0 || !strings.Contains(log, "damaged") {
+	if resumed, log := run(other); resumed != 0 || !strings.Contains(log, "corrupt") {
 		t.Errorf("with damaged books it continued at %d: %s", resumed, log)
 	}
 }

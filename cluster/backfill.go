@@ -124,7 +124,7 @@ func (p *peerJournal) records(path string, from, to uint64) (records [][]byte, e
 	began, bytes := time.Now(), 0
 	next, err := p.calls.records(ctx, p.peer, path, from, to, func(record []byte) error {
 		if bytes >= maxRangeBytes || len(record) == 0 {
-			return errors.New("it is empty, or the answer is too long")
+			return errors.New("it is empty, or the response is too long")
 		}
 		records, bytes = append(records, record), bytes+len(record)
 		return nil

@@ -50,7 +50,7 @@ type callError struct {
 	text   string
 }
 
-func (e *callError) Error() string { return fmt.Sprintf("the peer answered %d: %s", e.status, e.text) }
+func (e *callError) Error() string { return fmt.Sprintf("the peer returned %d: %s", e.status, e.text) }
 
 // do makes one call. The caller closes the body.
 func (c *peerClient) do(ctx context.Context, member, method, path string, query url.Values, body []byte) (*http.Response, error) {
@@ -92,7 +92,7 @@ func (c *peerClient) document(ctx context.Context, member, method, path string, 
 	}
 	defer func() { _ = response.Body.Close() }()
 	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(answer); err != nil {
-		return fmt.Errorf("call %s of %s: read the answer: %w", path, member, err)
+		return fmt.Errorf("call %s of %s: read the response: %w", path, member, err)
 	}
 	return nil
 }

@@ -205,7 +205,7 @@ func TestSystemDamagedMembers(t *testing.T) {
 		}
 	}
 	whole[len(whole)/2] ^= 1
-	if _, err := open(whole); err == nil || !strings.Contains(err.Error(), "is damaged") {
+	if _, err := open(whole); err == nil || !strings.Contains(err.Error(), "is corrupt") {
 		t.Errorf("a damaged file is opened: %v", err)
 	}
 }

@@ -89,7 +89,7 @@ func (d dataDir) checkOwner(want owner) (fresh bool, err error) {
 	}
 	var have owner
 	if err := json.Unmarshal(data, &have); err != nil {
-		return false, fmt.Errorf("%s is damaged: %w; %s", d.identity(), err, replaceAdvice)
+		return false, fmt.Errorf("%s is corrupt: %w; %s", d.identity(), err, replaceAdvice)
 	}
 	var wrong error
 	switch {
@@ -102,7 +102,7 @@ func (d dataDir) checkOwner(want owner) (fresh bool, err error) {
 	default:
 		return false, nil
 	}
-	return false, fmt.Errorf("%w (according to %s). Start the node with its own directory; if this is its own, that file is damaged: %s", wrong, d.identity(), replaceAdvice)
+	return false, fmt.Errorf("%w (according to %s). Start the node with its own directory; if this is its own, that file is corrupt: %s", wrong, d.identity(), replaceAdvice)
 }
 
 // checkUnused returns an error if the directory has data of a node, but no owner.
@@ -179,7 +179,7 @@ func readStamped[T any](path string) (content *T, err error) {
 		return nil, err
 	}
 	if err := json.Unmarshal(data, &content); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+		return nil, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
 	return content, nil
 }

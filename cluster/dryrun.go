@@ -50,7 +50,7 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 	case n.fresh:
 	case n.raftStore == nil:
 		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs",
-			"older records of the journal, because the node runs; an audit reads them all (runbooks/audit.md)")
+			"older records of the journal, because the node runs; an audit reads them all (runbooks/alarms.md#audit-the-journal)")
 		err = n.readNewestSnapshot()
 	default:
 		err = n.dryStart(ctx, &report)
@@ -139,7 +139,7 @@ func (n *Node) dryAudit(ctx context.Context, view *fsm.View, report *DryRunRepor
 	}
 	a.onCompared(err)
 	if view.TreeSize() > maxDryRunLeaves {
-		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long; an audit reads them all (runbooks/audit.md)")
+		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long; an audit reads them all (runbooks/alarms.md#audit-the-journal)")
 	} else if err := n.journal.Verify(nil); err != nil {
 		n.config.Logger.Error("reads that need a part of the journal will fail", "error", err)
 	}

@@ -68,7 +68,7 @@ func TestDryRunOfEachStage(t *testing.T) {
 		if report, waitsFor, err := c.dryRun(i); err != nil || report.Leaves < size || waitsFor != "" {
 			t.Fatalf("after a crash at %d leaves: %+v, %q, %v", size, report, waitsFor, err)
 		}
-		for pattern, want := range map[string]string{"journal/leaves/*": "journal is damaged", "raft/snapshots/*/state.bin": "state.bin"} {
+		for pattern, want := range map[string]string{"journal/leaves/*": "journal is corrupt", "raft/snapshots/*/state.bin": "state.bin"} {
 			restore := c.saveDir(i)
 			c.remove(i, pattern)
 			if _, _, err := c.dryRun(i); err == nil || !strings.Contains(err.Error(), want) {

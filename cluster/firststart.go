@@ -44,7 +44,7 @@ func (e *EmptiedDirError) Error() string {
 
 // replaceAdvice is the next step for an operator whose node cannot continue.
 const replaceAdvice = "replace it by a new node with a new name and new keys " +
-	"(the committee's threshold command replace_node, see runbooks/replace-node.md); the others go on without it if enough of them run"
+	"(the committee's threshold command replace_node, see runbooks/replace-node.md); the others continue without it if they have a quorum"
 
 // A startQuestion asks whether a node with an empty log has taken part before.
 type startQuestion struct {
@@ -95,7 +95,7 @@ func (n *Node) awaitFirstStart(ctx context.Context) error {
 		n.waitingFor.Store(&text)
 		if text != lastLogged || time.Since(loggedAt) > startReminder {
 			n.config.Logger.Info("this node has an empty data directory and waits for permission to take part: "+
-				"all nodes of genesis must answer that they are new, or several must confirm that this node never took part",
+				"all nodes of genesis must confirm that they are new, or several must confirm that this node never took part",
 				"node", n.self.Name, "waits_for", waiting)
 			lastLogged, loggedAt = text, time.Now()
 		}
@@ -120,7 +120,7 @@ func (n *Node) countStartAnswers(replies []peerReply[startAnswer]) (allowed bool
 	for _, r := range replies {
 		switch {
 		case r.err != nil:
-			waiting = append(waiting, r.peer+" (does not answer)")
+			waiting = append(waiting, r.peer+" (unreachable)")
 		case r.answer.Decided && r.answer.Seen:
 			seen = append(seen, r.peer)
 			waiting = append(waiting, r.peer+" (states that this node has taken part)")

@@ -235,6 +235,6 @@ func (n *Node) inJournal(o *fsm.Outcome) bool {
 // reportFalseAnswer reports that the leader answered with a false outcome.
 func (n *Node) reportFalseAnswer(leader string, o *fsm.Outcome) {
 	n.alarms.raise(AlarmAnswer)
-	n.config.Logger.Error("the leader answered with an outcome that this node did not compute",
+	n.config.Logger.Error("the leader returned an outcome that this node did not compute",
 		"identity", o.ID.String(), "method", o.Type.String(), "leader", leader, "entry", o.Entry, "ordinal", o.Ordinal)
 }

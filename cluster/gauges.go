@@ -33,8 +33,8 @@ var nodeGauges = []struct {
 }{
 	{describe("tallyvault_applied_entry", "Number of the last applied entry."), func(_ *Node, s Status) float64 { return float64(s.Entry) }},
 	{describe("tallyvault_height", "Replicated height."), func(_ *Node, s Status) float64 { return float64(s.Height) }},
-	{describe("tallyvault_rules", "Number of the active rules."), func(_ *Node, s Status) float64 { return float64(s.Rules) }},
-	{describe("tallyvault_known_rules", "Number of the newest rules that the program of this node knows."), func(_ *Node, s Status) float64 { return float64(s.KnownRules) }},
+	{describe("tallyvault_rules", "Active protocol version."), func(_ *Node, s Status) float64 { return float64(s.Rules) }},
+	{describe("tallyvault_known_rules", "Latest protocol version that this node supports."), func(_ *Node, s Status) float64 { return float64(s.KnownRules) }},
 	{describe("tallyvault_tree_size", "Leaves applied here."), func(_ *Node, s Status) float64 { return float64(s.TreeSize) }},
 	{describe("tallyvault_final_size", "Leaves under the newest published checkpoint."), func(_ *Node, s Status) float64 { return float64(s.FinalSize) }},
 	{describe("tallyvault_final_lag_leaves", "Leaves that wait to be final; 0 while the newest ones only record the time."), func(n *Node, s Status) float64 {
@@ -97,11 +97,11 @@ var (
 	descInflow   = describe("economics_epoch_treasury_inflow_block", "Fees that the treasury received in the current epoch, minor units.")
 
 	descAgreements = describe("energy_agreements", "Agreements of payers and providers, also those that have ended.")
-	descOwedCount  = describe("treasury_owed_payouts", "Lost payouts and debits for which their account lacks the money. Corrections are left out.")
-	descOwed       = describe("treasury_owed_amount", "Sum of the owed payouts and debits of all accounts. Corrections are left out.")
+	descOwedCount  = describe("treasury_owed_payouts", "Lost payouts and debits for which their account lacks the money. Corrections are not included.")
+	descOwed       = describe("treasury_owed_amount", "Sum of the owed payouts and debits of all accounts. Corrections are not included.")
 	descSetAside   = describe("treasury_set_aside_amount", "Owed by the treasury itself. Disbursements reserve only the money beyond it.")
 	descDebited    = describe("treasury_debited_amount", "Sum of all debits that the treasury has paid.")
-	descAdmins     = describe("tallyvault_admins", "Admins who can sign threshold commands with a key whose end is not set.")
+	descAdmins     = describe("tallyvault_admins", "Admins who can sign threshold commands with a key that is not set to expire.")
 	descThreshold  = describe("tallyvault_admin_threshold", "Admins who must sign a threshold command.")
 	descDelay      = describe("tallyvault_admin_delay_seconds", "The admins' delay; 0 for none.")
 	descDelayed    = describe("tallyvault_admin_waiting_commands", "Accepted commands that wait for the admins' delay.")

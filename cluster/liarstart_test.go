@@ -40,7 +40,7 @@ func TestLiarAdmitsEmptiedNode(t *testing.T) {
 		c.wipe(0)
 		c.net.isolate(func(x, y int) bool { return x == 0 && y != 4 })
 		m := c.start(0)
-		c.awaitWaiting(0, "node-e (permits it", "node-b (does not answer)")
+		c.awaitWaiting(0, "node-e (permits it", "node-b (unreachable)")
 		c.setMember(0, nil)
 		c.net.heal()
 		if _, forgotten := errors.AsType[*EmptiedDirError](m.exit(t)); !forgotten {

@@ -136,11 +136,11 @@ func TestLyingLeaderSnapshot(t *testing.T) {
 // node.
 func TestSnapshotOfOtherVersionIsNotDamaged(t *testing.T) {
 	err := &DamagedSnapshotError{"snapshots/1-2-3", fmt.Errorf("state: %w", &fsm.OtherVersionError{Found: "tallyvault-image v1", Want: "tallyvault-image v2"})}
-	if said := err.Error(); strings.Contains(said, "damaged") || !strings.Contains(said, "start the version that wrote it") {
+	if said := err.Error(); strings.Contains(said, "corrupt") || !strings.Contains(said, "start the version that wrote it") {
 		t.Error(said)
 	}
 	err.Err = fmt.Errorf("state: %w", &fsm.UnknownRulesError{Rules: 9, Release: "v9.0.0"})
-	if said := err.Error(); strings.Contains(said, "damaged") || !strings.Contains(said, "install release v9.0.0") {
+	if said := err.Error(); strings.Contains(said, "corrupt") || !strings.Contains(said, "install release v9.0.0") {
 		t.Error(said)
 	}
 }

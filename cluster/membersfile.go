@@ -71,7 +71,7 @@ func readMembersFile(path string) (membersFile, error) {
 	}
 	file, err := parseMembersFile(data)
 	if err != nil {
-		return membersFile{}, fmt.Errorf("%s is damaged: %w; %s", path, err, replaceAdvice)
+		return membersFile{}, fmt.Errorf("%s is corrupt: %w; %s", path, err, replaceAdvice)
 	}
 	return file, nil
 }

@@ -78,7 +78,7 @@ func (d dataDir) readOwner() (own owner, err error) {
 		return own, fmt.Errorf("%s is no directory of a node that has run: %w", d, err)
 	}
 	if err := json.Unmarshal(data, &own); err != nil {
-		return own, fmt.Errorf("%s is damaged: %w", d.identity(), err)
+		return own, fmt.Errorf("%s is corrupt: %w", d.identity(), err)
 	}
 	return own, nil
 }

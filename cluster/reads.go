@@ -326,7 +326,7 @@ func (n *Node) readIndex(ctx context.Context, linearizable bool) (uint64, error)
 	}
 	entry, err := n.calls.readIndex(ctx, leader, linearizable, n.raftTerm())
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", unavailable("the leader does not answer"), err)
+		return 0, fmt.Errorf("%w: %w", unavailable("the leader is unreachable"), err)
 	}
 	if linearizable && entry < before {
 		// Every committed entry has a number that the current leader has assigned or

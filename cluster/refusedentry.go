@@ -59,7 +59,7 @@ func openRefusedEntries(dir string) (*refusedEntries, error) {
 		}
 		var e RefusedEntry
 		if err := json.Unmarshal(text, &e); err != nil {
-			return nil, fmt.Errorf("read the record of a refused entry: %s is damaged: %w; it is only evidence: move it out of the directory", file, err)
+			return nil, fmt.Errorf("read the record of a refused entry: %s is corrupt: %w; it is only evidence: move it out of the directory", file, err)
 		}
 		r.kept = append(r.kept, e)
 	}

@@ -64,7 +64,7 @@ func (d dataDir) checkNotRemoved(node string) error {
 	}
 	removed := new(RemovedError)
 	if err := json.Unmarshal(data, removed); err != nil {
-		return fmt.Errorf("%s is damaged: %w; the file exists only on a node that has left the committee, which must not run again: "+
+		return fmt.Errorf("%s is corrupt: %w; the file exists only on a node that has left the committee, which must not run again: "+
 			"keep its directory for as long as you keep records", d.removed(), err)
 	}
 	return removed

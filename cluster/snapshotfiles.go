@@ -68,7 +68,7 @@ func (e *DamagedSnapshotError) Error() string {
 	if unknown, newer := errors.AsType[*fsm.UnknownRulesError](e.Err); newer {
 		return fmt.Sprintf("raft's snapshot in %s: %v", e.Path, unknown)
 	}
-	return fmt.Sprintf("raft's snapshot in %s is damaged: %v; do not repair or remove anything: keep the directory, "+
+	return fmt.Sprintf("raft's snapshot in %s is corrupt: %v; do not repair or remove anything: keep the directory, "+
 		"and replace this node with a new one (the committee's threshold command replace_node, see runbooks/replace-node.md)", e.Path, e.Err)
 }
 

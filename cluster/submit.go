@@ -36,7 +36,7 @@ const (
 // No other goroutine may use the commands before Submit returns.
 func (n *Node) Submit(ctx context.Context, commands []*fsm.Command) ([]Answer, error) {
 	if len(commands) > MaxSubmit {
-		return nil, fmt.Errorf("submit %d commands: at most %d are allowed at once", len(commands), MaxSubmit)
+		return nil, fmt.Errorf("submit %d commands: at most %d are allowed in one call", len(commands), MaxSubmit)
 	}
 	started := time.Now()
 	var leaderlessSince time.Time // when this node lost sight of a leader; zero while it has one
@@ -171,7 +171,7 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 		refusal := view.Check(c)
 		if refusal != nil && refusal.Code == fsm.TimestampSkew && l.timeIsStale() {
 			// The sender's clock may be right, and a refusal would make it adopt the stale time.
-			answers[i].Err = unavailable("too few nodes answer, so the committee's time stands still")
+			answers[i].Err = unavailable("too few nodes are reachable, so the committee's time has stopped")
 			continue
 		}
 		if refusal == nil {

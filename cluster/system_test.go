@@ -471,7 +471,7 @@ func TestSystemStalledLeaderBlamesNoClock(t *testing.T) {
 		sleepInBubble(time.Until(time.UnixMilli(c.members[leader].View().Now()).Add(5*time.Minute + time.Second)))
 		late := c.deposit("late")
 		answers, err := c.members[leader].Submit(t.Context(), []*fsm.Command{late})
-		if err != nil || !strings.Contains(fmt.Sprint(answers[0].Err), "time stands still") {
+		if err != nil || !strings.Contains(fmt.Sprint(answers[0].Err), "time has stopped") {
 			t.Fatalf("%+v, %v; want an answer that lets the sender try again", answers, err)
 		}
 		for _, i := range down {

@@ -8,7 +8,7 @@ import (
 
 // SetAsset changes how people write the money of the cluster.
 type SetAsset struct {
-	ThresholdHeader `doc:"Changes the name and symbol of the money. The digits behind the point are fixed by the genesis or by the first such command: another change would multiply everything that people have read."`
+	ThresholdHeader `doc:"Changes the name and symbol of the money. The decimal places are fixed by the genesis or by the first such command: another change would multiply everything that people have read."`
 	Asset           genesis.Asset `json:"asset"`
 }
 

@@ -27,7 +27,7 @@ import (
 // Both notices have the tail as further facts ([NoticeReceipt.Correction]). The notice cut states the
 // used amount less the corrections, and the difference as the fact corrected.
 type Correct struct {
-	ThresholdHeader `doc:"Takes units back from released settlements of one agreement: either all rows or none. The provider owes each row's amount to the payer, and pays it as soon as its balance covers it. The cluster has forgotten these settlements, so each signer compares the rows with their receipts."`
+	ThresholdHeader `doc:"Claws back units from released settlements of one agreement: either all rows or none. The provider owes each row's amount to the payer, and pays it as soon as its balance covers it. The cluster has forgotten these settlements, so each signer compares the rows with their receipts."`
 	Payer           string          `json:"payer" form:"id"`
 	Provider        string          `json:"provider" form:"id"`
 	Number          uint64          `json:"number" doc:"one above the number of the agreement's corrections; 1 for the first"`
@@ -39,7 +39,7 @@ type Correct struct {
 type CorrectionRow struct {
 	Meter      string `json:"meter" form:"id"`
 	Settlement uint64 `json:"settlement" doc:"number within the meter's market"`
-	Units      uint64 `json:"units" doc:"register units that are taken back"`
+	Units      uint64 `json:"units" doc:"register units that are clawed back"`
 	Amount     Amount `json:"amount" doc:"their price in minor units, including the fee"`
 }
 

@@ -18,7 +18,7 @@ const MaxReadings = 512
 // SubmitReadings holds many register values of one provider and one market under one
 // signature. Each reading is accepted or refused by itself.
 type SubmitReadings struct {
-	Header   `doc:"Many register values of one provider and one market under one signature. Each reading is accepted or refused by itself."`
+	Header   `doc:"Many register values of one provider and one market under one signature. Each reading is accepted or refused separately."`
 	Salt     [16]byte     `json:"salt" doc:"random, so that nobody who may read one of the readings can guess the others"`
 	Market   string       `json:"market" form:"id"`
 	Quality  Quality      `json:"quality" doc:"applies to all readings that have none of their own"`
@@ -31,7 +31,7 @@ type ReadingRow struct {
 	Register   uint64    `json:"register" doc:"cumulative register, in 10^-decimals of the market's unit"`
 	MeasuredAt int64     `json:"measured_at" doc:"unix ms; after that of the meter's last closed reading"`
 	Quality    *Quality  `json:"quality" doc:"if it differs from that of the command"`
-	Supersedes *[32]byte `json:"supersedes" doc:"identity of the pending reading that this one replaces"`
+	Supersedes *[32]byte `json:"supersedes" doc:"ID of the pending reading that this one replaces"`
 }
 
 // checkForm checks what no state can make valid.

@@ -4,7 +4,7 @@ import "github.com/tallyvault/tallyvault/treasury"
 
 // NoticeReceipt states an event that moves no money. Its facts are an open list, so it never needs another member.
 type NoticeReceipt struct {
-	ReceiptHead `doc:"An event of rules 2 that moves no money. Later rules may add events and facts."`
+	ReceiptHead `doc:"An event of protocol version 2 that moves no money. Later versions may add events and facts."`
 	Event       string  `json:"event" doc:"cut, waiting, vetoed, replaced, lapsed, executed, owed or dropped"`
 	Facts       []Field `json:"facts"`
 }

@@ -51,7 +51,7 @@ type SubmitReading struct {
 	Register   uint64    `json:"register" doc:"cumulative register, in 10^-decimals of the market's unit"`
 	MeasuredAt int64     `json:"measured_at" doc:"unix ms; after that of the meter's last closed reading"`
 	Quality    Quality   `json:"quality"`
-	Supersedes *[32]byte `json:"supersedes" doc:"identity of the pending reading that this one replaces"`
+	Supersedes *[32]byte `json:"supersedes" doc:"ID of the pending reading that this one replaces"`
 }
 
 // Attest holds an oracle's verdicts on ranges of readings.
@@ -84,7 +84,7 @@ type ObservedValue struct {
 type Exclusion struct {
 	Number uint64 `json:"number" doc:"reading number"`
 	Total  uint64 `json:"total" doc:"all register units of the meter that do not count, from its last rebase on"`
-	Reason string `json:"reason" doc:"the physical limit that the meter exceeded; from rules 2 on also the finding of a verifier" enum:"rate,step,night,dark,not_found,not_working,duplicate,ineligible,no_evidence,sample"`
+	Reason string `json:"reason" doc:"the physical limit that the meter exceeded; from protocol version 2 on also the finding of a verifier" enum:"rate,step,night,dark,not_found,not_working,duplicate,ineligible,no_evidence,sample"`
 }
 
 // Settle settles the credited readings of a meter before their time.
@@ -174,7 +174,7 @@ type SetOracleWeight struct {
 type SetMarket struct {
 	ThresholdHeader `doc:"Adds a market, or replaces the row of an existing one from an epoch on."`
 	genesis.Market
-	ActivationEpoch uint64 `json:"activation_epoch" doc:"first epoch in which the row applies; from rules 2 on, 0 replaces the row from the beginning while the market has credited nothing"`
+	ActivationEpoch uint64 `json:"activation_epoch" doc:"first epoch in which the row applies; from protocol version 2 on, 0 replaces the row from the beginning while the market has credited nothing"`
 }
 
 // RollbackMarket undoes a change of a market's row.
@@ -214,14 +214,14 @@ type Newcomer struct {
 type AddNodes struct {
 	ThresholdHeader `doc:"Lets two more nodes join a committee of three or five."`
 	Nodes           []Newcomer `json:"nodes" doc:"exactly two"`
-	Faulty          *uint32    `json:"faulty" doc:"f: how many nodes of the larger committee may lie; without it, f stays as it is"`
+	Faulty          *uint32    `json:"faulty" doc:"f: how many nodes of the larger committee may be Byzantine; without it, f stays as it is"`
 }
 
 // RemoveNodes lets two nodes leave.
 type RemoveNodes struct {
 	ThresholdHeader `doc:"Lets two nodes leave a committee of five or seven."`
 	Nodes           []string `json:"nodes" doc:"names of exactly two active nodes"`
-	Faulty          *uint32  `json:"faulty" doc:"f: how many nodes of the smaller committee may lie; without it, f stays as it is"`
+	Faulty          *uint32  `json:"faulty" doc:"f: how many nodes of the smaller committee may be Byzantine; without it, f stays as it is"`
 }
 
 // CancelReplacement cancels the pending change of the committee.
@@ -256,7 +256,7 @@ type ExpectedReceipt struct {
 // Propose proposes a disbursement as a draft. The identity of the command is the
 // disbursement's id.
 type Propose struct {
-	Header `doc:"Proposes a disbursement as a draft. The identity of the command is the disbursement's id."`
+	Header `doc:"Proposes a disbursement as a draft. The command ID is the disbursement's id."`
 	DisbursementBody
 }
 
@@ -296,7 +296,7 @@ const (
 // Queue attempts at once the step that would otherwise happen at the next due height:
 // counting the votes, reserving the amount or starting the timelock.
 type Queue struct {
-	Header       `doc:"Attempts the next step after the vote at once: counting the votes, reserving the amount or starting the timelock. It skips no window."`
+	Header       `doc:"Attempts the next step after the vote immediately: counting the votes, reserving the amount or starting the timelock. It skips no window."`
 	Disbursement [32]byte `json:"disbursement"`
 }
 
@@ -310,7 +310,7 @@ type Execute struct {
 // Veto ends a disbursement that has not been executed yet.
 type Veto struct {
 	Header       `doc:"Ends a disbursement that has not been executed yet, or a threshold command that waits for the admins' delay."`
-	Disbursement [32]byte `json:"disbursement" doc:"or the identity of the waiting command"`
+	Disbursement [32]byte `json:"disbursement" doc:"or the ID of the waiting command"`
 	Reason       string   `json:"reason" doc:"one line, at most 256 bytes"`
 }
 
@@ -323,7 +323,7 @@ type Pause struct {
 
 // Withdraw requests a payment from the signer's own account.
 type Withdraw struct {
-	Header `doc:"Requests a payment from the signer's own account. The amount is held from then on. The identity of the command is the withdrawal's id."`
+	Header `doc:"Requests a payment from the signer's own account. The amount is held from then on. The command ID is the withdrawal's id."`
 	Amount Amount `json:"amount" doc:"minor units"`
 	Payee  string `json:"payee" doc:"where to pay the money, e.g. an IBAN, at most 512 bytes"`
 }
@@ -373,11 +373,11 @@ type PaymentTerms struct {
 
 // Payout records the references of the bank transfers that pay withdrawals: one, or a list of them.
 type Payout struct {
-	ThresholdHeader `doc:"Records the references of the payments that the committee makes outside the cluster for withdrawals: either one withdrawal with its reference, or a list. From rules 2 on, a payment with terms and without a withdrawal makes the withdrawal itself, only to a registered account."`
+	ThresholdHeader `doc:"Records the references of the payments that the committee makes outside the cluster for withdrawals: either one withdrawal with its reference, or a list. From protocol version 2 on, a payment with terms and without a withdrawal makes the withdrawal itself, only to a registered account."`
 	Withdrawal      [32]byte `json:"withdrawal,optional"`
 	Reference       string   `json:"reference,optional" doc:"identifies the payment outside the cluster; can be used only once, whatever its upper and lower case and spaces are. ASCII and the letters of Latin-1"`
 	PaymentTerms
-	Payouts []PayoutRow `json:"payouts,optional" doc:"1 to 400 payments; each is recorded or refused by itself"`
+	Payouts []PayoutRow `json:"payouts,optional" doc:"1 to 400 payments; each is recorded or refused separately"`
 }
 
 // PayoutRow is one payment in the list of a Payout.
@@ -394,7 +394,7 @@ type RecordPayout struct {
 	Reference       string   `json:"reference,optional"`
 	Result          string   `json:"result,optional" enum:"paid,failed,unknown"`
 	PaymentTerms
-	Results []PayoutResult `json:"results,optional" doc:"1 to 400 results; each is recorded or refused by itself"`
+	Results []PayoutResult `json:"results,optional" doc:"1 to 400 results; each is recorded or refused separately"`
 }
 
 // PayoutResult is one result in the list of a RecordPayout.

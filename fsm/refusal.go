@@ -59,13 +59,13 @@ var codeTable = []codeRow{
 	{MalformedPayload, "The payload does not fit this type of command.", "Correct the named member and sign again."},
 	{UnknownKey, "The signing key is not registered in this cluster.", "Sign with a registered key (--key FILE). To register this one, send its public key file to an admin, who runs tallyvault provider register FILE --post (or payer, oracle, admin, auditor)."},
 	{SignatureInvalid, "A signature is not valid for the payload.", "Sign the exact payload bytes (DSSE PAE) with the named key and send the command again."},
-	{KeyRevoked, "The signing key has ended or is not valid yet.", "Sign with the principal's current key."},
+	{KeyRevoked, "The signing key is expired, revoked or not valid yet.", "Sign with the principal's current key."},
 	{WrongCluster, "The command is for another cluster.", "Take the cluster id from genesis and sign again."},
 	{WrongEra, "The command is for another era of this cluster.", "Add the new era to your genesis file (tallyvault genesis follow) and sign again."},
 	{Expired, "The command has expired, or its time to live is longer than allowed.", "Sign it again with a new issued_at and expires_at."},
 	{NotFound, "An object that the command names does not exist.", "Check the id. The object may have ended, or was never registered."},
 	{MeterMismatch, "The signer has no such meter in this market, or the lane is that of another meter.", "Check the ids of the meter and the market; a new meter must first be registered for this provider."},
-	{NonceReplay, "The nonce was already used on this lane, or the command was already decided.", "Look up the outcome by the command's identity; for a new command, use last_nonce + 1."},
+	{NonceReplay, "The nonce was already used on this lane, or the command was already decided.", "Look up the outcome by its command ID; for a new command, use last_nonce + 1."},
 	{Unauthorized, "The signers are not allowed to send this command.", "Use a key with the required role and scope, or collect more signatures."},
 	{Paused, "This part of the cluster is paused.", "Wait until the committee unpauses it."},
 	{ProviderInactive, "The committee has suspended the provider.", "Read who suspended it and why: tallyvault explain provider/NAME. The admins can readmit it: tallyvault provider readmit NAME --reason TEXT --post."},
@@ -80,8 +80,8 @@ var codeTable = []codeRow{
 	{ExecutionFailed, "The execution failed.", "See the reason that is recorded with the object."},
 	{LimitExceeded, "A limit is reached.", "Send less, or wait until there is room."},
 	{RateLimited, "Too many requests from this address or key.", "Wait for the time given in Retry-After."},
-	{Unavailable, "The node cannot answer now, or the outcome is not known yet.", "Send the same bytes again; resending is always safe."},
-	{NotActivated, "The command belongs to newer rules than those that the committee follows.", "Install the named release on the nodes. Then let the admins activate its rules: tallyvault rules raise --newest --post."},
+	{Unavailable, "The node cannot serve the request now, or the outcome is not known yet.", "Send the same bytes again; resending is always safe."},
+	{NotActivated, "The command needs a later protocol version than the committee runs.", "Install the named release on the nodes. Then let the admins activate its protocol version: tallyvault rules raise --newest --post."},
 }
 
 // Codes returns all codes in table order.

@@ -166,7 +166,7 @@ func (s *state) hasNewerCommand(e *Entry) bool {
 type RaiseRules struct {
 	ThresholdHeader `doc:"Activates the next rules. They become active after the first tick at or above from_height in which k active nodes state that they know them. Nodes that do not know them stop then, and name the release that they need."`
 	Rules           uint32 `json:"rules" doc:"the number after the active one; the active one itself withdraws a raise that is not active yet"`
-	Release         string `json:"release" doc:"the first release that knows these rules, such as v1.2.0"`
+	Release         string `json:"release" doc:"the first release that supports this protocol version, such as v1.2.0"`
 	FromHeight      uint64 `json:"from_height" doc:"earliest height of the activation; 0 for as soon as possible"`
 }
 
@@ -228,7 +228,7 @@ func (s *state) useRules(r activeRules) {
 type RulesReceipt struct {
 	ReceiptHead `doc:"All entries after this one follow the rules with this number."`
 	Rules       uint32 `json:"rules"`
-	Release     string `json:"release" doc:"the first release that knows these rules"`
+	Release     string `json:"release" doc:"the first release that supports this protocol version"`
 	Nodes       uint32 `json:"nodes" doc:"active nodes that stated in the same entry that they know them"`
 }
 

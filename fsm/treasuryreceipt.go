@@ -6,7 +6,7 @@ import "github.com/tallyvault/tallyvault/internal/sentence"
 // and the transfers.
 type DisbursementReceipt struct {
 	ReceiptHead    `doc:"One step of a disbursement: the state after it, its cause, and the transfers that it made."`
-	Disbursement   Identity     `json:"disbursement" doc:"identity of the command that proposed it"`
+	Disbursement   Identity     `json:"disbursement" doc:"ID of the command that proposed it"`
 	Step           uint64       `json:"step" doc:"counted from 1 for each disbursement"`
 	Action         string       `json:"action" enum:"propose,amend,open,vote,count,reserve,timelock,confirm,execute,finalize,rollback,cancel,veto,expire,extend,fail"`
 	From           string       `json:"from,optional" doc:"status before; absent for a proposal"`
@@ -36,7 +36,7 @@ type ReceiptLeg struct {
 // WithdrawalReceipt states one step of a withdrawal.
 type WithdrawalReceipt struct {
 	ReceiptHead `doc:"One step of a withdrawal: the state after it, its cause, and the transfers that it made."`
-	Withdrawal  Identity     `json:"withdrawal" doc:"identity of the command that requested it, or id of the disbursement to a payee outside the cluster"`
+	Withdrawal  Identity     `json:"withdrawal" doc:"ID of the command that requested it, or id of the disbursement to a payee outside the cluster"`
 	Step        uint64       `json:"step" doc:"counted from 1 for each withdrawal"`
 	Action      string       `json:"action" enum:"withdraw,recall,payout,paid,failed,unknown"`
 	State       string       `json:"state" doc:"state after" enum:"requested,sent,unknown,failed,paid,recalled"`

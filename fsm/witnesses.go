@@ -26,7 +26,7 @@ type SetWitnesses struct {
 
 // NamedWitness is one outside witness.
 type NamedWitness struct {
-	Key string `json:"key" doc:"its verifier key (vkey) for cosignatures: NAME+HASH+KEY; Ed25519 (type 0x04), or from rules 2 on ML-DSA-44 (type 0x06)"`
+	Key string `json:"key" doc:"its verifier key (vkey) for cosignatures: NAME+HASH+KEY; Ed25519 (type 0x04), or from protocol version 2 on ML-DSA-44 (type 0x06)"`
 	URL string `json:"url" doc:"the address that /add-checkpoint follows; at most 200 bytes"`
 }
 

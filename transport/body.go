@@ -140,7 +140,7 @@ func tooLarge(detail string) *api.Problem {
 func writeJSON(w http.ResponseWriter, body any) error {
 	text, err := json.Marshal(body)
 	if err != nil {
-		return fmt.Errorf("encoding an answer: %w", err)
+		return fmt.Errorf("encoding a response: %w", err)
 	}
 	return writeDocument(w, "application/json", append(text, '\n'))
 }

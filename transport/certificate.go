@@ -70,7 +70,7 @@ func loadOrCreateKey(disk dryrun.Disk, file string) (*ecdsa.PrivateKey, error) {
 		}
 		key, err := x509.ParseECPrivateKey(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("%s is damaged: %w; remove the file, and the node creates a new API key", file, err)
+			return nil, fmt.Errorf("%s is corrupt: %w; remove the file, and the node creates a new API key", file, err)
 		}
 		return key, nil
 	}

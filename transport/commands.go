@@ -23,14 +23,14 @@ func (srv *Server) commandRoutes() {
 	srv.raw(huma.Operation{
 		OperationID: "submit", Method: http.MethodPost, Path: "/v1/commands", Tags: []string{"commands"},
 		Summary:     "Submit a signed command and wait for its outcome",
-		Description: "It is always safe to send the same bytes again: the answer is the same outcome. After a 429 or a 503 nothing was logged and the nonce is unused: wait as long as Retry-After says, or the field retry_after_s more exactly, and send the same bytes again. After a 504 the outcome is unknown: send the same bytes again. A submit_readings can be accepted although some of its readings were refused; the member refused lists them.",
+		Description: "It is always safe to send the same bytes again: the response has the same outcome. After a 429 or a 503 nothing was logged and the nonce is unused: wait as long as Retry-After says, or the field retry_after_s more exactly, and send the same bytes again. After a 504 the outcome is unknown: send the same bytes again. A submit_readings can be accepted although some of its readings were refused; the member refused lists them.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.Envelope{})},
 		Responses:   srv.responses(http.StatusOK, "the command was accepted", srv.content("application/json", api.Outcome{})),
 	}, srv.submit)
 	srv.raw(huma.Operation{
 		OperationID: "submit-batch", Method: http.MethodPost, Path: "/v1/commands:batch", Tags: []string{"commands"},
 		Summary:     "Submit many commands",
-		Description: "The body has one envelope per line, at most 1,024 lines and 4 MiB. The answer has one outcome or problem per line, in the same order. The refusal of one command does not affect the others, except that commands behind one that has to wait (RateLimited or Unavailable) on the same lane wait too: send all of them again after the longest retry_after_s.",
+		Description: "The body has one envelope per line, at most 1,024 lines and 4 MiB. The response has one outcome or problem per line, in the same order. The refusal of one command does not affect the others, except that commands behind one that has to wait (RateLimited or Unavailable) on the same lane wait too: send all of them again after the longest retry_after_s.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/x-ndjson", api.Envelope{})},
 		Responses:   srv.responses(http.StatusOK, "one line per command", srv.content("application/x-ndjson", api.BatchLine{})),
 	}, srv.submitBatch)

@@ -152,7 +152,7 @@ func (srv *Server) proofsRoute() {
 	srv.guarded(rights.OfReceipts, huma.Operation{
 		OperationID: "proofs", Method: http.MethodGet, Path: string(api.GetProofs), Tags: []string{"evidence"},
 		Summary: "Several receipts with one proof, from which the proof file of each follows",
-		Description: "It waits up to 3 s for the proof of the first leaf. The answer ends before the first other one that has no proof yet, " +
+		Description: "It waits up to 3 s for the proof of the first leaf. The response stops before the first later leaf that has no proof yet, " +
 			"that the caller may not read, or that would make it longer than 1 MiB.",
 		Parameters: []*huma.Param{leaves}, Responses: srv.responses(http.StatusOK, "the bundle", contentOf(srv, api.GetProofs)),
 	}, srv.provenLeaves)
@@ -175,7 +175,7 @@ func (srv *Server) provenLeaves(w http.ResponseWriter, r *http.Request, reader r
 		return err
 	}
 	if !isReceipt(first) {
-		return query.Malformed("leaves", errors.New("the first one is no receipt, so request its proof file by itself"))
+		return query.Malformed("leaves", errors.New("the first one is no receipt, so request its proof file separately"))
 	}
 	checkpoint, err := node.Witnessed(leaves[0] + 1)
 	for err != nil && wait.active(ctx) {

@@ -31,7 +31,7 @@ func TestLogLevel(t *testing.T) {
 		{"PUT", "debug\n", "127.0.0.1:4000", 200, "debug\n", slog.LevelDebug},
 		{"PUT", "ERROR", "[::ffff:127.0.0.1]:4000", 200, "error\n", slog.LevelError},
 		{"PUT", "warn", "192.0.2.1:4000", 200, "warn\n", slog.LevelWarn}, // the listener's own address
-		{"PUT", "debug", "192.0.2.9:4000", 403, "only a program on the same machine", slog.LevelWarn},
+		{"PUT", "debug", "192.0.2.9:4000", 403, "only a process on the same machine", slog.LevelWarn},
 		{"PUT", "loud", "127.0.0.1:4000", 400, "the body must be debug, info, warn or error", slog.LevelWarn},
 		{"PUT", "error+100000", "127.0.0.1:4000", 400, "the body must be debug, info, warn or error", slog.LevelWarn}, // would hide errors
 		{"PUT", "info-4", "127.0.0.1:4000", 400, "the body must be", slog.LevelWarn},

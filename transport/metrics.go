@@ -45,7 +45,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 			Name: "tallyvault_http_requests_under_way", Help: "Requests that the server is handling now.",
 		}),
 		turnedAway: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "tallyvault_http_connections_turned_away_total", Help: "Connections closed at once because a limit was reached.",
+			Name: "tallyvault_http_connections_turned_away_total", Help: "Connections closed immediately because a limit was reached.",
 		}),
 		replaced: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "tallyvault_http_connections_replaced_total", Help: "Open connections closed to make room for new ones, because a limit was reached.",

@@ -103,7 +103,7 @@ func writeText(w http.ResponseWriter, status int, words string) {
 // stepDown lets the operator hand the leadership of this node to another one.
 func (o OpsServer) stepDown(w http.ResponseWriter, r *http.Request) {
 	if !fromThisMachine(r) {
-		writeText(w, http.StatusForbidden, "only a program on the same machine may hand over the leadership")
+		writeText(w, http.StatusForbidden, "only a process on the same machine may transfer leadership")
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), opsTimeout)
@@ -149,7 +149,7 @@ func serveProcessorProfile(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if http.NewResponseController(w).SetWriteDeadline(time.Now().Add(length+opsTimeout)) != nil {
-		writeText(w, http.StatusInternalServerError, "this connection does not support such a long answer")
+		writeText(w, http.StatusInternalServerError, "this connection does not support such a long response")
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -170,7 +170,7 @@ const maxLevelBytes = 64
 // setLevel lets the operator change the level of the log while the program runs.
 func (o OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
 	if !fromThisMachine(r) {
-		writeText(w, http.StatusForbidden, "only a program on the same machine may change the level of the log")
+		writeText(w, http.StatusForbidden, "only a process on the same machine may change the log level")
 		return
 	}
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLevelBytes))

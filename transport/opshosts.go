@@ -81,6 +81,6 @@ func (o OpsServer) guard(listen net.Addr, next http.Handler) http.Handler {
 			o.Logger.Warn("the ops listener refused a request for an unknown host name; --ops-host adds a name", "host", name)
 		})
 		writeText(w, http.StatusMisdirectedRequest, fmt.Sprintf(
-			"this listener does not answer for the host name %q\nIf it is a name of this machine, start the program with --ops-host NAME.", name))
+			"this listener does not serve the host name %q\nIf it is a name of this machine, restart with --ops-host NAME.", name))
 	})
 }

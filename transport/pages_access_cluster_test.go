@@ -91,7 +91,7 @@ func (s *story) sessionAttacks(t *testing.T) {
 	if !strings.HasPrefix(cookie.Name, "__Host-") || !cookie.HttpOnly || !cookie.Secure || cookie.Path != "/" || cookie.Domain != "" || cookie.SameSite != http.SameSiteLaxMode {
 		t.Errorf("cookie %v", cookie)
 	}
-	if again, text := stranger.request(t, http.MethodPost, link.Path); again.StatusCode != http.StatusForbidden || len(again.Cookies()) > 0 || !strings.Contains(text, "ended") {
+	if again, text := stranger.request(t, http.MethodPost, link.Path); again.StatusCode != http.StatusForbidden || len(again.Cookies()) > 0 || !strings.Contains(text, "expired") {
 		t.Errorf("the link works twice: %s", again.Status)
 	}
 

@@ -28,8 +28,8 @@ func (srv *Server) pendingRoutes() {
 	srv.handle(rights.Restricted, huma.Operation{
 		OperationID: "post-pending", Method: http.MethodPost, Path: string(api.GetPending), Tags: []string{"commands"},
 		Summary: "Keep a command until enough admins have signed it",
-		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: give it to every node, and submit the command yourself when no signature is missing. " +
-			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 4 MiB on a node.\n\nOnly admins can do this.",
+		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: send it to every node, and submit the command yourself when no signature is missing. " +
+			"Signatures and decisions that do not count are ignored. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 4 MiB on a node.\n\nOnly admins can do this.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.Posting{})},
 		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PendingCommand{})),
 	}, srv.postPending)
@@ -52,7 +52,7 @@ type pendingInput struct {
 	Credentials
 	Command    []string `query:"command" maxItems:"100" doc:"only commands with one of these names, such as deposit"`
 	ID         []string `query:"id" maxItems:"100" doc:"only commands whose id begins with one of these"`
-	MaxPayload int      `query:"max_payload" minimum:"0" doc:"leave out the payloads with more bytes than this; 0 leaves out none"`
+	MaxPayload int      `query:"max_payload" minimum:"0" doc:"omit payloads with more bytes than this; 0 omits none"`
 }
 
 func (srv *Server) pending(ctx context.Context, in *pendingInput) (*reads.Answer[api.PendingCommands], error) {

@@ -165,7 +165,7 @@ func TestWordingOfRefusals(t *testing.T) {
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "voted"}, {Name: "allowed", Value: "none"}}, "You have already voted"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "is due. Until then an admin can stop it: tallyvault treasury veto 5e00"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "executed"}}, "treasury rollback 5e00"},
-		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "deposited"}, {Name: "allowed", Value: "none"}}, "take the bank's own reference"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "deposited"}, {Name: "allowed", Value: "none"}}, "use the bank's own reference"},
 		{fsm.InvalidTarget, []fsm.Field{{Name: "reason", Value: "unknown_account"}, {Name: "account", Value: "city"}}, "such as payer/NAME"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "used"}, {Name: "allowed", Value: "none"}}, "If this is another payment, use a new reference. tallyvault explain REFERENCE shows the first one."},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "expired"}, {Name: "allowed", Value: "none"}}, "cannot be taken any more"},

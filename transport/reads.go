@@ -25,8 +25,8 @@ func (srv *Server) readRoutes() {
 }
 
 func (srv *Server) commandReads(g reads.Group) {
-	readLocal(srv, g, "outcome", api.GetOutcome, srv.outcome, rights.KeyHolders.Described("The signer of the command, admins and auditors. All others get the answer for an unknown command."),
-		"The outcome of a command by its identity")
+	readLocal(srv, g, "outcome", api.GetOutcome, srv.outcome, rights.KeyHolders.Described("The signer of the command, admins and auditors. All others get the response for an unknown command."),
+		"The outcome of a command by its ID")
 	reads.Register(g, "pending", api.GetPending, srv.pending, rights.Restricted,
 		"The commands that wait for signatures on this node",
 		"Each node has only what was given to it: read all nodes, and merge the signatures. A command disappears when it has taken effect or has expired.",
@@ -42,7 +42,7 @@ func (srv *Server) readingReads(g reads.Group) {
 func (srv *Server) treasuryReads(g reads.Group) {
 	public(srv, g, "asset", api.GetAsset, query.Asset,
 		"How people write the money of the cluster",
-		"All amounts in the API are whole minor units. This is the name, the symbol and the number of digits behind the point with which people write them.")
+		"All amounts in the API are whole minor units. Use this name, symbol and number of decimal places to display them.")
 }
 
 func (srv *Server) evidenceReads(g reads.Group) {
@@ -63,27 +63,27 @@ func (srv *Server) explainReads(g reads.Group) {
 }
 
 func (srv *Server) keyReads(g reads.Group) {
-	readLocal(srv, g, "reader", api.GetReader, srv.readerRights, rights.PublicParts.Described("Everybody. The answer is about the caller."),
-		"Who reads, and the rights of that key")
+	readLocal(srv, g, "reader", api.GetReader, srv.readerRights, rights.PublicParts.Described("Everybody. The response describes the caller."),
+		"The caller, and the permissions of its key")
 }
 
 func (srv *Server) clusterReads(g reads.Group) {
 	readLocal(srv, g, "conditions", api.GetConditions, srv.readConditions, rights.PublicParts.Described("Without a token, only conditions of nodes and of the committee are shown. "+rights.OfMeters.Readers+" Those who may read the treasury also see who paused payments, and why."),
 		"Everything that needs somebody",
-		"Each condition names the object, who can act and the next command. One node is enough: it answers also while the committee accepts nothing. It looks every two seconds.")
+		"Each condition names the object, who can act and the next command. One node is enough: it responds even while the committee accepts no commands. It checks every two seconds.")
 	reads.Register(g, "digest", api.GetDigest, srv.digest, rights.AnyKey,
-		"Digest of the answering node's current state",
+		"Digest of the responding node's current state",
 		"Nodes that have applied the same log entry return the same digest.")
 	readLocal(srv, g, "node-report", api.GetNodeReport, srv.nodeReport, rights.Restricted,
-		"What the answering node has counted and checked about itself",
-		"It covers this node since its start, so read it from every node. It answers also while the committee accepts nothing. "+
-			"A violation is a command that a registered key signed without the right to it, or a read that is reserved to other roles. "+
-			"These are none: a command that lacks further signatures, an ended key, a suspended provider, an unknown meter, and a wrong signature. "+
+		"What the responding node has counted and checked about itself",
+		"It covers this node since its start, so read it from every node. It responds even while the committee accepts no commands. "+
+			"A violation is a command that a registered key signed without permission, or a read that is reserved to other roles. "+
+			"These are not violations: a command that lacks further signatures, an expired or revoked key, a suspended provider, an unknown meter, and a wrong signature. "+
 			"Clients confirm a refusal at a second node, so one attempt can count on two.")
 	public(srv, g, "nodes", api.GetNodes, srv.nodes,
-		"The committee, with signed pins of the answering node's TLS key",
+		"The committee, with signed pins of the responding node's TLS key",
 		"A node signs pins for its own TLS key only, so request them from every node that you connect to.")
-	reads.Read(g, "status", api.GetStatus, srv.status, rights.AnyKey, "Status of the answering node")
+	reads.Read(g, "status", api.GetStatus, srv.status, rights.AnyKey, "Status of the responding node")
 }
 
 func (srv *Server) explain(s query.State, r rights.Reader, in *explainInput) (api.Explanation, error) {

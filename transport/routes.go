@@ -38,7 +38,7 @@ var tags = []*huma.Tag{
 	{Name: "events", Description: "A live stream of events"},
 	{Name: "explain", Description: "What an object is waiting for, and who can act on it"},
 	{Name: "keys", Description: "Registered keys, and the lanes (independent nonce sequences) of each"},
-	{Name: "cluster", Description: "The committee and the node that answers"},
+	{Name: "cluster", Description: "The committee and the responding node"},
 	{Name: "documents", Description: "Machine-readable descriptions of this API"},
 }
 

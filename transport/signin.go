@@ -19,7 +19,7 @@ const sessionPath = "/session/"
 func (srv *Server) sessionRoutes() {
 	op := huma.Operation{
 		OperationID: "session-link", Method: http.MethodPost, Path: "/v1/sessions", Tags: []string{"documents"},
-		Summary:     "A link that opens the pages of this node in a browser, with the rights of your key",
+		Summary:     "A link that opens this node's web UI in a browser, with the permissions of your key",
 		Description: "The link works once, for 5 minutes. The browser then has a cookie for 8 hours, until the key ends or the node restarts.",
 	}
 	huma.Register(srv.api, srv.declare(rights.AnyKey, op), func(_ context.Context, in *struct{ Credentials }) (*struct{ Body api.SessionLink }, error) {

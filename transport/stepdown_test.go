@@ -18,7 +18,7 @@ func TestStepDownRoute(t *testing.T) {
 		answer  string
 		calls   int
 	}{
-		{"192.0.2.9:4000", nil, 403, "only a program on the same machine may hand over the leadership\n", 0},
+		{"192.0.2.9:4000", nil, 403, "only a process on the same machine may transfer leadership\n", 0},
 		{"127.0.0.1:4000", nil, 200, "node-b\n", 1},
 		{"127.0.0.1:4000", errors.New("no other node leads"), 503, "no other node leads\n", 2},
 	} {

@@ -30,7 +30,7 @@ func (srv *Server) treasuryCommandRoutes() {
 		{"vote", fsm.TypeVote, "Vote; a vote is final"},
 		{"queue", fsm.TypeQueue, "Count the votes, reserve the money and start the timelock now, if all conditions are met"},
 		{"execute", fsm.TypeExecute, "Execute now, if all conditions are met; also the confirmation where two people must agree"},
-		{"rollback", fsm.TypeRollback, "Take back an executed disbursement within its rollback window"},
+		{"rollback", fsm.TypeRollback, "Roll back an executed disbursement within its rollback window"},
 		{"cancel", fsm.TypeCancel, "Cancel your own draft"},
 		{"veto", fsm.TypeVeto, "Veto a disbursement that is not executed yet"},
 	} {

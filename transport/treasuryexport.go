@@ -39,7 +39,7 @@ func (srv *Server) exportRoute() {
 
 // exported is an answer whose body is written while it is generated.
 type exported struct {
-	Index string `header:"Tallyvault-Index" doc:"the last entry that the answer takes into account"`
+	Index string `header:"Tallyvault-Index" doc:"the last log entry that the response reflects"`
 	Body  func(huma.Context)
 }
 

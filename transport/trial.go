@@ -21,7 +21,7 @@ func (srv *Server) trialRoute() {
 		Summary: "Try unsigned threshold commands",
 		Description: "The node applies the commands in order to a copy of its state, as if all admins had signed them. " +
 			"The state is as new as that of a linearizable read. Nothing is logged or kept. " +
-			"The answer is the word of one node. A request has at most 1,024 commands and 4 MiB.",
+			"The result comes from one node, and is not proven. A request has at most 1,024 commands and 4 MiB.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.TrialRequest{})},
 		Responses:   srv.responses(http.StatusOK, "the outcomes that the commands would have", srv.content("application/json", api.Trial{})),
 	}, srv.postTrial)
@@ -68,7 +68,7 @@ func (srv *Server) trialCommands(body []byte) ([]*fsm.Command, error) {
 		return nil, query.Malformed("body", err)
 	}
 	if len(in.Commands) == 0 {
-		return nil, query.Malformed("commands", fmt.Errorf("give 1 to %d commands", api.MaxTrialCommands))
+		return nil, query.Malformed("commands", fmt.Errorf("send 1 to %d commands", api.MaxTrialCommands))
 	}
 	if len(in.Commands) > api.MaxTrialCommands {
 		return nil, tooLarge(fmt.Sprintf("more than %d commands", api.MaxTrialCommands))

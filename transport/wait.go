@@ -64,7 +64,7 @@ func (w *longPoll) until(ctx context.Context, wait func(context.Context, uint64)
 // outcomeInput selects an outcome.
 type outcomeInput struct {
 	Credentials
-	ID       string `path:"id" pattern:"^[0-9a-f]{64}$" doc:"identity of the command: SHA-256 of its PAE, the bytes that were signed"`
+	ID       string `path:"id" pattern:"^[0-9a-f]{64}$" doc:"ID of the command: SHA-256 of its PAE, the bytes that were signed"`
 	MinIndex uint64 `query:"min_index" doc:"wait until this node has applied this log entry; a command that is not found then was not logged up to that entry"`
 	Wait     string `query:"wait" enum:"final" doc:"final: wait up to 30 s until the command is logged and a cosigned checkpoint covers its outcome"`
 }
@@ -150,7 +150,7 @@ func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (out *
 
 // feedAnswer is an answer that is no JSON.
 type feedAnswer struct {
-	Index string `header:"Tallyvault-Index" doc:"the last log entry that the answer reflects"`
+	Index string `header:"Tallyvault-Index" doc:"the last log entry that the response reflects"`
 	Type  string `header:"Content-Type"`
 	Body  []byte
 }

@@ -103,7 +103,7 @@ func readSaved(path string, parts []any, rest func(io.Reader) error) error {
 	sum, stated := sha256.New(), make([]byte, sha256.Size)
 	_, err = io.Copy(sum, io.NewSectionReader(f, 0, length))
 	if _, short := io.ReadFull(f, stated); cmp.Or(err, short) != nil || !bytes.Equal(stated, sum.Sum(nil)) {
-		return fmt.Errorf("%s is damaged", path)
+		return fmt.Errorf("%s is corrupt", path)
 	}
 	decoder := gob.NewDecoder(in)
 	for _, part := range parts {

@@ -68,7 +68,7 @@ func (e *DamagedError) Error() string {
 	if j, ok := errors.AsType[*journal.DamagedError](e.Err); ok {
 		cause = fmt.Sprintf("%s: %s (at %d)", filepath.Join(journalName, j.File), j.Problem, j.Index)
 	}
-	return fmt.Sprintf("the backup in %s is damaged: %s; make a new one in another directory, and replace this disk if it returns wrong data", e.Dir, cause)
+	return fmt.Sprintf("the backup in %s is corrupt: %s; make a new one in another directory, and replace this disk if it returns wrong data", e.Dir, cause)
 }
 
 func (e *DamagedError) Unwrap() error { return e.Err }
@@ -226,7 +226,7 @@ func writeProof(dir string, chain, note []byte) error {
 
 // errOtherLeaves means that backup and source have another history.
 var errOtherLeaves = errors.New("the leaves do not have the root that the committee has signed: " +
-	"try another node; if all give the same answer, the backup is damaged, so make a new one in another directory")
+	"try another node; if all return the same leaves, the backup is corrupt, so make a new one in another directory")
 
 // compare compares the first size leaves of the backup with those under the source's checkpoint.
 func (d *Dir) compare(s Source, size uint64) error {

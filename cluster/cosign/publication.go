@@ -45,8 +45,8 @@ func OpenPublication(path string, policyAt func(size uint64) proof.Policy) (*Pub
 		return nil, fmt.Errorf("read the newest final checkpoint: %w", err)
 	}
 	if p.newest, err = VerifyCheckpoint(policyAt, note); err != nil {
-		return nil, fmt.Errorf("read the newest final checkpoint: %s is damaged or belongs to another cluster: %w; "+
-			"this file is public and no promise of the node: remove it alone, and the node fetches the next checkpoint from its peers", path, err)
+		return nil, fmt.Errorf("read the newest final checkpoint: %s is corrupt or belongs to another cluster: %w; "+
+			"this file holds only public data: remove just this file, and the node fetches the next checkpoint from its peers", path, err)
 	}
 	return p, nil
 }

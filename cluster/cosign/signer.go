@@ -101,14 +101,14 @@ func OpenSigner(path, origin, name string, key ed25519.PrivateKey) (*Signer, err
 	}
 	var l signerFile
 	if err := json.Unmarshal(data, &l); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w; %s", path, err, replaceNode)
+		return nil, fmt.Errorf("%s is corrupt: %w; %s", path, err, replaceNode)
 	}
 	if l.Sum != l.sum() {
-		return nil, fmt.Errorf("%s is damaged: its checksum is wrong; %s", path, replaceNode)
+		return nil, fmt.Errorf("%s is corrupt: its checksum is wrong; %s", path, replaceNode)
 	}
 	root, err := hex.DecodeString(l.Root)
 	if err != nil || len(root) != tlog.HashSize {
-		return nil, fmt.Errorf("%s is damaged: %q is not a root; %s", path, l.Root, replaceNode)
+		return nil, fmt.Errorf("%s is corrupt: %q is not a root; %s", path, l.Root, replaceNode)
 	}
 	if l.Origin != origin {
 		return nil, fmt.Errorf("%s belongs to the journal %q, this node's journal is %q", path, l.Origin, origin)

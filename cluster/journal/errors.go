@@ -28,7 +28,7 @@ type DamagedError struct {
 }
 
 func (e *DamagedError) Error() string {
-	s := fmt.Sprintf("journal is damaged: %s: %s (at %d)", e.File, e.Problem, e.Index)
+	s := fmt.Sprintf("journal is corrupt: %s: %s (at %d)", e.File, e.Problem, e.Index)
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}
@@ -49,7 +49,7 @@ var accessErrors = []error{
 func (e *DamagedError) orAccess() error {
 	for _, cause := range accessErrors {
 		if errors.Is(e.Err, cause) {
-			return fmt.Errorf("journal cannot be used: %s: %w; its data may be intact: keep it, and mend the access (tallyvault node doctor)", e.File, e.Err)
+			return fmt.Errorf("journal cannot be used: %s: %w; its data may be intact: keep it, and fix the access problem (tallyvault node doctor)", e.File, e.Err)
 		}
 	}
 	return e

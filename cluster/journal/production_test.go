@@ -117,8 +117,8 @@ func TestErrorTexts(t *testing.T) {
 		err  error
 		want string
 	}{
-		{&DamagedError{File: "hashes", Problem: "it is short", Index: 7}, "journal is damaged: hashes: it is short (at 7)" + remedy},
-		{&DamagedError{File: "mark", Problem: "it is gone", Err: os.ErrNotExist}, "journal is damaged: mark: it is gone (at 0): file does not exist" + remedy},
+		{&DamagedError{File: "hashes", Problem: "it is short", Index: 7}, "journal is corrupt: hashes: it is short (at 7)" + remedy},
+		{&DamagedError{File: "mark", Problem: "it is gone", Err: os.ErrNotExist}, "journal is corrupt: mark: it is gone (at 0): file does not exist" + remedy},
 		{&DivergedError{Sequence: "leaves", Index: 4}, "append to journal: leaves record 4 differs from the stored one"},
 		{&GapError{Sequence: "outcomes", Have: 3, First: 5}, "append to journal: outcomes record 5 would leave a gap, the next one is 3"},
 		{&RangeError{Name: "leaf", Got: 9, Max: 9}, "leaf 9 is out of range, want less than 9"},

@@ -236,7 +236,7 @@ func TestDamageIsNamed(t *testing.T) {
 	if !ok || d.Index != 205 || d.Path != s.path() || d.Problem != "its checksum is wrong" {
 		t.Errorf("got %#v", err)
 	}
-	want := fmt.Sprintf("raft log is damaged: %s: entry 205: its checksum is wrong; do not start this node", s.path())
+	want := fmt.Sprintf("raft log is corrupt: %s: entry 205: its checksum is wrong; do not start this node", s.path())
 	if !strings.HasPrefix(fmt.Sprint(err), want) {
 		t.Errorf("got %v", err)
 	}

@@ -26,12 +26,12 @@ type DamagedError struct {
 // leaders in one term, or the loss of a command that was confirmed. So its log must not
 // be repaired; only a new node, which has made no promises yet, can take its place.
 const replaceNode = "; do not start this node with it again, and do not remove or restore single files: " +
-	"this node must be rebuilt from its peers. Keep its data directory for study and the other nodes running; " +
-	"they go on without it if enough of them run. Replace it by a new node with a new name and new keys: " +
+	"this node must be rebuilt from its peers. Keep its data directory for analysis and the other nodes running; " +
+	"they continue without it if they have a quorum. Replace it by a new node with a new name and new keys: " +
 	"the committee's threshold command replace_node, see runbooks/replace-node.md"
 
 func (e *DamagedError) Error() string {
-	s := "raft log is damaged: " + e.Path + ": "
+	s := "raft log is corrupt: " + e.Path + ": "
 	if e.Index != 0 {
 		s += fmt.Sprintf("entry %d: ", e.Index)
 	}

@@ -25,7 +25,7 @@ func NewNode(registry prometheus.Registerer, reasons, peers []string) (*Node, er
 	n := &Node{
 		refused: counter("tallyvault_peer_refused_total", "Connections refused on the peer port, by reason.", "reason"),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "tallyvault_raft_refused_total", Help: "Messages of another member that this node did not pass to Raft. No honest program sends those with misconduct=\"true\".",
+			Name: "tallyvault_raft_refused_total", Help: "Messages of another member that this node did not pass to Raft. No honest node sends those with misconduct=\"true\".",
 		}, []string{"node", "misconduct"}),
 		final: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "tallyvault_final_seconds", Help: "Time from applying a cut to publishing its checkpoint with k cosignatures, measured by the leader.",

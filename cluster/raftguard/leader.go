@@ -69,7 +69,7 @@ func (g *Guard) adopt(from string, term uint64, tails map[string]tail, now time.
 	case term == g.leader.term && g.Committee().Faulty == 0:
 		return ErrOtherHistory // a member has voted twice, and it need not be this one
 	case term == g.leader.term:
-		return misconduct("%s leads term %d too: more than %d members are hostile", g.leader.leader, term, g.Committee().Faulty)
+		return misconduct("%s leads term %d too: more than %d members are Byzantine", g.leader.leader, term, g.Committee().Faulty)
 	}
 	next := leadership{term: term, leader: from, progress: g.Progress(), since: now, tails: tails}
 	if g.leader.leader == from && g.leader.progress >= next.progress { // another term is no new beginning

@@ -39,7 +39,7 @@ var (
 type DamagedError struct{ err error }
 
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("the index of statements is damaged: %v", e.err)
+	return fmt.Sprintf("the index of statements is corrupt: %v", e.err)
 }
 func (e *DamagedError) Unwrap() error { return e.err }
 

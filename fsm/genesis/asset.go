@@ -18,7 +18,7 @@ const (
 type Asset struct {
 	Name     string `json:"name" doc:"such as Euro"`
 	Symbol   string `json:"symbol" doc:"written behind amounts, such as EUR: at most 12 letters and digits, beginning with a letter"`
-	Decimals uint8  `json:"decimals" doc:"digits behind the point, at most 18: with 2, an amount of 1250 minor units is 12.50"`
+	Decimals uint8  `json:"decimals" doc:"decimal places, at most 18: with 2, an amount of 1250 minor units is 12.50"`
 }
 
 // defaultAsset is the one of a genesis without an asset.

@@ -56,7 +56,7 @@ func (m Money) Parse(text string) (minor string, err error) {
 	case whole == "" || strings.Trim(whole+part, "0123456789") != "" || strings.HasSuffix(text, "."):
 		return "", fmt.Errorf("want an amount in digits without commas, such as %s", example)
 	case len(part) > int(m.Decimals):
-		return "", fmt.Errorf("%s has more than %s behind the point", text, Count(uint64(m.Decimals), "digit"))
+		return "", fmt.Errorf("%s has more than %s", text, Count(uint64(m.Decimals), "decimal place"))
 	case digits == "":
 		return "", fmt.Errorf("want an amount above zero, such as %s", example)
 	}

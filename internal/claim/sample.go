@@ -174,8 +174,11 @@ func (s *Sample) Check() error {
 
 // Draw verifies a complete sample, and returns its meters in the order of the draw.
 func (s *Sample) Draw() ([]string, error) {
-	if err := s.Check(); err != nil || s.Secret == "" {
-		return nil, cmp.Or(err, errors.New("it is not drawn yet: the payer must answer, and then the verifier must reveal her secret"))
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
+	if s.Secret == "" {
+		return nil, errors.New("it is not drawn yet: the payer must respond, and then the verifier must reveal their secret")
 	}
 	return s.Order(slices.Collect(maps.Keys(s.Readings)))[:s.Count], nil
 }

@@ -22,6 +22,6 @@ type DataError struct {
 }
 
 func (e *DataError) Error() string {
-	return e.Name + " was written by release " + Number + ". It is not damaged, but this program cannot run or use a cluster of that release. " +
+	return e.Name + " was written by release " + Number + ". It is not corrupt, but this binary cannot run or use a cluster of that release. " +
 		"Carry the cluster into a new one: tallyvault migrate --help"
 }

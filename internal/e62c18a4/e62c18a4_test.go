@@ -75,7 +75,7 @@ func TestAlteredGenesisIsRefused(t *testing.T) {
 
 func TestDataErrorNamesReleaseAndNextStep(t *testing.T) {
 	text := (&DataError{Name: "genesis.json"}).Error()
-	for _, want := range []string{"genesis.json was written by release v0.1.0", "not damaged", "migrate --help"} {
+	for _, want := range []string{"genesis.json was written by release v0.1.0", "not corrupt", "migrate --help"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)
 		}

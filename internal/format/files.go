@@ -133,7 +133,7 @@ func checkDirFile(path string, in io.Reader) error {
 	if newer := s.Check(path, First); newer != nil || err == nil {
 		return newer
 	}
-	return fmt.Errorf("%s is damaged: %w; it only states the version of the directory: remove it alone, unless a newer release has used the directory", path, err)
+	return fmt.Errorf("%s is corrupt: %w; it only states the version of the directory: remove just this file, unless a newer release has used the directory", path, err)
 }
 
 // StampDir gives a directory its stamp, unless it has one.

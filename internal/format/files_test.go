@@ -48,7 +48,7 @@ func TestDirectory(t *testing.T) {
 		{"a.json", "damaged", ""},
 		{"a.json", `{"version": 2}`, "a.json was written by a newer release"},
 		{DirFile, `{"version": 2, "written_by": "v3.0.0"}`, DirFile + " was written by release v3.0.0"},
-		{DirFile, `{"version`, "remove it alone"},
+		{DirFile, `{"version`, "remove just this file"},
 	} {
 		if err := write(filepath.Join(dir, c.file), []byte(c.text)); err != nil {
 			t.Fatal(err)

@@ -83,8 +83,8 @@ func (e *NewerError) Error() string {
 	if name := e.Stamp.WrittenBy; isReleaseName(name) {
 		writer, install = "release "+name, "release "+name
 	}
-	return fmt.Sprintf("%s was written by %s in format version %d, and this program (%s) reads only up to version %d. "+
-		"It is not damaged, and was left untouched: install %s or a newer one", e.Name, writer, e.Stamp.Version, Release(), e.Known, install)
+	return fmt.Sprintf("%s was written by %s in format version %d, and this binary (%s) reads only up to version %d. "+
+		"It is not corrupt, and was left untouched: install %s or a newer one", e.Name, writer, e.Stamp.Version, Release(), e.Known, install)
 }
 
 // isReleaseName reports whether a text from a file is safe to print as the name of a release.

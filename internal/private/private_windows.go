@@ -134,7 +134,7 @@ func ownRights(inheritance string) (*windows.SecurityAttributes, error) {
 func currentUser() (*windows.SID, error) {
 	user, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
-		return nil, fmt.Errorf("finding the user of this program: %w", err)
+		return nil, fmt.Errorf("finding the user of this process: %w", err)
 	}
 	return user.User.Sid, nil
 }

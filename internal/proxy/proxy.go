@@ -42,7 +42,7 @@ func (e *Error) Error() string {
 	case Reaching:
 		return fmt.Sprintf("connecting to the proxy %s: %v", e.Proxy, e.Err)
 	case Tunnelling:
-		return fmt.Sprintf("the proxy %s answered %d %s", e.Proxy, e.Status, http.StatusText(e.Status))
+		return fmt.Sprintf("the proxy %s returned %d %s", e.Proxy, e.Status, http.StatusText(e.Status))
 	case Malformed:
 		return e.Proxy + " is not a valid URL of a proxy: percent-encode the signs in its name and password"
 	case OpensTLS:

@@ -68,7 +68,7 @@ func (e *StallError) Error() string {
 	if e.Silent {
 		return fmt.Sprintf("the transfer stood still, with a time limit of %v", e.Pace.Patience)
 	}
-	return fmt.Sprintf("the transfer stayed below the least rate of %d kbit/s", e.Pace.Rate*8/1000)
+	return fmt.Sprintf("the transfer stayed below the minimum throughput of %d kbit/s", e.Pace.Rate*8/1000)
 }
 
 // Unwrap returns [context.DeadlineExceeded].

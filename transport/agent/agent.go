@@ -182,7 +182,7 @@ func (a *Agent) checkRules(status api.Status) error {
 	if at < 0 || status.Rules.Active >= 2 {
 		return nil
 	}
-	return fmt.Errorf("starting the oracle agent: exclude in rule %d needs rules 2, and the committee follows rules 1; the admins activate them with tallyvault rules raise", at+1)
+	return fmt.Errorf("starting the oracle agent: exclude in rule %d needs protocol version 2, but the committee runs version 1; the admins activate it with tallyvault rules raise", at+1)
 }
 
 // checkPolicy logs the warnings about the policy, and refuses quantities that its markets cannot count.

@@ -95,7 +95,7 @@ func readLogLine(line []byte, number int, begin func(logHead) error, yield func(
 			return errors.New("this is not a decision log of an oracle agent")
 		}
 		if head.Version != logVersion {
-			return fmt.Errorf("this program does not support version %d of the decision log", head.Version)
+			return fmt.Errorf("this release does not support version %d of the decision log", head.Version)
 		}
 		return begin(head)
 	}

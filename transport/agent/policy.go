@@ -40,7 +40,7 @@ type Rule struct {
 	StaleRun        *StaleRun       `json:"stale_run,omitempty" doc:"limit on the number of readings without an increase; rejects"`
 	RepeatedDeltas  *RepeatedDeltas `json:"repeated_deltas,omitempty" doc:"limit on equal increases in a row: such a meter repeats a value instead of measuring; rejects, and excludes a run that reaches the night"`
 	Outlier         *Outlier        `json:"outlier,omitempty" doc:"limit on the difference from the meter's recent rates; rejects"`
-	Exclude         string          `json:"exclude,omitempty" enum:"not_found,not_working,duplicate,ineligible,no_evidence,sample" doc:"a verifier's finding: accept the readings, and exclude all their new units for this reason; the limits on increases do not apply then. It needs rules 2"`
+	Exclude         string          `json:"exclude,omitempty" enum:"not_found,not_working,duplicate,ineligible,no_evidence,sample" doc:"a verifier's finding: accept the readings, and exclude all their new units for this reason; the limits on increases do not apply then. It needs protocol version 2"`
 	Reference       *Reference      `json:"reference,omitempty" doc:"limit on the difference from an independent series; excludes a surplus. A series of other meters only rejects"`
 
 	quantities *[]quantity // the limits with a unit; a pointer keeps rules comparable

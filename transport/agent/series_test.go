@@ -160,7 +160,7 @@ func TestSeriesFromServers(t *testing.T) {
 	}
 	// After any invalid response the previous series stays.
 	s.text = ""
-	must("answered 500")
+	must("returned 500")
 	s.text = goodSeries + "m,x,1768012200000,1\n"
 	must("two registers")
 	must("two registers") // the failed version does not count as read

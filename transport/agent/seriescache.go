@@ -196,7 +196,7 @@ func (s *cachedSeries) get(ctx context.Context, client *http.Client) ([]byte, ve
 		return nil, s.known, nil
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, version{}, fmt.Errorf("%s answered %s", request.URL.Host, response.Status)
+		return nil, version{}, fmt.Errorf("%s returned %s", request.URL.Host, response.Status)
 	}
 	data, err := s.readAll(watch.Reader(response.Body))
 	return data, version{response.Header.Get("ETag"), response.Header.Get("Last-Modified")}, err

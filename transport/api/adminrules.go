@@ -18,7 +18,7 @@ type AdminRules struct {
 
 // WaitingCommand is a command that enough admins have signed, and that waits for their delay.
 type WaitingCommand struct {
-	ID          string   `json:"id" doc:"identity of the command; a veto names it"`
+	ID          string   `json:"id" doc:"ID of the command; a veto names it"`
 	Command     string   `json:"command" example:"set_account"`
 	Account     string   `json:"account,omitempty" doc:"the account that a set_account or a debit concerns"`
 	PayloadType string   `json:"payload_type"`

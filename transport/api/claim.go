@@ -80,7 +80,7 @@ type ClaimAmounts struct {
 	Paid      string `json:"paid" doc:"confirmed by the bank, and not returned"`
 
 	Owed      string `json:"owed,omitempty" doc:"accepted, less refunded and corrected"`
-	Corrected string `json:"corrected,omitempty" doc:"taken back after the dispute window, collected or not"`
+	Corrected string `json:"corrected,omitempty" doc:"clawed back after the dispute window, collected or not"`
 	Forfeited string `json:"forfeited,omitempty" doc:"waited above the ceiling, and was lost by a false reading or a rebase"`
 	Rehearsed string `json:"rehearsed,omitempty" doc:"owed in a rehearsal, so no money moves"`
 	Fee       string `json:"fee,omitempty" doc:"the treasury's part"`
@@ -268,7 +268,7 @@ type ClaimEvidence struct {
 	Readings []Reading       `json:"readings" doc:"with their text, if their command also has readings of others"`
 	More     *Bundle         `json:"more,omitempty" doc:"only on request: receipts that verifiers of v1.1.1 would refuse or misread. The other bundle may then be empty"`
 	// Checkpoint is the one for which the nodes can seal these receipts.
-	Checkpoint string `json:"checkpoint,omitempty" doc:"only on request: a signed note. Give its size for the further pages"`
+	Checkpoint string `json:"checkpoint,omitempty" doc:"only on request: a signed note. Pass its size when you request further pages"`
 }
 
 // ClaimSeal is one node's statement that a claim had exactly some receipts at a checkpoint.

@@ -33,7 +33,7 @@ type ClaimResults struct {
 	Contested ClaimPart     `json:"contested,omitzero"`
 	Restored  ClaimPart     `json:"restored,omitzero" doc:"struck out until a contest was upheld; no part of struck"`
 	Refunded  ClaimPart     `json:"refunded,omitzero"`
-	Corrected ClaimPart     `json:"corrected,omitzero" doc:"taken back by the admins after the release, collected or not"`
+	Corrected ClaimPart     `json:"corrected,omitzero" doc:"clawed back by the admins after the release, collected or not"`
 	Owed      ClaimPart     `json:"owed,omitzero" doc:"accepted - refunded - corrected, paid or not"`
 }
 

@@ -46,7 +46,7 @@ type Signature struct {
 // Outcome is the final result of a command. If the same bytes are sent again, the answer
 // is the same outcome.
 type Outcome struct {
-	ID       string            `json:"id" doc:"identity of the command: SHA-256 of its PAE"`
+	ID       string            `json:"id" doc:"ID of the command: SHA-256 of its PAE"`
 	Command  string            `json:"command" doc:"name of the command" example:"submit_reading"`
 	Accepted bool              `json:"accepted"`
 	Code     string            `json:"code,omitempty" doc:"why it was refused"`

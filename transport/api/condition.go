@@ -36,7 +36,7 @@ type Condition struct {
 // Conditions is the list of conditions that one node sees.
 type Conditions struct {
 	Facts
-	Node       string      `json:"node" doc:"the answering node"`
+	Node       string      `json:"node" doc:"the responding node"`
 	At         int64       `json:"at" doc:"unix ms by the node's clock"`
 	Conditions []Condition `json:"conditions" doc:"the most serious first; empty if nobody needs to act"`
 }
@@ -46,5 +46,5 @@ const NodeCutOff = "node_cut_off"
 
 // LastBackup is when a backup of the journal was last reported.
 type LastBackup struct {
-	At int64 `json:"at" doc:"unix ms, by the clock of the answering node"`
+	At int64 `json:"at" doc:"unix ms, by the clock of the responding node"`
 }

@@ -12,7 +12,7 @@ type Dispute struct {
 	Opener     string    `json:"opener"`
 	OpenerName string    `json:"opener_name,omitempty" doc:"name of the opener for people; only in lists"`
 	Reason     string    `json:"reason" doc:"false_reading: the register was never that high; not_owed: the units are not owed for another reason; excluded: units were excluded that count" enum:"false_reading,not_owed,excluded"`
-	Note       string    `json:"note,omitempty" doc:"the opener's explanation; only in the answer about a single dispute"`
+	Note       string    `json:"note,omitempty" doc:"the opener's explanation; only in the response for a single dispute"`
 	Units      Uint64    `json:"units" doc:"disputed register units"`
 	Decimals   uint8     `json:"decimals" doc:"a register unit is 10^-decimals of the market's unit"`
 	Asset      string    `json:"asset"`
@@ -32,7 +32,7 @@ type Dispute struct {
 	Decision   string    `json:"decision,omitempty" doc:"explanation of the admins"`
 	Correction bool      `json:"correction,omitempty" doc:"the admins opened it with correct. It has no deadline: it is upheld when the provider's balance covers it, or dismissed if they drop it"`
 	Mistake    string    `json:"mistake,omitempty" doc:"how a correction contradicts its settlement; it then counts in no claim and no walk"`
-	Receipts   []Receipt `json:"receipts,omitempty" doc:"journal leaves about the dispute; only in the answer about a single dispute"`
+	Receipts   []Receipt `json:"receipts,omitempty" doc:"journal leaves about the dispute; only in the response for a single dispute"`
 
 	Claim         string  `json:"claim,omitempty" doc:"the claim of its settlement, if the parties have an agreement; only while it is open" example:"grant/sola/2026-11"`
 	StillExcluded *Uint64 `json:"still_excluded,omitempty" doc:"the most register units that its meter can still get back; only while a dispute with the reason excluded is open"`

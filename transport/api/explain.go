@@ -50,7 +50,7 @@ type Explanation struct {
 	Now      int64    `json:"now" doc:"current replicated time, unix ms"`
 	Waits    []Wait   `json:"waits" doc:"what the object is waiting for, in the order in which the waits can end; empty if it is not waiting"`
 	Related  []string `json:"related" doc:"names of related objects, which can be explained too"`
-	Alarms   []string `json:"alarms,omitempty" doc:"active alarms of the answering node; while there are any, the forecast in this explanation may be wrong"`
+	Alarms   []string `json:"alarms,omitempty" doc:"active alarms of the responding node; while there are any, the forecast in this explanation may be wrong"`
 	Runbook  string   `json:"runbook,omitempty" doc:"page of the project's documentation with instructions"`
 
 	Outcome    *Outcome    `json:"outcome,omitempty"`

@@ -10,8 +10,8 @@ import (
 // Facts states the position in the log at which an answer was read. Every answer made
 // from replicated state contains it.
 type Facts struct {
-	Index Uint64 `json:"index" doc:"the last log entry that the answer reflects"`
-	Final bool   `json:"final" doc:"whether a checkpoint cosigned by the committee covers everything in the answer"`
+	Index Uint64 `json:"index" doc:"the last log entry that the response reflects"`
+	Final bool   `json:"final" doc:"whether a checkpoint cosigned by the committee covers everything in the response"`
 }
 
 // MarketRow has the parameters of a market.
@@ -55,7 +55,7 @@ func (m MarketRow) Parameters() genesis.Market {
 type Market struct {
 	MarketRow
 	LastReading Uint64            `json:"last_reading" doc:"number of the newest reading"`
-	Uncredited  bool              `json:"uncredited,omitempty" doc:"it has credited no reading yet, so under rules 2 its parameters can still be set from the start"`
+	Uncredited  bool              `json:"uncredited,omitempty" doc:"it has credited no reading yet, so from protocol version 2 on its parameters can still be set from the start"`
 	LiveSince   int64             `json:"live_since,omitempty" doc:"end of its last rehearsal, unix ms; units since an earlier reading move no money"`
 	Scheduled   []ScheduledMarket `json:"scheduled" doc:"parameters for later epochs, in order of epoch"`
 	Previous    *PreviousMarket   `json:"previous,omitempty" doc:"the parameters before the newest change, as long as that can be rolled back"`
@@ -78,7 +78,7 @@ type PreviousMarket struct {
 // MarketChange is a change of a market's parameters that the admins decided.
 type MarketChange struct {
 	Command         string     `json:"command" enum:"set_market,rollback_market"`
-	Identity        string     `json:"identity" doc:"identity of the command"`
+	Identity        string     `json:"identity" doc:"ID of the command"`
 	At              int64      `json:"at" doc:"when it was decided, unix ms"`
 	Signers         []string   `json:"signers"`
 	ActivationEpoch Uint64     `json:"activation_epoch" doc:"first epoch whose parameters it changed"`
@@ -211,7 +211,7 @@ type Meters struct {
 type Reading struct {
 	Market         string   `json:"market"`
 	Number         Uint64   `json:"number" doc:"consecutive within the market, from 1"`
-	Identity       string   `json:"identity" doc:"identity of its submit_reading, or for a reading of a submit_readings SHA-256 of the identity of that command (32 bytes), position (2 bytes, big-endian) and text"`
+	Identity       string   `json:"identity" doc:"ID of its submit_reading command; for a reading in a submit_readings, the SHA-256 of that command's ID (32 bytes), position (2 bytes, big-endian) and text"`
 	Status         string   `json:"status" doc:"pending, accepted (waiting for an earlier reading of its meter), or the result: credited (its units count, and its settlement follows), settled, baseline, rejected, quorum_failed, superseded"`
 	Reason         string   `json:"reason,omitempty" doc:"why the reading was rejected"`
 	Cause          string   `json:"cause,omitempty" doc:"why a closed reading credits nothing, in words"`
@@ -233,7 +233,7 @@ type Reading struct {
 	Excluded       Uint64   `json:"excluded,omitempty" doc:"the meter's excluded total from this reading on, if oracles changed it"`
 	ExcludedFor    string   `json:"excluded_for,omitempty" doc:"why oracles changed it: a reason of attest, such as rate"`
 
-	Command  string `json:"command,omitempty" doc:"identity of the command that submitted it; absent in lists of open readings without signed=true"`
+	Command  string `json:"command,omitempty" doc:"ID of the command that submitted it; absent in lists of open readings without signed=true"`
 	Position int    `json:"position,omitempty" doc:"place in a submit_readings, from 0"`
 	Text     string `json:"text,omitempty" doc:"the reading exactly as a submit_readings has it; absent if you may read the whole command"`
 }

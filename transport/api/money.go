@@ -28,16 +28,16 @@ type Settlement struct {
 	ReleaseHeight  *Uint64   `json:"release_height,omitempty" doc:"height at which its dispute window ends"`
 	Disputed       string    `json:"disputed,omitempty" doc:"part of the gross that open disputes concern; the rest is released on time"`
 	Refunded       string    `json:"refunded,omitempty" doc:"part of the gross that the payer got back after disputes"`
-	Corrected      string    `json:"corrected,omitempty" doc:"part of the gross that corrections took back after its release, collected or not"`
+	Corrected      string    `json:"corrected,omitempty" doc:"part of the gross that corrections clawed back after its release, collected or not"`
 	ToRelease      string    `json:"to_release,omitempty" doc:"what the provider gets when the dispute window ends: the net amount without that part"`
 	Disputes       uint32    `json:"disputes,omitempty" doc:"number of open disputes"`
 	Restores       Uint64    `json:"restores,omitempty" doc:"the settlement that excluded these units, before a dispute was upheld"`
 	Receipts       []Receipt `json:"receipts,omitempty" doc:"journal leaves about the settlement"`
-	Notices        []Receipt `json:"notices,omitempty" doc:"notices about it; only in the answer about a single settlement"`
+	Notices        []Receipt `json:"notices,omitempty" doc:"notices about it; only in the response for a single settlement"`
 	Agreed         bool      `json:"agreed,omitempty" doc:"an agreement gave it its price; absent once it is released"`
 	Cut            *Cut      `json:"cut,omitempty" doc:"the units that an agreement took out of it"`
 
-	Covers []CoveredReadings `json:"covers,omitempty" doc:"its readings in order of measuring; only in the answer about a single settlement"`
+	Covers []CoveredReadings `json:"covers,omitempty" doc:"its readings in order of measuring; only in the response for a single settlement"`
 }
 
 // CoveredReadings are readings of a settlement, in order of measuring, that the same oracles accepted.

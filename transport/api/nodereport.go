@@ -4,9 +4,9 @@ package api
 // them, so the node can lie about them.
 type NodeReport struct {
 	Facts
-	Node          string      `json:"node" doc:"the answering node"`
+	Node          string      `json:"node" doc:"the responding node"`
 	Version       string      `json:"version"`
-	Program       string      `json:"program" doc:"SHA-256 of the running program's file, hex; empty if the node cannot read it"`
+	Program       string      `json:"program" doc:"SHA-256 of the running binary, hex; empty if the node cannot read it"`
 	At            int64       `json:"at" doc:"unix ms by the clock of its machine"`
 	StartedAt     int64       `json:"started_at" doc:"start of this process, unix ms by the same clock; the counts begin here"`
 	Violations    Violations  `json:"violations" doc:"commands and reads by registered keys without the right to them, refused in the last 24 hours"`
@@ -31,7 +31,7 @@ type Violation struct {
 	Code      string `json:"code" doc:"why it was refused"`
 	Count     Uint64 `json:"count" doc:"all violations by this principal in the counted time"`
 	Commands  Uint64 `json:"commands,omitempty" doc:"those among them that are no reads"`
-	Ended     bool   `json:"ended,omitempty" doc:"the key of the newest of these commands has ended since"`
+	Ended     bool   `json:"ended,omitempty" doc:"the key of the newest of these commands has since expired or been revoked"`
 }
 
 // AuditCount counts the results of audits.

@@ -16,7 +16,7 @@ type PendingCommands struct {
 
 // PendingCommand is a command that waits for signatures of admins.
 type PendingCommand struct {
-	ID          string     `json:"id" doc:"identity of the command: SHA-256 of its PAE. Compute it yourself, since a node can lie"`
+	ID          string     `json:"id" doc:"ID of the command: SHA-256 of its PAE. Compute it yourself, since a node may be Byzantine"`
 	PayloadType string     `json:"payload_type" doc:"application/vnd.tallyvault.<command>.v1+json"`
 	Payload     string     `json:"payload" doc:"base64 of the payload; empty if the request has left it out"`
 	Signed      []Approval `json:"signed" doc:"the signatures that count now; none if all who signed have declined the command since"`
@@ -29,7 +29,7 @@ type PendingCommand struct {
 	IssuedAt  int64  `json:"issued_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
 	ExpiresAt int64  `json:"expires_at,omitempty" doc:"as in the payload, in Unix milliseconds"`
 
-	Further []PendingCommand `json:"further,omitempty" doc:"only in the answer to a posting: the first of its further commands, as many as the node has kept, without payloads"`
+	Further []PendingCommand `json:"further,omitempty" doc:"only in the response to a post: the first of its further commands, as many as the node has kept, without payloads"`
 }
 
 // Missing returns how many more admins must sign.
@@ -63,9 +63,9 @@ type Posting struct {
 	Envelope Envelope   `json:"envelope,omitzero" required:"false" doc:"the command with at least one signature; absent if id names it"`
 	Declined []Envelope `json:"declined,omitempty" maxItems:"64" doc:"signed decisions not to sign it"`
 
-	ID         string      `json:"id,omitempty" doc:"identity of a command that the node has, in place of envelope. The answer is NotFound if it lacks the command"`
+	ID         string      `json:"id,omitempty" doc:"ID of a command that the node has, in place of envelope. The response is NotFound if the node does not have the command"`
 	Signatures []Signature `json:"signatures,omitempty" maxItems:"64" doc:"at least one signature on the command that id names"`
-	Short      bool        `json:"short,omitempty" doc:"leave the payload out of the answer"`
+	Short      bool        `json:"short,omitempty" doc:"omit the payload from the response"`
 
 	Further []FurtherPosting `json:"further,omitempty" maxItems:"99" doc:"more commands to keep, in order. The node stops at the first that it would refuse, and an older node ignores all"`
 }

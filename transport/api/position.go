@@ -13,7 +13,7 @@ type Position struct {
 	Totals   PositionTotals    `json:"totals"`
 	Accounts []Account         `json:"accounts" doc:"the provider's ledger accounts, from which the totals are computed"`
 	Markets  []PositionMarket  `json:"markets" doc:"unreleased amounts per market, by id"`
-	Payments []PositionPayment `json:"payments" doc:"payments from the treasury that can still be taken back, the newest first; the held amounts contain them"`
+	Payments []PositionPayment `json:"payments" doc:"payments from the treasury that can still be rolled back, newest first; the held amounts contain them"`
 	Lines    []Settlement      `json:"lines" doc:"unreleased settlements, by market and number"`
 }
 

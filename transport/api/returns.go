@@ -12,7 +12,7 @@ type Return struct {
 	Amount      string `json:"amount,omitempty" doc:"minor units; absent, like at and leaf, while the node lacks the receipt"`
 	At          int64  `json:"at,omitempty" doc:"when it was recorded, unix ms"`
 	Leaf        Uint64 `json:"leaf,omitempty" doc:"its receipt: /v1/receipts/{leaf}"`
-	PaidAgainBy string `json:"paid_again_by,omitempty" doc:"the open or paid disbursement that repeats the payment; lists leave it out"`
+	PaidAgainBy string `json:"paid_again_by,omitempty" doc:"the open or paid disbursement that repeats the payment; omitted in lists"`
 }
 
 // Returned returns the deposit that has brought the disbursement's bank transfer back, or nil.

@@ -23,7 +23,7 @@ type Uses struct {
 
 // SessionLink opens the pages of a node in a browser, once.
 type SessionLink struct {
-	Path  string `json:"path" doc:"path of the link on the answering node"`
+	Path  string `json:"path" doc:"path of the link on the responding node"`
 	Until int64  `json:"until" doc:"unix ms; the link ends then"`
 }
 

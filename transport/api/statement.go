@@ -142,5 +142,5 @@ type PayerPosition struct {
 	Receivable  string `json:"receivable" doc:"price of settlements for which the balance does not suffice"`
 	Settlements Uint64 `json:"settlements" doc:"number of these settlements"`
 	Disputed    string `json:"disputed" doc:"paid for units that open disputes concern"`
-	LastsMs     *int64 `json:"lasts_ms,omitempty" doc:"how long the balance lasts if the meters go on as in the settlements that are not released yet; absent if these are too few"`
+	LastsMs     *int64 `json:"lasts_ms,omitempty" doc:"how long the balance lasts if the meters continue at the rate of the settlements that are not released yet; absent if these are too few"`
 }

@@ -11,7 +11,7 @@ type Key struct {
 	Role        string   `json:"role"`
 	Scopes      []string `json:"scopes"`
 	From        Uint64   `json:"from" doc:"height from which the key is valid"`
-	Until       *Uint64  `json:"until,omitempty" doc:"height at which the key ended or will end; absent if no end is set"`
+	Until       *Uint64  `json:"until,omitempty" doc:"height at which the key expires or was revoked; absent if none is set"`
 	Live        bool     `json:"live"`
 }
 
@@ -45,9 +45,9 @@ type Node struct {
 	CosignerKey string          `json:"cosigner_key"`
 	APIAddress  string          `json:"api_address"`
 	PeerAddress string          `json:"peer_address"`
-	This        bool            `json:"this,omitempty" doc:"whether this is the answering node"`
+	This        bool            `json:"this,omitempty" doc:"whether this is the responding node"`
 	Leader      bool            `json:"leader,omitempty"`
-	Pins        json.RawMessage `json:"pins,omitempty" doc:"pins of the answering node's TLS key, as a DSSE envelope signed by its node key"`
+	Pins        json.RawMessage `json:"pins,omitempty" doc:"pins of the responding node's TLS key, as a DSSE envelope signed by its node key"`
 }
 
 // Nodes is the committee.
@@ -96,10 +96,10 @@ type Status struct {
 
 // Rules are the rules that the committee follows, by number, and those that follow.
 type Rules struct {
-	Active      uint32     `json:"active" doc:"the rules that the committee follows"`
-	Next        *NextRules `json:"next,omitempty" doc:"rules that the admins have decided to activate"`
-	Known       uint32     `json:"known" doc:"the newest rules that this node's program knows"`
-	NextRelease string     `json:"next_release,omitempty" doc:"the first release with the rules after the active ones, if this node's program knows them"`
+	Active      uint32     `json:"active" doc:"the active protocol version"`
+	Next        *NextRules `json:"next,omitempty" doc:"the protocol version that the admins have decided to activate"`
+	Known       uint32     `json:"known" doc:"the latest protocol version that this node supports"`
+	NextRelease string     `json:"next_release,omitempty" doc:"the first release with the next protocol version, if this node supports it"`
 }
 
 // NextRules are rules that become active soon.
@@ -119,7 +119,7 @@ type Disk struct {
 // Peer is the status that another node last reported to the answering node.
 type Peer struct {
 	Node      string `json:"node"`
-	Seen      bool   `json:"seen" doc:"whether the other node has ever answered"`
+	Seen      bool   `json:"seen" doc:"whether the other node has ever responded"`
 	AgoMs     int64  `json:"ago_ms" doc:"age of the report"`
 	Reached   bool   `json:"reached" doc:"whether the report is so new that the other node counts as running"`
 	Role      string `json:"role"`
@@ -127,8 +127,8 @@ type Peer struct {
 	FinalSize Uint64 `json:"final_size"`
 
 	Version      string `json:"version"`
-	KnownRules   uint32 `json:"known_rules" doc:"the newest rules that its program knows"`
-	NextRelease  string `json:"next_release,omitempty" doc:"the first release with the rules after the active ones, if its program knows them"`
+	KnownRules   uint32 `json:"known_rules" doc:"the latest protocol version that it supports"`
+	NextRelease  string `json:"next_release,omitempty" doc:"the first release with the next protocol version, if that node supports it"`
 	ClockErrorMs int64  `json:"clock_error_ms" doc:"its clock minus the committee's time"`
 	DiskFree     Uint64 `json:"disk_free" doc:"bytes free for its data; 0 if unknown"`
 
@@ -159,7 +159,7 @@ type Receipt struct {
 // OneReceipt is the answer about a single receipt.
 type OneReceipt struct {
 	Receipt
-	Index      Uint64 `json:"index" doc:"the last log entry that the answer reflects"`
+	Index      Uint64 `json:"index" doc:"the last log entry that the response reflects"`
 	Checkpoint Uint64 `json:"checkpoint" doc:"size of the newest cosigned checkpoint"`
 	Proof      string `json:"proof,omitempty" doc:"path of the proof file, if the receipt is final"`
 

@@ -76,7 +76,7 @@ type DisbursementWait struct {
 
 // Disbursement is a payment out of the treasury.
 type Disbursement struct {
-	ID               string            `json:"id" doc:"identity of the command that proposed it"`
+	ID               string            `json:"id" doc:"ID of the command that proposed it"`
 	Sequence         Uint64            `json:"sequence" doc:"number in order of proposal, from 1; lists use it as their position"`
 	Status           string            `json:"status" enum:"draft,voting,queued,timelocked,executed,finalized,rolled_back,rejected,cancelled,expired"`
 	Proposer         string            `json:"proposer"`
@@ -93,7 +93,7 @@ type Disbursement struct {
 	ScheduledEpoch   Uint64            `json:"scheduled_epoch,omitempty"`
 	ExpectedReceipts []ExpectedReceipt `json:"expected_receipts,omitempty"`
 	Content          string            `json:"content" doc:"hash of the body; votes refer to it"`
-	Source           *Uint64           `json:"source,omitempty" doc:"once the disbursement has ended: the journal leaf of the command from which this answer has the text"`
+	Source           *Uint64           `json:"source,omitempty" doc:"once the disbursement has ended: the journal leaf of the command that supplied the text in this response"`
 	Asked            Terms             `json:"asked" doc:"terms requested in the body; for windows of zero and for houses that are not listed, the terms of the bracket apply"`
 	Terms            *Terms            `json:"terms,omitempty" doc:"terms in force since the vote opened"`
 	Tallies          []HouseTally      `json:"tallies,omitempty"`
@@ -283,7 +283,7 @@ type TreasurySummary struct {
 
 // Withdrawal is money that is leaving the cluster.
 type Withdrawal struct {
-	ID          string `json:"id" doc:"identity of the command that requested it, or id of the disbursement to a payee outside the cluster"`
+	ID          string `json:"id" doc:"ID of the command that requested it, or id of the disbursement to a payee outside the cluster"`
 	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in the lists of payouts and of owed payouts: the money is gone from the bank or due for a correction, and the account lacks it"`
 	Account     string `json:"account"`
 	DisplayName string `json:"display_name,omitempty" doc:"name of its owner for people"`

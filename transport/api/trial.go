@@ -18,7 +18,7 @@ type TrialRequest struct {
 type UnsignedCommand struct {
 	PayloadType string `json:"payloadType,omitempty" example:"application/vnd.tallyvault.deposit.v1+json"`
 	Payload     []byte `json:"payload,omitempty" doc:"base64 of the payload"`
-	ID          string `json:"id,omitempty" doc:"identity of a command that waits for signatures on the node, in place of payloadType and payload. The answer is NotFound if it lacks the command"`
+	ID          string `json:"id,omitempty" doc:"ID of a command that waits for signatures on the node, in place of payloadType and payload. The response is NotFound if the node does not have the command"`
 }
 
 // Trial is the answer of one node to a [TrialRequest].
@@ -29,7 +29,7 @@ type Trial struct {
 
 // TriedCommand is the result of one command of a trial.
 type TriedCommand struct {
-	ID         string        `json:"id" doc:"identity of the command"`
+	ID         string        `json:"id" doc:"ID of the command"`
 	Now        TrialOutcome  `json:"now" doc:"the outcome if enough admins signed and submitted the command now"`
 	AfterDelay *TrialOutcome `json:"after_delay,omitempty" doc:"the outcome once the commands that wait for the admins' delay have taken effect; absent if none waits"`
 	Changes    []Change      `json:"changes" doc:"the values that an accepted command replaces"`

@@ -3,7 +3,7 @@ package api
 // Witnesses describes the witnesses outside the committee, as one node sees them.
 type Witnesses struct {
 	Facts
-	Node      string       `json:"node" doc:"the node that answers"`
+	Node      string       `json:"node" doc:"the responding node"`
 	LogKey    string       `json:"log_key" doc:"verifier key (vkey) of this cluster's journal, which the operator of a witness needs; its name is the origin"`
 	Required  int          `json:"required" doc:"how many witnesses must cosign a checkpoint before nodes serve receipts under it"`
 	FinalSize Uint64       `json:"final_size" doc:"leaves under the newest final checkpoint"`
@@ -20,7 +20,7 @@ type Witness struct {
 	At      int64  `json:"at,omitempty" doc:"when it did, unix ms"`
 	Failure string `json:"failure,omitempty" doc:"why the last attempt of this node failed, unless any node has had success since"`
 	EveryMs int64  `json:"every_ms,omitempty" doc:"least time between two checkpoints that this node sends to it"`
-	Asks    bool   `json:"asks,omitempty" doc:"this node got its newest cosignature, and goes on asking it for the committee"`
+	Asks    bool   `json:"asks,omitempty" doc:"this node received its latest cosignature, and keeps polling it for the committee"`
 }
 
 // WitnessRole describes a node as a witness for other logs.

@@ -12,7 +12,7 @@ import (
 
 var (
 	conditionGauge = describe("tallyvault_condition", "Objects with the condition, as this node sees them. Conditions of single nodes have a label with its name.", "condition", "severity", "node")
-	buildGauge     = describe("tallyvault_build_info", "1, with the version of the program and of Go.", "version", "goversion")
+	buildGauge     = describe("tallyvault_build_info", "Always 1; the labels have the versions of Tallyvault and Go.", "version", "goversion")
 )
 
 // figures are the gauges behind the conditions of nodes: a condition is raised when its figure
@@ -33,8 +33,8 @@ var figures = []struct {
 	{describe("tallyvault_disk_free_bytes", "Bytes that the node may still write to the disk of its directory."), func(s *Sight) float64 { return float64(s.Disk.Free) }},
 	{describe("tallyvault_disk_size_bytes", "Size of the disk of the node's directory; 0 if unknown."), func(s *Sight) float64 { return float64(s.Disk.Total) }},
 	{describe("tallyvault_clock_error_seconds", "This node's clock minus the committee's time."), func(s *Sight) float64 { return s.ClockError.Seconds() }},
-	{describe("tallyvault_versions", "Versions of the program in the committee, as its nodes last reported them."), func(s *Sight) float64 { return float64(len(s.versions())) }},
-	{describe("tallyvault_key_end_timestamp_seconds", "When a principal is the first without a valid key; 0 if no end is set."), (*Sight).firstKeyEnd},
+	{describe("tallyvault_versions", "Number of different releases in the committee, as its nodes last reported them."), func(s *Sight) float64 { return float64(len(s.versions())) }},
+	{describe("tallyvault_key_end_timestamp_seconds", "Earliest time at which a principal's last key expires; 0 if no key expires."), (*Sight).firstKeyEnd},
 	{describe("tallyvault_certificate_end_timestamp_seconds", "End of the operator's TLS certificate; 0 without one."), func(s *Sight) float64 { return seconds(s.CertificateEnds) }},
 }
 

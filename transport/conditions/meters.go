@@ -44,7 +44,7 @@ func (s *Sight) notCounting(m oracle.Meter, lost uint64) Finding {
 	switch {
 	case b.IsOverdue() && b.Obstacle == waiting.Fell:
 		f.Sentence = b.Text() + ". Was the meter replaced? Ask an admin to record it."
-		f.Advice = &Advice{Actor: admins, Command: waiting.ExchangeCommand(m.ID), Runbook: "meter-exchange.md"}
+		f.Advice = &Advice{Actor: admins, Command: waiting.ExchangeCommand(m.ID), Runbook: "register.md#exchange-a-meter"}
 	case b.IsOverdue():
 		f.Sentence = b.Text() + "."
 	case !read && m.Uncredited >= waiting.BacklogReadings && waiting.IsLongAfterBase(m, s.Now()):

@@ -26,28 +26,28 @@ const (
 )
 
 var table = slices.Concat([]Row{
-	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes answer, or they have no leader that they can call", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
-	{"not_final", api.Critical, "Are outcomes final?", "commands or receipts wait for a checkpoint, and none came for 4 s", operators, statusCommand, "not-final.md", (*Sight).notFinal, patient},
+	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes are reachable, or they cannot reach a leader", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
+	{"not_final", api.Critical, "Are outcomes final?", "commands or receipts wait for a checkpoint, and none came for 4 s", operators, statusCommand, "node-down.md#checkpoints-are-not-cosigned", (*Sight).notFinal, patient},
 	{"market_stalled", api.Critical, "Are readings settled?", "readings expire without a quorum, or wait for it for a quarter of their time and are in no claim", waiting.Oracles, "tallyvault reading list --status open --market OBJECT", "energy-stalled.md", (*Sight).stalledMarkets, walk},
-	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", waiting.PayerAndAdmins, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).emptyPayers, walk},
+	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", waiting.PayerAndAdmins, "tallyvault explain OBJECT", "treasury.md#a-payer-has-too-little-money", (*Sight).emptyPayers, walk},
 	{"treasury_stalled", api.Critical, "Is the treasury stuck?", "more than 100 payments are overdue for three epochs", admins, "tallyvault treasury list --status timelocked", "treasury.md#it-is-stuck", (*Sight).stalledTreasury, quick},
-	{"disk_full", api.Critical, "Can the nodes write?", "less than 5 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).fullDisk, quick},
-	{"file_lost", api.Critical, "Would the nodes start again?", "a file that a running node needs was deleted, moved or replaced", operator, doctorCommand, "disk.md#a-file-is-lost", (*Sight).lostFiles, quick},
-	{"journal_unreadable", api.Critical, "Can the nodes read their journals?", "a read of the journal met damage or was refused, and still fails", operator, doctorCommand, "disk.md#the-journal-cannot-be-read", (*Sight).unreadableJournals, quick},
-	{cluster.AlarmHostile, api.Critical, "Which member misbehaves?", "a member sent messages for Raft, or logged entries, that no honest program writes", operators, statusCommand, "alarms.md#a-hostile-member", (*Sight).hostileMembers, quick},
+	{"disk_full", api.Critical, "Can the nodes write?", "less than 5 % of a node's disk is free", operator, "df -h DIR", "node-down.md#disk-problems", (*Sight).fullDisk, quick},
+	{"file_lost", api.Critical, "Can the nodes restart?", "a file that a running node needs was deleted, moved or replaced", operator, doctorCommand, "node-down.md#a-file-is-lost", (*Sight).lostFiles, quick},
+	{"journal_unreadable", api.Critical, "Can the nodes read their journals?", "a read of the journal found corruption or was denied, and still fails", operator, doctorCommand, "node-down.md#the-journal-cannot-be-read", (*Sight).unreadableJournals, quick},
+	{cluster.AlarmHostile, api.Critical, "Which member misbehaves?", "a member sent Raft messages, or logged entries, that no honest node writes", operators, statusCommand, "alarms.md#a-hostile-member", (*Sight).hostileMembers, quick},
 	{"witness_contradicts", api.Critical, "Is there only one history?", "an outside witness has cosigned a checkpoint that this node's journal does not have", admins, witnessCommand, "witnesses.md#a-witness-has-another-history", (*Sight).contradictingWitnesses, quick},
 	{"receipts_delayed", api.Critical, "Can people get receipts?", "fewer outside witnesses cosign than the committee requires, for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).delayedReceipts, quick},
 
 	{"one_more_failure_stops_us", api.Warning, "Can a node fail?", "the committee has no spare node", operators, doctorCommand, "node-down.md", (*Sight).noSpareNode, patient},
-	{"node_silent", api.Warning, "Do all nodes run?", "a node has not answered for 3 s", operator, doctorCommand, "node-down.md", (*Sight).silentNodes, patient},
-	{api.NodeCutOff, api.Warning, "Do all nodes take part?", "a node has no leader that it can call, although enough others run", operator, doctorCommand, "node-down.md#a-node-is-cut-off", (*Sight).cutOff, patient},
+	{"node_silent", api.Warning, "Are all nodes up?", "a node has been unreachable for 3 s", operator, doctorCommand, "node-down.md", (*Sight).silentNodes, patient},
+	{api.NodeCutOff, api.Warning, "Do all nodes take part?", "a node cannot reach a leader, although enough others are up", operator, doctorCommand, "node-down.md#a-node-is-cut-off", (*Sight).cutOff, patient},
 	staleRow,
 	{"witness_silent", api.Warning, "Do all outside witnesses cosign?", "an outside witness has not cosigned for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).silentWitnesses, quick},
 	{"paused", api.Warning, "Is money paid out?", "a pause is in force", admins, "tallyvault treasury unpause --help", "treasury.md", (*Sight).paused, quick},
-	{"refused_entry", api.Warning, "Does a leader misbehave?", "a leader logged an entry that no honest program writes", operators, "tallyvault audit --genesis genesis.json --journal DIR/journal", "alarms.md#a-refused-entry", (*Sight).refusedEntries, quick},
+	{"refused_entry", api.Warning, "Does a leader misbehave?", "a leader logged an entry that no honest node writes", operators, "tallyvault audit --genesis genesis.json --journal DIR/journal", "alarms.md#a-refused-entry", (*Sight).refusedEntries, quick},
 	{"oracle_silent", api.Warning, "Do all oracles vote?", "readings were decided without the oracle for 5 s, plus up to a minute in a market that settles in batches", waiting.Oracle, "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-silent", (*Sight).silentOracles, quick},
 	{"oracle_outvoted", api.Warning, "Do the oracles agree?", "more than a tenth of the oracle's votes of the last hour, and at least five, were outvoted", waiting.OracleAndAdmins, "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-outvoted", (*Sight).outvotedOracles, quick},
-	{"oracle_contradicts_itself", api.Warning, "Is an oracle honest?", "the oracle voted in two ways on a reading, and its weight was not set since", admins, "tallyvault oracle record OBJECT", "providers.md#how-reliable-is-an-oracle", (*Sight).contradictoryOracles, quick},
+	{"oracle_contradicts_itself", api.Warning, "Is an oracle honest?", "the oracle voted in two ways on a reading, and its weight was not set since", admins, "tallyvault oracle record OBJECT", "register.md#how-reliable-is-an-oracle", (*Sight).contradictoryOracles, quick},
 	{api.MeterNotCounting, api.Warning, "Do my readings count?", "the last three readings of the meter credited nothing, its first one expired, or oracles excluded units of the last one; a catch-up or standstill must take over two hours; not for claims", waiting.Provider, "tallyvault reading list --meter OBJECT", "energy-stalled.md#a-meter-sends-and-nothing-counts", (*Sight).metersNotCounting, survey},
 	{
 		api.UnitsExcluded, api.Warning, "Were units of mine excluded?",
@@ -73,9 +73,9 @@ var table = slices.Concat([]Row{
 		waiting.Provider, "tallyvault dispute list",
 		"disputes.md#you-were-accused", (*Sight).disputedProviders, survey,
 	},
-	{api.MeterSilent, api.Warning, "Do all meters send?", "four readings in a row are missing, unless oracles have seven days or more to vote", waiting.Provider, "tallyvault explain OBJECT", "energy-stalled.md#a-meter-is-silent", (*Sight).silentMeters, survey},
+	{api.MeterSilent, api.Warning, "Are all meters reporting?", "four readings in a row are missing, unless oracles have seven days or more to vote", waiting.Provider, "tallyvault explain OBJECT", "energy-stalled.md#a-meter-is-silent", (*Sight).silentMeters, survey},
 	{api.ClaimOverdue, api.Warning, "Are claims sent and verified in time?", "a claim is missing 14 days after its month, or the oracles have used three quarters of their time for its verdict", waiting.Provider, "tallyvault claim list", "fund.md#a-claim-is-overdue", (*Sight).overdueClaims, walk},
-	{"payer_low", api.Warning, "How long does the money last?", "at the present rate, the payer's money ends within one dispute window", waiting.Payer, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).poorPayers, walk},
+	{"payer_low", api.Warning, "How long does the money last?", "at the present rate, the payer's money runs out within one dispute window", waiting.Payer, "tallyvault explain OBJECT", "treasury.md#a-payer-has-too-little-money", (*Sight).poorPayers, walk},
 	{"agreement_near_ceiling", api.Warning, "Does an agreement have room?", "80 % of the ceiling of a running agreement are used", admins, agreementCommand, "alarms.md#an-agreement-nears-its-ceiling-or-its-end", (*Sight).fullAgreements, walk},
 	{"agreement_ending", api.Warning, "Does an agreement end soon?", "an agreement ends within 30 days, and is in the last fifth of its time", admins, agreementCommand, "alarms.md#an-agreement-nears-its-ceiling-or-its-end", (*Sight).endingAgreements, walk},
 	{"units_waiting", api.Warning, "Are all delivered units paid?", "units did not fit below the ceiling of an agreement, and wait", waiting.AdminsOrProvider, agreementCommand, "alarms.md#units-wait-above-a-ceiling", (*Sight).waitingUnits, walk},
@@ -88,20 +88,20 @@ var table = slices.Concat([]Row{
 	{"payout_unrecorded", api.Warning, "Did the bank pay?", "a payout was sent two days ago, and its result is not recorded", admins, "tallyvault treasury payouts", "treasury.md#a-payout-has-no-result", (*Sight).unrecordedPayouts, quick},
 	{"payout_not_sent", api.Warning, "Is a withdrawal left from a recovery?", "a withdrawal was open at a recovery, and is neither paid nor recalled", admins, "tallyvault treasury payouts", "alarms.md#a-withdrawal-was-not-sent", (*Sight).unsentWithdrawals, quick},
 	{"payout_owed", api.Warning, "Do the books agree with the bank?", "an account lacks the money for a debit, or for a payout that a recovery has lost", admins, statusCommand, "recover-committee.md#a-lost-payout-is-owed", (*Sight).owedPayouts, quick},
-	{"correction_owed", api.Warning, "Has corrected money come back?", "a provider lacks the money for a correction", admins, agreementCommand, "corrections.md#the-company-repays", (*Sight).owedCorrections, quick},
-	{"correction_mistaken", api.Warning, "Do corrections fit their settlements?", "a correction contradicts its settlement, and is owed or was collected within 45 days", admins, "tallyvault explain dispute/OBJECT", "corrections.md#a-correction-is-a-mistake", (*Sight).mistakenCorrections, walk},
+	{"correction_owed", api.Warning, "Has corrected money come back?", "a provider lacks the money for a correction", admins, agreementCommand, "disputes.md#the-company-repays", (*Sight).owedCorrections, quick},
+	{"correction_mistaken", api.Warning, "Do corrections fit their settlements?", "a correction contradicts its settlement, and is owed or was collected within 45 days", admins, "tallyvault explain dispute/OBJECT", "disputes.md#a-correction-is-a-mistake", (*Sight).mistakenCorrections, walk},
 	{"dispute_overdue", api.Warning, "Are disputes decided?", "a dispute is open for longer than the market's dispute_epochs", admins, "tallyvault dispute list", "disputes.md", (*Sight).overdueDisputes, walk},
-	{"disk_low", api.Warning, "Can the nodes write?", "less than 15 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).lowDisk, quick},
-	{"storage_error", api.Warning, "Can the nodes use their other files?", "an operation on another file of the node failed, and has not succeeded since", operator, doctorCommand, "disk.md#a-file-cannot-be-used", (*Sight).storageErrors, quick},
-	{"snapshot_failing", api.Warning, "Do the nodes take snapshots?", "a snapshot cannot be written, read or received, or has been due for five minutes", operator, doctorCommand, "disk.md#snapshots-fail", (*Sight).failingSnapshots, quick},
+	{"disk_low", api.Warning, "Can the nodes write?", "less than 15 % of a node's disk is free", operator, "df -h DIR", "node-down.md#disk-problems", (*Sight).lowDisk, quick},
+	{"storage_error", api.Warning, "Can the nodes use their other files?", "an operation on another file of the node failed, and has not succeeded since", operator, doctorCommand, "node-down.md#a-file-cannot-be-used", (*Sight).storageErrors, quick},
+	{"snapshot_failing", api.Warning, "Do the nodes take snapshots?", "a snapshot cannot be written, read or received, or has been due for five minutes", operator, doctorCommand, "node-down.md#snapshots-fail", (*Sight).failingSnapshots, quick},
 	{"auditor_behind", api.Warning, "Does each node check its ledger?", "the node's auditor has stopped, or is five minutes late", operator, statusCommand, "alarms.md#the-auditor-of-a-node-is-behind", (*Sight).lateAuditors, patient},
-	{"clock_off", api.Warning, "Are the clocks right?", "a node's clock and the committee's time differ by more than 5 s", operator, "timedatectl", "clock.md", (*Sight).wrongClocks, quick},
+	{"clock_off", api.Warning, "Are the clocks right?", "a node's clock and the committee's time differ by more than 5 s", operator, "timedatectl", "node-down.md#a-clock-is-wrong", (*Sight).wrongClocks, quick},
 	{"versions_differ", api.Warning, "Do all nodes run the same release?", "the nodes run more than one version", operators, statusCommand, "upgrade.md", (*Sight).otherVersions, quick},
-	{"node_behind", api.Warning, "Does every node know the rules?", "the node's release does not know the rules that the committee follows, or has decided to follow", operator, "tallyvault rules show", "upgrade.md#a-node-is-behind", (*Sight).nodesBehind, quick},
-	{"rules_inactive", api.Warning, "Can new rules be activated?", "enough nodes know newer rules than the committee follows", admins, "tallyvault rules show", "upgrade.md#4-activate-the-new-rules", (*Sight).inactiveRules, quick},
-	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal ends within seven days", waiting.OwnerAndAdmins, "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
-	{"backup_old", api.Warning, "Can we start again after a fire?", "no backup of the journal was reported for three days", waiting.AdminsOrAuditor, "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
-	{"certificate_ending", api.Warning, "Can clients still connect next week?", "the operator's TLS certificate ends within 14 days", operator, "openssl x509 -enddate -noout -in FILE", "certificate.md", (*Sight).endingCertificate, quick},
+	{"node_behind", api.Warning, "Does every node support the protocol version?", "the node's release does not support the active or the scheduled protocol version", operator, "tallyvault rules show", "upgrade.md#a-node-is-behind", (*Sight).nodesBehind, quick},
+	{"rules_inactive", api.Warning, "Can a new protocol version be activated?", "enough nodes support a later protocol version than the active one", admins, "tallyvault rules show", "upgrade.md#4-activate-the-new-rules", (*Sight).inactiveRules, quick},
+	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal expires within seven days", waiting.OwnerAndAdmins, "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
+	{"backup_old", api.Warning, "Can we recover from a disaster?", "no backup of the journal was reported for three days", waiting.AdminsOrAuditor, "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
+	{"certificate_ending", api.Warning, "Can clients still connect next week?", "the operator's TLS certificate expires within 14 days", operator, "openssl x509 -enddate -noout -in FILE", "install.md#renew-a-certificate", (*Sight).endingCertificate, quick},
 }, alarmRows())
 
 // Stale is the condition of a node whose other conditions are unknown, because its checks are late.
@@ -115,13 +115,13 @@ var staleRow = Row{
 
 // NoAnswer is raised by programs that no node answers. It is not among the [Rows], which nodes check.
 var NoAnswer = Row{
-	"no_answer", api.Critical, "Does any node answer?", "no node answers `tallyvault status` or `tallyvault watch`",
+	"no_answer", api.Critical, "Is any node reachable?", "`tallyvault status` or `tallyvault watch` reaches no node",
 	operators, doctorCommand, "node-down.md#no-node-answers", nil, quick,
 }
 
 // NotRead is raised by programs too, for a node that answers only some of their reads.
 var NotRead = Row{
-	"not_read", api.Warning, "Could everything be read?", "a node answers `tallyvault status` or `tallyvault watch`, but one of the reads fails",
+	"not_read", api.Warning, "Could everything be read?", "`tallyvault status` or `tallyvault watch` reaches a node, but one of the reads fails",
 	operators, "tallyvault status --timeout 5m", "node-down.md#a-read-fails", nil, quick,
 }
 

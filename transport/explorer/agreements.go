@@ -122,7 +122,7 @@ func (v *visit) monthlyClaims(f frame, filter ...string) (list api.ClaimList, kn
 		if _, err := try(v, api.GetClaims, query); !isRefusedFilter(err) {
 			return late(v, "the claims", api.GetClaims, query)
 		}
-		v.lack("the totals of the claims", &api.Problem{Cause: "A node of an older release has answered."})
+		v.lack("the totals of the claims", &api.Problem{Cause: "The response came from a node of an older release."})
 	}
 	list, known = late(v, "the claims", api.GetClaims, stale(append(filter, "limit", "20")...))
 	list.Claims = slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly })

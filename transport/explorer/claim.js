@@ -222,7 +222,7 @@ const claimProof = (verifyReceipt) => {
           r.completeness.isComplete
             ? 'That no row waits for a verdict, that no other sample was drawn, that no money went another way, or that nothing happened after the seals.'
             : 'That the claim has no further rows, that no money went another way, or that nothing happened after this page was made.',
-          'Whose keys drew the sample, and the signature of each reading. The program below checks these too.',
+          'Whose keys drew the sample, and the signature of each reading. The command below checks these too.',
         ].map((text) => element('li', text))))],
     };
   };

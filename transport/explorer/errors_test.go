@@ -100,7 +100,7 @@ func TestErrorsSayWhatFailed(t *testing.T) {
 		"a malformed receipt": {a.read, false, "This page cannot be shown."},
 		"a malformed answer":  {func(context.Context, string, url.Values) ([]byte, error) { return []byte("<html>"), nil }, false, "This page cannot be shown."},
 		"another error":       {failing(errors.New("no key")), false, "This page cannot be shown."},
-		"no connection":       {failing(ErrNoAnswer), true, "No node answers."},
+		"no connection":       {failing(ErrNoAnswer), true, "No node is reachable."},
 	} {
 		w := httptest.NewRecorder()
 		New(Config{Name: "north", Clock: time.Now, Read: c.read}).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/journal/7", nil))

@@ -72,7 +72,7 @@ type Config struct {
 }
 
 // ErrNoAnswer is the error of a read that no node answers.
-var ErrNoAnswer = errors.New("no node answers")
+var ErrNoAnswer = errors.New("no node is reachable")
 
 // Patterns of paths that a server treats differently.
 const (
@@ -243,7 +243,7 @@ func (p *Pages) refuse(w http.ResponseWriter, v *visit, err error) {
 	switch {
 	case refused:
 	case errors.Is(err, ErrNoAnswer):
-		why, again = &api.Problem{Status: http.StatusBadGateway, Cause: "No node answers.", Detail: err.Error(), Recovery: "This page tries again by itself."}, true
+		why, again = &api.Problem{Status: http.StatusBadGateway, Cause: "No node is reachable.", Detail: err.Error(), Recovery: "This page retries automatically."}, true
 	default: // such as an answer that this program cannot read
 		why = &api.Problem{Status: http.StatusBadGateway, Cause: "This page cannot be shown.", Detail: err.Error(), Recovery: "Other pages still work. Report this to the operators:"}
 	}
@@ -270,7 +270,7 @@ func (p *Pages) SignIn(w http.ResponseWriter, r *http.Request, principal string)
 	protect(w.Header())
 	v := p.visit(r)
 	if principal == "" {
-		p.refuse(w, v, &api.Problem{Status: http.StatusForbidden, Cause: "This link has ended.", Recovery: "It works once, for 5 minutes. Get another one with: tallyvault open --link"})
+		p.refuse(w, v, &api.Problem{Status: http.StatusForbidden, Cause: "This link has expired.", Recovery: "It works once, for 5 minutes. Get another one with: tallyvault open --link"})
 		return
 	}
 	p.write(w, http.StatusOK, "signin", signInView{Frame: v.frame("", "Sign in"), Principal: principal}) // the page needs no figures

@@ -73,7 +73,7 @@
   let stale = false;
   const stopped = () => {
     stale = true;
-    say(`This page stopped at ${clock.format(current)}. It tries again by itself.`);
+    say(`This page stopped at ${clock.format(current)}. It retries automatically.`);
   };
 
   // A refresh could replace a form that the reader is filling in.

@@ -106,7 +106,7 @@ func TestAFundSaysWhichSumsItLacks(t *testing.T) {
 		{"/v1/payers", api.Payers{Page: more}, "are partial"},
 		{"/v1/claims", api.ClaimList{Page: more, Overview: &api.ClaimOverview{}}, "could not read all unfinished claims"},
 		{"/v1/claims", behind, "300.01 EUR Still owed not known"},
-		{"?overview", unknownParameter, "A node of an older release has answered."},
+		{"?overview", unknownParameter, "The response came from a node of an older release."},
 	} {
 		a := fundAnswers("ann", "admin")
 		a[c.path] = c.answer

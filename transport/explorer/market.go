@@ -137,7 +137,7 @@ func (c marketChange) What() string {
 	case c.Before == nil:
 		return "added the market"
 	case c.UndoneEpoch != nil:
-		return "took back an earlier change"
+		return "rolled back an earlier change"
 	}
 	return "changed the rules"
 }

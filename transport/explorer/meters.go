@@ -107,7 +107,7 @@ func (m *meterRow) describe(f frame) {
 	case m.Highest != 0 && m.Base != nil && m.Base.Register+m.Base.Refunded >= m.Highest:
 		m.fate = fate{"Complete", "ok", "It has reached its highest register."}
 	case m.Condition == api.MeterSilent:
-		m.fate = fate{"Silent", "wait", "It should send every " + span.Exact(m.IntervalMs) + "."}
+		m.fate = fate{"Not reporting", "wait", "It should send every " + span.Exact(m.IntervalMs) + "."}
 	case m.Condition != api.MeterNotCounting:
 	case closed != nil && closed.Paid == nil && (m.Base == nil || closed.MeasuredAt > m.Base.MeasuredAt):
 		m.fate = fate{"Earns nothing", "no", sentence.Of(closed.Cause)}

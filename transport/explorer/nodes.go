@@ -94,16 +94,16 @@ func (m *member) describe(status *api.Status, works bool) {
 	leads := map[bool]string{true: "leads"}[m.Leader]
 	switch {
 	case m.This:
-		m.State, m.Class, m.Detail = "answers", "ok", cmp.Or(leads, "this page")
+		m.State, m.Class, m.Detail = "reachable", "ok", cmp.Or(leads, "this page")
 	case status == nil:
 		m.State = m.Standing
 		m.Detail = leads
 	case m.Peer != nil && m.Peer.Reached:
-		m.State, m.Class, m.Detail = "answers", "ok", leads
+		m.State, m.Class, m.Detail = "reachable", "ok", leads
 	case m.Peer != nil && m.Peer.Seen:
-		m.State, m.Class, m.Detail = "silent", "no", "for "+span.Rounded(m.Peer.AgoMs)
+		m.State, m.Class, m.Detail = "unreachable", "no", "for "+span.Rounded(m.Peer.AgoMs)
 	default:
-		m.State, m.Class, m.Detail = "silent", "no", "since this node started"
+		m.State, m.Class, m.Detail = "unreachable", "no", "since this node started"
 	}
 	switch {
 	case m.This && status != nil && !status.Ready:

@@ -18,11 +18,11 @@ func TestNodesThatAreNotReady(t *testing.T) {
 		{member{Node: api.Node{This: true}}, "not ready", "there is no leader"},
 		{member{Peer: behind}, "not ready", "5,000 log entries behind"},
 		{member{Peer: behind, Node: api.Node{Standing: "joining"}}, "joining", "4,000 of 9,000 log entries"},
-		{member{Peer: &api.Peer{Seen: true, Reached: true}}, "answers", ""},
+		{member{Peer: &api.Peer{Seen: true, Reached: true}}, "reachable", ""},
 		{member{Peer: &api.Peer{Seen: true, Reached: true}, Node: api.Node{Standing: "active"}}, "not counted", "link"},
 	} {
 		m := c.member
-		m.describe(status, c.state == "answers")
+		m.describe(status, c.state == "reachable")
 		if m.State != c.state || !strings.Contains(m.Detail, c.detail) {
 			t.Errorf("want %s, %s: %+v", c.state, c.detail, m)
 		}

@@ -129,7 +129,7 @@ func (p paymentView) Stop() *stop {
 	case s == treasury.Executed && p.Frame.isProposed(p.Frame.Pending, api.KindDisbursement, p.Payment.ID):
 		return nil
 	case s == treasury.Executed:
-		return &stop{"To take it back", "Enough admins together can do that until it is final.", p.Frame.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
+		return &stop{"To roll it back", "Enough admins together can do that until it is final.", p.Frame.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Roll it back"}
 	case s.Live():
 		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Frame.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
 	}
@@ -164,10 +164,10 @@ func (p paymentView) future() (out []step) {
 		out = append(out, step{Class: "here", Title: "The bank transfer", Lines: []string{"It " + w.Sentence + "."}})
 	}
 	if e := d.Earliest; e != nil {
-		held := step{Class: "later", At: e.Executed.At, Title: "The money is held for " + p.Frame.Recipient(d.Disbursement), Lines: []string{"At the earliest. Enough admins together can still take it back."}}
-		final := step{Class: "later", At: e.Finalized.At, Title: "It is final", Lines: []string{"Nobody can take it back."}}
+		held := step{Class: "later", At: e.Executed.At, Title: "The money is held for " + p.Frame.Recipient(d.Disbursement), Lines: []string{"At the earliest. Enough admins together can still roll it back."}}
+		final := step{Class: "later", At: e.Finalized.At, Title: "It is final", Lines: []string{"Nobody can roll it back."}}
 		if d.Queued == nil { // nobody knows when the votes come
-			held.At, final.At, held.Lines[0] = 0, 0, "After the approval and a waiting period. Enough admins together can still take it back."
+			held.At, final.At, held.Lines[0] = 0, 0, "After the approval and a waiting period. Enough admins together can still roll it back."
 		}
 		if d.Executed == nil {
 			out = append(out, held)

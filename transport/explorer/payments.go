@@ -88,15 +88,15 @@ type state struct{ Word, Class string }
 // paymentStates are the words for payments.
 var paymentStates = map[treasury.Status]state{
 	treasury.Draft: {Word: "Draft"}, treasury.Voting: {"Vote open", "wait"}, treasury.Queued: {Word: "Approved"}, treasury.Timelocked: {Word: "Approved"},
-	treasury.Executed: {Word: "Paid, can be taken back"}, treasury.Finalized: {"Paid", "ok"}, treasury.Rejected: {Word: "Rejected"},
-	treasury.Cancelled: {Word: "Stopped"}, treasury.Expired: {Word: "Expired"}, treasury.RolledBack: {Word: "Taken back"},
+	treasury.Executed: {Word: "Paid, can be rolled back"}, treasury.Finalized: {"Paid", "ok"}, treasury.Rejected: {Word: "Rejected"},
+	treasury.Cancelled: {Word: "Stopped"}, treasury.Expired: {Word: "Expired"}, treasury.RolledBack: {Word: "Rolled back"},
 }
 
 // transferStates are the words for where the money of a bank transfer is.
 var transferStates = map[string]state{
 	treasury.Requested.String(): {"To be transferred", "wait"}, treasury.Failed.String(): {"To be transferred again", "wait"},
 	treasury.Sent.String(): {"Sent; has it arrived?", "wait"}, treasury.Unknown.String(): {"Sent; has it arrived?", "wait"},
-	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Taken back"}, api.StateOwed: {"Owed", "no"},
+	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Recalled"}, api.StateOwed: {"Owed", "no"},
 }
 
 var cameBack = state{"Came back", "no"}

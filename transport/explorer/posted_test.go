@@ -34,7 +34,7 @@ func TestAPaymentShowsItsPostedRollback(t *testing.T) {
 		posted := func(context.Context, phrase.Money) ([]Posted, error) { return []Posted{tt.posted}, nil }
 		w := httptest.NewRecorder()
 		New(Config{Read: a.read, ReadPosted: posted, Clock: time.Now}).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/payments/"+paymentID, nil))
-		for text, want := range map[string]bool{`id="posted-5a"`: tt.shown, "To take it back": tt.offersOwn, "Nobody has to": tt.calm} {
+		for text, want := range map[string]bool{`id="posted-5a"`: tt.shown, "To roll it back": tt.offersOwn, "Nobody has to": tt.calm} {
 			if strings.Contains(w.Body.String(), text) != want {
 				t.Errorf("%s: want %t for %q", name, want, text)
 			}

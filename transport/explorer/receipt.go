@@ -78,7 +78,7 @@ func receiptPage(v *visit) any {
 }
 
 // notUnderstood labels the parts of a receipt that a newer release has added.
-const notUnderstood = "Not understood by this program"
+const notUnderstood = "Not supported by this release"
 
 // namesOf returns the names of the provider and the payer of a meter, by id, if they have any.
 func (v *visit) namesOf(meter string) map[string]string {

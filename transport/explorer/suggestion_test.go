@@ -76,7 +76,7 @@ func TestRefreshStaysOnThePage(t *testing.T) {
 
 func TestRunbooksAreOurs(t *testing.T) {
 	for page, want := range map[string]string{
-		"runbooks/disk.md": "runbooks/disk.md", "runbooks/treasury.md#it-is-stuck": "runbooks/treasury.md#it-is-stuck",
+		"runbooks/node-down.md#disk-problems": "runbooks/node-down.md#disk-problems", "runbooks/treasury.md#it-is-stuck": "runbooks/treasury.md#it-is-stuck",
 		"../../../../evil/page/blob/main/x.md": "runbooks", "runbooks/../../x.md": "runbooks", "": "runbooks",
 	} {
 		if got := (frame{}).Runbook(page); got != runbooks+want {

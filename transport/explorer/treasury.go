@@ -48,7 +48,7 @@ var waitWords = []struct{ wait, words string }{
 	{treasury.WaitRetry, "Due, but not possible yet"},
 	{treasury.WaitExecutor, "Due now"},
 	{treasury.WaitUnpause, "Stopped, since the treasury is paused"},
-	{treasury.WaitWindow, "Paid, but can still be taken back"},
+	{treasury.WaitWindow, "Paid, but can still be rolled back"},
 	{"", "Others"}, // nodes of a newer release may know more reasons
 }
 
@@ -173,7 +173,7 @@ func (f frame) Spendable(m api.TreasuryMoney) string {
 func (t treasuryView) Lead() string {
 	b, parts := t.Balance, []string(nil)
 	for _, p := range []struct{ amount, words string }{
-		{b.SetAside, "set aside for owed payouts and debits"}, {b.Reserved, "reserved for approved payments"}, {b.Held, "paid but can still be taken back"}, {b.Leaving, "on their way to a bank"},
+		{b.SetAside, "set aside for owed payouts and debits"}, {b.Reserved, "reserved for approved payments"}, {b.Held, "paid but can still be rolled back"}, {b.Leaving, "on their way to a bank"},
 	} {
 		if t.Frame.Some(p.amount) {
 			parts = append(parts, t.Frame.Amount(p.amount)+" are "+p.words)

@@ -184,7 +184,7 @@ func try[T any](v *visit, route api.Route[T], query url.Values) (T, error) {
 	if raw, ok := any(&out).(*[]byte); ok {
 		*raw = body
 	} else if err := json.Unmarshal(body, &out); err != nil {
-		return none, fmt.Errorf("reading the answer to %s: %w", route, err)
+		return none, fmt.Errorf("reading the response to %s: %w", route, err)
 	}
 	return out, nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-const agreementsRunbook = "runbooks/agreements.md"
+const agreementsRunbook = "runbooks/markets.md#agreements"
 
 // explainAgreement states the terms of an agreement, how much of it is used, and what its waiting units need.
 func explainAgreement(s state, name string) (*api.Explanation, error) {

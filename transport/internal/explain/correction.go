@@ -12,7 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-const correctionsRunbook = "runbooks/corrections.md"
+const correctionsRunbook = "runbooks/disputes.md#correct-a-claim"
 
 // correctionSteps are the words for the statuses of a correction's dispute.
 var correctionSteps = map[string]string{fsm.DisputeOpen: "owed", fsm.DisputeUpheld: "paid back", fsm.DisputeDismissed: "dropped"}

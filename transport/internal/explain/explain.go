@@ -82,7 +82,7 @@ func Object(from query.State, node Node, r rights.Reader, id string) (api.Explan
 	return *out, nil
 }
 
-const finalityRunbook = "runbooks/not-final.md"
+const finalityRunbook = "runbooks/node-down.md#checkpoints-are-not-cosigned"
 
 var identityShape = regexp.MustCompile(`^[0-9a-f]{64}$`)
 

@@ -176,7 +176,7 @@ func explainHead(s state, m oracle.Meter, head oracle.Reading, out *api.Explanat
 }
 
 // exchangeRunbook is the page about meters whose register starts anew.
-const exchangeRunbook = "runbooks/meter-exchange.md"
+const exchangeRunbook = "runbooks/register.md#exchange-a-meter"
 
 // suggestExchange adds to an explanation the way out for a register that fell. All later
 // readings of the meter would be rejected.

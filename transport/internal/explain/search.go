@@ -14,7 +14,7 @@ import (
 type namesInput struct {
 	query.Input
 	Text  string `query:"text" required:"true" minLength:"1" maxLength:"128"`
-	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of names in the answer"`
+	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of names in the response"`
 }
 
 // Names searches all markets, providers, payers and meters that the reader may read.

@@ -10,7 +10,7 @@ import (
 // Description describes the form in the documents of the API.
 const Description = "Integers are big-endian, and a list or a text follows its length, a u16. A page is: the number of the market's newest reading u64; " +
 	"a byte that is 1 if more readings follow; the reader's name; the list of readings; and the list of commands, each as the journal has it without its first byte. " +
-	"A reading is: number u64, identity 32 bytes, time of acceptance i64; a byte each for: it has its quorum, the reader accepted it, the reader rejected it, " +
+	"A reading is: number u64, ID 32 bytes, time of acceptance i64; a byte each for: it has its quorum, the reader accepted it, the reader rejected it, " +
 	"its meter has a base; and that base: register u64, excluded u64, refunded u64, time of measuring i64."
 
 // MaxReadings is the most readings on a page: those of one attestation.

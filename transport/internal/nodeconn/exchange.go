@@ -113,7 +113,7 @@ func (x *Exchange) Aside(work func()) {
 }
 
 // ErrClosedEarly means that a connection has ended between two requests that should share it.
-var ErrClosedEarly = errors.New("the server closes each connection after one answer")
+var ErrClosedEarly = errors.New("the server closes each connection after one response")
 
 // Do sends a request. The body of the response is unpacked, and the caller must close it. Errors are *url.Error.
 func (x *Exchange) Do(r Request) (response *http.Response, err error) {

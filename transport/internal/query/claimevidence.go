@@ -28,7 +28,7 @@ type claimEvidenceInput struct {
 	After uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 	More  bool   `query:"more" doc:"also the receipts that verifiers of v1.1.1 would refuse or misread"`
 	// A seal is for the receipts at a checkpoint. The first page chooses one, and the others name its size.
-	Checkpoint bool   `query:"checkpoint" doc:"without size: the receipts as of the newest checkpoint, which the answer then has"`
+	Checkpoint bool   `query:"checkpoint" doc:"without size: the receipts as of the latest checkpoint, which the response then includes"`
 	Size       uint64 `query:"size" doc:"the receipts as of this size of the journal"`
 }
 

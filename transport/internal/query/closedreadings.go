@@ -19,7 +19,7 @@ type meterReadingsInput struct {
 	Input
 	Meter  string `path:"meter" maxLength:"64"`
 	Before string `query:"before" maxLength:"40" doc:"next from the previous page; absent for the first page"`
-	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the answer"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the response"`
 }
 
 func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadingsInput) (api.MeterReadings, error) {

@@ -27,7 +27,7 @@ type disbursementsInput struct {
 	Since       int64  `query:"since" doc:"proposed at this time or later, unix ms"`
 	Until       int64  `query:"until" doc:"proposed before this time, unix ms; 0 means no limit"`
 	Before      uint64 `query:"before" doc:"next from the previous page; absent for the first page"`
-	Limit       int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of items in the answer; a page with fewer items can still have a next page"`
+	Limit       int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of items in the response; a page with fewer items can still have a next page"`
 }
 
 func (in *disbursementsInput) filter() (treasury.Filter, error) {

@@ -60,7 +60,7 @@ func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api
 }
 
 func errMeterAndMeters() error {
-	return Malformed("meters", errors.New("give meter or meters, but not both"))
+	return Malformed("meters", errors.New("pass meter or meters, but not both"))
 }
 
 // meterWalk collects a page of meters, and counts all that fit.

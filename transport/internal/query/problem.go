@@ -135,7 +135,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 	case fsm.InvalidTransition:
 		switch {
 		case fields["current"] == "voted":
-			return "You have already voted on this disbursement, and a vote cannot be changed.", "Each other voter signs with her own key."
+			return "You have already voted on this disbursement, and a vote cannot be changed.", "Each other voter signs with their own key."
 		case fields["disbursement"] != "" && hasPassed(fields["current"]):
 			return "The vote has passed, and the disbursement is " + fields["current"] + ". That does not allow this step.",
 				howToStop(fields["disbursement"], fields["current"])
@@ -146,17 +146,17 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 			return "The provider is " + fields["current"] + " already.", "No further step is needed."
 		case fields["current"] == fsm.Deposited:
 			return "A deposit with this reference is recorded already.",
-				"If this is another payment, take the bank's own reference, which no other line of the statement has."
+				"If this is another payment, use the bank's own reference, which no other line of the statement has."
 		case fields["current"] == "used":
 			return "A payment with this reference is recorded already.", "If this is another payment, use a new reference. tallyvault explain REFERENCE shows the first one."
 		case fields["current"] == "last_admins":
-			return "Without this key, fewer admins would be left than decisions take.", "First give its owner another key with tallyvault key register, or register another admin."
+			return "Without this key, fewer admins would remain than the threshold requires.", "First give its owner another key with tallyvault key register, or register another admin."
 		case fields["current"] == "revoked" && fields["principal"] != "":
-			return "All keys of this person have ended already.", "No further step is needed. tallyvault key register readmits the person."
+			return "All keys of this person are already expired or revoked.", "No further step is needed. tallyvault key register readmits the person."
 		case fields["allowed"] == "register_key":
 			return "Somebody of this name is registered already.", "To give the same person another key: tallyvault key register FILE --post."
 		case fields["current"] == "ending":
-			return "This key was rotated before, and its end is set.", "Sign with the newest key of its owner."
+			return "This key was already rotated, and is set to expire.", "Sign with the newest key of its owner."
 		case fields["allowed"] == "none":
 			recovery = "This step cannot be taken any more."
 		}
@@ -166,7 +166,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 		}
 	case fsm.Unauthorized:
 		if fields["required"] != "" && fields["reason"] == "" {
-			return "Too few admins have signed the command.", "Give --post instead of --submit. Then the others approve it: tallyvault command approve ID."
+			return "Too few admins have signed the command.", "Pass --post instead of --submit. Then the others approve it: tallyvault command approve ID."
 		}
 		if what, read := readRefusals[fields["may_not_read"]]; read {
 			return what.cause, what.recovery
@@ -174,7 +174,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 	default:
 	}
 	if fields["token"] != "" && r.Code != fsm.UnknownKey {
-		return "The request has no valid token, which proves who is reading.", "Give --key FILE, or create a token with tallyvault token --key FILE."
+		return "The request has no valid token, which proves who is reading.", "Pass --key FILE, or create a token with tallyvault token --key FILE."
 	}
 	return cause, recovery
 }
@@ -187,9 +187,9 @@ func hasPassed(status string) bool {
 // howToStop returns the one step that people can still take against a disbursement that has passed.
 func howToStop(id, status string) string {
 	if status == treasury.Executed.String() {
-		return "It becomes final by itself. Until then the admins can take it back: tallyvault treasury rollback " + phrase.Quote(id) + " --reason TEXT --post"
+		return "It becomes final automatically. Until then the admins can roll it back: tallyvault treasury rollback " + phrase.Quote(id) + " --reason TEXT --post"
 	}
-	return "The cluster executes it by itself when it is due. Until then an admin can stop it: tallyvault treasury veto " + phrase.Quote(id) + " --reason TEXT"
+	return "The cluster executes it automatically when it is due. Until then an admin can stop it: tallyvault treasury veto " + phrase.Quote(id) + " --reason TEXT"
 }
 
 // readRefusals are the words for a key that may not read a part of the API.

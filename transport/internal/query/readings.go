@@ -17,11 +17,11 @@ type ReadingsInput struct {
 	MeterFilter
 	Market  string `query:"market" required:"true" maxLength:"64"`
 	Meter   string `query:"meter" maxLength:"64" doc:"only readings of this meter, in order of measurement; wait does not apply"`
-	Through string `query:"through" maxLength:"7" doc:"leave out the readings that were measured after this month, unless they have a vote" example:"2026-11"`
+	Through string `query:"through" maxLength:"7" doc:"omit the readings that were measured after this month, unless they have a vote" example:"2026-11"`
 	After   uint64 `query:"after" doc:"only readings with a higher number; with meter, only readings measured later than this unix ms"`
 	Limit   int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	Signed  bool   `query:"signed" doc:"add the signed commands of the readings, so that an oracle need not believe this node"`
-	Brief   bool   `query:"brief" doc:"leave out the values that the signed commands contain, the weight of the votes, and those of others"`
+	Brief   bool   `query:"brief" doc:"omit the values that the signed commands contain, the weight of the votes, and those of others"`
 	Wait    int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none"`
 }
 

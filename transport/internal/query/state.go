@@ -78,7 +78,7 @@ func (in *Input) Common() Input { return *in }
 // PageInput selects one page of a list.
 type PageInput struct {
 	After string `query:"after" maxLength:"160" doc:"next from the previous page; absent for the first page"`
-	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of items in the answer"`
+	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of items in the response"`
 }
 
 // ListInput is the common input of all lists.
@@ -89,7 +89,7 @@ type ListInput struct {
 
 // MeterFilter selects meters by id. Its limit is that of a request line at common reverse proxies.
 type MeterFilter struct {
-	Meters string `query:"meters" maxLength:"8000" doc:"only these meters: ids, separated by commas. Unknown ones are left out" example:"roof-1,roof-2"`
+	Meters string `query:"meters" maxLength:"8000" doc:"only these meters: ids, separated by commas. Unknown ones are skipped" example:"roof-1,roof-2"`
 }
 
 // ids returns the selected ids in order, each once.

@@ -20,7 +20,7 @@ import (
 
 // Answer is a body with the log entry at which it was read.
 type Answer[B any] struct {
-	Index string `header:"Tallyvault-Index" doc:"the last log entry that the answer reflects"`
+	Index string `header:"Tallyvault-Index" doc:"the last log entry that the response reflects"`
 	Body  B
 }
 

@@ -28,14 +28,14 @@ func marketReads(g Group) {
 	Read(g, "markets", api.GetMarkets, query.Markets, rights.AnyKey, "The markets and their parameters")
 	readWaiting(g, "market-days", api.GetMarketDays, query.MarketDays, rights.KeyHolders.Described("The oracles of the market, admins and auditors."),
 		"What was delivered in a market on each day, and its price",
-		"Days are in UTC. Days without a settlement, also of a rehearsal, or a rejected reading are left out.")
+		"Days are in UTC. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
 	Read(g, "market-history", api.GetMarketHistory, query.MarketHistory, rights.AnyKey,
 		"The changes of a market's parameters: who decided them, when, and with which receipt")
 	readWaiting(g, "meters", api.GetMeters, query.Meters, rights.OfMeters, "The meters, by name, with the register up to which each is settled")
 	Read(g, "oracle-record", api.GetOracleRecord, query.OracleRecord, rights.AnyKey, "How often an oracle voted in time, late, against the decision or not at all")
 	readWaiting(g, "provider-service", api.GetProviderService, query.ProviderService, rights.OfMoney,
 		"How much of the expected readings each provider delivered in the last day, and how late",
-		"The time ends with the last whole epoch. A meter counts from its first reading on, or from the exchange of its device, until it was silent for a month and 1,000 readings. "+
+		"The time ends with the last whole epoch. A meter counts from its first reading on, or from the exchange of its device, until it has not reported for a month and 1,000 readings. "+
 			"A reading is expected once it is a whole interval late. A time counts once, however many readings cover it.")
 	Read(g, "providers", api.GetProviders, query.Providers, rights.OfMoney, "The providers, by name")
 	Read(g, "reputation", api.GetReputation, query.Reputation, rights.KeyHolders.Described("The provider itself, the payers of its meters, the oracles of its markets, admins and auditors."),
@@ -46,7 +46,7 @@ func marketReads(g Group) {
 func readingReads(g Group) {
 	readWaiting(g, "meter-days", api.GetMeterDays, query.MeterDays, rights.OfMeters,
 		"What a meter delivered on each day, and its price",
-		"Days are in UTC. Days without a settlement, also of a rehearsal, or a rejected reading are left out.")
+		"Days are in UTC. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
 	readWaiting(g, "meter-readings", api.GetMeterReadings, query.MeterReadings, rights.OfMeters,
 		"The closed readings of a meter, the newest first, with what each earned or why it earned nothing",
 		"A page contains whole settlements, so it can be longer than the limit. /v1/readings has the open ones.")
@@ -91,15 +91,15 @@ func moneyReads(g Group) {
 	Read(g, "settlement", api.GetSettlement, query.Settlement, rights.OfMeters, "One settlement with its receipts, also after its release")
 	Read(g, "settled-readings", api.GetSettledReadings, query.SettledReadings, rights.OfMeters,
 		"The readings of a settlement in order of measuring, with the commands that submitted them",
-		"A command that also has readings of other payers is left out for those who may not read it. The reading then has its text, from which its identity follows.")
+		"A command that also has readings of other payers is omitted for callers who may not read it. The reading then includes its text, from which its ID can be computed.")
 	Read(g, "settled-together", api.GetSettledTogether, query.SettledTogether, rights.OfMeters,
 		"Several settlements with their readings, and the commands that submitted them",
-		"The list ends before the first settlement that does not fit the answer, or that the caller may not read. Request that one by itself.")
+		"The list ends before the first settlement that does not fit the response, or that the caller may not read. Request that one separately.")
 	readWaiting(g, "settled-evidence", api.GetSettledEvidence, query.SettledEvidence, rights.OfMeters, "The receipts of several settlements with their proof",
-		"It has their releases, disputes and corrections, also a correction that contradicts its settlement. It leaves out the settlements that the caller may not read.")
+		"It has their releases, disputes and corrections, also a correction that contradicts its settlement. It omits the settlements that the caller may not read.")
 	readWaiting(g, "statement", api.GetStatement, query.Statement, rights.OfMoney,
 		"How the money of a provider or payer changed in a period",
-		"Days are in UTC. The answer is complete up to the log entry in index. A node that has just been replaced first reads the journal for it, and answers 503 with its progress until then. "+
+		"Days are in UTC. The response is complete up to the log entry in index. A node that has just been replaced first reads the journal for it, and returns 503 with its progress until then. "+
 			"For a provider, held and available money are one balance, so a release is no movement.")
 	readWaiting(g, "statement-meters", api.GetStatementMeters, query.StatementMeters, rights.OfMoney, "What each meter brought to its provider or cost its payer in a month")
 	readWaiting(g, "statement-readings", api.GetStatementReadings, query.StatementReadings, rights.OfMoney,
@@ -111,7 +111,7 @@ func treasuryReads(g Group) {
 	Read(g, "treasury-balance", api.GetTreasuryBalance, query.TreasuryBalance, rights.OfVotes, "The treasury's balance")
 	Read(g, "treasury-course", api.GetTreasuryCourse, query.TreasuryCourse, rights.OfVotes,
 		"Where the treasury's money was over time: free, reserved, held or leaving",
-		"It begins with the first movement, or with the oldest that the state still knows. Withdrawals that their owner cancelled are left out.")
+		"It begins with the first movement, or with the oldest that the state still knows. Withdrawals that their owner cancelled are omitted.")
 	Read(g, "deposits", api.GetDeposits, query.Deposits, rights.Restricted,
 		"Deposits, by reference",
 		"Each reference counts once. So this shows whether money that came in at the bank is recorded: for an unknown reference, the list is empty.")

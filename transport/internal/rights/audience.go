@@ -35,6 +35,6 @@ var (
 	OfMoney      = KeyHolders.Described("Providers and payers read their own, admins and auditors everything.")
 	OfAgreements = KeyHolders.Described("The two parties, an oracle of all its markets, admins and auditors.")
 	AnyKey       = KeyHolders.Described("Every registered key.")
-	OfReceipts   = PublicParts.Described("Cuts and changes of the committee are public. " + OfMeters.Readers + " A command can be read by its signer. A leaf that the caller may not read gives the answer for a leaf that does not exist.")
+	OfReceipts   = PublicParts.Described("Cuts and changes of the committee are public. " + OfMeters.Readers + " A command can be read by its signer. A leaf that the caller may not read is reported as not found.")
 	Public       = Everybody.Described("")
 )
