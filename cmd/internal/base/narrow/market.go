@@ -24,7 +24,7 @@ func Market(ctx context.Context, node *client.Client, id string) (m api.Market, 
 		first, second := stated[0], stated[len(stated)-1]
 		m, known := marketIn(first.Answer, id)
 		if other, also := marketIn(second.Answer, id); known != also || !sameParameters(m, other) {
-			return m, known, fmt.Errorf("%w: %s and %s state different parameters of market %s; nothing was signed. If a change has just begun to apply, run the same command again. Otherwise leave out the wrong node with --api",
+			return m, known, fmt.Errorf("%w: %s and %s state different parameters of market %s; nothing was signed. If a change has just begun to apply, run the same command again. Otherwise exclude the wrong node with --api",
 				client.ErrFalseAnswer, first.Node, second.Node, id)
 		}
 		next := cmp.Or(first.Answer.Next, second.Answer.Next)

@@ -102,7 +102,7 @@ func checkSelected(one client.Stated[api.Meters], query url.Values) error {
 }
 
 func falseRows(format string, args ...any) error {
-	return fmt.Errorf("%w: %s; nothing was signed. Compare with the registration of the meter, and leave out the wrong node with --api",
+	return fmt.Errorf("%w: %s; nothing was signed. Compare with the registration of the meter, and exclude the wrong node with --api",
 		client.ErrFalseAnswer, fmt.Sprintf(format, args...))
 }
 

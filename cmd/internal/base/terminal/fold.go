@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	eastasian "golang.org/x/text/width"
+
 	"github.com/tallyvault/tallyvault/internal/advice"
 )
 
@@ -24,6 +26,7 @@ const (
 	// A command reaches to the end of its clause.
 	command = `(?:<?\(?(?:` + program + `)(?: (?:` + argument + `))+|` + substitution + `)[^ "]*`
 	amount  = `[^ "]*\d (?:[A-Z]{3}\b|%)[^ "]*`
+	iban    = `"?[A-Z]{2}\d\d(?: [A-Z\d]{4}){2,}(?: [A-Z\d]{1,3}\b)?[^ ]*`
 	word    = `(?:` + advice.Quotation + `|[^ ])+`
 )
 
@@ -31,6 +34,7 @@ var (
 	// linePart has three groups: the spaces before a part, then a command or else another part.
 	linePart   = regexp.MustCompile(`( *)(?:(` + command + `)|(` + amount + `|` + word + `))`)
 	spacedWord = regexp.MustCompile(`( *)([^ ]+)`)
+	cellPart   = regexp.MustCompile(`( *)(` + iban + `|` + amount + `|[^ ]+)`)
 	label      = regexp.MustCompile(`^ *[^ "]+(?: [^ "]+)*  +`)
 	// pipePart matches a word or a command. It determines the bytes that programs read, so it must not change.
 	pipePart = regexp.MustCompile(`\(?tallyvault(?: (?:'[^'\n]*'|[.,;:]*[^\s.,;:(])+)+\S*|\S+`)
@@ -67,6 +71,26 @@ func (w Width) Fits(text string) bool {
 		}
 	}
 	return true
+}
+
+// Wrap breaks one line into rows without an indent, for a column of its own. It keeps words, amounts and IBANs whole,
+// so a row can be too long. Only a URL, or text in a script without spaces, breaks between characters.
+func (w Width) Wrap(line string) []string {
+	if w.Fits(line) {
+		return []string{line}
+	}
+	var parts []part
+	for _, found := range cellPart.FindAllStringSubmatch(line, -1) {
+		space, pieces := found[1], found[2:]
+		if !w.Fits(found[2]) && (strings.Contains(found[2], "://") || strings.ContainsFunc(found[2], isWide)) {
+			pieces = strings.Split(found[2], "")
+		}
+		for _, text := range pieces {
+			parts = append(parts, part{space: space, text: text})
+			space = ""
+		}
+	}
+	return strings.Split(fill(parts, int(w), columns), "\n")
 }
 
 // Paragraph returns a text with a line end. For a terminal it is one line, which [Width.Fold] breaks later.
@@ -154,4 +178,21 @@ func columns(text string) int {
 		}
 	}
 	return n
+}
+
+// Shown returns the columns that a text takes in most terminals, for alignment.
+func Shown(text string) int {
+	n := 0
+	for _, r := range text {
+		n++
+		if isWide(r) {
+			n++
+		}
+	}
+	return n
+}
+
+func isWide(r rune) bool {
+	kind := eastasian.LookupRune(r).Kind()
+	return kind == eastasian.EastAsianWide || kind == eastasian.EastAsianFullwidth
 }

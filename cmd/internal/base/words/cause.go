@@ -42,7 +42,7 @@ const (
 )
 
 // NextVia is the next step for a program that reaches none of the members that it knows.
-const NextVia = "If all known nodes were replaced, give the address of one current node once, with --via URL."
+const NextVia = "If all known nodes were replaced, pass the address of one current node once, with --via URL."
 
 // A knownError has the words for some errors, and their next step.
 type knownError struct {
@@ -53,18 +53,18 @@ type knownError struct {
 // reasons translates errors of the system and of libraries. The first row that matches
 // counts. The text follows the name of a file or the address of a machine.
 var reasons = []knownError{
-	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Give --genesis the file of the cluster at that address, or use --api with another address."},
-	{is(client.ErrOldSeats), "it is of a new era that leaves out a change of the committee which this program has seen", nextOldSeats},
+	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Pass --genesis with the file of the cluster at that address, or use --api with another address."},
+	{is(client.ErrOldSeats), "it is of a new era that omits a change of the committee which this client has seen", nextOldSeats},
 	{is(client.ErrTLSOpened), "its certificate is not the one that the node has signed, so a proxy or a scanner on the way opens TLS", nextOpensTLS},
 	{limitsRate, "it limits the rate of requests from this key or address (RateLimited)", nextRate},
 	{is(http.ErrSchemeMismatch), "it speaks http and not https, so it is not the API of a node", nextAddress},
 	{asksForCertificate, "it is the port at which nodes talk to each other, not the API", nextAddress},
 	{as[tls.RecordHeaderError], "it does not speak TLS, so it is not the API of a node", nextAddress},
 	{notInForce, "its certificate has expired or is not valid yet", "Compare the clocks of both machines. If they agree, the node's operator must renew the certificate."},
-	{as[x509.UnknownAuthorityError], "its certificate is from an authority that this machine does not trust", "Give --genesis FILE: then the keys in the genesis prove the node."},
-	{as[x509.HostnameError], "its certificate is for another name", "Use the name in the certificate, or give --genesis FILE: then the keys in the genesis prove the node."},
+	{as[x509.UnknownAuthorityError], "its certificate is from an authority that this machine does not trust", "Pass --genesis FILE: then the keys in the genesis prove the node."},
+	{as[x509.HostnameError], "its certificate is for another name", "Use the name in the certificate, or pass --genesis FILE: then the keys in the genesis prove the node."},
 	{noSuchHost, "no machine has this name", "Check the spelling of the name, and the DNS settings of this machine."},
-	{as[*net.DNSError], "the name could not be looked up, because no DNS server answered", nextNetwork},
+	{as[*net.DNSError], "the name could not be looked up, because no DNS server responded", nextNetwork},
 	{is(syscall.ECONNREFUSED), "nothing listens at this address", nextNode},
 	{is(syscall.EHOSTUNREACH, syscall.ENETUNREACH), "there is no route to this address", nextNetwork},
 	{is(syscall.EADDRINUSE), "another program uses this address already", "If this node is running already, use that one. Otherwise " + listPorts + " shows the program; stop it, or choose another address."},
@@ -77,10 +77,10 @@ var reasons = []knownError{
 	{is(fs.ErrNotExist), "no such file or directory", nextPath},
 	{mayNotListen, "this user may not listen at this port", "Use a port from 1024 on. For a lower one, write CapabilityBoundingSet=CAP_NET_BIND_SERVICE and AmbientCapabilities=CAP_NET_BIND_SERVICE in the systemd unit."},
 	{is(fs.ErrPermission), "this user has no permission for it", nextPermission},
-	{is(syscall.ECONNRESET, syscall.EPIPE, io.ErrUnexpectedEOF, io.EOF), "the connection ended before the answer was complete", nextAgain},
-	{tooSlow, fmt.Sprintf("the transfer stayed below the least rate of %d kbit/s", transfer.ClientRate*8/1000), nextLink},
-	{is(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "it did not answer in time", nextNode + " A longer --timeout helps if it is only slow."},
-	{timedOut, "it did not answer in time", nextNode + " A longer --timeout helps if it is only slow."},
+	{is(syscall.ECONNRESET, syscall.EPIPE, io.ErrUnexpectedEOF, io.EOF), "the connection ended before the response was complete", nextAgain},
+	{tooSlow, fmt.Sprintf("the transfer stayed below the minimum throughput of %d kbit/s", transfer.ClientRate*8/1000), nextLink},
+	{is(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "it did not respond in time", nextNode + " A longer --timeout helps if it is only slow."},
+	{timedOut, "it did not respond in time", nextNode + " A longer --timeout helps if it is only slow."},
 }
 
 func is(targets ...error) func(error) bool {
@@ -177,7 +177,7 @@ func plainText(err error) (text, next string, ok bool) {
 	subject, inner := "", err
 	switch e := err.(type) { //nolint:errorlint // visit unwraps
 	case *limited.TooLargeError:
-		return e.Error(), "Check that it is the right file, and not damaged. docs/limits.md has the limits.", true
+		return e.Error(), "Check that it is the right file, and not corrupt. docs/limits.md has the limits.", true
 	case *proxy.Error:
 	case *client.NoMemberError:
 		text, next := noMemberText(e)

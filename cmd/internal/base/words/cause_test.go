@@ -93,15 +93,15 @@ func TestCause(t *testing.T) {
 		"private CA":       {untrusted, "from an authority that this machine does not trust", "--genesis"},
 		"expired":          {at(&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Reason: x509.Expired}}), "a.example:8443: its certificate has expired", "clocks"},
 		"no such host":     {at(&net.DNSError{Name: "a.example", IsNotFound: true}), "no machine has this name", "spelling"},
-		"no DNS":           {at(&net.DNSError{Name: "a.example", IsTimeout: true}), "no DNS server answered", "network"},
+		"no DNS":           {at(&net.DNSError{Name: "a.example", IsTimeout: true}), "no DNS server responded", "network"},
 		"no route":         {at(syscall.EHOSTUNREACH), "no route", "firewalls"},
 		"cut off":          {at(io.EOF), "a.example:8443: the connection ended before", "again"},
-		"slow":             {at(context.DeadlineExceeded), "a.example:8443: it did not answer in time", "--timeout"},
+		"slow":             {at(context.DeadlineExceeded), "a.example:8443: it did not respond in time", "--timeout"},
 		"time limit":       {fmt.Errorf("waiting for the proof: %w", context.DeadlineExceeded), "waiting for the proof: the time limit was reached", "--timeout"},
 		"truncated":        {fmt.Errorf("x.gz: %w", io.ErrUnexpectedEOF), "x.gz: the input ends early", ""},
 		"all nodes down": {
 			fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{node("a", refused), node("b", getRefused), node("c", errors.New("busy"))}),
-			"no node answered: https://a, https://b: nothing listens at this address; https://c: busy", "node doctor",
+			"no node responded: https://a, https://b: nothing listens at this address; https://c: busy", "node doctor",
 		},
 		"a rate limit": {
 			fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{node("a", &api.Problem{Code: "RateLimited"})}),

@@ -43,7 +43,7 @@ type Describer struct {
 }
 
 // ErrNoWords means that this program has no description for a command.
-var ErrNoWords = errors.New("this program cannot explain the command, so it will not sign it")
+var ErrNoWords = errors.New("this release cannot explain the command, so it will not sign it")
 
 // Command describes the command in an envelope: its effect, cluster, expiry and signers.
 func (d Describer) Command(e envelope.Envelope) (string, error) {

@@ -42,7 +42,7 @@ func TestParseAmount(t *testing.T) {
 	}{
 		{"50.000", 2, "50.000 may have decimals or thousands: write 50000, or 50.0000"},
 		{"50.000", 0, "50.000 may have"},
-		{"1.205", 2, "1.205 has more than 2 digits"},
+		{"1.205", 2, "1.205 has more than 2 decimal places"},
 		{"50.0000", 2, "5000;"},
 		{"50.00", 2, "5000;"},
 		{"50.000", 3, "50000;"},

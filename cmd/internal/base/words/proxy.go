@@ -43,7 +43,7 @@ func proxyText(e *proxy.Error) (text, next string) {
 // behindProxy returns the reason for a failure in an open tunnel, whose cause may be the proxy or the node.
 func behindProxy(e *proxy.Error, name string) (text, next string) {
 	if as[tls.RecordHeaderError](e.Err) {
-		return name + " has sent something other than TLS: a page of its own, or the answer of a server that is no node", nextAllow + " " + nextAddress
+		return name + " has sent something other than TLS: a page of its own, or the response of a server that is not a node", nextAllow + " " + nextAddress
 	}
 	reason, next, known := reasonFor(e.Err)
 	if !known {

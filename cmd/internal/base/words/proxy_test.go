@@ -33,7 +33,7 @@ func TestFaultsOnTheWayNameTheirCause(t *testing.T) {
 		{&proxy.Error{Proxy: at, Stage: proxy.Behind, Err: tls.RecordHeaderError{}}, "a page of its own", "administrator", true},
 		{&proxy.Error{Proxy: "HTTPS_PROXY", Stage: proxy.Malformed}, "HTTPS_PROXY is not a valid URL", "percent-encode", false},
 		{client.ErrTLSOpened, "a proxy or a scanner", "pass TLS through", false},
-		{&transfer.StallError{}, "below the least rate of 16 kbit/s", "faster link", true},
+		{&transfer.StallError{}, "below the minimum throughput of 16 kbit/s", "faster link", true},
 	} {
 		node := &client.NodeError{URL: "https://node.test", Err: &url.Error{Op: "Get", URL: "https://node.test/v1/status", Err: c.err}}
 		text, next := Cause(fmt.Errorf("reading: %w", &client.NoMemberError{Err: client.NodeErrors{node}}))

@@ -12,15 +12,12 @@ const gutter = "  "
 // Columns aligns columns of text. The columns listed in right are aligned to the right, for
 // amounts. Lines have no trailing spaces.
 func Columns(rows [][]string, right ...int) string {
-	var widths []int
-	for _, row := range rows {
-		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
+	return align(rows, right, utf8.RuneCountInString)
+}
+
+// align is [Columns] with a measure for the cells.
+func align(rows [][]string, right []int, measure func(string) int) string {
+	widths := columnWidths(rows, measure)
 	var b strings.Builder
 	for _, row := range rows {
 		var line strings.Builder
@@ -28,7 +25,7 @@ func Columns(rows [][]string, right ...int) string {
 			if i > 0 {
 				line.WriteString(gutter)
 			}
-			fill := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
+			fill := strings.Repeat(" ", widths[i]-measure(cell))
 			if slices.Contains(right, i) {
 				line.WriteString(fill + cell)
 			} else {
@@ -38,4 +35,17 @@ func Columns(rows [][]string, right ...int) string {
 		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
 	return b.String()
+}
+
+func columnWidths(rows [][]string, measure func(string) int) []int {
+	var widths []int
+	for _, row := range rows {
+		for i, cell := range row {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], measure(cell))
+		}
+	}
+	return widths
 }

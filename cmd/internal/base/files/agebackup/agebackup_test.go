@@ -68,9 +68,13 @@ func (r *rig) add(n int) {
 	r.grow(r.t, leaves...)
 }
 
-func (r *rig) save() (backup.Saved, error) {
+// save runs in virtual time, because a part ends early if the source is slow, as on a busy machine.
+func (r *rig) save() (saved backup.Saved, err error) {
 	r.asked = 0
-	return Save(r.t.Context(), r.dir, r.Genesis, []age.Recipient{r.identity.Recipient()}, r.source, silent)
+	synctest.Test(r.t, func(t *testing.T) {
+		saved, err = Save(t.Context(), r.dir, r.Genesis, []age.Recipient{r.identity.Recipient()}, r.source, silent)
+	})
+	return saved, err
 }
 
 func (r *rig) verify() error {
@@ -247,7 +251,7 @@ func TestKeys(t *testing.T) {
 		}
 	}
 	_, err = Identities([]string{file(public)})
-	refused(t, err, "give the file that age-keygen wrote")
+	refused(t, err, "pass the file that age-keygen wrote")
 	_, err = Identities([]string{classic.String()})
 	refused(t, err, "not its text")
 }
@@ -263,10 +267,8 @@ func TestASlowRunKeepsItsParts(t *testing.T) {
 		}
 		return leaf, nil
 	}
-	synctest.Test(t, func(t *testing.T) {
-		_, err := r.save()
-		refused(t, err, "the network is down")
-	})
+	_, err := r.save()
+	refused(t, err, "the network is down")
 	if r.verify() == nil {
 		t.Error("the parts are accepted as a whole backup")
 	}

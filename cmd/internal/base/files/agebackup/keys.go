@@ -58,7 +58,7 @@ func Recipients(names []string) (list []age.Recipient, err error) {
 func Identities(paths []string) (list []age.Identity, err error) {
 	for _, path := range paths {
 		if strings.HasPrefix(path, secretPrefix) {
-			return nil, errors.New("give the file of the identity, not its text: other users can read a command line")
+			return nil, errors.New("pass the file of the identity, not its text: other users can read a command line")
 		}
 		text, err := limited.ReadFile(path, maxKeys)
 		if err != nil {
@@ -66,7 +66,7 @@ func Identities(paths []string) (list []age.Identity, err error) {
 		}
 		more, err := age.ParseIdentities(trimmed(text))
 		if err != nil {
-			return nil, fmt.Errorf("%s has other lines than those that begin with %s: give the file that age-keygen wrote, or <(age -d FILE) for an encrypted one", path, secretPrefix)
+			return nil, fmt.Errorf("%s has other lines than those that begin with %s: pass the file that age-keygen wrote, or <(age -d FILE) for an encrypted one", path, secretPrefix)
 		}
 		list = append(list, more...)
 	}

@@ -239,7 +239,7 @@ func (w *writer) store() error {
 }
 
 var errOtherLeaves = errors.New("the leaves do not have the root that the committee has signed: " +
-	"try another node; if all give the same answer, the backup has another history, so make a new one in another directory")
+	"try another node; if all respond the same way, the backup has another history, so make a new one in another directory")
 
 // compare compares the leaves so far with those under the source's checkpoint.
 func (w *writer) compare() error {

@@ -47,7 +47,7 @@ type stateError struct {
 }
 
 func (e *stateError) Error() string {
-	return fmt.Sprintf("the backup in %s is damaged, and cannot be continued: %s: %v; make a new one in another directory, "+
+	return fmt.Sprintf("the backup in %s is corrupt, and cannot be continued: %s: %v; make a new one in another directory, "+
 		"and keep this one until then, since a recovery does not need that file", e.dir, stateName, e.err)
 }
 

@@ -176,7 +176,7 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	case err != nil:
 		return proof.Checkpoint{}, err
 	case isPrivate && !m.Entries:
-		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: give --entries, or name another directory", m.Dir)
+		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: pass --entries, or name another directory", m.Dir)
 	case !isPrivate && m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries. "+
 			"If it is a private one that has lost tile/entries, create that directory again", m.Dir)
@@ -190,7 +190,7 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	}
 	old, err := proof.ReadCheckpoint(note)
 	if err != nil {
-		return old, fmt.Errorf("%s is damaged: %w; remove this file, and the next run checks all tiles and writes it again", m.path(checkpointName), err)
+		return old, fmt.Errorf("%s is corrupt: %w; remove this file, and the next run checks all tiles and writes it again", m.path(checkpointName), err)
 	}
 	return old, nil
 }

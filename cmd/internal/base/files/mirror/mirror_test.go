@@ -257,7 +257,7 @@ func TestStoredTilesAreNotFetchedAgain(t *testing.T) {
 func TestDamageThatStaysIsAnError(t *testing.T) {
 	j := newJournal("leaf", 300)
 	for name, want := range map[string]string{
-		"tile/0/000": "tile/0/000 is damaged or missing, and stays so", "tile/entries/000": "entries/000 is damaged", "checkpoint": "checkpoint is damaged",
+		"tile/0/000": "tile/0/000 is corrupt or missing, and stays so", "tile/entries/000": "entries/000 is corrupt", "checkpoint": "checkpoint is corrupt",
 	} {
 		dir := t.TempDir()
 		j.forged = ""

@@ -111,7 +111,7 @@ func (u *update) load(t tlog.Tile, valid func(data []byte) bool) loaded {
 		err = forged(t)
 	}
 	if err != nil && u.isDamage(t, unread) {
-		err = fmt.Errorf("%s is damaged or missing, and stays so: %w", u.path(client.TilePath(t)), err)
+		err = fmt.Errorf("%s is corrupt or missing, and stays so: %w", u.path(client.TilePath(t)), err)
 	}
 	return loaded{Tile: t, data: data, fetched: true, err: err}
 }

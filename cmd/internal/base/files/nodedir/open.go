@@ -63,7 +63,7 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 		return nil, fmt.Errorf("opening the node in %s: %w", path, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("opening the node in %s (did \"tallyvault node init\" create this directory? if node.json is damaged, restore it from another operator's copy): %w", path, err)
+		return nil, fmt.Errorf("opening the node in %s (did \"tallyvault node init\" create this directory? if node.json is corrupt, restore it from another operator's copy): %w", path, err)
 	}
 	for _, k := range []struct {
 		name   string
@@ -84,7 +84,7 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 			return nil, fmt.Errorf("%w (restore the file from a copy; a node without its keys must be replaced, see runbooks/replace-node.md)", err)
 		}
 		if key.Kind != k.kind || key.Public != k.public {
-			return nil, fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is damaged (restore it from a copy; a node without its keys must be replaced, see runbooks/replace-node.md)", file, filepath.Join(path, statementFile))
+			return nil, fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is corrupt (restore it from a copy; a node without its keys must be replaced, see runbooks/replace-node.md)", file, filepath.Join(path, statementFile))
 		}
 		*k.into = key
 	}
@@ -119,7 +119,7 @@ func (d *Dir) Genesis() (*genesis.Signed, error) {
 	}
 	own, err := genesis.Parse(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged (copy it from another node; all nodes have the same one): %w", path, err)
+		return nil, fmt.Errorf("%s is corrupt (copy it from another node; all nodes have the same one): %w", path, err)
 	}
 	if own, err = d.inEra(own); err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (d *Dir) inEra(g *genesis.Signed) (*genesis.Signed, error) {
 	}
 	e, err := genesis.ParseEra(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged (copy it from another node; all nodes have the same one): %w", path, err)
+		return nil, fmt.Errorf("%s is corrupt (copy it from another node; all nodes have the same one): %w", path, err)
 	}
 	return g.InEra(e), nil
 }

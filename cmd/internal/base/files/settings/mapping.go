@@ -99,10 +99,10 @@ func ReadMapping(id string) (m Mapping, err error) {
 		return m, err
 	}
 	if err := json.Unmarshal(text, &m); err != nil {
-		return m, fmt.Errorf("%s is damaged: %w", path, err)
+		return m, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
 	if m.ID() != id {
-		return m, fmt.Errorf("%s is damaged: its headers or its owner are not those of its name", path)
+		return m, fmt.Errorf("%s is corrupt: its headers or its owner are not those of its name", path)
 	}
 	return m, nil
 }
@@ -147,7 +147,7 @@ func MappingsIn(text string) (list []Mapping, err error) {
 		if object, is := strings.CutPrefix(line, inFormat+"{"); is {
 			var m Mapping
 			if err := json.Unmarshal([]byte("{"+object), &m); err != nil {
-				return nil, fmt.Errorf("its mapping is damaged, so save it again: %w", err)
+				return nil, fmt.Errorf("its mapping is corrupt, so save it again: %w", err)
 			}
 			list = append(list, m)
 		}

@@ -120,10 +120,10 @@ func ReadSavedIn(dir string) (Saved, error) {
 	}
 	var s Saved
 	if err := json.Unmarshal(text, &s); err != nil {
-		return Saved{}, fmt.Errorf("%s is damaged: %w", path, err)
+		return Saved{}, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
 	if err := s.check(); err != nil {
-		return Saved{}, fmt.Errorf("%s is damaged: %w", path, err)
+		return Saved{}, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
 	return s, nil
 }

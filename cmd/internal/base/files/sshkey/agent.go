@@ -62,13 +62,13 @@ func (k AgentKey) Public() crypto.PublicKey { return k.Key.(ssh.CryptoPublicKey)
 // Sign implements crypto.Signer. The message is not hashed.
 func (k AgentKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
 	if k.Socket == "" {
-		return nil, errors.New("the key is an OpenSSH public key, so ssh-agent must sign, and " + SocketEnv + ` names none: start one with eval "$(ssh-agent)" and ssh-add, or give the private key file`)
+		return nil, errors.New("the key is an OpenSSH public key, so ssh-agent must sign, and " + SocketEnv + ` names none: start one with eval "$(ssh-agent)" and ssh-add, or pass the private key file`)
 	}
 	ctx, cancel := context.WithTimeout(k.Context, answerWithin)
 	defer cancel()
 	conn, err := dial(ctx, k.Socket)
 	if err != nil {
-		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("no ssh-agent answers at %s: %s", k.Socket, startAgent))
+		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("no ssh-agent responds at %s: %s", k.Socket, startAgent))
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -81,7 +81,7 @@ func (k AgentKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte
 	case err == nil:
 		return sig.Blob, nil
 	case ctx.Err() != nil:
-		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("ssh-agent did not answer within %s: look for its question, or touch the token when it blinks", answerWithin))
+		return nil, cmp.Or(k.Context.Err(), fmt.Errorf("ssh-agent did not respond within %s: look for its prompt, or touch the token when it blinks", answerWithin))
 	}
 	return nil, k.explain(keys, len(message))
 }
@@ -91,7 +91,7 @@ func (k AgentKey) explain(keys agent.Agent, size int) error {
 	list, err := keys.List()
 	switch {
 	case err != nil && size <= longMessage: // a program that is no agent fails at the first request, which is short
-		return fmt.Errorf("the program at %s does not answer like an ssh-agent: check it with ssh-add -l", k.Socket)
+		return fmt.Errorf("the program at %s does not respond like an ssh-agent: check it with ssh-add -l", k.Socket)
 	case err != nil: // some agents hang up on a long message
 	case len(list) == 0: // a locked agent lists nothing
 		return errors.New("ssh-agent is locked or has no keys: unlock it with ssh-add -X, add the key with ssh-add, or plug in the token")

@@ -34,7 +34,7 @@ func IsPrivate(content []byte) bool { return privateHead.Match(content) }
 func ParsePublic(content []byte) (ssh.PublicKey, error) {
 	key, _, _, rest, err := ssh.ParseAuthorizedKey(bytes.TrimPrefix(content, []byte("\ufeff")))
 	if err != nil {
-		return nil, errors.New("its OpenSSH public key is damaged: ssh-add -L prints the line again")
+		return nil, errors.New("its OpenSSH public key is corrupt: ssh-add -L prints the line again")
 	}
 	if _, _, _, _, err := ssh.ParseAuthorizedKey(rest); err == nil {
 		return nil, errors.New("it has several OpenSSH public keys: keep only the line of the one that signs")
@@ -48,7 +48,7 @@ func checkKind(kind string) error {
 	case kind == ssh.KeyAlgoED25519:
 		return nil
 	case strings.Contains(kind, "-cert-"):
-		return errors.New("it is an OpenSSH certificate: give the file of the key itself, without -cert in its name")
+		return errors.New("it is an OpenSSH certificate: pass the file of the key itself, without -cert in its name")
 	case strings.HasPrefix(kind, "sk-"):
 		return fmt.Errorf("it is a FIDO key (%.60s), which cannot make plain Ed25519 signatures. %s", kind, other)
 	}
@@ -86,11 +86,11 @@ func ParsePrivate(content []byte, ask func() (passphrase string, err error)) (se
 	private, is := key.(ed25519.PrivateKey)
 	switch {
 	case err != nil:
-		return seed, fmt.Errorf("its private key cannot be read (%w): use a copy of the file, or add the key to ssh-agent and give its .pub file", err)
+		return seed, fmt.Errorf("its private key cannot be read (%w): use a copy of the file, or add the key to ssh-agent and pass its .pub file", err)
 	case !is:
 		return seed, checkKind("RSA or ECDSA")
 	case !private.Equal(ed25519.NewKeyFromSeed(private.Seed())):
-		return seed, errors.New("its public key does not belong to its private key, so the file is damaged: use a copy of it")
+		return seed, errors.New("its public key does not belong to its private key, so the file is corrupt: use a copy of it")
 	}
 	return [32]byte(private.Seed()), nil
 }

@@ -37,7 +37,7 @@ func TestPublicFiles(t *testing.T) {
 	other, _ := ssh.NewPublicKey(&curve.PublicKey)
 	for text, want := range map[string]string{
 		line: "<nil>", "\n" + strings.TrimSpace(line) + " ann@example\r\n": "<nil>", "\ufeff" + line: "<nil>", "# my token\n" + line: "<nil>",
-		line + line: "several", line[:40]: "damaged", string(ssh.MarshalAuthorizedKey(other)): "of kind ecdsa-sha2-nistp256",
+		line + line: "several", line[:40]: "corrupt", string(ssh.MarshalAuthorizedKey(other)): "of kind ecdsa-sha2-nistp256",
 		ssh.KeyAlgoSKED25519 + " " + base64.StdEncoding.EncodeToString(fido): "FIDO key",
 	} {
 		if _, err := ParsePublic([]byte(text)); !IsPublic([]byte(text)) || IsPrivate([]byte(text)) || !strings.Contains(fmt.Sprint(err), want) {
@@ -71,7 +71,7 @@ func TestPrivateFiles(t *testing.T) {
 		{encrypted, "words", "<nil>"},
 		{encrypted, "other", "wrong passphrase"},
 		{plain[:200], "", "cannot be read"},
-		{text(ssh.MarshalPrivateKey(append(make(ed25519.PrivateKey, 32), private[32:]...), "")), "", "damaged"},
+		{text(ssh.MarshalPrivateKey(append(make(ed25519.PrivateKey, 32), private[32:]...), "")), "", "corrupt"},
 		{text(ssh.MarshalPrivateKeyWithPassphrase(curve, "", []byte("words"))), "", "of kind ecdsa"},
 		{text(&pem.Block{Type: "PRIVATE KEY", Bytes: curved}, nil), "", "only Ed25519"},
 		{text(&pem.Block{Type: "OPENSSH PRIVATE KEY", Bytes: handle}, nil), "", "FIDO key"},
