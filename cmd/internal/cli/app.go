@@ -3,11 +3,9 @@ package cli
 import (
 	"errors"
 	"io"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -30,37 +28,17 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
 )
 
+const (
+	programName    = "tallyvault"
+	programSummary = "a replicated oracle and treasury with verifiable receipts"
+	programUsage   = "tallyvault COMMAND [SUBCOMMAND] [flags]"
+)
+
 // NewApp builds the command line. It needs the arguments only to see whether they begin
 // with the id of a market.
 func NewApp(args []string, stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 	app := &cli.App{
-		Name:      "tallyvault",
-		Usage:     "an oracle and a treasury run by a committee, with receipts that anyone can verify",
-		UsageText: "tallyvault [--config FILE] NOUN VERB [flags]",
-		Description: `A committee of 3, 5 or 7 nodes accepts signed meter readings. Oracles vote on them,
-and the cluster pays providers for the readings that reach a quorum. Every outcome
-has a receipt that you can verify offline.
-
-Try it in a sandbox:      tallyvault dev
-See everything at work:   tallyvault demo
-Run your own cluster:     tallyvault node init --help
-                          tallyvault genesis create --help
-                          tallyvault serve --help
-Save cluster and key:     tallyvault use --genesis FILE --key FILE
-Submit a meter reading:   tallyvault energy submit-reading --help
-                          (also storage, compute, ad, and the id of any other market)
-Import a file of them:    tallyvault energy import --help
-Connect a meter:          tallyvault energy gateway --help
-Verify a receipt:         tallyvault receipt verify --help
-
-You can set a flag with an environment variable as well: --ops-addr is
-TALLYVAULT_OPS_ADDR. Or write "name: value" lines to a file and name it with --config.
-A flag takes precedence over the variable, the variable over the file, and the file
-over the values saved with "tallyvault use". The flags --yes, --vetoed, --open and --act
-count on the command line only. Write durations as 90m or 14d. The first digits of an id
-are enough.
-
-Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
+		Name: programName, Usage: programSummary, UsageText: programUsage, Description: settingsHelp,
 		Flags:  []cli.Flag{shell.ConfigFlag(), versionFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
 		HideVersion: true, HideHelpCommand: true,
@@ -79,8 +57,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	after := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == "meter" })
 	app.Commands = slices.Insert(app.Commands, after, market.PresetNouns()...)
 	addDeprecated(app)
-	addGroups(app)
-	shortenFlagHelp()
+	installHelp()
 	app.Action = showVersionOrHelp
 	app.OnUsageError = wrongUsage
 	if id, ok := marketNoun(app, args); ok {
@@ -92,19 +69,10 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	return app
 }
 
-// shortenFlagHelp removes defaults such as "false" and "0s" from the help, and the second name of a repeatable flag,
-// which would push all descriptions to the right. The cli library keeps its printer in a package variable.
-var shortenFlagHelp = sync.OnceFunc(func() {
-	stock := cli.FlagStringer
-	noise := strings.NewReplacer(" (default: false)", "", " (default: 0s)", "", " (default: 0)", "")
-	again := regexp.MustCompile(` \[ --[^\t]* \]\t`)
-	cli.FlagStringer = func(f cli.Flag) string { return again.ReplaceAllString(noise.Replace(stock(f)), "\t") }
-})
-
-// showsCommands reports whether a subcommand prints a review or an outcome.
-func showsCommands(c *cli.Command, name string) bool {
+// hasLongForm reports whether a subcommand shortens a review, an outcome or a report for a terminal.
+func hasLongForm(c *cli.Command, name string) bool {
 	signs := shell.HasFlag(c, "wait-final") || shell.HasFlag(c, "yes") && shell.HasFlag(c, "check")
-	return signs || name == "tallyvault command show" || name == "tallyvault command pending"
+	return signs || slices.Contains([]string{"tallyvault command show", "tallyvault command pending", "tallyvault node doctor"}, name)
 }
 
 // addSharedFlags gives a command and its subcommands the behaviour that all of them
@@ -122,8 +90,8 @@ func addSharedFlags(c *cli.Command, name string) {
 		c.Action = showGroupHelp
 		return
 	}
-	if showsCommands(c, name) {
-		c.Flags = append(c.Flags, &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show folded rows, the full command and the full outcome"})
+	if hasLongForm(c, name) {
+		c.Flags = append(c.Flags, verboseFlag())
 	}
 	c.Flags = append(c.Flags, shell.ConfigFlag())
 	shell.AcceptDays(c.Flags)
@@ -162,5 +130,5 @@ func checkSystem(name string) error {
 		return nil
 	}
 	return shell.WithAdvice(errors.New("a node does not run on Windows"),
-		"Run this command on Linux. The commands of admins, providers, oracles and auditors work here (runbooks/laptop.md).")
+		"Run this command on Linux. The commands of admins, providers, oracles and auditors work here (runbooks/install.md#windows-and-macos).")
 }

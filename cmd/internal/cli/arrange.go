@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,21 +15,26 @@ import (
 
 // FlagsFirst moves flags before the arguments. The library stops parsing flags at the
 // first argument, but people also write "genesis verify FILE --json". Words after "--"
-// remain arguments, even with a leading dash.
+// remain arguments, even with a leading dash. Shared flags before the subcommand move behind it.
 func FlagsFirst(app *cli.App, args []string) []string {
 	if len(args) == 0 {
 		return args
 	}
 	out, rest := args[:1:1], args[1:]
-	flags, commands := app.Flags, app.Commands
-	var arguments []string
+	flags, commands, hasCommand := app.Flags, app.Commands, false
+	var arguments, shared []string
+	wantsHelp := false
 	for len(rest) > 0 {
 		n := 1
 		switch command := commandNamed(commands, rest[0]); {
 		case rest[0] == "--" && len(commands) == 0:
 			arguments, n = append(arguments, rest[1:]...), len(rest)
+		case len(commands) > 0 && sharedWords(rest) > 0:
+			n = sharedWords(rest)
+			shared = append(shared, rest[:n]...)
 		case isFlag(rest[0]):
 			n = wordsOfFlag(flags, rest)
+			wantsHelp = wantsHelp || isHelpFlag(rest[0])
 			out = append(out, inDecimal(flags, rest[:n])...)
 		case len(commands) == 0:
 			arguments = append(arguments, rest[0])
@@ -36,10 +42,17 @@ func FlagsFirst(app *cli.App, args []string) []string {
 			return append(out, rest...)
 		default:
 			out, flags, commands = append(out, rest[0]), command.Flags, command.Subcommands
+			hasCommand = true
+			if len(commands) == 0 && command.Name != helpName {
+				out = append(out, shared...)
+			}
 		}
 		rest = rest[n:]
 	}
-	if len(arguments) == 0 || out[len(out)-1] == "--help" { // the library would look for help on the argument
+	if !hasCommand && !wantsHelp { // the library checks the flags of the program itself
+		return args
+	}
+	if len(arguments) == 0 || wantsHelp { // the library would look for help on the argument
 		return out
 	}
 	return append(append(out, "--"), arguments...)
@@ -47,29 +60,35 @@ func FlagsFirst(app *cli.App, args []string) []string {
 
 func isFlag(s string) bool { return len(s) > 1 && s[0] == '-' }
 
+func isHelpFlag(s string) bool { return s == "--help" || s == "-h" }
+
 // wordsOfFlag returns how many words a flag and its value take: two for "--name value".
 func wordsOfFlag(flags []cli.Flag, line []string) int {
-	name := strings.TrimLeft(line[0], "-")
-	if line[0] == "--" || strings.Contains(name, "=") || len(line) == 1 {
-		return 1
-	}
-	for _, f := range flags {
-		if _, isBool := f.(*cli.BoolFlag); !isBool && slices.Contains(f.Names(), name) {
-			return 2
-		}
+	if f := flagNamed(flags, line[0]); f != nil && shell.TakesValue(f) && !strings.Contains(line[0], "=") {
+		return min(2, len(line))
 	}
 	return 1 // a switch, --help, or an unknown flag, which the library will reject
+}
+
+// flagNamed returns the flag of a word such as --key or --key=FILE, or nil.
+func flagNamed(flags []cli.Flag, word string) cli.Flag {
+	name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
+	for _, f := range flags {
+		if slices.Contains(f.Names(), name) {
+			return f
+		}
+	}
+	return nil
 }
 
 // inDecimal returns the words of a flag, with its value as [shell.Decimal] writes it.
 func inDecimal(flags []cli.Flag, flag []string) []string {
 	name, value, joined := strings.Cut(flag[0], "=")
-	at := slices.IndexFunc(flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), strings.TrimLeft(name, "-")) })
-	switch {
-	case at >= 0 && joined:
-		return []string{name + "=" + shell.Decimal(flags[at], value)}
-	case at >= 0 && len(flag) == 2:
-		return []string{name, shell.Decimal(flags[at], flag[1])}
+	switch f := flagNamed(flags, name); {
+	case f != nil && joined:
+		return []string{name + "=" + shell.Decimal(f, value)}
+	case f != nil && len(flag) == 2:
+		return []string{name, shell.Decimal(f, flag[1])}
 	}
 	return flag
 }
@@ -109,9 +128,9 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 	if len(args) == 0 {
 		return "", false
 	}
-	rest := args[1:]
+	rest := withoutSharedFlags(args[1:])
 	for len(rest) > 0 && isFlag(rest[0]) {
-		rest = rest[min(wordsOfFlag(app.Flags, rest), len(rest)):]
+		rest = rest[1:]
 	}
 	if len(rest) < 2 || marketVerbs(rest[0]) == nil {
 		return "", false
@@ -121,9 +140,8 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 		return rest[0], !isFlag(rest[1]) && len(words.Similar(rest[1], namesOf(marketVerbs(rest[0])))) > 0
 	}
 	isVerb := commandNamed(marketVerbs(rest[0]), rest[1]) != nil
-	wantsHelp := rest[1] == "--help" || rest[1] == "-h"
 	meansCommand := slices.ContainsFunc(words.Similar(rest[0], namesOf(app.Commands)), func(name string) bool { return isSlip(rest[0], name) })
-	return rest[0], isVerb || wantsHelp && !meansCommand
+	return rest[0], isVerb || isHelpFlag(rest[1]) && !meansCommand
 }
 
 // addMarket adds the noun of a market. A command of the same name gets the market's verbs instead.
@@ -135,8 +153,10 @@ func addMarket(app *cli.App, id string) {
 		return
 	}
 	noun := market.TradeCommand(id)
+	noun.Usage = "no such command"
+	noun.Description = fmt.Sprintf("If %q is the ID of a market, it has the subcommands below. For all commands, see tallyvault --help.", id)
 	if meant := byOtherName(app, app.Name, []string{id}); len(meant) > 0 {
-		noun.Description = "This is the help for a market of that name. Did you mean " + strings.Join(meant, ", or ") + "?\n\n" + noun.Description
+		noun.Description = "Did you mean " + strings.Join(meant, ", or ") + "?\n\n" + noun.Description
 	}
 	app.Commands = append(app.Commands, noun)
 }

@@ -34,7 +34,7 @@ compdef _tallyvault tallyvault
 func completionCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "completion",
-		Usage:     "print the script that makes your shell complete commands and flags",
+		Usage:     "print a shell completion script",
 		ArgsUsage: "bash|zsh|fish",
 		Description: `   tallyvault completion bash > /etc/bash_completion.d/tallyvault
    tallyvault completion zsh > /usr/share/zsh/site-functions/_tallyvault
@@ -79,19 +79,20 @@ func candidates(app *cli.App, words []string) []string {
 		return nil
 	}
 	rest, last := words[:len(words)-1], words[len(words)-1]
-	flags, commands, atNoun := app.Flags, app.Commands, true
+	flags, commands, atNoun := slices.Concat(app.Flags, sharedFlags()), app.Commands, true
+	rest = slices.DeleteFunc(slices.Clone(rest), func(word string) bool { return word == "=" }) // bash splits --flag=value
 	for len(rest) > 0 {
 		if isFlag(rest[0]) {
 			n := wordsOfFlag(flags, append(slices.Clone(rest), last))
-			if n > len(rest) {
-				return nil // the last word is this flag's value
+			if n > len(rest) { // the last word is this flag's value
+				return beginningWith(strings.TrimPrefix(last, "="), choicesOf(flags, rest[0]))
 			}
 			rest = rest[n:]
 			continue
 		}
 		command := commandNamed(commands, rest[0])
 		// A command with a market's name shows the market's verbs once one of them is begun.
-		verb := slices.Concat(rest, []string{last})[1]
+		verb := append(withoutSharedFlags(rest), last)[1]
 		begun := func(c *cli.Command) bool { return len(verb) > 1 && strings.HasPrefix(c.Name, verb) }
 		if verbs := marketVerbs(rest[0]); atNoun && verbs != nil && (command == nil || slices.ContainsFunc(verbs, begun) && !slices.ContainsFunc(command.Subcommands, begun)) {
 			command = &cli.Command{Name: rest[0], Subcommands: verbs}
@@ -101,13 +102,32 @@ func candidates(app *cli.App, words []string) []string {
 		if command != nil {
 			flags, commands = command.Flags, command.Subcommands
 		}
+		if len(commands) > 0 {
+			flags = sharedFlags()
+		}
 		atNoun, rest = false, rest[1:]
 	}
-	found := namesOf(commands)
-	if strings.HasPrefix(last, "-") {
-		found = dashed(append(flagNames(flags), "help"))
+	if name, _, joined := strings.Cut(last, "="); joined && isFlag(name) {
+		var found []string
+		for _, choice := range choicesOf(flags, name) {
+			found = append(found, name+"="+choice)
+		}
+		return beginningWith(last, found)
 	}
-	found = slices.DeleteFunc(found, func(s string) bool { return !strings.HasPrefix(s, last) })
+	if strings.HasPrefix(last, "-") {
+		return beginningWith(last, dashed(append(flagNames(flags), "help")))
+	}
+	return beginningWith(last, namesOf(commands))
+}
+
+// choicesOf returns the declared values of the flag that a word names.
+func choicesOf(flags []cli.Flag, word string) []string {
+	return shell.ChoicesOf(flags, strings.TrimLeft(word, "-"))
+}
+
+// beginningWith returns the words with a prefix, sorted.
+func beginningWith(prefix string, words []string) []string {
+	found := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !strings.HasPrefix(word, prefix) })
 	slices.Sort(found)
 	return slices.Compact(found)
 }

@@ -22,6 +22,14 @@ func TestCandidates(t *testing.T) {
 		"nonsense words ":                   "",
 		"complet":                           "completion",
 		"nonsense words here":               "",
+		"serve --log-level w":               "warn",
+		"treasury list --status v":          "voting",
+		"--gen":                             "--genesis",
+		"--key k treasury --json vot":       "vote",
+		"treasury vote --verdict ":          "approve reject",
+		"treasury vote --verdict=r":         "--verdict=reject",
+		"treasury vote --verdict = r":       "reject",
+		"treasury vote --verdict =":         "approve reject",
 		"NOT AN ID":                         "",
 	} {
 		got := strings.Join(candidates(app, strings.Split(words, " ")), " ")

@@ -82,10 +82,10 @@ func checkAsset(c *cli.Context) error {
 		}
 		if asset != money.Symbol {
 			return shell.WithAdvice(errors.New("--asset "+asset+" is not the asset of this cluster, which holds only "+money.Symbol),
-				"If the money is %s, leave out --asset and TALLYVAULT_ASSET.", money.Symbol)
+				"If the money is %s, omit --asset and TALLYVAULT_ASSET.", money.Symbol)
 		}
 	}
-	shell.PrintMessage(c, "--asset is deprecated: leave it out. --amount is in whole units of the asset that \"tallyvault asset show\" names.\n")
+	shell.PrintMessage(c, "--asset is deprecated: omit it. --amount is in whole units of the asset that \"tallyvault asset show\" names.\n")
 	return nil
 }
 

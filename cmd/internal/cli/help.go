@@ -19,10 +19,11 @@ const helpName = "help"
 func helpCommand() *cli.Command {
 	return &cli.Command{
 		Name:      helpName,
-		Usage:     "explain a command, like --help",
-		ArgsUsage: "[NOUN [VERB]]",
+		Usage:     "show the help of a command, or the shared flags",
+		ArgsUsage: "[COMMAND [SUBCOMMAND]]",
 		Description: `   tallyvault help treasury
-   tallyvault help treasury vote`,
+   tallyvault help treasury vote
+   tallyvault help flags`,
 		Before: shell.OwnChecks,
 		Action: func(c *cli.Context) error { return showHelpOf(c, c.Args().Slice()) },
 	}
@@ -31,6 +32,9 @@ func helpCommand() *cli.Command {
 // showHelpOf prints the help of the command that the words name. The command line is built
 // anew, since the words can begin with the id of a market.
 func showHelpOf(c *cli.Context, path []string) error {
+	if slices.Equal(path, []string{flagsTopic}) {
+		return shell.WriteResult(c, sharedFlagsHelp(shell.OutputWidth(c)))
+	}
 	args := slices.Concat([]string{c.App.Name}, path, []string{"--help"})
 	app := NewApp(args, c.App.Reader, c.App.Writer, c.App.ErrWriter)
 	commands, name := app.Commands, app.Name
@@ -98,6 +102,11 @@ var otherNames = map[string][]string{
 	"meter add":        {"meter register"},
 	"ui":               {"open"},
 	"reading submit":   {"energy submit-reading", "MARKET submit-reading"},
+	"init":             {"node init", "genesis create"},
+	"bootstrap":        {"genesis create"},
+	"cluster":          {"status", "node"},
+	"upgrade":          {"rules raise"},
+	"restore":          {"recover"},
 	"node rotate":      {"node replace", "key rotate"},
 }
 
@@ -171,6 +180,9 @@ func wrongUsage(c *cli.Context, err error, _ bool) error {
 	wrong := &shell.UsageError{Message: err.Error(), Command: c.Command.HelpName}
 	if found := unknownFlag.FindStringSubmatch(wrong.Message); found != nil {
 		wrong.Message = "there is no flag --" + found[1]
+		if flagNamed(sharedFlags(), found[1]) != nil {
+			wrong.Message += " for " + strings.TrimSpace(c.Command.HelpName)
+		}
 		wrong.Meant = dashed(words.Similar(found[1], flagNames(c.Command.Flags)))
 	} else if found := missingValue.FindStringSubmatch(wrong.Message); found != nil {
 		wrong.Message = "--" + found[1] + " needs a value"

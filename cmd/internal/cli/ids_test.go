@@ -52,12 +52,12 @@ func TestWrongAnswersToShortIDsAreRefused(t *testing.T) {
 	}{
 		{"aaaa", 2, both},
 		{"BBBB", 1, "tallyvault treasury list"},
-		{"cccc", 1, "which is no disbursement that begins with cccc"},
-		{"dddd", 1, "which is no disbursement"},
-		{"eeee", 1, "which is no disbursement"},
-		{"ffff --timeout 100ms", 1, "Without one, give all 64 digits"},
+		{"cccc", 1, "which is not a disbursement that begins with cccc"},
+		{"dddd", 1, "which is not a disbursement"},
+		{"eeee", 1, "which is not a disbursement"},
+		{"ffff --timeout 100ms", 1, "Offline, pass all 64 digits"},
 		{"abc", 2, "at least the first 4"},
-		{id("a") + "0", 2, "is not an id"},
+		{id("a") + "0", 2, "is not the ID"},
 	} {
 		var said strings.Builder
 		status := Run(strings.Fields("tallyvault treasury rollback --reason r --api "+node.URL+" "+test.typed), strings.NewReader(""), &said, &said)

@@ -17,7 +17,6 @@ func manCommand() *cli.Command {
 		Description: "   tallyvault man > tallyvault.1",
 		Action: func(c *cli.Context) error {
 			app := NewApp(nil, nil, nil, nil)
-			app.Description = verbatim(app.Description)
 			describeUsage(app.Commands, app.Name)
 			page, err := app.ToManWithSection(1)
 			if err != nil {
@@ -38,9 +37,4 @@ func describeUsage(commands []*cli.Command, group string) {
 			c.UsageText = strings.TrimSpace(name+" [flags] "+c.ArgsUsage) + "\n\n" + strings.TrimRight(c.Description, "\n")
 		}
 	}
-}
-
-// verbatim marks a text as preformatted in Markdown, so that the page keeps its columns.
-func verbatim(text string) string {
-	return "    " + strings.ReplaceAll(text, "\n", "\n    ")
 }

@@ -24,7 +24,7 @@ const useName = "use"
 func useCommand() *cli.Command {
 	return &cli.Command{
 		Name:  useName,
-		Usage: "save a cluster and your key, so that other commands need no --genesis and --key",
+		Usage: "save your cluster and key as defaults for other commands",
 		Description: `Run this once, before your first command: it chooses the cluster and your key. It signs
 nothing. To sign what another admin has posted, use "tallyvault command approve".
 
@@ -168,7 +168,7 @@ func showValues(c *cli.Context) error {
 			rows = append(rows, []string{v.Name, cmp.Or(strings.Join(v.Values, " "), "-"), v.origin()})
 		}
 	}
-	if err := shell.Printf(c, "%s", words.Columns(rows)); err != nil {
+	if err := shell.PrintTable(c, words.Table{Rows: rows}); err != nil {
 		return err
 	}
 	if len(list[0].Values) == 0 {

@@ -106,7 +106,7 @@ func (k *correction) hasLostOwnUnits(w row) bool {
 // leavePooled names the credited units that are gone already, if another month may have lost them. No receipt says which.
 func (k *correction) leavePooled(w row, units uint64) {
 	if others := k.pooled[w.Meter]; units > 0 && len(others) > 0 {
-		k.leave(w, "it paid the units that waited in several months, and %s of them were taken back before. If that was for this sheet's month, nothing is left to do. "+
+		k.leave(w, "it paid the units that waited in several months, and %s of them were clawed back before. If that was for this sheet's month, nothing is left to do. "+
 			"If it was for %s, write one sheet with both claims, and lower Eligible in both to the units that count in the end",
 			w.quantity(units), phrase.List(others, "or"))
 	}
@@ -173,7 +173,7 @@ func (k *correction) removedUnits(w row) uint64 {
 			k.reasons[reason] = true
 		}
 		if counting-eligible == w.restored {
-			k.caution("warning: %s, meter %s: this takes back exactly the %s that a contest has restored. If the sheet is older than that, write it again. They are worth %s.",
+			k.caution("warning: %s, meter %s: this claws back exactly the %s that a contest has restored. If the sheet is older than that, write it again. They are worth %s.",
 				w.claim, w.Meter, w.quantity(w.restored), k.money.Amount(w.Restored.Amount))
 		}
 		return counting - eligible
@@ -185,12 +185,12 @@ func (k *correction) removedUnits(w row) uint64 {
 func (k *correction) noteSettled(w row, paid division, more uint64) {
 	switch {
 	case paid.rehearsed:
-		k.Note("%s, meter %s: a rehearsal moved no money, so nothing is taken back.", w.claim, w.Meter)
+		k.Note("%s, meter %s: a rehearsal moved no money, so nothing is clawed back.", w.claim, w.Meter)
 	case more > 0:
 		k.Note("warning: %s, meter %s: disputes and corrections take %s more than this sheet, and a correction gives nothing back. See tallyvault explain %s",
 			w.claim, w.Meter, w.quantity(more), phrase.Quote(api.KindAgreement+"/"+w.claim.Pair()))
 	default:
-		k.Note("%s, meter %s: nothing more is to be taken back, so it is left out.", w.claim, w.Meter)
+		k.Note("%s, meter %s: nothing is left to claw back, so it is skipped.", w.claim, w.Meter)
 	}
 }
 
@@ -229,7 +229,7 @@ func (k *correction) leave(w row, format string, args ...any) {
 
 // leaveUndecided names the disputes on whose decision a row depends.
 func (k *correction) leaveUndecided(w row, disputes []string) {
-	k.leave(w, "dispute %s is not decided, and takes nothing back until it is upheld. Fill in Upheld, and run tallyvault claim decide FILE --post. "+
+	k.leave(w, "dispute %s is not decided, and claws nothing back until it is upheld. Fill in Upheld, and run tallyvault claim decide FILE --post. "+
 		"Then run this again", strings.Join(disputes, ", "))
 }
 

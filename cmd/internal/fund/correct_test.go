@@ -181,7 +181,7 @@ func TestCorrectMonthsThatWaitedTogether(t *testing.T) {
 	for _, sheet := range []Sheet{w.filled(second, CorrectionColumns, "e-1 Eligible=0"), stale} {
 		plan = Correct(w.answers(), sheet, "", w.correctionFacts(), unlimited)
 		wantNothing(t, plan)
-		wantText(t, plan.Left, "were taken back before.*If it was for grant/sola/2027-12, write one sheet with both claims, and lower Eligible in both")
+		wantText(t, plan.Left, "were clawed back before.*If it was for grant/sola/2027-12, write one sheet with both claims, and lower Eligible in both")
 	}
 
 	both := w.filled(first, CorrectionColumns, "e-1 Eligible=0")

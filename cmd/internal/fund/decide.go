@@ -71,7 +71,7 @@ func (k *decisions) checkDecided(w row) {
 		return
 	}
 	if share, isShare := shareIn(w.cells["upheld"]); isShare && share.Sign() > 0 && upheld > 0 { // likewise, and the row no longer has them
-		k.Note("warning: %s, meter %s: it is decided with %s upheld, so its share is left out.", w.claim, w.Meter, w.quantity(upheld))
+		k.Note("warning: %s, meter %s: it is decided with %s upheld, so its share is ignored.", w.claim, w.Meter, w.quantity(upheld))
 		return
 	}
 	wanted := k.part(w, "upheld", w.claimed+w.restored)
@@ -105,7 +105,7 @@ func (k *decisions) add(w row, disputes []api.Dispute) {
 	onlyContests := contests == len(disputes)
 	left := k.leftToUphold(w, disputed, onlyContests)
 	if !onlyContests && len(disputes) > 1 && left != 0 && left != disputed {
-		k.Problem(w.line, "meter %s has %s, so a number is unclear. Write all or none, or decide each by itself: tallyvault dispute resolve --help",
+		k.Problem(w.line, "meter %s has %s, so a number is unclear. Write all or none, or decide each separately: tallyvault dispute resolve --help",
 			w.Meter, counted(len(disputes), "different dispute"))
 		return
 	}
@@ -127,7 +127,7 @@ func (k *decisions) leftToUphold(w row, disputed uint64, onlyContests bool) uint
 // resolve adds one decision. To uphold all of a contest means the units that are still excluded.
 func (k *decisions) resolve(w row, d api.Dispute, upheld uint64, all bool) {
 	if d.Reason != oracle.WronglyExcluded {
-		k.notePiped("%s, meter %s: takes back %s of the %s that %s disputes as %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)), d.Opener, d.Reason)
+		k.notePiped("%s, meter %s: claws back %s of the %s that %s disputes as %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)), d.Opener, d.Reason)
 	} else {
 		if most := k.excluded.Restore(d, k.meters[w.Meter], upheld); most < upheld && all {
 			k.Note("warning: %s, meter %s: a later verdict has accepted %s already, and they count once.", w.claim, w.Meter, w.quantity(upheld-most))

@@ -76,7 +76,7 @@ func (b *ballot) lossesOf(rows []*visitRow, order *claim.Sample, share *failedSh
 		switch {
 		case v.isReturned() || v.rest() == 0:
 		case v.isDrawn && v.restAboveDraw() > 0 && b.includesDeduction(v):
-			b.caution("  warning: all struck units of meter %s count as failed. If some were deducted, give the Eligible of your visit.", v.Meter)
+			b.caution("  warning: all struck units of meter %s count as failed. If some were deducted, enter the Eligible of your visit.", v.Meter)
 		case v.isDrawn:
 			lost[v.Meter] = share.of(new(big.Int).SetUint64(v.restAboveDraw())).Uint64()
 		case v.Highest > 0:
@@ -102,7 +102,7 @@ func (b *ballot) shareOf(rows []*visitRow) *failedShare {
 		b.drawn[v.Meter] = true
 		takenBack := v.atDraw - min(v.atDraw, v.units())
 		if takenBack > 0 {
-			b.Note("  Taken back from meter %s after the draw, and counted as failed: %s.", v.Meter, v.quantity(takenBack))
+			b.Note("  Withdrawn from meter %s after the draw, and counted as failed: %s.", v.Meter, v.quantity(takenBack))
 		}
 		share.drawn.Add(&share.drawn, v.steps(v.atDraw))
 		share.failed.Add(&share.failed, v.steps(min(v.atDraw, takenBack+b.failedUnits(v))))
@@ -166,12 +166,12 @@ func (b *ballot) takeOff(v *visitRow, lost uint64, share *failedShare) {
 	struck := v.units() - v.rest() + lost
 	switch awaits := b.awaits(*v.row); {
 	case awaits && v.statesDeduction() && v.own.struck != lost:
-		b.Problem(v.line, "meter %s loses %s as sample in the sheet, and --deduct computes %s: restore Eligible and clear Reason, or leave out --deduct",
+		b.Problem(v.line, "meter %s loses %s as sample in the sheet, and --deduct computes %s: restore Eligible and clear Reason, or omit --deduct",
 			v.Meter, v.quantity(v.own.struck), v.quantity(lost))
 	case lost == 0:
 	case !awaits && !v.unseenRepair && struck != v.signedStrike():
 		b.Problem(v.line, "meter %s is signed without this deduction, and a verdict is final. If it counts too much, the fund can dispute it. "+
-			"In a new sheet, deduct %s%% from the open rows that were not drawn, by hand with the reason sample, and sign without --deduct", v.Meter, share.percent())
+			"In a new sheet, deduct %s%% from the open rows that were not drawn, manually with the reason sample, and sign without --deduct", v.Meter, share.percent())
 	case (v.own.struck > 0) != (v.own.reason != ""): // filledVerdict records that
 	default:
 		v.derived = &verdict{struck, cmp.Or(v.own.reason, oracle.ExcludedSample)}

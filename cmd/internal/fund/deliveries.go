@@ -98,7 +98,7 @@ func (s *submission) hint(u claimfile.Unknown) string {
 		return damage + " Format that column as text, and copy the ids again."
 	}
 	if u.InExport {
-		return "Ask the admins to register it, give its id with --meter NAME=ID --meter '*', or choose the column with --meter-column."
+		return "Ask the admins to register it, pass its ID with --meter NAME=ID --meter '*', or choose the column with --meter-column."
 	}
 	return "Correct it, or ask the admins to register it."
 }

@@ -75,9 +75,9 @@ func (k *contests) add(w row) {
 	case len(w.Disputes) > 0 && wanted != w.contested:
 		k.Problem(w.line, "meter %s is contested with %s, and a contest cannot be changed: unmark it", w.Meter, w.quantity(w.contested))
 	case wanted == 0:
-		k.Note("warning: %s, meter %s: its cell Contest is less than one step of the meter, so it is left out.", w.claim, w.Meter)
+		k.Note("warning: %s, meter %s: its cell Contest is less than one step of the meter, so it is skipped.", w.claim, w.Meter)
 	default:
-		k.Note("%s, meter %s: contested before, so it is left out.", w.claim, w.Meter)
+		k.Note("%s, meter %s: contested before, so it is skipped.", w.claim, w.Meter)
 	}
 }
 

@@ -170,7 +170,7 @@ func (d Difference) Describe(settlements []api.Settlement) string {
 		}
 	}
 	if left > 0 {
-		text += fmt.Sprintf("\n    No dispute can mend %s of it: tell the admins and %s.", w.quantity(left), w.claim.Provider)
+		text += fmt.Sprintf("\n    No dispute can correct %s of it: tell the admins and %s.", w.quantity(left), w.claim.Provider)
 	}
 	return text
 }

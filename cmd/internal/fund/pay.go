@@ -86,7 +86,7 @@ func (p *Payments) add(answer api.Claim, address string, order Order, money phra
 	amount := order.of(payable)
 	switch {
 	case amount.IsZero():
-		return fmt.Sprintf("that share of %s rounds down to nothing, so leave out --share", money.Amount(c.Payable))
+		return fmt.Sprintf("that share of %s rounds down to nothing, so omit --share", money.Amount(c.Payable))
 	case address == "":
 		return c.Provider + " has no registered account, or your key may not read it; see tallyvault account set --help"
 	}

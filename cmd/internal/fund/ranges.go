@@ -17,12 +17,12 @@ func (s *submission) hasClearRanges(e *entry, rows []delivery) bool {
 	if !slices.ContainsFunc(rows, func(d delivery) bool { return d.previous != nil }) {
 		return true
 	}
-	const advice = "Begin each row at the Register of the row before. If the device was exchanged, give the month's units as Delivered"
+	const advice = "Begin each row at the Register of the row before. If the device was exchanged, enter the month's units as Delivered"
 	ranges := e.rangesOf(rows)
 	isNew := !e.hasSettled() && !s.beginsWithExchange(e)
 	if i := slices.IndexFunc(ranges, e.endsAtStart); i >= 0 && isNew {
 		s.Problem(ranges[i].first.line, "meter %s: the cluster has counted up to %s already, so this row would count twice. "+
-			"Give only the rows of this month. If these are other units, give them as Delivered", e.Meter, e.quantity(e.start.register))
+			"Submit only the rows of this month. If these are other units, enter them as Delivered", e.Meter, e.quantity(e.start.register))
 		return false
 	}
 	switch devices := joinRanges(ranges); {

@@ -187,7 +187,7 @@ func (s *submission) checkLaterMonth(e *entry, chain []link) {
 			"Ask the verifier for the verdict %s on %s, and send both months again", e.Meter, api.Resubmit, claim.MonthOf(next.MeasuredAt))
 	case fit.Stated && !fit.Misfit, !fit.Stated && register == before:
 	case next.Status == statusAccepted:
-		s.Problem(e.line, "meter %s has a later month that builds on this one, and has its votes. Give the units that you sent before", e.Meter)
+		s.Problem(e.line, "meter %s has a later month that builds on this one, and has its votes. Enter the units that you sent before", e.Meter)
 	case fit.Stated:
 		s.count(displaces, e)
 	case hasExpired && register <= uint64(*next.Register):
@@ -297,7 +297,7 @@ func (s *submission) supersedes(e *entry, old api.Reading, l link) bool {
 		return true
 	case isSigned:
 		s.Problem(e.line, "meter %s has another value than before, and the verifier has signed that one. "+
-			"Give the old value. Claim more with the next month; for less, tell the admins", e.Meter)
+			"Enter the old value. Claim more with the next month; for less, tell the admins", e.Meter)
 	default:
 		return true
 	}

@@ -16,7 +16,7 @@ import (
 
 const (
 	dayMs       = 24 * 3_600_000
-	askPrevious = "Add the column Previous register (kWh), with the counter at which the row's units began, or give the units as Delivered"
+	askPrevious = "Add the column Previous register (kWh), with the counter at which the row's units began, or enter the units as Delivered"
 )
 
 // fromRegisters returns the rows of a Register sheet with the units of each, or nil after a problem.
@@ -121,7 +121,7 @@ func (s *submission) counterBefore(e *entry, rows []delivery) (counter uint64, k
 	}
 	begins := s.beginningOf(e.meter)
 	if s.changedBefore(e) && claim.NearestMidnight(e.start.at) < claim.NearestMidnight(begins) {
-		s.Problem(e.line, "meter %s was last read on %s, and its terms have changed since. Give the units of this month in the column Delivered",
+		s.Problem(e.line, "meter %s was last read on %s, and its terms have changed since. Enter the units of this month in the column Delivered",
 			e.Meter, words.Time(e.start.at))
 		return 0, false
 	}
@@ -164,7 +164,7 @@ func (s *submission) counterAfterRefunds(e *entry, last uint64) (counter uint64,
 		}
 	}
 	refunded := slices.Min(gaps)
-	s.Problem(e.line, "meter %s had %s taken back as a false reading. This row is %s with them, and %s without. %s",
+	s.Problem(e.line, "meter %s had %s clawed back as a false reading. This row is %s with them, and %s without. %s",
 		e.Meter, e.quantity(refunded), e.quantity(last-start), e.quantity(last-start-refunded), askPrevious)
 	return 0, false
 }
@@ -205,7 +205,7 @@ func (s *submission) differences(e *entry, counter uint64, rows []delivery) []de
 			counter = *d.previous
 		}
 		if d.counter < counter {
-			s.Problem(d.line, "meter %s shows %s, less than the %s before. To claim nothing, give 0 as Delivered. "+
+			s.Problem(d.line, "meter %s shows %s, less than the %s before. To claim nothing, enter 0 as Delivered. "+
 				"If the device was replaced, see tallyvault meter exchange --help", e.Meter, e.quantity(d.counter), e.quantity(counter))
 			return nil
 		}
@@ -229,7 +229,7 @@ func (s *submission) hasBoundaryValues(e *entry, stops []stop, rows []delivery) 
 		if next >= 0 && (rows[next].at == st.day || rows[next].units == 0) {
 			continue
 		}
-		s.Problem(e.line, "meter %s: the agreement changes on %s. Add a row with its register at the end of %s, or give the units as Delivered",
+		s.Problem(e.line, "meter %s: the agreement changes on %s. Add a row with its register at the end of %s, or enter the units as Delivered",
 			e.Meter, words.Time(st.at), time.UnixMilli(st.day-1).UTC().Format(time.DateOnly))
 		return false
 	}

@@ -135,7 +135,7 @@ func ReadSheet(name string, file []byte, columns []table.Column, o table.ListOpt
 	}
 	switch {
 	case len(list.Rows) == 0:
-		return Sheet{}, fmt.Errorf("%s has no rows below its titles", name)
+		return Sheet{}, fmt.Errorf("%s has no rows below its header", name)
 	case list.Short > 0:
 		return Sheet{}, fmt.Errorf("%s: line %d has fewer cells than the others, so the file may be cut off: save it again", name, list.Short)
 	}

@@ -223,7 +223,7 @@ func TestAHouseCountsOnce(t *testing.T) {
 	for _, counted := range []string{"h-1,1", "h-2,1"} {
 		wantProblem(t, w.submit(january, connections, counted).Findings, "a connection is claimed once")
 	}
-	wantNote(t, w.submit(january, connections, "h-3,1").Findings, "a false reading has taken units back from 1 meter, such as h-3")
+	wantNote(t, w.submit(january, connections, "h-3,1").Findings, "a false reading has clawed back units from 1 meter, such as h-3")
 	wantNote(t, w.sendSheet(january, connections, "h-0,1"), "claimed again for a new verdict: 1 meter, such as h-0")
 	if r := w.answers().Open[0]; *r.Register != 1 || r.MeterStatus != "units.1" {
 		t.Errorf("%+v", r)

@@ -44,11 +44,11 @@ var remarkTexts = [...]string{
 	outside:       "warning: the agreement pays nothing for some units of %s, which are outside its dates.",
 	urgent:        "warning: a shorter --max-gap is scheduled. It rejects %s, unless the verdict comes before.",
 	repriced:      "warning: an exchange has closed the days before the agreement changed, so their units get the later terms: %s.",
-	afterRefund:   "warning: a false reading has taken units back from %s. If this file claims them again, they need a new verdict.",
+	afterRefund:   "warning: a false reading has clawed back units from %s. If this file claims them again, they need a new verdict.",
 	otherCounter:  "warning: Previous register is not the register that the cluster has for %s. The file's units count. Keep that column for them.",
 	countedBefore: "warning: the range begins below what the cluster has counted for %s. Unless the device was exchanged, those units are claimed TWICE.",
 	twoDevices:    "warning: the rows of %s are read as an old and a new device, and both count. Otherwise those units are claimed TWICE.",
-	afterExchange: "warning: the device was exchanged in the month before for %s. If that claim had both devices, the register is too high: give Previous register.",
+	afterExchange: "warning: the device was exchanged in the month before for %s. If that claim had both devices, the register is too high: enter Previous register.",
 	displaces:     "warning: a later open month builds on %s, and no longer fits. Send that month's file again afterwards.",
 	belowUnstated: "warning: a later open month of %s does not state its units, and keeps the rest of its register. Send that month's file again afterwards.",
 	stillReturned: "warning: returned to you, but not in the file: %s. Send them again, with 0 to give them up.",
@@ -59,7 +59,7 @@ var remarkTexts = [...]string{
 	uncompared:    "Decided, and not compared with the file, since the register is not the device's counter: %s.",
 	unchanged:     "Sent before, and unchanged: %s.",
 	absent:        "Not in the file, so nothing is claimed for them: %s.",
-	kept:          "Not in the file, but sent before and still claimed: %s. To take one back, give 0 as Delivered.",
+	kept:          "Not in the file, but sent before and still claimed: %s. To withdraw one, enter 0 as Delivered.",
 }
 
 // count adds a meter to a remark, once.
@@ -85,7 +85,7 @@ func (s *submission) summarize() {
 			"    To claim its units later, %s.", month, someMeters(s.closes[month]), s.name.Month, phrase.Quote(month.String()), claim.LateUnits)
 	}
 	for _, month := range s.joins.months() {
-		s.Note("  warning: %s is not claimed for %s, so its units are part of these registers. To claim it by itself, send it before the verdict.",
+		s.Note("  warning: %s is not claimed for %s, so its units are part of these registers. To claim it separately, send it before the verdict.",
 			month, someMeters(s.joins[month]))
 	}
 	for r, text := range remarkTexts {

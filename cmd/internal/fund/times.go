@@ -89,7 +89,7 @@ func (s *submission) hasDates(e *entry, stops []stop, list []delivery) bool {
 			s.Problem(e.line, "meter %s: the agreement changes on %s. Add the column Date, with a row for the days before and one for those after",
 				e.Meter, words.Time(st.at))
 		case list[0].dated && slices.ContainsFunc(list, isDivided):
-			s.Problem(e.line, "meter %s: the agreement changes on %s, within the days of one value. Give values for single days", e.Meter, words.Time(st.at))
+			s.Problem(e.line, "meter %s: the agreement changes on %s, within the days of one value. Enter values for single days", e.Meter, words.Time(st.at))
 		default:
 			continue
 		}

@@ -85,7 +85,7 @@ func (b *ballot) applyVisits(rows []row, cells map[int]visitCell, s Sampled) {
 	}
 	if undeducted > 0 {
 		b.caution("  warning: %s of %s failed, and no deduction is computed for the other rows. It would take %s off them. "+
-			"For that, give --deduct, or cancel and tick Deduct in the form.", counted(undeducted, "visit"), rows[0].claim, b.money.Amount(stake.String()))
+			"For that, pass --deduct, or cancel and tick Deduct in the form.", counted(undeducted, "visit"), rows[0].claim, b.money.Amount(stake.String()))
 	}
 }
 
@@ -152,7 +152,7 @@ func (b *ballot) markDrawn(rows []*visitRow, draws []sampling.Draw) (newest *cla
 	for _, v := range rows {
 		switch {
 		case v.isMarked && !v.isDrawn:
-			b.Problem(v.line, "meter %s is marked in the column Sample, but is in none of the draws: give all samples of the sheet with --sample", v.Meter)
+			b.Problem(v.line, "meter %s is marked in the column Sample, but is in none of the draws: pass all samples of the sheet with --sample", v.Meter)
 		case v.isDrawn && v.isReturned():
 			b.Problem(v.line, "meter %s was drawn, so the deduction needs its verdict, and a returned row has none. %s must first send it again, or with 0",
 				v.Meter, v.claim.Provider)
@@ -168,7 +168,7 @@ func (b *ballot) unitsAtDraw(w row, d sampling.Draw) uint64 {
 	}
 	if b.isSentSince(w, d) {
 		b.Problem(w.line, "meter %s was sent again, and this computer has no record of its units at the draw. "+
-			"Sign where you requested the sample, or deduct by hand with the reason sample", w.Meter)
+			"Sign where you requested the sample, or deduct manually with the reason sample", w.Meter)
 	}
 	return w.units()
 }
@@ -212,7 +212,7 @@ func (b *ballot) checkEmptyVisit(v *visitRow, needsResult bool) {
 	case !b.awaits(*v.row) || v.units() == 0:
 	case v.finding > 0 && v.own == (verdict{}):
 		b.Problem(v.line, "meter %s has a reason in column %d, which strikes nothing out: only the first column Visit counts, and only beside "+
-			"the column %q or with --deduct. Restore these titles, or clear the cell", v.Meter, v.finding, alikeTitle)
+			"the column %q or with --deduct. Restore these headers, or clear the cell", v.Meter, v.finding, alikeTitle)
 	case needsResult && b.lacksResult(v):
 		b.Problem(v.line, "meter %s was drawn, and has no result in the column Visit: want %s", v.Meter, visitResults)
 	}

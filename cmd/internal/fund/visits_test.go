@@ -121,7 +121,7 @@ func TestUnitsThatAreTakenBackFail(t *testing.T) {
 	}
 	sheet := w.sheet(w.houses[0] + " Visit=")
 	plan := w.deduct(sheet)
-	wantNote(t, plan.Findings, "Taken back from meter e-1 after the draw, and counted as failed: 10 kWh")
+	wantNote(t, plan.Findings, "Withdrawn from meter e-1 after the draw, and counted as failed: 10 kWh")
 	w.draws[0].Units = nil
 	wantProblem(t, w.deduct(sheet).Findings, "e-1 was sent again, and this computer has no record")
 	carryOut(w.world, "vera", plan)

@@ -93,6 +93,14 @@ func (r *reviewer) remark(format string, args ...any) {
 	r.remarks += "  " + fmt.Sprintf(format, args...) + "\n"
 }
 
+// wording chooses the text of a remark. "command show" writes remarks to standard output, so those for a pipe must not change.
+func (r *reviewer) wording(onScreen, piped string) string {
+	if r.OnScreen {
+		return onScreen
+	}
+	return piped
+}
+
 // stops reports whether a finding stops a command.
 func (r *reviewer) stops(command int) bool {
 	return slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Level >= Stop && f.Command == command })

@@ -53,7 +53,7 @@ func keyringOf(listed []api.Key, height uint64, now int64, g *genesis.Signed) (K
 	for _, k := range listed {
 		id, err := envelope.ParseKeyID(k.Key)
 		if err != nil {
-			return Keyring{}, fmt.Errorf("the node's answer: %w", err)
+			return Keyring{}, fmt.Errorf("the node's response: %w", err)
 		}
 		key := fsm.Key{ID: id, Principal: k.Principal, Role: k.Role, From: uint64(k.From), Until: fsm.NoEnd}
 		key.Scopes = slices.DeleteFunc(slices.Clone(k.Scopes), func(scope string) bool { return scope == fsm.ScopeRead })

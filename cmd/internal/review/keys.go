@@ -237,7 +237,7 @@ func (v keyView) widening() []Finding {
 	if len(more) == 0 {
 		return nil
 	}
-	return []Finding{{Level: Caution, Text: fmt.Sprintf("the new key has MORE RIGHTS than %s: %s.", holder, strings.Join(more, ", "))}}
+	return []Finding{{Level: Caution, Text: fmt.Sprintf("the new key has MORE SCOPES than %s: %s.", holder, strings.Join(more, ", "))}}
 }
 
 // selfRevocation warns if a key ends itself while others stay valid. Its owner may have meant one of those.
@@ -246,7 +246,7 @@ func (v keyView) selfRevocation(key fsm.Key) []Finding {
 	if key.ID != v.signer || len(others) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("this ends THE KEY THAT SIGNS, which can then revoke no other. If one of these is lost or stolen, revoke it first: %s.",
+	text := fmt.Sprintf("this revokes THE KEY THAT SIGNS, which can then revoke no other. If one of these is lost or stolen, revoke it first: %s.",
 		strings.Join(words.Each(others, func(k fsm.Key) string { return k.ID.String() }), ", "))
 	return []Finding{{Level: Caution, Text: text}}
 }
@@ -277,7 +277,7 @@ func (v keyView) succession(key fsm.Key) string {
 	mayHaveEnded := slices.ContainsFunc(v.before.Keys, func(next fsm.Key) bool { return mayFollow(key, next) && !v.before.IsValid(next) })
 	switch {
 	case !v.before.IsValid(key):
-		return fmt.Sprintf("key %s has ended already, and a key that may be its successor stays valid.", key.ID)
+		return fmt.Sprintf("key %s is already expired or revoked, and a key that may be its successor stays valid.", key.ID)
 	case mayHaveEnded:
 		return fmt.Sprintf("key %s was rotated, and a key that may be its successor stays valid.", key.ID)
 	}

@@ -51,7 +51,7 @@ func TestSuccessors(t *testing.T) {
 }
 
 func TestWidening(t *testing.T) {
-	const wider = "CAUTION: the new key has MORE RIGHTS than an earlier key of mill: withdraw"
+	const wider = "CAUTION: the new key has MORE SCOPES than an earlier key of mill: withdraw"
 	full, gateway := numberedKey(1, ofProvider, 0, fsm.NoEnd), numberedKey(2, ofGateway, 5, fsm.NoEnd)
 	endedFull, endedGateway := numberedKey(1, ofProvider, 0, 8), numberedKey(2, ofGateway, 5, 50)
 	for name, tt := range map[string]struct {
@@ -165,9 +165,9 @@ func TestCommandsThatAnAdminsKeyEnds(t *testing.T) {
 	}{
 		{&fsm.RotateKey{OverlapBlocks: 61}, "", false},
 		{&fsm.RotateKey{OverlapBlocks: 59}, "loses the signature of mill when the overlap ends", false},
-		{&fsm.RegisterKey{Replaces: &[16]byte{1}}, "loses the signature of mill at once", false},
-		{&fsm.RegisterKey{Replaces: &[16]byte{1}, Scopes: []string{"vote"}}, "loses the signature of mill at once", true},
-		{&fsm.RevokePrincipal{}, "loses the signature of mill at once", true},
+		{&fsm.RegisterKey{Replaces: &[16]byte{1}}, "loses the signature of mill immediately", false},
+		{&fsm.RegisterKey{Replaces: &[16]byte{1}, Scopes: []string{"vote"}}, "loses the signature of mill immediately", true},
+		{&fsm.RevokePrincipal{}, "loses the signature of mill immediately", true},
 	} {
 		v := viewOf(ring, tt.payload)
 		if got := v.effectOnPosted(posted, new(fsm.Command)); got != tt.effect {

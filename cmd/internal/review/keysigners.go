@@ -63,7 +63,7 @@ func (r *reviewer) openWithdrawals(ctx context.Context, v keyView) {
 		}
 	}
 	if len(entries) > 0 {
-		r.add(Caution, "these withdrawals STAY OPEN when the key ends. Take back each one that %s has not requested:\n  %s",
+		r.add(Caution, "these withdrawals STAY OPEN when the key is revoked. Cancel each one that %s has not requested:\n  %s",
 			owner.Name, strings.Join(words.FirstOf(entries, words.ShownProblems), "\n  "))
 	}
 }
@@ -89,7 +89,7 @@ func (v keyView) endsBefore(id envelope.KeyID, p client.Pending) string {
 	case !v.shortens(id):
 		return ""
 	case !v.after.IsValid(key):
-		return "at once"
+		return "immediately"
 	case v.after.genesis != nil && v.after.timeOf(key.Until) > p.Expires.UnixMilli():
 		return ""
 	}
@@ -99,7 +99,7 @@ func (v keyView) endsBefore(id envelope.KeyID, p client.Pending) string {
 // effectOnPosted describes what the change does to a posted command, or returns "".
 func (v keyView) effectOnPosted(p client.Pending, parsed *fsm.Command) string {
 	if id, names := endedKey(parsed.Body()); names && v.endsBefore(id, p) != "" {
-		return fmt.Sprintf("names key %s, and is refused once that has ended", id)
+		return fmt.Sprintf("names key %s, and is refused once that key is expired or revoked", id)
 	}
 	for _, s := range p.Command.Signatures {
 		when := v.endsBefore(s.KeyID, p)

@@ -200,7 +200,7 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 	}
 	for _, other := range r.otherPosted(ctx, fsm.TypeDebit, fsm.TypePayout) {
 		check(other, "the reference counts once, and the posted command %s has it",
-			"Only one of the two is needed. If that one is right: tallyvault command approve %s. Otherwise its signers take it back: tallyvault command decline %[1]s --reason TEXT")
+			"Only one of the two is needed. If that one is right: tallyvault command approve %s. Otherwise its signers decline it: tallyvault command decline %[1]s --reason TEXT")
 	}
 	r.noteUnreadInbox()
 	return nil
@@ -362,7 +362,7 @@ func (r *reviewer) closedWithdrawal(ctx context.Context, c *fsm.Command) string 
 				"To end it, see runbooks/recover-committee.md#a-lost-payout-is-owed", w.ID, w.Account, r.money().Amount(w.Amount), w.Reference)
 		}
 	}
-	return fmt.Sprintf("withdrawal %.12s is neither requested nor failed. One that is sent can be recalled after the bank's answer is recorded as failed. "+
+	return fmt.Sprintf("withdrawal %.12s is neither requested nor failed. One that is sent can be recalled after its result is recorded as failed. "+
 		"See tallyvault explain %s", ids[closed], phrase.Quote(ids[closed]))
 }
 

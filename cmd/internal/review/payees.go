@@ -127,7 +127,7 @@ func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id s
 	case back.PaidAgainBy != "" && back.PaidAgainBy != id:
 		r.add(Hold, "the disbursement %.12s pays it again already: tallyvault treasury status %s", back.PaidAgainBy, phrase.Quote(back.PaidAgainBy))
 	case b.Amount.Cmp(paid) > 0:
-		r.add(Hold, "%.12s paid only %s. Repeat at most that, and propose any further money by itself.", first, r.money().Amount(d.Amount))
+		r.add(Hold, "%.12s paid only %s. Repeat at most that, and propose any further money separately.", first, r.money().Amount(d.Amount))
 	default:
 		return r.laterPayments(ctx, d.Disbursement, id)
 	}

@@ -87,23 +87,27 @@ func sortNodes(raise fsm.Raise, s api.Status, members []api.Node) (n nodesByRule
 // nameStopping names the nodes that stop at an activation, and those for which that is not known.
 func (r *reviewer) nameStopping(raise fsm.Raise, n nodesByRules) {
 	if len(n.behind) > 0 {
-		r.add(Caution, "These nodes do not know rules %d and will stop: %s. They stop at the activation, and continue with release %s or a newer one.",
+		r.add(Caution, "These nodes do not support protocol version %d and will stop: %s. They stop at the activation, and continue with release %s or a newer one.",
 			raise.Number, nodeList(n.behind), phrase.Escape(raise.Release))
 	}
 	if len(n.silentBehind) > 0 {
-		r.add(Caution, "These nodes are silent, and did not know rules %d at their last report: %s. They will stop unless they are upgraded.",
+		r.add(Caution, "These nodes are unreachable, and did not support protocol version %d at their last report: %s. They will stop unless they are upgraded.",
 			raise.Number, nodeList(n.silentBehind))
 	}
 	if len(n.unknown) > 0 {
-		r.add(Caution, "It is NOT KNOWN whether rules %d stop these nodes, since they have not reported their release: %s.",
+		r.add(Caution, "It is NOT KNOWN whether protocol version %d stops these nodes, since they have not reported their release: %s.",
 			raise.Number, nodeList(n.unknown))
 	}
 	if len(n.silentKnowing) > 0 {
-		r.remark("These nodes knew rules %d at their last report, but do not count while they are silent: %s.",
+		r.remark(r.wording(
+			"These nodes supported protocol version %d at their last report, but do not count while they are unreachable: %s.",
+			"These nodes knew rules %d at their last report, but do not count while they are silent: %s."),
 			raise.Number, nodeList(n.silentKnowing))
 	}
 	if len(slices.Concat(n.behind, n.silentBehind, n.unknown)) == 0 {
-		r.remark("All nodes know rules %d, so none will stop.", raise.Number)
+		r.remark(r.wording(
+			"All nodes support protocol version %d, so none will stop.",
+			"All nodes know rules %d, so none will stop."), raise.Number)
 	}
 }
 
@@ -112,23 +116,31 @@ func (r *reviewer) describeWait(raise fsm.Raise, s api.Status, n nodesByRules) (
 	know, enough := raise.Support(n.stated, s.CosignersNeeded)
 	due := raise.DueAt(uint64(s.Height))
 	if earlier := s.Rules.Next; earlier != nil && earlier.Rules == raise.Number {
-		r.remark("Rules %d are decided already, from height %s on. This replaces that decision.", raise.Number, phrase.Number(uint64(earlier.FromHeight)))
+		r.remark(r.wording(
+			"Protocol version %d is already approved, from height %s on. This replaces that decision.",
+			"Rules %d are decided already, from height %s on. This replaces that decision."), raise.Number, phrase.Number(uint64(earlier.FromHeight)))
 	}
 	if !due {
-		r.remark("The decision for rules %d waits until height %s, which is %s from now.",
+		r.remark(r.wording(
+			"The activation of protocol version %d waits until height %s, which is %s from now.",
+			"The decision for rules %d waits until height %s, which is %s from now."),
 			raise.Number, phrase.Number(raise.FromHeight), timeUntil(raise.FromHeight, s))
 	}
 	switch {
 	case !enough:
-		r.add(Warning, "the decision for rules %d WAITS: %d running nodes must know them, and now %s. "+
-			"Once enough do, the rules become active without another signature.", raise.Number, s.CosignersNeeded, whoKnows(n.knowing))
+		r.add(Warning, "the activation of protocol version %d WAITS: %d running nodes must support it, and now %s. "+
+			"Once enough do, the version becomes active without another signature.", raise.Number, s.CosignersNeeded, whoKnows(n.knowing))
 	case due && raise.FromHeight > 0:
-		r.remark("Height %s has passed, so no time is left for upgrades: rules %d become active at once.", phrase.Number(raise.FromHeight), raise.Number)
+		r.remark(r.wording(
+			"Height %s has passed, so no time is left for upgrades: protocol version %d becomes active immediately.",
+			"Height %s has passed, so no time is left for upgrades: rules %d become active at once."), phrase.Number(raise.FromHeight), raise.Number)
 	case due:
-		r.remark("Enough nodes know rules %d, so they become active at once.", raise.Number)
+		r.remark(r.wording(
+			"Enough nodes support protocol version %d, so it becomes active immediately.",
+			"Enough nodes know rules %d, so they become active at once."), raise.Number)
 	}
 	if enough && know == s.CosignersNeeded && know < len(n.stated) {
-		r.add(Caution, "With rules %d only %s go on of the running nodes, and the committee needs all of them.", raise.Number, nodeList(n.knowing))
+		r.add(Caution, "With protocol version %d, only %s keep running, and the committee needs all of them.", raise.Number, nodeList(n.knowing))
 	}
 	return !due || !enough
 }
@@ -157,5 +169,5 @@ func (r *reviewer) skippedRules(ctx context.Context, c *fsm.Command) string {
 	if s, err := r.Node.Status(ctx); err != nil || b.Rules <= s.Rules.Active+1 {
 		return ""
 	}
-	return fmt.Sprintf("rules %d must be active before rules %d", b.Rules-1, b.Rules)
+	return fmt.Sprintf("protocol version %d must be active before version %d", b.Rules-1, b.Rules)
 }

@@ -25,7 +25,7 @@ func TestSignersOfARaiseSeeWhoStopsAndWhatItWaitsFor(t *testing.T) {
 		"all know them": {peers: upgraded, want: []string{"none will stop", "active at once"}, not: []string{"CAUTION", "warning", "rules keep"}},
 		"one is behind": {
 			peers: []api.Peer{running("elm", 3), running("oak", 2)},
-			want:  []string{"will stop: oak.", "release v1.2.0", "active at once", "only ash and elm go on"}, not: []string{"WAITS"},
+			want:  []string{"will stop: oak.", "release v1.2.0", "active at once", "only ash and elm keep running"}, not: []string{"WAITS"},
 		},
 		"two are behind": {
 			peers: []api.Peer{running("elm", 1), running("oak", 2)},

@@ -54,7 +54,7 @@ func (r *reviewer) recordOfDeposit(ctx context.Context) string {
 	case d.Amount != b.Amount.String():
 		r.add(Warning, "another amount is recorded: %s", record)
 	case r.mayBeReversed(ctx, d):
-		r.add(Warning, "a reversal may have taken back %s", record)
+		r.add(Warning, "a reversal may have undone %s", record)
 	default:
 		return record
 	}

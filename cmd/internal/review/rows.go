@@ -44,7 +44,7 @@ type row struct {
 const (
 	unreadParameters = "The parameters in force could not be read from the cluster. Compare all of them yourself."
 	unreadBooks      = "NOT COMPARED with the books. Check the accounts yourself."
-	unreadKeys       = "NOT COMPARED with the owner's other keys and their rights. Check them yourself with tallyvault key list."
+	unreadKeys       = "NOT COMPARED with the owner's other keys and their scopes. Check them yourself with tallyvault key list."
 	unreadDisputes   = "NOT ALL disputes were read, so check them with tallyvault dispute show."
 )
 

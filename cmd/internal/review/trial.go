@@ -207,7 +207,7 @@ func (r *reviewer) tooFewAdmins(_ context.Context, c *fsm.Command) string {
 
 func (r *reviewer) allAdminsNeeded(context.Context) error {
 	if admins, threshold := r.adminsAfter(r.list[0]); admins > 0 && admins == threshold {
-		r.add(Warning, "every admin is then needed for each decision, so nobody can decide while one is away or has lost her key")
+		r.add(Warning, "every admin is then needed for each decision, so nobody can decide while one is away or has lost a key")
 	}
 	return nil
 }

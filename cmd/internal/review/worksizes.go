@@ -113,7 +113,7 @@ func singleWork() []Work {
 	explained.Summary = strings.Repeat("x", treasury.MaxSummary)
 	return []Work{
 		needed("the revocation of a key", "revoke_key", fsm.RevokeKey{Header: h}),
-		rare("the rotation to another key", "rotate_key", "Only the admins can then give you another key.",
+		rare("the rotation to another key", "rotate_key", "Only the admins can then register another key for you.",
 			fsm.RotateKey{Header: h, OverlapBlocks: wideNumber}),
 		divisible("a claim or an import", "submit_readings", fsm.MaxReadings, func(n int) any {
 			return fsm.SubmitReadings{Header: h, Market: wideID, Quality: quality, Readings: repeated(row, n)}

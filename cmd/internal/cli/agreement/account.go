@@ -24,15 +24,15 @@ import (
 // AccountCommand returns the noun account.
 func AccountCommand() *cli.Command {
 	list := shell.ListCommand("list", "the bank accounts of providers and payers", "tallyvault account list", nil, fetchAccounts,
-		[]string{"owner", "role", "account", "waiting change"},
+		words.Table{Header: []string{"owner", "role", "account", "waiting change"}, Prose: "waiting change", Optional: []string{"role"}, Empty: "No bank accounts to list."},
 		func(a account) []string {
 			return []string{phrase.Called(a.DisplayName, a.Principal), a.Role, cmp.Or(a.Address, none), cmp.Or(a.change(), "-")}
 		})
 	return &cli.Command{
 		Name:  "account",
-		Usage: "register the bank accounts to which providers and payers are paid",
-		Description: `With a registered account, the cluster refuses every payment of its owner to another one.
-For the balances in the ledger, see "tallyvault accounts".`,
+		Usage: "manage the bank accounts of providers and payers",
+		Description: `With a registered account, the cluster refuses to pay its owner at any other account. For the
+balances in the ledger, see "tallyvault accounts".`,
 		Subcommands: []*cli.Command{accountSetCommand(), accountRemoveCommand(), accountShowCommand(), list},
 	}
 }
@@ -40,10 +40,10 @@ For the balances in the ledger, see "tallyvault accounts".`,
 func accountSetCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "set",
-		Usage:     "register or change the bank account of a provider or a payer",
+		Usage:     "set the bank account of a provider or a payer",
 		ArgsUsage: "NAME|SHEET [ADDRESS]",
-		Description: `ADDRESS is the holder and the IBAN, or another payment address. Confirm it with its owner over
-a second channel. If the admins have a delay, the change waits for it, and each can veto it.
+		Description: `ADDRESS is the holder and the IBAN, or another payment address. Confirm it with its owner over a
+second channel. If the admins have a delay, the change waits for it, and any admin can veto it.
 SHEET is a CSV or xlsx file with the columns principal and account.
 
    tallyvault account set sola "Sola Ltd, AT61 1904 3002 3457 3201" --key ann.key --post
@@ -52,7 +52,7 @@ SHEET is a CSV or xlsx file with the columns principal and account.
 		Action: planned(func(_ context.Context, p *plan) (err error) {
 			rows := []row{accountRow(p.c, p.c.Args().Get(1))}
 			if name := rows[0].cells[providerCell]; !rows[0].has(accountCell) && (p.c.NArg() > 1 || p.roles[name] != "") {
-				return shell.Usage("ADDRESS is missing: give the holder and the IBAN of %s, in quotation marks", name)
+				return shell.Usage("ADDRESS is missing: pass the holder and the IBAN of %s, in quotation marks", name)
 			} else if p.c.NArg() == 1 {
 				rows, err = p.readSheet(providerCell, accountCell)
 			}
@@ -67,7 +67,7 @@ func accountRemoveCommand() *cli.Command {
 		Name:      "remove",
 		Usage:     "remove the bank account of a provider or a payer",
 		ArgsUsage: "NAME",
-		Description: `Afterwards each key of NAME that may withdraw can name any account again.
+		Description: `Afterwards any key of NAME with the withdraw scope can withdraw to any account.
 
    tallyvault account remove sola --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(),
@@ -172,7 +172,7 @@ func fetchAccounts(ctx context.Context, _ *cli.Context, node *client.Client) ([]
 func accountShowCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "show",
-		Usage:       "show the bank account of a provider or a payer, and a change that waits",
+		Usage:       "show a registered bank account and any pending change",
 		ArgsUsage:   "NAME",
 		Description: "   tallyvault account show sola --key sola.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),

@@ -16,6 +16,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
@@ -31,8 +32,8 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:        "agreement",
-		Usage:       "set and show the prices, dates and ceiling between a payer and a provider",
-		Description: "Without an agreement a payer pays the market's price, without an end or a limit.\nSee runbooks/agreements.md.",
+		Usage:       "manage prices and ceilings between payers and providers",
+		Description: "Without an agreement a payer pays the market's price, without an end or a limit.\nSee runbooks/markets.md#agreements.",
 		Subcommands: []*cli.Command{setCommand(), showCommand(), listCommand()},
 	}
 }
@@ -44,7 +45,10 @@ func listCommand() *cli.Command {
 			&cli.StringFlag{Name: "provider", Usage: "only those of the provider with this `NAME`"},
 		},
 		fetchChosen,
-		[]string{"agreement", "ceiling", "used", "remaining", "waiting", "until", "warnings"},
+		words.Table{
+			Header: []string{"agreement", "ceiling", "used", "remaining", "waiting", "until", "warnings"},
+			Prose:  "warnings", Optional: []string{"used", "until", "ceiling"}, Empty: "No agreements to list.",
+		},
 		func(money phrase.Money, a api.Agreement) []string {
 			var warnings []string
 			for _, w := range a.Warnings {
@@ -71,7 +75,7 @@ func fetchChosen(ctx context.Context, c *cli.Context, node *client.Client) ([]ap
 	for _, role := range []string{"payer", "provider"} {
 		if name := c.String(role); err == nil && name != "" && !slices.Contains(known[role], name) {
 			shell.PrintMessage(c, "No agreement that this key may read has the %s %q%s\n", role, name,
-				hint(name, slices.Compact(slices.Sorted(slices.Values(known[role]))), "leave out --"+role+" to see all."))
+				hint(name, slices.Compact(slices.Sorted(slices.Values(known[role]))), "omit --"+role+" to see all."))
 		}
 	}
 	return list, err
@@ -89,9 +93,9 @@ func fetchAgreements(ctx context.Context, node *client.Client, query url.Values)
 func showCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
-		Usage:     "show the lines of an agreement, and how much of its ceiling is used",
+		Usage:     "show an agreement and how much of its ceiling is used",
 		ArgsUsage: "PAYER/PROVIDER",
-		Description: `Used is what the payer has paid or owes. Units above the ceiling wait: they are no debt, and
+		Description: `Used is what the payer has paid or owes. Units above the ceiling wait: they are not a debt, and
 the next reading of their meter credits them once there is room. Both parties may read this.
 
    tallyvault agreement show grant/sola --key sola.key --genesis genesis.json`,
@@ -136,31 +140,32 @@ func show(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if err != nil {
 		return err
 	}
+	width := shell.OutputWidth(c)
 	text := fmt.Sprintf("Agreement %s, version %d: %s pays %s\n\n%s\n%s", a.Name(), a.Version, phrase.Called(a.PayerDisplayName, payer),
-		phrase.Called(a.ProviderDisplayName, provider), linesTable(money, a.Lines, markets), amountsTable(money, a.Agreement))
+		phrase.Called(a.ProviderDisplayName, provider), linesTable(money, a.Lines, markets, width), amountsTable(money, a.Agreement, width))
 	for _, w := range a.Warnings {
 		text += "\nwarning: " + w.Sentence + "\n"
 	}
-	return shell.Prosef(c, "%s%s", text, meterNotes(a.Agreement, meters))
+	return shell.Prosef(c, "%s%s", text, meterNotes(a.Agreement, meters, width))
 }
 
-func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market) string {
+func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market, width terminal.Width) string {
 	prices := map[string]api.Uint64{}
 	for _, m := range markets {
 		prices[m.Market] = m.UnitPrice
 	}
-	rows := [][]string{{"market", "from", "until", "price"}}
+	t := words.Table{Header: []string{"market", "from", "until", "price"}, Prose: "price"}
 	for _, l := range lines {
 		price := unit.Price(money, uint64(*cmp.Or(l.UnitPrice, new(prices[l.Market]))), l.Unit)
 		if l.UnitPrice == nil {
 			price = "the market's, now " + price
 		}
-		rows = append(rows, []string{l.Market, dayOrTime(l.From, 0), lastDay(l.Until), price})
+		t.Rows = append(t.Rows, []string{l.Market, dayOrTime(l.From, 0), lastDay(l.Until), price})
 	}
-	return words.Columns(rows) + "Days are in UTC, and the last one is included.\n"
+	return t.Fit(width) + "Days are in UTC, and the last one is included.\n"
 }
 
-func amountsTable(money phrase.Money, a api.Agreement) string {
+func amountsTable(money phrase.Money, a api.Agreement, width terminal.Width) string {
 	rows := [][]string{{"ceiling", limit(money, a.Ceiling)}}
 	for _, e := range a.Earlier {
 		rows = append(rows, []string{"", limit(money, e.Ceiling), "for readings that were measured up to " + words.Time(e.Until)})
@@ -169,7 +174,7 @@ func amountsTable(money phrase.Money, a api.Agreement) string {
 	if a.Corrected != "" {
 		rows = append(rows, []string{"corrected", money.Amount(a.Corrected), "taken back after the release, and not in used"})
 	}
-	text := words.Columns(rows, 1)
+	text := words.Table{Rows: rows, Right: []int{1}}.Fit(width)
 	if a.Document != "" {
 		text += "\nSHA-256 of the contract: " + a.Document + "\n"
 	}
@@ -177,8 +182,8 @@ func amountsTable(money phrase.Money, a api.Agreement) string {
 }
 
 // meterNotes lists the meters with waiting units, and names the markets in which meters of the pair have no line.
-func meterNotes(a api.Agreement, meters []api.Meter) (text string) {
-	rows, covered := [][]string{{"meter", "waiting units"}}, map[string]bool{}
+func meterNotes(a api.Agreement, meters []api.Meter, width terminal.Width) (text string) {
+	waiting, covered := words.Table{Header: []string{"meter", "waiting units"}}, map[string]bool{}
 	for _, l := range a.Lines {
 		covered[l.Market] = true
 	}
@@ -187,14 +192,14 @@ func meterNotes(a api.Agreement, meters []api.Meter) (text string) {
 			continue
 		}
 		if m.Waiting > 0 {
-			rows = append(rows, []string{m.Meter, unit.Fixed(uint64(m.Waiting), m.Decimals, m.Unit)})
+			waiting.Rows = append(waiting.Rows, []string{m.Meter, unit.Fixed(uint64(m.Waiting), m.Decimals, m.Unit)})
 		}
 		if !covered[m.Market] && m.Until == 0 {
 			text, covered[m.Market] = text+"\nwarning: "+review.Uncovered(a.Name(), m.Market)+"\n", true
 		}
 	}
-	if len(rows) > 1 {
-		text += "\n" + words.Columns(rows)
+	if len(waiting.Rows) > 0 {
+		text += "\n" + waiting.Fit(width)
 	}
 	return text
 }

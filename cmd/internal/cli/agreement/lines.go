@@ -33,7 +33,7 @@ func (p *plan) amend(d *draft, r row) {
 			p.amendMarket(d, r)
 		}
 	default:
-		p.problem(r, marketCell, "it must be given, unless the agreement has lines in just one market")
+		p.problem(r, marketCell, "it is required, unless the agreement has lines in just one market")
 	}
 }
 
@@ -56,9 +56,9 @@ func (p *plan) amendMarket(d *draft, r row) {
 	case r.has(fromCell):
 		own = withLine(own, typed)
 	case len(own) == 0:
-		p.problem(r, fromCell, "it must be given for the first line of market %s", typed.Market)
+		p.problem(r, fromCell, "it is required for the first line of market %s", typed.Market)
 	case r.has(priceCell) && len(own) > 1:
-		p.problem(r, fromCell, "market %s has %d lines: give the time from which the price holds", typed.Market, len(own))
+		p.problem(r, fromCell, "market %s has %d lines: specify the time from which the price applies", typed.Market, len(own))
 	default: // An end also ends the lines that would begin later.
 		for len(own) > 1 && own[len(own)-1].From >= endOf(typed.AgreementLine) {
 			own = own[:len(own)-1]

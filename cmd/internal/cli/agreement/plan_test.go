@@ -100,8 +100,8 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 	}{
 		{"", false, "--market mwh --from 2026-11 --price 0.0812/kWh --ceiling 500", "mwh 2026-11-01..no end 8120, ceiling 50000"},
 		{"", false, "--market energy --from now", "~pays that of market energy, now 0.25 USD per kWh.\nenergy 2026-12-27 11:00:00 UTC..no end market"},
-		{"", false, "--market energy --price 0.12", "~--from: it must be given"},
-		{"", false, "--ceiling 5", "~--market: it must be given"},
+		{"", false, "--market energy --price 0.12", "~--from: it is required"},
+		{"", false, "--ceiling 5", "~--market: it is required"},
 		{one, true, "--ceiling 0", "~has used 48.00 USD, which leaves no room below its ceiling: all further units wait.\nenergy 2026-11-01..2027-10-31 12, ceiling 0"},
 		{one, true, "--ceiling 1,500", "~--ceiling: "},
 		{one, true, "--ceiling 5EUR", "~want an amount of USD"},
@@ -131,7 +131,7 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 		{one, true, "--market mwh --from 2027-01 --price 80", "energy 2026-11-01..2027-10-31 12, mwh 2027-01-01..no end 8000"},
 		{one, false, "--from 2026-11-01 --remove-line", "~the agreement would have 0 lines"},
 		{one + "mwh,sola,2026-11-01,,80\n", true, "--until 2027-06", "energy 2026-11-01..2027-06-30 12, mwh 2026-11-01..2027-06-30 8000"},
-		{one + "mwh,sola,2026-11-01,,80\n", true, "--price 90", "~--market: it must be given"},
+		{one + "mwh,sola,2026-11-01,,80\n", true, "--price 90", "~--market: it is required"},
 		{two, true, "--price 0.2", "~market energy has 2 lines"},
 		{two, true, "--from 2027-11-01 --price 0.09", "energy 2026-11-01..2027-10-31 12, energy 2027-11-01..no end 9"},
 		{two, true, "--until 2027-06", "energy 2026-11-01..2027-06-30 12"},
@@ -190,7 +190,7 @@ func TestSheetsWithMistakes(t *testing.T) {
 		head + "sola,energy,2026-11-01,,0.12 EUR,,kWh\n":                                         "~line 2, column price: ",
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 65):                            "~the agreement would have 65 lines",
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 10_001):                        "~it has 10001 rows",
-		head + "sola,mwh,2026-11-01,,80,5,\nsola,energy,2026-11-01,,0.1":                         "~line 3 has fewer cells than the titles",
+		head + "sola,mwh,2026-11-01,,80,5,\nsola,energy,2026-11-01,,0.1":                         "~line 3 has fewer cells than headers",
 		head + "sola,mwh,2026-11-01,,80\nsola,energy,2026-11-01,,0.12\n":                         "energy 2026-11-01..no end 12, mwh 2026-11-01..no end 8000",
 		head + "SOLA,Energy,2026-11-01,,0.12 ¤,5 ¤,\n":                                           "energy 2026-11-01..no end 12, ceiling 500",
 		head + "sola,energy,2026-11-01,,0.120000000000005,4.99999999999998,\n":                   "energy 2026-11-01..no end 12, ceiling 500",
@@ -213,7 +213,7 @@ func TestSheetsWithMistakes(t *testing.T) {
 		"provider,market,from,price,IBNA\nsola,mwh,2026-11-01,80,DE89\n":                                   `~rename it to "account"`,
 		"provider,market,from,price,No,community,notes\nsola,energy,2026-11-01,0.12,1,a,b\n":               "energy 2026-11-01..no end 12",
 		"provider,market,from,price,total ceiling\nsola,energy,2026-11-01,0.12,5\n":                        `~the column "total ceiling" is not read`,
-		"provider,market,from,tariff\nsola,energy,2026-11-01,0.12\n":                                       `~no column has the title "price"`,
+		"provider,market,from,tariff\nsola,energy,2026-11-01,0.12\n":                                       `~no column has the header "price"`,
 	} {
 		if got := newFund(t).set("", sheet); !matches(got, want) {
 			t.Errorf("%.200q:\n got %s\nwant %s", sheet, got, want)

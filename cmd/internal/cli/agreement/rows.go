@@ -149,9 +149,9 @@ func (p *plan) readList(file []byte, columns []table.Column, o table.ListOptions
 	case err != nil:
 		return list, err
 	case n == 0 || n > maxRows:
-		return list, fmt.Errorf("it has %d rows below its titles, but needs 1 to %d", n, maxRows)
+		return list, fmt.Errorf("it has %d rows below its headers, but needs 1 to %d", n, maxRows)
 	case list.Short > 0:
-		return list, fmt.Errorf("line %d has fewer cells than the titles, so the file may be cut off: get it again, or add the separators of the empty cells", list.Short)
+		return list, fmt.Errorf("line %d has fewer cells than headers, so the file may be truncated: get it again, or add the separators of the empty cells", list.Short)
 	}
 	for _, r := range list.Rows {
 		for _, text := range []int{payerCell, providerCell, marketCell} {
@@ -190,7 +190,7 @@ func (p *plan) reportUnread(list table.List) error {
 	for _, title := range list.Ignored {
 		for cell, names := range titles {
 			if list.Titles[cell] == "" && mayMean(title, cell) {
-				return fmt.Errorf("the column %.40q is not read: rename it to %q, or to a title that is unlike that", title, names[0])
+				return fmt.Errorf("the column %.40q is not read: rename it to %q, or to a clearly different header", title, names[0])
 			}
 		}
 	}
@@ -209,7 +209,7 @@ func (p *plan) reportUnread(list table.List) error {
 		shell.PrintMessage(p.c, "note: %s\n", list.Hidden)
 	}
 	if len(list.Unread) > 0 {
-		shell.PrintMessage(p.c, "not read: the sheets %.40q, which lack the titles\n", list.Unread)
+		shell.PrintMessage(p.c, "not read: the sheets %.40q, which lack the headers\n", list.Unread)
 	}
 	return nil
 }

@@ -19,33 +19,34 @@ import (
 func setCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "set",
-		Usage:     "create, amend or end an agreement, or all those of a sheet",
+		Usage:     "create, amend or end agreements",
 		ArgsUsage: "[SHEET]",
-		Description: `An agreement has a ceiling, and lines: each gives one market a price for one period.
+		Description: `An agreement has a ceiling, and lines: each line sets the price in one market for one period.
 
    tallyvault agreement set --payer grant --provider sola --market energy --from 2026-11-01 \
       --until 2027-10-31 --price 0.12/kWh --ceiling 50000.00 --key ann.key --post
 
-In an amendment, all that you leave out stays. --from with --price begins a new line, or changes
+In an amendment, omitted terms stay unchanged. --from with --price begins a new line, or changes
 the one that begins then. --from alone moves a start, and --until alone the end. Once the
-agreement is in use, no time up to now can get a lower price. There "now" is the end of the
-time for signatures: in 10 minutes with --submit, else in an hour, or after --valid-for.
+agreement is in use, you cannot lower the price for any time up to now. Here "now" means the
+signing deadline: 10 minutes ahead with --submit, otherwise an hour, or the value of --valid-for.
 
    tallyvault agreement set --payer grant --provider sola --ceiling 80000.00 --key ann.key --post
    tallyvault agreement set --payer grant --provider sola --until now --key ann.key --post
 
 SHEET is a CSV or xlsx file with one row for each line. Its rows replace all lines of their pair.
-Flags fill empty cells. With a public key file and an account, it also registers the company.
-Its key can withdraw money, unless you give --gateway.
-All rows are checked first. Rows that change nothing are left out, so you can give it again.
+Flags fill empty cells. With a public key file and an account, it also registers the company. Its
+key can withdraw money, unless you pass --gateway. All rows are checked first. Rows that change
+nothing are skipped, so you can submit the same sheet again.
 
    tallyvault agreement set agreements.csv --meters meters.csv --key ann.key --post
 
    agreements.csv:
-      payer,provider,market,from,until,price,ceiling,document,key file,account
-      grant,sola,energy,2026-11-01,2027-10-31,0.12/kWh,50000.00,sola.pdf,sola.json,"Sola Ltd, IBAN"
+      payer,provider,market,from,until,price,ceiling
+      grant,sola,energy,2026-11-01,2027-10-31,0.12/kWh,50000.00
 
-Days are in UTC unless you give --tz. The day in "until" is included.` + signing.ThresholdHelp,
+Optional columns are "document" (sola.pdf), "key file" (sola.json) and "account" (holder and IBAN).
+Days are in UTC unless you pass --tz. The day in "until" is included.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			shell.RowsFlag(), importer.DecimalFlag(),
 			&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
@@ -54,7 +55,7 @@ Days are in UTC unless you give --tz. The day in "until" is included.` + signing
 			&cli.StringFlag{Name: "from", Usage: "first `DAY` of the line, or a month, a time or now"},
 			&cli.StringFlag{Name: "until", Usage: "last `DAY` of the line, or a month, a time, now or none"},
 			&cli.StringFlag{Name: "price", Usage: "`AMOUNT` for one unit of the market, or such as 0.12/kWh; market for the market's price"},
-			&cli.StringFlag{Name: "ceiling", Usage: "the most that the payer pays in all lines together: an `AMOUNT`, or none"},
+			&cli.StringFlag{Name: "ceiling", Usage: "maximum total that the payer pays across all lines: an `AMOUNT`, or none"},
 			&cli.StringFlag{Name: "document", Usage: "`FILE` of the contract, its SHA-256, or none; only the hash is sent"},
 			&cli.BoolFlag{Name: "remove-line", Usage: "remove the line that begins at --from"},
 			&cli.StringFlag{Name: "tz", Usage: "time `ZONE` of days and times, such as Africa/Nairobi or +03:00 (default: UTC)"},
@@ -82,7 +83,7 @@ func checkSetFlags(c *cli.Context) error {
 	case c.Bool("gateway"):
 		return shell.Usage("--gateway is for the key files of a sheet")
 	case !slices.ContainsFunc([]string{"from", "until", "price", "ceiling", "document"}, c.IsSet):
-		return shell.Usage("give a sheet, or --payer and --provider with the terms: --from, --until, --price, --ceiling or --document")
+		return shell.Usage("pass a sheet, or --payer and --provider with the terms: --from, --until, --price, --ceiling or --document")
 	}
 	return shell.RequireFlags(c, "payer", "provider")
 }

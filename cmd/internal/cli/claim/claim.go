@@ -25,9 +25,10 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "claim",
 		Usage: "submit, verify, pay and prove the results of a month",
-		Description: `A claim is the readings of one payer and one provider that were measured in one month. Its name
-is like grant/sola/2026-11. The company submits it, the verifier fills in its sheet and signs, the
-company may contest, the admins decide and pay, and anybody can check its proof.
+		Description: `A claim covers the readings of one payer and one provider that were measured in one month. Its
+name has the form grant/sola/2026-11. The company submits it, and the verifier fills in its sheet
+and signs. The company may contest the verdict, the admins decide and pay, and anybody can
+verify the proof.
 
    tallyvault claim list`,
 		Subcommands: []*cli.Command{
@@ -82,7 +83,7 @@ func monthFlag() cli.Flag {
 // needsClaims checks that the command line names claims or a month.
 func needsClaims(c *cli.Context) error {
 	if c.Args().Present() == c.IsSet("month") {
-		return shell.Usage("name claims such as grant/sola/2026-11, or give --month, but not both")
+		return shell.Usage("name claims such as grant/sola/2026-11, or pass --month, but not both")
 	}
 	return checkNames(c)
 }
@@ -109,7 +110,7 @@ func (r *run) mostRows() int { return shell.MostRows(r.c, math.MaxInt) }
 // signerFlags are the flags of a verb that signs with one key.
 func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
 	check := &cli.BoolFlag{Name: "check", Usage: "only check the file, and show what would be signed"}
-	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), shell.RowsFlag(), signing.ValidForFlag(), check)
+	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), shell.RowsFlag(), signing.ValidForFlag(), check, shell.TypedJSONFlag())
 	return append(own, shell.ClusterFlags()...)
 }
 
@@ -123,7 +124,11 @@ func (r *run) send(s signing.Sequence) error {
 	s.Summary, s.Quiet = true, true
 	s.Repeatable = true
 	s.Resume = func(int) string { return again }
+	r.recordSent(&s)
 	err := s.Run(r.c)
+	if err == nil && signing.ModeOf(r.c).Check {
+		return shell.PrintIfJSON(r.c, r.sent)
+	}
 	if err == nil && len(s.Commands) > 1 && signing.ModeOf(r.c).Sends() {
 		r.say("Sent %s. The node is adding them up.\n", count(len(s.Commands), "command"))
 	}
@@ -135,6 +140,10 @@ func (r *run) report(names ...claim.Name) ([]api.Claim, error) {
 	claims, err := readEach(r, names, r.claim)
 	if err != nil {
 		return nil, err
+	}
+	if r.c.Bool("json") {
+		r.sent.Claims = claims
+		return claims, shell.PrintJSON(r.c, r.sent)
 	}
 	for i, c := range claims {
 		if err := r.printStage(names[i], c); err != nil {
@@ -156,4 +165,17 @@ func (r *run) printStage(n claim.Name, c api.Claim) error {
 		}
 	}
 	return err
+}
+
+// recordSent makes a sequence add its accepted commands to the result of the run.
+func (r *run) recordSent(s *signing.Sequence) {
+	r.sent = sentClaims{Commands: len(s.Commands), Accepted: []string{}}
+	next := s.Accepted
+	s.Accepted = func(i int, o api.Outcome) error {
+		r.sent.Accepted = append(r.sent.Accepted, o.ID)
+		if next == nil {
+			return nil
+		}
+		return next(i, o)
+	}
 }

@@ -18,15 +18,15 @@ import (
 // fileFlags describe a company's file: those of the importer, and the decisions that only a claim needs.
 func fileFlags() []cli.Flag {
 	return append(importer.FormatFlags(),
-		&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
+		&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
 		&cli.StringSliceFlag{Name: "add-column", Usage: "`COLUMN` of a sheet whose values are added to those of --value-column, such as a second tariff; repeatable"},
-		&cli.StringFlag{Name: "factor-column", Usage: "column of a sheet that multiplies the values of its row, such as the ratio of a current transformer"},
+		&cli.StringFlag{Name: "factor-column", Usage: "`COLUMN` of a sheet that multiplies the values of its row, such as the ratio of a current transformer"},
 		&cli.StringSliceFlag{Name: "count-status", Usage: "`WORD` of a status with which a row is claimed, such as estimated; repeatable"},
-		&cli.StringSliceFlag{Name: "skip-status", Usage: "`WORD` of a status with which a row is left out, such as faulty; repeatable"},
+		&cli.StringSliceFlag{Name: "skip-status", Usage: "`WORD` of a status with which a row is skipped, such as faulty; repeatable"},
 		&cli.StringSliceFlag{Name: "channel", Usage: "`NAME` of the channel that is claimed if a meter has several, such as import, e1 or a tariff; repeat it for their sum"},
-		&cli.StringFlag{Name: "other-months", Usage: "skip leaves out the values of other months"},
-		&cli.StringFlag{Name: "unusable-rows", Usage: "skip leaves out the rows of an export that cannot be used"},
-		&cli.StringFlag{Name: "count-from", Usage: "file or cluster: the start of a series of counters, if its first reading and the cluster's register leave a doubt"},
+		importer.SettingFlag("other-months", "`ACTION` for the values of other months"),
+		importer.SettingFlag("unusable-rows", "`ACTION` for the unusable rows of an export"),
+		importer.SettingFlag("count-from", "`SOURCE` of a counter's starting value, if its first reading and the cluster's register leave that ambiguous"),
 		importer.SaveFormatFlag(),
 	)
 }

@@ -26,7 +26,8 @@ func contestCommand() *cli.Command {
 a row, or write a number or a percentage of them. It costs nothing, and is possible as long as the
 money of the claim is held.
 
-   tallyvault claim contest struck.xlsx --note "photos sent on 14 December" --key sola.key`,
+   tallyvault claim contest struck.xlsx --key sola.key \
+      --note "photos sent on 14 December"`,
 		Flags: signerFlags("the provider", noteFlag("the admins"), importer.DecimalFlag()), Before: shell.Needs("key", "genesis"),
 		Action: connected(contest),
 	}
@@ -81,14 +82,15 @@ func (r *run) addDisputes(a *fund.Answers) error {
 
 func decideCommand() *cli.Command {
 	return &cli.Command{
-		Name: "decide", Usage: "create the commands that decide the disputes in a sheet", ArgsUsage: "FILE",
+		Name: "decide", Usage: "decide the disputes in a sheet", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet", written after the contest. In the column Upheld, write all, none,
 or the number or percentage of the disputed units about which the opener is right. Contested units
 then count, and are paid with the claim. Units that the fund or a verifier disputes are refunded.
 Every signer sees the opener's note.
 A decision waits while a later month of the meter has only some of its votes.
 
-   tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
+   tallyvault claim decide decisions.xlsx --key ann.key --post \
+      --note "second visit on 20 December"` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), importer.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connectedToAll(decide),
 	}

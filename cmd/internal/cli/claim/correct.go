@@ -23,15 +23,16 @@ import (
 
 func correctCommand() *cli.Command {
 	return &cli.Command{
-		Name: "correct", Usage: "take back units of a claim whose money is released or paid", ArgsUsage: "FILE",
+		Name: "correct", Usage: "claw back units of a claim that is released or paid", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet". Lower Eligible to the units that count in the end. The company
 owes their price, with the fee, and is paid nothing until later income or a repayment covers it.
-The ceiling has that room again. Each signer compares the rows with the cosigned receipts.
+That amount is available under the ceiling again. Each signer compares the rows with the cosigned receipts.
 
-   tallyvault claim correct visits.xlsx --note "second visit on 3 March" --key ann.key --post
+   tallyvault claim correct visits.xlsx --key ann.key --post \
+      --note "second visit on 3 March"
 
 For money that is still held, it prints the dispute instead. The exit status is 1 until that
-is decided. The same sheet takes nothing a second time. It needs rules 3, and waits for the
+is decided. Repeating a sheet claws back nothing more. It needs protocol version 3, and waits for the
 admins' delay.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), importer.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connectedToAll(correct),
@@ -55,7 +56,7 @@ func correct(r *run) error {
 		return err
 	}
 	if len(plan.Payloads)+len(plan.Left) == 0 {
-		r.say("This sheet takes nothing more back, so there is nothing to sign. To correct a row, lower its Eligible.\n")
+		r.say("This sheet claws back nothing more, so there is nothing to sign. To correct a row, lower its Eligible.\n")
 		return nil
 	}
 	err = signing.RunSeveral(r.c, "correct", len(plan.Payloads), func(i int, h fsm.ThresholdHeader) any {

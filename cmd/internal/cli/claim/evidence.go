@@ -117,7 +117,7 @@ func (r *run) tooFewSeals(got, needed int, failed client.NodeErrors) error {
 		cause += fmt.Sprintf(" (%v)", failed)
 	}
 	if r.c.IsSet("api") && len(r.c.StringSlice("api")) < needed {
-		return fmt.Errorf("%s. Leave out --api, or give it for each node", cause)
+		return fmt.Errorf("%s. Omit --api, or pass it for each node", cause)
 	}
 	return fmt.Errorf("%s. Write it again when more nodes run this release and can be reached", cause)
 }

@@ -21,13 +21,13 @@ import (
 
 func listCommand() *cli.Command {
 	return &cli.Command{
-		Name: "list", Usage: "list the results by month of delivery, for each company and in all",
+		Name: "list", Usage: "list claims by month of delivery, with totals",
 		Description: `Statements and exports show money in the month in which it moved. This list shows it in the month
 of the delivery. OWED is the accepted amount, less refunds and corrections. DAYS is the time from
-the claim to its last decision. RECOVERED is the part of CORRECTED that the payer has got back.
+the claim to its last decision. RECOVERED is the part of CORRECTED that the payer has recovered.
 
 With --from or --until, the list ends with the totals of that period: the net units of each market,
-and the money. --json then prints an object with the members claims and totals.
+and the money. --json then prints an object with the fields claims and totals.
 
    tallyvault claim list
    tallyvault claim list --from 2026-10 --until 2026-12
@@ -80,7 +80,7 @@ func checkPeriod(c *cli.Context) error {
 			return shell.Usage("--%s: %v", flag, err)
 		}
 		if c.IsSet("month") {
-			return shell.Usage("give --month or --%s, but not both", flag)
+			return shell.Usage("pass --month or --%s, but not both", flag)
 		}
 	}
 	if p := periodOf(c); !p.has(p.From) {
@@ -109,15 +109,15 @@ func list(r *run) error {
 	case r.c.IsSet("out"):
 		return r.write(r.results(l))
 	case len(l.Claims) == 0 && l.period != (period{}):
-		return shell.Print(r.c, output, "This period has no claim, as far as your key may read. Without --from and --until, you see the other months.\n")
+		return shell.PrintProse(r.c, output, "This period has no claim, as far as your key may read. Without --from and --until, you see the other months.\n")
 	case len(l.Claims) == 0:
-		return shell.Print(r.c, output, "There is no claim that your key may read.\n")
+		return shell.PrintProse(r.c, output, "There is no claim that your key may read.\n")
 	}
-	text := r.overview(l.Claims) + "Amounts are in " + r.money.Symbol + ".\n"
+	text := r.overview(l.Claims).Fit(shell.OutputWidth(r.c)) + "Amounts are in " + r.money.Symbol + ".\n"
 	if l.period != (period{}) {
 		text += "\n" + r.totals(l)
 	}
-	return shell.Print(r.c, output, text)
+	return shell.PrintProse(r.c, output, text)
 }
 
 // listing reads the claims that the flags select.
@@ -153,7 +153,7 @@ func (r *run) listing() (l listing, err error) {
 }
 
 // overview writes a line for each claim, and the sums of each month and of all.
-func (r *run) overview(claims []api.Claim) string {
+func (r *run) overview(claims []api.Claim) words.Table {
 	rows := [][]string{{
 		"CLAIM", "CLAIMED", "STRUCK", "BEYOND", "CONTESTED", "ACCEPTED", "REFUNDED", "CORRECTED", "OWED", "HELD", "PAID", "DAYS", "STAGE", "RECOVERED",
 	}}
@@ -184,13 +184,30 @@ func (r *run) overview(claims []api.Claim) string {
 	if all.Recovered == "" { // likewise, and an older node does not state it
 		dropColumn(rows, "RECOVERED")
 	}
-	var numbers []int
-	for column, title := range rows[0] {
+	return overviewTable(rows[0], rows[1:], r.money.Number("0"))
+}
+
+// overviewTable lets a narrow terminal hide the columns that have only zeros, and then the details that claim show has too.
+// CLAIMED, OWED and PAID always stay.
+func overviewTable(header []string, rows [][]string, zero string) words.Table {
+	t := words.Table{Header: header, Rows: rows}
+	for column, title := range header {
 		if title != "CLAIM" && title != "STAGE" {
-			numbers = append(numbers, column)
+			t.Right = append(t.Right, column)
 		}
 	}
-	return words.Columns(rows, numbers...)
+	var details []string
+	for _, title := range []string{"DAYS", "ACCEPTED", "HELD", "BEYOND", "RECOVERED", "REFUNDED", "STRUCK", "CORRECTED", "CONTESTED"} {
+		switch column := slices.Index(header, title); {
+		case column < 0:
+		case slices.ContainsFunc(rows, func(row []string) bool { return row[column] != zero }):
+			details = append(details, title)
+		default:
+			t.Optional = append(t.Optional, title)
+		}
+	}
+	t.Optional = append(t.Optional, details...)
+	return t
 }
 
 func dropColumn(rows [][]string, title string) {
@@ -209,8 +226,9 @@ func (r *run) totals(l listing) string {
 	for _, line := range l.Totals.Lines() {
 		rows = append(rows, []string{"  " + line.Reason, "", r.money.Amount(line.Amount)})
 	}
+	totals := words.Table{Rows: rows, Right: []int{1, 2}}
 	var b strings.Builder
-	fmt.Fprintf(&b, "Totals of %s %s:\n%s", count(len(l.Claims), "claim"), l.period, words.Columns(rows, 1, 2))
+	fmt.Fprintf(&b, "Totals of %s %s:\n%s", count(len(l.Claims), "claim"), l.period, totals.Fit(shell.OutputWidth(r.c)))
 	if l.Totals.Undecided > 0 {
 		fmt.Fprintf(&b, "The totals will change: a verdict or a decision is missing in %s.\n", count(l.Totals.Undecided, "claim"))
 	}

@@ -24,9 +24,9 @@ func payCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(), clitreasury.NotAtBankFlag(),
 		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest once 1 is recorded"},
 		&cli.StringFlag{Name: "share", Usage: "pay only this `PERCENT` of the payable money, such as 90, and retain the rest for the next --part"},
-		&cli.StringFlag{Name: "format", Usage: "`FORMAT` sepa, for a file that the bank takes (default: a list, xlsx or CSV by the name in --out)"})...)
+		shell.ChoiceFlag(cli.StringFlag{Name: "format", Usage: "`FORMAT` of a payment file for the bank", DefaultText: "a list, as xlsx or CSV according to --out"}, "sepa"))...)
 	return &cli.Command{
-		Name: "pay", Usage: "record the bank transfers for claims, and write their list", ArgsUsage: "[CLAIM...]",
+		Name: "pay", Usage: "pay claims and write the list of bank transfers", ArgsUsage: "[CLAIM...]",
 		Description: `Pays the released money of each claim to the registered account of its company. The reference
 follows from the claim's name, so the cluster refuses a second payment. One admin posts the
 command and the others approve it. Then write the list, and make each transfer once.
@@ -36,16 +36,16 @@ command and the others approve it. Then write the list, and make each transfer o
    tallyvault claim pay --month 2026-11 --out transfers.csv
 
 To retain a tenth, pay with --share 90, and later with --part 2. Each part follows the highest
-recorded one, also after a transfer that was recalled or came back. "claim show" names it.
-Give the list the same --share or --part: without them, a rest makes the exit status 1.
+recorded one, also after a transfer that was recalled or came back. "claim show" reports it.
+Pass the same --share or --part for the list: without them, a remainder causes exit status 1.
 
-If all keys are at hand, give --key for each, --submit and --out. A claim that is still open is left
-out, and the exit status is 1. So is one whose money a waiting debit or correction takes, or
-whose account is being replaced.
+If all keys are at hand, pass --key for each, --submit and --out. The command skips a claim and
+exits with status 1 if the claim is still open, if a waiting debit or correction takes its money,
+or if its account is being replaced.
 
-A transfer is in one document. In euros, write the SEPA file first: the list then has only the
+Each transfer appears in only one document. In euros, write the SEPA file first: the list then has only the
 other transfers. The file has the claims that you name. With --month it has those of the newest
-command, and the other files are named. This computer remembers its own files and lists only.`,
+command, and the other files are listed. This computer remembers its own files and lists only.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(checkPayFlags, "genesis"),
 		Action: connectedToAll(pay),
@@ -58,9 +58,9 @@ func checkPayFlags(c *cli.Context) error {
 	}
 	switch mode := signing.ModeOf(c); {
 	case c.IsSet("format") && c.String("format") != "sepa":
-		return shell.Usage("--format %q: want sepa, or leave it out for a list", c.String("format"))
+		return shell.Usage("--format %q: want sepa, or omit it for a list", c.String("format"))
 	case mode.Post == c.IsSet("out") && !mode.Check:
-		return shell.Usage("give --post to propose the transfers, or --out FILE for their list, with --submit if all keys are at hand")
+		return shell.Usage("pass --post to propose the transfers, or --out FILE for their list, with --submit if all keys are at hand")
 	}
 	return needsClaims(c)
 }
@@ -207,7 +207,7 @@ func (p *paying) withoutPosted(due []fsm.PayoutRow) []fsm.PayoutRow {
 		if len(rest) < before {
 			next := "signs with: tallyvault command approve " + phrase.Quote(posted.Identity().String()[:12])
 			if shell.InPage(p.c) {
-				next = "approves that on her page Now."
+				next = "approves that on their page Now."
 			}
 			p.say("Posted before: %s. The next admin %s\n", count(before-len(rest), "transfer"), next)
 		}

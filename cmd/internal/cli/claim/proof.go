@@ -23,23 +23,24 @@ import (
 
 func proofCommand() *cli.Command {
 	return &cli.Command{
-		Name: "proof", Usage: "write the proof of a claim, or a report with those of a period", ArgsUsage: "[CLAIM]",
+		Name: "proof", Usage: "write the proof of a claim, or a report for a period", ArgsUsage: "[CLAIM]",
 		Description: `For a claim, writes NAME.html, which checks itself in a browser without a network, and NAME.json for
-"receipt verify". Both lead from the signed readings to the bank reference. They show the ids and
+"receipt verify". Both lead from the signed readings to the bank reference. They show the IDs and
 values of all meters, the notes of disputes and the company's bank account, and no customer's name.
 The nodes seal that no receipt is missing. If too few do, the proof is written with a warning.
 
-   tallyvault claim proof grant/sola/2026-11 --sample sola-sample.json --out sola-2026-11
+   tallyvault claim proof grant/sola/2026-11 --sample sola-sample.json \
+      --out sola-2026-11
    tallyvault receipt verify sola-2026-11.json --genesis genesis.json
 
 For a period, NAME is a folder. It gets the proof of each claim, and index.html with the totals of
-each company and month. A claim without a verdict is named there, and the exit status is 1.
+each company and month. A claim without a verdict is listed there, and the command exits with status 1.
 
    tallyvault claim proof --from 2026-10 --until 2026-12 --out report
    tallyvault receipt verify report --genesis genesis.json`,
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "out", Usage: "`NAME` of the two files, without an ending, or of a report's folder"},
-			sampleFlag("the proof includes it"), shell.KeyFlag("an admin, an auditor or the provider"),
+			&cli.StringFlag{Name: "out", Usage: "`NAME` of the two files, without an extension, or of a report's folder"},
+			sampleFlag("the proof includes it"), shell.KeyFlag("an admin, an auditor or the provider"), shell.TypedJSONFlag(),
 		}, selectionFlags(), shell.ClusterFlags()),
 		Before: shell.NeedsAnd(needsClaimOrPeriod, "out", "genesis"),
 		Action: connectedToAll(func(r *run) error {
@@ -55,11 +56,11 @@ func needsClaimOrPeriod(c *cli.Context) error {
 	hasPeriod := slices.ContainsFunc([]string{"month", "from", "until"}, c.IsSet)
 	switch {
 	case c.Args().Present() == hasPeriod:
-		return shell.Usage("name a claim such as grant/sola/2026-11, or give a period with --from and --until, but not both")
+		return shell.Usage("name a claim such as grant/sola/2026-11, or pass a period with --from and --until, but not both")
 	case hasPeriod:
 		return checkPeriod(c)
 	case c.IsSet("payer") || c.IsSet("provider"):
-		return shell.Usage("--payer and --provider select the claims of a period: leave them out for one claim")
+		return shell.Usage("--payer and --provider select the claims of a period: omit them for one claim")
 	}
 	return checkNames(c)
 }
@@ -90,7 +91,7 @@ func writeProof(r *run) error {
 	}
 	r.sayHowToCheck(name+".json", p.verifier)
 	r.warnOf(p)
-	return nil
+	return shell.PrintIfJSON(r.c, writtenProof{File: name + ".json", Page: name + ".html", Stage: c.Stage, Report: p.report})
 }
 
 func (r *run) warnOf(p proven) {
@@ -199,7 +200,7 @@ func replacedProof(in userfiles.Store, path string, c api.Claim) ([]byte, error)
 	old, err := userfiles.Read(in, path, claimproof.MaxFile)
 	old = proofIn(old)
 	if err == nil && !bytes.HasPrefix(old, fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
-		return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")
+		return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Choose another name with --out.")
 	}
 	return old, nil
 }

@@ -48,7 +48,7 @@ func writeReport(r *run) error {
 		return err
 	}
 	if len(heading.LeftOut) > 0 {
-		err := fmt.Errorf("the report leaves out %s without a verdict, and says so:\n%s", count(len(heading.LeftOut), "claim"), listed(heading.LeftOut))
+		err := fmt.Errorf("the report omits %s without a verdict, and says so:\n%s", count(len(heading.LeftOut), "claim"), listed(heading.LeftOut))
 		return shell.WithAdvice(err, "Write it again after the verdicts.")
 	}
 	return nil
@@ -71,7 +71,7 @@ func (r *run) reportTitle(claims []api.Claim) string {
 
 func (r *run) saveReport(dir string, heading claimreport.Heading, claims []api.Claim, samples []*claim.Sample) error {
 	if err := checkFolder(r.files(), dir, claims); err != nil {
-		return shell.WithAdvice(err, "Give another folder with --out.")
+		return shell.WithAdvice(err, "Choose another folder with --out.")
 	}
 	proofs, verifier, err := r.saveProofs(dir, claims, samples)
 	if err != nil {
@@ -92,7 +92,7 @@ func (r *run) saveReport(dir string, heading claimreport.Heading, claims []api.C
 	}
 	r.say("Wrote %s, beside the proofs of %s.\n", path, report.Summary(r.money))
 	r.sayHowToCheck(dir, verifier)
-	return nil
+	return shell.PrintIfJSON(r.c, writtenReport{Dir: dir, Page: path, WithoutVerdict: append([]string{}, heading.LeftOut...), Report: report})
 }
 
 // saveProofs writes one proof after the other, since each can be large. It also returns the newest verifier.

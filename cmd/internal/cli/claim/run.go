@@ -26,6 +26,8 @@ type run struct {
 	// money is read beside the verb's first reads, and is known when any of them has returned.
 	money      phrase.Money
 	awaitMoney func() error
+
+	sent sentClaims // filled by [run.send]
 }
 
 func connected(work func(*run) error) cli.ActionFunc {
@@ -100,7 +102,7 @@ func (r *run) signer(role, task string, reads ...func() error) (principal string
 		key, err := fetch(r, func(ctx context.Context) (api.Key, error) { return shell.KeyOwner(ctx, r.c, r.node) })
 		if err == nil && key.Role != role {
 			err = fmt.Errorf("this is the key of %s %s, and only the %s %s", key.Role, key.Principal, role, task)
-			return shell.WithAdvice(err, "Give that key with --key. Nothing was signed.")
+			return shell.WithAdvice(err, "Pass that key with --key. Nothing was signed.")
 		}
 		principal = key.Principal
 		return err

@@ -22,31 +22,35 @@ import (
 
 func sampleCommand() *cli.Command {
 	return &cli.Command{
-		Name: "sample", Usage: "draw the meters to visit, so that nobody can steer the choice", ArgsUsage: "[CLAIM|FILE|FOLDER]",
+		Name: "sample", Usage: "draw a verifiably random sample of meters to visit", ArgsUsage: "[CLAIM|FILE|FOLDER]",
 		Description: `The verifier requests a sample for each claim and market of a month, and sends the folder to the
-fund. Rows of zero take no part. The lists of customers stay on her computer, for "claim sheet":
+fund. Rows of zero are excluded. The customer lists stay on the verifier's computer, for
+"claim sheet":
 
-   tallyvault claim sample --month 2026-11 --count 20 --visits sola.xlsx --out samples
+   tallyvault claim sample --month 2026-11 --count 20 --visits sola.xlsx \
+      --out samples
 
-The fund adds random numbers with the payer's key, and sends the folder back. Then the verifier
-runs the same command with her key, which reveals her secrets and prints the meters:
+The fund answers by adding random numbers with the payer's key, and sends the folder back. The
+verifier then runs the same command with their own key, which reveals their secrets and prints
+the drawn meters:
 
    tallyvault claim sample samples --key grant.key
 
-The sample of a single claim is one file, which takes the same steps:
+The sample of a single claim is one file, which goes through the same steps:
 
-   tallyvault claim sample grant/sola/2026-11 --count 30 --out sola-sample.json --key vera.key
+   tallyvault claim sample grant/sola/2026-11 --count 30 \
+      --out sola-sample.json --key vera.key
 
-Anybody can draw a complete sample again, without a key or a network. The payer's computer keeps her
-answers, and she answers once for the same readings. Another request with one of their meters needs
---redraw, and the proof says so.`,
+Anybody can reproduce the draw of a complete sample, without a key or a network. The payer's
+computer records its answers, and answers only once for the same readings. Another request
+with one of their meters needs --redraw, and the proof reports that.`,
 		Flags: append([]cli.Flag{
 			&cli.IntFlag{Name: "count", Usage: "`NUMBER` of meters to draw for each request"}, monthFlag(),
 			&cli.StringFlag{Name: "market", Usage: "draw only from the rows of this `MARKET`"},
 			&cli.BoolFlag{Name: "all-rows", Usage: "draw from rows of zero too; a payer with an older release needs that"},
 			&cli.StringSliceFlag{Name: "visits", KeepSpace: true, Usage: "xlsx or CSV `FILE` with a company's customers, one row for each claimed meter; repeatable"},
 			shell.OutFlag("the request, or the folder of a month"), shell.KeyFlag("the verifier or the payer"),
-			&cli.BoolFlag{Name: "redraw", Usage: "allow another draw for meters that took part in one"},
+			&cli.BoolFlag{Name: "redraw", Usage: "allow another draw for meters that took part in one"}, shell.TypedJSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkSample),
 		Action: sample,
@@ -57,7 +61,7 @@ func checkSample(c *cli.Context) error {
 	_, err := claim.ParseName(c.Args().First())
 	switch {
 	case !c.Args().Present() && !c.IsSet("month"), c.Args().Present() && shell.IsTyped(c, "month"):
-		return shell.Usage("give either --month, a claim such as grant/sola/2026-11, or the file or folder of a request")
+		return shell.Usage("pass either --month, a claim such as grant/sola/2026-11, or the file or folder of a request")
 	case err == nil || !c.Args().Present() || c.IsSet("count") || c.IsSet("out"):
 		return cmp.Or(checkNames(c), shell.RequireFlags(c, "count", "out", "key", "genesis"))
 	case c.IsSet("visits") || c.IsSet("all-rows") || shell.IsTyped(c, "market"):
@@ -69,15 +73,29 @@ func checkSample(c *cli.Context) error {
 // sample takes the next step of each sample that the key can take.
 func sample(c *cli.Context) error {
 	if c.IsSet("count") {
-		return connected(request)(c)
+		if err := connected(request)(c); err != nil || c.Args().Present() && !shell.WritesFile(c) { // a request is JSON itself
+			return err
+		}
+		return printSamplesIn(c, c.String("out"))
 	}
 	files, _, err := readSamples(shell.Files(c), c.Args().First())
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(files, func(f sampling.File) bool { return f.Secret == "" }) {
-		return eachSample(files, func(f sampling.File) error { return printDraw(c, f.Sample) })
+		if err := eachSample(files, func(f sampling.File) error { return printDraw(c, f.Sample) }); err != nil {
+			return err
+		}
+		return printSamples(c, files)
 	}
+	if err := continueSamples(c, files); err != nil {
+		return err
+	}
+	return printSamplesIn(c, c.Args().First())
+}
+
+// continueSamples takes the step that belongs to --key: the payer answers the requests, and the verifier draws.
+func continueSamples(c *cli.Context, files []sampling.File) error {
 	if err := shell.RequireFlags(c, "key"); err != nil {
 		return err
 	}
@@ -90,6 +108,9 @@ func sample(c *cli.Context) error {
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Number == "" }):
 		return connected(func(r *run) error { return r.answer(files, key) })(c)
 	case slices.ContainsFunc(files, func(f sampling.File) bool { return f.Payer.KeyID() == key.ID() }):
+		if c.Bool("json") {
+			return nil
+		}
 		return shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", c.Args().First())
 	}
 	cannotDraw := func(f sampling.File) bool { return f.Number == "" || f.Verifier.KeyID() != key.ID() }
@@ -176,5 +197,8 @@ func printDraw(c *cli.Context, s *claim.Sample) error {
 	}
 	g, _ := shell.OptionalGenesis(c) // drawOf has read it
 	shell.PrintMessage(c, "Claim %s: %s\n", s.Claim, d.Words(words.Describer{Genesis: g}))
+	if c.Bool("json") {
+		return nil // the result has the meters of all samples
+	}
 	return shell.Printf(c, "%s\n", strings.Join(d.Meters, "\n"))
 }

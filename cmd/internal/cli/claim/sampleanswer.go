@@ -91,7 +91,7 @@ func (r *run) answerOne(f sampling.File, open sampling.Rows, store sampling.Stor
 	var answered sampling.AnsweredError
 	switch f.Sample, err = store.Answer(f.Sample, key, r.c.Bool("redraw")); {
 	case errors.As(err, &answered):
-		return shell.WithAdvice(err, "Send her the first one again: %s", answered.Path)
+		return shell.WithAdvice(err, "Send the verifier the first one again: %s", answered.Path)
 	case errors.Is(err, sampling.ErrRedraw):
 		return shell.WithAdvice(err, "Ask for the result of the first one. If the new readings need their own draw, add --redraw.")
 	case err != nil:

@@ -62,7 +62,7 @@ func readSamples(in userfiles.Store, path string) (files []sampling.File, isFold
 	case errors.Is(err, sampling.ErrChanged):
 		err = shell.WithAdvice(err, "Ask its sender for the original file.")
 	case err == nil && len(files) == 0:
-		err = shell.WithAdvice(fmt.Errorf("the folder %s has no sample", path), "Give the folder that \"claim sample\" wrote.")
+		err = shell.WithAdvice(fmt.Errorf("the folder %s has no sample", path), "Pass the folder that \"claim sample\" wrote.")
 	}
 	return files, isFolder, err
 }
@@ -83,7 +83,7 @@ func samplesOf(in userfiles.Store, path string, claims []string) ([]sampling.Fil
 	default:
 		err = fmt.Errorf("%s: it is of another claim, %s", path, first)
 	}
-	return nil, shell.WithAdvice(err, "Give the right one with --sample, or leave it out.")
+	return nil, shell.WithAdvice(err, "Pass the right one with --sample, or omit the flag.")
 }
 
 // samples returns those of --sample for some claims, and their meters as CLAIM/METER.

@@ -153,7 +153,7 @@ func (r *run) hasRequest(path string, s *claim.Sample) bool {
 func (r *run) writeFolder(drafts []draft) error {
 	folder := r.c.String("out")
 	if err := r.files().MkdirAll(folder); err != nil {
-		return shell.WithAdvice(err, "With --month, give a folder as --out.")
+		return shell.WithAdvice(err, "With --month, pass a folder as --out.")
 	}
 	present, err := sampling.ReadFolder(r.files(), folder)
 	if err != nil {

@@ -2,6 +2,7 @@ package claim
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,7 +18,7 @@ const maxSheet = 64 << 20 // bytes
 
 func sheetCommand() *cli.Command {
 	return &cli.Command{
-		Name: "sheet", Usage: "write the rows of claims as a sheet, to verify, contest or decide them", ArgsUsage: "[CLAIM...]",
+		Name: "sheet", Usage: "export claims as a sheet to verify, contest or decide", ArgsUsage: "[CLAIM...]",
 		Description: `Writes one row for each meter, as xlsx or CSV. Sort and filter it, and add any columns: they are
 never sent. Leave Claim, Meter, Unit and Claimed as they are, and fill in your own columns:
 
@@ -26,16 +27,17 @@ never sent. Leave Claim, Meter, Unit and Claimed as they are, and fill in your o
    the admins     Upheld, for "claim decide"
 
 The column Before says that a row was sent again, or that its meter was struck out, refunded or
-corrected in another month. A house begins with Eligible 0 if it was taken back, or struck out as
+corrected in another month. A house begins with Eligible 0 if it was clawed back, or struck out as
 duplicate, ineligible or sample.
 
 With --sample, the sheet has the column Visit. On the computer that requested the sample, it also
 has the lists of customers, and the column "Looks like" names houses with equal cells.
 
    tallyvault claim sheet --month 2026-11 --out check.xlsx
-   tallyvault claim sheet grant/sola/2026-11 --sample samples --out check.csv`,
-		Flags:  append([]cli.Flag{monthFlag(), sampleFlag("its meters are marked"), shell.OutFlag("the sheet"), shell.ReaderKeyFlag()}, shell.ClusterFlags()...),
-		Before: shell.NeedsAnd(needsClaims, "out"),
+   tallyvault claim sheet grant/sola/2026-11 --sample samples \
+      --out check.csv`,
+		Flags:  append([]cli.Flag{monthFlag(), sampleFlag("its meters are marked"), shell.OutFlag("the sheet"), shell.ReaderKeyFlag(), shell.TypedJSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(func(c *cli.Context) error { return cmp.Or(needsClaims(c), checkSheetOutput(c)) }, "out"),
 		Action: connected(writeSheet),
 	}
 }
@@ -67,7 +69,15 @@ func writeSheet(r *run) error {
 		}
 	}
 	r.say("%s of %s.\n", count(len(s.Rows)-1, "row"), count(len(names), "claim"))
-	return r.write(s)
+	return r.writeSheetOf(s, names...)
+}
+
+// writeSheetOf writes the sheet of some claims, and prints the JSON result.
+func (r *run) writeSheetOf(s table.Sheet, names ...claim.Name) error {
+	if err := r.write(s); err != nil {
+		return err
+	}
+	return shell.PrintIfJSON(r.c, writtenSheet{File: r.c.String("out"), Rows: len(s.Rows) - 1, Claims: words.Each(names, claim.Name.String)})
 }
 
 func (r *run) write(s table.Sheet) error {
@@ -95,7 +105,7 @@ func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 		r.say("%s\n", sheet.Hidden)
 	}
 	if len(sheet.Unread) > 0 {
-		r.say("Not read: the sheets %.40q, which lack the titles.\n", sheet.Unread)
+		r.say("Not read: the sheets %.40q, which lack the headers.\n", sheet.Unread)
 	}
 	return sheet, err
 }

@@ -14,7 +14,7 @@ import (
 
 func showCommand() *cli.Command {
 	return &cli.Command{
-		Name: "show", Usage: "show what became of a claim, and who must act", ArgsUsage: "CLAIM",
+		Name: "show", Usage: "show the state of a claim, and who must act", ArgsUsage: "CLAIM",
 		Description: `"claim sheet" writes the same figures for each meter.
 
    tallyvault claim show grant/sola/2026-11`,

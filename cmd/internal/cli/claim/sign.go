@@ -23,7 +23,7 @@ import (
 func signCommand() *cli.Command {
 	return &cli.Command{
 		Name: "sign", Usage: "sign the verifier's verdicts in a sheet", ArgsUsage: "FILE",
-		Description: `FILE comes from "claim sheet". To strike units out, lower Eligible and give a Reason:
+		Description: `FILE comes from "claim sheet". To strike units out, lower Eligible and enter a Reason:
 ` + fund.Reasons + `.
 Eligible is a number, a percentage of Claimed, or a tick for all. Further decimals are rounded down.
 The reason resubmit rejects the row instead, so that the company sends it again.
@@ -32,7 +32,7 @@ signed in order. A row that is returned gets no vote: the others are signed, and
 
 The column Visit of a drawn row takes pass, or a reason. That strikes the whole row out, unless you
 lower Eligible. --deduct takes the failed share of the drawn units off the market's other rows,
-rounded down. Houses are struck whole, in the order of the draw. Units that the company took back
+rounded down. Houses are struck whole, in the order of the draw. Units that the company withdrew
 from a drawn row count as failed.
 
    tallyvault claim sign check.xlsx --key vera.key
@@ -211,6 +211,6 @@ func (r *run) mend(differences []fund.Difference, after fund.Answers) error {
 		return fmt.Errorf("%s are settled otherwise than you signed; requesting their settlements: %w", count(len(differences), "row"), err)
 	}
 	lines := words.Each(differences, func(d fund.Difference) string { return d.Describe(settlements) })
-	return fmt.Errorf("a decision or another oracle's verdict has changed the result of %s. The money is still held, and these disputes mend it:\n  %s",
+	return fmt.Errorf("a decision or another oracle's verdict has changed the result of %s. The money is still held, and these disputes correct it:\n  %s",
 		count(len(lines), "row"), strings.Join(lines, "\n  "))
 }

@@ -34,9 +34,9 @@ func submitCommand() *cli.Command {
 
 A sheet (xlsx or CSV) has the column Meter, and in each row one of these values:
 
-   Delivered (kWh)   the units of the month, or of the day in the column Date
-   Register (kWh)    the meter's counter at the end of the month, or of that day
-   Connections       1 for a house that is connected now, with its own meter id
+   Delivered (kWh)   the units of the month, or of the day in column Date
+   Register (kWh)    the counter at the end of the month, or of that day
+   Connections       1 for a connected house, which has its own meter ID
 
 Start and end readings, a month, a unit, a status and totals are read and checked. --add-column
 adds the energy of a further tariff, and --factor-column multiplies it. Other columns,
@@ -48,12 +48,13 @@ An export has hourly or daily values or counters, in any form that energy import
 the same flags. Its days and its month are those of its own clocks, or of --tz.
 
 On a terminal you confirm the layout of your file once. In a script, --save-format does so,
-and a question stops the command and names its flags.
+and a question stops the command and lists the flags that answer it.
 
    tallyvault claim submit november.xlsx --month 2026-11 --key sola.key
-   tallyvault claim submit hours.csv --month 2026-11 --skip-status faulty --save-format sola --key sola.key
+   tallyvault claim submit hours.csv --month 2026-11 --skip-status faulty \
+      --save-format sola --key sola.key
 
-You can give a corrected file until the verifier has signed. Only the changed rows are sent.
+You can submit a corrected file until the verifier has signed. Only the changed rows are sent.
 The same file sends returned rows again. A house that was struck out can be claimed in a later month.
 For unknown houses, FILE-new-houses.csv is written, with which the admins register them.`,
 		Flags:  append(signerFlags("the provider", monthFlag(), payerFlag()), fileFlags()...),
@@ -188,7 +189,7 @@ func (r *run) writeNewHouses(houses table.Sheet) {
 	if shell.InPage(r.c) {
 		next = "."
 	}
-	r.say("%s has %s. Check their ids, and send it to the admins, who register them%s\n", path, unknown, next)
+	r.say("%s has %s. Check their IDs, and send it to the admins, who register them%s\n", path, unknown, next)
 }
 
 // createBeside writes a CSV file under the first name that is free or has this content, and returns that name.

@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -11,14 +12,15 @@ import (
 
 func templateCommand() *cli.Command {
 	return &cli.Command{
-		Name: "template", Usage: "write a sheet with a company's meters, to fill in and submit",
+		Name: "template", Usage: "write a blank claim sheet with a company's meters",
 		Description: `Writes one row for each meter that counts in the month, as xlsx or CSV. Houses that are paid
-already are left out. Fill one value in each row, with 0 if there was nothing, and give the sheet
+already are omitted. Fill one value in each row, with 0 if there was nothing, and pass the sheet
 to "claim submit".
 
-   tallyvault claim template --month 2026-11 --out november.xlsx --key sola.key`,
-		Flags:  append([]cli.Flag{monthFlag(), payerFlag(), shell.OutFlag("the sheet"), shell.KeyFlag("the provider")}, shell.ClusterFlags()...),
-		Before: shell.NeedsAnd(checkMonth, "month", "out", "key", "genesis"),
+   tallyvault claim template --month 2026-11 --out november.xlsx \
+      --key sola.key`,
+		Flags:  append([]cli.Flag{monthFlag(), payerFlag(), shell.OutFlag("the sheet"), shell.KeyFlag("the provider"), shell.TypedJSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(func(c *cli.Context) error { return cmp.Or(checkMonth(c), checkSheetOutput(c)) }, "month", "out", "key", "genesis"),
 		Action: connected(writeTemplate),
 	}
 }
@@ -34,5 +36,5 @@ func writeTemplate(r *run) error {
 		return shell.WithAdvice(err, "Check the month, or ask the admins to register the meters.")
 	}
 	r.say("The sheet has %s. Fill one value in each row, with 0 if there was nothing.\n", count(len(sheet.Rows)-1, "meter"))
-	return r.write(sheet)
+	return r.writeSheetOf(sheet, own.name)
 }

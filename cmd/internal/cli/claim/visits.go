@@ -81,7 +81,7 @@ func checkListed(drafts []draft, list customers.List) error {
 		return nil
 	}
 	return shell.WithAdvice(fmt.Errorf("no list has a customer for these claimed meters:\n%s", listed(lines)),
-		"Give each company's whole list with --visits. Each row needs a filled cell beside its meter, and one column must name all meters and houses. "+
+		"Pass each company's whole list with --visits. Each row needs a filled cell beside its meter, and one column must name all meters and houses. "+
 			"Format it as text, or a spreadsheet drops leading zeros. Nothing was requested.")
 }
 
@@ -140,7 +140,7 @@ func (r *run) keepRequests(drafts []draft, list customers.List) error {
 	for _, d := range drafts {
 		switch changed, err := store.KeepRequest(d.sample, d.rows, list); {
 		case errors.Is(err, sampling.ErrDrawn):
-			return shell.WithAdvice(err, "Leave out --visits. The sheet has only a list from before the draw.")
+			return shell.WithAdvice(err, "Omit --visits. The sheet has only a list from before the draw.")
 		case err != nil && list != nil:
 			return fmt.Errorf("keeping the list of customers: %w", err)
 		case err != nil:
@@ -205,7 +205,7 @@ func (r *run) sampled(names []claim.Name) (fund.Sampled, error) {
 		return s, nil
 	case err == nil && s.Deduct && len(draws) == 0:
 		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")
-		return s, shell.WithAdvice(err, "Give its file or folder with --sample. Nothing was signed.")
+		return s, shell.WithAdvice(err, "Pass its file or folder with --sample. Nothing was signed.")
 	}
 	return s, err
 }

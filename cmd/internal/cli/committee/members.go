@@ -22,7 +22,7 @@ import (
 func NodeReplaceCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "replace",
-		Usage:     "create the command that replaces a node by a new one",
+		Usage:     "replace a committee node with a new one",
 		ArgsUsage: "FILE",
 		Description: `FILE is the node.json of the new node. Run this on the machine of a current node: it
 decrypts the journal's signing key with the keys in DIR and encrypts it for the new node.
@@ -31,9 +31,9 @@ Compare the new node's keys with its operator before you sign.
    tallyvault node replace node-d.json --old node-c --dir /var/lib/tallyvault \
       --genesis genesis.json --out replace.json
 
-The old node remains a member until the new one has caught up and enough nodes of both
-committees have cosigned the same checkpoint. It cannot return after that. Start the new
-node with the signed command: tallyvault serve --join.` + signing.ThresholdHelp,
+The old node remains a member until the new one has caught up and enough nodes of both committees
+have cosigned the same checkpoint. It cannot rejoin after that. Start the new node with the
+signed command: tallyvault serve --join.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.StringFlag{Name: "old", Usage: "`NAME` of the node to replace"},
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
@@ -102,7 +102,7 @@ func openLogKey(c *cli.Context) (ed25519.PrivateKey, error) {
 func NodeCancelCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "cancel-change",
-		Usage:     "create the command that cancels a change of the committee",
+		Usage:     "cancel a pending change of the committee",
 		ArgsUsage: "NODE",
 		Description: `NODE is a node that is joining, or that "node remove" named. The committee remains as it
 is. Names and keys of joining nodes cannot be used again. This works until the change is in
@@ -120,8 +120,8 @@ effect.
 
 const resizeHelp = `
 
-The change takes effect when all nodes of the new committee run and have caught up. The
-number of nodes that may lie stays as it is, unless you give --faulty:
+The change takes effect when all nodes of the new committee run and have caught up. The number of
+tolerated Byzantine nodes stays the same, unless you pass --faulty:
 
    nodes  --faulty  needed for every step  may be down
    3      0         2                      1
@@ -130,10 +130,10 @@ number of nodes that may lie stays as it is, unless you give --faulty:
    7      0         4                      3
    7      1 or 2    5                      2
 
-runbooks/resize-committee.md has all steps.`
+runbooks/replace-node.md has all steps.`
 
 func faultyFlag() cli.Flag {
-	return &cli.UintFlag{Name: "faulty", Usage: "`NUMBER` of nodes that may lie from then on", DefaultText: "as before"}
+	return &cli.UintFlag{Name: "faulty", Usage: "`NUMBER` of Byzantine nodes that the new committee tolerates", DefaultText: "as before"}
 }
 
 // Faulty returns the value of --faulty, or nil.
@@ -147,7 +147,7 @@ func Faulty(c *cli.Context) *uint32 {
 func NodeAddCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "add",
-		Usage:     "create the command that lets two more nodes join",
+		Usage:     "add two nodes to the committee",
 		ArgsUsage: "FILE FILE",
 		Description: `Each FILE is the node.json of a new node. Run this on the machine of a current node: it
 decrypts the journal's signing key with the keys in DIR and encrypts it for the new nodes.
@@ -179,9 +179,9 @@ func nodeAdd(c *cli.Context) error {
 func NodeRemoveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "remove",
-		Usage:     "create the command that lets two nodes leave",
+		Usage:     "remove two nodes from the committee",
 		ArgsUsage: "NODE NODE",
-		Description: `Both nodes end when the change is in effect, and cannot return.
+		Description: `Both nodes exit when the change takes effect, and cannot rejoin.
 
    tallyvault node remove node-d node-e --faulty 0 --key ann.key --genesis genesis.json --post` + resizeHelp + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(faultyFlag()),

@@ -9,6 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -20,36 +22,39 @@ import (
 func RulesCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rules",
-		Usage: "show or activate the rules that a new release brings",
-		Description: `All nodes follow the same rules, which have a number. A new release can know the next number.
-It follows the old rules until enough nodes know the new ones and the admins activate them.`,
+		Usage: "show or activate the committee's protocol version",
+		Description: `All nodes run the same protocol version, which commands and JSON call "rules". A new release can
+support the next version. It runs the current one until enough nodes support the next and the
+admins activate it.`,
 		Subcommands: []*cli.Command{rulesShowCommand(), rulesRaiseCommand(), rulesKeepCommand()},
 	}
 }
 
 func rulesShowCommand() *cli.Command {
 	return &cli.Command{
-		Name: "show", Usage: "show the active rules, and which nodes know the next ones",
+		Name: "show", Usage: "show the active protocol version and what each node supports",
 		Description: "   tallyvault rules show --key ann.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action:      withRules(func(c *cli.Context, r committeeRules) error { return shell.PrintProse(c, r, r.String()) }),
+		Action: withRules(func(c *cli.Context, r committeeRules) error {
+			return shell.PrintProse(c, r, r.text(shell.OutputWidth(c)))
+		}),
 	}
 }
 
 func rulesRaiseCommand() *cli.Command {
 	return &cli.Command{
-		Name: "raise", Usage: "create the command that activates the next rules",
-		Description: `The rules become active as soon as enough nodes know them, and not before --in is over. Nodes
-with an older release stop then, until they are upgraded; each signer sees their names. The
-activation cannot be undone. Before it, the decision waits without a time limit, and
-"tallyvault rules keep" withdraws it. A new cluster begins with rules 1, so its admins run this
-once with --newest. If that takes several steps, each admin still signs after one question, and
-the program of the last one sends them in order.
+		Name: "raise", Usage: "activate the next protocol version",
+		Description: `The version becomes active as soon as enough nodes support it, and not before --in has elapsed.
+Nodes with an older release then stop until they are upgraded; each signer sees their names. The
+activation cannot be undone. Until then, the decision stays pending without a time limit, and
+"tallyvault rules keep" cancels it. A new cluster starts at version 1, so its admins run this
+once with --newest. If that takes several steps, each admin still confirms once, and the last
+admin's CLI sends the steps in order.
 
    tallyvault rules raise --newest --key ann.key --genesis genesis.json --post
    tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			&cli.BoolFlag{Name: "newest", Usage: "go on to the newest rules that the nodes know; do nothing if they are active"},
+			&cli.BoolFlag{Name: "newest", Usage: "activate the latest version that the nodes support; do nothing if it is active"},
 			&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"},
 		),
 		Action: withRules(raiseRules),
@@ -58,12 +63,12 @@ the program of the last one sends them in order.
 
 func rulesKeepCommand() *cli.Command {
 	return &cli.Command{
-		Name: "keep", Usage: "create the command that withdraws an activation before it happens",
+		Name: "keep", Usage: "cancel a pending activation of a protocol version",
 		Description: "   tallyvault rules keep --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
 		Flags:       signing.ThresholdFlags(),
 		Action: withRules(func(c *cli.Context, r committeeRules) error {
 			if r.Next == nil {
-				return fmt.Errorf("no activation is decided: the committee follows rules %d", r.Active)
+				return fmt.Errorf("no activation is pending: the committee runs protocol version %d", r.Active)
 			}
 			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
 				return fsm.RaiseRules{ThresholdHeader: h, Rules: r.Active}, nil
@@ -79,11 +84,11 @@ func raiseRules(c *cli.Context, r committeeRules) error {
 		target = r.newest()
 		switch {
 		case target == r.Active:
-			return shell.PrintProse(c, r, fmt.Sprintf("The committee follows rules %d, the newest that its nodes know.\n", r.Active))
+			return shell.PrintProse(c, r, fmt.Sprintf(wordingFor(shell.OutputWidth(c)).latest+"\n", r.Active))
 		case r.Next != nil && r.Next.Rules < target:
-			return shell.WithAdvice(fmt.Errorf("rules %d are decided, but not active yet", r.Next.Rules), "Run this again once they are: tallyvault rules show")
+			return shell.WithAdvice(fmt.Errorf("protocol version %d is approved, but not active yet", r.Next.Rules), "Run this again once it is: tallyvault rules show")
 		case r.Next != nil && !c.IsSet("in"):
-			return shell.PrintProse(c, r, r.String())
+			return shell.PrintProse(c, r, r.text(shell.OutputWidth(c)))
 		}
 	}
 	steps, err := r.stepsTo(target, c.Duration("in"))
@@ -108,19 +113,19 @@ func (r committeeRules) newest() uint32 {
 // stepsTo returns one activation for each number up to the target, because the cluster skips none.
 func (r committeeRules) stepsTo(target uint32, wait time.Duration) ([]fsm.RaiseRules, error) {
 	if r.release == "" {
-		return nil, fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
+		return nil, fmt.Errorf("no running node supports protocol version %d: first install a release that does", r.Active+1)
 	}
 	steps := []fsm.RaiseRules{{Rules: r.Active + 1, Release: r.release}}
 	if wait > 0 {
 		if target > r.Active+1 {
-			return nil, shell.Usage("--in delays one activation, and rules %d take %d: leave out --in or --newest", target, target-r.Active)
+			return nil, shell.Usage("--in delays one activation, and protocol version %d takes %d: omit --in or --newest", target, target-r.Active)
 		}
 		steps[0].FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
 	}
 	for number := r.Active + 2; number <= target; number++ { // nodes name only the release of the next rules
 		later, known := fsm.RulesNumbered(number)
 		if !known {
-			return nil, fmt.Errorf("a node knows rules %d, and this program does not: use that node's release, or leave out --newest", number)
+			return nil, fmt.Errorf("a node supports protocol version %d, and this release does not: use that node's release, or omit --newest", number)
 		}
 		steps = append(steps, fsm.RaiseRules{Rules: number, Release: later.Release})
 	}
@@ -153,7 +158,7 @@ func withRules(work func(*cli.Context, committeeRules) error) cli.ActionFunc {
 	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 		s, err := node.Status(ctx)
 		if err != nil {
-			return fmt.Errorf("requesting the rules: %w", err)
+			return fmt.Errorf("requesting the protocol version: %w", err)
 		}
 		return work(c, rulesIn(s))
 	})
@@ -178,28 +183,64 @@ func rulesIn(s api.Status) committeeRules {
 	return r
 }
 
-func (r committeeRules) String() string {
-	var b strings.Builder
-	rows := [][]string{{"node", "release", "knows rules up to"}}
+// rulesWording has the texts of "rules show".
+type rulesWording struct {
+	known, unreachable                     string // a header, and the mark of a node
+	active, scheduled, possible, premature string
+	latest                                 string // for "rules raise --newest" when there is nothing to do
+}
+
+var (
+	// pipedRules is read by scripts, so it must not change.
+	pipedRules = rulesWording{
+		known: "knows rules up to", unreachable: " (silent)",
+		active:    "The committee follows rules %d.",
+		scheduled: "Rules %d become active at height %s or later, once %s in operation know them.",
+		possible:  "%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise --newest --post",
+		premature: "Rules %d can be activated once %s know them.",
+		latest:    "The committee follows rules %d, the newest that its nodes know.",
+	}
+	terminalRules = rulesWording{
+		known: "supports up to", unreachable: " (unreachable)",
+		active:    "The committee runs protocol version %d.",
+		scheduled: "Version %d becomes active at height %s or later, once %s are running and support it.",
+		possible:  "%s support version %d, and %d are enough. The admins can activate it: tallyvault rules raise --newest --post",
+		premature: "Version %d can be activated once %s support it.",
+		latest:    "The committee runs protocol version %d, the latest that its nodes support.",
+	}
+)
+
+func wordingFor(width terminal.Width) rulesWording {
+	if width == terminal.None {
+		return pipedRules
+	}
+	return terminalRules
+}
+
+func (r committeeRules) text(width terminal.Width) string {
+	wording := wordingFor(width)
+	t := words.Table{Header: []string{"node", "release", wording.known}}
 	var stated []uint32
 	for _, n := range r.Nodes {
 		stated = append(stated, n.Known)
 		known := fmt.Sprint(n.Known)
 		if !n.Running {
-			known += " (silent)"
+			known += wording.unreachable
 		}
-		rows = append(rows, []string{n.Node, n.Release, known})
+		t.Rows = append(t.Rows, []string{n.Node, n.Release, known})
 	}
-	fmt.Fprintf(&b, "The committee follows rules %d.\n\n%s", r.Active, shell.Table(rows))
+	text := fmt.Sprintf(wording.active, r.Active) + "\n\n" + t.Fit(width)
 	know, enough := fsm.Raise{Number: r.Active + 1}.Support(stated, r.Needed)
-	switch {
+	var next string
+	switch needed := phrase.Count(uint64(r.Needed), "node"); {
 	case r.Next != nil:
-		fmt.Fprintf(&b, "\nRules %d become active at height %s or later, once %s in operation know them.\n",
-			r.Next.Rules, phrase.Number(uint64(r.Next.FromHeight)), phrase.Count(uint64(r.Needed), "node"))
+		next = fmt.Sprintf(wording.scheduled, r.Next.Rules, phrase.Number(uint64(r.Next.FromHeight)), needed)
 	case enough:
-		fmt.Fprintf(&b, "\n%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise --newest --post\n", phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
+		next = fmt.Sprintf(wording.possible, phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
 	case know > 0:
-		fmt.Fprintf(&b, "\nRules %d can be activated once %s know them.\n", r.Active+1, phrase.Count(uint64(r.Needed), "node"))
+		next = fmt.Sprintf(wording.premature, r.Active+1, needed)
+	default:
+		return text
 	}
-	return b.String()
+	return text + "\n" + next + "\n"
 }

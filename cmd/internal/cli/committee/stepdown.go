@@ -16,19 +16,22 @@ import (
 func NodeStepDownCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "step-down",
-		Usage: "let another node lead before you restart this one",
-		Description: `Enter it on the node's machine. If the node leads the committee, it hands the leadership to
-another node, and the command prints the name of the node that leads then. If it does not
-lead, nothing changes. Clients wait for about a second meanwhile.
+		Usage: "transfer leadership to another node before a restart",
+		Description: `Run this on the node's machine. If the node is the leader, it transfers leadership to another
+node, and the command prints the new leader. On a follower, nothing changes. Clients wait for
+about a second during the transfer.
 
    tallyvault node step-down
    tallyvault node step-down --config /etc/tallyvault/node.yaml
 
-A node also hands over its leadership when it is stopped in order. Use this command before
-work on its network or disk, or to restart only after another node has taken over:
+A node also transfers leadership on a graceful shutdown. Use this command before work on its
+network or disk, or to restart only after another node has taken over:
 
    tallyvault node step-down && sudo systemctl restart tallyvault`,
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` that \"tallyvault serve\" has for health checks"}},
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` at which the node serves health checks"},
+			shell.TypedJSONFlag(),
+		},
 		Action: nodeStepDown,
 	}
 }
@@ -62,5 +65,5 @@ func nodeStepDown(c *cli.Context) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("the node did not hand over its leadership: %s", answer)
 	}
-	return shell.Printf(c, "%s leads\n", answer)
+	return shell.Print(c, map[string]string{"leader": answer}, answer+" leads\n")
 }

@@ -21,7 +21,7 @@ import (
 func WitnessCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "witness",
-		Usage: "let witnesses outside the committee cosign its checkpoints",
+		Usage: "manage the external witnesses that cosign checkpoints",
 		Description: `Two nodes of three can sign two histories. A witness cosigns only one of them, so a
 receipt with its cosignature belongs to the one history that everybody sees. Any witness of
 c2sp.org/tlog-witness will do, also a node of another cluster (runbooks/witnesses.md).`,
@@ -32,9 +32,9 @@ c2sp.org/tlog-witness will do, also a node of another cluster (runbooks/witnesse
 func witnessListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
-		Usage: "show the outside witnesses, and the keys that their operators need",
-		Description: `The answer is that of one node: the cosignatures that it knows, and its own attempts that
-failed. Choose another one with --api. No key is needed.
+		Usage: "list the witnesses, and the keys that their operators need",
+		Description: `Shows one node's view: the cosignatures that it has, and its own failed requests. Choose another
+node with --api. No key is needed.
 
    tallyvault witness list --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
@@ -47,7 +47,7 @@ func witnessList(ctx context.Context, c *cli.Context, node *client.Client) error
 	if err != nil {
 		return fmt.Errorf("requesting the witnesses: %w", err)
 	}
-	return shell.Print(c, list, witnessesText(list))
+	return shell.PrintProse(c, list, witnessesText(list))
 }
 
 func witnessesText(list api.Witnesses) string {
@@ -91,20 +91,20 @@ func witnessesText(list api.Witnesses) string {
 func witnessSetCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "set",
-		Usage: "create the command that names the outside witnesses",
-		Description: `Name all witnesses, also those that stay. KEY is the verifier key that the operator of a
-witness publishes, and URL its address without /add-checkpoint. A key is Ed25519, or from
-rules 2 on ML-DSA-44. Name one key of each witness.
+		Usage: "replace the list of external witnesses",
+		Description: `List all witnesses, including those that stay. KEY is the verifier key that the operator of a
+witness publishes, and URL its address without /add-checkpoint. A key is Ed25519, or ML-DSA-44
+from protocol version 2 on. Pass one key for each witness.
 
    tallyvault witness set --witness KEY@URL --required 1 --key ann.key --genesis genesis.json --post
 
-With --required, nodes serve a receipt only when so many witnesses have cosigned. Commands
-and payments never wait for them. Begin with --required 0, and see in "witness list" that
-they cosign. --none ends the witnessing.` + signing.ThresholdHelp,
+With --required, nodes serve a receipt only when that many witnesses have cosigned. Commands and
+payments never wait for them. Begin with --required 0, and check with "witness list" that they
+cosign. --none removes all witnesses.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.StringSliceFlag{Name: "witness", Usage: "verifier key and address of a witness, `KEY@URL`, repeatable"},
 			&cli.UintFlag{Name: "required", Usage: "`NUMBER` of witnesses that must cosign before nodes serve a receipt; may be 0"},
-			&cli.BoolFlag{Name: "none", Usage: "name no witness any more"},
+			&cli.BoolFlag{Name: "none", Usage: "remove all witnesses"},
 		),
 		Before: shell.NeedsAnd(checkWitnessFlags),
 		Action: witnessSet,
@@ -113,7 +113,7 @@ they cosign. --none ends the witnessing.` + signing.ThresholdHelp,
 
 func checkWitnessFlags(c *cli.Context) error {
 	if c.Bool("none") == c.IsSet("witness") || c.IsSet("witness") != c.IsSet("required") {
-		return shell.Usage("give --witness and --required, or --none alone")
+		return shell.Usage("pass --witness and --required, or --none alone")
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ stopped and the directory remains.
    tallyvault bench --dir /var/tmp/bench
    tallyvault bench --dir /var/tmp/bench --batch 1 --clients 256 --json
 
-By default each reading is settled by itself, which is the most work. With --settle-every,
+By default each reading is settled separately, which is the most work. With --settle-every,
 one settlement covers a meter's readings of that time, as in the profile production.
 
 --pending measures the memory for a number of open readings. --leaves measures the effect
@@ -65,7 +65,7 @@ The exit status is 1 if readings were lost or refused.`
 func BenchCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "bench",
-		Usage:       "measure how many readings per second a cluster accepts and settles",
+		Usage:       "benchmark a cluster's throughput, latency and failover",
 		Description: benchDescription,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` for the cluster, empty or new, on a disk"},
@@ -75,8 +75,8 @@ func BenchCommand() *cli.Command {
 			&cli.IntFlag{Name: "clients", Usage: "parallel requests (default: 16, or 256 with --batch 1, or 64 with --rtt)"},
 			&cli.IntFlag{Name: "meters", Value: 10_000, Usage: "number of meters"},
 			&cli.DurationFlag{Name: "for", Value: 15 * time.Second, Usage: "duration of each phase; with --rtt, of each block of writes (then 4s by default)"},
-			&cli.DurationFlag{Name: "settle-every", Usage: "settle a meter's readings of this time together, as in mode batch (default: each by itself)"},
-			&cli.BoolFlag{Name: "agreements", Usage: "activate the newest rules, and put all meters under an agreement with a ceiling"},
+			&cli.DurationFlag{Name: "settle-every", Usage: "settle a meter's readings of this time together, as in mode batch (default: each separately)"},
+			&cli.BoolFlag{Name: "agreements", Usage: "activate the latest protocol version, and put all meters under an agreement with a ceiling"},
 			&cli.StringFlag{Name: "profiles", Usage: "`DIR` for CPU and memory profiles of the nodes and of this process"},
 			&cli.IntFlag{Name: "pending", Usage: "continue the first phase until this number of readings is open, instead of --for"},
 			&cli.IntFlag{Name: "leaves", Usage: "settle readings until the journal has this number of leaves, then repeat the first phase"},
@@ -155,7 +155,7 @@ func runBench(c *cli.Context) error {
 	} else if config.Program == "" {
 		self, err := os.Executable()
 		if err != nil {
-			return fmt.Errorf("finding this program: %w", err)
+			return fmt.Errorf("finding the tallyvault executable: %w", err)
 		}
 		config.Program = self
 	}

@@ -36,7 +36,8 @@ machines and places for advertisements are always simulated.
    tallyvault demo
    tallyvault demo --for 60s --households 50 --pv 20 --seed 7
    tallyvault demo --input meters.csv --tz Australia/Sydney
-   tallyvault demo --input wide.csv --start 2022-01-01T00:00:00Z --interval 1h
+   tallyvault demo --input wide.csv --start 2022-01-01T00:00:00Z \
+      --interval 1h
    tallyvault demo --input NEM12#site.zip --format nem12
    tallyvault demo --input usage.xml --format greenbutton
 
@@ -47,9 +48,9 @@ both:
 
    tallyvault demo --stay --dir trial
 
-With --days, the cluster has a past when it starts: readings, statements, payments, disputes
-and changed rules of so many days. Sixty days take about fifteen seconds. Then look at the
-pages with the command that the demo prints:
+With --days, the cluster starts with a history: readings, statements, payments, disputes
+and changed rules of that many days. Sixty days take about fifteen seconds. Then open the
+web UI with the command that the demo prints:
 
    tallyvault demo --stay --days 60 --dir trial
 
@@ -63,7 +64,7 @@ The times in a file are shifted so that its newest reading is now.`,
 			&cli.DurationFlag{Name: "for", Value: 20 * time.Second, Usage: "how long providers submit readings; a slow machine needs longer"},
 			&cli.BoolFlag{Name: "stay", Usage: "keep the cluster running until you press Ctrl-C, without a result"},
 			&cli.BoolFlag{Name: "fund", Usage: "play the first month of a fund that pays for metered results"},
-			&cli.IntFlag{Name: "days", Usage: "with --stay: begin with a past of `DAYS` days, 7 to 365"},
+			&cli.IntFlag{Name: "days", Usage: "with --stay: start with a history of `DAYS` days, 7 to 365"},
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` for all files, empty or new (default: a new temporary one)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the results as JSON"},
 			&cli.IntFlag{Name: "households", Value: 24, Usage: "number of simulated households"},
@@ -94,7 +95,7 @@ func runDemo(c *cli.Context) error {
 	}
 	if c.Bool("stay") {
 		if c.IsSet("for") || c.Bool("json") {
-			return shell.Usage("--stay runs until you press Ctrl-C and has no result: leave out --for and --json")
+			return shell.Usage("--stay runs until you press Ctrl-C and has no result: omit --for and --json")
 		}
 		config.Stay, config.For, config.Days = true, demo.MaxFor, c.Int("days")
 	} else if c.IsSet("days") {
@@ -143,7 +144,7 @@ func demoDir(c *cli.Context) (string, error) {
 func runFund(c *cli.Context) error {
 	for _, flag := range c.LocalFlagNames() {
 		if !slices.Contains([]string{"fund", "stay", "dir"}, flag) {
-			return shell.Usage("--fund takes only --dir and --stay: leave out --%s", flag)
+			return shell.Usage("--fund takes only --dir and --stay: omit --%s", flag)
 		}
 	}
 	dir, err := demoDir(c)

@@ -31,10 +31,10 @@ sheets for last month. You play the verifier too.
    tallyvault dev --fund
 
 Ctrl-C stops all its processes, and the next start continues where it
-stopped. To begin anew, remove the directory. See docs/sandbox.md.`,
+stopped. To start over, remove the directory. See docs/quickstart.md#the-sandbox.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "fund", Usage: "set up a fund that pays monthly claims"},
-			&cli.BoolFlag{Name: "revive", Usage: "in the running sandbox, start ended processes and restart the agents"},
+			&cli.BoolFlag{Name: "revive", Usage: "in the running sandbox, restart stopped processes and restart the agents"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` for all files", DefaultText: "tallyvault-dev, or tallyvault-dev-fund"},
 			&cli.IntFlag{Name: "port", Usage: "`PORT` of the web UI; the nodes use nine of the next 23", DefaultText: "as before, or " + strconv.Itoa(sandbox.DefaultPort)},
 			&cli.StringFlag{Name: "host", Usage: "loopback `ADDRESS` of a new sandbox", DefaultText: sandbox.DefaultHost},
@@ -64,7 +64,7 @@ func runDev(c *cli.Context) error {
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("finding this program: %w", err)
+		return fmt.Errorf("finding the tallyvault executable: %w", err)
 	}
 	ctx, stop := shell.UntilHangup(c.Context)
 	defer stop()

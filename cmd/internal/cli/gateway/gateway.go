@@ -25,13 +25,14 @@ import (
 func Command(m genesis.Market) *cli.Command {
 	return &cli.Command{
 		Name:  "gateway",
-		Usage: "send readings from an MQTT topic, a URL or standard input, until stopped",
+		Usage: "stream readings from MQTT, a URL or standard input",
 		Description: fmt.Sprintf(`Reads the total that a device has counted, and sends one reading for each interval of the
 registered meter. A message is a plain number, or JSON with the number in --field. Readings
 wait in an outbox on disk while the cluster is unreachable. Try a new device with --dry-run.
 
    tallyvault %[1]s gateway --meter m-1 --source mqtt://localhost \
-      --topic tele/roof/SENSOR --field ENERGY.Total --unit UNIT --key sunny.key
+      --topic tele/roof/SENSOR --field ENERGY.Total --unit UNIT \
+      --key sunny.key
    tallyvault %[1]s gateway --meter m-1 --source http://192.0.2.7/status \
       --field total --unit UNIT --dry-run
    tallyvault %[1]s gateway --file meters.csv --key sunny.key
@@ -41,7 +42,7 @@ credentials and ca-file. A flag supplies the value for an empty cell or a missin
 
 If a counter falls, the gateway holds its values and prints the command for an exchange.
 When standard input ends, the exit status is 0 if the cluster has accepted all readings,
-1 if a value was left out, and 3 if readings stay in the outbox.
+1 if a value was skipped, and 3 if readings stay in the outbox.
 runbooks/gateway.md has recipes for Tasmota, Shelly, Home Assistant and Modbus.`, m.Market),
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: m.Market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
@@ -52,8 +53,8 @@ runbooks/gateway.md has recipes for Tasmota, Shelly, Home Assistant and Modbus.`
 			&cli.StringFlag{Name: "field", Usage: "`PATH` of the number in a JSON message, such as ENERGY.Total, meters.0.total or /SML/1.8.0"},
 			&cli.StringFlag{Name: "unit", Usage: "`UNIT` of the device's number: that of the market, or another size of it, such as Wh for kWh"},
 			&cli.StringFlag{Name: "credentials", Usage: "`FILE` with one line: USER:PASSWORD, or a bearer token for a URL"},
-			&cli.StringFlag{Name: "ca-file", Usage: "PEM `FILE` with the authority of the source's certificate (default: those of this system)"},
-			&cli.DurationFlag{Name: "poll", Value: 10 * time.Second, Usage: "time between two requests of a URL"},
+			&cli.StringFlag{Name: "ca-file", Usage: "PEM `FILE` with the CA of the source's certificate (default: the system's CAs)"},
+			&cli.DurationFlag{Name: "poll", Value: 10 * time.Second, Usage: "polling interval for a URL"},
 			&cli.StringFlag{Name: "outbox", Usage: "`FILE` that keeps the readings (default: one for this meter or --file, beside your saved settings)"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "print the value of each message, and store and send nothing"},
 			shell.KeyFlag("the provider"),

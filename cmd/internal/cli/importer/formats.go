@@ -23,7 +23,7 @@ import (
 func FormatsCommand(market string) *cli.Command {
 	return &cli.Command{
 		Name:  "formats",
-		Usage: "list the exports of portals that import knows",
+		Usage: "list the portal export formats that import recognizes",
 		Description: fmt.Sprintf(`Lists the portals and devices whose exports %[1]s import was tested with. It recognizes
 their files by the columns; you confirm the layout of others once. With --format NAME, times without an
 offset are in the time zone of the format. The list also has the formats that you have saved
@@ -50,11 +50,11 @@ func listFormats(c *cli.Context) error {
 		f.Portal = cmp.Or(f.Portal, "saved by you")
 		list = append(list, f)
 	}
-	rows := [][]string{{"format", "portal or device", "time zone"}}
+	table := words.Table{Header: []string{"format", "portal or device", "time zone"}, Prose: "portal or device"}
 	for _, f := range list {
-		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
+		table.Rows = append(table.Rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
 	}
-	return shell.Print(c, list, words.Columns(rows))
+	return shell.Print(c, list, table.Fit(shell.OutputWidth(c)))
 }
 
 func savedFormat(name string) (portals.Format, error) {
@@ -97,7 +97,7 @@ func (s *Source) chooseFormat(name string) error {
 func (s Source) saveFormat(c *cli.Context, flags []doubt.Flag, read intervals.Summary, mappings string) error {
 	name := c.String("save-format")
 	if _, err := meterdata.ParseFormat(name); err == nil {
-		return shell.Usage("--save-format %s: the program has a format with this name; choose another one", name)
+		return shell.Usage("--save-format %s: a built-in format has this name; choose another one", name)
 	}
 	o, err := s.Options(flags, nil)
 	if err != nil {

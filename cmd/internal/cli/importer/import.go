@@ -42,40 +42,41 @@ and dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows th
 Exports of portals are read as downloaded. Import prints how it understood the file, and the
 energy of one day: compare it with the portal. On a terminal you confirm a new layout once,
 and later files with its headers are read in the same way. Without a terminal a new layout
-gets a note, and a question stops the import and names its flags; --save-format confirms.
+gets a note, and a question stops the import and lists the flags that answer it; --save-format confirms.
 
 Register values continue from the meter's newest one in the cluster. You can therefore import
 the same or an overlapping file again, also after a crash or from another machine: nothing is
 counted twice. If a meter has too many open readings, import waits until some are closed.
 
-The name in the file determines the id of the meter: 10006414 becomes m-10006414, and
-channel E1 of N1 in a NEM12 file becomes n1-e1. --meter sets another id. Energy drawn from
+The name in the file determines the ID of the meter: 10006414 becomes m-10006414, and
+channel E1 of N1 in a NEM12 file becomes n1-e1. --meter sets another ID. Energy drawn from
 the grid and energy fed into it are two meters. --dry-run shows meters, sums and gaps and
 sends nothing; with --genesis it also shows which readings the cluster already has.
 
    tallyvault %[1]s import meters.csv --tz Australia/Sydney --dry-run
    tallyvault %[1]s import NEM12#site.zip --dry-run
-   tallyvault %[1]s import usage.csv --tz Europe/Berlin --dates day-first --save-format city --dry-run
+   tallyvault %[1]s import usage.csv --tz Europe/Berlin --dates day-first \
+      --save-format city --dry-run
    tallyvault %[1]s import meters.csv --tz Australia/Sydney \
       --meter 10006414=roof-7 --key sunny.key --genesis genesis.json
 
 Import reports rows that it cannot use and continues; --strict stops at the first one.
 The exit status is 0 if the cluster has all readings, 1 if rows were not used, readings
-refused or not sent, or rejected energy is left out, and 3 if outcomes are unknown.
+refused or not sent, or rejected energy is skipped, and 3 if outcomes are unknown.
 You can always run the command again.`, market),
 		Flags: append(append(append([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 		}, FormatFlags()...),
-			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
+			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
 			SaveFormatFlag(), mapping.YesFlag(),
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
-			&cli.BoolFlag{Name: "skip-rejected", Usage: "go on after rejected readings whose energy the file lacks; that energy is never paid"},
+			&cli.BoolFlag{Name: "skip-rejected", Usage: "continue after rejected readings whose energy the file lacks; that energy is never paid"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
 			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a CSV or xlsx `FILE` for meter register --file, with --provider and --payer"},
 			&cli.StringFlag{Name: "provider", Usage: "with --meters-out: `NAME` of the provider, who submits the readings and is paid"},
 			&cli.StringFlag{Name: "payer", Usage: "with --meters-out: `NAME` of the payer"},
-			&cli.BoolFlag{Name: "rebase-time", Usage: "move all times by whole days to just before the founding of the cluster (profiles demo and trial only)"},
-			&cli.StringFlag{Name: "rebase-until", Usage: "with --rebase-time: `TIME` that moves to the day of the founding, for files that overlap (default: the last time in the file)"},
+			&cli.BoolFlag{Name: "rebase-time", Usage: "move all times by whole days to just before the cluster was bootstrapped (profiles demo and trial only)"},
+			&cli.StringFlag{Name: "rebase-until", Usage: "with --rebase-time: `TIME` that moves to the day of the bootstrap, for files that overlap (default: the last time in the file)"},
 			&cli.StringFlag{Name: "clock-sync", Value: "unstated", Usage: "source of the meters' time"},
 			&cli.StringFlag{Name: "meter-status", Value: "unstated", Usage: "status of the meters, if the file has none"},
 			&cli.DurationFlag{Name: "room", Value: 10 * time.Minute, Usage: "how long to wait when a meter has too many open readings"},
@@ -96,7 +97,7 @@ func importFile(c *cli.Context) error {
 		return err
 	}
 	if left := len(file.Series) - len(named); left > 0 {
-		shell.PrintMessage(c, "note: %s of the file left out, because --meter or the format names only others; --meter '*' adds them\n", phrase.Count(uint64(left), "meter"))
+		shell.PrintMessage(c, "note: %s of the file skipped, because --meter or the format names only others; --meter '*' adds them\n", phrase.Count(uint64(left), "meter"))
 	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
@@ -357,7 +358,7 @@ func rebase(c *cli.Context, g *genesis.Signed, file *intervals.File) error {
 		return nil
 	}
 	if g == nil {
-		return shell.Usage("--rebase-time needs --genesis: times move to the founding of that cluster")
+		return shell.Usage("--rebase-time needs --genesis: times move to when that cluster was bootstrapped")
 	}
 	if g.Profile != genesis.ProfileDemo && g.Profile != genesis.ProfileTrial {
 		return shell.WithAdvice(fmt.Errorf("--rebase-time works with the profiles demo and trial; this cluster has the profile %s", g.Profile),

@@ -14,32 +14,43 @@ import (
 // FormatFlags describe the format of a file of interval values.
 func FormatFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "format", Usage: "format of the file: " + meterdata.FormatNames + ", or one of energy formats (default: detected)"},
+		shell.ChoiceFlag(cli.StringFlag{Name: "format", Usage: "a name that \"energy formats\" lists, or the `FORMAT` of the file", DefaultText: "detected"},
+			meterdata.FormatNames...),
 		&cli.StringSliceFlag{Name: "worksheet", Usage: "xlsx: `NAME` of a sheet to read, repeatable; * and ? are wildcards. The flags for csv apply too (default: the one with readings)"},
-		&cli.StringFlag{Name: "layout", Usage: "csv: long (one value per row) or wide (one meter per column) (default: detected)"},
-		&cli.StringFlag{Name: "meter-column", Usage: "csv: column with the name of the meter, in a long file"},
-		&cli.StringFlag{Name: "time-column", Usage: "csv: column with the time of the interval"},
-		&cli.StringFlag{Name: "clock-column", Usage: "csv: column with the time of day, or the number of the interval, beside a date"},
-		&cli.StringFlag{Name: "end-column", Usage: "csv: column with the end of the interval"},
-		&cli.StringFlag{Name: "value-column", Usage: "csv: column with the energy, if there are others"},
-		&cli.StringSliceFlag{Name: "energy-column", Usage: "csv: one of several columns with energy, or a further one beside those of a mapping; repeatable"},
-		&cli.StringFlag{Name: "opening-column", Usage: "csv: column with the reading at the start, which is subtracted from --value-column"},
-		&cli.StringFlag{Name: "unit-column", Usage: "csv: column with the unit of each value"},
-		&cli.StringFlag{Name: "type-column", Usage: "csv: column that names the register or direction of each row"},
-		&cli.StringSliceFlag{Name: "ignore-column", Usage: "csv: `COLUMN` that is not read, repeatable. Each flag for columns takes a title, or a number from 1"},
-		&cli.StringFlag{Name: "export-column", Usage: "csv: column with the energy fed into the grid, in a long file; becomes a second meter"},
-		&cli.StringFlag{Name: "quality-column", Usage: "csv: column with the quality of each value, in a long file"},
-		&cli.StringFlag{Name: "meter-columns", Usage: "csv: columns with meters, in a wide file, separated by commas; * and ? are wildcards"},
-		&cli.StringFlag{Name: "tz", Usage: "csv, dsmr: time zone of times without an offset, such as Europe/Berlin or +10:00"},
-		&cli.StringFlag{Name: "start", Usage: "csv: start of the first interval, such as 2022-01-01T00:00:00Z, if the file has no usable times"},
-		&cli.DurationFlag{Name: "interval", Usage: "csv: length of an interval, such as 30m or 1h (default: detected)"},
-		&cli.StringFlag{Name: "unit", Usage: "csv: unit of the values if the file names none: kwh, wh, mwh, or w and kw for average power"},
-		&cli.StringFlag{Name: "dates", Usage: "csv: day-first, month-first or year-first, for dates such as 03/04/26 (default: detected)"},
-		&cli.StringFlag{Name: "decimal", Usage: "csv: point or comma, for numbers such as 1.234 (default: detected)"},
-		&cli.StringFlag{Name: "labels", Usage: "csv: whether a time is the start or the end of its interval (default: detected)"},
-		&cli.StringFlag{Name: "values", Usage: "csv: interval for the energy of each interval, register for readings of a running total (default: detected)"},
-		&cli.StringFlag{Name: "negative", Usage: "csv: meaning of values below zero: export for energy in the other direction, zero for noise (default: detected)"},
+		detectedFlag("layout", "csv: `LAYOUT` of the table (a long one has one value per row, a wide one has one meter per column)"),
+		&cli.StringFlag{Name: "meter-column", Usage: "csv: `COLUMN` with the name of the meter, in a long file"},
+		&cli.StringFlag{Name: "time-column", Usage: "csv: `COLUMN` with the time of the interval"},
+		&cli.StringFlag{Name: "clock-column", Usage: "csv: `COLUMN` with the time of day, or the number of the interval, beside a date"},
+		&cli.StringFlag{Name: "end-column", Usage: "csv: `COLUMN` with the end of the interval"},
+		&cli.StringFlag{Name: "value-column", Usage: "csv: `COLUMN` with the energy, if there are others"},
+		&cli.StringSliceFlag{Name: "energy-column", Usage: "csv: one `COLUMN` of several with energy, or another one beside those of a mapping; repeatable"},
+		&cli.StringFlag{Name: "opening-column", Usage: "csv: `COLUMN` with the reading at the start, which is subtracted from --value-column"},
+		&cli.StringFlag{Name: "unit-column", Usage: "csv: `COLUMN` with the unit of each value"},
+		&cli.StringFlag{Name: "type-column", Usage: "csv: `COLUMN` that names the register or direction of each row"},
+		&cli.StringSliceFlag{Name: "ignore-column", Usage: "csv: `COLUMN` that is not read, repeatable. Each column flag takes a header, or a number from 1"},
+		&cli.StringFlag{Name: "export-column", Usage: "csv: `COLUMN` with the energy fed into the grid, in a long file; becomes a second meter"},
+		&cli.StringFlag{Name: "quality-column", Usage: "csv: `COLUMN` with the quality of each value, in a long file"},
+		&cli.StringFlag{Name: "meter-columns", Usage: "csv: `COLUMNS` with meters, in a wide file, separated by commas; * and ? are wildcards"},
+		&cli.StringFlag{Name: "tz", Usage: "csv, dsmr: time `ZONE` of times without an offset, such as Europe/Berlin or +10:00"},
+		&cli.StringFlag{Name: "start", Usage: "csv: start `TIME` of the first interval, such as 2022-01-01T00:00:00Z, if the file has no usable times"},
+		&cli.DurationFlag{Name: "interval", Usage: "csv: `LENGTH` of an interval, such as 30m or 1h (default: detected)"},
+		SettingFlag("unit", "csv: `UNIT` of the values if the file states none (w and kw are average power)"),
+		detectedFlag("dates", "csv: `ORDER` of dates such as 03/04/26"),
+		detectedFlag("decimal", "csv: decimal `MARK` of numbers such as 1.234"),
+		detectedFlag("labels", "csv: `EDGE` of its interval that a timestamp marks"),
+		detectedFlag("values", "csv: `KIND` of values (the energy of each interval, or a running total)"),
+		detectedFlag("negative", "csv: `MEANING` of negative values (energy in the other direction, or noise)"),
 	}, mapping.Flags()...)
+}
+
+// SettingFlag returns the flag of a file setting that has a fixed set of values.
+func SettingFlag(name, usage string) cli.Flag {
+	return shell.ChoiceFlag(cli.StringFlag{Name: name, Usage: usage}, intervals.Choices(name)...)
+}
+
+// detectedFlag is [SettingFlag] for a setting that the importer detects by default.
+func detectedFlag(name, usage string) cli.Flag {
+	return shell.ChoiceFlag(cli.StringFlag{Name: name, Usage: usage, DefaultText: "detected"}, intervals.Choices(name)...)
 }
 
 // SaveFormatFlag saves how a file was read.

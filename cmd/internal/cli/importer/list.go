@@ -5,6 +5,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 )
 
@@ -16,7 +17,8 @@ func DecimalFlag() cli.Flag {
 		}
 		return nil
 	}
-	return &cli.StringFlag{Name: "decimal", Usage: "decimal `MARK` of the sheet, point or comma, if its numbers leave that open", Action: check}
+	flag := cli.StringFlag{Name: "decimal", Usage: "decimal `MARK` of the sheet, if its numbers are ambiguous", Action: check}
+	return shell.ChoiceFlag(flag, intervals.Choices("decimal")...)
 }
 
 // ReadList is [shell.ReadAsking] for a list whose only question is that of [DecimalFlag].

@@ -26,7 +26,7 @@ func RejectRepeats(c *cli.Context, isChecked func(name string) bool) error {
 		}
 		var advice string
 		if setting.Name == "value-column" && slices.Contains(c.Command.Names(), "submit") {
-			advice = ". For the sum of both, give " + doubt.With("value-column", values[0]).And("add-column", values[1]).String()
+			advice = ". For the sum of both, pass " + doubt.With("value-column", values[0]).And("add-column", values[1]).String()
 		}
 		return shell.Usage("--%s takes one value, and has %.40q and %.40q%s", setting.Name, values[0], values[1], advice)
 	}

@@ -65,6 +65,6 @@ func NameOtherMarkets(ctx context.Context, c *cli.Context, node *client.Client) 
 		}
 	}
 	if len(others) > 0 {
-		shell.PrintMessage(c, "This list is of market %s. For another one, give --market %s.\n", c.String("market"), phrase.List(others, "or"))
+		shell.PrintMessage(c, "This list is of market %s. For another one, pass --market %s.\n", c.String("market"), phrase.List(others, "or"))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
@@ -154,7 +155,7 @@ func (i imported) wrong() []string {
 // showPlan prints the output of a dry run. Rows that were not used are lost energy, so the exit
 // status is not 0.
 func showPlan(c *cli.Context, i imported) error {
-	if err := shell.Print(c, i, i.text()); err != nil {
+	if err := shell.PrintProse(c, i, i.text(shell.OutputWidth(c))); err != nil {
 		return err
 	}
 	if i.Refused > 0 {
@@ -164,10 +165,14 @@ func showPlan(c *cli.Context, i imported) error {
 }
 
 // text describes the contents of the file.
-func (i imported) text() string {
-	rows := [][]string{{"meter", "in the file", "flow", "values", "from", "to", "kWh", "gaps", "missing", "quality"}}
+func (i imported) table() words.Table {
+	table := words.Table{
+		Header: []string{"meter", "in the file", "flow", "values", "from", "to", "kWh", "gaps", "missing", "quality"},
+		Prose:  "quality", Optional: []string{"from", "to", "in the file", "missing"},
+	}
 	if i.asked {
-		rows[0] = append(rows[0], "newest register", "already there", "to send")
+		table.Header = append(table.Header, "newest register", "already there", "to send")
+		table.Optional = []string{"from", "to", "newest register", "in the file", "missing", "already there"}
 	}
 	for _, m := range i.Meters {
 		row := []string{
@@ -184,10 +189,14 @@ func (i imported) text() string {
 			}
 			row = append(row, mark, fmt.Sprint(m.There), toSend)
 		}
-		rows = append(rows, row)
+		table.Rows = append(table.Rows, row)
 	}
+	return table
+}
+
+func (i imported) text(width terminal.Width) string {
 	var text strings.Builder
-	text.WriteString(i.Read.text(len(i.Meters), i.From, i.To) + "\n" + words.Columns(rows) + i.totals())
+	text.WriteString(i.Read.text(len(i.Meters), i.From, i.To) + "\n" + i.table().Fit(width) + i.totals())
 	for _, m := range i.Meters {
 		for _, g := range m.GapList {
 			fmt.Fprintf(&text, "gap: %s has no values from %s to %s\n", m.Meter, words.Time(g.From), words.Time(g.To))
@@ -268,7 +277,7 @@ func (i imported) report(c *cli.Context) error {
 	for _, w := range i.wrong() {
 		text += w + "\n"
 	}
-	return shell.Printf(c, "%s", text)
+	return shell.Prosef(c, "%s", text)
 }
 
 // counts says how many readings the cluster received, and how many the oracles accepted if that

@@ -24,18 +24,18 @@ import (
 func adminRulesCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rules",
-		Usage: "show or change how many admins must sign, and the delay of their changes",
+		Usage: "show or change the admins' signature threshold and delay",
 		Description: `Without --threshold and --delay, it shows both, and the commands that wait for the delay.
 
 With a delay, changes of the treasury's rules, of the admins' rules, of accounts and of budgets,
-debits and corrections wait after their last signature. Any admin can stop one meanwhile: tallyvault
-command veto. A change of the delay itself waits for the old one.
+debits and corrections wait after their last signature. Any admin can stop one meanwhile:
+tallyvault command veto. A change of the delay is subject to the current delay.
 
    tallyvault admin rules --key ann.key --genesis genesis.json
    tallyvault admin rules --threshold 3 --delay 2d --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			&cli.UintFlag{Name: "threshold", Usage: "`NUMBER` of admins who must sign (default: as it is)"},
-			&cli.DurationFlag{Name: "delay", Usage: "`DURATION` in whole epochs, at most 30d; 0s for none (default: as it is)"},
+			&cli.UintFlag{Name: "threshold", Usage: "`NUMBER` of admins who must sign (default: unchanged)"},
+			&cli.DurationFlag{Name: "delay", Usage: "`DURATION` in whole epochs, at most 30d; 0s for none (default: unchanged)"},
 		),
 		Before: shell.NeedsAnd(checkAdminRules, "genesis"),
 		Action: func(c *cli.Context) error {
@@ -56,7 +56,7 @@ func checkAdminRules(c *cli.Context) error {
 	case c.Duration("delay") > fsm.MaxDelayMs*time.Millisecond:
 		return shell.Usage("--delay %s: the longest delay is 30d", words.Duration(c.Duration("delay")))
 	case !setsAdminRules(c) && (signing.ModeOf(c).Addressed() || signing.ModeOf(c).DryRun || c.IsSet("out")):
-		return shell.Usage("nothing would change: give --threshold or --delay")
+		return shell.Usage("nothing would change: pass --threshold or --delay")
 	}
 	return nil
 }
@@ -91,7 +91,8 @@ func showAdminRules(ctx context.Context, c *cli.Context, node *client.Client) er
 	if rules.DelayEpochs > 0 {
 		delay = words.Duration(time.Duration(rules.DelayMs)*time.Millisecond) + ", for " + words.Delayed
 	}
-	return shell.PrintProse(c, rules, shell.Table([][]string{{"threshold", threshold}, {"delay", delay}})+describer.WaitingList(rules.Waiting))
+	t := words.Table{Rows: [][]string{{"threshold", threshold}, {"delay", delay}}}
+	return shell.PrintProse(c, rules, t.Fit(shell.OutputWidth(c))+describer.WaitingList(rules.Waiting))
 }
 
 // setAdminRules changes the threshold or the delay. With both flags it needs no node.
@@ -116,7 +117,7 @@ func setAdminRules(c *cli.Context) error {
 		})(c)
 	}
 	if errors.Is(err, client.ErrUnavailable) {
-		return shell.WithAdvice(err, "Without a node, give both --threshold and --delay.")
+		return shell.WithAdvice(err, "Without a node, pass both --threshold and --delay.")
 	} else if err != nil {
 		return err
 	}

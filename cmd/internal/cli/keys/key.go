@@ -33,7 +33,7 @@ func clusterIDFlags() []cli.Flag {
 func clusterOf(c *cli.Context) (cluster [16]byte, err error) {
 	switch {
 	case c.IsSet("genesis") && c.IsSet("cluster"):
-		return cluster, shell.Usage("--genesis and --cluster both name the cluster: give one of them")
+		return cluster, shell.Usage("--genesis and --cluster both name the cluster: pass only one")
 	case c.IsSet("genesis"):
 		g, err := shell.ReadGenesis(c)
 		if err != nil {
@@ -51,9 +51,9 @@ func clusterOf(c *cli.Context) (cluster [16]byte, err error) {
 func keyShowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
-		Usage:     "show the owner and id of a key file, never the private key",
+		Usage:     "show the owner and ID of a key file, never the private key",
 		ArgsUsage: "FILE",
-		Description: `Checks a private or a public key file and shows its id.
+		Description: `Checks a private or a public key file and shows its key ID.
 
    tallyvault key show alice.key
    tallyvault key show alice.json`,
@@ -90,7 +90,7 @@ func keyProveCommand() *cli.Command {
 one with the same name, role and key for the cluster that you name.
 
    tallyvault key prove pv-1.json --key pv-1.key --genesis genesis.json --out pv-1-north.json`,
-		Flags:  append([]cli.Flag{shell.KeyFlag("the principal"), shell.OutFlag("the new public key file"), shell.PassphraseFlag()}, clusterIDFlags()...),
+		Flags:  append([]cli.Flag{shell.KeyFlag("the principal"), shell.OutFlag("the new public key file"), shell.PassphraseFlag(), shell.TypedJSONFlag()}, clusterIDFlags()...),
 		Before: shell.Needs("key"),
 		Action: keyProve,
 	}
@@ -110,7 +110,7 @@ func keyProve(c *cli.Context) error {
 		return err
 	}
 	if key.Key.Key != old.PublicKey {
-		return fmt.Errorf("%s is not the private key of %s, which has the id %s", c.String("key"), c.Args().First(), old.KeyID())
+		return fmt.Errorf("%s is not the private key of %s, which has the ID %s", c.String("key"), c.Args().First(), old.KeyID())
 	}
 	if err := probeForRole(c, key, old); err != nil {
 		return err
@@ -119,5 +119,10 @@ func keyProve(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.WriteOutput(c, s.Format())
+	if err := shell.WriteOutput(c, s.Format()); err != nil || !c.Bool("json") || !shell.WritesFile(c) {
+		return err // without --out, the public key file is the JSON result
+	}
+	proven := newKeyOf(s, c.String("out"))
+	proven.KeyFile = c.String("key")
+	return shell.PrintJSON(c, proven)
 }

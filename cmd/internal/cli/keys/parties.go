@@ -42,18 +42,29 @@ type party struct {
 
 // PartyListCommand lists the principals of a role.
 func PartyListCommand(role string) *cli.Command {
-	head := map[string][]string{
-		genesis.RoleProvider: {"provider", "valid keys", "meters", "available", "held", "disputed", "score", "confidence", "state"},
-		genesis.RolePayer:    {"payer", "valid keys", "meters", "balance", "to be settled", "disputed"},
-		genesis.RoleOracle:   {"oracle", "valid keys", "weight"},
-	}[role]
-	if head == nil {
-		head = []string{role, "valid keys", "key ids"}
-	}
 	return shell.MoneyListCommand("list", "the registered "+role+"s", "tallyvault "+role+" list", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]party, error) {
 			return fetchParties(ctx, node, role)
-		}, head, partyRow)
+		}, partyTable(role), partyRow)
+}
+
+// partyTable returns the columns that [partyRow] fills for a role.
+func partyTable(role string) words.Table {
+	t := words.Table{Empty: "No " + role + " is registered, or your key may not read them."}
+	switch role {
+	case genesis.RoleProvider:
+		t.Header = []string{"provider", "valid keys", "meters", "available", "held", "disputed", "score", "confidence", "state"}
+		t.Optional = []string{"confidence", "valid keys", "score", "meters"}
+	case genesis.RolePayer:
+		t.Header = []string{"payer", "valid keys", "meters", "balance", "to be settled", "disputed"}
+		t.Optional = []string{"valid keys", "meters"}
+	case genesis.RoleOracle:
+		t.Header, t.Prose = []string{"oracle", "valid keys", "weight"}, "weight"
+	default:
+		t.Header, t.Prose = []string{role, "valid keys", "key ids"}, "key ids"
+		t.IDs = []string{"key ids"}
+	}
+	return t
 }
 
 func partyRow(money phrase.Money, p party) []string {
@@ -216,10 +227,14 @@ func keyListCommand() *cli.Command {
 	return shell.ListCommand("list", "the registered keys", "tallyvault key list --principal sunny",
 		[]cli.Flag{
 			&cli.StringFlag{Name: "principal", Usage: "only keys of this `NAME`"},
-			&cli.BoolFlag{Name: "ended", Usage: "also list keys that have ended; old signatures refer to them"},
+			&cli.BoolFlag{Name: "ended", Usage: "also list expired and revoked keys; old signatures refer to them"},
 		},
 		fetchListedKeys,
-		[]string{"key", "owner", "role", "valid", "rights"},
+		words.Table{
+			Header: []string{"key", "owner", "role", "valid", "scopes"},
+			IDs:    []string{"key"}, Prose: "scopes", Optional: []string{"scopes", "role"},
+			Empty: "No keys to list.", Piped: map[string]string{"scopes": "rights"},
+		},
 		func(k listedKey) []string {
 			return []string{k.Key.Key, phrase.Called(k.DisplayName, k.Principal), k.Role, k.valid, strings.Join(k.Scopes, ", ")}
 		})

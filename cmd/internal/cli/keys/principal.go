@@ -21,11 +21,11 @@ func PrincipalCommand(role string) *cli.Command {
 		Subcommands: []*cli.Command{RegisterCommand(role), PartyListCommand(role), RemoveCommand(role)},
 	}
 	if role == genesis.RoleAdmin {
-		noun.Usage += ", and set their threshold and delay"
+		noun.Usage = "manage admins, their signature threshold and their delay"
 		noun.Subcommands = append(noun.Subcommands, adminRulesCommand())
 	}
 	if role == genesis.RoleProvider {
-		noun.Usage += ", and show how reliable they are"
+		noun.Usage = "manage providers, and show how reliable they are"
 		noun.Subcommands = append(noun.Subcommands,
 			providerReputationCommand(), providerServiceCommand(), providerSuspendCommand(), providerReadmitCommand())
 	}
@@ -46,10 +46,10 @@ func RegisterCommand(role string) *cli.Command {
 	}
 	return &cli.Command{
 		Name:      "register",
-		Usage:     fmt.Sprintf("create the command that registers %s and its key", article(role)),
+		Usage:     fmt.Sprintf("register %s and its key", article(role)),
 		ArgsUsage: "FILE",
-		Description: fmt.Sprintf(`FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's
-machine. Compare the key id with the owner before you sign.
+		Description: fmt.Sprintf(`FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's machine.
+Compare the key ID with the owner before you sign.
 
    tallyvault %s register public-key.json --key ann.key --genesis genesis.json --post`, role) + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(flags...),
@@ -84,7 +84,7 @@ func register(c *cli.Context, role string) error {
 
 // GatewayFlag limits the rights of a new key.
 func GatewayFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "gateway", Usage: "the key of a provider may only submit readings: it cannot withdraw money or give it up in a dispute"}
+	return &cli.BoolFlag{Name: "gateway", Usage: "limit a provider's key to submitting readings, so that it cannot withdraw money or concede a dispute"}
 }
 
 // ScopesOf returns the rights of a new key, or nil for all of its role.
@@ -98,11 +98,11 @@ func ScopesOf(c *cli.Context) []string {
 func RenameCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "rename",
-		Usage:     "create the command that changes the name which people read beside an id",
+		Usage:     "change the display name of a principal or node",
 		ArgsUsage: "ID",
-		Description: `Lists, texts and statements show "Green Credit Union (green)". Only the admins can change
-that name, since a name that its owner chooses could imitate another one. The id never
-changes. Without --display-name, people read only the id. A node is named as node/NAME.
+		Description: `Lists, texts and statements show "Green Credit Union (green)". Only the admins can change that
+name, since a name that its owner chooses could imitate another one. The ID never changes. Omit
+--display-name to show only the ID. For a node, pass node/NAME.
 
    tallyvault rename green --display-name "Green Credit Union" \
       --key ann.key --genesis genesis.json --post

@@ -67,7 +67,7 @@ func tooLong(work []review.Work, bytes int) (lines string) {
 		case w.Bytes() > bytes:
 			lines += fmt.Sprintf("\n    %s: %d bytes", w.Name, w.Bytes())
 		case rows < w.Rows:
-			lines += fmt.Sprintf("\n    %s with more than %s: give --rows-per-command %d", w.Name, phrase.Count(uint64(rows), "row"), rows)
+			lines += fmt.Sprintf("\n    %s with more than %s: pass --rows-per-command %d", w.Name, phrase.Count(uint64(rows), "row"), rows)
 		}
 	}
 	return lines + "\n    any other command that is longer"

@@ -23,23 +23,24 @@ import (
 func keyRegisterCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "register",
-		Usage:     "create the command that gives somebody another key: for a gateway, or for a lost one",
+		Usage:     "add a principal's key, for a gateway or to replace a lost key",
 		ArgsUsage: "FILE",
-		Description: `FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's
-machine, under the same name and role as before. Compare the key id with the owner before
-you sign. Every signer sees all keys of the owner and their rights, before and after.
+		Description: `FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's machine,
+under the same name and role as before. Compare the key ID with the owner before you sign. Every
+signer sees all keys of the owner and their scopes, before and after.
 
---replaces ends the old key with the same command, and the new one gets its rights. A key that
-follows the owner's last keys gets their rights, if all her keys have had the same. Otherwise it
-needs --gateway or --all-rights once a gateway's key of hers has ended. Any other key gets all
-rights of the role. A device that only sends readings should get its key with --gateway.
+--replaces revokes the old key in the same command, and the new key inherits its scopes. If all
+of the owner's keys are expiring or revoked and had the same scopes, the new key inherits those.
+Otherwise, once one of the owner's gateway keys is expiring or revoked, you must pass --gateway
+or --all-rights. In all other cases, the key gets all scopes of the role. A device that only
+sends readings should get its key with --gateway.
 
    tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
    tallyvault key register pv-1-new.json --replaces pv-1 \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(GatewayFlag(),
-			&cli.BoolFlag{Name: "all-rights", Usage: "the key gets all rights of the role, even if the one before it had fewer"},
-			&cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
+			&cli.BoolFlag{Name: "all-rights", Usage: "grant all scopes of the role, even if the previous key had fewer"},
+			&cli.StringFlag{Name: "replaces", Usage: "`KEY` to revoke immediately: its ID, its public key file, or its owner's name"}),
 		Action: keyRegister,
 	}
 }
@@ -51,7 +52,7 @@ func keyRegister(c *cli.Context) error {
 	}
 	switch {
 	case c.Bool("gateway") && c.Bool("all-rights"):
-		return shell.Usage("give --gateway or --all-rights, not both")
+		return shell.Usage("pass --gateway or --all-rights, not both")
 	case c.Bool("gateway") && s.Role != genesis.RoleProvider:
 		return shell.Usage("--gateway: %s is the key of %s, and only providers submit readings", c.Args().First(), article(s.Role))
 	}
@@ -139,7 +140,7 @@ func (r *registration) readTerms(ctx context.Context, c *cli.Context, node *clie
 var (
 	errForeignKey = errors.New("the first key of the file cannot vouch for its key on paper")
 	errWrongRole  = errors.New("the file has the wrong role")
-	errOpenRights = errors.New("the rights of the new key are not clear")
+	errOpenRights = errors.New("the scopes of the new key are ambiguous")
 )
 
 // isRefusal reports whether an error is about the registration itself, and not about the connection.
@@ -165,7 +166,7 @@ func (r *registration) continueRights(c *cli.Context, ring review.Keyring) error
 	}
 	err := fmt.Errorf("%w: %s has had a key with only these: %s", errOpenRights, r.file.Principal, review.RightsText(common))
 	if r.file.Role != genesis.RoleProvider {
-		return shell.WithAdvice(err, "Nothing was signed. Add --all-rights, or name the key that ends with --replaces.")
+		return shell.WithAdvice(err, "Nothing was signed. Add --all-rights, or pass the key to revoke with --replaces.")
 	}
 	return shell.WithAdvice(err, "Nothing was signed. Add --gateway for a key that only sends readings, or --all-rights for one that can also withdraw money.")
 }
@@ -185,7 +186,7 @@ func (r *registration) checkFirstKey(ctx context.Context, c *cli.Context, node *
 	case err != nil:
 		return nil //nolint:nilerr // the key is new, or else the cluster refuses it
 	case k.Principal != r.file.Principal || k.Role != r.file.Role || !k.Live:
-		err := fmt.Errorf("%w: key %s has ended, or is not of %s %s: it was registered for %s %s",
+		err := fmt.Errorf("%w: key %s is expired or revoked, or does not belong to %s %s: it was registered for %s %s",
 			errForeignKey, k.Key, r.file.Role, r.file.Principal, k.Role, k.Principal)
 		return shell.WithAdvice(err, "Ask for a file with a new key. Nothing was signed.")
 	}
@@ -204,7 +205,7 @@ func (r *registration) replace(ctx context.Context, c *cli.Context, node *client
 	}
 	id, err := envelope.ParseKeyID(listed.Key)
 	if err != nil {
-		return fmt.Errorf("the node's answer: %w", err)
+		return fmt.Errorf("the node's response: %w", err)
 	}
 	key, known := ring.Key(id)
 	added, registered := ring.Key(r.file.KeyID())
@@ -239,14 +240,14 @@ func (r *registration) inherit(c *cli.Context, scopes []string, source string) {
 	if len(scopes) == 0 { // an empty list would mean all
 		r.scopes = []string{fsm.ScopeRead}
 	}
-	shell.PrintMessage(c, "The new key gets the rights of %s: %s. For more, give --all-rights to \"key register\".\n", source, review.RightsText(scopes))
+	shell.PrintMessage(c, "The new key gets the scopes of %s: %s. For more, pass --all-rights to \"key register\".\n", source, review.RightsText(scopes))
 }
 
 // registeredAlready returns the error for a replacement by a key that the principal has already.
 func registeredAlready(ring review.Keyring, added, replaced fsm.Key) error {
 	switch {
 	case !ring.IsValid(added):
-		return shell.WithAdvice(fmt.Errorf("key %s was registered before, and has ended", added.ID), "Nothing was signed. Ask for a file with a new key.")
+		return shell.WithAdvice(fmt.Errorf("key %s was registered before, and is expired or revoked", added.ID), "Nothing was signed. Ask for a file with a new key.")
 	case ring.IsValid(replaced) && replaced.ID != added.ID:
 		err := fmt.Errorf("key %s is registered already, but key %s is still valid", added.ID, replaced.ID)
 		return shell.WithAdvice(err, "Nothing was signed. To end it: tallyvault key revoke %s --post", phrase.Quote(replaced.ID.String()))
@@ -265,13 +266,13 @@ func replacedWasRotated(c *cli.Context, ring review.Keyring, key fsm.Key, succes
 
 // replacedHasEnded returns the error for the replacement of a key that has ended.
 func replacedHasEnded(c *cli.Context, ring review.Keyring, key fsm.Key, successors []fsm.Key) error {
-	err := fmt.Errorf("--replaces %s: key %s has ended already", c.String("replaces"), key.ID)
+	err := fmt.Errorf("--replaces %s: key %s is already expired or revoked", c.String("replaces"), key.ID)
 	if len(ring.Valid()) > 0 {
 		return shell.WithAdvice(err, "Nothing was signed. After a rotation or a replacement, another key may be the lost one. "+
-			"Ask %s, and name it by its id. If none of these is lost, leave out --replaces:%s",
+			"Ask %s, and pass its ID. If none of these is lost, omit --replaces:%s",
 			key.Principal, replacements(c, ring, key, successors))
 	}
-	return shell.WithAdvice(err, "Nothing was signed. %s has no valid key, so leave out --replaces: tallyvault key register %s --post",
+	return shell.WithAdvice(err, "Nothing was signed. %s has no valid key, so omit --replaces: tallyvault key register %s --post",
 		key.Principal, phrase.Quote(c.Args().First()))
 }
 

@@ -26,18 +26,18 @@ import (
 // RemoveCommand ends all keys of a principal of a role, and its votes.
 func RemoveCommand(role string) *cli.Command {
 	more := map[string]string{
-		genesis.RoleAdmin:    "A further command takes her out of each house of the treasury. Enough admins must remain.\nAnother removal or a change of her houses that is posted must be decided first.",
-		genesis.RoleOracle:   "Further commands take it out of each house of the treasury, and set its weights to 0.",
+		genesis.RoleAdmin:    "Another command removes the admin from each house of the treasury. Enough admins must remain.\nA posted removal, or a posted change to these houses, must be decided first.",
+		genesis.RoleOracle:   "Further commands remove the oracle from each house of the treasury, and set its weights to 0.",
 		genesis.RoleProvider: "Its money stays its own, and the admins can pay it to its registered account.",
 		genesis.RolePayer:    "Its money stays its own, and still pays for readings until its meters are retired.",
 		genesis.RoleAuditor:  "Backups and monitoring that use one of these keys need another one.",
 	}[role]
 	return &cli.Command{
-		Name: "remove", Usage: fmt.Sprintf("create the commands that end all keys of %s", article(role)), ArgsUsage: "NAME",
-		Description: fmt.Sprintf(`Ends all keys at once, also those on paper and those that are made while the admins sign.
+		Name: "remove", Usage: fmt.Sprintf("remove %s by revoking all its keys", article(role)), ArgsUsage: "NAME",
+		Description: fmt.Sprintf(`Revokes all keys immediately, including paper keys and keys created while the admins sign.
 %s
-The name and its records stay, and "tallyvault key register" readmits it. If a part of the work
-is left, run the same command again.
+The name and its records stay, and "tallyvault key register" readmits it. If some steps remain,
+run the same command again.
 
    tallyvault %s remove NAME --key ann.key --genesis genesis.json --post`, more, role) + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(),
@@ -108,7 +108,7 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 			continue
 		case len(house.Members) == 0 && needed:
 			return shell.WithAdvice(fmt.Errorf("%s is the only member of the house %s, whose approval payments need", r.name, h.House),
-				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1 --post. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(h.House))
+				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1 --post. To revoke a key immediately: tallyvault key revoke KEY --post.", phrase.Quote(h.House))
 		}
 		r.houses = append(r.houses, house)
 		shell.PrintMessage(c, "%s leaves the house %s. Open votes keep the old house, and the votes that %[1]s has already cast still count. "+
@@ -142,7 +142,7 @@ func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 		}
 		if id := review.ShortID(p.Command); effect != "" && !slices.Equal(p.Signers, []string{r.name}) {
 			return shell.WithAdvice(fmt.Errorf("the posted command %s %s, and must be decided first", id, effect),
-				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(id))
+				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To revoke a key immediately: tallyvault key revoke KEY --post.", phrase.Quote(id))
 		}
 	}
 	return nil
@@ -159,7 +159,7 @@ func (r *removal) planWeights(ctx context.Context, c *cli.Context, node *client.
 		}
 	}
 	if len(r.weights) > 0 {
-		shell.PrintMessage(c, "Until the next epoch, %s counts as a silent oracle. Readings that expire for that lose no units.\n", r.name)
+		shell.PrintMessage(c, "Until the next epoch, %s counts as an oracle that is not voting. Readings that expire as a result lose no units.\n", r.name)
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -22,10 +23,10 @@ func providerReputationCommand() *cli.Command {
 		Name:      "reputation",
 		Usage:     "show how reliably a provider delivers",
 		ArgsUsage: "[PROVIDER]",
-		Description: `The score is the expected share of successes in four respects, and the confidence shows how
-many events it rests on. Both inform people; no rule depends on them. With each epoch, older
-events count half as much. --explain shows the counters and the arithmetic. Without PROVIDER,
-it is the reputation of your key's owner.
+		Description: `The score is the expected success rate, weighted over four categories. The confidence shows how
+many events it is based on. Both are informational: no rule depends on them. Older events count
+less, because all counters are halved at regular intervals. --explain shows the counters and the
+arithmetic. Without PROVIDER, it shows the reputation of your key's owner.
 
    tallyvault provider reputation sunny --explain --key auditor.key --genesis genesis.json`,
 		Flags:  shell.ReadFlags(&cli.BoolFlag{Name: "explain", Usage: "show the counters and the arithmetic"}),
@@ -36,10 +37,11 @@ it is the reputation of your key's owner.
 func OracleRecordCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "record",
-		Usage:     "show how often an oracle voted in time, late, against the decision or not at all",
+		Usage:     "count an oracle's timely, late, outvoted and missed votes",
 		ArgsUsage: "[ORACLE]",
-		Description: `Each decided reading on which the oracle could vote is counted once. A late vote is no fault:
-enough others had voted before. Without ORACLE, it is the record of your key's owner.
+		Description: `Each decided reading on which the oracle could vote is counted once. A late vote is not a fault:
+the quorum was reached before it arrived. Without ORACLE, it shows the record of your key's
+owner.
 
    tallyvault oracle record olga --key auditor.key --genesis genesis.json`,
 		Flags:  shell.ReadFlags(),
@@ -62,7 +64,7 @@ func showRecord[T any](fetch func(*client.Client, context.Context, string) (T, e
 		if err != nil {
 			return err
 		}
-		return shell.Print(c, record, text(c, record))
+		return shell.PrintProse(c, record, text(c, record))
 	})
 }
 
@@ -77,42 +79,45 @@ func reputationWords(c *cli.Context, r api.Reputation) string {
 		text += fmt.Sprintf("%s by %s on %s: %s\n", did, strings.Join(r.Change.Signers, " and "), words.Time(r.Change.At), quoted.Text(r.Change.Reason))
 	}
 	if c.Bool("explain") {
-		text += reputationArithmetic(r)
+		text += reputationArithmetic(r, shell.OutputWidth(c))
 	}
 	return text
 }
 
 // reputationArithmetic shows every step from the counters to the score, with all digits.
-func reputationArithmetic(r api.Reputation) string {
-	rows := [][]string{{"", "successes s", "failures f", "mean (s+1)/(s+f+2)", "weight", "weight x mean"}}
+func reputationArithmetic(r api.Reputation, width terminal.Width) string {
+	t := words.Table{Header: []string{"", "successes s", "failures f", "mean (s+1)/(s+f+2)", "weight", "weight x mean"}, Right: []int{1, 2, 3, 4, 5}}
 	var events, sum uint64
 	for _, c := range r.Counters {
 		events += uint64(c.Successes + c.Failures)
 		part := uint64(c.WeightPercent) * uint64(c.MeanPpm)
 		sum += part
-		rows = append(rows, []string{
+		t.Rows = append(t.Rows, []string{
 			c.Name, phrase.Decimal(uint64(c.Successes), 6), phrase.Decimal(uint64(c.Failures), 6), phrase.Decimal(uint64(c.MeanPpm), 6),
 			fmt.Sprintf("0.%02d", c.WeightPercent), phrase.Decimal(part, 8),
 		})
 	}
-	rows = append(rows, []string{"sum", "", "", "", "", phrase.Decimal(sum, 8)})
-	return "\n" + words.Columns(rows, 1, 2, 3, 4, 5) + fmt.Sprintf(`
+	t.Rows = append(t.Rows, []string{"sum", "", "", "", "", phrase.Decimal(sum, 8)})
+	return "\n" + t.Fit(width) + fmt.Sprintf(`
 score       the sum, rounded down: %s
 confidence  n / (n + 20) for all events, n = %s: %s
 All counters are halved every %d epochs, a week with the profile production.
 `, phrase.Decimal(uint64(r.ScorePpm), 6), phrase.Decimal(events, 6), phrase.Decimal(uint64(r.ConfidencePpm), 6), oracle.HalfLife)
 }
 
-func recordWords(_ *cli.Context, r api.OracleRecord) string {
-	rows := [][]string{{"market", "decided", "= in time", "+ late", "+ outvoted", "+ silent", "contradictions"}}
+func recordWords(c *cli.Context, r api.OracleRecord) string {
+	t := words.Table{
+		Header: []string{"market", "decided", "= in time", "+ late", "+ outvoted", "+ missed", "contradictions"},
+		Right:  []int{1, 2, 3, 4, 5, 6}, Piped: map[string]string{"+ missed": "+ silent"},
+	}
 	for _, m := range r.Markets {
 		row := []string{m.Market}
 		for _, n := range []api.Uint64{m.InTime + m.Late + m.Outvoted + m.Silent, m.InTime, m.Late, m.Outvoted, m.Silent, m.Equivocations} {
 			row = append(row, phrase.Number(uint64(n)))
 		}
-		rows = append(rows, row)
+		t.Rows = append(t.Rows, row)
 	}
-	return words.Columns(rows, 1, 2, 3, 4, 5, 6)
+	return t.Fit(shell.OutputWidth(c))
 }
 
 func providerServiceCommand() *cli.Command {
@@ -120,8 +125,11 @@ func providerServiceCommand() *cli.Command {
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.ProviderService, error) {
 			return client.ReadAll(ctx, node, api.GetProviderService, nil)
 		},
-		[]string{"provider", "delivered", "expected", "availability", "latency", "late meters"}, serviceRow)
-	command.Usage = "show how much each provider delivered in the last day, and how late"
+		words.Table{
+			Header:   []string{"provider", "delivered", "expected", "availability", "latency", "late meters"},
+			Optional: []string{"latency"}, Empty: "No providers to list.",
+		}, serviceRow)
+	command.Usage = "show each provider's availability and latency in the last day"
 	command.Description = `The day ends with the last whole epoch. A reading is expected once it is a whole interval
 late. The latency is the median time from the signing of readings to their acceptance by the
 committee. A meter is late if its newest reading came more than an interval after its

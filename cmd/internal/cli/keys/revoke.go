@@ -24,17 +24,18 @@ import (
 func keyRevokeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "revoke",
-		Usage:     "end a key at once: your own, or as admins that of somebody else",
+		Usage:     "revoke your own key, or as admins any key",
 		ArgsUsage: "KEY",
-		Description: `KEY is the id of the key or its first digits, a file with its public or private half, or the
-name of its owner if she has only one. You see all her keys before and after. Nobody can undo this.
+		Description: `KEY is a key ID or its first digits, a public or private key file, or the name of an owner who
+has only one key. You see all of the owner's keys before and after. Revocation is immediate and
+cannot be undone.
 
-A key of your own takes your signature only, and the command is sent at once. Sign with
-another key of yours, or with the lost one itself. A saved key signs only with --post.
+Revoking your own key requires only your signature, and the command is sent immediately. Sign
+with another key of yours, or with the lost one itself. A saved key signs only with --post.
 
    tallyvault key revoke pv-1.json --key pv-1.key --genesis genesis.json
 
-The key of somebody else takes several admins:
+Revoking another principal's key requires several admins:
 
    tallyvault key revoke pv-1 --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(),
@@ -50,7 +51,7 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	}
 	id, err := envelope.ParseKeyID(key.Key)
 	if err != nil {
-		return fmt.Errorf("the node's answer: %w", err)
+		return fmt.Errorf("the node's response: %w", err)
 	}
 	if !shell.ShowsReviews(c) || onlyWrites(c) {
 		shell.PrintMessage(c, "Key %s belongs to %s %s.\n", id, key.Role, key.Principal)
@@ -103,7 +104,7 @@ func printStillValid(c *cli.Context, id envelope.KeyID) {
 // endedAlready returns the error for the revocation of a key that has ended. It names the keys that are left, since
 // the person may have meant one of those.
 func endedAlready(ctx context.Context, c *cli.Context, node *client.Client, principal string, id envelope.KeyID) error {
-	ended := fmt.Errorf("key %s has ended already", id)
+	ended := fmt.Errorf("key %s is already expired or revoked", id)
 	ring, err := readKeyring(ctx, c, node, principal)
 	if err != nil {
 		return errors.Join(ended, err)
@@ -135,7 +136,7 @@ func keyChoices(c *cli.Context, ring review.Keyring, named fsm.Key, successors [
 		if key.ID == named.ID {
 			continue
 		}
-		lines += fmt.Sprintf("\n  %s from height %d, %s; rights: %s\n    ", key.ID, key.From, ring.Validity(key), review.RightsText(key.Scopes))
+		lines += fmt.Sprintf("\n  %s from height %d, %s; scopes: %s\n    ", key.ID, key.From, ring.Validity(key), review.RightsText(key.Scopes))
 		switch {
 		case signsWith(c, key.ID):
 			lines += "YOU SIGN WITH THIS KEY."
@@ -212,5 +213,5 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 	case 1:
 		return found, nil
 	}
-	return found, shell.Usage("%s has %d valid keys, so give the id of one: %s", text, len(live), strings.Join(live, ", "))
+	return found, shell.Usage("%s has %d valid keys, so pass the ID of one: %s", text, len(live), strings.Join(live, ", "))
 }

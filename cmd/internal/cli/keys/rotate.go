@@ -34,22 +34,22 @@ import (
 func keyRotateCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rotate",
-		Usage: "replace your key by a new one; the old one stays valid for a while",
-		Description: `Creates a new key file and its public key file, registers the key with the signature of the
-old one, and waits for the outcome. No admin is needed, and the rights stay the same. Until the
-old key ends, both are valid: change your gateways and programs to the new one meanwhile. An
-old key that ends cannot rotate again. An admin first sees the posted commands that will lose
-her signature.
+		Usage: "replace your key, with an overlap in which both are valid",
+		Description: `Creates a new key file and its public key file, registers the key with the signature of the old
+one, and waits for the outcome. No admin is needed, and the scopes stay the same. Both keys are
+valid until the old one expires: switch your gateways and programs to the new key before then. An
+expiring key cannot rotate again. If you are an admin, you first see the posted commands that
+will lose your signature.
 
    tallyvault key rotate --key pv-1.key --genesis genesis.json
 
---ssh moves to a key of ssh-agent instead, such as one in a hardware token. That key first
-signs harmless probes, and is refused if it cannot sign commands of the length that you need.
-From there, the first form leads back to a file.
+--ssh rotates to a key in ssh-agent instead, such as one in a hardware token. That key first
+signs harmless probes, and is refused if it cannot sign commands of the length that you need. To
+return to a key file, rotate again without --ssh.
 
    tallyvault key rotate --ssh token.pub --key ann.key --genesis genesis.json
 
-If somebody else may have the old key, end it at once with --overlap 0s. If you have lost
+If somebody else may have the old key, revoke it immediately with --overlap 0s. If you have lost
 it, the admins register another one: tallyvault key register.`,
 		Flags: append([]cli.Flag{
 			shell.KeyFlag("the owner, which will be replaced"),
@@ -57,7 +57,7 @@ it, the admins register another one: tallyvault key register.`,
 			sshFlag(),
 			&cli.DurationFlag{Name: "overlap", Value: 7 * 24 * time.Hour, Usage: "time for which the old key stays valid"},
 			&cli.BoolFlag{Name: "encrypt", Usage: "encrypt the new key with a passphrase, even if the old one is not"},
-			&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
+			&cli.BoolFlag{Name: "check", Usage: "show what would be signed, and send nothing"},
 			shell.YesFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis"),
@@ -103,7 +103,7 @@ func keyRotate(c *cli.Context) error {
 		}
 	case err != nil && len(r.written) > 0 && shell.InPage(c):
 		shell.PrintMessage(c, "Keep both keys: the new one can still be registered while the signed command is valid. "+
-			"If a later start says that your key has ended, press \"Use another key or genesis\" there, and choose %s.\n", r.path)
+			"If a later start says that your key is no longer valid, press \"Use another key or genesis\" there, and choose %s.\n", r.path)
 	case err != nil && len(r.written) > 0:
 		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. It can still be registered while the signed command is valid.\n",
 			strings.Join(r.written, " with "), phrase.Quote(r.public.Principal), envelope.KeyID(r.next.ID()))
@@ -287,16 +287,16 @@ func (r *rotation) printNextStep(o api.Outcome) error {
 	}
 	left := int64(until-min(until, uint64(o.Height))) * int64(r.g.BlockMs)
 	if left == 0 {
-		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key has ended.\n", r.public.Role, r.public.Principal, r.path)
+		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key has expired.\n", r.public.Role, r.public.Principal, r.path)
 	} else {
-		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
+		shell.PrintMessage(r.c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, install the new file on every gateway and program that uses the old one.\n",
 			r.public.Role, r.public.Principal, r.path, r.c.String("key"), words.Time(o.At+left))
 	}
 	if r.publicPath != "" && !shell.InPage(r.c) {
 		shell.PrintMessage(r.c, "%s is the public key file of the new key. Earlier ones still name the old key.\n", r.publicPath)
 	}
 	if err := shell.UseKeyInPage(r.c, r.path); err != nil {
-		return shell.WithAdvice(fmt.Errorf("the key is rotated, but not saved for your next start: %w", err), "Start the program again, and choose %s.", r.path)
+		return shell.WithAdvice(fmt.Errorf("the key is rotated, but not saved for your next start: %w", err), "Start Tallyvault again, and choose %s.", r.path)
 	}
 	saved, _ := settings.ReadSaved() // only for the advice
 	if old, _ := filepath.Abs(r.c.String("key")); old == saved.Key {

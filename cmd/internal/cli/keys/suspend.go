@@ -13,7 +13,7 @@ import (
 func providerSuspendCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "suspend",
-		Usage:     "create the command that suspends a provider",
+		Usage:     "suspend a provider",
 		ArgsUsage: "NAME",
 		Description: `New readings of a suspended provider are refused. Those that are accepted already are decided
 and settled, and the provider can withdraw its money. The provider sees the reason.
@@ -29,10 +29,10 @@ and settled, and the provider can withdraw its money. The provider sees the reas
 func providerReadmitCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "readmit",
-		Usage:     "create the command that readmits a suspended provider",
+		Usage:     "readmit a suspended provider",
 		ArgsUsage: "NAME",
 		Description: `The provider's readings are accepted again. The next reading of each meter also credits the
-units counted since the suspension. If they must not count, rebase the meter before:
+units counted since the suspension. If they must not count, rebase the meter first:
 tallyvault meter exchange --help.
 
    tallyvault provider readmit sunny --reason "the meter has a new seal" \

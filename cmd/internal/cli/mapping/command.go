@@ -27,7 +27,7 @@ func Flags() []cli.Flag {
 
 // YesFlag is for such a command if it has no question before a signature.
 func YesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "yes", Usage: "ask nothing about the file, as without a terminal (on the command line only)"}
+	return &cli.BoolFlag{Name: "yes", Usage: "do not prompt about the file's layout (on the command line only)"}
 }
 
 // Command returns the verbs that manage mappings.
@@ -54,9 +54,9 @@ To correct one, read a file again with --review-mapping.
 				Flags:       []cli.Flag{shell.JSONFlag()}, Before: shell.Needs(), Action: show,
 			},
 			{
-				Name: "remove", Usage: "forget a mapping", ArgsUsage: "ID",
+				Name: "remove", Usage: "remove a mapping", ArgsUsage: "ID",
 				Description: "The next file with its headers is a new layout. A saved format keeps its own copy.\n\n   tallyvault mapping remove 3fa2",
-				Before:      shell.Needs(), Action: remove,
+				Flags:       []cli.Flag{shell.TypedJSONFlag()}, Before: shell.Needs(), Action: remove,
 			},
 		},
 	}
@@ -67,7 +67,12 @@ type listed struct {
 	settings.Mapping
 }
 
-var tableTitles = []string{"id", "kind", "cluster", "party or account", "confirmed", "headers"}
+func tableOf(list ...listed) words.Table {
+	return words.Table{
+		Header: []string{"id", "kind", "cluster", "party or account", "confirmed", "headers"}, Rows: words.Each(list, listed.row),
+		IDs: []string{"cluster"}, Prose: "headers", Optional: []string{"cluster", "confirmed", "headers"},
+	}
+}
 
 func (l listed) row() []string {
 	const width = 60
@@ -87,7 +92,7 @@ func list(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("listing your mappings: %w", err)
 	}
-	all, rows := []listed{}, [][]string{tableTitles}
+	all := []listed{}
 	for _, id := range ids {
 		m, err := settings.ReadMapping(id)
 		if err != nil {
@@ -95,12 +100,11 @@ func list(c *cli.Context) error {
 			continue
 		}
 		all = append(all, listed{id, m})
-		rows = append(rows, listed{id, m}.row())
 	}
 	if len(all) == 0 {
 		return shell.Print(c, all, "You have confirmed no mapping.\n")
 	}
-	return shell.Print(c, all, words.Columns(rows))
+	return shell.Print(c, all, tableOf(all...).Fit(shell.OutputWidth(c)))
 }
 
 // namedID returns the only ID that begins with the argument.
@@ -128,7 +132,7 @@ func show(c *cli.Context) error {
 		return err
 	}
 	var text strings.Builder
-	text.WriteString(words.Columns([][]string{tableTitles, listed{id, m}.row()}) + "\nHeaders:\n")
+	text.WriteString(tableOf(listed{id, m}).Fit(shell.OutputWidth(c)) + "\nHeaders:\n")
 	for i, title := range m.Headers {
 		fmt.Fprintf(&text, "  %d  %s\n", i+1, words.Line(title))
 	}
@@ -136,7 +140,7 @@ func show(c *cli.Context) error {
 	for _, line := range m.Lines {
 		fmt.Fprintf(&text, "  %s\n", words.Line(line))
 	}
-	return shell.Print(c, listed{id, m}, text.String())
+	return shell.PrintProse(c, listed{id, m}, text.String())
 }
 
 func remove(c *cli.Context) error {
@@ -149,5 +153,5 @@ func remove(c *cli.Context) error {
 		return fmt.Errorf("removing the mapping: %w", err)
 	}
 	shell.PrintMessage(c, "Removed the mapping %s.\n", id)
-	return nil
+	return shell.Print(c, map[string]string{"removed": id}, "")
 }

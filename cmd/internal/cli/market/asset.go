@@ -18,7 +18,7 @@ import (
 func AssetCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "asset",
-		Usage: "show or change how the cluster writes money",
+		Usage: "show or change the cluster's currency",
 		Description: `People read and type amounts such as 12.50 EUR. Files, receipts and the API have whole minor
 units instead, here 1250.`,
 		Subcommands: []*cli.Command{assetShowCommand(), assetSetCommand()},
@@ -27,7 +27,7 @@ units instead, here 1250.`,
 
 func assetShowCommand() *cli.Command {
 	return &cli.Command{
-		Name: "show", Usage: "show the name, the symbol and the digits behind the point",
+		Name: "show", Usage: "show the name, the symbol and the decimal places",
 		Description: "   tallyvault asset show --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action:      shell.Anonymously(showAsset),
@@ -45,9 +45,10 @@ func showAsset(ctx context.Context, c *cli.Context, node *client.Client) error {
 
 func assetSetCommand() *cli.Command {
 	return &cli.Command{
-		Name: "set", Usage: "create the command that names the money of the cluster",
-		Description: `For a cluster whose genesis names none, and to correct a name. The number of digits behind
-the point can be set once. Before you sign, amounts keep the symbol that the genesis names.
+		Name: "set", Usage: "set the name, symbol and decimal places of the currency",
+		Description: `Use this if the genesis defines no currency, or to correct its name. The number of decimal
+places can be set only once. In the review before a signature, amounts keep the symbol that the
+genesis names.
 
    tallyvault asset set --name Euro --symbol EUR --decimals 2 \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
@@ -68,9 +69,9 @@ the point can be set once. Before you sign, amounts keep the symbol that the gen
 // assetFlags describe an asset. The names of the flags have a prefix.
 func assetFlags(prefix string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: prefix + "name", Usage: "`NAME` of the money, such as Euro (default: its symbol)"},
-		&cli.StringFlag{Name: prefix + "symbol", Usage: "`SYMBOL` behind amounts, such as EUR"},
-		&cli.UintFlag{Name: prefix + "decimals", Usage: "`NUMBER` of digits behind the point, such as 2"},
+		&cli.StringFlag{Name: prefix + "name", Usage: "`NAME` of the currency, such as Euro (default: its symbol)"},
+		&cli.StringFlag{Name: prefix + "symbol", Usage: "`SYMBOL` after amounts, such as EUR"},
+		&cli.UintFlag{Name: prefix + "decimals", Usage: "`NUMBER` of decimal places, such as 2"},
 	}
 }
 

@@ -48,7 +48,7 @@ func numberedNames(c *cli.Context, what string) (market string, numbers []uint64
 	}
 	slices.Sort(numbers)
 	if len(slices.Compact(slices.Clone(numbers))) < len(numbers) {
-		return "", nil, shell.Usage("a %s is given twice", what)
+		return "", nil, shell.Usage("a %s is listed twice", what)
 	}
 	if len(numbers) > fsm.MaxDisputesPerCommand {
 		return "", nil, shell.Usage("one command takes at most %d, found %d", fsm.MaxDisputesPerCommand, len(numbers))
@@ -58,8 +58,8 @@ func numberedNames(c *cli.Context, what string) (market string, numbers []uint64
 
 func disputeListCommand() *cli.Command {
 	var units map[string]string
-	return shell.MoneyListCommand("list", "disputes: the open ones, or those that have ended", "tallyvault dispute list --market energy",
-		[]cli.Flag{&cli.StringFlag{Name: "market", Usage: "only those of the market with this `ID`"}, &cli.BoolFlag{Name: "ended", Usage: "those that have ended, the newest first"}},
+	return shell.MoneyListCommand("list", "open or closed disputes", "tallyvault dispute list --market energy",
+		[]cli.Flag{&cli.StringFlag{Name: "market", Usage: "only those of the market with this `ID`"}, &cli.BoolFlag{Name: "ended", Usage: "list closed disputes instead, newest first"}},
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Dispute, error) {
 			var err error
 			if units, err = marketUnits(ctx, node); err == nil && c.IsSet("market") {
@@ -72,7 +72,11 @@ func disputeListCommand() *cli.Command {
 			}
 			return list, err
 		},
-		[]string{"dispute", "settlement", "meter", "opened by", "units", "price", "status", "agreed", "ends at height"},
+		words.Table{
+			Header:   []string{"dispute", "settlement", "meter", "opened by", "units", "price", "status", "agreed", "ends at height"},
+			Optional: []string{"ends at height", "settlement", "agreed", "opened by"},
+			Empty:    "No disputes to list. --ended lists the closed ones instead of the open ones.",
+		},
 		func(money phrase.Money, d api.Dispute) []string {
 			others := slices.DeleteFunc(d.Agreed, func(party string) bool { return party == d.Opener })
 			return []string{

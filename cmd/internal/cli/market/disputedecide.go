@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -19,10 +20,10 @@ import (
 func disputeAgreeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "agree",
-		Usage:     "agree with the openers of disputes, as the provider or the payer",
+		Usage:     "concede disputes, as the provider or the payer",
 		ArgsUsage: "DISPUTE...",
 		Description: `Once both parties agree, the dispute is upheld: the disputed amount returns to the payer, or
-excluded units are paid. The fine for a false reading is only half then.
+excluded units are paid. The fine for a false reading is then halved.
 
    tallyvault dispute agree energy/5 --key sunny.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
@@ -54,11 +55,11 @@ func notesOf(disputes []api.Dispute) (notes []screen.Section) {
 func disputeResolveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "resolve",
-		Usage:     "create the command that decides disputes",
+		Usage:     "decide disputes, as admins",
 		ArgsUsage: "DISPUTE...",
-		Description: `Say who is right: --uphold for the opener, --dismiss for the other side, or --upheld with the
-number of disputed units about which the opener is right. If that is less than half, the
-opener's bond goes to the other party.
+		Description: `Pass the decision: --uphold for the opener, --dismiss for the other side, or --upheld with the
+number of disputed units about which the opener is right. If that is less than half, the opener's
+bond goes to the other party.
 
    tallyvault dispute resolve energy/5 --uphold --note 'photo of the meter' \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
@@ -66,8 +67,8 @@ opener's bond goes to the other party.
 			&cli.BoolFlag{Name: "uphold", Usage: "the opener is right"},
 			&cli.BoolFlag{Name: "dismiss", Usage: "the opener is wrong"},
 			&cli.StringFlag{Name: "upheld", Usage: "disputed `UNITS` about which the opener is right, such as 12.5 or 12.5kWh (only for a single dispute)"},
-			&cli.StringFlag{Name: "reason", Usage: "correct the opener's reason: false_reading or not_owed"},
-			&cli.StringFlag{Name: "note", Usage: "one line about the reasons; it is public to the parties"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Usage: "correct the opener's `REASON`"}, oracle.FalseReading, oracle.NotOwed),
+			&cli.StringFlag{Name: "note", Usage: "one line with the reasons, visible to the parties"},
 		),
 		Before: shell.NeedsAnd(checkDecision),
 		Action: disputeResolve,

@@ -21,7 +21,7 @@ func disputeOpenCommand() *cli.Command {
 		Name:      "open",
 		Usage:     "dispute settlements before they are paid out",
 		ArgsUsage: "[SETTLEMENT...]",
-		Description: `Say with --owed how many units are owed for the settlement. Only the difference is disputed,
+		Description: `--owed is the number of units that are owed for the settlement. Only the difference is disputed,
 and the rest is paid out on time. "tallyvault settlements" lists the settlements.
 
    tallyvault dispute open energy/17 --owed 12 --note 'the meter shows 1,012 kWh' \
@@ -33,12 +33,12 @@ register is right, but nothing was delivered. With --reason excluded, a provider
 that oracles excluded.
 
 After a key was stolen, dispute everything that was signed with it, the largest amount first.
-Revoke the key before.
+Revoke the key first.
 
    tallyvault dispute open --signed-by 9c56... --since '2h ago' --key ann.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "owed", Usage: "`UNITS` that are owed for the settlement, a number in the unit of the market such as 12.5, or 12.5kWh (default: 0; with --reason excluded, all)"},
-			&cli.StringFlag{Name: "reason", Value: oracle.FalseReading, Usage: "false_reading, not_owed or excluded"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Value: oracle.FalseReading, Usage: "`REASON` for the dispute"}, oracle.FalseReading, oracle.NotOwed, oracle.WronglyExcluded),
 			&cli.StringFlag{Name: "note", Usage: "one line for those who decide"},
 			&cli.StringFlag{Name: "signed-by", Usage: "dispute all settlements with readings that the key with this `ID` signed"},
 			&cli.StringFlag{Name: "since", Usage: "only readings signed since then: 2025-10-09T12:15:00Z, or \"2h ago\" (with --signed-by)"},
@@ -50,7 +50,7 @@ Revoke the key before.
 
 func checkDisputed(c *cli.Context) error {
 	if c.NArg() == 0 && !c.IsSet("signed-by") {
-		return shell.Usage("name the settlements, such as energy/17, or give --signed-by KEY")
+		return shell.Usage("name the settlements, such as energy/17, or pass --signed-by KEY")
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -158,11 +159,11 @@ func printSettlements(c *cli.Context, money phrase.Money, title string, list []a
 	if len(list) == 0 {
 		return
 	}
-	rows := [][]string{{"settlement", "meter", "gross", "status"}}
+	t := words.Table{Header: []string{"settlement", "meter", "gross", "status"}}
 	for _, set := range list {
-		rows = append(rows, []string{fmt.Sprintf("%s/%d", set.Market, set.Number), set.Meter, money.Amount(set.Gross), set.Status})
+		t.Rows = append(t.Rows, []string{fmt.Sprintf("%s/%d", set.Market, set.Number), set.Meter, money.Amount(set.Gross), set.Status})
 	}
-	shell.PrintMessage(c, "\n%s:\n%s", title, shell.Table(rows))
+	shell.PrintMessage(c, "\n%s:\n%s", title, t.Fit(terminal.WidthOf(c.App.ErrWriter)))
 }
 
 // settlements returns the settlements that have a reading of the thief, the largest amounts first, and

@@ -21,7 +21,7 @@ import (
 func GovernorCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "governor",
-		Usage:       "show whether the figures of the markets are steady enough for real money",
+		Usage:       "show whether the markets are steady enough for real money",
 		Description: terminal.None.Paragraph(governor.Preset().String()+" Where readings come in claims, it compares the two newest months. The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
 		Subcommands: []*cli.Command{
 			{
@@ -32,10 +32,10 @@ func GovernorCommand() *cli.Command {
 				Action:      showGovernor(url.Values{}, governorStatus),
 			},
 			{
-				Name: "history", Usage: "show the figures of a market, or of all together, epoch by epoch",
+				Name: "history", Usage: "show the figures of one market or all markets by epoch",
 				ArgsUsage:   "[MARKET]",
 				Description: "   tallyvault governor history energy --key auditor.key --genesis genesis.json",
-				Flags:       shell.ReadFlags(&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.InsteadOf("epochs", "7d")),
+				Flags:       shell.ReadFlags(&cli.IntFlag{Name: "epochs", Value: 24, Usage: "`NUMBER` of recent epochs, at most 1000"}, shell.InsteadOf("epochs", "7d")),
 				Action:      showHistory,
 			},
 		},
@@ -109,7 +109,11 @@ func governorHistory(g api.Governor, money phrase.Money, width terminal.Width) s
 	if series.Monthly {
 		return width.Paragraph(series.Advice+" Its readings come in claims, so epochs show nothing: tallyvault claim list", 110, "")
 	}
-	rows := [][]string{{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "accepted", "", "changed from week to week"}}
+	t := words.Table{
+		Header: []string{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "accepted", "", "weekly changes"},
+		Right:  []int{0, 1, 2, 3, 4, 5, 6}, Prose: "weekly changes", Optional: []string{"intervals", "providers' part", "capacity used", "accepted"},
+		Piped: map[string]string{"weekly changes": "changed from week to week"},
+	}
 	for _, j := range series.Judgements {
 		changed := make([]string, len(j.Changes))
 		for i, c := range j.Changes {
@@ -119,12 +123,12 @@ func governorHistory(g api.Governor, money phrase.Money, width terminal.Width) s
 		if j.AcceptedPpm != nil {
 			accepted = shell.RoundPercent(*j.AcceptedPpm)
 		}
-		rows = append(rows, []string{
+		t.Rows = append(t.Rows, []string{
 			strconv.FormatUint(uint64(j.Epoch), 10), phrase.Number(uint64(j.Transactions)), money.Number(j.Volume), money.Number(j.Inflow),
 			ppmWords(strconv.FormatUint(uint64(j.UtilizationPpm), 10)), ppmWords(j.MarginPpm), accepted, stateWords[j.State], strings.Join(changed, ", "),
 		})
 	}
-	return words.Columns(rows, 0, 1, 2, 3, 4, 5, 6)
+	return t.Fit(width)
 }
 
 // ppmWords writes parts per million, which can be below 0, with one digit behind the point.

@@ -30,18 +30,18 @@ func Command() *cli.Command {
 func marketSetCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "set",
-		Usage: "create the command that adds a market or changes its parameters",
+		Usage: "add a market or change its parameters",
 		Description: `The flags change single parameters; the others stay as they are in the cluster. You see the
 difference before you sign. The change applies from the next epoch that leaves enough time
 for the signatures, or as --activation-in or --activation-epoch says.
 
-Until a market has credited its first reading, --from-start sets its parameters at once, and
+Until a market has credited its first reading, --from-start sets its parameters immediately, and
 the price also for readings that were measured before. A new quorum still waits for the next
-epoch. A price is for one unit of the market, unless you name another size, such as 0.0812/kWh
-in a market of MWh. A market that has meters cannot get a unit of another size.
+epoch. A price is for one unit of the market, unless you name another size, such as 0.0812/kWh in
+a market of MWh. A market that has meters cannot get a unit of another size.
 
-An id that the cluster does not have adds a market, which opens at once. Then give the
-oracles their weights (tallyvault oracle weight) and register meters.
+An unknown ID adds a market, which opens immediately. Then set the oracles' weights
+(tallyvault oracle weight) and register meters.
 
    tallyvault market set --market energy --unit-price 0.27 \
       --key ann.key --genesis genesis.json --post
@@ -51,7 +51,7 @@ oracles their weights (tallyvault oracle weight) and register meters.
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
 			&cli.DurationFlag{Name: "activation-in", Usage: "instead of --activation-epoch: the first epoch that begins after this `DURATION`, such as 14d"},
-			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: at once, with the price for all readings, while the market has credited none"},
+			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: apply immediately, with the price for all readings; only before the first credited reading"},
 		}, RowFlags()...)...),
 		Before: shell.NeedsAnd(checkActivation, "genesis"),
 		Action: shell.Connected(marketSet),
@@ -60,10 +60,10 @@ oracles their weights (tallyvault oracle weight) and register meters.
 
 func checkActivation(c *cli.Context) error {
 	if c.IsSet("activation-in") && c.IsSet("activation-epoch") {
-		return shell.Usage("give --activation-in or --activation-epoch, not both")
+		return shell.Usage("pass --activation-in or --activation-epoch, not both")
 	}
 	if c.Bool("from-start") && (c.IsSet("activation-in") || c.IsSet("activation-epoch")) {
-		return shell.Usage("--from-start applies at once, so it takes no --activation-in or --activation-epoch")
+		return shell.Usage("--from-start applies immediately, so it takes no --activation-in or --activation-epoch")
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 		return row, 0, err
 	}
 	if !m.Exists && c.IsSet("activation-in") {
-		return row, 0, shell.Usage("--activation-in: a new market opens at once; to move no money yet, give --stage rehearsal")
+		return row, 0, shell.Usage("--activation-in: a new market opens immediately; to move no money yet, pass --stage rehearsal")
 	}
 	if !m.Exists {
 		if row, err = NewRow(c, m.Words.Genesis.Profile, c.String("market")); err == nil {
@@ -127,7 +127,7 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
 	}
 	if epoch > 0 && m.Uncredited {
-		shell.PrintMessage(c, "Market %s has credited no reading yet. This change holds only from epoch %d on; to set it for all readings, give --from-start.\n\n", row.Market, epoch)
+		shell.PrintMessage(c, "Market %s has credited no reading yet. This change holds only from epoch %d on; to set it for all readings, pass --from-start.\n\n", row.Market, epoch)
 	}
 	return row, epoch, nil
 }
@@ -150,10 +150,10 @@ func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market,
 func (m marketState) activation(c *cli.Context) (uint64, error) {
 	switch epoch := c.Uint64("activation-epoch"); {
 	case c.Bool("from-start") && m.Cluster.Rules.Known < 2:
-		return 0, shell.WithAdvice(errors.New("--from-start needs rules 2, which the release of this node lacks"), "tallyvault rules show names the nodes to upgrade.")
+		return 0, shell.WithAdvice(errors.New("--from-start needs protocol version 2, which this node's release does not support"), "tallyvault rules show names the nodes to upgrade.")
 	case c.Bool("from-start") && !m.Uncredited:
 		return 0, shell.WithAdvice(fmt.Errorf("--from-start: market %s has credited readings, which keep their price", m.Market.Market),
-			"Leave it out to change the market for later readings.")
+			"Omit it to change the market for later readings.")
 	case c.Bool("from-start"):
 		return 0, nil
 	case !c.IsSet("activation-epoch"):

@@ -22,7 +22,7 @@ import (
 func MeterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "meter",
-		Usage: "register, show, change, move and retire meters, and exchange their devices",
+		Usage: "register, change, move, retire and exchange meters",
 		Subcommands: []*cli.Command{
 			meterRegisterCommand(), meterListCommand(), meterShowCommand(), meterSetCommand(), meterMoveCommand(), meterRetireCommand(), meterExchangeCommand(),
 		},
@@ -32,12 +32,12 @@ func MeterCommand() *cli.Command {
 func meterRegisterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "register",
-		Usage: "create the command that registers meters",
+		Usage: "register meters",
 		Description: `Describe one meter with flags, or up to 10,000 in a CSV or xlsx file. The capacity is the most
-that the meter can count in an hour: a number in the unit of the market, or with its own, such
-as 6kW. The interval is the time between readings. With 3 decimals, the register counts steps
-of 0.001. The markets energy, storage, compute and ad have a usual interval and usual decimals,
-which a flag replaces. In a market of MWh you must give the decimals: 6 for a meter that counts Wh.
+that the meter can count in an hour: a number in the unit of the market, or with its own, such as
+6kW. The interval is the time between readings. With 3 decimals, the register counts steps of
+0.001. The markets energy, storage, compute and ad have a default interval and default decimals.
+In a market of MWh you must pass the decimals: 6 for a meter that counts Wh.
 
    tallyvault meter register --meter m-1 --provider pv-1 --payer grid \
       --capacity 6.0 --interval 15m --decimals 3 --key ann.key --genesis genesis.json --post
@@ -47,15 +47,16 @@ which a flag replaces. In a market of MWh you must give the decimals: 6 for a me
       meter,provider,payer,capacity,interval,decimals
       m-1,pv-1,grid,6.0,15m,3
 
-A long list becomes several commands, which take one question and have one id for all. Meters
-that are registered or posted with the same terms are left out, so you can give a list again.
+A long list becomes several commands, which share one batch ID and one confirmation. Meters that
+are registered or posted with the same terms are skipped, so you can submit a list again.
 
-Units are paid from the registration on. To pay for a backlog from before, name the time of
-the first reading with --counts-from.
+Units are paid from the registration on. To pay for an earlier backlog, pass the time of the
+first reading with --counts-from.
 
 The first reading that oracles accept is the baseline, and earlier units are never paid. With
 --start, or a column start, units are paid from that register on. It is the register at
---counts-from, which then defaults to now in trials too. A start needs a node and rules 2.` + signing.ThresholdHelp,
+--counts-from, which then defaults to now in trials too. A start requires a reachable node and
+protocol version 2.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
 			shell.RowsFlag(), importer.DecimalFlag(), startFlag(),
@@ -74,10 +75,10 @@ func termFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider, who submits the readings and is paid"},
 		&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
-		&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market or such as 5kW"},
+		&cli.StringFlag{Name: "capacity", Usage: "maximum that the meter can count in an hour, in the unit of the market or such as 5kW"},
 		&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one in energy, storage, compute and ad; other markets have none)"},
 		&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones of the market, if it has any)"},
-		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23 in UTC, 2026-11-23T10:00:00+03:00, or \"10d ago\" (default: now; in trials without --start, a year ago)"},
+		&cli.StringFlag{Name: "counts-from", Usage: "`TIME` from which the meter's units are paid: 2026-11-23 in UTC, 2026-11-23T10:00:00+03:00, or \"10d ago\" (default: now; in trials without --start, a year ago)"},
 	}
 }
 

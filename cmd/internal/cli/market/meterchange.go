@@ -102,7 +102,7 @@ func (s meterState) terms(r listedMeter, m api.Meter) (ch fsm.MeterChange, err e
 		}
 		for _, title := range []string{"market", "provider", "payer", "capacity", "interval"} {
 			if err := r.require(title); err != nil {
-				return ch, fmt.Errorf("meter %.64q is not registered, and %w: give --%s", r.cells["meter"], err, title)
+				return ch, fmt.Errorf("meter %.64q is not registered, and %w: pass --%s", r.cells["meter"], err, title)
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func (s meterState) terms(r listedMeter, m api.Meter) (ch fsm.MeterChange, err e
 	case err != nil, r.cells["decimals"] != "":
 	case m.Meter == "":
 		if r.cells["decimals"], err = usualDecimals(market.Market, market.Unit, ""); err != nil {
-			err = fmt.Errorf("%w; give --decimals", err)
+			err = fmt.Errorf("%w; pass --decimals", err)
 		}
 	default:
 		r.cells["decimals"], err = sameSteps(m, market.Unit)

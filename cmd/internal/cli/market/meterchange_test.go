@@ -70,9 +70,9 @@ func TestMeterSheet(t *testing.T) {
 		{"meter,pyaer\nfresh,r", `call it "payer"`},
 		{"meter,counts_form\nfresh,2026-01-01", `call it "counts from"`},
 		{"meter,Last day\nfresh,2036-01-01", `call it "until"`},
-		{"meter,to payer\nfresh,r", `this verb does not take the column "to payer"`},
+		{"meter,to payer\nfresh,r", `this subcommand does not take the column "to payer"`},
 		{"meter,name,site,status,owner,address,installed,ID,serial\nused,a,b,c,d,e,2020-01-01,f,g", "meter:used;"},
-		{"meter,market,provider,payer,capacity\nnew,water,p,q,5", "the interval is missing: give --interval"},
+		{"meter,market,provider,payer,capacity\nnew,water,p,q,5", "the interval is missing: pass --interval"},
 		{"meter,capacity,capacity factor\nused,6,0.2", "meter:used,capacity:6000;"},
 		{"meter,market\nused,gas", "line 2: no market gas"},
 		{"meter,provider,capacity,interval,start,counts from\nfresh,p,5000 W,00:15,1.2005 MWh,2026-11-01", "meter:fresh;"},
@@ -82,7 +82,7 @@ func TestMeterSheet(t *testing.T) {
 		{"meter,market\nfresh,mwh", "meter:fresh,market:mwh,decimals:6,start:1200500;"},
 		{"meter,decimals\nfresh,1", "meter:fresh,decimals:1,start:12005,capacity:50,highest:90000;"},
 		{"meter,decimals\nfresh,0", `meter fresh cannot keep its start "1200.5" has more than the 0 decimals`},
-		{"meter,market\nfresh,water", "name its decimals"},
+		{"meter,market\nfresh,water", "specify its decimals"},
 		{"meter,market,decimals\nfresh,water,3", "cannot keep its capacity"},
 		{"meter,start,unit\nfresh,500,Wh", "meter:fresh,start:500;"},
 		{"meter,payer\nused,r", "its market, parties, decimals, start and counts from are fixed"},
@@ -115,8 +115,8 @@ func TestSheetToEnd(t *testing.T) {
 		titles      []string
 		sheet, want string
 	}{
-		{moveTitles, "meter,until\nused,2036-12-31", `this verb does not take the column "until"`},
-		{moveTitles, "meter,Start kWh\nused,5", `this verb does not take the column "Start kWh"`},
+		{moveTitles, "meter,until\nused,2036-12-31", `this subcommand does not take the column "until"`},
+		{moveTitles, "meter,Start kWh\nused,5", `this subcommand does not take the column "Start kWh"`},
 		{moveTitles, "meter,to pyaer\nused,r", `call it "to payer"`},
 		{moveTitles, "meter,payer\nused,r", "line 2: meter used does not have the payer r"},
 		{moveTitles, "meter;when\nused;31.12.2036\nfresh;", `the columns ["when"] have dates`},

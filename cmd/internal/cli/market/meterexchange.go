@@ -20,25 +20,24 @@ import (
 func meterExchangeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "exchange",
-		Usage: "create the command that starts a meter's register anew, after the device was exchanged",
-		Description: `A new device counts from another value, so the cluster would reject its readings. First let
-the last reading of the old device be settled: energy that it counted later is never paid.
-Then give the value and the time at which the new device began. The page
-runbooks/meter-exchange.md has all steps.
+		Usage: "reset a meter's register after its device was replaced",
+		Description: `A new device counts from another value, so the cluster would reject its readings. First let the
+last reading of the old device be settled: energy that it counted later is never paid. Then pass
+the value and the time at which the new device began. runbooks/register.md has all steps.
 
    tallyvault meter exchange --meter roof-1 --register 0.2 --measured-at 2026-11-23T10:00:00Z \
       --key ann.key --genesis genesis.json --post
 
-If a company claims the meter by month, submit no reading by hand: its register may not be the
-device's counter. A sheet with Delivered needs no exchange. Each signer is told the unclaimed
+If a company claims the meter by month, do not submit a reading manually: its register may not be
+the device's counter. A sheet with Delivered needs no exchange. Each signer sees the unclaimed
 months that an exchange would close.
 
-With --reason rollover it does the same for a register that began again at zero.` + signing.ThresholdHelp,
+With --reason rollover it does the same for a register that wrapped around to zero.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
 			&cli.StringFlag{Name: "register", Usage: "first value of the new register, in the unit of the market or such as 0.2kWh"},
 			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: 2026-11-23T10:00:00Z, or \"1h ago\" (default: now)"},
-			&cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`swap|rollover`: another device, or the same one after its highest value"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`REASON`, a new device or a register that wrapped around"}, oracle.RebaseSwap, oracle.RebaseRollover),
 		),
 		Before: shell.Needs("meter", "register", "genesis"),
 		Action: shell.Connected(meterExchange),
@@ -82,7 +81,7 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 	}
 	if at < m.Base.MeasuredAt {
 		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s. "+
-			"Give that time or a later one, with the value that the new device had then", words.Time(at), words.Time(m.Base.MeasuredAt))
+			"Pass that time or a later one, with the value that the new device had then", words.Time(at), words.Time(m.Base.MeasuredAt))
 	}
 	if m.Until != 0 && at > m.Until {
 		return b, shell.WithAdvice(fmt.Errorf("meter %s is retired since %s", m.Meter, words.Time(m.Until)), "tallyvault meter show %s has its terms.", phrase.Quote(m.Meter))

@@ -101,7 +101,7 @@ func readMeters(file []byte, columns []table.Column, o table.ListOptions) (l met
 		l.unread = append(l.unread, fmt.Sprintf("the columns %.40q", list.Ignored))
 	}
 	if len(list.Unread) > 0 {
-		l.unread = append(l.unread, fmt.Sprintf("the sheets %.40q, which lack the titles", list.Unread))
+		l.unread = append(l.unread, fmt.Sprintf("the sheets %.40q, which lack the headers", list.Unread))
 	}
 	return l, nil
 }

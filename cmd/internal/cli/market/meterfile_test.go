@@ -36,7 +36,7 @@ func TestReadMeters(t *testing.T) {
 		titles + "a,p,q,5 ¤,1h,3\n":                                                                   `line 2: capacity "5 ¤": the market counts kWh`,
 		titles + "a,p,q,1,1h,TRUE\n":                                                                  `line 2: decimals "TRUE"`,
 		titles + "a,p,q,1,1h,0\nTotal,,,3,,\n":                                                        `line 3 has the total "3" in the column "capacity", but all rows add up to 1`,
-		"until," + titles + "2036-12-31,a,p,q,1,1h,0\n":                                               `this verb does not take the column "until"`,
+		"until," + titles + "2036-12-31,a,p,q,1,1h,0\n":                                               `this subcommand does not take the column "until"`,
 		titles + "a,p,q,-1,1h,0\n":                                                                    `line 2: capacity "-1": want digits`,
 		titles + "a,p,q,1,1h,0\nBarn 2,p,q,1,1h,0\n":                                                  `line 3: meter "Barn 2": an id has up to 64 lower-case letters`,
 		titles + "a,p,q,0,1h,0\nb,p,,1,1h,0\nc,p,q,1,400d,0\n":                                        "line 2: capacity: it must be above 0\nline 3: the payer is missing\nline 4: interval: the time between readings is 1 ms to 366 days",

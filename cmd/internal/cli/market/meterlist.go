@@ -23,7 +23,11 @@ func meterListCommand() *cli.Command {
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Meter, error) {
 			return shell.FetchMeters(ctx, node, c.String("market"))
 		},
-		[]string{"meter", "provider", "payer", "counted up to", "measured", "excluded", "pending", "to settle", "cost", "remarks"},
+		words.Table{
+			Header: []string{"meter", "provider", "payer", "register", "measured", "excluded", "pending", "to settle", "unsettled", "remarks"},
+			Prose:  "remarks", Optional: []string{"excluded", "pending", "to settle", "payer", "measured", "provider"},
+			Empty: "No meters to list.", Piped: map[string]string{"register": "counted up to", "unsettled": "cost"},
+		},
 		func(money phrase.Money, m api.Meter) []string {
 			row := []string{m.Meter, phrase.Called(m.ProviderDisplayName, m.Provider), phrase.Called(m.PayerDisplayName, m.Payer), "-", "-", "-", fmt.Sprint(m.Pending), "0", money.Amount("0")}
 			if m.Base != nil {
@@ -59,7 +63,7 @@ func meterShowCommand() *cli.Command {
 		Name:      "show",
 		Usage:     "show the terms and the register of a meter",
 		ArgsUsage: "METER",
-		Description: `"tallyvault explain meter/roof-1" says what it waits for.
+		Description: `"tallyvault explain meter/roof-1" shows what the meter is waiting for.
 
    tallyvault meter show roof-1 --key sunny.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
@@ -72,12 +76,12 @@ func meterShowCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.PrintProse(c, m, meterText(money, m, resultFormatter(c)))
+			return shell.PrintProse(c, m, meterTable(money, m, resultFormatter(c)).Fit(shell.OutputWidth(c)))
 		}),
 	}
 }
 
-func meterText(money phrase.Money, m api.Meter, write formatter) string {
+func meterTable(money phrase.Money, m api.Meter, write formatter) words.Table {
 	quantity := func(n api.Uint64) string { return write(uint64(n), m.Decimals, m.Unit) }
 	rows := [][]string{
 		{"meter", m.Meter},
@@ -100,5 +104,5 @@ func meterText(money phrase.Money, m api.Meter, write formatter) string {
 	if !review.IsFixed(m) {
 		rows = append(rows, []string{"fresh", "it has credited no reading, so all its terms can change"})
 	}
-	return words.Columns(rows)
+	return words.Table{Rows: rows}
 }

@@ -22,7 +22,7 @@ func meterMoveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "move",
 		ArgsUsage: "[METER...]",
-		Usage:     "retire meters, and register successors in another market or with other parties",
+		Usage:     "move meters to another market, provider or payer",
 		Description: `A move takes two commands. The first retires the meter. When its readings are closed, the second
 registers the successor, which starts at the last register and its time. So every unit is paid
 once. In a market of another unit the register is converted, and counts the same steps.
@@ -31,10 +31,10 @@ once. In a market of another unit the register is converted, and counts the same
    tallyvault meter move --file meters.csv --to-market mwh --key ann.key --genesis genesis.json --post
 
 With --post, run the same command again after the first approval. You can always run it again: it
-goes on where it stopped. A file has the column "meter", and may have columns for the flags
+resumes where it stopped. A file has the column "meter", and may have columns for the flags
 successor, to market, to provider and to payer. A meter with units that wait for room below a
-ceiling moves only with --drop-waiting. Afterwards the gateway must send under the id of the
-successor.` + signing.ThresholdHelp,
+ceiling moves only with --drop-waiting. Afterwards the gateway must send under the successor's
+ID.` + signing.ThresholdHelp,
 		Flags: meterListFlags(
 			&cli.StringFlag{Name: "to-market", Usage: "`ID` of the successor's market"},
 			&cli.StringFlag{Name: "to-provider", Usage: "`NAME` of the successor's provider"},
@@ -42,7 +42,7 @@ successor.` + signing.ThresholdHelp,
 			&cli.StringFlag{Name: "successor", Usage: "`ID` of the successor (default: the old one, a dot, and the new market or party, such as roof-1.mwh)"},
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
 			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
-			&cli.BoolFlag{Name: "drop-waiting", Usage: "give up the units that wait for room below a ceiling; they are never paid"},
+			&cli.BoolFlag{Name: "drop-waiting", Usage: "forfeit the units that wait for room below a ceiling; they are never paid"},
 			&cli.BoolFlag{Name: "no-handover", Usage: "change a party without a reading near the end; the new one gets all units since the last reading"},
 			&cli.DurationFlag{Name: "wait-for", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
 		),
@@ -155,7 +155,7 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 			warnings = append(warnings, fmt.Sprintf("%s/%s has no agreement for market %s, so successors are paid at the market's price, without a ceiling", payer, provider, market))
 		}
 		if m.old.Until > m.until {
-			warnings = append(warnings, fmt.Sprintf("the end at %s does not move along: give it to the successor with tallyvault meter retire", words.Time(m.old.Until)))
+			warnings = append(warnings, fmt.Sprintf("the end at %s is not carried over: set it on the successor with tallyvault meter retire", words.Time(m.old.Until)))
 		}
 		if m.unattended {
 			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s --oracle ORACLE --weight 1 --post", market))

@@ -29,10 +29,10 @@ func meterSetCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "set",
 		ArgsUsage: "[METER...]",
-		Usage:     "create the command that changes meters, and registers unknown ones",
-		Description: `Name the meters, or list up to 10,000 in a CSV or xlsx file whose titles are those of the
-flags. The flags fill its empty cells. A term that is not given stays, and meters that have
-these terms already are left out. A number is in the unit of the market, unless it has its own.
+		Usage:     "change meters, and register unknown ones",
+		Description: `Name the meters, or list up to 10,000 in a CSV or xlsx file whose headers are the flag names.
+The flags fill its empty cells. An omitted term stays unchanged, and meters that already have
+these terms are skipped. A number is in the unit of the market, unless it has its own.
 
 Capacity, interval, until and highest can always change. The other terms are fixed once the
 meter has credited a reading, or with the baseline if "meter register" added it. Then
@@ -60,7 +60,7 @@ func meterRetireCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "retire",
 		ArgsUsage: "[METER...]",
-		Usage:     "create the command that retires meters",
+		Usage:     "retire meters",
 		Description: `Readings that are measured after --until are refused. Earlier ones are still accepted and paid.
 Units that wait for room below a ceiling need a reading, so they are never paid afterwards.
 
@@ -68,7 +68,7 @@ Units that wait for room below a ceiling need a reading, so they are never paid 
    tallyvault meter retire --file meters.csv --until 2036-12-31 --key ann.key --genesis genesis.json --post
 
 The cluster refuses a time before the meter's last credited reading. If the meter still sends,
-name a time by which all admins have signed. To undo a retirement: meter set --until none.` + signing.ThresholdHelp,
+choose a time by which all admins have signed. To undo a retirement: meter set --until none.` + signing.ThresholdHelp,
 		Flags:  meterListFlags(untilFlag(" (default: now)")),
 		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
 		Action: withoutTimeout(meterRetire),
@@ -86,7 +86,7 @@ func untilFlag(more string) cli.Flag {
 
 func checkNamedMeters(c *cli.Context) error {
 	if (c.IsSet("meter") || c.NArg() > 0) == c.IsSet("file") {
-		return shell.Usage("name the meters, or give --file, but not both")
+		return shell.Usage("name the meters, or pass --file, but not both")
 	}
 	return shell.RefuseEmpty(c, words.Each(slices.Concat(setTitles[1:], moveTitles[1:]), flagOf)...)
 }

@@ -78,10 +78,10 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 func (m move) checkLosses(c *cli.Context, now int64) error {
 	if m.old.Waiting > 0 && !c.Bool("drop-waiting") {
 		return fmt.Errorf("meter %s has %s that wait for room below a ceiling, and are never paid after a move. "+
-			"Raise the ceiling and let a reading claim them, or give them up with --drop-waiting", m.old.Meter, review.QuantityOf(m.old, m.old.Waiting))
+			"Raise the ceiling and let a reading claim them, or forfeit them with --drop-waiting", m.old.Meter, review.QuantityOf(m.old, m.old.Waiting))
 	}
 	if gap := review.HandoverGap(m.old, m.successor, m.until); gap != "" && m.until <= now && !c.Bool("no-handover") {
-		return fmt.Errorf("%s. Send a reading of its end first, or give --no-handover", gap)
+		return fmt.Errorf("%s. Send a reading of its end first, or pass --no-handover", gap)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (s meterState) move(r listedMeter, there api.Meter, toSign int64) (m move, 
 	case moved:
 		return m, fmt.Errorf("meter %s was moved already. A second successor would be paid for the same units, so move the first one", old.Meter)
 	case has(old) && r.cells["decimals"] == "":
-		return m, errors.New("the successor would have the same terms: give --to-market, --to-provider, --to-payer or --decimals")
+		return m, errors.New("the successor would have the same terms: pass --to-market, --to-provider, --to-payer or --decimals")
 	case there.Meter != "":
 		return m, fmt.Errorf("meter %s exists already: name another --successor", there.Meter)
 	}

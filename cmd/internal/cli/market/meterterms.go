@@ -166,5 +166,5 @@ func sameSteps(m api.Meter, counted string) (string, error) {
 	if decimals := int(m.Decimals) - size; ok && decimals >= 0 && decimals <= oracle.MaxDecimals {
 		return strconv.Itoa(decimals), nil
 	}
-	return "", fmt.Errorf("meter %s counts steps of %s, and no decimals give these in %s: name its decimals", m.Meter, unit.Quantity(1, m.Decimals, m.Unit), counted)
+	return "", fmt.Errorf("meter %s counts steps of %s, and no decimals give these in %s: specify its decimals", m.Meter, unit.Quantity(1, m.Decimals, m.Unit), counted)
 }

@@ -33,9 +33,9 @@ func checkUnread(list table.List, taken []table.Column) error {
 		similar := slices.IndexFunc(list.Ignored, func(title string) bool { return resembles(title, column) })
 		switch {
 		case i >= len(taken) && filled:
-			return fmt.Errorf("this verb does not take the column %.40q: delete it; --help names the flags and columns", list.Titles[i])
+			return fmt.Errorf("this subcommand does not take the column %.40q: delete it; --help lists the flags and columns", list.Titles[i])
 		case i < len(taken) && !filled && similar >= 0:
-			return fmt.Errorf("the column %.40q is not read: call it %q, with any unit in brackets, or give it a title that is unlike that", list.Ignored[similar], column.Title)
+			return fmt.Errorf("the column %.40q is not read: call it %q, with any unit in brackets, or use a clearly different header", list.Ignored[similar], column.Title)
 		}
 	}
 	return nil
@@ -60,7 +60,7 @@ func resembles(title string, column table.Column) bool {
 // terms that a meter does not have. It takes these terms out of the list.
 func (s meterState) checkEnding(l meterList) error {
 	if len(l.dated) > 0 && slices.ContainsFunc(l.rows, func(r listedMeter) bool { return r.cells["until"] == "" }) {
-		return l.named(fmt.Errorf("the columns %.40q have dates, but are not read, so meters would end now: give --until, such as --until now, or delete them", l.dated))
+		return l.named(fmt.Errorf("the columns %.40q have dates, but are not read, so meters would end now: pass --until, such as --until now, or delete them", l.dated))
 	}
 	return l.each(func(r listedMeter) error {
 		m, err := s.meter(r)
@@ -74,7 +74,7 @@ func (s meterState) checkEnding(l meterList) error {
 		ch, err := s.terms(listed, m)
 		for _, term := range words.MeterTerms(review.WithoutEqual(ch, m), m.Unit) {
 			if err == nil && term.Value != "" {
-				err = fmt.Errorf("meter %s does not have the %s %s, and this verb does not take that column: correct or delete it; --help names the flags and columns", m.Meter, term.Name, term.Value)
+				err = fmt.Errorf("meter %s does not have the %s %s, and this subcommand does not take that column: correct or delete it; --help lists the flags and columns", m.Meter, term.Name, term.Value)
 			}
 		}
 		return err

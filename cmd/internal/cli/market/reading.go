@@ -28,13 +28,17 @@ const (
 )
 
 func readingListCommand() *cli.Command {
-	list := shell.ListCommand("list", "readings: the rejected ones with the reason, or the open ones", "tallyvault reading list --meter roof-1",
+	list := shell.ListCommand("list", "rejected readings with their reasons, or open readings", "tallyvault reading list --meter roof-1",
 		[]cli.Flag{
-			&cli.StringFlag{Name: "status", Value: statusRejected, Usage: "rejected (they credit nothing) or open (they wait for votes)"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "status", Value: statusRejected, Usage: "only readings with this `STATUS`"}, statusRejected, statusOpen),
 			&cli.StringFlag{Name: "meter", Usage: "only readings of this `METER`"},
 			&cli.StringFlag{Name: "market", Usage: "only readings of this `MARKET` (default: all; of open readings, those of energy)"},
 		},
-		fetchReadings, []string{"reading", "meter", "measured", "status", "reason"},
+		fetchReadings, words.Table{
+			Header: []string{"reading", "meter", "measured", "status", "reason"},
+			Prose:  "reason", Optional: []string{"status", "measured"},
+			Empty: "No readings with this status. --status selects rejected or open readings.",
+		},
 		func(r api.Reading) []string {
 			reason := r.Cause
 			if r.Tally != nil {

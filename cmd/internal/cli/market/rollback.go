@@ -18,7 +18,7 @@ import (
 func marketRollbackCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "rollback",
-		Usage:     "create the command that undoes the newest change of a market",
+		Usage:     "undo the latest change of a market",
 		ArgsUsage: "MARKET",
 		Description: `A planned change is cancelled. One that applies already can be undone for 24 epochs: the
 parameters from before it return with the next epoch. What was settled meanwhile stays as
@@ -26,7 +26,7 @@ it is. You see the difference before you sign.
 
    tallyvault market rollback energy --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the change applies (default: that of the newest one)"},
+			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the change applies (default: that of the latest change)"},
 		),
 		Before: shell.Needs("genesis"),
 		Action: shell.Connected(marketRollback),

@@ -36,12 +36,12 @@ func RowFlags() []cli.Flag {
 		&cli.UintFlag{Name: "dispute-epochs", Usage: "epochs in which the admins should decide a dispute"},
 		shell.InsteadOf("dispute-epochs", "3d"),
 		&cli.UintFlag{Name: "slashing-rate-bps", Usage: "fine for a false reading, in hundredths of a percent of the refund"},
-		&cli.StringFlag{Name: "mode", Usage: "real_time, where each reading is settled by itself, or batch"},
+		shell.ChoiceFlag(cli.StringFlag{Name: "mode", Usage: "settlement `MODE`, per reading or per interval"}, oracle.ModeRealTime, oracle.ModeBatch),
 		&cli.Uint64Flag{Name: "batch-interval-blocks", Usage: "blocks whose readings one settlement covers in mode batch (default: a day)"},
 		shell.InsteadOf("batch-interval-blocks", "6h"),
 		&cli.UintFlag{Name: "max-pending-per-meter", Usage: "maximum number of pending readings per meter"},
 		&cli.UintFlag{Name: "max-live-readings", Usage: "maximum number of open readings in the market"},
-		&cli.StringFlag{Name: "stage", Usage: "live, or rehearsal, in which no money moves"},
+		shell.ChoiceFlag(cli.StringFlag{Name: "stage", Usage: "`STAGE` of the market (a rehearsal moves no money)"}, oracle.StageLive, oracle.StageRehearsal),
 	}
 }
 
@@ -133,11 +133,11 @@ func completeMode(c *cli.Context, m *genesis.Market, day uint64) error {
 	case m.Mode != oracle.ModeBatch && m.Mode != oracle.ModeRealTime:
 		return shell.Usage("--mode %q: want %s or %s", m.Mode, oracle.ModeRealTime, oracle.ModeBatch)
 	case m.Mode == oracle.ModeRealTime && given:
-		return shell.Usage("--%s needs --mode %s: in mode %s each reading is settled by itself", flag, oracle.ModeBatch, oracle.ModeRealTime)
+		return shell.Usage("--%s needs --mode %s: in mode %s each reading is settled individually", flag, oracle.ModeBatch, oracle.ModeRealTime)
 	case m.Mode == oracle.ModeRealTime:
 		m.BatchIntervalBlocks = 0
 	case m.BatchIntervalBlocks == 0 && given:
-		return shell.Usage("--%s 0: to settle each reading by itself, use --mode %s", flag, oracle.ModeRealTime)
+		return shell.Usage("--%s 0: to settle each reading individually, use --mode %s", flag, oracle.ModeRealTime)
 	case m.BatchIntervalBlocks == 0:
 		m.BatchIntervalBlocks = day
 	}

@@ -23,7 +23,7 @@ import (
 func SettleCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "settle",
-		Usage:     "settle the credited readings of a meter before their time",
+		Usage:     "settle a meter's credited readings early",
 		ArgsUsage: "METER",
 		Description: `In a market of mode batch, one settlement covers the readings of an interval, such as a
 day. This command does not wait for its end. The provider and the payer of the meter, the
@@ -77,7 +77,7 @@ func meterNamed(ctx context.Context, node *client.Client, id string) (api.Meter,
 
 func SettlementsCommand() *cli.Command {
 	var units map[string]string
-	return shell.MoneyListCommand("settlements", "the settlements of a market that are not released yet", "tallyvault settlements --market energy",
+	return shell.MoneyListCommand("settlements", "a market's unreleased settlements", "tallyvault settlements --market energy",
 		[]cli.Flag{shell.MarketFlag()},
 		func(ctx context.Context, c *cli.Context, node *client.Client) (list []api.Settlement, err error) {
 			list, err = client.ReadAll(ctx, node, api.GetSettlements, url.Values{"market": {c.String("market")}})
@@ -89,7 +89,11 @@ func SettlementsCommand() *cli.Command {
 			}
 			return list, err
 		},
-		[]string{"number", "meter", "provider", "payer", "register units", "gross", "fee", "net", "status", "until height"},
+		words.Table{
+			Header: []string{"number", "meter", "provider", "payer", "register units", "gross", "fee", "net", "status", "until height"},
+			Prose:  "status", Optional: []string{"register units", "until height", "payer", "provider", "fee"},
+			Empty: "No unreleased settlements in this market.",
+		},
 		func(money phrase.Money, s api.Settlement) []string {
 			return []string{
 				fmt.Sprint(uint64(s.Number)), s.Meter, s.Provider, s.Payer, shell.OptionalNumber(s.Delta),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
@@ -27,7 +28,11 @@ func marketListCommand() *cli.Command {
 			}
 			return all, err
 		},
-		[]string{"market", "unit", "price", "fee", "quorum", "silent oracles", "settled", "stage", "readings", "next change", "undo until"},
+		words.Table{
+			Header: []string{"market", "unit", "price", "fee", "quorum", "may be offline", "settled", "stage", "readings", "next change", "undo until"},
+			Prose:  "price", Optional: []string{"undo until", "readings", "may be offline", "quorum", "settled", "next change"},
+			Empty: "No markets to list.", Piped: map[string]string{"may be offline": "silent oracles"},
+		},
 		func(money phrase.Money, m api.Market) []string {
 			planned, undo := "-", "-"
 			if len(m.Scheduled) > 0 {
@@ -66,9 +71,9 @@ func marketSummaryCommand() *cli.Command {
 func marketShowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
-		Usage:     "show the parameters of a market, and its planned and newest changes",
+		Usage:     "show a market's parameters and its planned and latest changes",
 		ArgsUsage: "MARKET",
-		Description: `Also shows until when the newest change can be rolled back.
+		Description: `Also shows until when the latest change can be rolled back.
 
    tallyvault market show energy --key auditor.key --genesis genesis.json`,
 		Flags:  shell.ReadFlags(),
@@ -78,7 +83,7 @@ func marketShowCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.PrintProse(c, m.Market, m.text())
+			return shell.PrintProse(c, m.Market, m.text(shell.OutputWidth(c)))
 		}),
 	}
 }
@@ -94,37 +99,41 @@ func namedMarket(ctx context.Context, c *cli.Context, node *client.Client) (mark
 }
 
 // text describes a market with its planned changes and the newest one.
-func (m marketState) text() string {
+func (m marketState) text(width terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Market %s, in epoch %d\n", m.Market.Market, m.Cluster.Epoch)
 	for _, line := range m.Words.Market(m.MarketRow.Parameters()) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", review.SilentOracles(m.MarketRow.Parameters(), m.Oracles))
+	absent := "offline"
+	if width == terminal.None {
+		absent = "silent" // scripts read this line
+	}
+	fmt.Fprintf(&b, "  Oracles that may be %s: %s.\n", absent, review.SilentOracles(m.MarketRow.Parameters(), m.Oracles))
 	if m.Uncredited {
 		b.WriteString("  It has credited no reading yet, so market set --from-start can still set the price and the fee for all readings.\n")
 	}
 	before := m.MarketRow.Parameters()
 	for _, next := range m.Scheduled {
 		epoch := uint64(next.ActivationEpoch)
-		fmt.Fprintf(&b, "\nPlanned for epoch %d, at about %s:\n%s", epoch, m.EpochStart(epoch), changeTable(m.Words, before, next.MarketRow.Parameters()))
+		fmt.Fprintf(&b, "\nPlanned for epoch %d, at about %s:\n%s", epoch, m.EpochStart(epoch), changeTable(m.Words, before, next.MarketRow.Parameters()).Fit(width))
 		before = next.MarketRow.Parameters()
 	}
 	if p := m.Previous; p != nil {
 		last := uint64(p.RollbackUntil)
-		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.Words, p.MarketRow.Parameters(), m.MarketRow.Parameters()))
+		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.Words, p.MarketRow.Parameters(), m.MarketRow.Parameters()).Fit(width))
 		fmt.Fprintf(&b, "This can be rolled back until the end of epoch %d, at about %s: tallyvault market rollback %s --activation-epoch %d --post\n",
 			last, m.EpochStart(last+1), phrase.Quote(m.Market.Market), p.ChangedEpoch)
 	}
 	return b.String()
 }
 
-func changeTable(reader words.Describer, before, after genesis.Market) string {
-	rows := [][]string{{"  parameter", "before", "after"}}
+func changeTable(reader words.Describer, before, after genesis.Market) words.Table {
+	t := words.Table{Header: []string{"  parameter", "before", "after"}, Prose: "after"}
 	for _, change := range reader.MarketChanges(before, after) {
-		rows = append(rows, append([]string{"  " + change[0]}, change[1:]...))
+		t.Rows = append(t.Rows, append([]string{"  " + change[0]}, change[1:]...))
 	}
-	return shell.Table(rows)
+	return t
 }
 
 func marketHistoryCommand() *cli.Command {
@@ -156,12 +165,12 @@ func marketHistory(ctx context.Context, c *cli.Context, node *client.Client) err
 	if err != nil {
 		return err
 	}
-	texts := words.Each(changes, func(change api.MarketChange) string { return changeText(reader, change) + "\n" })
+	texts := words.Each(changes, func(change api.MarketChange) string { return changeText(reader, change, shell.OutputWidth(c)) + "\n" })
 	return shell.Prosef(c, "%s", strings.Join(texts, ""))
 }
 
 // changeText describes a change of a market: its time, signers, first epoch and parameters.
-func changeText(reader words.Describer, change api.MarketChange) string {
+func changeText(reader words.Describer, change api.MarketChange, width terminal.Width) string {
 	what := fmt.Sprintf("changed it from epoch %d on", change.ActivationEpoch)
 	switch {
 	case change.Before == nil:
@@ -177,5 +186,5 @@ func changeText(reader words.Describer, change api.MarketChange) string {
 	if change.Before == nil {
 		return text + "  " + strings.Join(reader.Market(change.After.Parameters()), "\n  ") + "\n"
 	}
-	return text + changeTable(reader, change.Before.Parameters(), change.After.Parameters())
+	return text + changeTable(reader, change.Before.Parameters(), change.After.Parameters()).Fit(width)
 }

@@ -94,7 +94,7 @@ another size of the unit, with the prefix k, M, G, T or P or none.
 
 func checkRegister(c *cli.Context) error {
 	if c.IsSet("register") == c.IsSet("register-units") {
-		return shell.Usage("give either --register or --register-units")
+		return shell.Usage("pass either --register or --register-units")
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func pastTime(flag, text string, now time.Time) (time.Time, error) {
 	} else if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return at, nil
 	}
-	return time.Time{}, shell.Usage("--%s %q: give a time with its zone, such as 2025-10-09T12:15:00Z, or a span such as \"1h ago\"", flag, text)
+	return time.Time{}, shell.Usage("--%s %q: want a time with its zone, such as 2025-10-09T12:15:00Z, or a span such as \"1h ago\"", flag, text)
 }
 
 // timeIn returns the time in a flag in unix ms, or usual if the flag is not set.
@@ -226,7 +226,7 @@ func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m a
 		return
 	}
 	shell.PrintMessage(c, "warning: this claims %s since %s. If meter %s is claimed with Delivered, its register is not the device's counter, "+
-		"and this claims the device's history: see runbooks/meter-exchange.md.\n",
+		"and this claims the device's history: see runbooks/register.md#exchange-a-meter.\n",
 		review.QuantityOf(m, api.Uint64(register-mark.Register)), words.Time(mark.MeasuredAt), m.Meter)
 }
 

@@ -18,22 +18,24 @@ import (
 
 func migrateApplyCommand() *cli.Command {
 	return &cli.Command{
-		Name: "apply", Usage: "sign your part of what the new cluster still lacks", ArgsUsage: "DIR",
-		Description: `Everybody runs this with her own key and a copy of DIR. It shows what it would sign, and asks.
+		Name: "apply", Usage: "sign your part of the migration", ArgsUsage: "DIR",
+		Description: `Everybody runs this with their own key and a copy of DIR. It shows what it would sign, and asks
+for confirmation.
 
-   admins      register people and meters, and deposit the old balances. The nodes join their signatures.
-   providers   submit the register up to which each meter was paid, as its first reading.
-   oracles     accept exactly these readings, before they expire.
+Admins register people and meters, and deposit the old balances; the nodes collect their
+signatures. Providers submit the register up to which each meter was paid, as its first
+reading. Oracles accept exactly these readings, before they expire.
 
-For a key that the new cluster lacks, it writes the proof that the admins need. Start gateways only
-when the migration is complete: a meter's first reading is never paid.
+For a key that the new cluster lacks, it writes the proof that the admins need. Start gateways
+only when the migration is complete, because a meter's first reading is never paid.
 
-The exit status is 0 when your part is complete; for an admin that is everything. Otherwise it is 1,
-and the output names who must act. --wait stays, and signs as the others go on.
+It exits with status 0 when your part is complete; for an admin, that is the whole migration.
+Otherwise it exits with status 1 and reports who must act. With --wait it keeps running, and
+signs as the others make progress.
 
    tallyvault migrate apply migration --key ann.key --wait`,
 		Flags: migrationFlags(signing.KeysFlag("somebody who signs now"), shell.YesFlag(), shell.JSONFlag(),
-			&cli.BoolFlag{Name: "wait", Usage: "stay until the others have done their part"}),
+			&cli.BoolFlag{Name: "wait", Usage: "keep running until the others have done their part"}),
 		Before: shell.Needs("key"),
 		Action: migrateApply,
 	}
@@ -106,7 +108,7 @@ only if all agree. That stays true when the new cluster is in use.
 
    tallyvault migrate check migration --key ann.key
 
-With --old-node, an operator checks that her old node is stopped and has decided nothing since the
+With --old-node, an operator checks that their old node is stopped and has decided nothing since the
 state was read. That needs neither a key nor the new cluster.
 
    tallyvault migrate check migration --old-node old/b`,
@@ -118,7 +120,7 @@ state was read. That needs neither a key nor the new cluster.
 
 func checkKeyOrNode(c *cli.Context) error {
 	if !c.IsSet("key") && !c.IsSet("old-node") {
-		return shell.Usage("--key or --old-node must be given")
+		return shell.Usage("pass --key or --old-node")
 	}
 	return nil
 }
@@ -132,7 +134,7 @@ func migrateCheck(c *cli.Context) error {
 		return err
 	}
 	if !c.IsSet("key") {
-		return printResult(c, map[string]string{"migration": d.ID()}, migrationWords(d))
+		return printResult(c, map[string]string{"migration": d.ID()}, migrationWords(d, shell.OutputWidth(c)))
 	}
 	run, err := openRun(c, d, []string{c.String("key")})
 	if err != nil {
@@ -170,11 +172,12 @@ func printMigration(c *cli.Context, r migrate.Report) error {
 		text += fmt.Sprintf("%d of %s can go on from where the old cluster stopped.\n", r.CarriedMeters, phrase.Count(uint64(r.Meters), "meter"))
 	}
 	if r.Whole {
-		rows := [][]string{{"  minor units", "old cluster", "carried", "now"}}
+		balances := words.Table{Header: []string{"  minor units", "old cluster", "carried", "now"}, Right: []int{1, 2, 3}}
 		for _, a := range r.Accounts {
-			rows = append(rows, []string{"  " + a.Account, phrase.Group(a.Old), phrase.Group(a.Carried), phrase.Group(a.Now)})
+			balances.Rows = append(balances.Rows, []string{"  " + a.Account, phrase.Group(a.Old), phrase.Group(a.Carried), phrase.Group(a.Now)})
 		}
-		text += words.Columns(append(rows, []string{"  in all", phrase.Group(r.OldTotal), phrase.Group(r.CarriedTotal), ""}), 1, 2, 3)
+		balances.Rows = append(balances.Rows, []string{"  in all", phrase.Group(r.OldTotal), phrase.Group(r.CarriedTotal), ""})
+		text += balances.Fit(shell.OutputWidth(c))
 	}
 	text += section("Waiting", waitingLines(r.Waiting)) + section("WRONG", r.Problems) +
 		section("Keys that are not carried without a new proof (tallyvault migrate prove)", r.Unproven) + section("Notes", r.Notes)
@@ -188,7 +191,7 @@ func printMigration(c *cli.Context, r migrate.Report) error {
 		return err
 	}
 	if len(r.Waiting) == 0 {
-		return shell.WithAdvice(errors.New("the new cluster differs from the old one"), "Nothing is left to sign, and gateways can start. Correct the differences above by hand; this check goes on naming them.")
+		return shell.WithAdvice(errors.New("the new cluster differs from the old one"), "Nothing is left to sign, and gateways can start. Correct the differences above manually; this check continues to report them.")
 	}
 	return shell.WithAdvice(errors.New("the migration is not complete"), "Start no gateway yet. When the others have acted, repeat tallyvault migrate apply.")
 }

@@ -2,6 +2,7 @@
 package migrate
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -22,30 +24,33 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "migrate",
-		Usage: "carry a cluster of release v0.1.0 into a new one",
-		Description: `This program cannot run the nodes of release v0.1.0. It founds a new cluster with the same
-people, keys, markets, meters, registers and balances, and keeps the old journal as an archive.
-It never changes the old directories. Each step can be interrupted and run again.
-runbooks/migrate.md has the whole procedure.
+		Usage: "migrate a v0.1.0 cluster to a new cluster",
+		Description: `This release cannot run the nodes of release v0.1.0. A migration bootstraps a new cluster with
+the same people, keys, markets, meters, registers and balances, and keeps the old journal as an
+archive. It never changes the old directories. You can interrupt and repeat each step.
+docs/releases/migrate.md has the whole procedure.
 
-While the old nodes run with the old program, and their gateways are stopped:
+While the old nodes run the old release, and their gateways are stopped:
 
-   tallyvault migrate read migration --old-genesis old/genesis.json --key ann.key
+   tallyvault migrate read migration --old-genesis old/genesis.json \
+      --key ann.key
 
 Stop the old nodes. Each operator creates a new node (tallyvault node init). Then:
 
-   tallyvault migrate genesis migration --old-node old/a --node a/node.json --node b/node.json --node c/node.json
+   tallyvault migrate genesis migration --old-node old/a \
+      --node a/node.json --node b/node.json --node c/node.json
    tallyvault genesis sign migration/genesis.json --dir a
    tallyvault serve --dir a --genesis migration/genesis.json
 
-Admins, providers and oracles each sign their part, and anybody who may read all compares the sums:
+Admins, providers and oracles each sign their part, and an admin or auditor compares the totals:
 
    tallyvault migrate apply migration --key ann.key --wait
    tallyvault migrate check migration --key ann.key
 
 The receipts of the old cluster stay in the archive:
 
-   tallyvault receipt get --archive migration --settlement 12 --out r.tlog-proof`,
+   tallyvault receipt get --archive migration --settlement 12 \
+      --out r.tlog-proof`,
 		Subcommands: []*cli.Command{migrateReadCommand(), migrateProveCommand(), migrateGenesisCommand(), migrateApplyCommand(), migrateCheckCommand()},
 	}
 }
@@ -67,12 +72,14 @@ func accessOf(c *cli.Context) migrate.Access {
 func migrateReadCommand() *cli.Command {
 	return &cli.Command{
 		Name: "read", Usage: "save the state and the journal of the running old cluster", ArgsUsage: "DIR",
-		Description: `Lists what is still open in the old cluster: readings, settlements, payments and withdrawals. These
-must end first; until then the exit status is 1. Then it copies the journal into DIR, computes every
-balance and register again from the cosigned receipts, and saves the state. It lists who must give
-a new proof of her key. Admins who read the same resting cluster get the same id.
+		Description: `Lists the readings, settlements, payments and withdrawals that are still open in the old
+cluster, and exits with status 1 until all are closed. Then it copies the journal into DIR,
+recomputes every balance and register from the cosigned receipts, and saves the state. It
+lists the keys that need a new proof of possession. Admins who read the same idle cluster get
+the same migration ID.
 
-   tallyvault migrate read migration --old-genesis old/genesis.json --key ann.key`,
+   tallyvault migrate read migration --old-genesis old/genesis.json \
+      --key ann.key`,
 		Flags:  migrationFlags(&cli.StringFlag{Name: "old-genesis", Usage: "genesis `FILE` of the old cluster"}, shell.KeyFlag("anybody in the old cluster"), shell.JSONFlag()),
 		Before: shell.Needs("old-genesis", "key"),
 		Action: migrateRead,
@@ -109,7 +116,7 @@ func migrateRead(c *cli.Context) error {
 	out := readMigration{Open: append([]migrate.Item{}, open...), BeforeGenesis: keyNames(awaited), Later: keyNames(later)}
 	text := section("Open in the old cluster", words.Each(open, itemLine))
 	if len(open) == 0 {
-		out.Migration, text = d.ID(), migrationWords(d)
+		out.Migration, text = d.ID(), migrationWords(d, shell.OutputWidth(c))
 	}
 	text += section("A new proof is needed before the genesis (tallyvault migrate prove)", out.BeforeGenesis) +
 		section("A new proof is needed, before the genesis or after it (tallyvault migrate prove)", out.Later)
@@ -117,14 +124,14 @@ func migrateRead(c *cli.Context) error {
 		return err
 	}
 	if len(open) > 0 {
-		return shell.WithAdvice(fmt.Errorf("nothing was saved: %s in the old cluster must end first", phrase.Count(uint64(len(open)), "thing")), "End them with the old program, and run this again.")
+		return shell.WithAdvice(fmt.Errorf("nothing was saved: %s in the old cluster must end first", phrase.Count(uint64(len(open)), "thing")), "Close them with the old release, and run this again.")
 	}
-	shell.PrintMessage(c, "\nNext: stop the old nodes for good, create the new ones with tallyvault node init, and run tallyvault migrate genesis.\n")
+	shell.PrintMessage(c, "\nNext: stop the old nodes permanently, create the new ones with tallyvault node init, and run tallyvault migrate genesis.\n")
 	return nil
 }
 
 func printResult(c *cli.Context, result any, text string) error {
-	return shell.Print(c, result, strings.TrimPrefix(text, "\n"))
+	return shell.PrintProse(c, result, strings.TrimPrefix(text, "\n"))
 }
 
 func keyNames(keys []migrate.Key) []string {
@@ -149,27 +156,35 @@ func section(title string, lines []string) string {
 	return text
 }
 
-func migrationWords(d *migrate.Dir) string {
+func migrationWords(d *migrate.Dir, width terminal.Width) string {
 	s, count := &d.State, func(n int, noun string) string { return phrase.Count(uint64(n), noun) }
-	rows := [][]string{{"  account", "minor units"}}
+	balances := words.Table{Header: []string{"  account", "minor units"}, Right: []int{1}}
 	for _, b := range s.Balances {
-		rows = append(rows, []string{"  " + b.Account, phrase.Group(b.Amount.String())})
+		balances.Rows = append(balances.Rows, []string{"  " + b.Account, phrase.Group(b.Amount.String())})
 	}
-	rows = append(rows, []string{"  in all", phrase.Group(s.Total().String())})
+	balances.Rows = append(balances.Rows, []string{"  in all", phrase.Group(s.Total().String())})
 	return fmt.Sprintf("Migration %s of the cluster %+q: %s, %s, %s and %s.\nIts cosigned receipts lead to the same registers and balances:\n%s%s",
 		d.ID(), d.Old.Name, count(len(s.Keys), "key"), count(len(s.Markets), "market"), count(len(s.Meters), "meter"),
-		count(len(d.References.Transfers), "bank transfer"), words.Columns(rows, 1), section("Notes", s.Notes))
+		count(len(d.References.Transfers), "bank transfer"), balances.Fit(width), section("Notes", s.Notes))
+}
+
+// writtenProof is the JSON output of migrate prove.
+type writtenProof struct {
+	Migration  string `json:"migration"`
+	File       string `json:"file"`
+	ForGenesis bool   `json:"for_genesis"` // otherwise it is for the new cluster
 }
 
 func migrateProveCommand() *cli.Command {
 	return &cli.Command{
-		Name: "prove", Usage: "give a new proof that you have your key", ArgsUsage: "DIR",
-		Description: `You keep your key. But unless the old genesis names it, its proof holds only for the old cluster.
-This writes a new one into DIR/proofs: for the genesis if DIR has none yet, and otherwise for the new
-cluster. It says who needs the file in her own DIR/proofs. The file is not secret.
+		Name: "prove", Usage: "prove possession of your key for the new cluster", ArgsUsage: "DIR",
+		Description: `You keep your key. But unless the old genesis lists it, its proof of possession is valid only
+for the old cluster. This command writes a new proof into DIR/proofs: for the genesis if DIR has
+none yet, and otherwise for the new cluster. It reports who needs the file in their own
+DIR/proofs. The file is not secret.
 
    tallyvault migrate prove migration --key sunny.key`,
-		Flags:  []cli.Flag{shell.KeyFlag("a principal of the old cluster"), shell.PassphraseFlag()},
+		Flags:  []cli.Flag{shell.KeyFlag("a principal of the old cluster"), shell.PassphraseFlag(), shell.TypedJSONFlag()},
 		Before: shell.Needs("key"),
 		Action: func(c *cli.Context) error {
 			d, err := migrate.Open(c.Args().First())
@@ -177,7 +192,7 @@ cluster. It says who needs the file in her own DIR/proofs. The file is not secre
 				return err
 			}
 			var cluster [16]byte
-			next := "This proof is for the genesis. Send it to the operator who runs tallyvault migrate genesis, before she does."
+			next := "This proof is for the genesis. Send it to the operator who runs tallyvault migrate genesis, before they run it."
 			if g, err := d.NewGenesis(); err == nil {
 				cluster, next = g.Cluster, "This proof is for the new cluster. Send it to all admins."
 			} else if !errors.Is(err, fs.ErrNotExist) {
@@ -191,8 +206,8 @@ cluster. It says who needs the file in her own DIR/proofs. The file is not secre
 			if err != nil {
 				return fmt.Errorf("%s: %w", c.String("key"), err)
 			}
-			shell.PrintMessage(c, "%s It belongs into the directory %s.\n", next, migrate.ProofsName)
-			return shell.Printf(c, "%s\n", path)
+			shell.PrintMessage(c, "%s It belongs in the directory %s.\n", next, migrate.ProofsName)
+			return shell.Print(c, writtenProof{Migration: d.ID(), File: path, ForGenesis: cluster == [16]byte{}}, path+"\n")
 		},
 	}
 }
@@ -200,25 +215,28 @@ cluster. It says who needs the file in her own DIR/proofs. The file is not secre
 func migrateGenesisCommand() *cli.Command {
 	return &cli.Command{
 		Name: "genesis", Usage: "create the genesis of the new cluster", ArgsUsage: "DIR",
-		Description: `Writes DIR/genesis.json, with the markets, windows, houses and admin threshold of the old cluster and
-everybody who has a proof. It first checks the archive, that no old node answers, and that the one
-in --old-node has decided nothing since it was read. The genesis names no asset, so amounts stay
-whole minor units until the admins run tallyvault asset set.
+		Description: `Writes DIR/genesis.json, with the markets, windows, houses and admin threshold of the old
+cluster, and every principal that has a proof. It first verifies the archive, checks that no old
+node responds, and checks that the node in --old-node has decided nothing since "migrate read".
+The genesis defines no asset, so amounts stay in minor units until the admins run
+"tallyvault asset set".
 
-   tallyvault migrate genesis migration --old-node old/a --node a/node.json --node b/node.json --node c/node.json`,
+   tallyvault migrate genesis migration --old-node old/a \
+      --node a/node.json --node b/node.json --node c/node.json`,
 		Flags: []cli.Flag{
 			oldNodeFlag(),
 			&cli.StringSliceFlag{Name: "node", Usage: "`FILE` (node.json) of a new node, repeatable"},
-			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: as in the old cluster, if there are as many nodes)"},
-			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all records without a key, for ever"},
-			&cli.StringSliceFlag{Name: "without", Usage: "`NAME` of an admin or oracle to leave out of the genesis, repeatable"},
+			&cli.UintFlag{Name: "faulty", Usage: "number of Byzantine nodes to tolerate (default: as in the old cluster, if there are as many nodes)"},
+			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all records without a key, permanently"},
+			&cli.StringSliceFlag{Name: "without", Usage: "`NAME` of an admin or oracle to omit from the genesis, repeatable"},
+			shell.TypedJSONFlag(),
 		},
 		Before: shell.Needs("old-node", "node"),
 		Action: migrateGenesis,
 	}
 }
 
-const CheckOwnOldNode = "Before she signs the genesis, each operator of an old node runs: tallyvault migrate check DIR --old-node DIR"
+const CheckOwnOldNode = "Before signing the genesis, each operator of an old node runs: tallyvault migrate check DIR --old-node DIR"
 
 func oldNodeFlag() cli.Flag {
 	return &cli.StringFlag{Name: "old-node", Usage: "`DIR` of a stopped old node, which is only read"}
@@ -240,8 +258,18 @@ func checkOldCluster(c *cli.Context, d *migrate.Dir) error {
 	if err := d.CheckStopped(c.String("old-node")); err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "The old node in %s is stopped, and has decided nothing since it was read.\nThe other old nodes may have gone on without it. %s\n", c.String("old-node"), CheckOwnOldNode)
+	shell.PrintMessage(c, "The old node in %s is stopped, and has decided nothing since it was read.\nThe other old nodes may have continued without it. %s\n", c.String("old-node"), CheckOwnOldNode)
 	return nil
+}
+
+// writtenGenesis is the JSON output of migrate genesis.
+type writtenGenesis struct {
+	Migration    string   `json:"migration"`
+	File         string   `json:"file"`
+	Cluster      string   `json:"cluster"`
+	Hash         string   `json:"hash"`
+	ShortHash    string   `json:"short_hash"`
+	NotInGenesis []string `json:"not_in_genesis"` // keys that still need a proof
 }
 
 func migrateGenesis(c *cli.Context) error {
@@ -269,7 +297,11 @@ func migrateGenesis(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	result := writtenGenesis{
+		Migration: d.ID(), File: path, Cluster: g.ClusterID(), Hash: hex.EncodeToString(g.Hash[:]), ShortHash: g.ShortHash(),
+		NotInGenesis: keyNames(append(awaited, later...)),
+	}
 	shell.PrintMessage(c, "\n%s%s\nNext: the file goes to every operator, who runs tallyvault genesis sign %s --dir DIR. When all have signed, they start their nodes.\n",
-		g.Summary(), section("Not in the genesis; their owners give a proof for the new cluster with tallyvault migrate apply", keyNames(append(awaited, later...))), phrase.Quote(path))
-	return shell.Printf(c, "%s\n", path)
+		g.Summary(), section("Not in the genesis; their owners create a proof for the new cluster with tallyvault migrate apply", result.NotInGenesis), phrase.Quote(path))
+	return shell.Print(c, result, path+"\n")
 }

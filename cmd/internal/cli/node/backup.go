@@ -29,7 +29,7 @@ import (
 func BackupCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "backup",
-		Usage:       "copy the journal, for the day on which the committee has lost its disks",
+		Usage:       "back up the journal for disaster recovery",
 		Subcommands: []*cli.Command{backupSaveCommand(), backupVerifyCommand()},
 	}
 }
@@ -37,25 +37,25 @@ func BackupCommand() *cli.Command {
 func backupSaveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "save",
-		Usage:     "make a backup of the journal, or bring one up to date",
+		Usage:     "create or update a backup of the journal",
 		ArgsUsage: "DIR",
-		Description: `Copies everything that is final from the running nodes: all readings, payments, receipts
-and signed commands of everybody. Balances, keys and the treasury can be computed from it.
-Run it daily, on a machine that is not a node. A second run copies only what is new, and an
-interrupted one continues.
+		Description: `Copies the cosigned journal from the running nodes: all readings, payments, receipts and
+signed commands. Balances, keys and the treasury can be rebuilt from it. Run it daily, on a
+machine that is not a node. Later runs are incremental, and an interrupted run resumes.
 
-It takes the key of an auditor or an admin. The copy contains everybody's names, accounts and
-readings, so encrypt it: --recipient takes a public key of age, and each run needs the same
-ones. Without it, keep the copy like the books of a bank, on an encrypted disk.
+It needs the key of an auditor or an admin. The backup contains everybody's names, accounts
+and readings, so encrypt it: --recipient takes an age public key, and every run needs the same
+recipients. Otherwise, keep the backup on an encrypted disk, like any financial records.
 
    tallyvault backup save /srv/tallyvault-backup --recipient recipients.txt \
       --genesis genesis.json --key auditor.key
 
-While no node runs, the journal of one that was shut down normally will do:
+If no node is running, copy the journal of a node that was shut down cleanly:
 
-   tallyvault backup save /srv/tallyvault-backup --genesis genesis.json --journal /var/lib/tallyvault
+   tallyvault backup save /srv/tallyvault-backup --genesis genesis.json \
+      --journal /var/lib/tallyvault
 
-A backup does not bring back a single node: that is replaced (runbooks/replace-node.md).`,
+A backup does not restore a single node. Replace that node instead (runbooks/replace-node.md).`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "journal", Usage: "copy from the directory `DIR` of a stopped node, or of another backup"},
 			&cli.StringSliceFlag{Name: "recipient", Usage: "encrypt for this age `RECIPIENT` (age1...), or for those in a file; repeatable"},
@@ -119,7 +119,7 @@ func recipientsOf(c *cli.Context, dir string) ([]age.Recipient, error) {
 		}
 		return list, nil
 	case agebackup.Is(dir):
-		return nil, shell.Usage("the backup in %s is encrypted: give the same --recipient as in its first run", dir)
+		return nil, shell.Usage("the backup in %s is encrypted: pass the same --recipient as in its first run", dir)
 	}
 	return nil, nil
 }
@@ -199,7 +199,7 @@ func openStoppedNode(dir string, g *genesis.Signed) (s stoppedNode, done func(),
 		return s, nil, err
 	}
 	if s.checkpoint, err = limited.ReadSmall(filepath.Join(dir, "checkpoint")); errors.Is(err, fs.ErrNotExist) {
-		return s, nil, fmt.Errorf("%s is no directory of a node, or nothing was final there: it has no checkpoint", dir)
+		return s, nil, fmt.Errorf("%s is not a node directory, or nothing was cosigned there: it has no checkpoint", dir)
 	} else if err != nil {
 		return s, nil, fmt.Errorf("reading the checkpoint: %w", err)
 	}
@@ -232,19 +232,20 @@ func backupVerifyCommand() *cli.Command {
 		Name:      "verify",
 		Usage:     "check that a backup is complete and unchanged",
 		ArgsUsage: "DIR",
-		Description: `Reads the whole backup, computes its hashes again, and compares them with the checkpoint
-that the committee has signed. With --full it also applies all commands again, and
-compares every receipt and balance, as "tallyvault audit" does.
+		Description: `Reads the whole backup, recomputes its hashes, and compares them with the checkpoint that
+the committee has cosigned. With --full it also replays all commands and compares every
+receipt and balance, as "tallyvault audit" does.
 
    tallyvault backup verify /srv/tallyvault-backup
-   tallyvault backup verify /srv/tallyvault-backup --full --identity backup-identity.txt
+   tallyvault backup verify /srv/tallyvault-backup --full \
+      --identity backup-identity.txt
 
 Without --genesis, it trusts the genesis in the backup and prints its short hash. An encrypted
-backup takes --identity, and is decrypted in memory only. Its file encrypted-backup.json, from
-which the next run continues, is checked too. Without --identity, only the hashes of the files
-are compared, and the exit status is 1.`,
+backup needs --identity, and is decrypted in memory only. Its file encrypted-backup.json, from
+which the next run resumes, is checked too. Without --identity, the command compares only the
+hashes of the files, and exits with status 1.`,
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "full", Usage: "apply all commands again, and compare the results"},
+			&cli.BoolFlag{Name: "full", Usage: "replay all commands and compare the results"},
 			shell.GenesisFlag(" that the backup must belong to"), identityFlag(), shell.JSONFlag(),
 		},
 		Action: backupVerify,
@@ -295,7 +296,7 @@ func backupVerify(c *cli.Context) error {
 		}
 		summary := verify.AuditSummaryOf(report, false)
 		out.Audit, clean = &summary, report.Clean()
-		text += verify.AuditWords(words.Describer{Genesis: r.Genesis}, report, false)
+		text += verify.AuditWords(words.Describer{Genesis: r.Genesis}, report, false, shell.OutputWidth(c))
 	}
 	if err := shell.PrintProse(c, out, text); err != nil || clean {
 		return err

@@ -17,7 +17,7 @@ func identityFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "identity", Usage: "`FILE` with the age identity that opens an encrypted backup, repeatable"}
 }
 
-const giveIdentity = "Give --identity FILE with the secret key of one of its recipients."
+const giveIdentity = "Pass --identity FILE with the secret key of one of its recipients."
 
 // A storedBackup is a plain or an encrypted backup that is read.
 type storedBackup struct {

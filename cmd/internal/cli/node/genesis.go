@@ -26,15 +26,16 @@ import (
 func GenesisCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "genesis",
-		Usage: "create, check and sign the founding file of a cluster",
-		Description: `One operator creates the genesis from the public files of all nodes and people. Every
-operator then reads its summary, compares the short hash with the others by telephone,
-and signs. The genesis is valid when all nodes have signed it.
+		Usage: "bootstrap a cluster: create, verify and sign its genesis",
+		Description: `The genesis is the file from which a new cluster is bootstrapped. One operator creates it from
+the public files of all nodes and people. Every operator then reads its summary, compares the
+short hash with the others by telephone, and signs. The genesis is valid once all nodes have
+signed it.
 
    tallyvault genesis create --help
    tallyvault genesis verify genesis.json
    tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
-   tallyvault genesis merge signed-by-a.json signed-by-b.json --out genesis.json`,
+   tallyvault genesis merge from-a.json from-b.json --out genesis.json`,
 		Subcommands: []*cli.Command{genesisCreateCommand(), genesisVerifyCommand(), genesisSignCommand(), genesisMergeCommand(), genesisFollowCommand()},
 	}
 }
@@ -42,52 +43,55 @@ and signs. The genesis is valid when all nodes have signed it.
 func genesisCreateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "create",
-		Usage:     "create a genesis from the public files of nodes and people",
+		Usage:     "create the genesis that bootstraps a new cluster",
 		ArgsUsage: "[FILE...]",
-		Description: `The profile sets the length of all windows, such as the time for a dispute: seconds
-(demo), minutes (trial, for people who type the commands) or at least a day (production).
-With the profile custom you can set any length.
+		Description: `Creates the unsigned genesis that bootstraps a cluster. It also generates the journal's signing
+key, encrypts it for every node, and keeps no copy.
 
-The cluster has the markets energy, storage, compute and ad, with usual units and prices.
-Flags such as --unit-price change single values of one market, the one named by --market.
-With an id of your own, --market adds another one. A market takes readings once an oracle
-has a weight in it. The output shows how many oracles may be silent in each.
+The profile sets the length of all windows, such as the dispute window: seconds (demo),
+minutes (trial, for people who type the commands) or at least a day (production). The profile
+custom allows any length.
 
-Amounts are in euros, with two digits behind the point. --asset-symbol and its neighbours
-name other money. The digits can never change.
+The cluster starts with the markets energy, storage, compute and ad, with default units and
+prices. Flags such as --unit-price change the market that --market selects. With a new ID,
+--market adds a market. A market accepts readings once an oracle has a weight in it. The
+output shows how many oracles may be offline in each market.
 
-Name three admins, of whom two must sign: then the committee can decide while one is away.
-Each should have a second key on paper (tallyvault key new --paper), because a lost key is
-a common accident.
+Amounts are in euros, with two decimal places. The --asset flags, such as --asset-symbol, set
+another currency. The number of decimal places can never change.
 
-This also creates the journal's signing key, encrypts it for every node, and keeps no
-copy.
+Use three admins with a threshold of two, so that they can decide while one is away. Each
+should have a second key on paper (tallyvault key new --paper), because keys often get lost.
 
    tallyvault genesis create --name north --profile production \
       --node a.json --node b.json --node c.json \
       --principal alice.json --principal bob.json --principal carol.json \
-      --principal oracle-a.json --principal oracle-b.json --principal oracle-c.json \
-      --oracle-weight oracle-a=1 --oracle-weight oracle-b=1 --oracle-weight oracle-c=1 \
-      --admin-threshold 2 --market energy --unit-price 0.25 --out genesis.json
+      --principal oracle-a.json --oracle-weight oracle-a=1 \
+      --principal oracle-b.json --oracle-weight oracle-b=1 \
+      --principal oracle-c.json --oracle-weight oracle-c=1 \
+      --admin-threshold 2 --market energy --unit-price 0.25 \
+      --out genesis.json
 
-Each FILE is a node's or a person's public file. The preset fund has the markets mwh and connections
-instead, for monthly claims: agreements give all prices, and every oracle has the weight 1. Verifying,
-contesting and deciding take 14 days each. In a trial, contesting and deciding take minutes.
+Each FILE is the public file of a node or a person. The preset fund creates the markets mwh and
+connections instead, for monthly claims: agreements set all prices, and every oracle has
+weight 1. Verifying, contesting and deciding each have 14 days. In the profile trial,
+contesting and deciding have minutes.
 
-   tallyvault genesis create --name minigrids --preset fund --asset-symbol USD \
-      --out genesis.json fund/node.json fund/ann.json`,
+   tallyvault genesis create --name minigrids --preset fund \
+      --asset-symbol USD --out genesis.json fund/node.json fund/ann.json`,
 		Flags: append(append([]cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the cluster"},
-			&cli.StringFlag{Name: "profile", Value: genesis.ProfileProduction, Usage: "how long windows are: demo (seconds), trial (minutes), production (days) or custom"},
-			&cli.StringFlag{Name: "preset", Usage: "`NAME` of other markets than the usual four: fund"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "profile", Value: genesis.ProfileProduction, Usage: "`PROFILE` that sets the length of all windows"},
+				genesis.ProfileDemo, genesis.ProfileTrial, genesis.ProfileProduction, genesis.ProfileCustom),
+			shell.ChoiceFlag(cli.StringFlag{Name: "preset", Usage: "`PRESET` whose markets replace the default four"}, "fund"),
 			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json), repeatable"},
 			&cli.StringSliceFlag{Name: "principal-file", Aliases: []string{"principal"}, Usage: "public key `FILE` of a person or a device, repeatable"},
 			&cli.StringSliceFlag{Name: "oracle-weight", Usage: "voting weight of an oracle, `[MARKET:]ORACLE=WEIGHT`, repeatable (without MARKET: in every market)"},
 			&cli.UintFlag{Name: "admin-threshold", Usage: "number of admins who must sign a change of the cluster (default: 2 of three or more, otherwise 1)"},
-			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: the most that the committee tolerates; the output compares the choices)"},
-			&cli.StringFlag{Name: "market", Value: "energy", Usage: "`ID` of the market that the flags for a market change or add"},
-			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all readings, balances and payees without a key, for ever"},
-			shell.OutFlag("the unsigned genesis"),
+			&cli.UintFlag{Name: "faulty", Usage: "number of Byzantine nodes to tolerate (default: the maximum; the output compares the choices)"},
+			&cli.StringFlag{Name: "market", Value: "energy", Usage: "`ID` of the market that the market flags change or add"},
+			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all readings, balances and payees without a key, permanently"},
+			shell.OutFlag("the unsigned genesis"), shell.TypedJSONFlag(),
 		}, slices.Concat(market.FoundingAssetFlags(), treasury.RuleFlags(), market.BlockFlags())...), market.RowFlags()...),
 		Before: shell.NeedsAnd(func(c *cli.Context) error {
 			if c.Args().Present() {
@@ -109,7 +113,7 @@ func genesisCreate(c *cli.Context) error {
 		return fmt.Errorf("assembling the genesis: %w", err)
 	}
 	shell.PrintMessage(c, "%s%s\nNext: every operator runs tallyvault genesis verify and tallyvault genesis sign.\n%s", s.Summary(), founding.Advice(s), founding.LastSteps(s))
-	return shell.WriteOutput(c, append(s.Envelope.JSON(), '\n'))
+	return writeDocument(c, s.Envelope.JSON(), genesisFileOf(c.String("out"), s))
 }
 
 func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
@@ -190,8 +194,8 @@ func chooseMarkets(c *cli.Context, g *genesis.Genesis) error {
 	if !c.IsSet("preset") {
 		return changeMarket(c, g)
 	}
-	if c.String("preset") != "fund" {
-		return shell.Usage("--preset %q: want fund", c.String("preset"))
+	if _, err := shell.Choice(c, "preset"); err != nil {
+		return err
 	}
 	energy := founding.FundEnergy(g)
 	if c.IsSet("market") {
@@ -242,7 +246,7 @@ func parseWeight(text string, markets []genesis.Market) ([]genesis.OracleWeight,
 func genesisVerifyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "verify",
-		Usage:     "explain a genesis in plain words and list its signatures",
+		Usage:     "summarize a genesis and check its signatures",
 		ArgsUsage: "FILE",
 		Description: `Shows the members, what any one or two of them can do, how many nodes must cosign, and
 a short hash to compare with the other operators. An invalid signature is an error. A

@@ -19,25 +19,33 @@ func genesisFollowCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "follow",
 		Usage: "add the cluster's new eras to a genesis file",
-		Description: `After a recovery, new nodes continue the cluster in a new era, and refuse commands that
-name the old one. This command asks a node for the policy chain, verifies it from the
-genesis on, and adds the era to the file. Signatures that were made before still count in
-receipts, but commands that wait for signatures must be made again.
+		Description: `After a recovery, new nodes continue the cluster in a new era, and refuse commands for the
+old one. This command downloads the policy chain from a node, verifies it against the genesis,
+and adds the new era to the file. Existing receipts stay valid, but commands that are still
+waiting for signatures must be created again.
 
    tallyvault genesis follow --genesis genesis.json
-   tallyvault genesis follow --genesis genesis.json --api https://new-a.example.org:7200
+   tallyvault genesis follow --genesis genesis.json \
+      --api https://new-a.example.org:7200
 
-It refuses while the old committee still works, if two eras have the same number, or if too
-few recovery sheets have signed. Then only people can decide. Get the file of the era from
-somebody you trust, compare its short hash by telephone, and add it without any node:
+It refuses if the old committee is still working, if two eras have the same number, or if too
+few recovery sheets have signed. In these cases you must decide which era to trust. Get the
+era file from somebody you trust, compare its short hash by telephone, and add it offline:
 
    tallyvault genesis follow --genesis genesis.json --era era.json`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "era", Usage: "`FILE` of an era that you received by hand, and trust like the genesis"}, shell.YesFlag(),
+			&cli.StringFlag{Name: "era", Usage: "`FILE` of an era that you received out of band, and trust like the genesis"}, shell.YesFlag(), shell.TypedJSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("genesis"),
 		Action: genesisFollow,
 	}
+}
+
+// followedGenesis is the JSON output of genesis follow.
+type followedGenesis struct {
+	File    string `json:"file"`
+	Era     int    `json:"era"`
+	Changed bool   `json:"changed"`
 }
 
 func genesisFollow(c *cli.Context) error {
@@ -53,13 +61,15 @@ func genesisFollow(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	result := followedGenesis{File: c.String("genesis"), Era: len(g.Eras())}
 	if newest.Era() == g.Era() {
-		return shell.Printf(c, "%s is up to date: era %d.\n", c.String("genesis"), len(g.Eras()))
+		return shell.PrintProse(c, result, fmt.Sprintf("%s is up to date: era %d.\n", result.File, result.Era))
 	}
 	if err := smallfile.Replace(c.String("genesis"), bytes.NewReader(newest.File()), 0o644); err != nil {
 		return fmt.Errorf("writing the genesis: %w", err)
 	}
-	return shell.Printf(c, "%s is now of era %d.\n", c.String("genesis"), len(newest.Eras()))
+	result.Era, result.Changed = len(newest.Eras()), true
+	return shell.PrintProse(c, result, fmt.Sprintf("%s is now of era %d.\n", result.File, result.Era))
 }
 
 // followChain returns the founding at the end of the cluster's policy chain.

@@ -36,7 +36,7 @@ func verifyOlderGenesis(c *cli.Context, file []byte) error {
 		return shell.WithAdvice(err, "Get the file again from the directory of a node, and compare the short hash.")
 	}
 	if !c.Bool("json") {
-		return shell.Printf(c, "%s", describeOlderGenesis(g))
+		return shell.Prosef(c, "%s", describeOlderGenesis(g))
 	}
 	out := olderGenesisSummary{
 		Release: e62c18a4.Name, Cluster: g.ClusterID(), Hash: hex.EncodeToString(g.Hash[:]), ShortHash: g.ShortHash(), Name: g.Name, Profile: g.Profile,

@@ -25,7 +25,7 @@ func genesisSignCommand() *cli.Command {
 		Name:      "sign",
 		Usage:     "review a genesis and sign it with your node's key",
 		ArgsUsage: "FILE",
-		Description: `Explains the genesis in plain words, asks you, and adds your node's signature to FILE.
+		Description: `Shows a summary of the genesis, asks for confirmation, and adds your node's signature to FILE.
 Compare the short hash with the other operators before you sign.
 
    tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
@@ -33,7 +33,7 @@ Compare the short hash with the other operators before you sign.
 Operators can sign copies at the same time and combine them with genesis merge.`,
 		Flags: []cli.Flag{
 			serve.DirFlag(), &cli.StringFlag{Name: "key", Usage: "private key `FILE` of the node, instead of --dir"}, shell.YesFlag(), shell.PassphraseFlag(),
-			shell.OutFlag("the signed genesis"),
+			shell.OutFlag("the signed genesis"), shell.TypedJSONFlag(),
 		},
 		Before: shell.NeedsAnd(checkDirOrKey),
 		Action: genesisSign,
@@ -56,7 +56,7 @@ func genesisSign(c *cli.Context) error {
 	signed, err := founding.Sign(s, key.Ed25519())
 	if errors.Is(err, founding.ErrSigned) {
 		shell.PrintMessage(c, "Nothing to do: %v.\n", err)
-		return nil
+		return shell.PrintIfJSON(c, genesisFileOf(path, s))
 	}
 	if err != nil {
 		return err
@@ -68,12 +68,7 @@ func genesisSign(c *cli.Context) error {
 	if err := shell.Confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", s.ShortHash())); err != nil {
 		return err
 	}
-	text := append(signed.Envelope.JSON(), '\n')
-	if c.IsSet("out") {
-		err = shell.WriteOutput(c, text)
-	} else {
-		err = smallfile.Replace(path, bytes.NewReader(text), 0o644)
-	}
+	err = saveSigned(c, path, signed)
 	if err == nil {
 		i, _ := s.NodeIndex(key.Public)
 		shell.PrintMessage(c, "Signed by %s; still missing: %s.\n", s.Nodes[i].Name, listOrNone(signed.MissingSigners()))
@@ -84,11 +79,22 @@ func genesisSign(c *cli.Context) error {
 	return err
 }
 
+// saveSigned writes a signed genesis to --out, or else over the file from which it was read.
+func saveSigned(c *cli.Context, path string, signed *genesis.Signed) error {
+	if c.IsSet("out") {
+		return writeDocument(c, signed.Envelope.JSON(), genesisFileOf(c.String("out"), signed))
+	}
+	if err := smallfile.Replace(path, bytes.NewReader(append(signed.Envelope.JSON(), '\n')), 0o644); err != nil {
+		return err
+	}
+	return shell.PrintIfJSON(c, genesisFileOf(path, signed))
+}
+
 func listOrNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "nobody") }
 
 func checkDirOrKey(c *cli.Context) error {
 	if c.IsSet("dir") == c.IsSet("key") {
-		return shell.Usage("give --dir (the node's directory) or --key (its node key), but not both")
+		return shell.Usage("pass --dir (the node's directory) or --key (its node key), but not both")
 	}
 	return nil
 }
@@ -121,8 +127,8 @@ func genesisMergeCommand() *cli.Command {
 		ArgsUsage: "FILE...",
 		Description: `All files must contain the same genesis, and every signature must be valid.
 
-   tallyvault genesis merge from-a.json from-b.json from-c.json --out genesis.json`,
-		Flags:  []cli.Flag{shell.OutFlag("the merged genesis")},
+   tallyvault genesis merge a.json b.json c.json --out genesis.json`,
+		Flags:  []cli.Flag{shell.OutFlag("the merged genesis"), shell.TypedJSONFlag()},
 		Action: genesisMerge,
 	}
 }
@@ -145,5 +151,5 @@ func genesisMerge(c *cli.Context) error {
 	if len(merged.MissingSigners()) == 0 {
 		shell.PrintMessage(c, "%s", founding.LastSteps(merged))
 	}
-	return shell.WriteOutput(c, append(merged.Envelope.JSON(), '\n'))
+	return writeDocument(c, merged.Envelope.JSON(), genesisFileOf(c.String("out"), merged))
 }

@@ -2,6 +2,7 @@
 package node
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
@@ -25,7 +28,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "node",
-		Usage: "set up, examine and replace nodes",
+		Usage: "initialize, diagnose and replace nodes",
 		Subcommands: []*cli.Command{
 			nodeInitCommand(), nodeShowCommand(), nodeSheetCommand(), committee.NodeReplaceCommand(), committee.NodeAddCommand(), committee.NodeRemoveCommand(), committee.NodeCancelCommand(),
 			committee.NodeStepDownCommand(), serve.DoctorCommand(),
@@ -37,27 +40,30 @@ func nodeInitCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "init",
 		Usage: "create a node's keys and its public file, node.json",
-		Description: `Creates three keys in DIR/keys: the node key signs the genesis, clock readings and
-certificates; the cosigner key signs checkpoints; the sealing key decrypts the journal's
-signing key. Send DIR/node.json to the person who creates the genesis, or to an admin if
-the node replaces another one. The keys stay on this machine.
+		Description: `Creates three keys in DIR/keys. The node key signs the genesis, clock readings and
+certificates. The cosigner key signs checkpoints. The sealing key decrypts the journal's
+signing key. The keys stay on this machine. Send DIR/node.json to the person who creates the
+genesis, or to an admin if the node replaces another one.
 
-A fourth key is for paper only: if most nodes of the committee are lost, the recovery key
-helps to found new ones that continue with all balances. The command prints it on a sheet,
-or writes the sheet to the file that --recovery-sheet names, and saves the key nowhere.
+A fourth key, the recovery key, exists only on paper. If most nodes are lost, the recovery keys
+bootstrap a new committee that keeps all balances. The command prints this key on a recovery
+sheet, or writes the sheet to --recovery-sheet, and stores it nowhere else. With --json, a
+printed sheet is the field recovery_sheet.
 
    tallyvault node init --name node-a --dir /var/lib/tallyvault
    tallyvault node init --name node-a --dir /var/lib/tallyvault \
-      --peer-address a.example.org:7100 --api-address https://a.example.org:7200
+      --peer-address a.example.org:7100 \
+      --api-address https://a.example.org:7200
 
-The addresses must be reachable from the other machines. They become part of the genesis
-for good, so use a host name: it can follow the machine to another IP address. Without
-these flags the command takes the full name of this machine and the ports 7100 and 7200.
+The other machines must be able to reach both addresses. They are a permanent part of the
+genesis, so use a host name, which survives a change of IP address. The defaults are this
+machine's fully qualified name and the ports 7100 and 7200.
 
---with-admin, --with-oracle and --with-payer also create the keys of people, as "key new" does:
+--with-admin, --with-oracle and --with-payer also create keys for people, as "key new" does:
 NAME.key and NAME.json in the current directory. Move each private key to its owner's computer.
 
-   tallyvault node init --name fund --dir /var/lib/tallyvault --with-admin ann --with-payer grant`,
+   tallyvault node init --name fund --dir /var/lib/tallyvault \
+      --with-admin ann --with-payer grant`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the node: a lower-case letter, then letters, digits, '-', '_' or '.'"},
 			shell.DisplayNameFlag("the node"),
@@ -67,9 +73,10 @@ NAME.key and NAME.json in the current directory. Move each private key to its ow
 			&cli.BoolFlag{Name: "encrypt", Aliases: []string{"passphrase"}, Usage: "encrypt the keys with a passphrase, which serve then needs at every start"},
 			shell.PassphraseFlag(),
 			&cli.StringSliceFlag{Name: "with-admin", Usage: "also create the key of an admin with this `NAME`, repeatable"},
-			&cli.StringSliceFlag{Name: "with-oracle", Usage: "likewise for an oracle, such as a verifier: her `NAME`"},
-			&cli.StringSliceFlag{Name: "with-payer", Usage: "likewise for a payer, such as a fund's grant: its `NAME`"},
+			&cli.StringSliceFlag{Name: "with-oracle", Usage: "also create the key of an oracle, such as a verifier, with this `NAME`"},
+			&cli.StringSliceFlag{Name: "with-payer", Usage: "also create the key of a payer, such as a fund's grant, with this `NAME`"},
 			&cli.StringFlag{Name: "recovery-sheet", Usage: "write the recovery sheet to `FILE` instead of printing it"},
+			shell.TypedJSONFlag(),
 		},
 		Before: shell.Needs("name", "dir"),
 		Action: nodeInit,
@@ -94,24 +101,68 @@ func nodeInit(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "Created node %s.\n  private  %s  keep it on this machine, and a copy in a safe place\n  public   %s  send it to the person who creates the genesis\n",
+	shell.PrintMessage(c, "Created node %s.\n  private  %s  keep it secret, with an encrypted copy\n  public   %s  send it to the person who creates the genesis\n",
 		n.Name, filepath.Join(dir, "keys"), filepath.Join(dir, "node.json"))
+	warnOfIPAddress(c, n, dir)
+	result := createdNode{nodeFacts: nodeFactsOf(n), Dir: dir, NodeFile: filepath.Join(dir, "node.json"), Principals: []createdPrincipal{}}
+	if !c.Bool("json") {
+		if err := shell.Printf(c, "%s", aboutNode(n, shell.OutputWidth(c))); err != nil {
+			return err
+		}
+	}
+	if err := result.giveSheet(c, recovery); err != nil {
+		return err
+	}
+	// The result may have the only copy of the recovery key, so it is also printed after a failure.
+	err = result.createKeys(c, people)
+	return cmp.Or(shell.PrintIfJSON(c, result), err)
+}
+
+func warnOfIPAddress(c *cli.Context, n genesis.Node, dir string) {
 	for _, address := range []string{n.PeerAddress, n.APIAddress} {
 		if ip := nodedir.RemoteIP(address); ip != "" {
 			shell.PrintMessage(c, "\nWARNING: %s is an IP address. If this machine gets another one, the other nodes and the clients lose it.\nTo use a host name instead, delete %s and run this command again with --peer-address and --api-address.\n\n", ip, dir)
 			break
 		}
 	}
-	if err := shell.Printf(c, "%s", aboutNode(n)); err != nil {
-		return err
-	}
-	err = giveSheet(c, n, dir, recovery)
+}
+
+// createdNode is the JSON output of node init.
+type createdNode struct {
+	nodeFacts
+	Dir      string `json:"dir"`
+	NodeFile string `json:"node_file"`
+	// Exactly one of these two is set.
+	RecoverySheet     string `json:"recovery_sheet,omitempty"`
+	RecoverySheetFile string `json:"recovery_sheet_file,omitempty"`
+
+	Principals []createdPrincipal `json:"principals"`
+}
+
+type createdPrincipal struct {
+	Principal  string `json:"principal"`
+	Role       string `json:"role"`
+	KeyID      string `json:"key_id"`
+	KeyFile    string `json:"key_file"`
+	PublicFile string `json:"public_file"`
+}
+
+// createKeys creates the key files of people in the current directory, and adds them to the result.
+func (n *createdNode) createKeys(c *cli.Context, people []genesis.Principal) error {
 	for _, p := range people {
-		if err == nil {
-			err = keys.Create(c, publickey.File{Principal: p.Principal, Role: p.Role}, p.Principal+".key")
+		private := p.Principal + ".key"
+		if err := keys.Create(c, publickey.File{Principal: p.Principal, Role: p.Role}, private); err != nil {
+			return err
 		}
+		public, err := keys.PublicFileOf(private)
+		if err != nil {
+			return err
+		}
+		n.Principals = append(n.Principals, createdPrincipal{
+			Principal: p.Principal, Role: p.Role, KeyID: public.KeyID().String(), KeyFile: private, PublicFile: p.Principal + ".json",
+		})
 	}
-	return err
+	return nil
 }
 
 // peopleOf returns the people whose keys the flags request. It checks first what could stop half of the work.
@@ -123,7 +174,7 @@ func peopleOf(c *cli.Context) (people []genesis.Principal, err error) {
 			}
 			for _, path := range []string{name + ".key", name + ".json"} {
 				if _, err := os.Lstat(path); err == nil {
-					return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Leave out --with-%s, or choose another name.", role)
+					return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Omit --with-%s, or choose another name.", role)
 				}
 			}
 			people = append(people, genesis.Principal{Principal: name, Role: role})
@@ -139,7 +190,7 @@ func nodeAddresses(c *cli.Context) (nodedir.NodeAddresses, error) {
 	if seat.PeerAddress == "" {
 		host := nodedir.HostName(c.Context)
 		if host == "" {
-			return seat, shell.Usage("this machine has no full host name that could be proposed: give --peer-address HOST:%s, with a name at which the other nodes find it", nodedir.PeerPort)
+			return seat, shell.Usage("this machine has no full host name that could be proposed: pass --peer-address HOST:%s, with a name at which the other nodes find it", nodedir.PeerPort)
 		}
 		seat.PeerAddress = net.JoinHostPort(host, nodedir.PeerPort)
 	}
@@ -153,9 +204,36 @@ func nodeAddresses(c *cli.Context) (nodedir.NodeAddresses, error) {
 	return seat, nil
 }
 
-func aboutNode(n genesis.Node) string {
-	return fmt.Sprintf("node          %s\nnode key      %x (id %s)\ncosigner key  %x\nsealing key   %x\nrecovery key  %x (id %s)\npeer address  %s\nAPI address   %s\n",
-		n.Name, n.NodeKey, n.KeyID(), n.CosignerKey, n.SealingKey, n.RecoveryKey, n.RecoveryKeyID(), n.PeerAddress, n.APIAddress)
+// nodeFacts is the JSON output of node show.
+type nodeFacts struct {
+	APIAddress  string `json:"api_address"`
+	CosignerKey string `json:"cosigner_key"`
+	KeyID       string `json:"key_id"`
+	Name        string `json:"name"`
+	NodeKey     string `json:"node_key"`
+	PeerAddress string `json:"peer_address"`
+	RecoveryKey string `json:"recovery_key"`
+	SealingKey  string `json:"sealing_key"`
+}
+
+func nodeFactsOf(n genesis.Node) nodeFacts {
+	return nodeFacts{
+		Name: n.Name, KeyID: n.KeyID().String(), PeerAddress: n.PeerAddress, APIAddress: n.APIAddress,
+		NodeKey: hex.EncodeToString(n.NodeKey[:]), CosignerKey: hex.EncodeToString(n.CosignerKey[:]),
+		SealingKey: hex.EncodeToString(n.SealingKey[:]), RecoveryKey: hex.EncodeToString(n.RecoveryKey[:]),
+	}
+}
+
+func aboutNode(n genesis.Node, width terminal.Width) string {
+	return words.Table{Rows: [][]string{
+		{"node", n.Name},
+		{"node key", fmt.Sprintf("%x (id %s)", n.NodeKey, n.KeyID())},
+		{"cosigner key", hex.EncodeToString(n.CosignerKey[:])},
+		{"sealing key", hex.EncodeToString(n.SealingKey[:])},
+		{"recovery key", fmt.Sprintf("%x (id %s)", n.RecoveryKey, n.RecoveryKeyID())},
+		{"peer address", n.PeerAddress},
+		{"API address", n.APIAddress},
+	}}.Fit(width)
 }
 
 func nodeShowCommand() *cli.Command {
@@ -163,7 +241,7 @@ func nodeShowCommand() *cli.Command {
 		Name:      "show",
 		Usage:     "check a node.json and show its contents",
 		ArgsUsage: "FILE",
-		Description: `Verifies both signatures of the file. Compare the key id with the node's operator by
+		Description: `Verifies both signatures of the file. Compare the key ID with the node's operator by
 telephone before you use it in a genesis.
 
    tallyvault node show node-a.json`,
@@ -177,9 +255,5 @@ func nodeShow(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading a node file: %w", err)
 	}
-	return shell.Print(c, map[string]string{
-		"name": n.Name, "key_id": n.KeyID().String(), "node_key": hex.EncodeToString(n.NodeKey[:]),
-		"cosigner_key": hex.EncodeToString(n.CosignerKey[:]), "sealing_key": hex.EncodeToString(n.SealingKey[:]),
-		"recovery_key": hex.EncodeToString(n.RecoveryKey[:]), "peer_address": n.PeerAddress, "api_address": n.APIAddress,
-	}, aboutNode(n))
+	return shell.Print(c, nodeFactsOf(n), aboutNode(n, shell.OutputWidth(c)))
 }

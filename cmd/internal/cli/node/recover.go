@@ -24,16 +24,14 @@ import (
 func RecoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "recover",
-		Usage: "continue with new nodes after most disks of the committee were lost",
+		Usage: "recover on new nodes after losing most of the committee",
 		Description: `New nodes continue the journal with all balances, meters, keys and the treasury. The old
-operators sign with the recovery sheets of their nodes. runbooks/recover-committee.md has
-all steps. The verbs, in their order:
+operators authorize this with the recovery sheets of their nodes. Run the subcommands in the
+order start, plan, sign and verify. Use retire for an old node that turns up later.
+runbooks/recover-committee.md has the whole procedure.
 
-   start   collect what is left
-   plan    write the file of the new era
-   sign    sign it, as a new node or with an old recovery sheet
-   verify  check it before the new nodes start
-   retire  stop an old node for good that turns up later`,
+   tallyvault recover start start --genesis genesis.json \
+      --journal /srv/tallyvault-backup`,
 		Subcommands: []*cli.Command{recoverStartCommand(), recoverPlanCommand(), recoverSignCommand(), recoverVerifyCommand(), recoverRetireCommand()},
 	}
 }
@@ -42,29 +40,32 @@ all steps. The verbs, in their order:
 const ownGenesis = " of your own, never one that came with the start"
 
 func startFlag() cli.Flag {
-	return &cli.StringFlag{Name: "start", Usage: "directory `DIR` that \"recover start\" made"}
+	return &cli.StringFlag{Name: "start", Usage: "directory `DIR` that \"recover start\" created"}
 }
 
 func recoverPlanCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "plan",
 		Usage: "write the file of a new era, for all to sign",
-		Description: `Names the new nodes and the place in the journal where they continue. Every new operator
-runs "node init" first, with a new name, and sends the file node.json. Name the old nodes
-whose recovery sheets you have: a majority of the old committee must sign.
+		Description: `The era file lists the new nodes and the journal position from which they continue. Every new
+operator first runs "node init" with a new node name, and sends you node.json. Pass --seat for
+each old node whose recovery sheet is available: a majority of the old committee must sign.
 
-   tallyvault recover plan --start start --node d.json --node e.json --node f.json \
-      --seat node-a --seat node-b --reason "fire in the data centre" --out era.json
+   tallyvault recover plan --start start \
+      --node d.json --node e.json --node f.json \
+      --seat node-a --seat node-b --reason "fire in the data centre" \
+      --out era.json
 
-An admin who lost her key gets a new one: tallyvault key new --genesis FILE, and --admin.`,
+An admin who has lost their key creates a new one with "tallyvault key new --genesis FILE".
+Pass its public file with --admin.`,
 		Flags: []cli.Flag{
 			startFlag(), shell.GenesisFlag(ownGenesis),
 			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json) of a new node, repeatable"},
 			&cli.StringSliceFlag{Name: "seat", Usage: "`NAME` of an old node whose recovery sheet signs, repeatable"},
 			&cli.StringFlag{Name: "reason", Usage: "what happened, as `TEXT`"},
-			&cli.StringSliceFlag{Name: "admin", Usage: "public key `FILE` of an admin who lost her old keys, repeatable"},
-			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: the most that the committee tolerates)"},
-			shell.OutFlag("the unsigned era"),
+			&cli.StringSliceFlag{Name: "admin", Usage: "public key `FILE` of an admin who has lost their old keys, repeatable"},
+			&cli.UintFlag{Name: "faulty", Usage: "number of Byzantine nodes to tolerate (default: the maximum)"},
+			shell.OutFlag("the unsigned era"), shell.TypedJSONFlag(),
 		},
 		Before: shell.Needs("start", "node", "reason"),
 		Action: recoverPlan,
@@ -97,7 +98,7 @@ func recoverPlan(c *cli.Context) error {
 		return err
 	}
 	shell.PrintMessage(c, "%s\nNext: every new operator and every owner of a recovery sheet runs tallyvault recover sign.\n", start.summary(signed))
-	return shell.WriteOutput(c, append(signed.Envelope.JSON(), '\n'))
+	return writeDocument(c, signed.Envelope.JSON(), eraFileOf(c.String("out"), signed))
 }
 
 // addSigners adds the new nodes, the old seats and the new keys of admins.
@@ -121,7 +122,7 @@ func addSigners(c *cli.Context, e *genesis.Era, view *fsm.View) error {
 		e.RecoverySigners = append(e.RecoverySigners, m.RecoverySigner())
 	}
 	if signers, needed := len(e.RecoverySigners), len(activeMembers(view))/2+1; signers > 0 && signers < needed {
-		return shell.Usage("--seat: %d sheets are needed. With fewer, leave out --seat: then everybody must receive the era by hand", needed)
+		return shell.Usage("--seat: %d sheets are needed. With fewer, omit --seat: then everybody must add the era manually", needed)
 	}
 	for _, path := range c.StringSlice("admin") {
 		f, err := publickey.ReadFile(path)
@@ -139,6 +140,8 @@ type startDir struct {
 	genesis *genesis.Signed // the operator's
 	final   uint64          // size of its checkpoint
 	finalAt int64           // the committee's time there, once the start was applied
+
+	secondHistory string // the records of the node in --old-node that the era discards
 }
 
 // openOwnStart opens the directory in --start, which must follow from the genesis in --genesis.
@@ -193,11 +196,11 @@ func recoverVerifyCommand() *cli.Command {
 		Name:      "verify",
 		Usage:     "check that a new era can begin",
 		ArgsUsage: "FILE",
-		Description: `Checks all signatures, applies the whole start again, and begins the era as a new node
-does. Nothing is written.
+		Description: `Checks all signatures, replays the journal in --start, and begins the era in memory, as a new
+node would. It writes nothing.
 
    tallyvault recover verify era.json --start start`,
-		Flags:  []cli.Flag{startFlag(), shell.GenesisFlag(ownGenesis)},
+		Flags:  []cli.Flag{startFlag(), shell.GenesisFlag(ownGenesis), shell.TypedJSONFlag()},
 		Before: shell.Needs("start"),
 		Action: recoverVerify,
 	}
@@ -218,7 +221,7 @@ func recoverVerify(c *cli.Context) error {
 	}
 	g, note := start.genesis, ""
 	if len(e.RecoverySigners) == 0 {
-		g, note = g.InEra(e), "No recovery sheet signs it, so everybody must receive it by hand: tallyvault genesis follow --era FILE\n"
+		g, note = g.InEra(e), "No recovery sheet signs it, so everybody must add it manually: tallyvault genesis follow --era FILE\n"
 	}
 	machine, err := start.machine(c, g)
 	if err != nil {
@@ -228,5 +231,5 @@ func recoverVerify(c *cli.Context) error {
 		return err
 	}
 	shell.PrintMessage(c, "%s", note)
-	return shell.Prosef(c, "The era can begin: all signatures are valid, and the start leads to the stated root.\n")
+	return shell.PrintProse(c, eraFileOf(c.Args().First(), e), "The era can begin: all signatures are valid, and the start leads to the stated root.\n")
 }

@@ -25,6 +25,8 @@ const discardFlag = "discard-second-history"
 
 const startFromOriginal = "make the start only from nodes with the original history (runbooks/recover-committee.md#two-histories)."
 
+var errSecondHistory = errors.New("this node has a second history, and the new era discards what it accepted")
+
 // checkOriginal reports whether an old node has the proof of a fork. It then refuses a start without the original history.
 func checkOriginal(old string, view *fsm.View, start *journal.Journal) (forked bool, err error) {
 	fork, err := cluster.ReadFork(old, view.Genesis().Origin(), view.PolicyAt)
@@ -52,7 +54,7 @@ func checkNewStart(start string, view *fsm.View, nodes []string) error {
 
 // discardSecondHistory lists what an old node has accepted apart from the start, and requires the signer's consent.
 // It replays a copy of the node, because a crash may have cut its journal short.
-func discardSecondHistory(c *cli.Context, old string, view *fsm.View, start *journal.Journal) error {
+func (s *startDir) discardSecondHistory(c *cli.Context, old string, view *fsm.View, start *journal.Journal) error {
 	copied := filepath.Join(old, "second-history.tmp")
 	if err := errors.Join(os.RemoveAll(copied), os.Mkdir(copied, 0o700)); err != nil { // an interrupted run leaves it
 		return err
@@ -70,11 +72,17 @@ func discardSecondHistory(c *cli.Context, old string, view *fsm.View, start *jou
 	if err != nil {
 		return fmt.Errorf("reading the second history in %s: %w", old, err)
 	}
-	if err := shell.Prosef(c, "%s", list); err != nil || c.Bool(discardFlag) {
+	s.secondHistory = list.String()
+	if !c.Bool("json") {
+		err = shell.Prosef(c, "%s", s.secondHistory)
+	} else if shell.OnTerminal(c.App.ErrWriter) { // the JSON comes after the question
+		shell.PrintMessage(c, "%s", s.secondHistory)
+	}
+	if err != nil || c.Bool(discardFlag) {
 		return err
 	}
-	return shell.WithAdvice(errors.New("this node has a second history, and the new era discards what it accepted"),
-		"Give the list to the admins, then add --%s (runbooks/recover-committee.md#two-histories).", discardFlag)
+	return shell.WithAdvice(errSecondHistory,
+		"Send the list to the admins, then add --%s (runbooks/recover-committee.md#two-histories).", discardFlag)
 }
 
 // discardedRecords describes the entries of a second history that the start lacks.

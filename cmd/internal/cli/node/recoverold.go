@@ -27,13 +27,13 @@ const oldNodesTimeout = 3 * time.Second
 func recoverRetireCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "retire",
-		Usage:     "stop the directory of an old node for good",
+		Usage:     "permanently disable the directory of an old node",
 		ArgsUsage: "FILE",
-		Description: `For a disk that turns up after the new era has begun, or a node of an era that does not
-count. FILE is the era that counts. The node never starts again; its records stay as they are.
+		Description: `Use it for a disk that turns up after the new era has begun, or for a node of an abandoned era.
+FILE is the valid era. The node never starts again, and its records stay unchanged.
 
    tallyvault recover retire era.json --old-node /var/lib/tallyvault`,
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of the stopped node"}, shell.YesFlag()},
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of the stopped node"}, shell.YesFlag(), shell.TypedJSONFlag()},
 		Before: shell.Needs("old-node"),
 		Action: recoverRetire,
 	}
@@ -61,7 +61,8 @@ func recoverRetire(c *cli.Context) error {
 	if err := cluster.Retire(c.String("old-node"), e); err != nil {
 		return err
 	}
-	return shell.Prosef(c, "%s never starts again. Keep its directory as evidence.\n", old.Name)
+	result := map[string]string{"node": old.Name, "dir": c.String("old-node"), "successor": e.ID()}
+	return shell.PrintProse(c, result, old.Name+" never starts again. Keep its directory as evidence.\n")
 }
 
 // seatOf returns the old node whose recovery key this is, or "".

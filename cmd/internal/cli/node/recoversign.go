@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,30 +28,32 @@ func recoverSignCommand() *cli.Command {
 		Name:      "sign",
 		Usage:     "review a new era and sign it",
 		ArgsUsage: "FILE",
-		Description: `Applies the whole start again, explains the era in plain words, asks you, and adds your
-signature to FILE. Compare the short hash with the others by telephone.
+		Description: `Replays the journal in --start, shows a summary of the era, asks for confirmation, and adds
+your signature to FILE. Compare the short hash with the other signers by telephone.
 
 As the operator of a new node:
 
    tallyvault recover sign era.json --start start --dir /var/lib/tallyvault
 
-As the owner of an old node's recovery sheet, typed into a file. You vouch that the old
-node never runs again: the command stops its directory for good, or you say that the disk
-is gone.
+As the holder of an old node's recovery sheet, type the sheet into a file first. You vouch that
+the old node never runs again: either the command disables its directory permanently, or you
+declare that the disk is gone.
 
-   tallyvault recover sign era.json --start start --sheet sheet.txt --old-node /old/tallyvault
-   tallyvault recover sign era.json --start start --sheet sheet.txt --disk-is-gone
+   tallyvault recover sign era.json --start start --sheet sheet.txt \
+      --old-node /old/tallyvault
+   tallyvault recover sign era.json --start start --sheet sheet.txt \
+      --disk-is-gone
 
-The command refuses while the old committee works. Sign only one era: the old directory
-remembers which.`,
+The command refuses while the old committee is working. Sign only one era: the old directory
+records which one you signed.`,
 		Flags: []cli.Flag{
 			startFlag(), shell.GenesisFlag(ownGenesis), serve.DirFlag(),
 			&cli.StringFlag{Name: "sheet", Usage: "`FILE` with the recovery sheet of an old node"},
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
 			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
-			&cli.BoolFlag{Name: discardFlag, Usage: "give up what the old node accepted in the second of two histories (on the command line only)"},
-			shell.YesFlag(), shell.PassphraseFlag(),
+			&cli.BoolFlag{Name: discardFlag, Usage: "discard what the old node accepted in the second of two histories (on the command line only)"},
+			shell.YesFlag(), shell.PassphraseFlag(), shell.TypedJSONFlag(),
 		},
 		Before: shell.NeedsAnd(checkSigner, "start"),
 		Action: recoverSign,
@@ -72,6 +75,9 @@ func recoverSign(c *cli.Context) error {
 		return err
 	}
 	view, err := start.check(c, e)
+	if errors.Is(err, errSecondHistory) {
+		return cmp.Or(start.printEra(c, path, e), err)
+	}
 	if err != nil {
 		return err
 	}
@@ -83,6 +89,21 @@ func recoverSign(c *cli.Context) error {
 	if err := shell.Confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", e.ShortHash())); err != nil {
 		return err
 	}
+	if err := signEra(c, path, e, key); err != nil {
+		return err
+	}
+	return start.printEra(c, path, e)
+}
+
+// printEra prints the JSON result of recover sign.
+func (s *startDir) printEra(c *cli.Context, path string, e *genesis.SignedEra) error {
+	result := eraFileOf(path, e)
+	result.SecondHistory = s.secondHistory
+	return shell.PrintIfJSON(c, result)
+}
+
+// signEra adds a signature to the file of an era, and retires the node in --old-node.
+func signEra(c *cli.Context, path string, e *genesis.SignedEra, key keyfile.Key) error {
 	if err := e.Sign(key.Ed25519()); err != nil {
 		return err
 	}
@@ -103,11 +124,11 @@ func recoverSign(c *cli.Context) error {
 func checkSigner(c *cli.Context) error {
 	switch {
 	case c.IsSet("dir") == c.IsSet("sheet"):
-		return shell.Usage("give --dir (the new node's directory) or --sheet (the recovery sheet of an old node), but not both")
+		return shell.Usage("pass --dir (the new node's directory) or --sheet (the recovery sheet of an old node), but not both")
 	case c.IsSet("dir") && c.IsSet("old-node"):
 		return shell.Usage("--old-node is for --sheet: sign once as the new node, and once with the sheet")
 	case c.IsSet("sheet") && c.IsSet("old-node") == c.Bool("disk-is-gone"):
-		return shell.Usage("give --old-node (its directory) or --disk-is-gone with --sheet, but not both")
+		return shell.Usage("pass --old-node (its directory) or --disk-is-gone with --sheet, but not both")
 	}
 	return nil
 }
@@ -170,7 +191,7 @@ func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) erro
 	case includes(j, known):
 		return nil
 	case forked:
-		return discardSecondHistory(c, old, view, j)
+		return s.discardSecondHistory(c, old, view, j)
 	}
 	return shell.WithAdvice(fmt.Errorf("the start lacks records that were final: this node knows a checkpoint of %d records", known.Size),
 		"Do not sign. Make the start again, with --journal and the directory of this node. "+

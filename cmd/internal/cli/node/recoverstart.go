@@ -23,23 +23,42 @@ func recoverStartCommand() *cli.Command {
 		Name:      "start",
 		Usage:     "collect the journal from which new nodes continue",
 		ArgsUsage: "DIR",
-		Description: `Makes the directory DIR with everything that is left: from the directories of all old
-nodes that survived, or else from the newest backup. Of several nodes it takes the one
-that would have become the leader, with all entries of its log. The old directories are
-only read. After an interruption, run the same command again.
+		Description: `Creates DIR, the start of the recovery, from the directories of all surviving nodes, or else
+from the latest backup. Of several nodes it selects the one that Raft would elect as leader,
+with all entries of its log. It only reads the old directories. After an interruption, run
+the same command again.
 
-   tallyvault recover start start --genesis genesis.json --journal /var/lib/tallyvault
-   tallyvault recover start start --genesis genesis.json --journal /srv/tallyvault-backup
+   tallyvault recover start start --genesis genesis.json \
+      --journal /var/lib/tallyvault
+   tallyvault recover start start --genesis genesis.json \
+      --journal /srv/tallyvault-backup
 
-An encrypted backup takes --identity. Give a copy of DIR to every operator. It is not
+An encrypted backup needs --identity. Send a copy of DIR to every operator. It is not
 encrypted, and contains everybody's readings and payees.`,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "journal", Usage: "directory `DIR` of an old node, or of a backup, repeatable for nodes"},
-			identityFlag(), shell.GenesisFlag(""), shell.PassphraseFlag(),
+			identityFlag(), shell.GenesisFlag(""), shell.PassphraseFlag(), shell.TypedJSONFlag(),
 		},
 		Before: shell.Needs("genesis", "journal"),
 		Action: recoverStart,
 	}
+}
+
+// collectedStart is the result of recover start.
+type collectedStart struct {
+	Dir    string `json:"dir"`
+	Source string `json:"source"`         // directory of the backup, or of the chosen node
+	Node   string `json:"node,omitempty"` // absent for a backup
+	Leaves uint64 `json:"leaves"`
+	Entry  uint64 `json:"entry,omitempty"` // last entry of the node's log
+}
+
+func (s collectedStart) text() string {
+	records := phrase.Count(s.Leaves, "record")
+	if s.Node == "" {
+		return fmt.Sprintf("The start is the backup in %s, with %s. Everything after it is lost.\n", s.Source, records)
+	}
+	return fmt.Sprintf("The start is the journal of %s, with %s up to entry %d.\n", s.Node, records, s.Entry)
 }
 
 func recoverStart(c *cli.Context) error {
@@ -72,48 +91,49 @@ func recoverStart(c *cli.Context) error {
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(draft))
 	}
-	return shell.Prosef(c, "The start is %s.\n", found)
+	found.Dir = into
+	return shell.PrintProse(c, found, found.text())
 }
 
 // startFromBackup copies a backup up to its checkpoint, and returns a description of it. Nobody vouches for later leaves:
 // the keeper of the backup could have left out commands there.
-func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into string) (string, error) {
+func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into string) (found collectedStart, err error) {
 	if len(dirs) > 1 {
-		return "", shell.Usage("--journal: give several nodes or one backup")
+		return found, shell.Usage("--journal: pass several nodes or one backup")
 	}
 	from := dirs[0]
 	stored, err := openBackup(c, from, g)
 	if err != nil {
-		return "", err
+		return found, err
 	}
 	source, done, err := stored.source()
 	if err != nil {
-		return "", err
+		return found, err
 	}
 	defer done()
 	saved, err := saveBackup(c, g, into, nil, source)
 	if err != nil {
-		return "", fmt.Errorf("copying the backup in %s: %w", from, err)
+		return found, fmt.Errorf("copying the backup in %s: %w", from, err)
 	}
 	if _, err := backup.Verify(into, func(_, _ uint64) {}); err != nil {
-		return "", fmt.Errorf("checking the copy of %s: %w", from, err)
+		return found, fmt.Errorf("checking the copy of %s: %w", from, err)
 	}
-	return fmt.Sprintf("the backup in %s, with %s. Everything after it is lost", from, phrase.Count(saved.Checkpoint.Size, "record")), nil
+	return collectedStart{Source: from, Leaves: saved.Checkpoint.Size}, nil
 }
 
 // startFromNodes makes the start from the old node that Raft would elect, and returns a description of it.
-func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into string) (found string, err error) {
+func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into string) (found collectedStart, err error) {
 	if err := backup.Claim(into, g); err != nil {
-		return "", err
+		return found, err
 	}
 	best, from, done, err := bestSurvivor(dirs, into)
 	defer func() { err = errors.Join(err, done()) }()
 	if err != nil {
-		return "", err
+		return found, err
 	}
 	node, inForce, err := openOldNode(c, from, g)
 	if err != nil {
-		return "", err
+		return found, err
 	}
 	progress := shell.NewProgress(c)
 	view, err := best.Replay(from, inForce, progress.Show)
@@ -122,12 +142,12 @@ func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into strin
 		err = saveStart(best, node, inForce, view, into)
 	}
 	if err != nil && len(dirs) > 1 {
-		return "", shell.WithAdvice(err, "If a node ran from an old copy, %s", startFromOriginal)
+		return found, shell.WithAdvice(err, "If a node ran from an old copy, %s", startFromOriginal)
 	}
 	if err != nil {
-		return "", err
+		return found, err
 	}
-	found = fmt.Sprintf("the journal of %s, with %s up to entry %d", node.Statement.Name, phrase.Count(view.TreeSize(), "record"), view.Number())
+	found = collectedStart{Source: from, Node: node.Statement.Name, Leaves: view.TreeSize(), Entry: view.Number()}
 	return found, checkNewStart(into, view, dirs)
 }
 

@@ -17,17 +17,23 @@ import (
 const maxSheet = 16 << 10
 
 // giveSheet prints the recovery sheet of a new node, or writes it to the file that
-// --recovery-sheet names. Nothing else has the key.
-func giveSheet(c *cli.Context, n genesis.Node, dir string, key keyfile.Key) error {
+// --recovery-sheet names. With --json, the result has the sheet. Nothing else has the key.
+func (n *createdNode) giveSheet(c *cli.Context, key keyfile.Key) error {
 	text := recoverysheet.Text(n.Name, key)
 	path := c.String("recovery-sheet")
+	if path == "" && c.Bool("json") {
+		shell.PrintMessage(c, "\nPrint or copy the recovery_sheet of this output now. The key on it is saved nowhere.\n")
+		n.RecoverySheet = text
+		return nil
+	}
 	if path == "" {
 		shell.PrintMessage(c, "\nPrint or copy this sheet now. The key on it is saved nowhere.\n\n")
 		return shell.Printf(c, "\n%s", text)
 	}
 	if err := keyfile.WriteSheet(path, text); err != nil {
-		return shell.WithAdvice(err, "The recovery key of this node is lost. Delete %s and run this command again.", dir)
+		return shell.WithAdvice(err, "The recovery key of this node is lost. Delete %s and run this command again.", n.Dir)
 	}
+	n.RecoverySheetFile = path
 	shell.PrintMessage(c, "  recovery %s  print it, keep the paper away from this machine, and delete the file\n", path)
 	return nil
 }
@@ -39,12 +45,12 @@ func nodeSheetCommand() *cli.Command {
 		ArgsUsage: "FILE",
 		Description: `A recovery sheet is the paper that "node init" printed. Test it once a year: type its last
 five lines into a file, on any machine, and delete the file afterwards. The command
-finds typing errors, and says whether the key belongs to the node:
+detects typos, and reports whether the key belongs to the node:
 
    tallyvault node sheet sheet.txt --node node-a.json`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "node", Usage: "node.json `FILE` of the node"},
-			shell.GenesisFlag(", instead of --node if the node is in it"),
+			shell.GenesisFlag(", instead of --node if the node is in it"), shell.TypedJSONFlag(),
 		},
 		Action: nodeSheet,
 	}
@@ -72,7 +78,8 @@ func nodeSheet(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "The sheet is good: it has the recovery key of node %s, id %x.\nDelete %s now.\n", n.Name, key.ID(), c.Args().First())
+	result := map[string]string{"node": n.Name, "recovery_key_id": n.RecoveryKeyID().String()}
+	return shell.PrintProse(c, result, fmt.Sprintf("The sheet is good: it has the recovery key of node %s, id %x.\nDelete %s now.\n", n.Name, key.ID(), c.Args().First()))
 }
 
 // ownerOfSheet finds the node whose recovery key is on the sheet.
@@ -97,5 +104,5 @@ func ownerOfSheet(c *cli.Context, key keyfile.Key) (genesis.Node, error) {
 		}
 	}
 	return genesis.Node{}, shell.WithAdvice(fmt.Errorf("no node of the genesis has the key %x of this sheet", key.ID()),
-		"If the node joined later, give its file: --node node.json")
+		"If the node joined later, pass its file: --node node.json")
 }

@@ -27,36 +27,37 @@ import (
 func Command(nested shell.Nested) *cli.Command {
 	return &cli.Command{
 		Name:      "open",
-		Usage:     "show the cluster in your browser, and decide there with your key",
+		Usage:     "open the web UI, to view the cluster and act with your key",
 		ArgsUsage: "[OBJECT]",
-		Description: `Serves the pages on this computer until you press Ctrl-C, and opens them in your browser.
-There you can vote, veto and approve, and the page Tasks has the routine work of your role. Your
-key stays in this program, which shows you what it will sign. Only the browser that it opens can
-act. While too few nodes run, the pages show the last state of a node that runs.
+		Description: `Serves the web UI on this computer until you press Ctrl-C, and opens it in your browser. There
+you can vote, veto and approve, and do the routine tasks of your role. Your key stays in the CLI,
+which shows you what it will sign. Only the browser that it opens can act. Without a quorum, the
+web UI shows the last state of a running node.
+
 OBJECT is anything that "tallyvault explain" accepts, such as a provider, a payment, the
 reference of a bank transfer or the number of a receipt.
 
    tallyvault open --key ann.key --genesis genesis.json
    tallyvault open sunny --key sunny.key --genesis genesis.json
 
-If no cluster is saved or given, "tallyvault open" on a terminal begins with a first start in
-the browser: choose the genesis, create or choose a key, and save the file for the admins. Both
-are saved as by "tallyvault use". A browser that can act asks for the passphrase of the saved
-key; that of another --key is typed on the terminal.
+If no cluster is saved or passed, "tallyvault open" on a terminal starts a setup in the browser:
+choose the genesis, create or choose a key, and save the file for the admins. The genesis and the
+key are saved as by "tallyvault use". A browser that can act asks for the passphrase of the saved
+key; for another --key, you type it on the terminal.
 
-With --read-only or --no-browser, the pages only show. --no-browser --act prints an address
-that works once, and the browser that opens it can act.
+With --read-only or --no-browser, the web UI is read-only. --no-browser --act prints a single-use
+address, and the browser that opens it can act.
 
-With --link, it prints a link to the pages of a node instead, for another computer or a
-telephone. The link works once, for 5 minutes; the browser can then read with the rights of
-your key for 8 hours. Revoking the key ends that.`,
+--link prints a link to a node's web UI instead, for another computer or a phone. The link works
+once, within 5 minutes. That browser can then read with the permissions of your key for 8 hours,
+or until the key is revoked.`,
 		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "link", Usage: "print a link to the pages of a node"},
+			&cli.BoolFlag{Name: "link", Usage: "print a link to a node's web UI"},
 			&cli.BoolFlag{Name: "no-browser", Usage: "only print the address"},
 			&cli.BoolFlag{Name: "act", Usage: "with --no-browser: let the first browser that opens the address act (on the command line only)"},
-			&cli.BoolFlag{Name: "read-only", Usage: "let no browser act"},
+			&cli.BoolFlag{Name: "read-only", Usage: "make the web UI read-only"},
 			&cli.BoolFlag{Name: "plain-address", Usage: "with --read-only, in a demo or trial: put no secret into the address"},
-			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:0", Usage: "loopback `ADDRESS` for the pages"},
+			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:0", Usage: "loopback `ADDRESS` of the web UI"},
 			shell.ReaderKeyFlag(), shell.RowsFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkOpen),
@@ -95,7 +96,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	}
 	listener, err := new(net.ListenConfig).Listen(c.Context, "tcp", address)
 	if err != nil {
-		return fmt.Errorf("serving the pages: %w", err)
+		return fmt.Errorf("serving the web UI: %w", err)
 	}
 	site := "http://" + listener.Addr().String()
 	shown := site + first
@@ -110,7 +111,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	}()
 	defer lead(c, site+door.path, shown)()
 	if err := server.Serve(ownListener{listener, c}); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serving the pages: %w", err)
+		return fmt.Errorf("serving the web UI: %w", err)
 	}
 	return nil
 }
@@ -128,7 +129,7 @@ type access struct {
 func (a *access) renew() error {
 	if a.declined.Load() == nil {
 		if _, err := a.node.Token(); err != nil {
-			a.declined.Store(&api.Problem{Status: http.StatusFailedDependency, Cause: "Your key did not sign.", Detail: err.Error(), Recovery: "Reading takes a signature every four minutes. Load the page again to give it."})
+			a.declined.Store(&api.Problem{Status: http.StatusFailedDependency, Cause: "Your key did not sign.", Detail: err.Error(), Recovery: "Reading takes a signature every four minutes. Reload the page to sign again."})
 		}
 	}
 	if why := a.declined.Load(); why != nil {
@@ -169,9 +170,9 @@ func noAnswerOnPage(err error) error {
 	text, next := words.Cause(err)
 	return fmt.Errorf("%w: %w", explorer.ErrNoAnswer, &api.Problem{
 		Status:   http.StatusBadGateway,
-		Cause:    "No node answers.",
+		Cause:    "No node is reachable.",
 		Detail:   strings.TrimPrefix(text, client.ErrUnavailable.Error()+": "),
-		Recovery: strings.TrimSpace(next + " This page tries again by itself."),
+		Recovery: strings.TrimSpace(next + " This page retries automatically."),
 	})
 }
 

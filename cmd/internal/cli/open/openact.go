@@ -22,9 +22,9 @@ func checkOpen(c *cli.Context) error {
 	case !c.Bool("act"), isFirstStart(c):
 		return nil
 	case c.Bool("read-only"):
-		return shell.Usage("give --act or --read-only, not both")
+		return shell.Usage("pass --act or --read-only, not both")
 	case c.Bool("link"):
-		return shell.Usage("--act does not work with --link: the pages of a node have no key, and only show")
+		return shell.Usage("--act does not work with --link: a node's web UI has no key, and is read-only")
 	}
 	return shell.RequireFlags(c, "key", "genesis")
 }

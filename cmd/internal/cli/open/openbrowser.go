@@ -17,13 +17,17 @@ import (
 
 // lead prints the address of the pages, and opens a browser at their entrance. The caller must call done.
 func lead(c *cli.Context, entrance, pages string) (done func()) {
+	address := "The web UI is at " + pages
+	if !shell.OnTerminal(c.App.ErrWriter) {
+		address = "The pages are at " + pages // scripts wait for this line, and take the address from it
+	}
 	switch {
 	case c.Bool("no-browser") && mayAct(c):
 		shell.PrintMessage(c, "Open %s\nThis address works once, for %d minutes. The browser that opens it can act with your key.\n", entrance, entranceLife/time.Minute)
 	case mayAct(c):
-		shell.PrintMessage(c, "The pages are at %s\nOnly the browser that opens now can act. If none opens, use --no-browser --act.\n", pages)
+		shell.PrintMessage(c, "%s\nOnly the browser that opens now can act. If none opens, use --no-browser --act.\n", address)
 	default:
-		shell.PrintMessage(c, "The pages are at %s\n", pages)
+		shell.PrintMessage(c, "%s\n", address)
 	}
 	shell.PrintMessage(c, "Press Ctrl-C to end.\n")
 	if done = func() {}; c.Bool("no-browser") {

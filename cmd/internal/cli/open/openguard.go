@@ -21,7 +21,7 @@ func loopback(address string) (string, error) {
 		return "", shell.Usage("--listen %q: want an address with a port, such as 127.0.0.1:8080", address)
 	}
 	if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
-		return "", shell.Usage("--listen %q: want a loopback address such as 127.0.0.1:8080, since the pages have the rights of your key", address)
+		return "", shell.Usage("--listen %q: want a loopback address such as 127.0.0.1:8080, because the web UI has the permissions of your key", address)
 	}
 	return address, nil
 }
@@ -33,7 +33,7 @@ func pagesPrefix(plain bool, g *genesis.Signed) (string, error) {
 	case !plain:
 		return "/" + rand.Text(), nil
 	case g == nil || g.Profile != genesis.ProfileDemo && g.Profile != genesis.ProfileTrial:
-		return "", shell.Usage("--plain-address needs a genesis with the profile demo or trial: leave it out for a real cluster")
+		return "", shell.Usage("--plain-address needs a genesis with the profile demo or trial: omit it for a production cluster")
 	}
 	return "", nil
 }
@@ -105,7 +105,7 @@ func (l ownListener) Accept() (net.Conn, error) {
 			return conn, nil
 		}
 		shell.PrintMessage(l.c, "Refused a connection from %s: %s.\n"+
-			"  If that was your browser, run it and this program as the same user, without sudo or a relay. For another computer, use --link.\n",
+			"  If that was your browser, run it and tallyvault as the same user, without sudo or a relay. For another computer, use --link.\n",
 			conn.RemoteAddr(), cause)
 		_ = conn.Close()
 	}

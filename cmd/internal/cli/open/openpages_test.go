@@ -126,7 +126,7 @@ func TestPageNamesTheProxyAndTheNextStep(t *testing.T) {
 	page := httptest.NewRecorder()
 	explorer.New(explorer.Config{Clock: time.Now, Read: read}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/", nil))
 	text := page.Body.String()
-	for _, want := range []string{"<h1>No node answers.", "wants a login", "NAME:PASSWORD"} {
+	for _, want := range []string{"<h1>No node is reachable.", "wants a login", "NAME:PASSWORD"} {
 		if !strings.Contains(text, want) || strings.Contains(text, "no node answer") {
 			t.Errorf("want %q, and no raw error, in %s", want, text)
 		}

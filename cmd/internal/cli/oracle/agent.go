@@ -16,18 +16,20 @@ func oracleAgentCommand() *cli.Command {
 		Name:  "agent",
 		Usage: "vote on readings automatically, according to a policy",
 		Description: `Checks every new reading against the limits in the policy and votes on it, until you stop
-the agent. The log shows the reason, the limit and the rule of each rejection, and at the
-level debug the value.
+the agent. The log shows the reason, the limit and the rule of each rejection, and at
+debug level also the value.
 The policy is a JSON file (tallyvault oracle policy --help):
 
    {"default": "abstain", "rules": [
      {"market": "energy", "meter": "pv-*",
-      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+00:00", "max_delta": "0 kWh"},
+      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+00:00",
+                "max_delta": "0 kWh"},
       "repeated_deltas": {"readings": 16, "tolerance": "1 Wh"}},
      {"market": "energy", "meter": "*"}]}
 
-   tallyvault oracle agent --policy policy.json --key oracle-a.key --genesis genesis.json \
-      --decision-log /var/lib/tallyvault-agent/decisions --ops-addr 127.0.0.1:9501
+   tallyvault oracle agent --policy policy.json --key oracle-a.key \
+      --genesis genesis.json --ops-addr 127.0.0.1:9501 \
+      --decision-log /var/lib/tallyvault-agent/decisions
 
 With --decision-log, the agent writes every vote to the disk before it sends it. It then
 never contradicts itself after a crash, and "tallyvault oracle explain" can show its
@@ -39,11 +41,13 @@ keeps the journal small. --vote-at-once turns that off.
 --dry-run tests a policy and sends nothing. It checks past readings of the cluster, or a
 file of interval values:
 
-   tallyvault oracle agent --dry-run --policy policy.json --key ann.key --genesis genesis.json
-   tallyvault oracle agent --dry-run --policy policy.json --input meters.csv --tz Australia/Sydney`,
+   tallyvault oracle agent --dry-run --policy policy.json --key ann.key \
+      --genesis genesis.json
+   tallyvault oracle agent --dry-run --policy policy.json \
+      --input meters.csv --tz Australia/Sydney`,
 		Flags: append(append(append([]cli.Flag{
 			policyFileFlag(), shell.KeyFlag("the oracle"), decisionLogFlag(),
-			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent starts the next log file (default 64 MiB)"},
+			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent rotates the decision log (default 64 MiB)"},
 			&cli.IntFlag{Name: "decision-log-files", Usage: "number of log files to keep (default 4)"},
 			&cli.BoolFlag{Name: "vote-at-once", Usage: "send each vote without delay, also in a market that settles in batches"},
 			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},

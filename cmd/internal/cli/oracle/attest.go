@@ -6,18 +6,20 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func oracleAttestCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "attest",
-		Usage: "review readings and vote on them by hand",
-		Description: `Shows the open readings from --from to --to, asks you, and sends your votes. It accepts
+		Usage: "review readings and vote on them manually",
+		Description: `Shows the open readings from --from to --to, asks for confirmation, and sends your votes. It accepts
 all of them except those named by --reject. The vote contains a hash of the readings
 shown, so it cannot count for others. A long range becomes several commands, with one question
 and a summary; --verbose lists every reading.
@@ -28,12 +30,12 @@ and a summary; --verbose lists every reading.
 Registers are cumulative, so a rejected jump comes back with the next reading. Accept that
 one and exclude the jump: --exclude states all units on the meter's register that do not
 count, those of earlier votes included, and why: rate, step, night or dark. They are never
-paid if enough oracles agree. Under rules 2 a verifier can also state not_found, not_working,
+paid if enough oracles agree. From protocol version 2, a verifier can also state not_found, not_working,
 duplicate, ineligible, no_evidence or sample. The total is in the unit of the market, or has
 its own, such as 18.5kWh.
 
-   tallyvault oracle attest --market energy --from 10 --to 10 --exclude 10:18.5:step \
-      --key oracle-a.key --genesis genesis.json
+   tallyvault oracle attest --market energy --from 10 --to 10 \
+      --exclude 10:18.5:step --key oracle-a.key --genesis genesis.json
 
 It warns if a reading of a claim would count other units than it states. Use "claim sign" there.`,
 		Flags: append([]cli.Flag{
@@ -87,11 +89,7 @@ func oracleAttest(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(parts) == 1 || c.Bool("verbose") {
-		shell.PrintMessage(c, "%s\n", readingTable(list, meters))
-	} else {
-		shell.PrintMessage(c, "%s\n", meterTable(list, meters))
-	}
+	showReadings(c, list, meters, len(parts) == 1 || c.Bool("verbose"))
 	return signing.Sequence{
 		Commands: signing.Singles("attest", len(parts), func(i int, h fsm.Header) any {
 			parts[i].Header = h
@@ -99,7 +97,19 @@ func oracleAttest(c *cli.Context) error {
 		}),
 		Summary: len(parts) > 1, Advisory: true,
 		Resume: func(done int) string {
-			return fmt.Sprintf("To go on, run this again with --from %d.", parts[done].Ranges[0].From)
+			return fmt.Sprintf("To continue, run this again with --from %d.", parts[done].Ranges[0].From)
 		},
 	}.Run(c)
+}
+
+// showReadings prints the readings of a vote, either each one or a summary for each meter.
+func showReadings(c *cli.Context, list []api.Reading, meters map[string]api.Meter, each bool) {
+	width := terminal.WidthOf(c.App.ErrWriter)
+	if !each {
+		shell.PrintMessage(c, "%s\n", meterTable(list, meters, width))
+		return
+	}
+	table := readingTable(list, meters)
+	table.Optional = []string{"status", "required", "reject", "accept", "measured"}
+	shell.PrintMessage(c, "%s\n", table.Fit(width))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -30,7 +31,7 @@ func TestSummaryShowsTheOddMeterFirst(t *testing.T) {
 		return api.Reading{Meter: meter, MeasuredAt: hour * 3_600_000, Register: &register}
 	}
 	list := []api.Reading{reading("a", 1, 0), reading("a", 2, 5), reading("b", 1, 0), reading("b", 2, 9), reading("b", 3, 10), reading("c", 1, 5), reading("c", 2, 4)}
-	got := meterTable(list, map[string]api.Meter{"a": {Capacity: 10}, "b": {Capacity: 10}, "c": {Capacity: 10}})
+	got := meterTable(list, map[string]api.Meter{"a": {Capacity: 10}, "b": {Capacity: 10}, "c": {Capacity: 10}}, terminal.None)
 	if !regexp.MustCompile(`\nc +2 .* -1 +its register falls or jumps\nb +3 .* 10 +90 %\na +2 .* 5 +50 %\n`).MatchString(got) {
 		t.Error(got)
 	}

@@ -27,7 +27,7 @@ import (
 func oracleCheckCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "check",
-		Usage:     "compare held settlements with a grid operator's file, and dispute surpluses",
+		Usage:     "check held settlements against a grid operator's file",
 		ArgsUsage: "FILE",
 		Description: `Reads any file that "tallyvault energy import" reads, and compares it with the settlements
 that are still held. For each meter it reports the kWh settled and measured, the money at
@@ -35,7 +35,8 @@ stake and the deadline for a dispute. A settlement is compared only if the file 
 values for all of its time: gaps and estimates never count as zero.
 
    tallyvault oracle check grid.csv --tz Europe/Berlin --key olga.key
-   tallyvault oracle check grid.csv --tz Europe/Berlin --meter DE0012=roof-1 --dispute --key olga.key
+   tallyvault oracle check grid.csv --tz Europe/Berlin \
+      --meter DE0012=roof-1 --dispute --key olga.key
 
 --dispute opens a not_owed dispute for each surplus beyond the tolerance, after a review.
 Running it again, or as another oracle, opens nothing twice.

@@ -23,7 +23,10 @@ const listedNotes = 10
 func (r *checkReport) print(c *cli.Context) error {
 	meters := slices.Clone(r.Meters)
 	slices.SortStableFunc(meters, func(a, b checkedMeter) int { return cmp.Compare(min(len(a.Surpluses), 1), min(len(b.Surpluses), 1)) })
-	rows := [][]string{{"meter", "settled kWh", "measured kWh", "at stake", "deadline UTC", "result"}}
+	table := words.Table{
+		Header: []string{"meter", "settled kWh", "measured kWh", "at stake", "deadline UTC", "result"},
+		Right:  []int{1, 2, 3}, Optional: []string{"settled kWh", "measured kWh"},
+	}
 	for _, m := range meters {
 		row := []string{m.Meter, "-", "-", "-", "-", strings.ReplaceAll(m.Result, "_", " ")}
 		if m.Settlements > 0 {
@@ -32,10 +35,10 @@ func (r *checkReport) print(c *cli.Context) error {
 		if m.Deadline != 0 {
 			row[4] = time.UnixMilli(m.Deadline).UTC().Format("2006-01-02 15:04")
 		}
-		rows = append(rows, row)
+		table.Rows = append(table.Rows, row)
 	}
 	if len(meters) > 0 {
-		if err := shell.Printf(c, "%s", words.Columns(rows, 1, 2, 3)); err != nil {
+		if err := shell.PrintTable(c, table); err != nil {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ func dryRunFlags() []cli.Flag {
 		&cli.IntFlag{Name: "readings", Value: 10_000, Usage: "with --dry-run: number of readings to check per market, the newest first"},
 		&cli.StringFlag{Name: "input", Usage: "with --dry-run: check a `FILE` of interval values instead"},
 		&cli.StringFlag{Name: "market", Usage: "with --input: market whose rules apply (default: that of the policy, if it has only one)"},
-		&cli.StringSliceFlag{Name: "meter", Usage: "with --input: `NAME[=ID]` of a meter in the file and its id in the policy, repeatable (default: all meters)"},
+		&cli.StringSliceFlag{Name: "meter", Usage: "with --input: `NAME[=ID]` of a meter in the file and its ID in the policy, repeatable (default: all meters)"},
 		&cli.IntFlag{Name: "decimals", Value: 3, Usage: "with --input: decimals of the registers; without --genesis, of a kWh (default: those for Wh)"},
 		&cli.StringFlag{Name: "capacity", Usage: "with --input: registered capacity of the meters, such as 5kW (default: the one that an import proposes)"},
 		shell.JSONFlag(), mapping.YesFlag(),
@@ -60,7 +60,7 @@ func oracleDryRun(c *cli.Context, policy agent.Policy) error {
 	if err != nil {
 		return err
 	}
-	return shell.Print(c, map[string]any{"meters": append([]agent.MeterCount{}, run.Counts()...)}, dryRunWords(run.Counts()))
+	return shell.PrintProse(c, map[string]any{"meters": append([]agent.MeterCount{}, run.Counts()...)}, dryRunWords(run.Counts(), shell.OutputWidth(c)))
 }
 
 // dryRunFile checks a file as if the meters had been read at the end of each interval.

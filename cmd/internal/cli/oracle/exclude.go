@@ -61,8 +61,8 @@ func checkFindings(ctx context.Context, node *client.Client, list []fsm.Exclusio
 	if err != nil || status.Rules.Active >= 2 {
 		return err
 	}
-	return shell.WithAdvice(fmt.Errorf("--exclude: the reason %s needs rules 2, and the committee follows rules 1", list[at].Reason),
-		"Give rate, step, night or dark, or ask the admins to activate the rules: tallyvault rules raise --newest --post. Nothing was signed.")
+	return shell.WithAdvice(fmt.Errorf("--exclude: the reason %s needs protocol version 2, and the committee runs version 1", list[at].Reason),
+		"Use rate, step, night or dark, or ask the admins to activate the latest version: tallyvault rules raise --newest --post. Nothing was signed.")
 }
 
 // warnOfCredited says if a total has more new units than its reading adds. No total takes back units that were credited.
@@ -73,7 +73,7 @@ func warnOfCredited(c *cli.Context, b fsm.Attest, list []api.Reading, meters map
 			continue
 		}
 		if most := r.Base.Excluded + *r.Register - r.Base.Register; x.Total > uint64(most) {
-			shell.PrintCaution(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute takes it back.\n",
+			shell.PrintCaution(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute reverses it.\n",
 				x.Number, shown(meters[r.Meter], most))
 		}
 	}

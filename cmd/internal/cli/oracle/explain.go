@@ -24,15 +24,16 @@ oldest first: the vote, the reason, the value found, the limit, and the number o
 in the policy.
 
    tallyvault oracle explain --decision-log decisions --number 12
-   tallyvault oracle explain --decision-log decisions --meter roof-1 --vote reject --last 10
+   tallyvault oracle explain --decision-log decisions --meter roof-1 \
+      --vote reject --last 10
    tallyvault oracle explain --reasons`,
 		Flags: []cli.Flag{
 			decisionLogFlag(),
 			&cli.StringFlag{Name: "market", Usage: "only this market (`ID`)"},
 			&cli.Uint64Flag{Name: "number", Usage: "only the reading with this `NUMBER`"},
 			&cli.StringFlag{Name: "meter", Usage: "only this meter (`ID`)"},
-			&cli.StringFlag{Name: "vote", Usage: "only this vote: accept, reject or abstain"},
-			&cli.StringFlag{Name: "reason", Usage: "only this reason"},
+			shell.ChoiceFlag(cli.StringFlag{Name: "vote", Usage: "only this `VOTE`"}, string(agent.Accept), string(agent.Reject), string(agent.Abstain)),
+			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Usage: "only this `REASON`"}, reasonNames()...),
 			&cli.IntFlag{Name: "last", Usage: "only the newest `N` matching votes"},
 			&cli.BoolFlag{Name: "reasons", Usage: "list the reasons and what they mean"},
 			shell.JSONFlag(),
@@ -45,6 +46,10 @@ in the policy.
 		}),
 		Action: oracleExplain,
 	}
+}
+
+func reasonNames() []string {
+	return words.Each(agent.Reasons(), func(r agent.ReasonMeaning) string { return string(r.Reason) })
 }
 
 func oracleExplain(c *cli.Context) error {
@@ -89,7 +94,7 @@ func decisionFilter(c *cli.Context) (func(agent.Decision) bool, error) {
 	if vote != "" && vote != agent.Accept && vote != agent.Reject && vote != agent.Abstain {
 		return nil, shell.Usage("--vote %s: want accept, reject or abstain", vote)
 	}
-	if reason != "" && !slices.ContainsFunc(agent.Reasons(), func(r agent.ReasonMeaning) bool { return r.Reason == reason }) {
+	if reason != "" && !slices.Contains(reasonNames(), string(reason)) {
 		return nil, shell.Usage("--reason %s is not known: tallyvault oracle explain --reasons lists them", reason)
 	}
 	if c.Int("last") < 0 {
@@ -111,7 +116,7 @@ func printDecision(c *cli.Context, d agent.Decision) error {
 		}
 		return shell.Printf(c, "%s\n", line)
 	}
-	return shell.Printf(c, "%s", decisionWords(d))
+	return shell.Prosef(c, "%s", decisionWords(d))
 }
 
 func decisionWords(d agent.Decision) string {
@@ -142,10 +147,11 @@ func decisionWords(d agent.Decision) string {
 }
 
 func listReasons(c *cli.Context) error {
-	meanings, rows := map[agent.Reason]string{}, [][]string{{"reason", "effect", "meaning"}}
+	meanings := map[agent.Reason]string{}
+	table := words.Table{Header: []string{"reason", "effect", "meaning"}, Prose: "meaning"}
 	for _, r := range agent.Reasons() {
 		meanings[r.Reason] = r.Means
-		rows = append(rows, []string{string(r.Reason), r.Effect, r.Means})
+		table.Rows = append(table.Rows, []string{string(r.Reason), r.Effect, r.Means})
 	}
-	return shell.Print(c, meanings, shell.Table(rows))
+	return shell.Print(c, meanings, table.Fit(shell.OutputWidth(c)))
 }

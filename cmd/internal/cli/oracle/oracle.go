@@ -27,7 +27,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "oracle",
-		Usage: "vote on readings as an oracle, and register and list oracles",
+		Usage: "vote on readings, and manage oracles",
 		Subcommands: []*cli.Command{
 			oracleAttestCommand(), oracleAgentCommand(), oracleCheckCommand(), oracleExplainCommand(), oraclePolicyCommand(),
 			oracleReadingsCommand(), keys.RegisterCommand("oracle"), keys.PartyListCommand("oracle"), keys.RemoveCommand("oracle"), oracleWeightCommand(), keys.OracleRecordCommand(),
@@ -38,7 +38,7 @@ func Command() *cli.Command {
 func oracleWeightCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "weight",
-		Usage: "create the command that sets the voting weight of an oracle in a market",
+		Usage: "set an oracle's voting weight in a market",
 		Description: `The weight applies from the next epoch. With weight 0 the oracle has no vote.
 
    tallyvault oracle weight --market energy --oracle oracle-d --weight 1 \
@@ -65,7 +65,8 @@ func oracleReadingsCommand() *cli.Command {
 		Usage: "list the readings that are waiting for votes",
 		Description: `Shows the open readings of a market with the votes so far.
 
-   tallyvault oracle readings --market energy --key oracle-a.key --genesis genesis.json`,
+   tallyvault oracle readings --market energy --key oracle-a.key \
+      --genesis genesis.json`,
 		Flags: append([]cli.Flag{shell.MarketFlag(), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			list, err := liveReadings(ctx, node, c.String("market"), 1, 1<<64-1)
@@ -82,7 +83,10 @@ func oracleReadingsCommand() *cli.Command {
 			if len(list) == 0 {
 				importer.NameOtherMarkets(ctx, c, node)
 			}
-			return shell.Printf(c, "%s", readingTable(list, meters))
+			table := readingTable(list, meters)
+			table.Optional = []string{"status", "measured", "register", "required"}
+			table.Empty = fmt.Sprintf("No readings of market %s are waiting for votes.", c.String("market"))
+			return shell.PrintTable(c, table)
 		}),
 	}
 }
@@ -131,8 +135,11 @@ func metersOfReadings(ctx context.Context, node *client.Client, list []api.Readi
 
 // readingTable shows registers in the unit of the market, as the display of a meter does. The
 // excluded total is that of the meter so far.
-func readingTable(list []api.Reading, meters map[string]api.Meter) string {
-	rows := [][]string{{"number", "meter", "register", "since base", "excluded", "measured", "status", "accept", "reject", "required"}}
+func readingTable(list []api.Reading, meters map[string]api.Meter) words.Table {
+	table := words.Table{
+		Header: []string{"number", "meter", "register", "since base", "excluded", "measured", "status", "accept", "reject", "required"},
+		Prose:  "since base",
+	}
 	for _, r := range list {
 		row := []string{fmt.Sprint(uint64(r.Number)), r.Meter, "", "", "", words.Time(r.MeasuredAt), r.Status, "", "", ""}
 		if r.Register != nil {
@@ -148,9 +155,9 @@ func readingTable(list []api.Reading, meters map[string]api.Meter) string {
 		if r.Tally != nil {
 			row[7], row[8], row[9] = fmt.Sprint(uint64(r.Tally.Accept)), fmt.Sprint(uint64(r.Tally.Reject)), fmt.Sprint(uint64(r.Tally.Required))
 		}
-		rows = append(rows, row)
+		table.Rows = append(table.Rows, row)
 	}
-	return words.Columns(rows)
+	return table
 }
 
 // increase returns the difference of two registers. It is negative if the register went

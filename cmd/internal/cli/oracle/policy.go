@@ -20,10 +20,10 @@ import (
 func oraclePolicyCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "policy",
-		Usage: "check the policy of an oracle agent, or print an example or the schema",
+		Usage: "check an agent's policy, or print an example or the schema",
 		Description: `A policy is a JSON object with a list of rules. The first rule that matches the market
 and the meter of a reading decides. Quantities are strings such as "6 kW" or "0.5 kWh".
-The schema documents every member, and editors can use it:
+The schema documents every field, and editors can use it:
 
    tallyvault oracle policy example --out policy.json
    tallyvault oracle policy schema > oracle_policy.schema.json
@@ -50,7 +50,8 @@ func oraclePolicySchemaCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "schema",
 		Usage:       "print the JSON Schema of a policy",
-		Description: "The schema describes every member of a policy.\n\n   tallyvault oracle policy schema > oracle_policy.schema.json",
+		Description: "The schema describes every field of a policy.\n\n   tallyvault oracle policy schema > oracle_policy.schema.json",
+		Flags:       []cli.Flag{shell.TypedJSONFlag()}, // the schema is JSON with or without it
 		Action: func(c *cli.Context) error {
 			schema, err := agent.Schema()
 			if err != nil {
@@ -71,7 +72,8 @@ use hold. With a cluster, it also checks the units, and warns of a rate below a 
 capacity. --meter shows which rule applies to a meter.
 
    tallyvault oracle policy check policy.json
-   tallyvault oracle policy check policy.json --market energy --meter roof-1`,
+   tallyvault oracle policy check policy.json --market energy \
+      --meter roof-1`,
 		Flags: shell.ReadFlags(
 			shell.MarketFlag(),
 			&cli.StringFlag{Name: "meter", Usage: "show the rule for the meter with this `ID`"},
@@ -109,7 +111,7 @@ func oraclePolicyCheck(c *cli.Context) error {
 		_, rule := p.RuleFor(c.String("market"), meter)
 		report.Rule = &rule
 	}
-	return shell.Print(c, report, report.words(file, c.String("market"), c.String("meter")))
+	return shell.PrintProse(c, report, report.words(file, c.String("market"), c.String("meter")))
 }
 
 // compareWithCluster checks the units of a policy, and returns the warnings about its rates. The check of a

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -17,7 +18,7 @@ import (
 const shownMeters = 20
 
 // meterTable sums up readings by their meters. It shows first those whose readings come nearest to their capacity.
-func meterTable(list []api.Reading, meters map[string]api.Meter) string {
+func meterTable(list []api.Reading, meters map[string]api.Meter, width terminal.Width) string {
 	type summary struct {
 		first, last api.Reading
 		count       int
@@ -41,7 +42,10 @@ func meterTable(list []api.Reading, meters map[string]api.Meter) string {
 		s.last, s.count, byMeter[r.Meter] = r, s.count+1, s
 	}
 	ids := slices.SortedFunc(maps.Keys(byMeter), func(a, b string) int { return cmp.Or(cmp.Compare(byMeter[b].load, byMeter[a].load), cmp.Compare(a, b)) })
-	rows := [][]string{{"meter", "readings", "from", "to", "increase", "highest share of its capacity"}}
+	table := words.Table{
+		Header:   []string{"meter", "readings", "from", "to", "increase", "highest share of its capacity"},
+		Optional: []string{"from", "to"},
+	}
 	for _, id := range ids[:min(len(ids), shownMeters)] {
 		s, grown, load := byMeter[id], "", "its register falls or jumps"
 		if from := s.first.Register; from != nil && s.last.Register != nil {
@@ -53,9 +57,9 @@ func meterTable(list []api.Reading, meters map[string]api.Meter) string {
 		if s.load < 100 {
 			load = fmt.Sprintf("%.0f %%", 100*s.load)
 		}
-		rows = append(rows, []string{id, strconv.Itoa(s.count), words.Time(s.first.MeasuredAt), words.Time(s.last.MeasuredAt), grown, load})
+		table.Rows = append(table.Rows, []string{id, strconv.Itoa(s.count), words.Time(s.first.MeasuredAt), words.Time(s.last.MeasuredAt), grown, load})
 	}
-	text := words.Columns(rows)
+	text := table.Fit(width)
 	if more := len(ids) - shownMeters; more > 0 {
 		text += fmt.Sprintf("%s with a lower share.\n", phrase.Count(uint64(more), "more meter"))
 	}

@@ -25,7 +25,7 @@ func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Signer,
 		for _, v := range r.Votes {
 			if v.Oracle == own.Principal && (v.Vote == "reject") != rejects {
 				return shell.WithAdvice(fmt.Errorf("you have voted to %s reading %d, and a vote is final", v.Vote, r.Number),
-					"Vote in the same way, or leave it out of the range. Nothing was signed.")
+					"Vote in the same way, or omit it from the range. Nothing was signed.")
 			}
 		}
 	}

@@ -22,7 +22,7 @@ func adoptIfReadsAgree(c *cli.Context, dir *nodedir.Dir, given *genesis.Signed) 
 			return nil, err
 		}
 		if g.PublicRecords {
-			shell.PrintMessage(c, "--public-reads is deprecated: leave it out. The genesis makes the records public.\n")
+			shell.PrintMessage(c, "--public-reads is deprecated: omit it. The genesis makes the records public.\n")
 			return g, nil
 		}
 	}

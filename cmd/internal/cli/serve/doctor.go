@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -25,23 +26,26 @@ import (
 func DoctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
-		Usage: "check this node's directory, its machine and its connections",
-		Description: `Runs the node's own start without changing anything: settings, keys, genesis, Raft's log,
-snapshots, the journal, and the replay of the log. A failure has the words of serve. It
-also checks the rights to all files, the disk and its sync times, the ports, the
-certificates, the other nodes and their clocks, and whether the round trips to them suit
---raft-timeout. With --key it compares versions and asks the other nodes when they last
-reached this one. While the node runs, it leaves out the replay and the older journal, and
-reports the node's readiness and conditions.
+		Usage: "diagnose a node's directory, machine and connections",
+		Description: `Performs a dry run of the node's startup: settings, keys, genesis, the Raft log, snapshots, the
+journal, and the replay of the log. It changes nothing, and reports a failure as serve would.
+
+It also checks file permissions, the disk and its sync times, the ports, the certificates, the
+other nodes and their clocks, and whether the round-trip times suit --raft-timeout. With --key
+it compares versions, and asks the other nodes when they last reached this one. While the node
+is running, it skips the replay and the older journal, and reports the node's readiness and
+conditions.
 
    sudo tallyvault node doctor --config /etc/tallyvault/node.yaml
-   sudo tallyvault node doctor --config /etc/tallyvault/node.yaml --key auditor.key
+   sudo tallyvault node doctor --config /etc/tallyvault/node.yaml \
+      --key auditor.key
 
-Give it the node's configuration file, or the flags of serve: it takes them all. With sudo,
-the doctor opens the files with the rights of the node's user. That is the one in the unit
-tallyvault.service, or else the owner of --dir.
+Pass the node's configuration file, or any flags of serve. Under sudo, the doctor opens files
+with the permissions of the node's user: the user in the unit tallyvault.service, or else the
+owner of --dir.
 
-The exit status is 1 if a check fails. Warnings do not change it.`,
+On a terminal, it lists only problems and skipped checks, unless you pass --verbose.
+It exits with status 1 if a check fails. Warnings do not affect the exit status.`,
 		Flags:  doctorFlags(),
 		Before: shell.Needs("dir"),
 		Action: nodeDoctor,
@@ -98,7 +102,7 @@ func nodeDoctor(c *cli.Context) error {
 		}
 	}
 	report := doctor.Examine(c.Context, config)
-	err = shell.PrintProse(c, report, doctorWords(report, startCommand(c), shell.OutputWidth(c)))
+	err = shell.PrintProse(c, report, doctorWords(report, startCommand(c), shell.OutputWidth(c), shell.Brief(c, c.App.Writer)))
 	if err == nil && report.Worst() == doctor.Fail {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
@@ -172,7 +176,8 @@ func nodeUser(c *cli.Context) (access.User, error) {
 	return user, err
 }
 
-func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
+// doctorWords returns the text of a report. A brief one omits the checks that passed.
+func doctorWords(r *doctor.Report, start string, width terminal.Width, brief bool) string {
 	var b strings.Builder
 	standing := "is down"
 	if r.Running {
@@ -183,19 +188,12 @@ func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
 	if r.Node != "" {
 		fmt.Fprintf(&b, "Node %s %s.\n\n", r.Node, standing)
 	}
-	widest := 0
-	for _, f := range r.Findings {
-		widest = max(widest, len(f.Check))
+	findings := r.Findings
+	if brief {
+		findings = slices.DeleteFunc(slices.Clone(findings), doctor.Finding.Passed)
 	}
-	indent := strings.Repeat(" ", widest+8)
-	for _, f := range r.Findings {
-		line := fmt.Sprintf("%-4s  %-*s  ", f.State, widest, f.Check)
-		b.WriteString(line + width.Paragraph(f.Seen, 110, indent))
-		if f.Do != "" {
-			b.WriteString(indent + width.Paragraph("-> "+f.Do, 110, indent))
-		}
-	}
-	fmt.Fprintf(&b, "\n%d ok, %s, %d failed\n", r.Count(doctor.OK), phrase.Count(uint64(r.Count(doctor.Warn)), "warning"), r.Count(doctor.Fail))
+	b.WriteString(findingRows(findings, width))
+	fmt.Fprintf(&b, "%d ok, %s, %d failed\n", r.Count(doctor.OK), phrase.Count(uint64(r.Count(doctor.Warn)), "warning"), r.Count(doctor.Fail))
 	switch {
 	case !r.CanStart:
 	case r.Damaged:
@@ -206,4 +204,25 @@ func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
 		fmt.Fprintf(&b, "Nothing keeps the node from starting. Start it %s\n", start)
 	}
 	return b.String()
+}
+
+// findingRows returns each finding with its advice, and an empty line.
+func findingRows(findings []doctor.Finding, width terminal.Width) string {
+	if len(findings) == 0 {
+		return ""
+	}
+	widest := 0
+	for _, f := range findings {
+		widest = max(widest, len(f.Check))
+	}
+	indent := strings.Repeat(" ", widest+8)
+	var b strings.Builder
+	for _, f := range findings {
+		line := fmt.Sprintf("%-4s  %-*s  ", f.State, widest, f.Check)
+		b.WriteString(line + width.Paragraph(f.Seen, 110, indent))
+		if f.Do != "" {
+			b.WriteString(indent + width.Paragraph("-> "+f.Do, 110, indent))
+		}
+	}
+	return b.String() + "\n"
 }

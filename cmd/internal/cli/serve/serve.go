@@ -18,54 +18,53 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "serve",
 		Usage: "run this node",
-		Description: `Starts the node in --dir and runs it until SIGINT or SIGTERM. The genesis must name
-the keys of this node, and every node must have signed it. The first start copies
---genesis into the directory; later starts need no --genesis.
+		Description: `Starts the node in --dir and runs it until SIGINT or SIGTERM. The genesis must list this node's
+keys, and every node must have signed it. The first start copies --genesis into the directory,
+so later starts do not need the flag.
 
    tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json
    tallyvault serve --config /etc/tallyvault.yaml
 
-A node that joins later also needs the signed replace_node or add_nodes command at its
-first start. It waits until the cluster has applied the command, catches up, and
-becomes a member:
+A node that joins later also needs the signed replace_node or add_nodes command at its first
+start. It waits until the cluster has applied the command, catches up, and becomes a member:
 
-   tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json --join replace.json
+   tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json \
+      --join replace.json
 
-New nodes that continue after most disks were lost need the signed era and its start at
-their first start. Each applies the whole journal again (runbooks/recover-committee.md):
+After most disks were lost, the new nodes need the signed era and its start directory at their
+first start. Each replays the whole journal (runbooks/recover-committee.md):
 
    tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json \
       --recovery era.json --recovery-start start
 
-If machines have moved and a node does not find the others any more, name their new
-addresses. The same flags can be used on all nodes:
+If machines have moved and a node cannot find its peers, pass their new addresses. All nodes
+can use the same flags:
 
    tallyvault serve --dir /var/lib/tallyvault \
       --peer node-a=192.0.2.21:7100 --peer node-b=192.0.2.22:7100
 
-Each signer may send only so much. The leader limits commands: 100 readings a minute for
-each meter and one more for each interval that it missed, and 600 other commands a minute
-for each principal. The node that answers limits reads to 1,000 a minute. Whoever sends
-more is told how long to wait. --rate-limit changes a limit; give the same ones to all
-nodes, since any of them may lead:
+Every signer is rate limited. The leader allows 100 readings a minute for each meter, plus one
+for each interval that the meter missed, and 600 other commands a minute for each principal.
+Each node allows 1,000 reads a minute. A client above its limit is told when to retry.
+--rate-limit changes a limit. Set the same limits on all nodes, since any of them may lead:
 
-   --rate-limit attest=300              300 attestations a minute, 50 of them at once
-   --rate-limit submit_reading=200/40   200 a minute for each meter, 40 of them at once
-   --rate-limit reads@auditor=off       no limit for one role (or the id of a key)
-   --rate-limit '*=1000'                all commands without a limit of their own
+   --rate-limit attest=300              300 a minute, in bursts of 50
+   --rate-limit submit_reading=200/40   200 a minute per meter, bursts of 40
+   --rate-limit reads@auditor=off       no limit for one role (or key ID)
+   --rate-limit '*=1000'                commands without their own limit
    --rate-limit off                     no limits
 
-The node prints the addresses on which it listens. /livez, /readyz and /metrics are at
---ops-addr, and so are the profiles for "go tool pprof": /debug/pprof/profile, /debug/pprof/heap,
-/debug/pprof/allocs and /debug/pprof/goroutine. They answer only to names of this machine, and
-not to pages of other sites, so that no web page can use them through your browser; --ops-host
-adds a name. /metrics shows names of providers only with --provider-metrics. To change the
-level of the log while the node runs, enter this on its machine (see docs/logs.md):
+The node prints the addresses on which it listens. --ops-addr serves /livez, /readyz, /metrics,
+and the profiles for "go tool pprof": /debug/pprof/profile, /debug/pprof/heap,
+/debug/pprof/allocs and /debug/pprof/goroutine. They accept only this machine's host names and
+refuse cross-site requests, so that no web page can reach them through your browser; --ops-host
+adds a name. /metrics includes provider names only with --provider-metrics. To change the log
+level at run time, enter this on the node's machine (see docs/logs.md):
 
    curl -X PUT --data debug http://127.0.0.1:9401/loglevel
 
-The node reads a new certificate (--tls-cert) by itself within seconds, and at once on
-SIGHUP. A mistake in the settings ends it with status 2. A crash ends it with a signal.`,
+The node reloads a new certificate (--tls-cert) automatically within seconds, and immediately on
+SIGHUP. It exits with status 2 if a setting is invalid. A crash terminates it with a signal.`,
 		Flags:  serveFlags(),
 		Before: shell.Needs("dir"),
 		Action: serve,
@@ -78,11 +77,11 @@ func serveFlags() []cli.Flag {
 		&cli.StringFlag{Name: "join", Usage: "`FILE` with the signed command that admits this node (only at the first start of a node that joins later)"},
 		&cli.StringSliceFlag{Name: "peer-node", Usage: "node `FILE` (node.json) of a current member that the genesis does not name, repeatable; for --join"},
 		&cli.StringFlag{Name: "recovery", Usage: "`FILE` with the signed era in which this node is new (first start only)"},
-		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" made; for --recovery"},
+		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" created; for --recovery"},
 		peerFlag(),
 		&cli.StringSliceFlag{Name: "witness-for", Usage: "policy `FILE` of another cluster whose checkpoints this node cosigns as a witness, repeatable (runbooks/witnesses.md)"},
 		&cli.BoolFlag{Name: "witness-ml-dsa", Usage: "as a witness, also cosign with an ML-DSA-44 key"},
-		&cli.StringSliceFlag{Name: "witness-every", Usage: "least `TIME` between two checkpoints for outside witnesses, or NAME=TIME for one of them; repeatable (default 1s)"},
+		&cli.StringSliceFlag{Name: "witness-every", Usage: "minimum `TIME` between two checkpoints for outside witnesses, or NAME=TIME for one of them; repeatable (default 1s)"},
 		&cli.StringFlag{Name: "peer-listen", Usage: "`ADDRESS` to listen on for other nodes (default: the one in the genesis; for a host name, its port on all interfaces)"},
 		&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` to listen on for the API (default: the same rule)"},
 		&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` for health checks, metrics and profiles; empty for none"},
@@ -95,7 +94,7 @@ func serveFlags() []cli.Flag {
 		&cli.IntFlag{Name: "connections-per-address", Usage: "open connections per client address (default 256)"},
 		&cli.IntFlag{Name: "streams", Usage: "open event streams in total (default 256)"},
 		&cli.IntFlag{Name: "streams-per-address", Usage: "open event streams per client address (default 64)"},
-		&cli.DurationFlag{Name: "raft-timeout", Value: time.Second, Usage: "how late a heartbeat of the leader may be before an election begins; at least 2.5 round trips between nodes"},
+		&cli.DurationFlag{Name: "raft-timeout", Value: time.Second, Usage: "leader heartbeat timeout, after which an election starts; at least 2.5 round trips between nodes"},
 		&cli.DurationFlag{Name: "collect-for", Value: 125 * time.Millisecond, Usage: "longest time for which a leader collects the readings of several steady clients, so that the nodes write less; up to 500ms, or 0 for none"},
 		&cli.Uint64Flag{Name: "snapshot-threshold", Usage: "log entries between two snapshots (default 256)"},
 		&cli.DurationFlag{Name: "snapshot-interval", Usage: "how often to check whether a snapshot is due (default 30s)"},

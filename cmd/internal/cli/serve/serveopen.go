@@ -94,7 +94,7 @@ func (s *nodeProcess) readSettings(c *cli.Context) (err error) {
 		return shell.Usage("--witness-every %v", err)
 	}
 	if c.Bool("witness-ml-dsa") && len(c.StringSlice("witness-for")) == 0 {
-		return shell.Usage("--witness-ml-dsa is for a node that witnesses another cluster: give --witness-for too")
+		return shell.Usage("--witness-ml-dsa is for a node that witnesses another cluster: pass --witness-for too")
 	}
 	if err := errors.Join(tuned(c, cluster.Config{}).CheckTuning(), limits(c).Check()); err != nil {
 		return shell.Usage("%v", err)

@@ -31,7 +31,7 @@ func (s *nodeProcess) run(ctx context.Context) error {
 	group.Go(func() error {
 		err := s.node.Run(nodeCtx)
 		if err == nil && ctx.Err() == nil {
-			err = errors.New("the node stopped by itself")
+			err = errors.New("the node stopped unexpectedly")
 		}
 		if _, hangs := errors.AsType[*cluster.HungDiskError](err); hangs {
 			hung <- err

@@ -59,7 +59,7 @@ func RequireArguments(c *cli.Context, least, most int) error {
 func RefuseEmpty(c *cli.Context, names ...string) error {
 	for _, name := range names {
 		if c.IsSet(name) && strings.TrimSpace(c.String(name)) == "" {
-			return Usage("--%s is empty, perhaps from a variable that is not set: give a value, or leave the flag out", name)
+			return Usage("--%s is empty, perhaps from a variable that is not set: pass a value, or omit the flag", name)
 		}
 	}
 	return nil

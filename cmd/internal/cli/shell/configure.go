@@ -24,13 +24,18 @@ func ConfigFlag() cli.Flag {
 // to overrule a veto or to open a vote, must be given for each command.
 var CommandLineOnly = []string{"yes", "vetoed", "discard-second-history", "open", "act", "config", "help"}
 
+// IsCommandLineOnly reports whether neither a variable nor a file may set a flag.
+func IsCommandLineOnly(f cli.Flag) bool {
+	_, typed := f.(*typedSwitch)
+	return typed || slices.Contains(CommandLineOnly, firstName(f))
+}
+
 // AddVariables gives each flag the environment variable that follows from its name, unless
 // it has another one already.
 func AddVariables(flags []cli.Flag) {
 	for _, f := range flags {
-		name := firstName(f)
-		variable := VariableOf(name)
-		if vars := variablesOf(f); len(*vars) == 0 && !slices.Contains(CommandLineOnly, name) {
+		variable := VariableOf(firstName(f))
+		if vars := variablesOf(f); len(*vars) == 0 && !IsCommandLineOnly(f) {
 			*vars = []string{variable}
 		}
 		text := os.Getenv(variable)
@@ -141,7 +146,7 @@ func ConfigPath(c *cli.Context) string {
 // fill sets a flag of the command from the configuration file, unless it is set already.
 func fill(c *cli.Context, s settings.Setting) error {
 	for _, f := range c.Command.Flags {
-		if !slices.Contains(f.Names(), s.Name) || c.IsSet(s.Name) {
+		if !slices.Contains(f.Names(), s.Name) || c.IsSet(s.Name) || IsCommandLineOnly(f) {
 			continue
 		}
 		if many, ok := f.(cli.DocGenerationSliceFlag); s.List && (!ok || !many.IsSliceFlag()) {
@@ -162,8 +167,8 @@ func settingNames(commands []*cli.Command) map[string]bool {
 	names := map[string]bool{}
 	for _, c := range commands {
 		for _, f := range c.Flags {
-			if name := f.Names()[0]; !slices.Contains(CommandLineOnly, name) {
-				names[name] = true
+			if !IsCommandLineOnly(f) {
+				names[firstName(f)] = true
 			}
 		}
 		maps.Copy(names, settingNames(c.Subcommands))

@@ -24,7 +24,7 @@ func Confirm(c *cli.Context, question string) error {
 	defer ForgetReads(c)
 	if d := dialogOf(c); d != nil {
 		if !d.Confirm(c.Context) {
-			return fmt.Errorf("the last question had no yes, so its step and all later ones are %w", ErrDeclined)
+			return fmt.Errorf("the last prompt was declined, so its step and all later ones are %w", ErrDeclined)
 		}
 		return nil
 	}

@@ -86,7 +86,7 @@ func warnOfIgnoredProxy(c *cli.Context, config client.Config) {
 	})
 	if ignored {
 		stateOf(c).proxyWarning.Do(func() {
-			PrintMessage(c, "Warning: HTTPS_PROXY is no valid URL, so this command connects directly. Percent-encode the signs in its name and password.\n")
+			PrintMessage(c, "Warning: HTTPS_PROXY is not a valid URL, so this command connects directly. Percent-encode special characters in its name and password.\n")
 		})
 	}
 }
@@ -95,7 +95,7 @@ func warnOfIgnoredProxy(c *cli.Context, config client.Config) {
 func TrustsOneNode(c *cli.Context) bool { return c.IsSet("api") && len(c.StringSlice("api")) == 1 }
 
 func NoNodeError() error {
-	return Usage(`no node to talk to: give --genesis FILE or --api URL, or save them once with "tallyvault use"`)
+	return Usage(`no node to talk to: pass --genesis FILE or --api URL, or save them once with "tallyvault use"`)
 }
 
 func viaError(c *cli.Context) error {
@@ -103,7 +103,7 @@ func viaError(c *cli.Context) error {
 	if IsSaved(c, "api") {
 		return WithAdvice(err, "They are saved. To follow the committee instead, run tallyvault use --clear, and save the rest again without --api.")
 	}
-	return WithAdvice(err, "Leave out --api to follow the committee.")
+	return WithAdvice(err, "Omit --api to follow the committee.")
 }
 
 // noMemberEvery is the time after which a service says again that it reaches no member.

@@ -69,7 +69,7 @@ func SetCounts(c *cli.Context, g *genesis.Genesis, counts ...string) error {
 			continue
 		}
 		if c.IsSet(count) {
-			return Usage("give --%s or --%s, not both; variables and --config count too", name, count)
+			return Usage("pass --%s or --%s, not both; variables and --config count too", name, count)
 		}
 		if strings.HasSuffix(count, "-blocks") {
 			unit = "block"

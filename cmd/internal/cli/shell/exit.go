@@ -201,7 +201,7 @@ func adviceForLongCommand(c *cli.Context) string {
 	case rows == 0:
 		return "Make smaller commands: add --" + rowsFlag + " 5, and raise that as far as the token goes."
 	case rows > 1:
-		return fmt.Sprintf("Make smaller commands: give --%s %d.", rowsFlag, rows/2)
+		return fmt.Sprintf("Make smaller commands: pass --%s %d.", rowsFlag, rows/2)
 	}
 	return "If one row is too long for the token, " + otherKey
 }
@@ -210,7 +210,7 @@ func adviceForLongCommand(c *cli.Context) string {
 // and the next step if it follows from the flags: the help, or a missing --key.
 func ExplainError(c *cli.Context, err error) error {
 	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && HasFlag(c.Command, "key") && !c.IsSet("key") {
-		err = WithAdvice(err, "Give --key FILE: this cluster answers registered keys only.")
+		err = WithAdvice(err, "Pass --key FILE: this cluster serves registered keys only.")
 	}
 	if refused, ok := errors.AsType[*sshkey.RefusedError](err); ok && refused.Long() {
 		err = WithAdvice(err, "%s", adviceForLongCommand(c))

@@ -18,24 +18,28 @@ func Explanation(money phrase.Money, e api.Explanation, width terminal.Width) st
 	b.WriteString(width.Paragraph(e.Sentence, 100, ""))
 	if len(e.Waits) > 0 {
 		b.WriteString("\n")
-		rows := [][]string{{"waits for", "have", "need", "ends by itself", "who can act"}}
-		for _, w := range e.Waits {
-			rows = append(rows, waitRow(money, w))
+		waits := words.Table{
+			Header: []string{"waits for", "have", "need", "ends at", "who can act"},
+			Prose:  "who can act",
+			Piped:  map[string]string{"ends at": "ends by itself"},
 		}
-		b.WriteString(tableWithin(width, rows))
+		for _, w := range e.Waits {
+			waits.Rows = append(waits.Rows, waitRow(money, w))
+		}
+		b.WriteString(waits.Fit(width))
 	}
 	if e.Tally != nil {
-		b.WriteString("\n" + tallyTable(*e.Tally))
+		b.WriteString("\n" + tallyTable(*e.Tally).Fit(width))
 	}
 	if e.Settlement != nil && len(e.Settlement.Covers) > 0 {
 		b.WriteString("\n" + covered(*e.Settlement, width))
 	}
 	if len(e.Keys) > 0 {
-		rows := [][]string{{"key", "active", "scopes"}}
+		keys := words.Table{Header: []string{"key", "active", "scopes"}, IDs: []string{"key"}, Prose: "scopes"}
 		for _, k := range e.Keys {
-			rows = append(rows, []string{k.Key, YesNo(k.Live), strings.Join(k.Scopes, ", ")})
+			keys.Rows = append(keys.Rows, []string{k.Key, YesNo(k.Live), strings.Join(k.Scopes, ", ")})
 		}
-		b.WriteString("\n" + tableWithin(width, rows))
+		b.WriteString("\n" + keys.Fit(width))
 	}
 	if len(e.Alarms) > 0 {
 		fmt.Fprintf(&b, "\nALARM: %s (runbooks/alarms.md)\n", strings.Join(e.Alarms, "; "))
@@ -76,8 +80,8 @@ func waitRow(money phrase.Money, w api.Wait) []string {
 }
 
 // tallyTable lists the votes on a reading.
-func tallyTable(sheet api.TallySheet) string {
-	rows := [][]string{{"oracle", "weight", "vote"}}
+func tallyTable(sheet api.TallySheet) words.Table {
+	var rows [][]string
 	for _, m := range sheet.Members {
 		vote := m.Vote
 		if m.Excluded != nil {
@@ -91,26 +95,7 @@ func tallyTable(sheet api.TallySheet) string {
 		}
 		rows = append(rows, []string{m.Oracle, phrase.Group(Number(m.Weight)), vote})
 	}
-	return words.Columns(rows)
-}
-
-// tableWithin aligns a header and its rows. If they are too wide, each cell gets a line with its header, since
-// a folded row would put words into the wrong column.
-func tableWithin(width terminal.Width, rows [][]string) string {
-	if table := words.Columns(rows); width.Fits(table) {
-		return table
-	}
-	var records []string
-	for _, row := range rows[1:] {
-		var fields [][]string
-		for i, cell := range row {
-			if cell != "" {
-				fields = append(fields, []string{rows[0][i], cell})
-			}
-		}
-		records = append(records, words.Columns(fields))
-	}
-	return strings.Join(records, "\n")
+	return words.Table{Header: []string{"oracle", "weight", "vote"}, Rows: rows, Prose: "vote"}
 }
 
 // covered lists the readings of a settlement, those with the same oracles on one line.

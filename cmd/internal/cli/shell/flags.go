@@ -37,6 +37,21 @@ func JSONFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "json", Usage: "print JSON instead of text"}
 }
 
+// A typedSwitch is a switch that only the command line sets.
+type typedSwitch struct{ cli.BoolFlag }
+
+// TypedJSONFlag is --json for a command that a release offered without it. Scripts that set TALLYVAULT_JSON or the
+// configuration key for other commands rely on the text of this one, so neither applies.
+func TypedJSONFlag() cli.Flag {
+	return &typedSwitch{cli.BoolFlag{Name: "json", Usage: "print JSON instead of text (on the command line only)"}}
+}
+
+// TakesValue reports whether a value follows a flag.
+func TakesValue(f cli.Flag) bool {
+	described, ok := f.(cli.DocGenerationFlag)
+	return ok && described.TakesValue()
+}
+
 func YesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "yes", Usage: "sign without asking (on the command line only)"}
 }
@@ -80,16 +95,16 @@ func ReaderKeyFlag() cli.Flag {
 }
 
 func PassphraseFlag() cli.Flag {
-	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` with the passphrase of your encrypted keys in its first line (default: $" + keyfile.PassphraseEnv + ", else you are asked)"}
+	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is your key's passphrase (default: $" + keyfile.PassphraseEnv + ", or a prompt)"}
 }
 
 // ClusterFlags select the cluster and its nodes.
 func ClusterFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: the committee's current nodes)"},
-		&cli.StringSliceFlag{Name: "via", Usage: "`URL` of a current node, at which to learn the committee if all known nodes were replaced"},
+		&cli.StringSliceFlag{Name: "via", Usage: "`URL` of a current node, to discover the committee if all known nodes were replaced"},
 		GenesisFlag(", to verify the nodes' certificates (default: the certificate authorities of this system)"),
-		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time, which does not pass while data moves"},
+		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this `DURATION`; time does not count while data is flowing"},
 		PassphraseFlag(),
 	}
 }

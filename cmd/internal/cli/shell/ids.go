@@ -59,7 +59,7 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 	of, digits := idKinds[kind], IDDigits(kind, typed)
 	switch {
 	case digits == "" || len(digits) > of.digits:
-		return "", WithAdvice(Usage("%q is not an id of a %s: give its %d hex digits, or at least the first 4", typed, kind, of.digits), "See %s.", of.list)
+		return "", WithAdvice(Usage("%q is not the ID of a %s: pass its %d hex digits, or at least the first 4", typed, kind, of.digits), "See %s.", of.list)
 	case len(digits) == of.digits:
 		return digits, nil
 	}
@@ -76,15 +76,15 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 	whole := strings.TrimPrefix(e.Object, kind+"/")
 	switch refused, ok := errors.AsType[*client.Refused](err); {
 	case ok && refused.Fields["objects"] != "":
-		return "", WithAdvice(Usage("%s is the beginning of several ids: give more digits", typed), "%s\nTo tell them apart, see %s.", words.Line(refused.Recovery), of.list)
+		return "", WithAdvice(Usage("%s matches several IDs: pass more digits", typed), "%s\nTo tell them apart, see %s.", words.Line(refused.Recovery), of.list)
 	case client.IsCode(err, string(fsm.NotFound)), ok && refused.Fields["field"] == "id": // a node calls digits malformed that it cannot complete
-		return "", WithAdvice(fmt.Errorf("no %s that this key may read has an id that begins with %s", kind, typed), "Compare the digits with %s.", of.list)
+		return "", WithAdvice(fmt.Errorf("no %s that this key may read has an ID that begins with %s", kind, typed), "Compare the digits with %s.", of.list)
 	case ok:
 		return "", err
 	case err != nil:
-		return "", WithAdvice(fmt.Errorf("looking up the %s that begins with %s: %w", kind, typed, err), "Only a node can complete an id. Without one, give all %d digits.", of.digits)
+		return "", WithAdvice(fmt.Errorf("looking up the %s that begins with %s: %w", kind, typed, err), "Only a node can complete an ID. Offline, pass all %d digits.", of.digits)
 	case e.Kind != kind || len(whole) != of.digits || !idShape.MatchString(whole) || !strings.HasPrefix(whole, digits):
-		return "", WithAdvice(fmt.Errorf("the node answered with %q, which is no %s that begins with %s", e.Object, kind, typed), "Use another node with --api URL, and report this one to its operator.")
+		return "", WithAdvice(fmt.Errorf("the node responded with %q, which is not a %s that begins with %s", e.Object, kind, typed), "Use another node with --api URL, and report this one to its operator.")
 	}
 	isInReview := ShowsReviews(c) && (kind == api.KindDisbursement || kind == api.KindWithdrawal)
 	if HasFlag(c.Command, "valid-for") && !isInReview {

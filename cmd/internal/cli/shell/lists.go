@@ -14,17 +14,17 @@ import (
 // fetcher reads a list from a node.
 type fetcher[T any] func(ctx context.Context, c *cli.Context, node *client.Client) ([]T, error)
 
-// ListCommand returns a command that prints a list which nodes serve in pages.
-func ListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, row func(T) []string) *cli.Command {
-	return listWith(name, what, example, flags, fetch, head, false, func(_ phrase.Money, item T) []string { return row(item) })
+// ListCommand returns a command that prints a list which nodes serve in pages. The table has no rows yet.
+func ListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], table words.Table, row func(T) []string) *cli.Command {
+	return listWith(name, what, example, flags, fetch, table, false, func(_ phrase.Money, item T) []string { return row(item) })
 }
 
 // MoneyListCommand is ListCommand for rows with amounts.
-func MoneyListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, row func(phrase.Money, T) []string) *cli.Command {
-	return listWith(name, what, example, flags, fetch, head, true, row)
+func MoneyListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], table words.Table, row func(phrase.Money, T) []string) *cli.Command {
+	return listWith(name, what, example, flags, fetch, table, true, row)
 }
 
-func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, hasAmounts bool, row func(phrase.Money, T) []string) *cli.Command {
+func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], table words.Table, hasAmounts bool, row func(phrase.Money, T) []string) *cli.Command {
 	return &cli.Command{
 		Name:        name,
 		Usage:       "list " + what,
@@ -44,8 +44,9 @@ func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher
 					return err
 				}
 			}
-			rows := append([][]string{head}, words.Each(list, func(item T) []string { return row(money, item) })...)
-			return Printf(c, "%s", words.Columns(rows, amountColumns(c, rows)...))
+			table.Rows = words.Each(list, func(item T) []string { return row(money, item) })
+			table.Right = amountColumns(c, table.Rows)
+			return PrintTable(c, table)
 		}),
 	}
 }

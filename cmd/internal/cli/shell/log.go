@@ -9,11 +9,13 @@ import (
 	"github.com/tallyvault/tallyvault/transport"
 )
 
+var logLevels = []string{"debug", "info", "warn", "error"}
+
 // LogFlags configure the log of a long-running command.
 func LogFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "debug, info, warn or error; PUT /loglevel at --ops-addr changes it later"},
-		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "text or json"},
+		ChoiceFlag(cli.StringFlag{Name: "log-level", Value: "info", Usage: "initial `LEVEL` (PUT /loglevel at --ops-addr changes it)"}, logLevels...),
+		ChoiceFlag(cli.StringFlag{Name: "log-format", Value: "text", Usage: "`FORMAT` of the log"}, "text", "json"),
 	}
 }
 
@@ -22,18 +24,19 @@ func LogFlags() []cli.Flag {
 func Logger(c *cli.Context) (*slog.Logger, *slog.LevelVar, error) {
 	first, ok := transport.ParseLevel(c.String("log-level"))
 	if !ok {
-		return nil, nil, Usage("--log-level %q: want debug, info, warn or error", c.String("log-level"))
+		return nil, nil, Usage("--log-level %q: want %s", c.String("log-level"), oneOf(logLevels))
 	}
 	level := new(slog.LevelVar)
 	level.Set(first)
 	options := &slog.HandlerOptions{Level: level, ReplaceAttr: plainErrors}
-	switch c.String("log-format") {
-	case "text":
-		return slog.New(slog.NewTextHandler(c.App.ErrWriter, options)), level, nil
-	case "json":
+	format, err := Choice(c, "log-format")
+	if err != nil {
+		return nil, nil, err
+	}
+	if format == "json" {
 		return slog.New(slog.NewJSONHandler(c.App.ErrWriter, options)), level, nil
 	}
-	return nil, nil, Usage("--log-format %q: want text or json", c.String("log-format"))
+	return slog.New(slog.NewTextHandler(c.App.ErrWriter, options)), level, nil
 }
 
 // plainErrors writes errors in the log with the same words as those that end a command. The

@@ -19,7 +19,9 @@ func TestLogLevelIsAName(t *testing.T) {
 		flags := flag.NewFlagSet("", flag.ContinueOnError)
 		flags.String("log-level", name, "")
 		flags.String("log-format", "text", "")
-		_, level, err := Logger(cli.NewContext(cli.NewApp(), flags, nil))
+		c := cli.NewContext(cli.NewApp(), flags, nil)
+		c.Command = &cli.Command{Flags: LogFlags()}
+		_, level, err := Logger(c)
 		if want == 0 && err == nil || want != 0 && (err != nil || level.Level() != want) {
 			t.Errorf("--log-level %q: %v, %v", name, level, err)
 		}

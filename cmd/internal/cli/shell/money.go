@@ -39,7 +39,7 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	switch a, err := client.Read(ctx, node, api.GetAsset, nil); {
 	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
 	case err != nil:
-		return phrase.Money{}, fmt.Errorf("requesting how the cluster writes amounts: %w", err)
+		return phrase.Money{}, fmt.Errorf("requesting the cluster's currency: %w", err)
 	case namesAsset(g):
 		money.Symbol = a.Symbol
 	default:
@@ -124,11 +124,11 @@ func AmountText(c *cli.Context, money phrase.Money, name string) string {
 // aligned on the right.
 func amountColumns(c *cli.Context, rows [][]string) (right []int) {
 	money := stateOf(c).money.Load()
-	if money == nil || len(rows) < 2 {
+	if money == nil || len(rows) == 0 {
 		return nil
 	}
 	for i := range rows[0] {
-		if slices.ContainsFunc(rows[1:], func(row []string) bool { return i < len(row) && isAmount(row[i], *money) }) {
+		if slices.ContainsFunc(rows, func(row []string) bool { return i < len(row) && isAmount(row[i], *money) }) {
 			right = append(right, i)
 		}
 	}

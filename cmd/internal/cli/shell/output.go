@@ -91,6 +91,9 @@ func WriteOutput(c *cli.Context, data []byte) error {
 	return WriteTo(c, c.String("out"), data)
 }
 
+// WritesFile reports whether --out sends the result to a file, and not to standard output.
+func WritesFile(c *cli.Context) bool { return c.String("out") != "" && c.String("out") != "-" }
+
 // WriteTo is WriteOutput for another path than that of --out.
 func WriteTo(c *cli.Context, path string, data []byte) error {
 	return writeFrom(c, path, bytes.NewReader(data))
@@ -136,8 +139,8 @@ func OptionalNumber(n *api.Uint64) string {
 	return Number(*n)
 }
 
-// Table aligns columns of text.
-func Table(rows [][]string) string { return words.Columns(rows) }
+// PrintTable writes a table that fits standard output.
+func PrintTable(c *cli.Context, t words.Table) error { return Printf(c, "%s", t.Fit(OutputWidth(c))) }
 
 // RoundPercent writes a share with one decimal, rounded down.
 func RoundPercent(ppm uint32) string { return phrase.Percent(uint64(ppm - ppm%1_000)) }
@@ -157,6 +160,14 @@ func Print(c *cli.Context, value any, text string) error {
 		return PrintJSON(c, value)
 	}
 	return Printf(c, "%s", text)
+}
+
+// PrintIfJSON is [Print] for a command that has no text on standard output.
+func PrintIfJSON(c *cli.Context, value any) error {
+	if !c.Bool("json") {
+		return nil
+	}
+	return PrintJSON(c, value)
 }
 
 // PrintProse is [Print] for a text that [Prosef] may fold.

@@ -81,10 +81,7 @@ func ParsePrinted(commands []*cli.Command, text string) Printed {
 }
 
 func takesValue(command *cli.Command, name string) bool {
-	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool {
-		_, isSwitch := f.(*cli.BoolFlag)
-		return !isSwitch && firstName(f) == name
-	})
+	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool { return firstName(f) == name && TakesValue(f) })
 }
 
 // takesArgument reports whether a word is an argument. A plain word before another one belongs to the sentence.

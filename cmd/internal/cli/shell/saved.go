@@ -185,7 +185,7 @@ func OwnerAdvice(operation string, err error) error {
 	case errors.Is(err, settings.ErrOthersHome):
 		return WithAdvice(err, "Run tallyvault use without sudo. For values of root itself, run it with sudo -H.")
 	case errors.Is(err, fs.ErrPermission):
-		return WithAdvice(err, "If an earlier command with sudo left this directory to root, take it back: sudo chown -R $(id -u) %s", phrase.Quote(filepath.Dir(path)))
+		return WithAdvice(err, "If an earlier command with sudo left this directory to root, reclaim it: sudo chown -R $(id -u) %s", phrase.Quote(filepath.Dir(path)))
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 
 // StaleFlag belongs to commands that only read the committee's state.
 func StaleFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "stale", Usage: "if the committee accepts nothing, show the last state that one node knows"}
+	return &cli.BoolFlag{Name: "stale", Usage: "without a quorum, show the last state that one node knows"}
 }
 
 // NoMajority is the condition of a committee that accepts no commands.
@@ -29,7 +29,7 @@ const outageAfter = 10 * time.Second
 const silentFor = 2 * time.Second
 
 const noNodeYet = "No node of this cluster responds. Trying until --timeout; Ctrl-C gives up.\n" +
-	"If it is a sandbox, check that it runs and that this terminal has read its file env.\n" + words.NextVia + "\n"
+	"If it is a sandbox, check that it runs and that this terminal has sourced its env file.\n" + words.NextVia + "\n"
 
 // whenStuck returns a function for the time when no node can answer a read of a command; see
 // [client.Config]. If the committee accepts nothing, it ends the command or accepts an old state.
@@ -55,7 +55,7 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 		if c.IsSet("api") {
 			next += " The node in --api may be cut off from the others, so try without that flag."
 		}
-		return false, WithAdvice(fmt.Errorf("no node can answer this now: %s, as far as one node knows", text), "%s", next)
+		return false, WithAdvice(fmt.Errorf("no node can serve this read now: %s, as far as one node knows", text), "%s", next)
 	}
 }
 

@@ -55,8 +55,8 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 		})
 		switch {
 		case len(found) == 0 && len(in.Failed) > 0:
-			err := fmt.Errorf("no command %s waits for signatures at the nodes that answered", id)
-			return nil, shell.WithAdvice(err, "It may wait at another one, so try again when that answers. It may also have taken effect: tallyvault explain %s", phrase.Quote(id))
+			err := fmt.Errorf("no command %s waits for signatures at the nodes that responded", id)
+			return nil, shell.WithAdvice(err, "It may be pending at another node, so try again when that node is reachable. It may also have taken effect: tallyvault explain %s", phrase.Quote(id))
 		case len(found) == 0:
 			advice := "It may have taken effect or expired: tallyvault explain %s. " +
 				"For the id of a batch, use tallyvault receipt list instead; the rest may wait under a new one. All that wait are in tallyvault command pending."
@@ -65,7 +65,7 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 			list := words.Each(found, func(p client.Pending) string {
 				return fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command))
 			})
-			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
+			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d IDs: pass more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
 		}
 		named = append(named, found[0])
 	}
@@ -85,12 +85,12 @@ func checkApprove(c *cli.Context) error {
 			return err
 		}
 	case c.NArg() > 0:
-		return shell.Usage("give --all or ids, not both")
+		return shell.Usage("pass --all or IDs, not both")
 	case c.Bool("yes"):
 		return shell.Usage("--all does not work with --yes: read what you sign, or name the commands that you have read")
 	}
 	if c.IsSet("out") && (c.NArg() > 1 || c.Bool("all")) {
-		return shell.Usage("--out takes one command: give a single ID")
+		return shell.Usage("--out takes one command: pass a single ID")
 	}
 	return shell.RequireFlags(c, "key", "genesis")
 }
@@ -106,7 +106,7 @@ func commandApprove(c *cli.Context) error {
 			switch {
 			case isDoomed:
 				ids := doomedIDs(group, doomed)
-				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: %s\n", strings.Join(ids, ", "), doomed, howToDecline(ids))
+				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be fixed, decline it: %s\n", strings.Join(ids, ", "), doomed, howToDecline(ids))
 				if len(ids) < len(group) {
 					shell.PrintMessage(c, "The rest of the batch is NOT approved either. Approve it after that.\n")
 				}
@@ -188,7 +188,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending, later int)
 		}
 	}
 	if len(group) > 1 && c.IsSet("out") {
-		return shell.Usage("--out takes one command: give a single ID")
+		return shell.Usage("--out takes one command: pass a single ID")
 	}
 	j, err := newJob(c, batchOf(group)...)
 	if err != nil {
@@ -229,33 +229,59 @@ func (j *job) signUnlessSigned(group []client.Pending) error {
 	if len(group) > 1 {
 		shell.PrintMessage(j.c, "You have signed these %d commands before.\n", len(group))
 	} else {
-		shell.PrintMessage(j.c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), review.ShortID(e))
+		shell.PrintMessage(j.c, "You have signed %s %s before. Another admin must sign with their own --key.\n", CommandName(e), review.ShortID(e))
 	}
 	return j.guard()
 }
 
 func commandDecline(c *cli.Context) error {
 	return withNamed(c, func(_ context.Context, nodes *client.Client, _ client.Inbox, named []client.Pending) error {
-		const lead = "This is final, and takes back your signature if you gave one. The other admins can still approve it. Your reason: "
+		const lead = "This is final, and withdraws your signature if you gave one. The other admins can still approve it. Your reason: "
 		if err := confirmInPage(c, named, "Decline", lead+quoted.Text(c.String("reason"))); err != nil {
 			return err
 		}
-		for _, p := range named {
-			ctx, cancel := shell.TimeLimit(c.Context, c)
-			failed, err := nodes.Decline(ctx, p, c.String("reason"))
-			if cancel(); client.IsCode(err, string(fsm.NonceReplay)) {
-				return shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", CommandName(p.Command), review.ShortID(p.Command)), "This shows what it did: tallyvault explain %s", phrase.Quote(review.ShortID(p.Command)))
-			}
-			if err != nil {
-				return err
-			}
-			ReportFailed(c, failed)
-			if err := shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), review.ShortID(p.Command)); err != nil {
-				return err
-			}
+		declined, err := decline(c, nodes, named)
+		if err != nil && len(declined) == 0 {
+			return err
 		}
-		return nil
+		// A decline is final, so a script also learns of those before an error.
+		printErr := shell.PrintIfJSON(c, declined)
+		if err != nil {
+			return err
+		}
+		return printErr
 	})
+}
+
+// declinedCommand is the JSON output for a command that the admin has declined.
+type declinedCommand struct {
+	ID      string `json:"id"`
+	Command string `json:"command"`
+}
+
+// decline declines commands in order. After an error, it returns those that it has declined before.
+func decline(c *cli.Context, nodes *client.Client, named []client.Pending) ([]declinedCommand, error) {
+	declined := []declinedCommand{}
+	for _, p := range named {
+		name, id := CommandName(p.Command), review.ShortID(p.Command)
+		ctx, cancel := shell.TimeLimit(c.Context, c)
+		failed, err := nodes.Decline(ctx, p, c.String("reason"))
+		if cancel(); client.IsCode(err, string(fsm.NonceReplay)) {
+			err = shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", name, id), "This shows what it did: tallyvault explain %s", phrase.Quote(id))
+		}
+		if err != nil {
+			return declined, err
+		}
+		ReportFailed(c, failed)
+		declined = append(declined, declinedCommand{p.Command.Identity().String(), name})
+		if c.Bool("json") {
+			continue
+		}
+		if err := shell.Printf(c, "declined: %s %s\n", name, id); err != nil {
+			return declined, err
+		}
+	}
+	return declined, nil
 }
 
 // confirmInPage asks about a step that has no question on the terminal, where the person types the id herself.

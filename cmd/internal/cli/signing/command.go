@@ -16,16 +16,16 @@ import (
 func CommandCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "command",
-		Usage: "approve commands of other admins, and write any command by hand",
-		Description: `Some commands take the signatures of several admins. The first one gives such a command to
-the nodes, with --post, and the others approve it:
+		Usage: "approve other admins' commands, or draft any command",
+		Description: `Some commands require the signatures of several admins. The first admin posts the command to the
+nodes with --post, and the others approve it:
 
    tallyvault deposit --account treasury --amount 50.00 --reference "bank 18" --key ann.key --post
    tallyvault command pending --key ben.key
    tallyvault command approve 9f3a61c2be04 --key ben.key
 
-A command is a signed JSON document that changes the state of the cluster. Most have
-a shortcut, such as "tallyvault meter register". This works for all of them:
+A command is a signed JSON document that changes the state of the cluster. Most have a shortcut,
+such as "tallyvault meter register". You can also draft any command manually:
 
    tallyvault command template cancel_withdrawal --genesis genesis.json --out draft.json
    (edit draft.json)
@@ -41,10 +41,12 @@ a shortcut, such as "tallyvault meter register". This works for all of them:
 func commandListCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "list",
-		Usage:       "list all commands",
+		Usage:       "list the command types",
 		Description: "Prints one name per line, for \"command template\".\n\n   tallyvault command list",
+		Flags:       []cli.Flag{shell.TypedJSONFlag()},
 		Action: func(c *cli.Context) error {
-			return shell.Printf(c, "%s\n", strings.Join(fsm.CommandNames(), "\n"))
+			names := fsm.CommandNames()
+			return shell.Print(c, names, strings.Join(names, "\n")+"\n")
 		},
 	}
 }
@@ -52,15 +54,15 @@ func commandListCommand() *cli.Command {
 func commandTemplateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "template",
-		Usage:     "print a command to fill in",
+		Usage:     "print a draft of a command to fill in",
 		ArgsUsage: "NAME",
 		Description: `The draft already contains the cluster, the era, the time and the expiry. Fill in the
 rest. Write 64-bit numbers as strings, and times in Unix milliseconds.
 
    tallyvault command template deposit --genesis genesis.json > draft.json`,
 		Flags: []cli.Flag{
-			shell.GenesisFlag(""), ValidForFlag(), shell.OutFlag("the draft"), shell.PassphraseFlag(),
-			&cli.StringFlag{Name: "lane", Value: "0", Usage: "sequence of nonces to use, for a command with one signature: 0 to 15, or m/METER"},
+			shell.GenesisFlag(""), ValidForFlag(), shell.OutFlag("the draft"), shell.PassphraseFlag(), shell.TypedJSONFlag(),
+			&cli.StringFlag{Name: "lane", Value: "0", Usage: "nonce `LANE` for a command with one signature: 0 to 15, or m/METER"},
 			&cli.Uint64Flag{Name: "nonce", Value: 1, Usage: "nonce of the command; must be above the last one of its lane"},
 			&cli.StringFlag{Name: "signer", Usage: "key `FILE` of the only signer, private or public"},
 		},
@@ -118,5 +120,8 @@ func commandTemplate(c *cli.Context) error {
 			shell.PrintMessage(c, "Words for %s: %s.\n", m.Name, strings.ReplaceAll(allowed, ",", ", "))
 		}
 	}
-	return shell.WriteOutput(c, text)
+	if err := shell.WriteOutput(c, text); err != nil || !c.Bool("json") || !shell.WritesFile(c) {
+		return err // without --out, the draft is the JSON result
+	}
+	return shell.PrintJSON(c, map[string]string{"command": c.Args().First(), "file": c.String("out")})
 }

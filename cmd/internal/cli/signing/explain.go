@@ -157,7 +157,7 @@ func (j *job) before(kind batch) batch {
 // onScreen reports whether a person reads the description. For a job that only reads, it is the result.
 func (j *job) onScreen() bool {
 	if j.reads {
-		return shell.OnTerminal(j.c.App.Writer)
+		return showsOnTerminal(j.c)
 	}
 	return shell.ShowsReviews(j.c)
 }

@@ -86,7 +86,7 @@ func TestACommandMayWaitAtASilentNode(t *testing.T) {
 			_, err := namedIn(c, client.Inbox{Failed: failed})
 			return err
 		}, "9f3a61c2be04")
-		if err == nil || strings.Contains(err.Error(), "at the nodes that answered") != (len(failed) > 0) {
+		if err == nil || strings.Contains(err.Error(), "at the nodes that responded") != (len(failed) > 0) {
 			t.Errorf("with %d silent nodes: %v", len(failed), err)
 		}
 	}

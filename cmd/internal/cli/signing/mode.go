@@ -56,7 +56,7 @@ func CheckSending(c *cli.Context) error {
 	case m.alwaysSends:
 		return nil
 	case m.Submit && m.Post:
-		return shell.Usage("give --post or --submit, not both: --post also sends the command when enough admins have signed")
+		return shell.Usage("pass --post or --submit, not both: --post also sends the command when enough admins have signed")
 	case m.Submit && !c.IsSet("key"):
 		return shell.Usage("--submit needs --key for every admin who signs: an unsigned command cannot be sent")
 	case m.Post && !c.IsSet("key"):
@@ -78,19 +78,13 @@ func ThresholdFlags(own ...cli.Flag) []cli.Flag {
 // ThresholdHelp is the end of the help of such a shortcut.
 const ThresholdHelp = `
 
-Several admins must sign. With --post the nodes keep the command, and the others approve it:
-
-   tallyvault command approve ID --key ben.key --genesis genesis.json
-
-If all keys are at hand, give --key for each, and --submit. Without --key and --post the command
-is only written, to be signed offline with "tallyvault sign".
-
---check only explains the command; --dry-run also prints it unsigned.`
+Several admins must sign. Pass --post for the others to approve, or --submit with a --key for
+each admin. Otherwise the command is only written, for "tallyvault sign".`
 
 // SingleFlags are the flags of every shortcut for a command with one signature.
 func SingleFlags() []cli.Flag {
 	own := []cli.Flag{
-		&cli.StringFlag{Name: "lane", Value: ownLane, Usage: "sequence of nonces to use"},
+		&cli.StringFlag{Name: "lane", Value: ownLane, Usage: "nonce `LANE`; each lane has its own sequence"},
 		shell.KeyFlag("the signer"), shell.YesFlag(), ValidForFlag(), shell.OutFlag("the command"),
 		shell.JSONFlag(), WaitFinalFlag(),
 	}
@@ -100,13 +94,13 @@ func SingleFlags() []cli.Flag {
 // previewFlags make a shortcut neither sign nor send.
 func previewFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
-		&cli.BoolFlag{Name: "dry-run", Usage: "explain and print the unsigned command, for tallyvault sign"},
+		&cli.BoolFlag{Name: "check", Usage: "show what would be signed, and send nothing"},
+		&cli.BoolFlag{Name: "dry-run", Usage: "like --check, and print the unsigned command for \"tallyvault sign\""},
 	}
 }
 
 func postFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "post", Usage: "after signing, give the command to the nodes, where the other admins approve it"}
+	return &cli.BoolFlag{Name: "post", Usage: "sign, and post the command for the other admins to approve"}
 }
 
 func submitFlag() cli.Flag {
@@ -114,7 +108,7 @@ func submitFlag() cli.Flag {
 }
 
 func WaitFinalFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "wait-final", Usage: "wait until the outcome is final: covered by a checkpoint that the committee has cosigned"}
+	return &cli.BoolFlag{Name: "wait-final", Usage: "wait until a cosigned checkpoint covers the outcome"}
 }
 
 func KeysFlag(whose string) cli.Flag {

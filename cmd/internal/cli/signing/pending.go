@@ -26,18 +26,18 @@ func commandPendingCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "pending",
 		Usage: "list the commands that wait for signatures",
-		Description: `Reads all nodes and merges what they have. Admins and auditors see the list. The text comes
-from the bytes that are signed, not from a node. A command can have all signatures and still
-wait, because two admins approved it at the same time on different nodes. Any admin can then
-submit it with approve. The text also lists the commands that wait for the admins' delay.
+		Description: `Merges the pending commands of all nodes, for admins and auditors. Each description is decoded
+from the signed bytes, not supplied by a node. A command can have all signatures and still wait,
+because two admins approved it at the same time on different nodes. Any admin can then submit it
+with approve. The text also lists the commands that wait for the admins' delay.
 
-A node that does not answer is named, and the commands that only it has are missing. With
---complete, the exit status is then 1.
+An unreachable node is reported, and the commands that only it has are missing from the list.
+With --complete, the command then exits with status 1.
 
    tallyvault command pending --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
 			shell.KeyFlag("an admin or an auditor"), shell.JSONFlag(),
-			&cli.BoolFlag{Name: "complete", Usage: "end with status 1 unless all nodes have answered"},
+			&cli.BoolFlag{Name: "complete", Usage: "exit with status 1 unless all nodes respond"},
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis"),
 		Action: commandPending,
@@ -49,14 +49,14 @@ func commandApproveCommand() *cli.Command {
 		Name:      "approve",
 		Usage:     "sign commands that wait for signatures",
 		ArgsUsage: "ID...",
-		Description: `Shows in plain words what each command does, asks for confirmation, and signs it. The last
-admin who is needed sees the outcome. The first digits of an id are enough. Commands that were
-posted together, such as those of one sheet, take one question and have an id for all.
+		Description: `Shows in plain words what each command does, asks for confirmation, and signs it. The admin who
+adds the last required signature sees the outcome. Commands that were posted together, such as
+those from one spreadsheet, share one batch ID and one confirmation.
 
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			KeysFlag("an admin"), &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"},
+			KeysFlag("an admin"), &cli.BoolFlag{Name: "all", Usage: "review, in turn, all commands that wait for your signature"},
 			shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag(),
 		}, shell.ClusterFlags()...),
 		Before: checkApprove,
@@ -67,16 +67,16 @@ posted together, such as those of one sheet, take one question and have an id fo
 func commandDeclineCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "decline",
-		Usage:     "refuse to sign a command, or take your signature back",
+		Usage:     "refuse to sign a command, or withdraw your signature",
 		ArgsUsage: "ID...",
 		Description: `The other admins see your reason, and can still approve the command without you. A command
-that everybody has taken back disappears. Your decision about a command is final.
+disappears once all its signers have declined it. You cannot change your decision.
 
 Somebody who has copied your signature could still use it until the command expires.
 
    tallyvault command decline 9f3a61c2be04 --reason "wrong account" --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "reason", Usage: "`TEXT` that the other admins see"}, shell.KeyFlag("an admin"),
+			&cli.StringFlag{Name: "reason", Usage: "`TEXT` that the other admins see"}, shell.KeyFlag("an admin"), shell.TypedJSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis", "reason"),
 		Action: commandDecline,
@@ -118,7 +118,7 @@ func commandPending(c *cli.Context) error {
 		return err
 	}
 	if len(in.Failed) > 0 && c.Bool("complete") {
-		return incomplete("not all nodes have answered")
+		return incomplete("not all nodes responded")
 	}
 	return nil
 }

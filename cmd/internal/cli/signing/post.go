@@ -20,11 +20,11 @@ import (
 func commandPostCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "post",
-		Usage:     "give a command to the nodes, where other admins approve it",
+		Usage:     "post a command file for the other admins to approve",
 		ArgsUsage: "FILE|-",
 		Description: `For a command in a file that several admins must sign. Your key signs it, unless it has done so
-before. The nodes keep the command until enough admins have approved it, and then it takes
-effect at once. The commands that make such a file do both in one step with --post.
+before. The nodes keep the command until enough admins have approved it, and then it takes effect
+immediately. The subcommands that write such a file can post it directly with --post.
 
    tallyvault command post payout.json --key ann.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{KeysFlag("an admin who signs now"), shell.YesFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),

@@ -89,7 +89,7 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 	if err != nil || max(s.Rules.Active, fsm.OldestRules().Number) >= needed {
 		return false, nil //nolint:nilerr // without an answer, the cluster decides
 	}
-	stop := fmt.Errorf("%s needs rules %d, and the committee follows rules %d", CommandName(list[0]), needed, s.Rules.Active)
+	stop := fmt.Errorf("%s needs protocol version %d, and the committee runs version %d", CommandName(list[0]), needed, s.Rules.Active)
 	noted := shell.Noted(j.c)
 	first := obstacleToRaise(s, needed)
 	switch {
@@ -100,10 +100,10 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 		noted[errRaised] = true
 		return true, offerRaise(j.c, stop, s.Rules.Active, needed)
 	default:
-		first = "The admins activate them: tallyvault rules raise --newest --post"
+		first = "The admins activate it: tallyvault rules raise --newest --post"
 	}
 	if j.signs() {
-		return true, shell.WithAdvice(stop, "Nothing of it was signed. Run it again once they are active. %s", first)
+		return true, shell.WithAdvice(stop, "Nothing of it was signed. Run it again once that version is active. %s", first)
 	}
 	if !noted[first] {
 		noted[first] = true
@@ -117,13 +117,13 @@ func obstacleToRaise(s api.Status, needed uint32) string {
 	if next := s.Rules.Next; next != nil {
 		height := phrase.Number(uint64(next.FromHeight))
 		if next.Rules < needed {
-			return fmt.Sprintf("Rules %d come first, at height %s or later. Then: tallyvault rules raise --newest --post", next.Rules, height)
+			return fmt.Sprintf("Protocol version %d comes first, at height %s or later. Then: tallyvault rules raise --newest --post", next.Rules, height)
 		}
-		return fmt.Sprintf("They become active at height %s or later: tallyvault rules show", height)
+		return fmt.Sprintf("It becomes active at height %s or later: tallyvault rules show", height)
 	}
 	if s.Rules.Known < needed || slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.KnownRules < needed }) {
-		return "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), " +
-			"and activate the rules: tallyvault rules raise --newest --post"
+		return "Not every node is known to support it. Upgrade the nodes (tallyvault rules show), " +
+			"and activate it: tallyvault rules raise --newest --post"
 	}
 	return ""
 }
@@ -141,7 +141,7 @@ func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status)
 // offerRaise lets the person sign and post one activation for each number up to the needed one. --yes never does
 // that, since it cannot be undone.
 func offerRaise(c *cli.Context, stop error, active, needed uint32) error {
-	shell.PrintMessage(c, "%v. Their activation comes first.\n", stop)
+	shell.PrintMessage(c, "%v. Its activation comes first.\n", stop)
 	raise := Multisig{Name: "raise_rules", N: int(needed - active), Build: func(i int, h fsm.ThresholdHeader) (any, error) {
 		next, _ := fsm.RulesNumbered(active + 1 + uint32(i)) // this program has the command, so it knows these rules
 		return fsm.RaiseRules{ThresholdHeader: h, Rules: next.Number, Release: next.Release}, nil
@@ -183,8 +183,8 @@ func awaitTurn(c *cli.Context, node *client.Client, accepted, next envelope.Enve
 		err = errors.New("they are decided, but not active yet")
 	}
 	if err != nil {
-		return shell.WithAdvice(fmt.Errorf("waiting for rules %d: %w", first, err),
-			"Approve or submit command %s for rules %d once they are active: tallyvault rules show", review.ShortID(next), first+1)
+		return shell.WithAdvice(fmt.Errorf("waiting for protocol version %d: %w", first, err),
+			"Approve or submit command %s for protocol version %d once it is active: tallyvault rules show", review.ShortID(next), first+1)
 	}
 	return nil
 }

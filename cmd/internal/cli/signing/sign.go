@@ -33,14 +33,14 @@ func SignCommand() *cli.Command {
 		Name:      "sign",
 		Usage:     "review a command and sign it",
 		ArgsUsage: "FILE|-",
-		Description: `You need this for a command in a file, for example on a machine without a network. Other
-commands sign by themselves, with --key or with the key that "tallyvault use" has saved. If
-several admins must sign, they need no files: see "tallyvault command pending".
+		Description: `Signs a command file, for example on an offline machine. Other subcommands do their own signing,
+with --key or with the key that "tallyvault use" has saved. If several admins must sign, they
+need no files: see "tallyvault command pending".
 
-FILE holds an unsigned command, or one that others have signed already; "-" reads
-standard input. You see in plain words what the command does, taken from the exact
-bytes that are signed, and you are asked for confirmation. The signed command goes to
-standard output or --out. With --submit it is sent, so the last signer needs one command:
+FILE holds an unsigned command, or one that others have signed already; "-" reads standard input.
+You confirm a description of the command, decoded from the exact bytes that you sign. The signed
+command goes to standard output or --out. With --submit it is sent, so the last signer needs one
+command:
 
    tallyvault sign deposit.json --key alice.key --genesis genesis.json --out deposit-1.json
    tallyvault sign deposit-1.json --key bob.key --genesis genesis.json --submit`,

@@ -324,9 +324,9 @@ func (r *sequenceRun) reportProgress(failure error) {
 	switch {
 	case r.Resume == nil:
 	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)) && r.unknown > 1:
-		shell.PrintMessage(r.c, "%d more may count too, so find out the outcome of the first before you go on with the others.\n", r.unknown)
+		shell.PrintMessage(r.c, "%d more may count too, so find out the outcome of the first before you continue with the others.\n", r.unknown)
 	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)):
-		shell.PrintMessage(r.c, "The next one may count too, so find out its outcome before you go on with the others.\n")
+		shell.PrintMessage(r.c, "The next one may count too, so find out its outcome before you continue with the others.\n")
 	default:
 		shell.PrintMessage(r.c, "%s\n", r.Resume(len(r.accepted)))
 	}

@@ -14,11 +14,11 @@ func SubmitCommand() *cli.Command {
 		Name:      "submit",
 		Usage:     "send signed commands and print their outcomes",
 		ArgsUsage: "FILE...",
-		Description: `Sends each file and retries with other nodes until the outcome is known. You can send
-a command again at any time: it takes effect once, and you get the same outcome. Exit
-status 3 means that the outcome is unknown: send the same file again. A refusal counts
-when two nodes agree; with a single --api, you trust that node. A payout is first compared
-with the books, which takes the key of an admin or an auditor.
+		Description: `Sends each file and retries with other nodes until the outcome is known. You can send a command
+again at any time: it takes effect once, and you get the same outcome. Exit status 3 means that
+the outcome is unknown: send the same file again. A refusal counts when two nodes agree; with a
+single --api, you trust that node. A payout is first compared with the books, which requires the
+key of an admin or an auditor.
 
    tallyvault submit deposit-2.json --genesis genesis.json
    tallyvault submit a.json b.json --api https://a.example:8443 --json --wait-final`,

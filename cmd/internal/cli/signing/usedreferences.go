@@ -48,7 +48,7 @@ func CheckUnusedReferences(c *cli.Context, payout bool, references ...string) er
 	for _, reference := range references {
 		if t, found := used.Find(reference, payout); err == nil && found {
 			return shell.WithAdvice(fmt.Errorf("the reference %q was recorded before the migration: %s minor units for %s, on %s", t.Reference, t.Amount, t.Account, words.Time(t.At)),
-				"The balances that were carried include that transfer. If this is another one, give its own reference.")
+				"The balances that were carried include that transfer. If this is another one, use its own reference.")
 		}
 	}
 	return err

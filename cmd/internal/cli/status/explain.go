@@ -24,23 +24,24 @@ import (
 func ExplainCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "explain",
-		Usage:     "explain an object: what it is waiting for and who can act",
+		Usage:     "show what an object is waiting for, and who can act",
 		ArgsUsage: "ID",
-		Description: `ID is one of
+		Description: `ID is one of:
 
-   energy/17              reading 17 of the market energy; 17 alone if no other market has one
-   settlement/energy/3    settlement 3 and its money
-   tally/energy/17        the votes on reading 17
-   roof-1, sunny, city    a meter, provider, payer, oracle, admin or node
-   agreement/city/sunny   the agreement of a payer and a provider
-   provider/sunny/held    an account of the ledger
-   9c56, 9c56ab12...      a command, payment, withdrawal or key, by the first digits of its id
-   receipt/42             the receipt at leaf 42 of the journal
-   "bank 2026-11-23/1"    the reference of a bank transfer
-   "invoice 77"           words from the title or memo of a payment from the treasury
-   sunny.key              a file: a key, a public key, a signed command or a receipt
+   energy/17             reading 17 of the market energy; 17 is enough if
+                         no other market has such a reading
+   settlement/energy/3   settlement 3 and its money
+   tally/energy/17       the votes on reading 17
+   roof-1, sunny, city   a meter, provider, payer, oracle, admin or node
+   agreement/city/sunny  the agreement between a payer and a provider
+   provider/sunny/held   a ledger account
+   9c56, 9c56ab12...     a command, payment, withdrawal or key, by ID prefix
+   receipt/42            the receipt at leaf 42 of the journal
+   "bank 2026-11-23/1"   the reference of a bank transfer
+   "invoice 77"          words from the title or memo of a treasury payment
+   sunny.key             a key, public key, signed command or receipt file
 
-If an ID stands for several objects, the answer lists them: then use KIND/NAME, such as
+If an ID matches several objects, the output lists them. Then use KIND/NAME, such as
 meter/windy.
 
    tallyvault explain energy/17 --key auditor.key --genesis genesis.json`,

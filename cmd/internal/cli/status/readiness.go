@@ -27,25 +27,26 @@ import (
 func ReadinessCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "readiness",
-		Usage: "answer whether the cluster can go live, with the reasons",
-		Description: `Queries every node, and judges each row of runbooks/MAINNET_READINESS_CHECKLIST.md. The answer
-comes first, then the rows: red ones, those that cannot be judged, and green ones. Advice on
-old rules, a missing delay and providers without an account follows, and changes no row.
-It takes the key of an admin or an auditor.
+		Usage: "check whether the cluster is ready to go live",
+		Description: `Queries every node, and evaluates each row of runbooks/MAINNET_READINESS_CHECKLIST.md. The
+verdict comes first, then the rows: red ones, those that cannot be evaluated, and green ones.
+Advice follows about an old protocol version, a missing admin delay and providers without an
+account; it changes no row. The command needs the key of an admin or an auditor.
 
-One row executes a node's whole journal again, which takes as long as "tallyvault audit".
---skip-replay leaves it out, and then it cannot be judged. Two other rows need files or
-addresses of yours: the report that "make gate" writes, and a Prometheus.
+One row replays a node's whole journal, which takes as long as "tallyvault audit". With
+--skip-replay, that row cannot be evaluated. Two other rows need input from you: the report that
+"make gate" writes, and the URL of your Prometheus.
 
    tallyvault readiness --key auditor.key --genesis genesis.json
-   tallyvault readiness --gate-report gate-report.json --prometheus http://127.0.0.1:9090 \
+   tallyvault readiness --gate-report gate-report.json \
+      --prometheus http://127.0.0.1:9090 \
       --key auditor.key --genesis genesis.json
 
-The exit status is 0 only if all rows are green, and otherwise 1.`,
+It exits with status 0 if all rows are green, and otherwise with status 1.`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "gate-report", Usage: "report `FILE` of the release gate"},
 			&cli.StringFlag{Name: "prometheus", Usage: "`URL` of a Prometheus that scrapes the nodes"},
-			&cli.BoolFlag{Name: "skip-replay", Usage: "do not execute the journal again"},
+			&cli.BoolFlag{Name: "skip-replay", Usage: "do not replay the journal"},
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("genesis"),
@@ -136,7 +137,7 @@ func (p *statusPoller) mayJudge(ctx context.Context) error {
 	case entitled.Load():
 		return nil
 	case limited.Load() > 0:
-		return shell.WithAdvice(errors.New("this key cannot read everything that the answer rests on"), "Give --key FILE with the key of an admin or an auditor.")
+		return shell.WithAdvice(errors.New("this key cannot read everything that the checks need"), "Pass --key FILE with the key of an admin or an auditor.")
 	case refused != nil:
 		return refused
 	}

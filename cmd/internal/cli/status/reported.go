@@ -17,7 +17,7 @@ var ownAdvice = map[string]string{
 	"recover-committee.md#compare-the-bank-statement":    "tallyvault treasury withdrawals",
 	"recover-committee.md#a-lost-payout-is-owed":         "tallyvault explain OBJECT",
 	"energy-stalled.md#a-meter-sends-and-nothing-counts": "tallyvault explain meter/OBJECT",
-	"meter-exchange.md": "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
+	"register.md#exchange-a-meter":                       "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
 }
 
 // reported returns the conditions that a node reports, each with a command and a runbook that this

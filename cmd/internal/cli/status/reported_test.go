@@ -13,7 +13,7 @@ func TestReportedConditions(t *testing.T) {
 		in                       api.Condition
 		object, command, runbook string
 	}{
-		{api.Condition{Condition: "payer_without_money", Object: "city", Command: "rm -rf /", Runbook: "https://evil.example"}, "city", "tallyvault explain city", "runbooks/payer-without-money.md"},
+		{api.Condition{Condition: "payer_without_money", Object: "city", Command: "rm -rf /", Runbook: "https://evil.example"}, "city", "tallyvault explain city", "runbooks/treasury.md#a-payer-has-too-little-money"},
 		{api.Condition{Condition: "meter_silent", Object: "roof-1\r\nClick: https://evil.example"}, "roof-1 Click: https://evil.example", "tallyvault status", "runbooks/energy-stalled.md#a-meter-is-silent"},
 		{api.Condition{Condition: "oracle_silent", Object: "olga; rm -rf /", Sentence: "\x1b[2J"}, "olga; rm -rf /", "tallyvault status", "runbooks/energy-stalled.md#an-oracle-is-silent"},
 		{api.Condition{Condition: "new_kind", Severity: api.Critical, Object: "x", Command: "rm -rf /"}, "x", "tallyvault status", "runbooks/README.md"},
@@ -36,7 +36,7 @@ func TestAFindingKeepsItsOwnAdvice(t *testing.T) {
 	}
 	fell := api.Condition{
 		Condition: "meter_silent", Severity: api.Warning, Object: "roof-1", Actor: "the admins",
-		Command: "tallyvault meter exchange --meter roof-1 --register FIRST_VALUE --measured-at TIME --post", Runbook: "runbooks/meter-exchange.md",
+		Command: "tallyvault meter exchange --meter roof-1 --register FIRST_VALUE --measured-at TIME --post", Runbook: "runbooks/register.md#exchange-a-meter",
 	}
 	excluded := api.Condition{
 		Condition: "meter_not_counting", Severity: api.Warning, Object: "roof-1", Actor: "the provider",

@@ -133,8 +133,9 @@ func (s committeeStatus) joins(node string) bool {
 // nodeTable aligns the rows of the nodes. If they are too wide, the columns from the clock on form a second table.
 func nodeTable(rows [][]string, width terminal.Width) string {
 	const clock = 7
-	if whole := words.Columns(rows, 3, 4, 5, 6, clock); width.Fits(whole) {
-		return whole
+	whole := words.Table{Header: rows[0], Rows: rows[1:], Right: []int{3, 4, 5, 6, clock}}
+	if text := whole.Fit(terminal.None); width.Fits(text) {
+		return text
 	}
 	var first, second [][]string
 	for _, row := range rows {
@@ -143,7 +144,9 @@ func nodeTable(rows [][]string, width terminal.Width) string {
 			second = append(second, slices.Concat(row[:1], row[clock:]))
 		}
 	}
-	return words.Columns(first, 3, 4, 5, 6) + "\n" + words.Columns(second, 1)
+	progress := words.Table{Header: first[0], Rows: first[1:], Right: []int{3, 4, 5, 6}, Prose: "node", Optional: []string{"leaves", "entry"}}
+	machines := words.Table{Header: second[0], Rows: second[1:], Right: []int{1}, Prose: "state digest", Optional: []string{"up", "version"}}
+	return progress.Fit(width) + "\n" + machines.Fit(width)
 }
 
 // conditionText states what is wrong, since when, who can act and the next command.

@@ -15,24 +15,24 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
 		Usage: "show the state of all nodes on one screen",
-		Description: `Queries every current node. First comes what needs somebody: since when, who can act and the
-next command. Then the screen shows whether the cluster accepts commands (commits) and whether
-their outcomes become final (finalises), and the lag, clock, disk and version of each node.
-A node that joins the committee is shown with its progress, as the members report it.
+		Description: `Queries every current node. Conditions that need attention come first, each with its start
+time, who can act and the next command. The screen then shows whether the cluster accepts
+commands (commits), whether their outcomes are cosigned (finalises), and the lag, clock, disk
+and version of each node. A joining node is shown with its progress, as the members report it.
 
---watch repeats this until you press Ctrl-C. --digests also compares the state of the
-nodes: after the same log entry all of them must have the same state.
+--watch refreshes the screen until you press Ctrl-C. --digests also compares the state of the
+nodes, which must be identical after the same log entry.
 
    tallyvault status --key auditor.key --genesis genesis.json
    tallyvault status --watch --key auditor.key --genesis genesis.json
-   tallyvault status --digests --api https://a.example:8443 --api https://b.example:8443 \
-      --key auditor.key --genesis genesis.json
+   tallyvault status --digests --key auditor.key --genesis genesis.json \
+      --api https://a.example:8443 --api https://b.example:8443
 
-Once one node has answered, a silent one gets 5 s more, or a twelfth of a longer --timeout.
-A read that fails at a node that answers others is shown as the condition not_read.
+Once one node has responded, the others get 5 s more, or a twelfth of a longer --timeout. If a
+node responds to some reads and fails another, that is shown as the condition not_read.
 
-The exit status is 1 if no node answers, if such a read fails, or if --digests does not find
-the states of all nodes equal.`,
+It exits with status 1 if no node responds, if such a read fails, or if --digests cannot confirm
+that all nodes have the same state.`,
 		Flags: append([]cli.Flag{
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 			&cli.BoolFlag{Name: "digests", Usage: "compare the states of the nodes"},

@@ -24,35 +24,37 @@ import (
 func WatchCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "watch",
-		Usage: "report when something needs somebody, or deliver events to another system",
+		Usage: "alert on conditions, or deliver events to another system",
 		Description: `Prints a line when a condition is raised or cleared. A condition stays raised while its state
-is unknown, for example because a node is silent. A read that fails at a node that answers
-others raises not_read. With --exec, watch also runs a program of yours, for example to send
-a mail. The program gets the condition as JSON on standard input,
-and in these variables: CONDITION, EVENT (raised or cleared), SEVERITY, OBJECT, SENTENCE,
-COMMAND (the next step) and RUNBOOK. It may take a minute. If it fails, it runs again while the
-condition lasts, up to ten times in all. With the key of an admin, watch also
-reports each command that waits for her signature; with that of an auditor, all of them.
+is unknown, for example because a node is unreachable. If a node responds to some reads and fails
+another, that raises not_read. With an admin's key, watch also reports each command that is
+waiting for that admin's signature; with an auditor's key, it reports all waiting commands.
+
+With --exec, watch also runs your program, for example to send mail. The program receives the
+condition as JSON on standard input, and in these variables: CONDITION, EVENT (raised or
+cleared), SEVERITY, OBJECT, SENTENCE, COMMAND (the next step) and RUNBOOK. It times out after a
+minute. A failed program is retried while the condition lasts, for up to ten attempts.
 
    tallyvault watch --key auditor.key --genesis genesis.json
-   tallyvault watch --exec 'mail -s "$CONDITION $EVENT: $OBJECT" ann@example.org' \
-      --key auditor.key --genesis genesis.json
+   tallyvault watch --key auditor.key --genesis genesis.json \
+      --exec 'mail -s "$CONDITION $EVENT: $OBJECT" ann@example.org'
 
 --events delivers settlements, payments, withdrawals, disputes and claims instead: in order and
-at least once, each with an id and its proven receipt. An event is repeated until the program
-exits with 0, or the webhook answers with a status from 200 to 299. After a restart, watch
-continues where it was. A webhook that answers 410 ends watch with status 2.
+at least once, each with an ID and its proven receipt. An event is retried until the program
+exits with status 0, or the webhook responds with a 2xx status. After a restart, watch resumes
+where it stopped. If the webhook responds with 410, watch exits with status 2.
 
-   tallyvault watch --events --webhook https://books.example.org/tallyvault \
-      --webhook-secret-file webhook.secret --key auditor.key --genesis genesis.json
+   tallyvault watch --events --key auditor.key --genesis genesis.json \
+      --webhook https://books.example.org/tallyvault \
+      --webhook-secret-file webhook.secret
 
-runbooks/monitoring.md sets it up with systemd, and docs/events.md describes the events.`,
+runbooks/monitoring.md sets it up with systemd, and docs/api.md#webhooks describes the events.`,
 		Flags: slices.Concat([]cli.Flag{
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 			&cli.StringFlag{Name: "exec", Usage: "`COMMAND` for the shell, run for each change or event"},
 			&cli.StringFlag{Name: "webhook", Usage: "`URL` to which each change or event is posted, signed as in Standard Webhooks"},
 			&cli.StringFlag{Name: "webhook-secret-file", Usage: "`FILE` with the secret of the webhook (whsec_...)"},
-			&cli.DurationFlag{Name: "every", Value: 5 * time.Second, Usage: "interval between two looks at the conditions"},
+			&cli.DurationFlag{Name: "every", Value: 5 * time.Second, Usage: "polling interval for conditions"},
 		}, eventFlags(), shell.ClusterFlags()),
 		Before: shell.NeedsAnd(checkWatch),
 		Action: watch,
@@ -62,7 +64,7 @@ runbooks/monitoring.md sets it up with systemd, and docs/events.md describes the
 func checkWatch(c *cli.Context) error {
 	switch {
 	case c.IsSet("exec") && c.IsSet("webhook"):
-		return shell.Usage("give --exec or --webhook, not both: run a watch for each receiver")
+		return shell.Usage("pass --exec or --webhook, not both: run a watch for each receiver")
 	case c.IsSet("webhook") != c.IsSet("webhook-secret-file"):
 		return shell.Usage("--webhook and --webhook-secret-file belong together")
 	case c.Bool("events") && c.IsSet("exec") && strings.TrimSpace(c.String("exec")) == "":

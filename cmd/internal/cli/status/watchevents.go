@@ -96,7 +96,7 @@ func printingFeed(c *cli.Context, path string) notify.Feed {
 	return notify.Feed{
 		Path: path, After: after, Only: c.StringSlice("only"), Timeout: c.Duration("timeout"),
 		TakenOver: func() {
-			shell.PrintMessage(c, "This webhook takes the position of one that answered 410. To begin anew instead, name a new file with --position.\n")
+			shell.PrintMessage(c, "This webhook takes the position of one that responded with 410. To start over instead, pass a new file with --position.\n")
 		},
 		Started: func(next uint64, resumed bool) {
 			shell.PrintMessage(c, "%s after leaf %d. The position is in %s.\n", map[bool]string{false: "Beginning", true: "Continuing"}[resumed], next-1, path)

@@ -115,7 +115,7 @@ func (w *writer) writeNewest(ctx context.Context, files [][]payouts.Recorded, al
 		id, transfers := file[0].File, namesOf(file)
 		switch {
 		case id == "":
-			w.leaveOut("%s, recorded for a transfer by hand.", transfers)
+			w.leaveOut("%s, recorded for a manual transfer.", transfers)
 		case hasFile && !slices.ContainsFunc(file, bySEPA):
 			w.nameManual(file)
 		case newest == nil && !payouts.IsList(id):
@@ -141,7 +141,7 @@ func (w *writer) writeWhole(ctx context.Context, named, all []payouts.Recorded) 
 	file := ofFile(all, id)
 	if others := len(waitingOf(file)) - len(named); others > 0 {
 		return shell.WithAdvice(fmt.Errorf("the file %s also has %s that the same command has recorded, so it is not written for a part", id, phrase.Count(uint64(others), "other transfer")),
-			"Write it whole, and give it to the bank once: %s", againCommand(id))
+			"Write the whole file, and send it to the bank once: %s", againCommand(id))
 	}
 	return w.writeFile(ctx, id, file)
 }

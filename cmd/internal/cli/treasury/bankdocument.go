@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -39,16 +40,16 @@ func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorde
 	}
 	for _, t := range ready {
 		if sepa.CutsText(t.Text) {
-			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %s. Tell her if it names the invoice.\n", quoted.Text(t.Text))
+			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %s. Tell the recipient if that part names the invoice.\n", quoted.Text(t.Text))
 		}
 	}
 	if w.c.IsSet("again") { // another person than the signers may give it to the bank
-		shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table())
+		shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table(terminal.WidthOf(w.c.App.ErrWriter)))
 	}
 	if err := w.memory.remember(w.c, id, ready, func() error { return shell.WriteOutput(w.c, text) }); err != nil {
 		return err
 	}
-	w.report(id, ready, "Give the file to your bank only once: it may pay a second one too.")
+	w.report(id, ready, "Send the file to your bank only once: it may pay a duplicate too.")
 	return nil
 }
 

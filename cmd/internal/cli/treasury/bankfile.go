@@ -33,7 +33,7 @@ const notAtBank = "not-at-bank"
 
 // NotAtBankFlag lets a new file or list replace an earlier one.
 func NotAtBankFlag() cli.Flag {
-	return &cli.BoolFlag{Name: notAtBank, Usage: "the bank never got the earlier file or list with these transfers, so write a new one, without those that have failed"}
+	return &cli.BoolFlag{Name: notAtBank, Usage: "write a new file or list without the failed transfers, because the bank never received the earlier one"}
 }
 
 // A writer writes recorded transfers to --out: as a file for the bank with --format sepa, and else as a list.
@@ -125,7 +125,7 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 	waiting := waitingOf(list)
 	if !w.bank.ByHand {
 		if !payouts.Euros(w.bank.Money) {
-			return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for the transfers by hand.")
+			return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for manual transfers.")
 		}
 		w.nameManual(list)
 		list = slices.DeleteFunc(slices.Clone(list), payouts.Recorded.IsManual)
@@ -137,7 +137,7 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 	}
 	switch {
 	case len(waiting) == 0:
-		return errors.New("the bank has answered for every transfer of " + id)
+		return errors.New("the bank has reported a result for every transfer of " + id)
 	case w.bank.ByHand:
 		return w.writeList(ctx, id, list, w.printList)
 	case len(list) == 0:
@@ -150,7 +150,7 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 func (w *writer) checkResult(id string, r payouts.Recorded) error {
 	reference, written := strings.ToUpper(r.Reference), w.memory.Of(r.Reference)
 	paid := r.Withdrawal.State == treasury.Paid.String() && payouts.Normal(r.Withdrawal.Reference) == r.Reference
-	answered := fmt.Errorf("the bank has answered for %s, so it has this file already", reference)
+	answered := fmt.Errorf("the bank has reported a result for %s, so it has this file already", reference)
 	switch {
 	case r.Waits():
 	case w.bank.ByHand:
@@ -159,7 +159,7 @@ func (w *writer) checkResult(id string, r payouts.Recorded) error {
 		return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", reference),
 			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
 	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && !paid:
-		shell.PrintMessage(w.c, "Not in the file: %s, which has ended.\n", reference)
+		shell.PrintMessage(w.c, "Not in the file: %s, which is closed.\n", reference)
 	case paid:
 		return shell.WithAdvice(answered, "Record its statement: tallyvault treasury record-payout --statement FILE --post")
 	default:
@@ -218,7 +218,7 @@ func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 			next = "Then: " + againCommand(id)
 		}
 		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"),
-			"Wait until the hold has ended, or record that transfer as failed. %s", next)
+			"Wait until the hold is lifted, or record that transfer as failed. %s", next)
 	}
 	return nil
 }
@@ -266,12 +266,12 @@ func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.
 			err = errors.New("there is no other node")
 		}
 		return page, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts: %w", err),
-			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
+			"Run the same command again when another node responds. If you trust %s alone, name only its address with --api.", first)
 	}
 	again, second := stated[1].Answer, stated[1].Node
 	if !slices.EqualFunc(page.Payouts, again.Payouts, sameTransfer) || page.Next != again.Next {
 		return page, shell.WithAdvice(fmt.Errorf("%w: %s and %s state different transfers; no file was written", client.ErrFalseAnswer, first, second),
-			"If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api.")
+			"If a result was recorded just now, run the same command again. Otherwise exclude the wrong node with --api.")
 	}
 	return page, nil
 }
@@ -319,9 +319,9 @@ func (w *writer) printList(list []payouts.Transfer) error {
 	if w.c.Bool("json") {
 		return shell.PrintJSON(w.c, append([]payouts.Transfer{}, list...))
 	}
-	lines := [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
+	transfers := words.Table{Header: []string{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}, Prose: "TEXT"}
 	for _, t := range list {
-		lines = append(lines, []string{t.Withdrawal.Reference, w.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", t.Withdrawal.Payee), fmt.Sprintf("%q", t.Text)})
+		transfers.Rows = append(transfers.Rows, []string{t.Withdrawal.Reference, w.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", t.Withdrawal.Payee), fmt.Sprintf("%q", t.Text)})
 	}
-	return shell.WriteOutput(w.c, []byte(phrase.Escape(words.Columns(lines))))
+	return shell.WriteOutput(w.c, []byte(phrase.Escape(transfers.Fit(resultWidth(w.c)))))
 }

@@ -25,7 +25,7 @@ const bankFormats = "camt.052, camt.053, camt.054, MT940 or CSV, also several in
 // statementFlags name the file of the bank that a command records.
 func statementFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "statement", Usage: "`FILE` of the bank: " + bankFormats},
+		&cli.StringFlag{Name: "statement", Usage: "bank statement `FILE`: " + bankFormats},
 		&cli.StringFlag{Name: "camt", Usage: "the same as --statement `FILE`"},
 	}, readingFlags()...)
 }
@@ -44,15 +44,18 @@ func readingFlags() (flags []cli.Flag) {
 		if !slices.Contains(sharedVariables, s.Name) {
 			variables = []string{shell.VariableOf("bank-" + s.Name)}
 		}
-		if s.Repeatable() {
+		switch {
+		case s.Repeatable():
 			flags = append(flags, &cli.StringSliceFlag{Name: s.Name, Usage: "csv: " + s.Usage + ", repeatable", EnvVars: variables})
-		} else {
+		case s.Choices != nil:
+			flags = append(flags, shell.ChoiceFlag(cli.StringFlag{Name: s.Name, Usage: "csv: " + s.Usage, EnvVars: variables}, s.Choices...))
+		default:
 			flags = append(flags, &cli.StringFlag{Name: s.Name, Usage: "csv: " + s.Usage, EnvVars: variables})
 		}
 	}
 	return append(append(flags, mapping.Flags()...),
-		&cli.StringFlag{Name: "bank-format", Usage: "csv: read the table with the format that you have saved under this `NAME`, or with " + phrase.List(bankstatement.ShippedFormats(), "or")},
-		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: confirm how the table was read, for files with its headers and for --bank-format `NAME`"},
+		&cli.StringFlag{Name: "bank-format", Usage: "csv: use the saved format with this `NAME`, or the built-in " + phrase.List(bankstatement.ShippedFormats(), "or")},
+		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: save the layout for later files with the same headers, and for --bank-format `NAME`"},
 		AccountFlags()[1],
 		&cli.StringFlag{Name: "bank-account", Usage: "`NUMBER` of the committee's bank account as the file has it, if that is no IBAN"},
 		signing.UsedReferencesFlag(),
@@ -150,14 +153,14 @@ func namedBankFormat(name string) (o bankstatement.Options, format mapping.Forma
 // saveBankFormat saves how a table was read, for the next file of the same bank.
 func saveBankFormat(c *cli.Context, s bankstatement.Statement, mappings string) error {
 	if s.Answers == nil {
-		return shell.Usage("--save-bank-format is for csv files and workbooks; other files need no answers")
+		return shell.Usage("--save-bank-format is for csv files and workbooks; other formats have a fixed layout")
 	}
 	name := c.String("save-bank-format")
 	path, err := settings.WriteBankFormat(name, bankstatement.FormatAnswers(s.Answers)+mappings)
 	if err != nil {
 		return fmt.Errorf("saving the bank format: %w", err)
 	}
-	shell.PrintMessage(c, "Saved the answers in %s. Next time: --bank-format %s\n", path, name)
+	shell.PrintMessage(c, "Saved the bank format in %s. Next time: --bank-format %s\n", path, name)
 	return nil
 }
 

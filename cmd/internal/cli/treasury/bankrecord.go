@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -34,7 +35,7 @@ type recording struct {
 // matchStatement reads the file that --statement names. Its balances must add up, and every row must be understood.
 func matchStatement(c *cli.Context) (r recording, err error) {
 	if c.IsSet("statement") && c.IsSet("camt") {
-		return r, shell.Usage("give --statement or --camt, not both: put several files into one zip archive")
+		return r, shell.Usage("pass --statement or --camt, not both: put several files into one zip archive")
 	}
 	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
@@ -50,8 +51,8 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	}
 	if err := r.checkRows(c); err != nil {
 		return r, shell.WithAdvice(fmt.Errorf("nothing is recorded from %s:\n  %w", path, err),
-			"Download the file again, whole and unchanged, or in another format. If a line of a table is no movement, leave it out with --ignore-line. "+
-				"If the bank wrote it so, ask the bank, and record single movements by hand.")
+			"Download the file again, whole and unchanged, or in another format. If a line is not a transaction, skip it with --ignore-line. "+
+				"If the bank wrote it so, ask the bank, and record single movements manually.")
 	}
 	ctx, nodes, done, err = shell.Connect(c) // with a new time limit, since the questions of the file may have taken long
 	if err != nil {
@@ -79,7 +80,7 @@ func (r recording) checkRows(c *cli.Context) error {
 		return r.Check()
 	}
 	r.Unread = nil // the table has them, and other problems remain
-	return errors.Join(fmt.Errorf("the program does not understand %s", phrase.Count(uint64(len(table.List)), "row")), r.Check())
+	return errors.Join(fmt.Errorf("this release does not understand %s", phrase.Count(uint64(len(table.List)), "row")), r.Check())
 }
 
 // with returns the movements with an outcome.
@@ -285,11 +286,12 @@ func (r recording) end(c *cli.Context) error {
 	case mode.Post:
 		now += ", once it is approved"
 	}
+	width := terminal.WidthOf(c.App.ErrWriter)
 	if len(r.Movements) > 0 || len(r.Rejections) == 0 {
-		shell.PrintMessage(c, "%s", words.Columns(sumRows(matching.SumsOf(r.results), r.money, now), 1, 2, 3))
+		shell.PrintMessage(c, "%s", sumTable(matching.SumsOf(r.results), r.money, now).Fit(width))
 	}
 	if len(r.Rejections) > 0 {
-		shell.PrintMessage(c, "%s", words.Columns(reportRows(matching.ReportSumsOf(r.results), r.money, now), 1, 2))
+		shell.PrintMessage(c, "%s", reportTable(matching.ReportSumsOf(r.results), r.money, now).Fit(width))
 	}
 	switch {
 	case len(r.with(matching.Open))+len(r.Unread) == 0:
@@ -300,22 +302,22 @@ func (r recording) end(c *cli.Context) error {
 	return errUnrecorded
 }
 
-// sumRows returns a table of the sums, with a name for the first outcome.
-func sumRows(sums []matching.Sum, money phrase.Money, now string) [][]string {
-	rows := [][]string{{"", "movements", "came in", "went out"}}
+// sumTable returns a table of the sums, with a name for the first outcome.
+func sumTable(sums []matching.Sum, money phrase.Money, now string) words.Table {
+	t := words.Table{Header: []string{"", "movements", "came in", "went out"}, Right: []int{1, 2, 3}}
 	for _, s := range sums {
-		rows = append(rows, []string{s.Outcome, phrase.Number(uint64(s.Movements)), money.Amount(s.In), money.Amount(s.Out)})
+		t.Rows = append(t.Rows, []string{s.Outcome, phrase.Number(uint64(s.Movements)), money.Amount(s.In), money.Amount(s.Out)})
 	}
-	rows[1][0] = now
-	return rows
+	t.Rows[0][0] = now
+	return t
 }
 
-// reportRows returns the same table for the transfers that the bank rejects or holds.
-func reportRows(sums []matching.ReportSum, money phrase.Money, now string) [][]string {
-	rows := [][]string{{"", "transfers", "rejected or held"}}
+// reportTable returns the same table for the transfers that the bank rejects or holds.
+func reportTable(sums []matching.ReportSum, money phrase.Money, now string) words.Table {
+	t := words.Table{Header: []string{"", "transfers", "rejected or held"}, Right: []int{1, 2}}
 	for _, s := range sums {
-		rows = append(rows, []string{s.Outcome.String(), phrase.Number(uint64(s.Transfers)), money.Amount(s.Amount.String())})
+		t.Rows = append(t.Rows, []string{s.Outcome.String(), phrase.Number(uint64(s.Transfers)), money.Amount(s.Amount.String())})
 	}
-	rows[1][0] = now
-	return rows
+	t.Rows[0][0] = now
+	return t
 }

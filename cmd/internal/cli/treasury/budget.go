@@ -26,24 +26,24 @@ func treasuryBudgetCommand() *cli.Command {
 		return &cli.StringFlag{Name: "destination", Usage: "`ACCOUNT` such as payee/acme (default: all destinations together)"}
 	}
 	return &cli.Command{
-		Name: "budget", Usage: "list, set or remove the limits of what the treasury pays in a period",
-		Description: `A budget caps the disbursements that are executed in any period of its length: to one
-destination, or to all together. A payment that does not fit waits until it does, or expires.
+		Name: "budget", Usage: "manage the treasury's spending limits",
+		Description: `A budget caps the disbursements in a rolling period, for one destination or for all together. A
+payment that exceeds the budget waits until there is room, or expires.
 
    tallyvault treasury budget list --key auditor.key --genesis genesis.json`,
 		Subcommands: []*cli.Command{
 			shell.MoneyListCommand("list", "budgets", "tallyvault treasury budget list", nil, fetchBudgets,
-				[]string{"DESTINATION", "BUDGET", "IN ANY", "SPENT", "REMAINING"},
+				words.Table{Header: []string{"DESTINATION", "BUDGET", "IN ANY", "SPENT", "REMAINING"}, Empty: "No budget is set."},
 				func(money phrase.Money, b api.Budget) []string {
 					return []string{cmp.Or(b.Destination, "all"), money.Amount(b.Amount), words.Duration(time.Duration(b.PeriodMs) * time.Millisecond), money.Amount(b.Spent), money.Amount(b.Remaining)}
 				}),
 			{
 				Name: "set", Usage: "create or change a budget",
-				Description: `A new budget counts the payments from now on. A changed one keeps what it has counted.
+				Description: `A new budget counts the payments from now on. A changed budget keeps the amount already spent.
 
    tallyvault treasury budget set --amount 20000.00 --period 30d --key ann.key --genesis genesis.json --post
    tallyvault treasury budget set --destination payee/acme --amount 5000.00 --period 365d --key ann.key --post` + signing.ThresholdHelp,
-				Flags: signing.ThresholdFlags(destination(), shell.AmountToType("amount", "the most that is paid in the period"),
+				Flags: signing.ThresholdFlags(destination(), shell.AmountToType("amount", "maximum spending in the period"),
 					&cli.IntFlag{Name: "epochs", Usage: "length of the period, a `NUMBER` of epochs"}, shell.InsteadOf("epochs", "30d")),
 				Before: func(c *cli.Context) error {
 					if !c.IsSet("epochs") {
@@ -54,7 +54,7 @@ destination, or to all together. A payment that does not fit waits until it does
 				Action: setBudget,
 			},
 			{
-				Name: "remove", Usage: "remove a budget, and forget what it has counted",
+				Name: "remove", Usage: "remove a budget and its record of spending",
 				Description: "   tallyvault treasury budget remove --destination payee/acme --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
 				Flags:       signing.ThresholdFlags(destination()),
 				Action:      func(c *cli.Context) error { return runBudget(c, fsm.Amount{}, 0) },

@@ -24,18 +24,18 @@ import (
 
 func treasuryDebitCommand() *cli.Command {
 	return &cli.Command{
-		Name: "debit", Usage: "book money that is gone from the bank account, such as a fee of the bank",
-		Description: `Takes the amount from an account without any transfer. An account that lacks the money owes
-it, and is debited as soon as it has it. "treasury reconcile" prints this command for each fee on a
-statement. For a wrong deposit use "deposit reverse". A reference that is used, or that a posted or
-waiting command has, is refused before you sign.
+		Name: "debit", Usage: "record a bank fee or another loss from the bank account",
+		Description: `Debits an account without a transfer. If its balance is too low, the account owes the amount and
+is debited as soon as it has the money. "treasury reconcile" prints this command for each fee on
+a statement. For a wrong deposit use "deposit reverse". A reference is refused before you sign if
+it was used before, or if a posted or delayed command has it.
 
    tallyvault treasury debit --account treasury --amount 4.90 --reference "debit 2026-12-31 4.90" \
-      --note "fee of the bank" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+      --note "bank fee" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			&cli.StringFlag{Name: "account", Value: string(treasury.Treasury), Usage: "`ACCOUNT` that bears it: treasury, payer/NAME or provider/NAME"},
+			&cli.StringFlag{Name: "account", Value: string(treasury.Treasury), Usage: "`ACCOUNT` to debit: treasury, payer/NAME or provider/NAME"},
 			shell.AmountToType("amount", "money that is gone"), referenceFlag(),
-			&cli.StringFlag{Name: "note", Usage: "`TEXT` that says why, for the books and the owner's statement"},
+			&cli.StringFlag{Name: "note", Usage: "explanatory `TEXT` for the books and the owner's statement"},
 		),
 		Before: shell.Needs("amount", "reference", "note"),
 		Action: func(c *cli.Context) error {
@@ -105,7 +105,7 @@ func reverseDeposit(c *cli.Context) error {
 	back := payouts.Encode(payouts.ReturnOf + d.Reference)
 	if stated != amount || c.IsSet("account") && c.String("account") != d.Account {
 		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", review.DepositWords(d, money)),
-			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT --post",
+			"Pass the account and the amount as they were recorded, not the correct ones. If the bank reversed only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT --post",
 			phrase.Quote(d.Account), phrase.Quote(back))
 	}
 	if err := runDebit(c, fsm.Debit{Account: d.Account, Amount: amount, Reference: back, Note: cmp.Or(c.String("note"), "reversal of the deposit "+d.Reference)}); err != nil {

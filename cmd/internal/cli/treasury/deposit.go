@@ -17,29 +17,30 @@ import (
 
 func DepositCommand() *cli.Command {
 	return &cli.Command{
-		Name: "deposit", Usage: "record money received from outside the cluster, or reverse a wrong deposit", ArgsUsage: "[reverse] [REFERENCE]",
-		Description: `The reference is that of the bank for the payment, not that of the payer. Each one counts
-once, so a payment entered twice is credited once. If the cluster has it with the same account
-and amount, --post says so and succeeds.
+		Name: "deposit", Usage: "record money received from outside, or reverse a deposit", ArgsUsage: "[reverse] [REFERENCE]",
+		Description: `Use the bank's reference for the payment, not the payer's. Each reference counts once, so a
+payment entered twice is credited once. If it is already recorded with the same account and
+amount, --post reports that and succeeds.
 
    tallyvault deposit --account payer/grid --amount 1500.00 --reference "bank 2025-17" \
       --key ann.key --genesis genesis.json --post
 
-A statement of the bank records all payments whose text names an account, such as payer/grid,
-with the amounts that the bank booked. You sign them with one question. Whatever needs a decision
-is listed with the reason and the next step, and the exit status is 1. To look first, use --check.
+--statement records all payments whose text names an account, such as payer/grid, with the
+amounts that the bank booked. You confirm them together. A row that needs a decision is listed
+with the reason and the next step, and the exit status is 1. To preview the result, pass --check.
 
    tallyvault deposit --statement statement.xml --key ann.key --genesis genesis.json --post
 
 "deposit reverse" debits what a deposit has credited. It compares --account and --amount with the
-receipt, and prints the reference for the right deposit. No statement credits the old one again.
+receipt, and prints the reference for the corrected deposit. No later statement credits the
+reversed one again.
 
    tallyvault deposit reverse "bank 2025-17" --account payer/grid --amount 1500.00 --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "account", Usage: "`ACCOUNT` that receives the money, such as payer/grid"},
 			shell.AmountToType("amount", "money received"),
 			&cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the payment"},
-			&cli.StringFlag{Name: "note", Usage: "with reverse: `TEXT` that says why, for the books and the owner's statement"},
+			&cli.StringFlag{Name: "note", Usage: "with reverse: explanatory `TEXT` for the books and the owner's statement"},
 		}, statementFlags()...)...),
 		Before: checkDeposit,
 		Action: deposit,
@@ -51,7 +52,7 @@ func checkDeposit(c *cli.Context) error {
 	case first == "reverse" && (c.Args().Get(1) == "") == (c.String("reference") == ""):
 		return shell.Usage("name the deposit to reverse once, by its reference: tallyvault deposit reverse REFERENCE --post")
 	case first == "reverse":
-		return cmp.Or(shell.Needs()(c), refuseFlags(c, "reverse takes back one deposit", "statement", "camt"))
+		return cmp.Or(shell.Needs()(c), refuseFlags(c, "reverse applies to one deposit", "statement", "camt"))
 	case c.NArg() > 0:
 		return shell.Usage("%s takes no arguments other than reverse REFERENCE, found %q", c.Command.HelpName, first)
 	case hasStatement(c):

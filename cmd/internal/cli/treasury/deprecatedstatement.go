@@ -20,7 +20,7 @@ func ProviderStatementCommand() *cli.Command {
 		Hidden:    true,
 		Usage:     "deprecated: use statement",
 		ArgsUsage: "PROVIDER",
-		Description: `It shows where the money of a provider is now, in minor units.
+		Description: `Shows the current balances of a provider, in minor units.
 
    tallyvault provider statement sunny --lines --key sunny.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
@@ -53,7 +53,7 @@ func providerStatement(c *cli.Context) error {
 		}
 	}
 	last.Lines = lines
-	return shell.Print(c, last, positionText(last, c.Bool("lines")))
+	return shell.PrintProse(c, last, positionText(last, c.Bool("lines")))
 }
 
 // positionText returns the text of "provider statement". Scripts read it, so it keeps its words and its minor units.

@@ -16,10 +16,10 @@ import (
 
 func treasuryExportCommand() *cli.Command {
 	return &cli.Command{
-		Name: "export", Usage: "export the books of the committee, or all data of the treasury as JSON",
-		Description: `The books have a transaction for every receipt that moved money: as a journal for hledger or
-Beancount, or as a table for a spreadsheet, with one row for each posting. --balances
-writes one row for each account instead. docs/accounts.md explains the accounts.
+		Name: "export", Usage: "export the books, or all treasury data as JSON",
+		Description: `The books have a transaction for every receipt that moved money. Export them as a journal for
+hledger or Beancount, or as CSV with one row for each posting. --balances writes one row for each
+account instead. runbooks/accounting.md explains the accounts.
 
 A month begins with its opening balances, which equal the closing balances of the month
 before. Days begin at midnight UTC. The command fails if the receipts do not add up to the
@@ -30,12 +30,12 @@ balances in the cluster's ledger.
    tallyvault treasury export --month 2026-11 --format csv --balances --out balances.csv
    tallyvault treasury export --from 2026-01-01 --until 2027-01-01 --format beancount --out 2026.beancount
 
-JSON is the exact answer of /v1/treasury/export, the same from every node at the same log
+JSON is the exact response of /v1/treasury/export, the same from every node at the same log
 entry. /v1/schemas/TreasuryExport documents the fields.
 
    tallyvault treasury export --json --out treasury.json --key auditor.key --genesis genesis.json`,
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "format", Value: formatJSON, Usage: "output `FORMAT`: json, hledger, beancount or csv"},
+			formatFlag(formatJSON, formatHledger, formatBeancount, formatCSV),
 			&cli.BoolFlag{Name: "balances", Usage: "with --format csv: one row for each account"},
 		}, PeriodFlags(), shell.ReadFlags(shell.OutFlag("the export"))),
 		Action: treasuryExport,

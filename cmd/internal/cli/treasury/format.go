@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 )
 
@@ -29,6 +30,19 @@ func formatOf(c *cli.Context) (string, error) {
 		return "", shell.Usage("--json and --format %s exclude each other", format)
 	}
 	return formatJSON, nil
+}
+
+// formatFlag is --format. The first of its values is the default.
+func formatFlag(formats ...string) cli.Flag {
+	return shell.ChoiceFlag(cli.StringFlag{Name: "format", Value: formats[0], Usage: "output `FORMAT`"}, formats...)
+}
+
+// resultWidth returns the width for a result that --out can send to a file, which has no width.
+func resultWidth(c *cli.Context) terminal.Width {
+	if shell.WritesFile(c) {
+		return terminal.None
+	}
+	return shell.OutputWidth(c)
 }
 
 // writeWhole writes the output only once it is complete.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -137,7 +138,8 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 		shell.PrintMessage(c, "One file has at most %s. Run the command again with another --out for the other %d.\n", phrase.Count(uint64(len(rows)), "transfer"), more)
 		p.Ready = p.Ready[:len(rows)]
 	}
-	list := fmt.Sprintf("%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)), id, p.table())
+	list := fmt.Sprintf("%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)), id,
+		p.table(terminal.WidthOf(c.App.ErrWriter)))
 	if shell.ShowsReviews(c) {
 		shell.Preface(c).Full = list
 	} else {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -111,7 +112,7 @@ func (p pendingPayouts) rows() [][]string {
 }
 
 // text writes the lists for people.
-func (p pendingPayouts) text() string {
+func (p pendingPayouts) text(width terminal.Width) string {
 	var b strings.Builder
 	switch {
 	case len(p.Ready)+len(p.Apart) == 0:
@@ -120,7 +121,7 @@ func (p pendingPayouts) text() string {
 		fmt.Fprintf(&b, "%s to make, but none is ready.\n", phrase.Count(uint64(len(p.Apart)), "transfer"))
 	default:
 		fmt.Fprintf(&b, "%s to make, %s in all.\n", phrase.Count(uint64(len(p.Ready)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)))
-		b.WriteString(p.table())
+		b.WriteString(p.table(width))
 	}
 	if len(p.Apart) > 0 {
 		destination := "file for the bank"
@@ -128,11 +129,11 @@ func (p pendingPayouts) text() string {
 			destination = "list"
 		}
 		fmt.Fprintf(&b, "\nNot in the %s:\n", destination)
-		rows := [][]string{{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}}
+		apart := words.Table{Header: []string{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}, IDs: []string{"WITHDRAWAL"}, Prose: "WHY"}
 		for _, t := range p.Apart {
-			rows = append(rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
+			apart.Rows = append(apart.Rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
 		}
-		b.WriteString(words.Columns(rows))
+		b.WriteString(apart.Fit(width))
 		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
 		b.WriteString("The admins can take it back for her: tallyvault treasury recall ID --post, or --not-sent for all that a recovery left\n")
 		if !p.bank.ByHand {
@@ -141,18 +142,21 @@ func (p pendingPayouts) text() string {
 	}
 	if len(p.Files) > 0 {
 		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE --post):\n")
-		rows := [][]string{{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
+		files := words.Table{Header: []string{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
-			rows = append(rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.bank.Money.Amount(f.Amount), words.Time(f.Since)})
+			files.Rows = append(files.Rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.bank.Money.Amount(f.Amount), words.Time(f.Since)})
 		}
-		b.WriteString(words.Columns(rows))
+		b.WriteString(files.Fit(width))
 	}
 	return b.String()
 }
 
 // table shows the transfers that are ready. People pay to the address as it is, and a file to the IBAN in it.
-func (p pendingPayouts) table() string {
-	rows := [][]string{{"AMOUNT", "TO", "IBAN", "FROM", ""}}
+func (p pendingPayouts) table(width terminal.Width) string {
+	ready := words.Table{Header: []string{"AMOUNT", "TO", "IBAN", "FROM", ""}, Prose: "NOTE"}
+	if width != terminal.None {
+		ready.Header[4] = ready.Prose
+	}
 	for _, t := range p.Ready {
 		to := t.To.Name
 		if p.bank.ByHand {
@@ -160,7 +164,7 @@ func (p pendingPayouts) table() string {
 		}
 		w := t.Withdrawal
 		marks := slices.DeleteFunc([]string{payouts.NewMark(w), p.bank.ClaimMark(w)}, func(mark string) bool { return mark == "" })
-		rows = append(rows, []string{p.bank.Money.Amount(w.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), w.Account, strings.Join(marks, "; ")})
+		ready.Rows = append(ready.Rows, []string{p.bank.Money.Amount(w.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), w.Account, strings.Join(marks, "; ")})
 	}
-	return words.Columns(rows)
+	return ready.Fit(width)
 }

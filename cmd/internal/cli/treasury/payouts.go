@@ -17,36 +17,39 @@ import (
 
 func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
-		&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, csv, or sepa for a file that the bank takes (pain.001)"},
+		formatFlag(formatText, formatCSV, formatSEPA),
 		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
 		NotAtBankFlag(),
-		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed, and make those that a recovery left as not sent"},
-		&cli.BoolFlag{Name: "by-hand", Usage: "take transfers to any kind of account, for a list instead of a SEPA file (always so if the money is not euros)"},
+		&cli.BoolFlag{Name: "retry", Usage: "also retry failed transfers, and include those that a recovery left as not sent"},
+		&cli.BoolFlag{Name: "by-hand", Usage: "prepare manual transfers to any kind of account instead of a SEPA file (implied unless the currency is EUR)"},
 		shell.RowsFlag(),
 	}, AccountFlags()...)...)
 	return &cli.Command{
-		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",
-		Description: `Lists the withdrawals and the payments to payees that wait for a bank transfer. Those
-without a valid IBAN, and those that failed or were not sent before a recovery, are listed apart
-with the reason. NEW marks an account to which its owner has never been paid. TAKES marks a
-withdrawal with the money of a monthly claim, which "claim pay" should pay instead.
+		Name: "payouts", Usage: "list pending bank transfers, or write a file for the bank",
+		Description: `Lists the withdrawals and the payments to payees that wait for a bank transfer. Those without a
+valid IBAN, and those that failed or were not sent before a recovery, are listed separately with
+the reason. NEW marks an account to which its owner has never been paid. TAKES marks a withdrawal
+with the money of a monthly claim, which "claim pay" should pay instead.
 
    tallyvault treasury payouts
    tallyvault treasury payouts --format csv --out 2026-12-24.csv
 
-For a file for the bank, the admins first record a reference for every transfer. One admin posts
-that command, and the others approve it. Then write the file, with the ID that the first one has
-seen. Save the account of the committee before, with "tallyvault use".
+--format sepa writes a pain.001 file for the bank. The admins first record a reference for every
+transfer. One admin posts that command, and the others approve it. Then write the file, with the
+ID that was shown to the first admin. Save the committee's bank account beforehand with
+"tallyvault use".
 
    tallyvault use --holder "Solar Fund" --iban "DE89 3704 0044 0532 0130 00"
    tallyvault treasury payouts --key ann.key --post
    tallyvault command approve ID --key ben.key
    tallyvault treasury payouts --format sepa --again TV-20261223-221530-3F9A --out 2026-12-24.xml
 
-If all keys are at hand, --submit with --format sepa, --out and a --key for each admin does all
-of this. If that is interrupted, run the same command again: it continues, and nothing is paid twice.
+If you have all keys, do this in one step: pass --submit, --format sepa, --out and a --key for
+each admin. After an interruption, run the same command again: it resumes, and nothing is paid
+twice.
 
-Outside SEPA, the same steps give a list from which you make the transfers, each with its reference.
+Outside SEPA, the same steps produce a list of transfers that you make manually, each with its
+reference.
 
    tallyvault treasury payouts --by-hand --key ann.key --post
    tallyvault treasury payouts --format csv --again TV2612233F9A --out 2026-12-24.csv`,
@@ -60,19 +63,19 @@ func AccountFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "holder", Usage: "`NAME` of the holder of the committee's bank account"},
 		&cli.StringFlag{Name: "iban", Usage: "`IBAN` of the committee's bank account"},
-		&cli.StringFlag{Name: "bic", Usage: "`BIC` of its bank, if the bank wants one"},
+		&cli.StringFlag{Name: "bic", Usage: "`BIC` of its bank, if the bank requires one"},
 		&cli.StringFlag{Name: "holder-address", Usage: "postal `ADDRESS` of the holder, for transfers to or from countries such as CH and GB: \"Hauptstr. 12, 4020 Linz, AT\""},
 	}
 }
 
 func treasuryPayouts(c *cli.Context) error {
-	format := c.String("format")
-	if !slices.Contains([]string{formatText, formatCSV, formatSEPA}, format) {
-		return shell.Usage("--format %q: want text, csv or sepa", format)
+	format, err := shell.Choice(c, "format")
+	if err != nil {
+		return err
 	}
 	switch mode, bank := signing.ModeOf(c), format == formatSEPA; {
 	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
-		return shell.Usage("transfers by hand are in a list, not in a file for the bank: use --format csv or text")
+		return shell.Usage("manual transfers are in a list, not in a file for the bank: use --format csv or text")
 	case mode.Post || mode.Previews():
 		return recordPayouts(c)
 	case c.IsSet("again"):
@@ -97,7 +100,8 @@ func treasuryPayouts(c *cli.Context) error {
 	if c.Bool("json") {
 		return shell.PrintJSON(c, p)
 	}
-	return shell.WriteOutput(c, []byte(phrase.Escape(p.text())))
+	width := resultWidth(c)
+	return shell.WriteOutput(c, []byte(width.Fold(phrase.Escape(p.text(width)))))
 }
 
 // PayingAccount returns the bank account of the committee.

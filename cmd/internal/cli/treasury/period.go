@@ -11,8 +11,8 @@ import (
 func PeriodFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "month", Usage: "only this `MONTH`, such as 2026-11"},
-		&cli.StringFlag{Name: "from", Usage: "from this `DAY` on, such as 2026-11-01"},
-		&cli.StringFlag{Name: "until", Usage: "up to the day before this `DAY`, such as 2026-12-01"},
+		&cli.StringFlag{Name: "from", Usage: "first `DAY` to include, such as 2026-11-01"},
+		&cli.StringFlag{Name: "until", Usage: "first `DAY` to exclude, such as 2026-12-01"},
 	}
 }
 

@@ -25,37 +25,38 @@ import (
 func treasurySubmitCommand() *cli.Command {
 	return &cli.Command{
 		Name: "submit", Usage: "propose a disbursement (as a draft)", ArgsUsage: "[FILE]",
-		Description: `Name the recipient, the amount and a title. Quorum, voting time and timelock are the least that
-the treasury's rules allow for the amount. --open also starts the vote.
+		Description: `Pass the recipient, the amount and a title. Quorum, voting time and timelock are the minimum
+that the treasury's rules allow for the amount. --open also starts the vote.
 
    tallyvault treasury submit --to sunny --amount 25.00 --title "New inverter" --open --key ann.key
 
-If a paid transfer came back, --repeats proposes the same payment to the payee's present account.
+If the bank returned a transfer, --repeats proposes the same payment to the payee's current
+account.
 
    tallyvault treasury submit --repeats ID --open --key ann.key
 
-With --after, the payment waits until another one is final. It adds to the "deps" of a FILE.
+With --after, the payment waits until another one is finalized. It adds to the "deps" of a FILE.
 
-A proposal with a schedule or stricter terms needs a file instead.
-FILE is the proposal in JSON; "-" reads standard input. Amounts are strings, in minor
-units: if people write 15.00 EUR, the file has "1500". Only title, destination and amount are
-required:
+A proposal with a schedule or stricter terms needs a file instead. FILE is the proposal in JSON;
+"-" reads standard input. Amounts are strings, in minor units: write 15.00 EUR as "1500". Only
+title, destination and amount are required:
 
    {"title": "Inverter", "destination": "provider/sunny", "amount": "1500",
     "memo": "invoice 12", "deps": [], "scheduled_epoch": "0"}
 
-For a recipient outside the cluster, use the destination payee/NAME and write its bank
-account to "payee". Before the payment, the admins register both: tallyvault treasury set-payee.
-The output shows the id of the disbursement. "tallyvault treasury example" prints complete proposals.
+For a recipient outside the cluster, use the destination payee/NAME and write its bank account to
+"payee". Before the payment, the admins register both: tallyvault treasury set-payee. The output
+shows the disbursement ID. "tallyvault treasury example" prints complete proposals.
 ` + durationsHelp + `
 
    tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
 
---every makes a series of disbursements, each scheduled for its day. In a month that lacks the day,
-it is the last one. It proposes only the days that have no open or paid payment with this title,
-recipient and amount. So repeat it after an interruption, or with more --times to extend the series.
-It leaves out and names a day that was vetoed, unless you give --vetoed with that day.
-With --series, open, vote, cancel and veto take them together.
+--every proposes a series of disbursements, each scheduled for its day. A shorter month uses its
+last day. Days that already have an open or paid disbursement with this title, recipient and
+amount are skipped. So you can run the command again after an interruption, or with a higher
+--times to extend the series. A vetoed day is reported and skipped, unless you pass it with
+--vetoed. The subcommands open, vote, cancel and veto take --series to act on all payments
+together.
 
    tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
 		Flags:  slices.Concat(proposalFlags(), seriesFlags(), signing.SingleFlags()),
@@ -69,9 +70,9 @@ func proposalFlags() []cli.Flag {
 		&cli.StringFlag{Name: "to", Usage: "`NAME` of a provider, payer or registered payee, such as sunny or provider/sunny"},
 		shell.AmountToType("amount", "money to pay"),
 		&cli.StringFlag{Name: "title", Usage: "purpose of the payment, one line of `TEXT`"},
-		&cli.StringFlag{Name: "memo", Usage: "further `TEXT`, such as the number of an invoice"},
-		&cli.StringSliceFlag{Name: "after", Usage: "`ID` of a disbursement that must be final first; repeat it for several"},
-		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, since its transfer came back"},
+		&cli.StringFlag{Name: "memo", Usage: "additional `TEXT`, such as an invoice number"},
+		&cli.StringSliceFlag{Name: "after", Usage: "`ID` of a disbursement that must be finalized first; repeat it for several"},
+		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, because the bank returned its transfer"},
 		&cli.BoolFlag{Name: "open", Usage: "also start the vote, after which the proposal cannot be amended"},
 	}
 }
@@ -97,7 +98,7 @@ func checkProposal(c *cli.Context) error {
 	}
 	for _, name := range []string{"to", "amount", "title", "memo"} {
 		if shell.IsTyped(c, name) { // a variable or a setting may be meant for another command
-			return shell.Usage("give --%s or a FILE, not both: found %q (a text with spaces needs quotes)", name, c.Args().First())
+			return shell.Usage("pass --%s or a FILE, not both: found %q (a text with spaces needs quotes)", name, c.Args().First())
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
@@ -24,17 +25,21 @@ import (
 
 func treasuryReads() []*cli.Command {
 	return []*cli.Command{
-		treasuryRead("status", "show what a disbursement is waiting for, who can act, and the earliest dates", "ID", disbursementStatus),
+		treasuryRead("status", "show what a disbursement is waiting for, and who can act", "ID", disbursementStatus),
 		treasuryRead("show", "print a disbursement as JSON", "ID", func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			return shell.ShowAnswer(api.GetDisbursement.Of(shell.ArgumentID(c)))(ctx, c, node)
 		}),
 		treasuryTimelineCommand(), treasuryExportCommand(), treasuryReconcileCommand(),
-		treasuryRead("balance", "show the money of the treasury", "", treasuryBalance),
-		treasuryRead("summary", "print counts, balances and the state of automatic payments, as JSON", "", shell.ShowAnswer(api.GetTreasurySummary)),
+		treasuryRead("balance", "show the treasury's balances", "", treasuryBalance),
+		treasuryRead("summary", "print counts, balances and automatic payment state as JSON", "", shell.ShowAnswer(api.GetTreasurySummary)),
 		treasuryRead("rules", "print the current rules and voters, as JSON", "", shell.ShowAnswer(api.GetTreasuryRules)),
 		shell.MoneyListCommand("list", "disbursements, newest first", "tallyvault treasury list --status voting,queued",
 			listFilters(),
-			listDisbursements, []string{"DISBURSEMENT", "STATUS", "AMOUNT", "TO", "TITLE", "WAITS FOR"},
+			listDisbursements, words.Table{
+				Header: []string{"ID", "STATUS", "AMOUNT", "TO", "TITLE", "WAITS FOR"},
+				IDs:    []string{"ID"}, Prose: "TITLE", Optional: []string{"WAITS FOR"},
+				Empty: "No disbursements to list.", Piped: map[string]string{"ID": "DISBURSEMENT"},
+			},
 			func(money phrase.Money, d api.Disbursement) []string {
 				waits, status := "-", d.Status
 				if d.Waits != nil {
@@ -51,7 +56,11 @@ func treasuryReads() []*cli.Command {
 				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), quoted.Text(d.Title), waits}
 			}),
 		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
-			[]string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
+			words.Table{
+				Header: []string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
+				IDs:    []string{"WITHDRAWAL"}, Prose: "TO", Optional: []string{"FROM"},
+				Empty: "No withdrawals to list.",
+			},
 			func(money phrase.Money, w api.Withdrawal) []string {
 				return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, quoted.Text(w.Payee), quoted.Text(w.Reference)}
 			}),
@@ -59,7 +68,8 @@ func treasuryReads() []*cli.Command {
 			func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Payee, error) {
 				return fetchPayees(ctx, node)
 			},
-			[]string{"ACCOUNT", "ADDRESS"}, func(p api.Payee) []string { return []string{p.Account, quoted.Text(p.Address)} }),
+			words.Table{Header: []string{"ACCOUNT", "ADDRESS"}, Prose: "ADDRESS", Empty: "No payee is registered."},
+			func(p api.Payee) []string { return []string{p.Account, quoted.Text(p.Address)} }),
 	}
 }
 
@@ -95,7 +105,8 @@ func treasuryRead(name, what, args string, read shell.Online) *cli.Command {
 // listFilters are the filters of the list. The API has the same names.
 func listFilters() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "status", Usage: "only this `STATUS`, or several separated by commas"},
+		shell.ChoiceFlag(cli.StringFlag{Name: "status", Usage: "only this `STATUS`, or several separated by commas"},
+			words.Each(treasury.Statuses(), treasury.Status.String)...),
 		&cli.StringFlag{Name: "destination", Usage: "only payments to this `ACCOUNT`"},
 		shell.AmountToType("min-amount", "at least this much"),
 		shell.AmountToType("max-amount", "at most this much"),
@@ -174,7 +185,12 @@ func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) e
 		return err
 	}
 	gone, corrections := divideOwed(owed)
-	return shell.Printf(c, "%s%s%s", words.Columns([][]string{
+	width := shell.OutputWidth(c)
+	return shell.Prosef(c, "%s%s%s", balanceTable(b, money).Fit(width), owedWords(gone, money, width), correctionWords(corrections, money, width))
+}
+
+func balanceTable(b api.TreasuryBalance, money phrase.Money) words.Table {
+	return words.Table{Right: []int{1}, Rows: [][]string{
 		{"initial", money.Amount(b.Initial), ""},
 		{"accrued", money.Amount(b.Accrued), "all deposits, fees and fines so far"},
 		{"executed", money.Amount(b.Executed), "all payments so far"},
@@ -190,39 +206,43 @@ func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) e
 		{"disputed", money.Amount(b.Disputes.Disputed), "held until disputes of settlements end"},
 		{"refunded", money.Amount(b.Disputes.Refunded), "all earnings that went back to payers"},
 		{"fined", money.Amount(b.Disputes.Fined), "all fines of providers, of which " + money.Amount(b.Disputes.FinesOwed) + " are not paid yet"},
-	}, 1), owedWords(gone, money), correctionWords(corrections, money))
+	}}
 }
 
 // owedWords lists the payouts and debits for which accounts lack the money.
-func owedWords(list []api.Withdrawal, money phrase.Money) string {
+func owedWords(list []api.Withdrawal, money phrase.Money, width terminal.Width) string {
 	if len(list) == 0 {
 		return ""
 	}
-	rows := [][]string{{"  ACCOUNT", "AMOUNT", "SINCE", "REFERENCE", "FOR"}}
+	t := words.Table{Header: []string{"  ACCOUNT", "AMOUNT", "SINCE", "REFERENCE", "FOR"}, Right: []int{1}, Prose: "FOR", Optional: []string{"SINCE"}}
 	for _, w := range list {
-		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), words.Time(w.Changed.At), quoted.Text(w.Reference), quoted.Text(w.Payee)})
+		t.Rows = append(t.Rows, []string{"  " + w.Account, money.Amount(w.Amount), words.Time(w.Changed.At), quoted.Text(w.Reference), quoted.Text(w.Payee)})
 	}
-	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + words.Columns(rows, 1)
+	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + t.Fit(width)
 }
 
 // correctionWords lists the corrections for which providers lack the money.
-func correctionWords(list []api.Withdrawal, money phrase.Money) string {
+func correctionWords(list []api.Withdrawal, money phrase.Money, width terminal.Width) string {
 	if len(list) == 0 {
 		return ""
 	}
-	rows := [][]string{{"  ACCOUNT", "AMOUNT", "TO", "METER", "SINCE", "REFERENCE"}}
+	t := words.Table{Header: []string{"  ACCOUNT", "AMOUNT", "TO", "METER", "SINCE", "REFERENCE"}, Right: []int{1}, Optional: []string{"SINCE", "METER"}}
 	for _, w := range list {
-		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), w.Correction.Payer, w.Correction.Meter, words.Time(w.Changed.At), quoted.Text(w.Reference)})
+		t.Rows = append(t.Rows, []string{"  " + w.Account, money.Amount(w.Amount), w.Correction.Payer, w.Correction.Meter, words.Time(w.Changed.At), quoted.Text(w.Reference)})
 	}
-	return "\nOwed for corrections: no bank transfer is due. Each goes to its payer once the account has the money.\n" + words.Columns(rows, 1)
+	return "\nOwed for corrections: no bank transfer is due. Each goes to its payer once the account has the money.\n" + t.Fit(width)
 }
 
 func AccountsCommand() *cli.Command {
-	command := shell.MoneyListCommand("accounts", "the accounts of the ledger", "tallyvault accounts", nil,
+	command := shell.MoneyListCommand("accounts", "the ledger accounts", "tallyvault accounts", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Account, error) {
 			return shell.FetchAccounts(ctx, node)
 		},
-		[]string{"account", "balance", "came in", "went out", "purpose"},
+		words.Table{
+			Header: []string{"account", "balance", "credits", "debits", "purpose"},
+			Prose:  "purpose", Optional: []string{"debits", "credits"},
+			Piped: map[string]string{"credits": "came in", "debits": "went out"},
+		},
 		func(money phrase.Money, a api.Account) []string {
 			purpose := treasury.AccountID(a.Account).Purpose()
 			if a.OwedPayouts != "" {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -29,10 +30,8 @@ func treasuryReconcileCommand() *cli.Command {
 	return &cli.Command{
 		Name: "reconcile", Usage: "compare a bank statement with the books", ArgsUsage: "STATEMENT",
 		Description: `STATEMENT is a file from the committee's bank:
-` + bankFormats + `.
-Movements are found by the reference of the transfer and the amount. The others are listed
-with the reason and the next step: those that only the bank has, and those that only the books
-have. Nothing is changed.
+` + bankFormats + `. Movements are matched by transfer reference and amount. Those that only the bank or only the
+books have are listed with the reason and the next step. The command changes nothing.
 
    tallyvault treasury reconcile statement.csv --month 2026-11 --key auditor.key --genesis genesis.json
 
@@ -94,7 +93,7 @@ func treasuryReconcile(c *cli.Context) error {
 		return err
 	}
 	markWaitingDebits(r.Statement, admins.Waiting)
-	err = shell.Print(c, r, reconciliationWords(r, money))
+	err = shell.PrintProse(c, r, reconciliationWords(r, money, shell.OutputWidth(c)))
 	if err == nil && (len(r.Unread)+len(r.Gaps) > 0 || r.Missing != "0") {
 		return errUnread
 	}
@@ -113,7 +112,7 @@ func markWaitingDebits(list []accounting.Difference, waiting []api.WaitingComman
 	}
 }
 
-func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string {
+func reconciliationWords(r accounting.Reconciliation, money phrase.Money, width terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d of %s on the statement are in the books", r.Matched, phrase.Count(uint64(r.Movements), "movement"))
 	if r.First != "" {
@@ -134,14 +133,14 @@ func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string
 	writeDifferences(&b, "In the books with another reference, probably", r.Perhaps, money)
 	writeDifferences(&b, "Only on the statement", r.Statement, money)
 	if len(r.Books) > 0 {
-		rows := [][]string{{"  date", "amount", "reference", "party", "receipt"}}
+		books := words.Table{Header: []string{"  date", "amount", "reference", "party", "receipt"}, Right: []int{1}, Prose: "party", Optional: []string{"receipt"}}
 		for _, t := range r.Books {
-			rows = append(rows, []string{"  " + t.At.Format("2006-01-02"), money.Amount(t.Amount), words.Line(t.Reference), words.Line(t.Party), t.Receipt})
+			books.Rows = append(books.Rows, []string{"  " + t.At.Format("2006-01-02"), money.Amount(t.Amount), words.Line(t.Reference), words.Line(t.Party), t.Receipt})
 		}
-		b.WriteString("\nOnly in the books:\n" + words.Columns(rows, 1))
+		b.WriteString("\nOnly in the books:\n" + books.Fit(width))
 	}
-	b.WriteString("\n" + words.Columns(sumRows(r.Sums, money, "to record"), 1, 2, 3))
-	b.WriteString("\n" + balanceWords(r, money))
+	b.WriteString("\n" + sumTable(r.Sums, money, "to record").Fit(width))
+	b.WriteString("\n" + balanceWords(r, money, width))
 	return b.String()
 }
 
@@ -167,7 +166,7 @@ func writeDifferences(b *strings.Builder, title string, list []accounting.Differ
 }
 
 // balanceWords compares the balances. If the statement has none, it says with which it should end.
-func balanceWords(r accounting.Reconciliation, money phrase.Money) string {
+func balanceWords(r accounting.Reconciliation, money phrase.Money, width terminal.Width) string {
 	sum := func(plus, minus string) string {
 		return new(big.Int).Sub(decimal.MustSum(plus), decimal.MustSum(minus)).String()
 	}
@@ -178,11 +177,10 @@ func balanceWords(r accounting.Reconciliation, money phrase.Money) string {
 	}
 	before := sum(r.AtBank.Opening, r.InBooks.Opening)
 	rows := [][]string{
-		{"", "bank", "assets:bank", "difference"},
 		{"at the beginning", money.Number(r.AtBank.Opening), money.Number(r.InBooks.Opening), money.Number(before)},
 		{"only on the statement", "", "", money.Number(r.OnlyStatement)},
 		{"only in the books", "", "", money.Number(sum("0", r.OnlyBooks))},
 		{"at the end", money.Number(r.AtBank.Closing), money.Number(r.InBooks.Closing), money.Number(sum(r.AtBank.Closing, r.InBooks.Closing))},
 	}
-	return words.Columns(rows, 1, 2, 3)
+	return words.Table{Header: []string{"", "bank", "assets:bank", "difference"}, Rows: rows, Right: []int{1, 2, 3}}.Fit(width)
 }

@@ -8,15 +8,16 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 func recordPayoutCommand() *cli.Command {
 	return &cli.Command{
 		Name: "record-payout", Usage: "record the results of bank transfers", ArgsUsage: "[ID]",
-		Description: `Reads a statement of the bank, or its report on the status of transfers (pain.002). It finds
-the transfers by their references and compares the amounts. Before you sign, it lists every
-movement and what becomes of it. If one needs a decision, the exit status is 1. That includes
-an unexplained credit with the amount of a transfer, and a transfer that the bank holds.
+		Description: `Reads a bank statement or a payment status report (pain.002). It matches the transfers by their
+references and compares the amounts. Before you sign, it lists every movement and how it will be
+recorded. If one needs a decision, the exit status is 1. That includes an unexplained credit with
+the amount of a transfer, and a transfer that the bank holds.
 
    tallyvault treasury record-payout --statement statement.xml --key ann.key --post
 
@@ -29,13 +30,14 @@ During the pause, --all-lost records all of them whose account the statement nam
 
    tallyvault treasury record-payout --statement statement.xml --all-lost --key ann.key --post
 
---lost records one. It debits the account, so that its owner cannot withdraw the same money again.
-An account that lacks the money owes it; the same command with --result failed takes that back:
+--lost records one. It debits the account, so that its owner cannot withdraw the same money
+again. An account that lacks the money owes it; the same command with --result failed cancels
+that debt:
 
    tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
       --reference "wire 9" --key ann.key --post
 
-That also drops an owed correction that was a mistake:
+The same form cancels an owed correction that was a mistake:
 
    tallyvault treasury record-payout --lost provider/sola --amount 350.00 --reference "correction connections/1" \
       --result failed --key ann.key --post` + signing.ThresholdHelp,
@@ -44,7 +46,9 @@ That also drops an owed correction that was a mistake:
 			shell.AmountToType("amount", "with --lost: money that the bank paid"),
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
 			&cli.BoolFlag{Name: "all-lost", Usage: "with --statement, in the pause after a recovery: also record the transfers whose records were lost"},
-			referenceFlag(), &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
+			referenceFlag(),
+			shell.ChoiceFlag(cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer (unknown blocks a second attempt)"},
+				treasury.Paid.String(), treasury.Failed.String(), treasury.Unknown.String()),
 			shell.RowsFlag(),
 		}, statementFlags()...)...),
 		Before: checkRecordPayout,
@@ -55,7 +59,7 @@ That also drops an owed correction that was a mistake:
 func checkRecordPayout(c *cli.Context) error {
 	switch {
 	case c.IsSet("lost") && (c.NArg() > 0 || hasStatement(c)):
-		return shell.Usage("--lost records one transfer that has no ID: give neither an ID nor --statement")
+		return shell.Usage("--lost records one transfer that has no ID: pass neither an ID nor --statement")
 	case c.Bool("all-lost") && !hasStatement(c):
 		return shell.Usage("--all-lost needs --statement, which has the transfers")
 	case c.IsSet("lost") && c.String("result") == "failed": // the reference names the owed row

@@ -20,7 +20,7 @@ import (
 // checkRepeat checks a command line with --repeats.
 func checkRepeat(c *cli.Context) error {
 	if c.Args().Present() {
-		return shell.Usage("give --repeats or a FILE, not both: found %q", c.Args().First())
+		return shell.Usage("pass --repeats or a FILE, not both: found %q", c.Args().First())
 	}
 	return refuseFlags(c, "--repeats makes one payment to the same payee", "to", "times")
 }

@@ -18,7 +18,7 @@ import (
 func treasuryRuleCommands() []*cli.Command {
 	return []*cli.Command{
 		{
-			Name: "set-house", Usage: "replace a house (a group of voters with its own quorum), or remove it",
+			Name: "set-house", Usage: "set or remove a house, a group of voters with its own quorum",
 			Description: `Members are admins or oracles. Without --member the house is removed. Open votes keep
 the houses that existed when they started.
 
@@ -31,7 +31,7 @@ the houses that existed when they started.
 			Action: setHouse,
 		},
 		{
-			Name: "set-rules", Usage: "replace the treasury's rules: deadlines, limits, confirmations and brackets", ArgsUsage: "FILE",
+			Name: "set-rules", Usage: "replace the treasury's deadlines, limits and other rules", ArgsUsage: "FILE",
 			Description: `FILE is JSON, as "tallyvault treasury example rules" prints it; "-" reads standard input.
 Open disbursements keep the rules under which they were opened. The new rules take effect with the
 last signature, or after the admins' delay if they have one: "tallyvault admin rules" shows it, and
@@ -43,10 +43,10 @@ any admin can veto the change until then.
 			Action: setRules,
 		},
 		{
-			Name: "set-payee", Usage: "register a recipient outside the cluster with its bank account, or remove it", ArgsUsage: "NAME",
-			Description: `Payments to payee/NAME need this, and state the same bank account. A bank account belongs
-to one payee, because limits count all payments to a payee. Names beside an IBAN, spaces
-and dashes make no difference. Without --address the payee is removed.
+			Name: "set-payee", Usage: "register or remove an external payee and its bank account", ArgsUsage: "NAME",
+			Description: `A payment to payee/NAME requires this registration, and must state the same bank account. A bank
+account belongs to one payee, because limits count all payments to a payee. The comparison
+ignores spaces, dashes and any name beside an IBAN. Without --address the payee is removed.
 
    tallyvault treasury set-payee acme --address "Acme GmbH, AT61 1904 3002 3457 3201" \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,

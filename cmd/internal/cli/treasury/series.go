@@ -16,6 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -126,7 +127,7 @@ func epochFrom(at time.Time, now api.Status, epochBlocks uint64) uint64 {
 
 func seriesFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "every", Usage: "repeat the payment every `day|week|month|quarter|year`"},
+		shell.ChoiceFlag(cli.StringFlag{Name: "every", Usage: "repeat the payment at this `INTERVAL`"}, "day", "week", "month", "quarter", "year"),
 		&cli.IntFlag{Name: "times", Usage: "with --every: `NUMBER` of payments"},
 		&cli.StringFlag{Name: "first", Usage: "with --every: `DAY` of the first payment, in UTC (default: today)"},
 		&cli.StringSliceFlag{Name: "vetoed", Usage: "with --every: propose the payment of this `DAY` again although it was vetoed, or all; repeatable"},
@@ -149,7 +150,7 @@ func checkSeries(c *cli.Context) error {
 // submitSeries proposes the payments of a series that the cluster lacks, so it can be repeated after an interruption.
 func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
 	if b.ScheduledEpoch != 0 {
-		return shell.Usage("the proposal has a scheduled_epoch, but --every schedules each payment: remove it, and give --first DAY")
+		return shell.Usage("the proposal has a scheduled_epoch, but --every schedules each payment: remove it, and pass --first DAY")
 	}
 	var steps []step
 	err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
@@ -187,7 +188,7 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	rows, live, left := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}, s.byDay(like, stands), []string(nil)
+	rows, live, left := [][]string(nil), s.byDay(like, stands), []string(nil)
 	for n := 1; n <= s.times; n++ {
 		part, state := s.part(b, n, epochFrom(s.day(n), now, g.EpochBlocks)), "to be proposed"
 		if _, refusal := part.Content(); refusal != nil {
@@ -207,8 +208,9 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		rows = append(rows, []string{strconv.Itoa(n), s.day(n).Format(time.DateOnly), state})
 	}
 	each := shell.Describer(c, g)
+	payments := words.Table{Header: []string{"PAYMENT", "NOT BEFORE", "NOW"}, Rows: rows, IDs: []string{"NOW"}, Prose: "NOW"}
 	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
-		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), words.Columns(rows))
+		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), payments.Fit(terminal.WidthOf(c.App.ErrWriter)))
 	s.warnOfOthers(c, live, "the same")
 	s.warnOfOthers(c, s.byDay(all, func(d api.Disbursement) bool { return stands(d) && d.Amount != b.Amount.String() }), "another amount")
 	if len(left) > 0 {
@@ -266,7 +268,7 @@ func paymentsLike(ctx context.Context, node *client.Client, destination, amount 
 }
 
 func seriesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "series", Usage: "all recurring payments of the series of this one"}
+	return &cli.BoolFlag{Name: "series", Usage: "apply to all recurring payments in the same series"}
 }
 
 // disbursementIDs returns the ids in the arguments. With --series it returns those of their series that pass a test.
@@ -285,7 +287,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		}
 		s, n := seriesOf(one.Title)
 		if n == 0 {
-			return shell.WithAdvice(fmt.Errorf("%s is no recurring payment", quoted.Text(one.Title)), "Leave out --series.")
+			return shell.WithAdvice(fmt.Errorf("%s is no recurring payment", quoted.Text(one.Title)), "Omit --series.")
 		}
 		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
 		for _, d := range slices.Backward(like) {

@@ -26,13 +26,13 @@ import (
 func StatementCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "statement",
-		Usage:     "show how the money of a provider or payer changed in a month",
+		Usage:     "show the account statement of a provider or payer",
 		ArgsUsage: "[ACCOUNT]",
-		Description: `Shows the opening balance, every movement with its reason and receipt, the closing balance,
-sums by day, month and meter, and the agreements with the units that they cut. For the present
-month, it also shows where the money is now, and what the account owes.
-ACCOUNT is the name of a provider or payer (default: the owner of your key), and the
-month is the present one without --month, --from and --until. Days begin at midnight UTC.
+		Description: `Shows the opening balance, every movement with its reason and receipt, the closing balance, sums
+by day, month and meter, and the agreements with the units that they cut. For the current month,
+it also shows the current balances and what the account owes. ACCOUNT is the name of a provider
+or payer (default: the owner of your key). The default period is the current month. Days begin at
+midnight UTC.
 
    tallyvault statement --month 2026-11 --key sunny.key --genesis genesis.json
    tallyvault statement city --month 2026-11 --format html --out city.html --key auditor.key --genesis genesis.json
@@ -42,7 +42,7 @@ statement of a provider also lists each reading that closed in that time, and wh
 one credits nothing; the CSV then has the readings only.`,
 		Flags: append(PeriodFlags(), shell.ReadFlags(
 			&cli.BoolFlag{Name: "readings", Usage: "list the closed readings of a provider"},
-			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json, csv or html"},
+			formatFlag(formatText, formatJSON, formatCSV, formatHTML),
 			shell.OutFlag("the statement"),
 		)...),
 		Action: showStatement,
@@ -55,7 +55,8 @@ func showStatement(c *cli.Context) error {
 		return err
 	}
 	write, known := map[string]func(io.Writer, statement.Data) error{
-		formatText: statement.Text, formatCSV: statement.Table, formatJSON: statementJSON,
+		formatCSV: statement.Table, formatJSON: statementJSON,
+		formatText: func(out io.Writer, d statement.Data) error { return statement.Text(out, d, resultWidth(c)) },
 		formatHTML: func(out io.Writer, d statement.Data) error { return statement.Page(out, d, time.Now()) },
 	}[format]
 	if !known {

@@ -10,7 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -19,13 +22,13 @@ import (
 func treasuryTimelineCommand() *cli.Command {
 	return &cli.Command{
 		Name: "timeline", Usage: "show the history of a disbursement with all its receipts", ArgsUsage: "ID",
-		Description: `Writes text, JSON, or one HTML page for a board. The page needs no other file and no
-network; its links open the proofs at a node.
+		Description: `Writes text, JSON, or a self-contained HTML page whose links open the proofs at a node. A
+terminal shows one row for each step, or the whole receipts with --verbose.
 
    tallyvault treasury timeline ID --key auditor.key --genesis genesis.json
    tallyvault treasury timeline ID --format html --out payment.html --key auditor.key --genesis genesis.json`,
 		Flags: shell.ReadFlags(
-			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json or html"},
+			formatFlag(formatText, formatJSON, formatHTML),
 			shell.OutFlag("the history"),
 		),
 		Action: treasuryTimeline,
@@ -72,6 +75,9 @@ func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 	if err != nil {
 		return nil, err
 	}
+	if width := resultWidth(c); width != terminal.None && !c.Bool("verbose") {
+		return timelineTable(reader, t, width)
+	}
 	var b strings.Builder
 	for i, e := range slices.Concat(t.Events, t.Returns) {
 		if i == len(t.Events) {
@@ -84,6 +90,20 @@ func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 		b.WriteString(said + "  proof: " + e.Proof + "\n")
 	}
 	return []byte(b.String()), nil
+}
+
+// timelineTable is the history for a terminal, with one row for each step.
+func timelineTable(reader words.Describer, t api.Timeline, width terminal.Width) ([]byte, error) {
+	title, steps, err := reader.Timeline(slices.Concat(t.Events, t.Returns))
+	if err != nil {
+		return nil, err
+	}
+	text := title + "\n\n" + steps.Fit(width) + "\n"
+	if len(t.Returns) > 0 {
+		text += "The bank returned the transfer.\n"
+	}
+	text += "--verbose shows each receipt in full. For a proof: tallyvault receipt get LEAF\n"
+	return []byte(width.Fold(phrase.Escape(text))), nil
 }
 
 // timelinePage writes the page of the explorer as a file for a board.

@@ -22,10 +22,10 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "treasury",
 		Usage: "propose, vote on and track payments from the treasury",
-		Description: `A disbursement is one payment from the treasury. Its proposer writes a draft and opens
-the vote. After approval a timelock runs, then the cluster pays. For some time after that
-the committee can roll the payment back. People only propose, vote and veto; the cluster
-does the rest by itself.
+		Description: `A disbursement is one payment from the treasury. Its proposer writes a draft and opens the vote.
+After approval a timelock runs, then the cluster pays. For some time after that the committee can
+roll the payment back. People only propose, vote and veto; the cluster does the rest
+automatically.
 
    tallyvault treasury submit --to sunny --amount 25.00 --title Inverter --key ann.key --genesis genesis.json
    tallyvault treasury open ID --key ann.key --genesis genesis.json
@@ -40,10 +40,10 @@ does the rest by itself.
 				return fsm.Cancel{Header: h, Disbursement: id}
 			}, treasury.Draft),
 			treasuryVoteCommand(),
-			treasuryStep("queue", "count the votes now and start the timelock if possible (the cluster does this by itself)", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+			treasuryStep("queue", "count the votes and start the timelock (normally automatic)", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
 				return fsm.Queue{Header: h, Disbursement: id}
 			}, treasury.Voting),
-			treasuryStep("execute", "pay now if possible, or confirm a payment that needs two people", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+			treasuryStep("execute", "pay a due disbursement, or confirm one that needs two people", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
 				return fsm.Execute{Header: h, Disbursement: id}
 			}),
 			treasuryVetoCommand(), treasuryPauseCommand(), treasuryWithdrawCommand(), treasuryCancelWithdrawalCommand(),
@@ -56,7 +56,7 @@ does the rest by itself.
 // GovCommand is another name for the treasury commands, known from other systems.
 func GovCommand() *cli.Command {
 	return &cli.Command{
-		Name: "gov", Usage: "another name for treasury",
+		Name: "gov", Usage: "alias for treasury",
 		Description: "   tallyvault gov treasury list --key auditor.key --genesis genesis.json",
 		Subcommands: []*cli.Command{Command()},
 	}
@@ -71,7 +71,7 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 	}
 	return &cli.Command{
 		Name: name, Usage: what, ArgsUsage: "ID", Flags: flags,
-		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list, or its first digits.\n\n   tallyvault treasury " + name + " ID --key ann.key --genesis genesis.json",
+		Description: "ID is a disbursement ID from \"tallyvault treasury list\", or its first digits.\n\n   tallyvault treasury " + name + " ID --key ann.key --genesis genesis.json",
 		Action: func(c *cli.Context) error {
 			ids, err := disbursementIDs(c, func(_ context.Context, _ *client.Client, d api.Disbursement) (bool, error) {
 				is := slices.ContainsFunc(statuses, func(s treasury.Status) bool { return s.String() == d.Status })
@@ -95,11 +95,11 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 
 // treasuryVetoCommand also takes the identity of a command that waits for the admins' delay.
 func treasuryVetoCommand() *cli.Command {
-	command := treasuryStep("veto", "stop a disbursement that has not been paid yet, or a command that waits for the delay", func(h fsm.Header, id [32]byte, c *cli.Context) any {
+	command := treasuryStep("veto", "stop an unpaid disbursement or a delayed admin command", func(h fsm.Header, id [32]byte, c *cli.Context) any {
 		return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}
 	}, treasury.Draft, treasury.Voting, treasury.Queued, treasury.Timelocked)
-	command.Description = `ID is the id of a disbursement, or of a command that "tallyvault admin rules" lists as waiting.
-Its first digits are enough. --series ends all recurring payments that are not made yet.
+	command.Description = `ID identifies a disbursement, or a command that "tallyvault admin rules" lists as waiting. Its
+first digits are enough. --series stops all remaining payments of a series.
 
    tallyvault treasury veto ID --reason TEXT --key ann.key --genesis genesis.json`
 	command.Flags, command.Before = append([]cli.Flag{shell.ReasonFlag()}, command.Flags...), shell.Needs("reason")
@@ -125,7 +125,7 @@ Its first digits are enough. --series ends all recurring payments that are not m
 
 func treasuryPauseCommand() *cli.Command {
 	return &cli.Command{
-		Name: "pause", Usage: "stop payments; resuming them takes several admins",
+		Name: "pause", Usage: "stop payments; resuming them requires several admins",
 		Description: "Scope \"treasury\" stops disbursements. Scope \"all\" also stops withdrawals and payouts. One signature is enough.\n\n" +
 			"   tallyvault treasury pause --scope treasury --reason audit --key ann.key --genesis genesis.json",
 		Flags:  append([]cli.Flag{scopeFlag(), shell.ReasonFlag()}, signing.SingleFlags()...),
@@ -139,7 +139,7 @@ func treasuryPauseCommand() *cli.Command {
 }
 
 func scopeFlag() cli.Flag {
-	return &cli.StringFlag{Name: "scope", Value: "treasury", Usage: "payments to stop or resume: `treasury|all`"}
+	return shell.ChoiceFlag(cli.StringFlag{Name: "scope", Value: treasury.ScopeTreasury, Usage: "`SCOPE` of the pause"}, treasury.ScopeTreasury, treasury.ScopeAll)
 }
 
 func treasuryUnpauseCommand() *cli.Command {
@@ -157,7 +157,7 @@ func treasuryUnpauseCommand() *cli.Command {
 
 func treasuryRollbackCommand() *cli.Command {
 	return &cli.Command{
-		Name: "rollback", Usage: "take back a payment during its rollback window", ArgsUsage: "ID",
+		Name: "rollback", Usage: "reverse a payment during its rollback window", ArgsUsage: "ID",
 		Description: `   tallyvault treasury rollback ID --reason "wrong account" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:       signing.ThresholdFlags(shell.ReasonFlag()),
 		Before:      shell.Needs("reason"),

@@ -20,13 +20,14 @@ import (
 func treasuryVoteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "vote", Usage: "vote on a disbursement (a vote cannot be changed)", ArgsUsage: "ID...",
-		Description: `Shows the disbursement and asks you. The vote contains a hash of what you see, so it does
-not count for another text or amount. Several IDs, or recurring payments with --series, take one question.
+		Description: `Shows the disbursement and asks for confirmation. The vote contains a hash of what you see, so
+it does not count for another text or amount. You confirm several IDs, or recurring payments with
+--series, together.
 
    tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json
    tallyvault treasury vote ID --series --verdict approve --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "verdict", Usage: "your vote: `approve|reject`"}, seriesFlag(),
+			shell.ChoiceFlag(cli.StringFlag{Name: "verdict", Usage: "your `VOTE`"}, fsm.VerdictApprove, fsm.VerdictReject), seriesFlag(),
 		}, signing.SingleFlags()...),
 		Before: shell.NeedsAnd(checkVerdict),
 		Action: treasuryVote,

@@ -28,9 +28,10 @@ import (
 func treasuryWithdrawCommand() *cli.Command {
 	return &cli.Command{
 		Name: "withdraw", Usage: "request a payout from your account",
-		Description: `For providers and payers. The cluster reserves the amount at once. Then the admins
-record a reference, make the bank transfer under it, and record the result. The output shows the id of the withdrawal.
-If the admins have registered your bank account, the money can go only there, and you need no --payee.
+		Description: `For providers and payers. The cluster reserves the amount immediately. Then the admins record a
+reference, make the bank transfer under it, and record the result. The output shows the
+withdrawal ID. If the admins have registered your bank account, the money can go only there, and
+you need no --payee.
 
    tallyvault treasury withdraw --amount 12.50 --key sunny.key --genesis genesis.json
    tallyvault treasury withdraw --amount 12.50 --payee "Sunny Meier, AT61 1904 3002 3457 3201" --key sunny.key --genesis genesis.json`,
@@ -92,10 +93,10 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	case err != nil && !c.IsSet("payee"): // with an address, the cluster's answer says more
 		return "", fmt.Errorf("looking up your registered account: %w", err)
 	case a.PayoutAddress == "" && !c.IsSet("payee"):
-		return "", shell.Usage("--payee must be given, since the admins have registered no account for %s", owner.Principal)
+		return "", shell.Usage("--payee is required, because the admins have registered no account for %s", owner.Principal)
 	case a.PayoutAddress != "" && typed != "" && !treasury.AccountID(a.Account).IsPaidTo(typed, a.PayoutAddress):
 		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %s, and not to %s", a.Account, quoted.Text(a.PayoutAddress), quoted.Text(typed)),
-			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s ADDRESS --post", phrase.Quote(owner.Principal))
+			"Nothing was signed. Omit --payee, or ask the admins to register the other one: tallyvault account set %s ADDRESS --post", phrase.Quote(owner.Principal))
 	}
 	address := cmp.Or(c.String("payee"), a.PayoutAddress)
 	WarnOfAddress(c, address)
@@ -122,10 +123,10 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 
 func treasuryCancelWithdrawalCommand() *cli.Command {
 	return &cli.Command{
-		Name: "cancel-withdrawal", Usage: "take back a payout that you requested", ArgsUsage: "ID",
+		Name: "cancel-withdrawal", Usage: "cancel a withdrawal that you requested", ArgsUsage: "ID",
 		Description: `For the owner of the account, for example after a wrong IBAN. The money returns to the account
-at once. This works until the admins have recorded the bank transfer, and again after one that
-failed. "tallyvault treasury withdrawals" shows the ID.
+immediately. This works until the admins have recorded the bank transfer, and again after one
+that failed. "tallyvault treasury withdrawals" shows the ID.
 
    tallyvault treasury cancel-withdrawal ID --key sunny.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
@@ -141,11 +142,11 @@ failed. "tallyvault treasury withdrawals" shows the ID.
 
 func treasuryPayoutCommand() *cli.Command {
 	return &cli.Command{
-		Name: "payout", Usage: "record the reference of a bank transfer that pays a withdrawal, before you make it", ArgsUsage: "[ID]",
+		Name: "payout", Usage: "record a payout's bank reference before you transfer it", ArgsUsage: "[ID]",
 		Description: `   tallyvault treasury payout ID --reference "wire 7" --key ann.key --genesis genesis.json --post
 
-With --to, it pays a provider or a payer without her request, and only to her registered
-account. So a company needs no key that can withdraw.
+With --to, it pays a provider or a payer without a withdrawal request, and only to the registered
+account. A company then needs no key that can withdraw.
 
    tallyvault treasury payout --to sunny --amount 120.00 --reference "sunny 2026-11" --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(referenceFlag(),
@@ -156,7 +157,7 @@ account. So a company needs no key that can withdraw.
 				return cmp.Or(shell.RequireArguments(c, 1, 1), shell.RequireFlags(c, "reference"), refuseFlags(c, "a withdrawal has its own amount", "amount"))
 			}
 			if c.NArg() > 0 {
-				return shell.Usage("give the ID of a withdrawal or --to, not both")
+				return shell.Usage("pass the ID of a withdrawal or --to, not both")
 			}
 			return shell.RequireFlags(c, "to", "amount", "reference")
 		},
@@ -260,20 +261,20 @@ func problemOf(ctx context.Context, c *cli.Context, node *client.Client, candida
 
 func treasuryRecallCommand() *cli.Command {
 	return &cli.Command{
-		Name: "recall", Usage: "take withdrawals back for their owners", ArgsUsage: "[ID...]",
+		Name: "recall", Usage: "cancel withdrawals on behalf of their owners", ArgsUsage: "[ID...]",
 		Description: `For withdrawals that are requested or failed, if their owners cannot cancel them. The money
-returns to the account. That of a payment to a payee returns to the treasury.
+returns to the account. The money of a payment to a payee returns to the treasury.
 
    tallyvault treasury recall ID --key ann.key --genesis genesis.json --post
 
 After a recovery, recall those of providers and payers that were never sent. Their owners may
-have cancelled them in the lost part, and ask again if they still want the money.
+have cancelled them in the lost history, and can request them again if they still want the money.
 
    tallyvault treasury recall --not-sent --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(shell.RowsFlag(), &cli.BoolFlag{Name: "not-sent", Usage: "instead of IDs: all withdrawals of providers and payers that a recovery left as not sent"}),
 		Before: func(c *cli.Context) error {
 			if c.Bool("not-sent") == (c.NArg() > 0) {
-				return shell.Usage("give either the IDs of withdrawals or --not-sent")
+				return shell.Usage("pass either the IDs of withdrawals or --not-sent")
 			}
 			return nil
 		},

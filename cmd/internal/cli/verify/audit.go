@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -30,26 +31,29 @@ import (
 func AuditCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "audit",
-		Usage: "re-run the whole journal from the genesis and compare every result",
-		Description: `Executes all commands of a journal again and compares receipts, Merkle roots and
-balances. It names the first leaf that differs. --journal is the directory of a node that
-was shut down normally, a copy of it, or the URL of a running node, which takes the key of
-an admin or an auditor. The audit does not change the journal.
+		Usage: "replay the whole journal and compare every result",
+		Description: `Replays all commands of a journal, compares receipts, Merkle roots and balances, and reports the
+first leaf that differs. --journal is the directory of a node that was shut down cleanly, a copy
+of it, or the URL of a running node. A URL needs the key of an admin or an auditor. The audit
+does not change the journal.
 
-   tallyvault audit --genesis genesis.json --journal /var/lib/tallyvault/journal
-   tallyvault audit --genesis genesis.json --journal https://a.example:8443 --key auditor.key
+   tallyvault audit --genesis genesis.json \
+      --journal /var/lib/tallyvault/journal
+   tallyvault audit --genesis genesis.json --key auditor.key \
+      --journal https://a.example:8443
 
-The audit needs a checkpoint: the file "checkpoint" beside the journal, or better one
-from another node (--checkpoint). Otherwise it cannot detect that leaves were removed at
-the end or reordered. --no-checkpoint accepts that, and the result says so.
+The audit needs a checkpoint: the file "checkpoint" beside the journal or, better, one from
+another node (--checkpoint). Without one it cannot detect that leaves were truncated or
+reordered. --no-checkpoint accepts that risk, and the result reports it.
 
-With --state, the audit keeps its result in a file, and the next one checks only what is new.
-An interrupted audit of a URL then continues too. Guard that file like the journal: it has
-everybody's data, and the audit believes it.
+With --state, the audit saves its result in a file, and the next audit checks only new leaves.
+An interrupted audit of a URL then resumes too. Protect that file like the journal: it contains
+everybody's data, and the audit trusts it.
 
-   tallyvault audit --genesis genesis.json --journal https://a.example:8443 --key auditor.key --state audit.state
+   tallyvault audit --genesis genesis.json --key auditor.key \
+      --journal https://a.example:8443 --state audit.state
 
-The exit status is 0 if everything matches, and 1 if something differs or was not compared.`,
+It exits with status 0 if everything matches, and 1 if anything differs or was not compared.`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "journal", Usage: "journal to audit: a directory `DIR` or the URL of a node"},
 			&cli.StringFlag{Name: "checkpoint", Usage: "checkpoint `FILE` to compare with (default: the one beside the journal)"},
@@ -66,7 +70,7 @@ The exit status is 0 if everything matches, and 1 if something differs or was no
 // withReceiptAdvice names the check that remains for a cluster that this program cannot audit.
 func withReceiptAdvice(err error) error {
 	if _, old := errors.AsType[*e62c18a4.DataError](err); old {
-		return shell.WithAdvice(err, "Its receipts still verify: tallyvault receipt verify --genesis FILE RECEIPT. For a whole audit, use the program of %s.", e62c18a4.Number)
+		return shell.WithAdvice(err, "Its receipts still verify: tallyvault receipt verify --genesis FILE RECEIPT. For a whole audit, use release %s.", e62c18a4.Number)
 	}
 	return err
 }
@@ -86,7 +90,7 @@ func runAudit(c *cli.Context) error {
 			return shell.Usage("--state is empty: name a file")
 		}
 		if c.Bool("no-checkpoint") {
-			return shell.Usage("--state needs a checkpoint: leave out --no-checkpoint")
+			return shell.Usage("--state needs a checkpoint: omit --no-checkpoint")
 		}
 		if dir := filepath.Dir(config.Resume); !isDir(dir) {
 			return shell.Usage("--state: there is no directory %s", dir)
@@ -112,7 +116,7 @@ func runAudit(c *cli.Context) error {
 	}
 	// Without a checkpoint no signature covers the leaves: they could be anyone's.
 	unbound := report.Checkpoint.Size == 0 && !c.Bool("no-checkpoint")
-	err = shell.PrintProse(c, AuditSummaryOf(report, unbound), AuditWords(words.Describer{Genesis: g}, report, unbound))
+	err = shell.PrintProse(c, AuditSummaryOf(report, unbound), AuditWords(words.Describer{Genesis: g}, report, unbound, shell.OutputWidth(c)))
 	if err == nil && (!report.Clean() || unbound) {
 		if endsBeforeCheckpoint(config, report) {
 			shell.PrintMessage(c, "The journal is shorter than the checkpoint that its node has published. A node that was killed\nleaves such a journal. Start it and audit its URL, or shut it down normally and audit the directory again.\n")
@@ -299,7 +303,7 @@ func balance(b audit.Balance) string {
 	return b.Amount.String()
 }
 
-func AuditWords(reader words.Describer, r audit.Report, unbound bool) string {
+func AuditWords(reader words.Describer, r audit.Report, unbound bool, width terminal.Width) string {
 	var b strings.Builder
 	if m := r.FirstMismatch; m != nil {
 		fmt.Fprintf(&b, "NOT CLEAN: %s\n", m)
@@ -334,15 +338,15 @@ func AuditWords(reader words.Describer, r audit.Report, unbound bool) string {
 	fmt.Fprintf(&b, "balances computed from receipts alone match: %d settlements held, %d released, %d deposits, %d disbursements, %d withdrawals\n",
 		r.Books.Settlements, r.Books.Releases, r.Books.Deposits, r.Books.Disbursements, r.Books.Withdrawals)
 	fmt.Fprintf(&b, "state digest %x\n", r.Digest)
-	rows := [][]string{{"account", "balance"}}
+	balances := words.Table{Header: []string{"account", "balance"}, Right: []int{1}}
 	for _, a := range r.Balances {
 		amount := reader.Amount(a.Amount)
 		if a.Negative {
 			amount = "-" + amount
 		}
-		rows = append(rows, []string{string(a.Account), amount})
+		balances.Rows = append(balances.Rows, []string{string(a.Account), amount})
 	}
-	b.WriteString(words.Columns(rows, 1))
+	b.WriteString(balances.Fit(width))
 	for _, alarm := range r.Alarms {
 		fmt.Fprintf(&b, "ALARM in the cluster's state: %s\n", alarm)
 	}

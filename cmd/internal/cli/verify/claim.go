@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimreport"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -111,6 +112,6 @@ func verifyReport(c *cli.Context, basis *receipt.Verifier, dir string) error {
 	if len(folder.Unchecked) > 0 {
 		lines = append(lines, "Not checked, since they are no parts of a report: "+words.Line(strings.Join(folder.Unchecked, ", "))+".")
 	}
-	lines = append(lines, "", folder.Words(moneyOf(basis)))
+	lines = append(lines, "", folder.Words(moneyOf(basis), shell.OutputWidth(c)))
 	return printReport(c, folderReport{outcomeOf(basis, true), folder}, strings.Join(lines, "\n"), basisWords(basis), false)
 }

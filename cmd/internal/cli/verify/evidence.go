@@ -15,7 +15,7 @@ import (
 func EvidenceCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "evidence",
-		Usage:       "verify evidence against a dishonest node offline",
+		Usage:       "verify evidence against a Byzantine node offline",
 		Subcommands: []*cli.Command{evidenceVerifyCommand()},
 	}
 }
@@ -27,11 +27,12 @@ func evidenceVerifyCommand() *cli.Command {
 		ArgsUsage: "FILE|DIR...",
 		Description: `Checks files from the evidence directory of a node. Each file must prove that a node
 signed one Merkle root while enough nodes cosigned a checkpoint with a different root for
-the same size: the single signer is faulty or lies. The proof depends on the policy only,
+the same size: the single signer is Byzantine. The proof depends on the policy only,
 not on the node that recorded it. For a directory, it verifies all files in it.
 
    tallyvault evidence verify DIR/evidence --policy policy
-   tallyvault evidence verify FILE --genesis-hash HEX --policy-chain chain.json`,
+   tallyvault evidence verify FILE --genesis-hash HEX \
+      --policy-chain chain.json`,
 		Flags:  append(basisFlags(), shell.JSONFlag()),
 		Action: evidenceVerify,
 	}

@@ -21,13 +21,13 @@ import (
 func MirrorCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "mirror",
-		Usage:     "write a static copy of the journal's hashes that any web server can host",
+		Usage:     "write the journal's hashes as a static site",
 		ArgsUsage: "DIR",
 		Description: `Writes the newest checkpoint, its policy and the tiles of hashes (c2sp.org/tlog-tiles),
 and verifies all of them. With this copy everybody can check that the journal only grows,
 without a node. It shows when records were made, and nothing of their content. No key is
 needed. Run it again to add what is new. Each run also checks all older tiles on the disk,
-and fetches a damaged or missing one again:
+and fetches a corrupt or missing one again:
 
    tallyvault mirror /var/www/journal --genesis genesis.json
 
@@ -35,7 +35,8 @@ and fetches a damaged or missing one again:
 contain everybody's readings and payees, so that copy is PRIVATE: never put it on a public
 server. It takes the key of an auditor or an admin:
 
-   tallyvault mirror /srv/journal-private --entries --genesis genesis.json --key auditor.key`,
+   tallyvault mirror /srv/journal-private --entries \
+      --genesis genesis.json --key auditor.key`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "entries", Usage: "add everybody's records, for a private copy"}, shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
@@ -92,7 +93,7 @@ func printRepaired(c *cli.Context, files []string) {
 	if len(files) == 0 {
 		return
 	}
-	shell.PrintMessage(c, "warning: repaired %s that the mirror had damaged or missing. Check its disk, and who can write there.\n  %s\n",
+	shell.PrintMessage(c, "warning: repaired %s of the mirror that were corrupt or missing. Check its disk, and who can write there.\n  %s\n",
 		phrase.Count(uint64(len(files)), "file"), strings.Join(words.FirstOf(files, words.ShownProblems), "\n  "))
 }
 
@@ -139,7 +140,7 @@ func verifyMirrored(m *mirror.Mirror, g *genesis.Signed, chain api.PolicyChain) 
 func explainMirror(err error) error {
 	switch {
 	case errors.Is(err, mirror.ErrOtherHistory):
-		return shell.WithAdvice(err, "Keep the directory: it is unchanged. Unless it is the mirror of another cluster, its file checkpoint is damaged, "+
+		return shell.WithAdvice(err, "Keep the directory: it is unchanged. Unless it is the mirror of another cluster, its file checkpoint is corrupt, "+
 			"or records were lost in a recovery, that checkpoint proves that the committee has signed two histories. Begin a new mirror in another directory.")
 	case errors.Is(err, mirror.ErrForged):
 		return shell.WithAdvice(err, "Use another node with --api URL, and report this one to its operator.")

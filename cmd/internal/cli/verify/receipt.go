@@ -35,7 +35,8 @@ func receiptGetCommand() *cli.Command {
 settlement or a dispute, as a C2SP tlog-proof file. Waits until a cosigned checkpoint covers it, and
 verifies it. Your key must be allowed to read it; you can pass the file on to anybody.
 
-   tallyvault receipt get 4711 --key pv-1.key --genesis genesis.json --out r.tlog-proof
+   tallyvault receipt get 4711 --key pv-1.key --genesis genesis.json \
+      --out r.tlog-proof
    tallyvault receipt get --settlement 12 --market energy \
       --key pv-1.key --genesis genesis.json --out r.tlog-proof
 
@@ -43,11 +44,13 @@ verifies it. Your key must be allowed to read it; you can pass the file on to an
 a withdrawal was paid from, their settlements, the signed readings and the oracles that
 accepted them. tallyvault receipt verify --walk checks it offline.
 
-   tallyvault receipt get --withdrawal 9c56ab12 --walk --key pv-1.key --out payout.json
+   tallyvault receipt get --withdrawal 9c56ab12 --walk --key pv-1.key \
+      --out payout.json
 
 --archive takes the receipt from the journal of a cluster that was migrated, without any node.
 
-   tallyvault receipt get --archive migration --settlement 12 --out r.tlog-proof`,
+   tallyvault receipt get --archive migration --settlement 12 \
+      --out r.tlog-proof`,
 		Flags: append([]cli.Flag{
 			&cli.Uint64Flag{Name: "reading", Usage: "`NUMBER` of a reading, instead of a leaf"},
 			&cli.Uint64Flag{Name: "settlement", Usage: "`NUMBER` of a settlement, instead of a leaf"},
@@ -58,7 +61,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
 			&cli.BoolFlag{Name: "notices", Usage: "with --walk: add why agreements have cut settlements; older verifiers refuse such a file"},
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release v0.1.0"},
-			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(),
+			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(), shell.TypedJSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkOneReceipt),
 		Action: receiptGet,
@@ -86,7 +89,7 @@ func receiptListCommand() *cli.Command {
 			}
 			return append([]api.ListedReceipt{}, page.All()...), err
 		},
-		[]string{"leaf", "time", "kind", "what happened"},
+		words.Table{Header: []string{"leaf", "time", "kind", "what happened"}, Prose: "what happened", Empty: "No matching receipts or notices that your key may read."},
 		func(r api.ListedReceipt) []string {
 			return []string{shell.Number(r.Leaf), words.Time(r.At - r.At%1000), r.Kind, words.Line(r.Sentence)}
 		})
@@ -100,7 +103,7 @@ func checkOneReceipt(c *cli.Context) error {
 		}
 	}
 	if ways != 1 {
-		return shell.Usage("give either a leaf, --reading, --settlement, --dispute, --withdrawal or --command")
+		return shell.Usage("pass either a leaf, --reading, --settlement, --dispute, --withdrawal or --command")
 	}
 	return nil
 }
@@ -130,7 +133,7 @@ func receiptGet(c *cli.Context) error {
 			return err
 		}
 	}
-	return shell.WriteOutput(c, file)
+	return download{Leaf: &leaf, Verified: c.IsSet("genesis")}.write(c, file)
 }
 
 // verifyDownload verifies a receipt before it is written, under the committee that the genesis
@@ -220,7 +223,7 @@ func leafOfCommand(ctx context.Context, c *cli.Context, node *client.Client) (ui
 func typedLeaf(c *cli.Context) (uint64, error) {
 	leaf, err := strconv.ParseUint(c.Args().First(), 10, 64)
 	if err != nil {
-		return 0, shell.Usage("%q is not a leaf number; for the id of a command, use --command", c.Args().First())
+		return 0, shell.Usage("%q is not a leaf number; for a command ID, use --command", c.Args().First())
 	}
 	return leaf, nil
 }

@@ -14,7 +14,7 @@ import (
 // getArchived writes a receipt from the journal of a migrated cluster.
 func getArchived(c *cli.Context) error {
 	if c.Bool("walk") || c.IsSet("dispute") || c.IsSet("command") {
-		return shell.Usage("release %s had no walks, no disputes and no --command: with --archive, give a leaf, --reading, --settlement or --withdrawal", e62c18a4.Number)
+		return shell.Usage("release %s had no walks, no disputes and no --command: with --archive, pass a leaf, --reading, --settlement or --withdrawal", e62c18a4.Number)
 	}
 	archive, err := migrate.OpenArchive(c.String("archive"))
 	if err != nil {
@@ -30,7 +30,7 @@ func getArchived(c *cli.Context) error {
 		return fmt.Errorf("reading the receipt at leaf %d: %w", leaf, err)
 	}
 	shell.PrintMessage(c, "Verified: leaf %d of the cluster %+q, cosigned by %s.\n", leaf, archive.Genesis.Name, strings.Join(p.Cosigners, ", "))
-	return shell.WriteOutput(c, file)
+	return download{Leaf: &leaf, Verified: true}.write(c, file)
 }
 
 // archivedLeaf is [leafOf] for an archive.
@@ -62,7 +62,7 @@ func archivedLeaf(c *cli.Context, archive *migrate.Archive) (uint64, error) {
 	case err == nil && !found:
 		err = shell.WithAdvice(fmt.Errorf("the archive of %+q has no such receipt", archive.Genesis.Name), "Check the number, and --market.")
 	case len(withdrawals) > 1:
-		err = shell.Usage("--withdrawal %q fits %d withdrawals: give more digits of its id", name, len(withdrawals))
+		err = shell.Usage("--withdrawal %q fits %d withdrawals: pass more digits of its ID", name, len(withdrawals))
 	}
 	return leaf, err
 }

@@ -54,12 +54,13 @@ or a policy file:
 or the hash of the genesis (read aloud, printed or published) and a policy chain, which
 this command verifies against the hash:
 
-   tallyvault receipt verify r.tlog-proof --genesis-hash HEX --policy-chain chain.json
+   tallyvault receipt verify r.tlog-proof --genesis-hash HEX \
+      --policy-chain chain.json
 
 A policy file may have any groups of c2sp.org/tlog-policy, also of witnesses outside the
 committee. --witnesses demands such witnesses in addition to any of the three ways.
 
-The proof of a claim, as a file or a page, is verified by itself, and its sample is drawn again.
+The proof of a claim, as a file or a page, is verified on its own, and its draw is reproduced.
 With the seals of enough nodes it has "all decisions up to" a time; without them, completeness is
 not shown. For the folder of a report, all proofs are verified and added up. The units, decimals
 and currency of a page are compared with the seals or the genesis; its names and its text are not.
@@ -68,9 +69,9 @@ With --walk, the file is one that tallyvault receipt get --walk has saved. All i
 verified and must belong together, from the money back to the readings and their votes.
 
 Receipts, the genesis and the policy chain of release v0.1.0 verify in the same ways. A receipt
-of a newer release verifies too, with a list of the parts that this program does not understand.
+of a newer release verifies too, with a list of the parts that this release does not understand.
 
-If anything was changed, the error names the part that is wrong.`,
+If anything was changed, the error reports the part that is wrong.`,
 		Flags: slices.Concat([]cli.Flag{shell.GenesisFlag("; add --policy-chain if nodes have joined or left")}, basisFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "witnesses", Usage: "`FILE` from tallyvault policy get --only-witnesses: outside witnesses that must have cosigned too"},
 			&cli.BoolFlag{Name: "walk", Usage: "verify the evidence back to the readings"},
@@ -150,10 +151,10 @@ func verifyFiles(c *cli.Context, basis *receipt.Verifier) error {
 		}
 		file, err := readProof(path)
 		if errors.Is(err, errTotals) {
-			return shell.Usage("%v, so give its folder: tallyvault receipt verify %s", err, phrase.Quote(filepath.Dir(path)))
+			return shell.Usage("%v, so pass its folder: tallyvault receipt verify %s", err, phrase.Quote(filepath.Dir(path)))
 		}
 		if claimproof.Is(file.proof) && len(files) > 1 {
-			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time, or give its folder", path)
+			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time, or pass its folder", path)
 		} else if claimproof.Is(file.proof) {
 			return verifyClaim(c, basis, file)
 		}
@@ -201,7 +202,7 @@ func readBasis(c *cli.Context) (*receipt.Verifier, error) {
 	}
 	byChain := c.IsSet("genesis-hash") && c.IsSet("policy-chain")
 	if c.IsSet("policy") == (c.IsSet("genesis-hash") || c.IsSet("policy-chain")) || !c.IsSet("policy") && !byChain {
-		return nil, shell.Usage("give --policy, or --genesis-hash and --policy-chain together, or --genesis")
+		return nil, shell.Usage("pass --policy, or --genesis-hash and --policy-chain together, or --genesis")
 	}
 	if !byChain {
 		text, err := ReadEvidence(c.String("policy"))

@@ -50,7 +50,7 @@ func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint
 	if len(w.Readings) > 0 && !c.Bool("whole") {
 		shell.PrintMessage(c, "Of %s, only the text is in the file, since their signatures also cover readings of other meters.\n", phrase.Count(uint64(len(w.Readings)), "reading"))
 	}
-	return shell.WriteOutput(c, append(file, '\n'))
+	return download{Leaf: &leaf, Verified: c.IsSet("genesis")}.write(c, append(file, '\n'))
 }
 
 // unexplained describes the part of a withdrawal that no settlement in the walk covers.

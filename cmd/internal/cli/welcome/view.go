@@ -110,7 +110,7 @@ func (s *Steps) readRegistration(ctx context.Context, v *view) {
 	case errors.Is(err, explorer.ErrNoAnswer), ctx.Err() != nil:
 		v.Page = pageUnchecked
 		v.Unchecked = &api.Problem{
-			Cause:    "No node answers.",
+			Cause:    "No node is reachable.",
 			Recovery: "Check your connection to the internet. If it works, tell the admins.",
 			Detail:   problemOf(err).Detail,
 		}

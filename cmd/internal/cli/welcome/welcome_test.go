@@ -85,9 +85,9 @@ func TestGuards(t *testing.T) {
 	}{
 		"no cookie":    {fields{"file": file}, "Cookie", "", "can only read"},
 		"wrong cookie": {fields{"file": file}, "Cookie", b.cookie.Name + "=x", "can only read"},
-		"other origin": {fields{"file": file}, "Origin", "http://127.0.0.1:1", "not from these pages"},
-		"other port":   {fields{"file": file}, "Sec-Fetch-Site", "same-site", "not from these pages"},
-		"no token":     {typed: fields{"file": file, "token": ""}, want: "not from these pages"},
+		"other origin": {fields{"file": file}, "Origin", "http://127.0.0.1:1", "not from this web UI"},
+		"other port":   {fields{"file": file}, "Sec-Fetch-Site", "same-site", "not from this web UI"},
+		"no token":     {typed: fields{"file": file, "token": ""}, want: "not from this web UI"},
 		"huge":         {typed: fields{"file": strings.Repeat("x", maxForm)}, want: "at most 2 MiB"},
 	} {
 		r := b.form("genesis", c.typed)
@@ -181,9 +181,9 @@ func TestAnswersOfTheNodes(t *testing.T) {
 		reloads bool
 	}{
 		{b.refusal, "You are not registered yet.", true},
-		{explorer.ErrNoAnswer, "No node answers.", true},
+		{explorer.ErrNoAnswer, "No node is reachable.", true},
 		{&api.Problem{Cause: "The node is busy."}, "The node is busy.", true},
-		{&client.Refused{Code: string(fsm.KeyRevoked)}, "This key has ended.", false},
+		{&client.Refused{Code: string(fsm.KeyRevoked)}, "This key is no longer valid.", false},
 		{nil, "You are registered.", false},
 	} {
 		b.refusal = c.refusal

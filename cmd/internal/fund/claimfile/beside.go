@@ -109,7 +109,7 @@ func (s *sheet) checkBesideCounter() error {
 		c := higher[0]
 		answers := []doubt.Answer{
 			doubt.With("opening-column", s.closing.flag).And("value-column", c.flag).Means("the counter at the start, and that at the end"),
-			doubt.With("ignore-column", c.flag).Means("the counters go on from the cluster's registers"),
+			doubt.With("ignore-column", c.flag).Means("the counters continue from the cluster's registers"),
 		}
 		return doubt.Ask(fmt.Sprintf("the numbers of the column %s are above the counters in %s", c, s.closing), append(answers, s.asSecondCounter(c)...)...)
 	}
@@ -120,7 +120,7 @@ func (s *sheet) checkBesideCounter() error {
 		}
 		answers := []doubt.Answer{doubt.With("opening-column", c.flag).Means("the counter at the start")}
 		answers = append(answers, s.asEnergy(c)...)
-		answers = append(answers, doubt.With("ignore-column", c.flag).Means("the counters go on from the cluster's registers"))
+		answers = append(answers, doubt.With("ignore-column", c.flag).Means("the counters continue from the cluster's registers"))
 		return doubt.Ask(fmt.Sprintf("the numbers of the column %s are below the counters in %s", c, s.closing), append(answers, s.asSecondCounter(c)...)...)
 	}
 	return nil

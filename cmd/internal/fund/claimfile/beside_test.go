@@ -65,7 +65,7 @@ func TestEnergyInSeveralColumnsOrRows(t *testing.T) {
 		{"Meter,Week,Delivered (kWh)|m-1,1,20|m-1,2,5.5", "", "asks: .*--channel 1 --channel 2: 25.5 kWh"},
 		{"Meter,Night usage,Mchana,Ada,Unit|m-1,5.5,20.25,772.50,kWh|m-2,1.5,3.25,142.50,kWh", "", "asks: .*--add-column Mchana: 30.5 kWh"},
 		{tariffs, "", "asks: .*--channel Day: 23 kWh.*--channel Day --channel Night: 28.5 kWh"},
-		{tariffs, "channel=night", "5.5 kWh on 1 meter. Left out.*2 day"},
+		{tariffs, "channel=night", "5.5 kWh on 1 meter. Skipped.*2 day"},
 		{tariffs, "channel=peak", "refused: --channel names no word"},
 		{hourly(0, 23, "Z"), "add-column=3", "refused: .*for sheets"},
 	})

@@ -102,7 +102,7 @@ func (e *export) chooseChannels(meters [][]channel) ([][]channel, error) {
 	case len(left) > 0 && len(meters) == 0:
 		return nil, fmt.Errorf("--channel names no channel of the file: it has %s", byWord(left))
 	case len(left) > 0:
-		e.note("Left out, as you chose: the channels %s.", byWord(left))
+		e.note("Skipped, as you chose: the channels %s.", byWord(left))
 	}
 	return meters, nil
 }

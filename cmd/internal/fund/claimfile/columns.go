@@ -103,7 +103,7 @@ func (g *grid) named(flag, name string) (*column, error) {
 		at = slices.Index(g.Places, number-1)
 	}
 	if at < 0 {
-		return nil, fmt.Errorf("--%s %.40q: the titles in line %d are %.40q", flag, name, g.Header.Line, g.Header.Filled())
+		return nil, fmt.Errorf("--%s %.40q: the headers in line %d are %.40q", flag, name, g.Header.Line, g.Header.Filled())
 	}
 	return g.columns[at], nil
 }

@@ -106,7 +106,7 @@ func (s counterStarts) notes() (notes []string) {
 	}
 	if len(s.lostHeads) > 0 {
 		notes = append(notes, "warning: the energy before the first reading is NOT claimed for "+someMeters(s.lostHeads)+
-			". To claim the whole month, give a file that begins with the last reading of the month before.")
+			". To claim the whole month, submit a file that begins with the last reading of the month before.")
 	}
 	if len(s.lostTails) > 0 {
 		notes = append(notes, "warning: the readings end before the month does for "+someMeters(s.lostTails)+

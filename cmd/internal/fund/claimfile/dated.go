@@ -30,13 +30,13 @@ func (s *sheet) checkMonth() error {
 	isAbsent := func(o outsider) bool { return s.rows[o.meter] == nil }
 	switch {
 	case len(s.rows) > 0 && s.Options.Claim.OtherMonths == intervals.Skip:
-		s.note("Left out, as you chose: %s of other months.", count(len(s.outside), "value"))
+		s.note("Skipped, as you chose: %s of other months.", count(len(s.outside), "value"))
 	case !slices.ContainsFunc(s.outside, isAbsent):
 		return s.askOtherMonths()
 	default:
 		var advice string
 		if len(s.rows) > 0 {
-			advice = ". To leave out the rows of other months, give " + doubt.Typed(skipOtherMonths().Flags)
+			advice = ". To skip the rows of other months, pass " + doubt.Typed(skipOtherMonths().Flags)
 		}
 		for _, o := range s.outside {
 			s.problem(o.Line, "meter %s: %s%s", o.meter, o.problem, advice)

@@ -44,7 +44,7 @@ func (r *reader) readExport(g *grid) error {
 	from, until := e.onCalendar(file.Summary.From), e.onCalendar(file.Summary.To)
 	// The last hours of last month's file may lie in this month.
 	if shared := min(until, r.Month.End()) - max(from, r.begins()); shared <= 0 || shared <= dayMs && until-from > 7*dayMs {
-		return fmt.Errorf("it has values from %s, and --month is %s: give the file of that month", spanText(from, until), r.Month)
+		return fmt.Errorf("it has values from %s, and --month is %s: submit the file of that month", spanText(from, until), r.Month)
 	}
 	meters, err := e.channelsOf(file)
 	if err != nil {
@@ -99,7 +99,7 @@ func (e *export) checkOtherTimes(from, until int64) error {
 	case e.inside == 0:
 		return fmt.Errorf("none of its meters has a value in %s, while it counts: check --month", e.Month)
 	case e.Options.Claim.OtherMonths == intervals.Skip:
-		e.note("Left out, as you chose: %s outside %s, or while a meter does not count.", energy, e.Month)
+		e.note("Skipped, as you chose: %s outside %s, or while a meter does not count.", energy, e.Month)
 		return nil
 	}
 	answers := []doubt.Answer{skipOtherMonths()}
@@ -112,7 +112,7 @@ func (e *export) checkOtherTimes(from, until int64) error {
 }
 
 func skipOtherMonths() doubt.Answer {
-	return doubt.With("other-months", intervals.Skip).Means("they are left out of this claim")
+	return doubt.With("other-months", intervals.Skip).Means("they are omitted from this claim")
 }
 
 // isShiftedMonth reports whether a file in UTC may have the month of a zone that is some hours ahead.
@@ -131,10 +131,10 @@ func (e *export) checkUnusable(s intervals.Summary) error {
 	case s.Skipped == 0:
 		return nil
 	case e.Options.Claim.UnusableRows == intervals.Skip:
-		e.note("warning: %s left out as unusable, as you chose.", count(s.Skipped, "value"))
+		e.note("warning: %s skipped as unusable, as you chose.", count(s.Skipped, "value"))
 		return nil
 	}
-	return doubt.Ask(fmt.Sprintf("%s cannot be used, the first at %v. Correct the file, or leave them out", count(s.Skipped, "value"), s.Errors[0]),
+	return doubt.Ask(fmt.Sprintf("%s cannot be used, the first at %v. Correct the file, or skip them", count(s.Skipped, "value"), s.Errors[0]),
 		doubt.With("unusable-rows", intervals.Skip).Means("their energy is not claimed"))
 }
 

@@ -80,7 +80,7 @@ func TestAnHourBelongsToTheFilesOwnDay(t *testing.T) {
 		{hourly(0, 719, "+03:00"), "", whole},
 		{hourly(0, 719, "-05:00"), "", whole},
 		{hourly(-4, 715, "Z"), "", `asks: .*1.1 kWh of them are outside.*--other-months skip: 196.9 kWh.*--tz \+04:00: 198 kWh`},
-		{hourly(-240, 959, ""), "other-months=skip", "198 kWh.*Left out, as you chose: 132 kWh"},
+		{hourly(-240, 959, ""), "other-months=skip", "198 kWh.*Skipped, as you chose: 132 kWh"},
 		{hourly(-744, -1, ""), "other-months=skip", "refused: it has values from 2026-10-01"},
 		{hourly(-744, 2, ""), "other-months=skip", "refused: it has values from 2026-10-01"},
 		{hourly(0, 718, ""), "", "197.75 kWh.*warning: values are missing for 1 meter"},
@@ -111,7 +111,7 @@ func TestNoEnergyOfAnExportIsLeftOutUnasked(t *testing.T) {
 	})
 	check(t, company(), []example{
 		{flows, "", "asks: .*--channel import: 6.6 kWh.*--channel export: 24 kWh"},
-		{flows, "channel=export", "24 kWh.*Left out.*import"},
+		{flows, "channel=export", "24 kWh.*Skipped.*import"},
 		{marked, "", "asks: .*6 estimated.*--count-status estimated: 6.6 kWh.*--skip-status estimated: 5.4 kWh"},
 		{hourly(0, 47, "Z") + "|" + hour(48) + "Z,47001,1.2.3", "", "asks: 1 value cannot be used.*line 50.*--unusable-rows skip: 13.2 kWh"},
 		{strings.ReplaceAll(hourly(0, 47, "Z"), "47001", "47001-2"), "", "nothing on 0 meters, and 1 unknown meter"},

@@ -235,7 +235,7 @@ func (r *reader) openQuestion() error {
 
 func (r *reader) addNotes() {
 	if left := len(r.names.leftOut); left > 0 {
-		r.note("warning: %s of the file left out, because --meter or the format names only others. --meter '*' adds them.", count(left, "meter"))
+		r.note("warning: %s of the file skipped, because --meter or the format names only others. --meter '*' adds them.", count(left, "meter"))
 	}
 	r.file.Notes = append(r.file.Notes, r.status.notes()...)
 	r.file.Notes = append(r.file.Notes, r.starts.notes()...)

@@ -20,7 +20,7 @@ func (c calendar) checkHeading(lines []table.Row) *Problem {
 			return nil
 		case len(months) == 0, other != nil, !c.isNear(months[0]), isAboutEvent(text):
 		default:
-			other = &Problem{line.Line, fmt.Sprintf("%.60q names %s, and --month is %s: give the file of that month, or correct that text", text, months[0], c.expected)}
+			other = &Problem{line.Line, fmt.Sprintf("%.60q names %s, and --month is %s: submit the file of that month, or correct that text", text, months[0], c.expected)}
 		}
 	}
 	return other

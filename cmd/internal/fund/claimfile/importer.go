@@ -40,7 +40,7 @@ func (r *reader) importFile(g *grid) (intervals.File, error) {
 		case err == nil && o.QualityColumn == "" && g.unreadMarks(file.Summary) != nil:
 			o.QualityColumn = g.unreadMarks(file.Summary).flag
 		case err != nil && !asks && g == nil:
-			return file, fmt.Errorf("%w. A sheet of the month needs the title Meter, or --meter-column", err)
+			return file, fmt.Errorf("%w. A sheet of the month needs the header Meter, or --meter-column", err)
 		default:
 			r.adaptLayouts(file.Summary.Layouts, g)
 			return file, err

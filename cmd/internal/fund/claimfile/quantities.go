@@ -116,7 +116,7 @@ func (s *sheet) findCommonUnit() {
 }
 
 // errNoUnit becomes a question, since it concerns the whole column.
-var errNoUnit = errors.New("has no unit: write it into the title, as in Delivered (kWh), or name it")
+var errNoUnit = errors.New("has no unit: write it into the header, as in Delivered (kWh), or name it")
 
 func askUnit(problem string) error {
 	return doubt.Ask(problem, doubt.With("unit", "kwh"), doubt.With("unit", "wh"))
@@ -140,7 +140,7 @@ func (s *sheet) stepsIn(c *column, at int, m Meter) (*big.Rat, error) {
 	case named == "" && m.isEnergy():
 		return nil, fmt.Errorf("%s %w", text, errNoUnit)
 	case s.hasMeasures && own != "" && own != "-" && !strings.EqualFold(named, own):
-		return nil, fmt.Errorf("the title %s says %s, and the column %s says %.20s: correct one of them, or give %s",
+		return nil, fmt.Errorf("the header %s says %s, and the column %s says %.20s: correct one of them, or pass %s",
 			c, named, s.unit, own, doubt.With("ignore-column", s.unit.flag))
 	default:
 		text = strings.TrimSpace(text + " " + named)

@@ -109,8 +109,8 @@ func (s *sheet) checkDifference(at int, m Meter, used *big.Rat) error {
 	}
 	isClaimed := m.Start > 0 && m.StartAt <= s.begins() && m.StartAt > m.CountsFrom && used.Sign() > 0
 	if isClaimed && to.Cmp(new(big.Rat).SetUint64(m.Start)) == 0 && s.date == nil && s.witnesses == nil {
-		return fmt.Errorf("the cluster has counted up to %s already, so this row would count twice. Give the file of this month. "+
-			"If these are other units, give %s", m.quantity(m.Start), doubt.With("ignore-column", s.opening.flag))
+		return fmt.Errorf("the cluster has counted up to %s already, so this row would count twice. Submit the file of this month. "+
+			"If these are other units, pass %s", m.quantity(m.Start), doubt.With("ignore-column", s.opening.flag))
 	}
 	return nil
 }

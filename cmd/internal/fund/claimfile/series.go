@@ -58,7 +58,7 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	case shape.IsRegister() && !isTitled:
 		return intervals.RegisterValue, nil
 	case shape == evidence.FlatRate && !f.IsZero():
-		s.note("warning: the small, round values are read as the energy of each day. If they are counters, give --values register.")
+		s.note("warning: the small, round values are read as the energy of each day. If they are counters, pass --values register.")
 		return intervals.IntervalEnergy, nil
 	case shape == evidence.Intervals, shape == evidence.FlatRate, shape == evidence.Unclear && belowStart:
 		return intervals.IntervalEnergy, nil

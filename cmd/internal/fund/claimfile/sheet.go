@@ -83,12 +83,12 @@ func (r *reader) readSheet(g *grid) error {
 func (s *sheet) checkForm(g *grid) error {
 	for _, line := range g.heading {
 		if line.Line > 0 && s.names.isMeter(line.Cell(g.Places[g.meter.place])) && len(line.Filled()) > 1 {
-			return fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", line.Line, g.Header.Line)
+			return fmt.Errorf("line %d looks like a row of the list, but stands above its header in line %d: move or delete it", line.Line, g.Header.Line)
 		}
 	}
 	switch {
 	case len(g.Rows) == 0:
-		return errors.New("it has no rows below its titles")
+		return errors.New("it has no rows below its header")
 	case g.Short > 0:
 		return fmt.Errorf("line %d has fewer cells than the others, so the file may be cut off: save it again", g.Short)
 	}
@@ -270,7 +270,7 @@ func (s *sheet) place(row table.Row, m Meter, e exact, day string, month claim.M
 	switch {
 	case w != nil:
 		e.Until = cmp.Or(e.Until, month.End())
-		s.outside = append(s.outside, outsider{id, e, fmt.Sprintf("its month is %s, and --month is %s: give each month in its own file. %s", month, s.Month, w.advice())})
+		s.outside = append(s.outside, outsider{id, e, fmt.Sprintf("its month is %s, and --month is %s: submit each month in its own file. %s", month, s.Month, w.advice())})
 	case day != "" && claim.MonthOf(e.Until) != s.Month:
 		s.outside = append(s.outside, outsider{id, e, s.noDay(day).Error()})
 	case e.steps.Cmp(cmp.Or(e.previous, new(big.Rat))) == 0 && (e.previous != nil || !e.IsCounter), s.counts(row):
@@ -326,6 +326,6 @@ func (s *sheet) noteColumns() {
 		s.note("%s", s.Hidden)
 	}
 	if len(s.Unread) > 0 {
-		s.note("Not read: the sheets %.40q, which lack the titles.", s.Unread)
+		s.note("Not read: the sheets %.40q, which lack the headers.", s.Unread)
 	}
 }

@@ -24,7 +24,7 @@ func TestSheetsWithOneReadingNeedNoFlag(t *testing.T) {
 		{"Sola Ltd|Printed 2026-12-02|Agreement of March 2026|Serial,Energy sold|,kWh|47001,41.5", "", "41.5 kWh"},
 		{"Meter,Delivered (kWh)|m-1,41.5|Prepared by Ada,", "", "41.5 kWh.*1 row without a known meter"},
 		{"Meter,Delivered (kWh)|Old name,41.5|m-2,1", "meter=Old name=m-1;meter=*", "42.5 kWh"},
-		{"Meter,Delivered (kWh)|m-1,41.5|m-2,1", "meter=m-1", "41.5 kWh.*warning: 1 meter of the file left out"},
+		{"Meter,Delivered (kWh)|m-1,41.5|m-2,1", "meter=m-1", "41.5 kWh.*warning: 1 meter of the file skipped"},
 		{"Meter,Delivered (kWh)|m-1,41.5", "meter=m-2", "refused: .*no such meter"},
 	})
 }
@@ -129,7 +129,7 @@ func TestStatusesOfASheet(t *testing.T) {
 	check(t, company(), []example{
 		{"Meter,kWh,Status|m-1,10,Active|m-2,20,OK|m-3,0,Disconnected", "", "30 kWh"},
 		{mixed, "", "asks: .*1 estimated, 1 faulty.*--count-status estimated: .*70 kWh.*30 kWh"},
-		{mixed, "count-status=Estimated;skip-status=faulty", "30 kWh.*Left out for their status.*1 faulty"},
+		{mixed, "count-status=Estimated;skip-status=faulty", "30 kWh.*Skipped for their status.*1 faulty"},
 		{mixed, "ignore-column=Status", "70 kWh"},
 		{"Meter,kWh,Connected|m-1,10,yes", "", "10 kWh"},
 		{"Meter,kWh,Active|m-1,10,no", "", "asks: .*not-active"},

@@ -153,7 +153,7 @@ func (s *statuses) question() error {
 	word := slices.Min(slices.Collect(maps.Keys(s.open)))
 	answers := []doubt.Answer{
 		doubt.With("count-status", word).Means("they are claimed"),
-		doubt.With("skip-status", word).Means("they are left out"),
+		doubt.With("skip-status", word).Means("they are skipped"),
 	}
 	subject := "the file"
 	if column := s.columns[word]; column != "" {
@@ -168,7 +168,7 @@ func (s *statuses) notes() (notes []string) {
 		notes = append(notes, "Claimed with their status, as you chose: "+byWord(s.counted)+".")
 	}
 	if len(s.skipped) > 0 {
-		notes = append(notes, "Left out for their status, as you chose: "+byWord(s.skipped)+".")
+		notes = append(notes, "Skipped for their status, as you chose: "+byWord(s.skipped)+".")
 	}
 	return notes
 }

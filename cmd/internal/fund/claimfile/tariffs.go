@@ -44,7 +44,7 @@ func (s *sheet) findTariffs() error {
 		return fmt.Errorf("--channel names no word of the column %s: it has %s", c, byWord(left))
 	}
 	if len(left) > 0 {
-		s.note("Left out, as you chose: the rows %s.", byWord(left))
+		s.note("Skipped, as you chose: the rows %s.", byWord(left))
 	}
 	return nil
 }

@@ -275,5 +275,5 @@ func (w witness) advice() string {
 	for _, c := range w.columns {
 		flags = append(flags, "--ignore-column "+phrase.Quote(c.flag))
 	}
-	return "If that is not the month of delivery, give " + strings.Join(flags, " ")
+	return "If that is not the month of delivery, pass " + strings.Join(flags, " ")
 }

@@ -85,7 +85,7 @@ func (s *sheet) checkDayTotals() {
 		for i, at := range s.sample {
 			const rounded = 0.05 // the most that showing one decimal changes
 			if sum := sumAt(days, i); math.Abs(sum-c.at(i)) > rounded*float64(len(days)+1) {
-				s.problem(s.Rows[at].Line, "the column %s has %s, but the days add up to %.6g: correct them, or give %s",
+				s.problem(s.Rows[at].Line, "the column %s has %s, but the days add up to %.6g: correct them, or pass %s",
 					c, c.of(s.Rows[at]), sum, doubt.With("ignore-column", c.flag))
 			}
 		}

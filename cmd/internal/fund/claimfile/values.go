@@ -139,7 +139,7 @@ func (s *sheet) findOtherMonths() error {
 		return nil
 	}
 	last := others[len(others)-1]
-	return fmt.Errorf("line %d: the title %s names %s, and --month is %s: give the file of that month, or correct the title",
+	return fmt.Errorf("line %d: the header %s names %s, and --month is %s: submit the file of that month, or correct the header",
 		s.Header.Line, last, last.months[0], s.Month)
 }
 
@@ -289,7 +289,7 @@ func (s *sheet) isCounter(c *column) (bool, error) {
 		return false, doubt.Ask(fmt.Sprintf("the word %q leaves open whether the column %s has the energy of the month", word, c), interval, register)
 	}
 	if c.spansMonths() && s.opening == nil {
-		return false, doubt.Ask(fmt.Sprintf("the title %s names several months", c), interval, register)
+		return false, doubt.Ask(fmt.Sprintf("the header %s names several months", c), interval, register)
 	}
 	if c.kind == usedEnergy && !s.isNearOpening(c) && !s.mayBeRunningTotal(c) {
 		return false, nil

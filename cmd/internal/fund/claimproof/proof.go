@@ -57,7 +57,7 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 	// Package encoding/json would take "Units" for "units", and so verify other values than a browser shows.
 	var f File
 	if err := json.Unmarshal(file, &f); err != nil {
-		return Report{}, fmt.Errorf("the proof is damaged or cut short: %w", err)
+		return Report{}, fmt.Errorf("the proof is corrupt or truncated: %w", err)
 	}
 	name, err := claim.ParseName(f.Claim)
 	if f.Format != Format {

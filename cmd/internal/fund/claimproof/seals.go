@@ -97,7 +97,7 @@ func checkSeals(v *receipt.Verifier, f *File, name claim.Name) (c Completeness, 
 	case len(f.Seals) > proof.MaxWitnesses:
 		return c, errors.New("it has more seals than a committee has nodes")
 	case v.History == nil:
-		return Completeness{NotShown: "the policy names no committee, so give --genesis"}, nil
+		return Completeness{NotShown: "the policy names no committee, so pass --genesis"}, nil
 	}
 	s, err := SealersAt(v, f.Checkpoint, name)
 	if err != nil {

@@ -112,7 +112,7 @@ func (f *folderReader) read(dir, name string) error {
 		return f.checkMoney(page.Symbol, page.Digits)
 	}
 	if name == PageName {
-		return errors.New("it is no page of totals, or it is damaged")
+		return errors.New("it is not a page of totals, or it is corrupt")
 	}
 	if page, is := explorer.PaperIn(file); is {
 		file = []byte(page.Proof)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -93,7 +94,7 @@ func TestFiguresOfAPage(t *testing.T) {
 }
 
 func TestOneUnsealedProofLeavesTheReportOpen(t *testing.T) {
-	if r, page := winter(t, 0, Heading{}); r.Complete || strings.Contains(page+r.Words(dollars), "all decisions") {
+	if r, page := winter(t, 0, Heading{}); r.Complete || strings.Contains(page+r.Words(dollars, terminal.None), "all decisions") {
 		t.Errorf("the report says %q", r.Extent())
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund/claimproof"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -186,11 +187,11 @@ func (r Report) Summary(money phrase.Money) string {
 }
 
 // Words describes the report on a terminal.
-func (r Report) Words(money phrase.Money) string {
+func (r Report) Words(money phrase.Money, width terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Report of %s.\n", r.Summary(money))
 	for _, t := range r.tables(money, nil) {
-		b.WriteString("\n" + columnsOf(t))
+		b.WriteString("\n" + textTable(t).Fit(width))
 		for _, row := range t.Rows {
 			if row.Note != "" {
 				fmt.Fprintf(&b, "%s: %s.\n", row.Name, row.Note)
@@ -200,8 +201,9 @@ func (r Report) Words(money phrase.Money) string {
 	return b.String() + "\n" + strings.Join(limits, "\n") + "\n"
 }
 
-func columnsOf(t explorer.ReportTable) string {
-	lines := [][]string{words.Each(t.Columns, strings.ToUpper)}
+func textTable(t explorer.ReportTable) words.Table {
+	header := words.Each(t.Columns, strings.ToUpper)
+	var lines [][]string
 	add := func(row explorer.ReportRow) {
 		lines = append(lines, append([]string{row.Name}, words.Each(row.Figures, func(f explorer.Figure) string { return f.Text })...))
 	}
@@ -215,5 +217,5 @@ func columnsOf(t explorer.ReportTable) string {
 	for column := 1; column < len(t.Columns); column++ {
 		numbers = append(numbers, column)
 	}
-	return words.Columns(lines, numbers...)
+	return words.Table{Header: header, Rows: lines, Right: numbers, Prose: header[0]}
 }

@@ -36,7 +36,7 @@ func Read(file []byte, claimed map[string]bool) (List, error) {
 	r := reader{claimed: claimed, isText: table.KindOf(file) == ""}
 	t, err := table.Read(file, r.score)
 	if several, is := errors.AsType[table.SheetsError](err); is {
-		return nil, fmt.Errorf("%d sheets have claimed meters: save each that counts in a file of its own, and give --visits for each", len(several.Names))
+		return nil, fmt.Errorf("%d sheets have claimed meters: save each that counts in a file of its own, and pass --visits for each", len(several.Names))
 	}
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (r reader) meterColumn(rows []table.Row) (int, error) {
 	case len(places) == 0:
 		return 0, ErrNoMeter
 	case len(places) > 1 && counts[places[0]] == counts[places[1]]:
-		return 0, fmt.Errorf("columns %d and %d can both name the meters: give only the right one the title Meter", places[0]+1, places[1]+1)
+		return 0, fmt.Errorf("columns %d and %d can both name the meters: give only the right one the header Meter", places[0]+1, places[1]+1)
 	}
 	return places[0], nil
 }
@@ -133,7 +133,7 @@ func (r reader) titleRow(rows []table.Row, place int) (int, error) {
 		}
 	}
 	if found < 0 {
-		return 0, fmt.Errorf("line %d has a meter, and no titles stand above it: add a line such as Meter, Name, Address", rows[first].Line)
+		return 0, fmt.Errorf("line %d has a meter, and no header stands above it: add a line such as Meter, Name, Address", rows[first].Line)
 	}
 	return found, nil
 }

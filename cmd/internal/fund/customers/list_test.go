@@ -22,7 +22,7 @@ func TestRead(t *testing.T) {
 		"No,Id\n1,2\n2,1\n":                                                "columns 1 and 2 can both",
 		"No,Meter\n1,77\n":                                                 "no row has a claimed meter",
 		"Meter,Name\n123,Amina\n":                                          "no row has a claimed meter",
-		"77,Other\nh-1,Amina\n":                                            "line 2 has a meter, and no titles",
+		"77,Other\nh-1,Amina\n":                                            "line 2 has a meter, and no header",
 		"Meter,Name\nh-1,Amina\nH-1,Ben\n":                                 "line 3: meter h-1 is in line 2 too",
 		"Meter,Name,Place\n1,a,b\n2,a":                                     "may be cut off",
 		"Meter;Name\nh-1" + strings.Repeat(";a", maxColumns):               "more than 200 columns",

@@ -58,7 +58,7 @@ func readRecord(path string) (r record, err error) {
 		return r, err
 	}
 	if json.Unmarshal(text, &r) != nil || r.Format != recordFormat {
-		return r, fmt.Errorf("%s is damaged, or a newer release wrote it: restore it from a backup, or move it away", path)
+		return r, fmt.Errorf("%s is corrupt, or a newer release wrote it: restore it from a backup, or move it away", path)
 	}
 	return r, nil
 }

@@ -147,7 +147,7 @@ func (c *Config) Validate() error {
 	case c.SettleEvery != 0 && (c.SettleEvery < time.Second || c.SettleEvery > MaxFor):
 		return fmt.Errorf("settling every %v: must be %v to %v", c.SettleEvery, time.Second, MaxFor)
 	case c.SettleEvery > 0 && c.Leaves > 0:
-		return errors.New("to lengthen the journal, each reading must be settled by itself")
+		return errors.New("to lengthen the journal, each reading must be settled separately")
 	case target && (c.Pending > 0 || c.Leaves > 0 || c.Failovers > 0 || c.Agreements):
 		return errors.New("pending readings, leaves, failovers and agreements are not for a running cluster")
 	case target && c.Genesis == nil:

@@ -35,7 +35,7 @@ func TestConfig(t *testing.T) {
 		{"too many leaves", func(c *Config) { c.Leaves = MaxLeaves + 1 }, 0, "leaves"},
 		{"hold without leaves", func(c *Config) { c.Hold = true }, 0, "holding settlements requires"},
 		{"settling too often", func(c *Config) { c.SettleEvery = time.Millisecond }, 0, "settling every 1ms"},
-		{"leaves of batches", func(c *Config) { c.SettleEvery, c.Leaves = time.Second, 1 }, 0, "settled by itself"},
+		{"leaves of batches", func(c *Config) { c.SettleEvery, c.Leaves = time.Second, 1 }, 0, "settled separately"},
 		{"links", func(c *Config) { c.Link.RoundTrip = time.Second }, 64, ""},
 		{"links with life", func(c *Config) { c.Link.RoundTrip, c.Life = time.Second, true }, 0, "links between the nodes"},
 		{"no directory", func(c *Config) { c.Dir = "" }, 0, "no directory"},

@@ -177,7 +177,7 @@ func parseBatch(body []byte, n, each int) (answer, error) {
 		}
 		var line api.BatchLine
 		if err := json.Unmarshal(text, &line); err != nil {
-			return v, fmt.Errorf("a line of the answer is not a JSON document: %w", err)
+			return v, fmt.Errorf("a line of the response is not a JSON document: %w", err)
 		}
 		v.add(line, min(each, n-i*each))
 	}

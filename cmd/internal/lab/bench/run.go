@@ -43,7 +43,7 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	}
 	own, err := newCluster(c)
 	if err != nil {
-		return s, fmt.Errorf("founding a cluster in %s: %w", c.Dir, err)
+		return s, fmt.Errorf("bootstrapping a cluster in %s: %w", c.Dir, err)
 	}
 	if c.hasLinks() {
 		disconnect, err := own.connect(ctx, c.Link)

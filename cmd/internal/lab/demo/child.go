@@ -15,7 +15,7 @@ import (
 func VerifyInChild(policy, dir string) (int, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return 0, fmt.Errorf("finding this program: %w", err)
+		return 0, fmt.Errorf("finding the tallyvault executable: %w", err)
 	}
 	cmd := exec.Command(self, "receipt", "verify", "--json", "--policy", policy, dir)
 	cmd.Env = testdisk.PassOn([]string{})

@@ -40,7 +40,7 @@ type fund struct {
 func Fund(ctx context.Context, dir string, screen *Screen, stay bool) error {
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("finding this program: %w", err)
+		return fmt.Errorf("finding the tallyvault executable: %w", err)
 	}
 	sh := sandbox.Shell{Program: program, Dir: dir, Echo: func(line string) { screen.write("$ tallyvault " + line + "\n") }}
 	f := &fund{ctx: ctx, sh: sh, nodes: sandbox.Servers{Shell: sh}, screen: screen, month: sandbox.LastMonth()}

@@ -27,6 +27,9 @@ type Example struct {
 	JSON    bool
 	Inline  bool     // within a sentence
 	Console *Console // nil outside a console block
+
+	// Unapproved marks a command with --post whose approval the page leaves to a link. See [Approval].
+	Unapproved bool
 }
 
 func (e Example) String() string { return fmt.Sprintf("%s:%d: %s", e.Page, e.Line, e.Text) }
@@ -40,7 +43,7 @@ func (e Example) Command() string {
 // Programs lists the programs that examples call.
 var Programs = []string{
 	"tallyvault", "curl", "go", "make", "python3", "node", "export", "cd", "bash", "apt-get", "git", "systemctl", "journalctl", "install",
-	"cp", "mkdir", "jq", "docker", "podman", "openssl", "scp", "ssh", "sudo", "chmod", "df", "echo", "timedatectl", "ip", "TALLYVAULT_PROOFS", "ls", "cat", "source",
+	"cp", "mkdir", "jq", "docker", "podman", "openssl", "scp", "ssh", "sudo", "chmod", "df", "echo", "timedatectl", "ip", "TALLYVAULT_PROOFS", "TALLYVAULT_TEST_FULL", "ls", "cat", "source",
 }
 
 var (
@@ -99,6 +102,7 @@ func Read(root, page string) ([]Example, error) {
 			all = append(all, e)
 		}
 	}
+	markUnapproved(all)
 	return all, nil
 }
 

@@ -2,6 +2,7 @@ package pages
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -23,4 +24,26 @@ func (p *Posted) Fill(command string) string {
 		return command
 	}
 	return strings.Replace(command, "command approve ID", "command approve "+p.id, 1)
+}
+
+// Approval returns the step of runbooks/approve.md that follows an example, or "" if the page shows that step itself
+// or the output reports no waiting command.
+func Approval(e Example, output string) string {
+	m := nextApproval.FindStringSubmatch(output)
+	if !e.Unapproved || m == nil {
+		return ""
+	}
+	return m[0] + " --key ben.key"
+}
+
+// markUnapproved marks each posting command unless the next command of its section handles the posted one.
+func markUnapproved(all []Example) {
+	for i, e := range all {
+		if e.Inline || !slices.Contains(strings.Fields(e.Command()), "--post") {
+			continue
+		}
+		later := all[i+1:]
+		next := slices.IndexFunc(later, func(l Example) bool { return !l.Inline && l.Heading == e.Heading })
+		all[i].Unapproved = next < 0 || !strings.HasPrefix(later[next].Text, "tallyvault command ")
+	}
 }

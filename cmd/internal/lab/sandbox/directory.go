@@ -84,7 +84,7 @@ func readRecord(dir string) (r record, err error) {
 		return r, err
 	}
 	if json.Unmarshal(text, &r) != nil || !IsLoopback(r.Host) || r.Port == 0 || r.Month == "" {
-		return r, fmt.Errorf("%s is damaged, or belongs to another program.\nChoose another directory with --dir", path)
+		return r, fmt.Errorf("%s is corrupt, or belongs to another program.\nChoose another directory with --dir", path)
 	}
 	return r, nil
 }

@@ -19,11 +19,11 @@ func TestRefusedDirectoryStaysAsItIs(t *testing.T) {
 	}{
 		{"ann.key", "a real key", Config{}, "is no sandbox"},
 		{recordFile, `{"template":"node"}`, Config{}, "belongs to another program"},
-		{recordFile, `{"host":`, Config{}, "is damaged"},
-		{recordFile, strings.Replace(completeRecord, "127.0.0.1", "0.0.0.0", 1), Config{}, "is damaged"},
+		{recordFile, `{"host":`, Config{}, "is corrupt"},
+		{recordFile, strings.Replace(completeRecord, "127.0.0.1", "0.0.0.0", 1), Config{}, "is corrupt"},
 		{recordFile, strings.Replace(completeRecord, `"version":1`, `"version":2`, 1), Config{}, "newer"},
-		{recordFile, completeRecord, Config{Fund: true}, "Leave out --fund"},
-		{recordFile, completeRecord, Config{Host: "127.0.0.2"}, "Leave out --host"},
+		{recordFile, completeRecord, Config{Fund: true}, "Omit --fund"},
+		{recordFile, completeRecord, Config{Host: "127.0.0.2"}, "Omit --host"},
 	} {
 		sh := Shell{Dir: t.TempDir()}
 		mustWrite(t, sh, c.file, c.text)

@@ -34,7 +34,7 @@ func Revive(ctx context.Context, dir string) error {
 	}
 	sh := Shell{Dir: dir}
 	if !sh.has(recordFile) || !isRunning(dir) {
-		return fmt.Errorf("no sandbox is running in %s\nLeave out --revive to start it, or name another one with --dir", phrase.Quote(dir))
+		return fmt.Errorf("no sandbox is running in %s\nOmit --revive to start it, or name another one with --dir", phrase.Quote(dir))
 	}
 	if err := sh.write(reviveFile, ""); err != nil {
 		return err

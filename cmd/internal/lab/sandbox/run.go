@@ -85,9 +85,9 @@ func open(c Config) (*sandbox, error) {
 	case !r.Complete:
 		r = record{ports: ports{cmp.Or(c.Host, DefaultHost), DefaultPort}, Fund: c.Fund, Month: LastMonth()}
 	case c.Fund && !r.Fund:
-		return nil, errors.New("this directory has a sandbox without a fund.\nLeave out --fund, or choose another directory with --dir")
+		return nil, errors.New("this directory has a sandbox without a fund.\nOmit --fund, or choose another directory with --dir")
 	case c.Host != "" && c.Host != r.Host:
-		return nil, fmt.Errorf("the certificates of this sandbox name %s.\nLeave out --host, or choose another directory with --dir", r.Host)
+		return nil, fmt.Errorf("the certificates of this sandbox name %s.\nOmit --host, or choose another directory with --dir", r.Host)
 	}
 	r.Port = cmp.Or(c.Port, r.Port)
 	if err := r.checkFree(); err != nil {
@@ -131,7 +131,7 @@ func (s *sandbox) found(ctx context.Context) error {
 	if folder != "" {
 		s.print("The first start was interrupted. Its files are now in the folder %s.", folder)
 	}
-	s.print("Founding a committee of three nodes ...")
+	s.print("Bootstrapping a committee of three nodes ...")
 	if err := s.createFiles(ctx); err != nil {
 		return err
 	}

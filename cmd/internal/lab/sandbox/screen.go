@@ -26,7 +26,7 @@ func screen(dir string, at ports, people string, next steps) string {
 	for _, command := range next.commands {
 		lines = append(lines, commandLines(command))
 	}
-	lines = append(lines, "", "More to try: docs/quickstart.md and docs/sandbox.md", "Ctrl-C stops the sandbox. The next start continues where it stopped.")
+	lines = append(lines, "", "More to try: docs/quickstart.md", "Ctrl-C stops the sandbox. The next start continues where it stopped.")
 	return strings.Join(lines, "\n")
 }
 

@@ -20,11 +20,11 @@ func (c *Committee) ActivateRules(ctx context.Context, api *client.Client) error
 		if s.Rules.Next == nil && raised <= s.Rules.Active {
 			raised = s.Rules.Active + 1
 			if err := c.SubmitAsAdmins(ctx, api, &fsm.RaiseRules{Rules: raised, Release: s.Rules.NextRelease}); err != nil {
-				return fmt.Errorf("activating rules %d: %w", raised, err)
+				return fmt.Errorf("activating protocol version %d: %w", raised, err)
 			}
 		}
 		if err := wait.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return fmt.Errorf("waiting for rules %d: %w", s.Rules.Active+1, err)
+			return fmt.Errorf("waiting for protocol version %d: %w", s.Rules.Active+1, err)
 		}
 	}
 }

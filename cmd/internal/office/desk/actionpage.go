@@ -63,7 +63,7 @@ func (v view) headline() string {
 	case done && v.form.ID == "decline":
 		return "You have declined."
 	case (done || v.form.OnlyReads) && len(v.downloads) > 0 && v.downloads[0].Content == nil:
-		return "This download has ended."
+		return "This download has expired."
 	case done && len(v.downloads) > 0:
 		return "Your download is ready."
 	case refused && (v.form.OnlyReads || v.agreed && !v.Signed) && len(v.downloads) > 0:

@@ -163,7 +163,7 @@ func TestEachFormWorksOnce(t *testing.T) {
 	}
 	clicks.Wait()
 	r.page(path)
-	if again := r.send(r.request(act, begin)); again.Code != http.StatusConflict || !strings.Contains(again.Body.String(), "sent before") || r.signed.Load() != 1 || refused.Load() != 7 {
+	if again := r.send(r.request(act, begin)); again.Code != http.StatusConflict || !strings.Contains(again.Body.String(), "already sent") || r.signed.Load() != 1 || refused.Load() != 7 {
 		t.Errorf("%d signatures, %d refused clicks, and then status %d", r.signed.Load(), refused.Load(), again.Code)
 	}
 	for range maxActions {

@@ -119,7 +119,7 @@ func TestDownloadsAreForOneBrowserUntilItsNextTask(t *testing.T) {
 		}
 	}
 	r.send(r.request(act, r.form("proof")))
-	r.has(r.page(path), "This download has ended.", "proof.html is no longer kept")
+	r.has(r.page(path), "This download has expired.", "proof.html is no longer kept")
 	if w := r.send(r.request(path+"/files/0", nil)); w.Code != http.StatusGone {
 		t.Errorf("an earlier download has status %d", w.Code)
 	}

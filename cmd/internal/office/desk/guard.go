@@ -49,7 +49,7 @@ func (g *Guard) FormToken(r *http.Request) string {
 // Check refuses a request of another browser, and a form of another page. It reads the form into memory.
 // limit is a whole number of MiB, in bytes, of which one MiB is for the fields beside the files.
 func (g *Guard) Check(w http.ResponseWriter, r *http.Request, limit int64) *api.Problem {
-	foreign := &api.Problem{Status: http.StatusForbidden, Cause: "This form is not from these pages.", Recovery: "Nothing was signed. Open the page again, and use its own button."}
+	foreign := &api.Problem{Status: http.StatusForbidden, Cause: "This form is not from this web UI.", Recovery: "Nothing was signed. Open the page again, and use its own button."}
 	switch {
 	case !g.admits(r):
 		return &api.Problem{Status: http.StatusForbidden, Cause: "This browser can only read.", Recovery: "Nothing was signed. To act, use the browser that tallyvault open has started, or start it again."}

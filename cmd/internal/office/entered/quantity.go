@@ -35,7 +35,7 @@ func sizeOf(typed, market string) (int, error) {
 	case ok:
 		return n, nil
 	case market == "":
-		return 0, errors.New("the unit of the market is unknown without a node: give --api and a key that may read, or a bare number of the market's unit")
+		return 0, errors.New("the unit of the market is unknown without a node: pass --api and a key that may read, or a bare number of the market's unit")
 	case strings.HasPrefix(strings.ToLower(typed), "mw") && typed[0] == 'm':
 		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", quoted.Name(market), quoted.Name(typed))
 	}
@@ -122,8 +122,8 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	}
 	minor := o.steps(number, int(money.Decimals)-n)
 	if strings.Contains(minor, ".") {
-		return 0, fmt.Errorf("%s has more than %s behind the point as a price for one %s%s", phrase.Escape(text),
-			phrase.Count(uint64(money.Decimals), "digit"), quoted.Name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
+		return 0, fmt.Errorf("%s has more than %s as a price for one %s%s", phrase.Escape(text),
+			phrase.Count(uint64(money.Decimals), "decimal place"), quoted.Name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
 	}
 	price, err := strconv.ParseUint(minor, 10, 64)
 	if err != nil {

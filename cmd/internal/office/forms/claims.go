@@ -28,7 +28,7 @@ func companyForms() []Form {
 		Fields: []Field{month, sheetFormat, payer},
 	}, {
 		ID: "submit", Title: "Submit or correct a claim", Group: groupMonth, Roles: companies,
-		About: "Only meter ids and units leave this computer. Until the verifier has signed, you can give a corrected file.",
+		About: "Only meter ids and units leave this computer. Until the verifier has signed, you can upload a corrected file.",
 		Words: "claim submit", Fields: append([]Field{month, results, payer}, companyFileOptions()...),
 	}}
 }
@@ -62,20 +62,20 @@ func sampleForms() []Form {
 	return []Form{{
 		ID: "request-sample", Title: "Request a sample", Group: groupMonth, Roles: verifiers,
 		About: "This step is optional. One file goes to the payer and back, so that nobody can steer the choice of the meters to visit.",
-		Then:  "Send this file to the payer. With her answer, you draw the sample.",
+		Then:  "Send this file to the payer. With their response, you draw the sample.",
 		Words: "claim sample", Out: "sample-request-{month}",
 		Fields: []Field{
 			month,
 			{Name: "count", Label: "Meters to visit", Hint: "For each claim and market."},
 			{
 				Name: "visits", Label: "Lists of customers", Kind: Files, Optional: true,
-				Hint: "One sheet from each company, with a row for each claimed meter. Choose all at once. This computer keeps a copy.",
+				Hint: "One sheet from each company, with a row for each claimed meter. Select them all together. This computer keeps a copy.",
 			},
 			{Name: "market", Label: "Only this market", Seldom: true, Suggests: "market"},
 		},
 	}, {
 		ID: "answer-sample", Title: "Answer a request for a sample", Group: groupMonth, Roles: payers,
-		About: "You add random numbers to the verifier's file, so that she cannot steer the choice.",
+		About: "You add random numbers to the verifier's file, so that the verifier cannot steer the choice.",
 		Then:  "Send this file back to the verifier.",
 		Words: "claim sample", Fields: []Field{
 			{Name: "sample-answer", Label: "The verifier's request", Kind: Samples, Use: Argument},
@@ -99,7 +99,7 @@ func decidingForms() []Form {
 	}, {
 		ID: "contest-sheet", Title: "Contest struck rows", Group: groupMonth, Roles: companies,
 		About: "In the rows of your claim, write x or a number of units in the column Contest. " +
-			"If you contest a visit, mark the rows with the reason sample too: they are not restored by themselves.",
+			"If you contest a visit, mark the rows with the reason sample too: they are not restored automatically.",
 		Then:  "The admins decide it.",
 		Words: "claim contest", Fields: []Field{filledSheet, note},
 	}, {
@@ -127,7 +127,7 @@ func reportForms() []Form {
 	}, {
 		ID: "report", Title: "Get a report with proofs", Group: groupReports, Roles: provers,
 		About: "For a donor: the totals of some months, with the proof of each claim.",
-		Then:  "Give the donor this file, and the genesis. She unpacks it, and opens index.html.",
+		Then:  "Give the donor this file, and the genesis. They unpack it, and open index.html.",
 		Words: "claim proof", Out: "report-{from}-to-{until}", OnlyReads: true,
 		Fields: slices.Concat(period, []Field{drawnSamples}, only),
 	}, {
@@ -137,7 +137,7 @@ func reportForms() []Form {
 		Fields: slices.Concat(period, []Field{sheetFormat}, only),
 	}, {
 		ID: "chain", Title: "Download the committee's chain", Group: groupReports, Roles: provers,
-		About: "Once a node was replaced, a donor needs it to check a proof with the program.",
+		About: "Once a node was replaced, a donor needs it to check a proof with the CLI.",
 		Words: "policy get --chain", Out: "chain.json", OnlyReads: true,
 	}}, bookForms()...)
 }

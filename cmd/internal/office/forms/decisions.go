@@ -9,7 +9,7 @@ func disputeForms() []Form {
 	owed := Field{Name: "owed", Label: "Units that are owed", Hint: "For the whole settlement, with their unit, such as 40 kWh"}
 	return []Form{{
 		ID: "dispute", Title: "Dispute held money", Roles: slices.Concat(admins, payers),
-		About: "Money that is still held is taken back by a dispute. It does not allege a false reading.",
+		About: "Money that is still held is clawed back by a dispute. It does not allege a false reading.",
 		Then:  "The admins decide it next.",
 		Words: "dispute open --reason=not_owed", Fields: []Field{settlement, owed, note},
 	}, {
@@ -34,7 +34,7 @@ func decisionForms() []Form {
 		{ID: "open-vote", Title: "Open the vote on a payment", Words: "treasury open", Fields: []Field{payment}},
 		{ID: "confirm", Title: "Confirm a payment", Words: "treasury execute", Fields: []Field{payment}},
 		{ID: "veto", Title: "Stop a payment", Roles: admins, Words: "treasury veto", Fields: []Field{payment, reason}},
-		{ID: "rollback", Title: "Take a payment back", Roles: admins, Words: "treasury rollback --post", Fields: []Field{payment, reason}},
+		{ID: "rollback", Title: "Roll back a payment", Roles: admins, Words: "treasury rollback --post", Fields: []Field{payment, reason}},
 
 		{ID: "approve", Title: "Approve a command", Roles: admins, Words: "command approve", Fields: []Field{command}},
 		{ID: "decline", Title: "Decline a command", Roles: admins, Words: "command decline", Fields: []Field{command, reason}},

@@ -31,7 +31,7 @@ var (
 	amount        = Field{Name: "amount", Label: "Amount", Hint: "Such as 1500.00, without commas"}
 	account       = Field{Name: "account", Label: "Account", Hint: "payer/NAME, provider/NAME or treasury", Suggests: "account"}
 	bankReference = Field{Name: "reference", Label: "The bank's reference", Hint: "Each reference counts once."}
-	drawnSamples  = Field{Name: "sample", Label: "The drawn samples (--sample)", Hint: "The verifier's last file of each month, if she drew a sample.", Kind: Samples, Optional: true}
+	drawnSamples  = Field{Name: "sample", Label: "The drawn samples (--sample)", Hint: "The verifier's last file of each month, if they drew a sample.", Kind: Samples, Optional: true}
 	reviewMapping = Field{Name: "review-mapping", Label: "Check the columns again (--review-mapping)", Kind: Switch, Seldom: true}
 	sheetFormat   = Field{Name: "ending", Label: "Format", Kind: Choice, Use: Aside, Options: []Option{{"xlsx", "Excel (xlsx)"}, {"csv", "CSV"}}}
 )

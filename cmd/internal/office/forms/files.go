@@ -88,7 +88,7 @@ func (f *Filled) addSamples(folder, name string, content []byte) error {
 	}
 	archive, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
 	if err != nil {
-		return fmt.Errorf("the archive is damaged, so ask its sender for it again: %w", err)
+		return fmt.Errorf("the archive is corrupt, so ask its sender for it again: %w", err)
 	}
 	entries := slices.DeleteFunc(archive.File, func(e *zip.File) bool { return !isSampleName(baseName(e.Name)) })
 	switch {

@@ -91,7 +91,7 @@ func TestMistakesNameTheirField(t *testing.T) {
 		{"agreements", "", []string{"sheet", "a.csv", "a", "meters", "a.csv", "b"}, "another file of this name"},
 		{"draw-sample", "", []string{"sample-drawn", "a.csv", "Meter,Name"}, "it has no sample"},
 		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.csv", "Meter,Name")}, "it has no sample"},
-		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.json", "{}")[:50]}, "damaged"},
+		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.json", "{}")[:50]}, "corrupt"},
 		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf(many...)}, "more than 1000 samples"},
 		{"draw-sample", "", []string{"sample-drawn", "a.zip", zipOf("a.json", strings.Repeat(" ", MaxUpload+1))}, "is larger than"},
 	} {

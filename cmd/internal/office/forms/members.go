@@ -15,7 +15,7 @@ func agreementForms() []Form {
 		},
 		Words: "agreement set --post", Fields: []Field{
 			{Name: "sheet", Label: "Sheet of agreements", Kind: File, Use: Argument},
-			{Name: "named", Label: "Files that the sheet names", Hint: "Public key files and contracts. Choose all at once.", Kind: Files, Use: Aside, Optional: true},
+			{Name: "named", Label: "Files that the sheet names", Hint: "Public key files and contracts. Select them all together.", Kind: Files, Use: Aside, Optional: true},
 			{Name: "meters", Label: "Sheet of meters", Hint: "The task Register meters has an example.", Kind: File, Optional: true},
 			{Name: "tz", Seldom: true},
 		},
@@ -38,7 +38,7 @@ func agreementForms() []Form {
 			{Name: "until", Label: "Last day", Hint: "Such as 2027-10-31, now or none", Optional: true},
 		},
 	}, {
-		ID: "rules", Title: "Activate the newest rules", Roles: admins, Then: approval,
+		ID: "rules", Title: "Activate the latest protocol version", Roles: admins, Then: approval,
 		About: "A new cluster needs this once, before its first agreement. It cannot be undone, and a node with an older release stops until it is upgraded.",
 		Words: "rules raise --newest --post",
 	}}
@@ -66,7 +66,7 @@ func peopleForms() []Form {
 		Words: "oracle weight --post", Fields: []Field{
 			{Name: "oracle", Label: "Verifier"},
 			{Name: "market", Label: "Market", Suggests: "market"},
-			{Name: "weight", Label: "Weight", Hint: "Usually 1. With 0, she has no vote."},
+			{Name: "weight", Label: "Weight", Hint: "Usually 1. With 0, the verifier has no vote."},
 		},
 	}, {
 		ID: "account", Title: "Register a bank account", Group: groupSetUp, Roles: admins, Then: approval,
@@ -102,11 +102,11 @@ func keyForms() []Form {
 		Words: "key revoke --post", Fields: []Field{object("Key")},
 	}, {
 		ID: "rotate", Title: "Rotate your key", Group: groupKey, Roles: everybody,
-		About: "You get a new key with the same rights. No admin is needed.",
-		Then:  "These pages now use the new key. Make a backup of its file.",
+		About: "You get a new key with the same scopes. No admin is needed.",
+		Then:  "The web UI now uses the new key. Make a backup of its file.",
 		Words: "key rotate", Fields: []Field{{
-			Name: "overlap", Label: "The old key ends", Kind: Choice,
-			Options: []Option{{"7d", "in seven days"}, {"0s", "at once, because somebody else may have it"}},
+			Name: "overlap", Label: "The old key expires", Kind: Choice,
+			Options: []Option{{"7d", "in seven days"}, {"0s", "immediately, because somebody else may have it"}},
 		}, {
 			Name: "passphrase", Label: "New passphrase", Hint: "Leave it empty to keep the present one.", Kind: Secret, Use: Aside, Optional: true,
 		}},

@@ -31,7 +31,7 @@ func payingForms() []Form {
 		Fields: slices.Concat(claims, payingAccount(), []Field{notAtBank()}),
 	}, {
 		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Then: approval,
-		About: "This finds the transfers that were paid, failed or came back. You can give a statement twice.",
+		About: "This finds the transfers that were paid, failed or came back. You can upload a statement twice.",
 		Words: "treasury record-payout --post", Fields: statementFields(),
 	}, {
 		ID: "payouts", Title: "Pay withdrawals, or repeat failed transfers", Group: groupPaying, Roles: admins, Then: approval,
@@ -89,7 +89,7 @@ func moneyForms() []Form {
 		Words: "deposit --post", Fields: statementFields(),
 	}, {
 		ID: "withdraw", Title: "Ask for a payout", Roles: parties,
-		About: "The amount is reserved at once, and the admins make the transfer.",
+		About: "The amount is reserved immediately, and the admins make the transfer.",
 		Words: "treasury withdraw", Fields: []Field{
 			amount, {Name: "payee", Label: "Holder and bank account", Hint: "Leave it empty if the admins have registered your account.", Optional: true},
 		},
@@ -101,7 +101,7 @@ func bankRowForms() []Form {
 	result := Field{Name: "result", Label: "Result", Kind: Choice, Options: []Option{{"paid", "Paid"}, {"failed", "Failed"}, {"unknown", "Unknown"}}}
 	return []Form{{
 		ID: "reverse", Title: "Reverse a deposit", Group: groupMoney, Roles: admins, Then: approval,
-		About:  "For a deposit that was wrong, or that the bank has taken back.",
+		About:  "For a deposit that was wrong, or that the bank has reversed.",
 		Words:  "deposit --post -- reverse",
 		Fields: []Field{{Name: "object", Label: "Reference of the deposit", Use: Argument}, optional(account), optional(amount), note},
 	}, {
@@ -123,7 +123,7 @@ func bankRowForms() []Form {
 			result,
 		},
 	}, {
-		ID: "recall", Title: "Take the transfer back", Roles: admins, Then: approval,
+		ID: "recall", Title: "Cancel the transfer", Roles: admins, Then: approval,
 		About: "Its money returns to the account, and can be paid again.",
 		Words: "treasury recall --post", Fields: []Field{object("Withdrawal")},
 	}}

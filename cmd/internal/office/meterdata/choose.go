@@ -64,7 +64,7 @@ func (p part) check(wanted Format) error {
 	case p.format == "":
 		return fmt.Errorf("%s is %s%s", file, p.content.name, nextStep(p.content.name))
 	case wanted != Auto && wanted != p.format:
-		return fmt.Errorf("%s is %s, not %s: leave out --format", file, p.format, wanted)
+		return fmt.Errorf("%s is %s, not %s: omit --format", file, p.format, wanted)
 	}
 	return nil
 }

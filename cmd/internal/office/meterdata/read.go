@@ -27,7 +27,7 @@ const (
 )
 
 // FormatNames lists the formats for help texts and errors.
-const FormatNames = "csv, xlsx, nem12, greenbutton or dsmr"
+var FormatNames = []string{"csv", "xlsx", "nem12", "greenbutton", "dsmr"}
 
 // ParseFormat parses the name of a format.
 func ParseFormat(text string) (Format, error) {
@@ -37,7 +37,7 @@ func ParseFormat(text string) (Format, error) {
 	case "xlsx":
 		return CSV, nil
 	}
-	return "", fmt.Errorf("format %q is not known: want %s", text, FormatNames)
+	return "", fmt.Errorf("format %q is not known: want one of %s", text, strings.Join(FormatNames, ", "))
 }
 
 // readContent reads all files with readings in a file, and returns their format.

@@ -93,10 +93,10 @@ func TestReadFileRefuses(t *testing.T) {
 		"an empty archive":     {writeArchive(t, "dir/", ""), "the archive contains no file"},
 		"a broken archive":     {writeFile(t, string(data[:len(data)-30])), "reading the archive"},
 		"a broken part":        {writeFile(t, string(data[:40])+"\xff\xff"+string(data[42:])), "a in the archive: "},
-		"another format":       {writeFile(t, "<feed/>"), "the file is greenbutton, not nem12: leave out --format"},
+		"another format":       {writeFile(t, "<feed/>"), "the file is greenbutton, not nem12: omit --format"},
 		"only another format":  {writeArchive(t, "a.csv", "2024-01-01,1\n", "b", "<html>"), "the archive contains no readings in the format nem12, only a.csv (in the format csv), b (a web page)"},
 		"a packed page":        {writeArchive(t, "a.html", "<!DOCTYPE html>\n<html lang='en'>"), "a.html in the archive is a web page: download the readings as CSV, xlsx or Green Button XML"},
-		"a spreadsheet":        {writeArchive(t, "[Content_Types].xml", "<a/>", "xl/workbook.xml", "<b/>"), "the workbook is damaged"},
+		"a spreadsheet":        {writeArchive(t, "[Content_Types].xml", "<a/>", "xl/workbook.xml", "<b/>"), "the workbook is corrupt"},
 		"a RAR archive":        {writeFile(t, "Rar!\x1a\x07"), "the file is a RAR archive: unpack it first"},
 		"an empty file":        {writeFile(t, " \n"), "the file is empty"},
 		"a password":           {writeFile(t, protected), "a in the archive is protected by a password: unpack it first"},
@@ -114,7 +114,7 @@ func TestReadFileRefuses(t *testing.T) {
 	if f, err := ParseFormat("GreenButton"); f != GreenButton || err != nil {
 		t.Error(f, err)
 	}
-	if _, err := ParseFormat("pdf"); err == nil || !strings.Contains(err.Error(), FormatNames) {
+	if _, err := ParseFormat("pdf"); err == nil || !strings.Contains(err.Error(), strings.Join(FormatNames, ", ")) {
 		t.Error(err)
 	}
 }

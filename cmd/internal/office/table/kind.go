@@ -13,7 +13,7 @@ import (
 const (
 	Empty   = "an empty file"
 	Zip     = "a zip archive"
-	Damaged = "a damaged archive"
+	Damaged = "a corrupt archive"
 	Excel   = "an Excel workbook"
 )
 
@@ -109,7 +109,7 @@ func (e KindError) Error() string {
 	case e.Kind == Empty:
 		return "it is empty"
 	case e.Kind == Damaged:
-		return "the workbook or archive is damaged or cut short: download it again"
+		return "the workbook or archive is corrupt or truncated: download it again"
 	case IsSpreadsheet(e.Kind):
 		return "it is " + e.Kind + ": save the sheet as xlsx or CSV"
 	}

@@ -79,7 +79,7 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 		return List{}, err
 	}
 	if len(t.Rows) == 0 {
-		return List{}, fmt.Errorf("no line has the titles of the columns: want %s", required(columns))
+		return List{}, fmt.Errorf("no line has the column headers: want %s", required(columns))
 	}
 	first, most := 0, 0
 	for i, r := range t.Rows[:min(len(t.Rows), sampleRows)] {
@@ -92,7 +92,7 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
 	}
 	if at := slices.IndexFunc(t.Rows[:first], l.looksLikeRow); at >= 0 {
-		return l, fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", t.Rows[at].Line, l.Header.Line)
+		return l, fmt.Errorf("line %d looks like a row of the list, but stands above its header in line %d: move or delete it", t.Rows[at].Line, l.Header.Line)
 	}
 	if err := l.addRows(t.Rows[first+1:]); err != nil {
 		return l, err
@@ -144,7 +144,7 @@ func (l *List) addRows(rows []Row) error {
 		case len(filled) < len(titles)-1 && cell.IsTotal(filled[0]):
 			l.Totals = append(l.Totals, known)
 		case l.separator == ',' && !beyond.isEmpty():
-			return fmt.Errorf("line %d has more cells than the titles: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
+			return fmt.Errorf("line %d has more cells than the header: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
 		case !known.isEmpty():
 			l.Rows = append(l.Rows, known)
 			l.Whole = append(l.Whole, r)
@@ -229,7 +229,7 @@ func (l *List) findColumns(columns []Column) error {
 		at := slices.IndexFunc(titles, c.has)
 		switch {
 		case at < 0 && !c.Optional:
-			return fmt.Errorf("no column has the title %q: want %s", c.Title, required(columns))
+			return fmt.Errorf("no column has the header %q: want %s", c.Title, required(columns))
 		case at >= 0 && slices.ContainsFunc(titles[at+1:], c.has):
 			return fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
 		}

@@ -36,13 +36,13 @@ func TestReadList(t *testing.T) {
 		"meter,size\na,1.234\nb,\"41,5\"\n":    `line 2: "1.234" may have decimals or thousands`,
 		"meter,size\na,1.234\nb,\"1.041,5\"\n": "[{2 [a 1234 ]} {3 [b 1041.5 ]}]",
 		"ï»¿meter,size\na,1\n":                 "[{2 [a 1 ]}]",
-		"meter,size\na,6,5\n":                  "line 2 has more cells than the titles",
+		"meter,size\na,6,5\n":                  "line 2 has more cells than the header",
 		"meter,size\na,4E+00\n":                "[{2 [a 4 ]}]",
 		"meter,size,a,b\na,4\nTotal,4\n":       "[{2 [a 4 ]}]",
 		"a,1\nmeter,size\nb,2\n":               "line 1 looks like a row of the list",
 		"meter,size,Size\na,1,2\n":             `line 1: two columns can be "size"`,
-		"meter,place\na,1\n":                   `line 1: no column has the title "size": want meter, size`,
-		"a,1\nb,2\n":                           "no line has the titles of the columns",
+		"meter,place\na,1\n":                   `line 1: no column has the header "size": want meter, size`,
+		"a,1\nb,2\n":                           "no line has the column headers",
 		`[{"meter": "a"}]`:                     "it is a JSON file",
 	} {
 		if got := listOf(text); !strings.HasPrefix(got, want) {

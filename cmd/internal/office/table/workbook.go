@@ -167,7 +167,7 @@ func (w *Workbook) decode(name string, into any) error {
 }
 
 func damaged(err error) error {
-	return fmt.Errorf("the workbook is damaged, download or save it again: %w", err)
+	return fmt.Errorf("the workbook is corrupt, download or save it again: %w", err)
 }
 
 var errLargeWorkbook = fmt.Errorf("the workbook unpacks to more than %d MiB, or needs too much memory: save the sheet as CSV, or split it", maxWorkbook>>20)

@@ -109,10 +109,10 @@ func TestWorkbooks(t *testing.T) {
 			workbookOf(t, "", row(1, `<c s="1"><v>46343</v></c>`+one)+row(2, "")+row(3, "")+row(4, "")+`</sheetData><mergeCells><mergeCell ref="B1:B3"/><mergeCell ref="C1:C3"/></mergeCells><sheetData>`),
 			`{3 ["x" "2026-11-17" ""]} {4 ["x" "" ""]}`,
 		},
-		"XML that breaks":            {workbookOf(t, "", row(1, one)+row(2, `<c t="inlineStr"><is><t>a & b</t></is></c>`)+row(3, one)), "the workbook is damaged"},
+		"XML that breaks":            {workbookOf(t, "", row(1, one)+row(2, `<c t="inlineStr"><is><t>a & b</t></is></c>`)+row(3, one)), "the workbook is corrupt"},
 		"rows that are not in order": {workbookOf(t, "", row(2, one)+row(1, one)), "row 1 follows row 2"},
-		"a row beyond the last":      {workbookOf(t, "", row(1, one)+row(2_000_000, one)), "the workbook is damaged"},
-		"a download that broke off":  {workbookOf(t, "", row(1, one))[:400], "cut short"},
+		"a row beyond the last":      {workbookOf(t, "", row(1, one)+row(2_000_000, one)), "the workbook is corrupt"},
+		"a download that broke off":  {workbookOf(t, "", row(1, one))[:400], "truncated"},
 	} {
 		if got := read(c.file); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

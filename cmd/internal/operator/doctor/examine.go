@@ -138,7 +138,7 @@ func (e *examination) heard(ctx context.Context) {
 }
 
 // forwardAdvice is the next step for a port that the node has opened, and that nobody reaches.
-const forwardAdvice = "behind NAT or a firewall, forward the port to this machine (docs/links.md#nat)"
+const forwardAdvice = "behind NAT or a firewall, forward the port to this machine (docs/planning.md#nat)"
 
 // silentAdvice is the next step for a running node that has not answered. After a timeout, its process may hang.
 func silentAdvice(err error, otherwise string) string {

@@ -57,6 +57,9 @@ type Socket struct{ Check, Address string }
 // notChecked is the name of a finding about a part that the doctor has left out.
 const notChecked = "not checked"
 
+// Passed reports whether the check was made and found no problem.
+func (f Finding) Passed() bool { return f.State == OK && f.Check != notChecked }
+
 // openTries bounds the openings of a directory that changes meanwhile.
 const openTries = 4
 
@@ -158,7 +161,7 @@ func (l *startLog) Handle(_ context.Context, record slog.Record) error {
 	switch {
 	case record.Level >= slog.LevelError:
 		f.Check, f.State = string(StepDirectory), Fail
-		f.Do = "delete nothing; see runbooks/disk.md for a journal that cannot be read, and otherwise runbooks/alarms.md"
+		f.Do = "delete nothing; see runbooks/node-down.md#disk-problems for a journal that cannot be read, and otherwise runbooks/alarms.md"
 	case record.Level >= slog.LevelWarn:
 		f.State, f.Do = Warn, "the node handles this by itself; if a file is damaged, check the disk and the kernel log"
 	}

@@ -223,7 +223,7 @@ func (e *examination) distance(name string, roundTrip time.Duration) {
 		return
 	}
 	advised := needed.Truncate(time.Second) + time.Second
-	do := fmt.Sprintf("run all nodes with --raft-timeout %s or more; if they do, give the doctor the same flag. See docs/links.md", advised)
+	do := fmt.Sprintf("run all nodes with --raft-timeout %s or more; if they do, give the doctor the same flag. See docs/planning.md#network", advised)
 	e.bad(Warn, check, do, "%s, which is too long for --raft-timeout %s: a short stall can cause an election, and elections take long", seen, e.config.RaftTimeout)
 }
 

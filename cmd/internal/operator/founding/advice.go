@@ -24,9 +24,9 @@ func LastSteps(s *genesis.Signed) string {
 	epochs := max(1, s.TreasuryRules().Brackets[0].TimelockEpochs)
 	epoch := max(words.Length(&s.Genesis, 1, "epoch"), time.Millisecond)
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
-	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins end the founding. One posts each command, the others approve it:
+	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins complete the bootstrap. One posts each command, the others approve it:
   tallyvault rules raise --newest --genesis FILE --key FILE --post
-    activates the newest rules: agreements, registered accounts, budgets and corrections.
+    activates the latest protocol version: agreements, registered accounts, budgets and corrections.
   tallyvault admin rules --delay %s --genesis FILE --key FILE --post
     is optional: changes of rules, accounts and budgets, debits and corrections then wait so long, and any admin can veto them.
 `, phrase.Quote(words.Duration(delay)))

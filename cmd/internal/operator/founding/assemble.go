@@ -42,7 +42,7 @@ func DefaultThreshold(principals []genesis.Principal) uint32 {
 // keeps no copy. The genesis has passed [CheckRules].
 func Assemble(p Plan, now time.Time, random io.Reader) (*genesis.Signed, error) {
 	if len(p.Nodes) == 0 {
-		return nil, fmt.Errorf("a genesis needs nodes: give the node.json of each one")
+		return nil, fmt.Errorf("a genesis needs nodes: pass the node.json of each one")
 	}
 	g := p.Preset
 	g.Name, g.CreatedAt = p.Name, now.UnixMilli()
@@ -60,7 +60,7 @@ func Assemble(p Plan, now time.Time, random io.Reader) (*genesis.Signed, error) 
 		return nil, err
 	}
 	if size := len(s.Envelope.Payload); size > envelope.MaxPayload {
-		return nil, fmt.Errorf("it would have %d bytes, and at most %d are allowed: name fewer principals, and register the others after the founding", size, envelope.MaxPayload)
+		return nil, fmt.Errorf("it would have %d bytes, and at most %d are allowed: name fewer principals, and register the others after the bootstrap", size, envelope.MaxPayload)
 	}
 	return s, CheckRules(s)
 }

@@ -239,5 +239,5 @@ func damaged(err error) error {
 	if j, ok := errors.AsType[*journal.DamagedError](err); ok {
 		cause = j.File + ": " + j.Problem
 	}
-	return fmt.Errorf("the archive is damaged or incomplete: %s. Copy it again from somebody who has it, and keep the directories of the old nodes until then", cause)
+	return fmt.Errorf("the archive is corrupt or incomplete: %s. Copy it again from somebody who has it, and keep the directories of the old nodes until then", cause)
 }

@@ -37,7 +37,7 @@ func TestSystemStored(t *testing.T) {
 // A gateway and an oracle that begin too early give a meter another first register. The check names the money.
 func TestSystemStoredWithEarlyGateway(t *testing.T) {
 	s := withProgram(t)
-	s.want(0, "migrate genesis migration --old-node o1 --without ben --without dora"+s.initNodes("a", "b", "c"), "other old nodes may have gone on")
+	s.want(0, "migrate genesis migration --old-node o1 --without ben --without dora"+s.initNodes("a", "b", "c"), "other old nodes may have continued")
 	start(s)
 	s.want(1, apply("ann", "cleo", "sunny", "windy", "town"), "To sign(?s).*submit_reading: register 20.000 of meter roof-2")
 	var open []struct{ Number, Meter string }
@@ -74,12 +74,13 @@ func carry(s shell) {
 	create := "migrate genesis migration --old-node o1" + s.initNodes("a", "b", "c")
 	s.want(1, create, "needs a new proof of admin ben, key \\w+ and admin dora")
 	s.killed(0, "migrate prove migration --key ben-2.key")
-	s.run("migrate prove migration --key dora.key")
+	s.want(0, "migrate prove migration --key dora.key --json", `"file": ".*for-genesis.json"`, `"for_genesis": true`)
 	s.killed(0, create, "Not in the genesis.*\n  oracle otto")
 	late := shell{s.T, s.program, s.TempDir()} // a proof for the genesis that comes too late
 	late.must(os.CopyFS(late.path("migration"), os.DirFS(s.path("migration"))))
 	late.must(os.Remove(late.path("migration/genesis.json")))
 	late.want(0, "migrate prove migration --key "+s.path("sunny.key"), "for-genesis.json", "who runs tallyvault migrate genesis")
+	s.want(0, create+" --json", `"file": "migration.genesis.json"`, `"short_hash": "\w`, `"not_in_genesis": \[[^\]]*"oracle otto`)
 	s.want(1, "migrate apply migration --key ann.key", "not signed by node")
 	start(s)
 	signed := s.read("migration/genesis.json")

@@ -73,7 +73,7 @@ func ReadOldGenesis(path string) (*e62c18a4.Signed, error) {
 	}
 	g, err := e62c18a4.ParseGenesis(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged or another file: %w. Each old node has a copy in its directory", path, smallfile.NameKind(err, data))
+		return nil, fmt.Errorf("%s is corrupt or the wrong file: %w. Each old node has a copy in its directory", path, smallfile.NameKind(err, data))
 	}
 	return g, nil
 }
@@ -105,7 +105,7 @@ func (d *Dir) save() error {
 	path := filepath.Join(d.Path, GenesisName)
 	if g, err := readGenesis(path); err == nil && IDIn(g) != d.ID() {
 		return fmt.Errorf("%s is for the migration %s, but the old cluster has changed, and its state is now %s. "+
-			"If no new node has started, delete that file and run this again. Otherwise both clusters have been in use: see runbooks/migrate.md", path, IDIn(g), d.ID())
+			"If no new node has started, delete that file and run this again. Otherwise both clusters have been in use: see docs/releases/migrate.md", path, IDIn(g), d.ID())
 	}
 	if err := private.MkdirAll(filepath.Join(d.Path, ProofsName)); err != nil {
 		return err
@@ -144,7 +144,7 @@ func readFile[T any](path string, content *T) error {
 		err = strict.Decode(f.Content, content)
 	}
 	if err != nil {
-		return fmt.Errorf("%s is damaged or another file: %w", path, err)
+		return fmt.Errorf("%s is corrupt or the wrong file: %w", path, err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (d *Dir) proofs() (proofs, error) {
 func (d *Dir) Prove(private crypto.Signer, cluster [16]byte) (string, error) {
 	k, ok := d.keyOf(private)
 	if !ok {
-		return "", errors.New("the old cluster has no such key, or it has ended there")
+		return "", errors.New("the old cluster has no such key, or it has expired or was revoked there")
 	}
 	f, err := publickey.New(private, cluster, k.Principal, k.Role)
 	if err != nil {
@@ -213,12 +213,12 @@ func (d *Dir) chosenFounders(without []string) ([]genesis.Principal, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return nil, fmt.Errorf("the genesis needs a new proof of %s. Each runs: tallyvault migrate prove %s --key FILE. To go on without one, give --without NAME",
+		return nil, fmt.Errorf("the genesis needs a new proof of %s. Each runs: tallyvault migrate prove %s --key FILE. To continue without one, pass --without NAME",
 			phrase.List(missing, "and"), phrase.Quote(d.Path))
 	}
 	founders = slices.DeleteFunc(founders, func(p genesis.Principal) bool { return slices.Contains(without, p.Principal) })
 	if admins := slices.DeleteFunc(slices.Clone(founders), func(p genesis.Principal) bool { return p.Role != genesis.RoleAdmin }); len(admins) < int(d.Old.AdminThreshold) {
-		return nil, fmt.Errorf("%d admins must sign, and the genesis would have only %d with all scopes: leave out fewer, and collect their proofs", d.Old.AdminThreshold, len(admins))
+		return nil, fmt.Errorf("%d admins must sign, and the genesis would have only %d with all scopes: omit fewer, and collect their proofs", d.Old.AdminThreshold, len(admins))
 	}
 	return founders, nil
 }

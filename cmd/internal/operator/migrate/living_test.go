@@ -46,7 +46,7 @@ func TestSystemLiving(t *testing.T) {
 
 	s.killed(0, read, "Its cosigned receipts lead to the same", "planned for epoch 100000", "rounding remainder")
 	s.want(1, "migrate read o1/migration --old-genesis old.json --key ann.key", "directory of a node")
-	s.want(1, "migrate genesis migration --old-node o3 --node o1/node.json", "still runs: node-o\\d answers") // o3 is stopped
+	s.want(1, "migrate genesis migration --old-node o3 --node o1/node.json", "still runs: node-o\\d responds") // o3 is stopped
 	d, err := Open(s.path("migration"))
 	s.must(err)
 	wantError(t, d.CheckStopped(s.path("o1")), "still runs")

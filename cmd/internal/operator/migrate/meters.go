@@ -85,7 +85,7 @@ func (s *survey) wrongBaseline(m Meter, first uint64) string {
 	for range m.Decimals {
 		gross = gross.Div64(10)
 	}
-	return fmt.Sprintf("meter %s began with the register %s, and the old cluster paid up to %s. So %s %s for %s minor units %s: settle that by hand (runbooks/migrate.md)",
+	return fmt.Sprintf("meter %s began with the register %s, and the old cluster paid up to %s. So %s %s for %s minor units %s: settle that by hand (docs/releases/migrate.md)",
 		m.Meter, phrase.Decimal(first, m.Decimals), phrase.Decimal(m.Register, m.Decimals), phrase.Decimal(units, m.Decimals), market.Unit, gross, fate)
 }
 

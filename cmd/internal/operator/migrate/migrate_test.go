@@ -73,9 +73,9 @@ func TestReceiptsProveTheAnswers(t *testing.T) {
 func TestChangedFilesAreRefused(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{stateName, `"98750"`, `"98751"`, "do not belong together"},
-		{stateName, `"balances"`, `"balance"`, "is damaged"},
+		{stateName, `"balances"`, `"balance"`, "is corrupt"},
 		{ReferencesName, "Bank 1", "Bank 7", "do not belong together"},
-		{ReferencesName, `"state": "`, `"state": "0`, "is damaged"},
+		{ReferencesName, `"state": "`, `"state": "0`, "is corrupt"},
 		{stateName, `"version": 1`, `"version": 2`, "in format version 2"},
 	} {
 		s := unpack(t)
@@ -166,7 +166,7 @@ func TestDamagedArchiveIsNamed(t *testing.T) {
 	s := unpack(t)
 	s.write("cut.json", s.read("o1/genesis.json")[:99])
 	_, err := ReadOldGenesis(s.path("cut.json"))
-	wantError(t, err, "is damaged or another file")
+	wantError(t, err, "is corrupt or the wrong file")
 }
 
 func TestPlace(t *testing.T) {

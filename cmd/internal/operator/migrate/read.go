@@ -90,7 +90,7 @@ func committeeOf(old *e62c18a4.Signed) *genesis.Signed {
 
 func request(ctx context.Context, node reader) (a answers, err error) {
 	if a.status, err = get(ctx, node, api.GetStatus, nil); err != nil {
-		return a, fmt.Errorf("the old cluster must run, with the program of %s: %w", e62c18a4.Number, err)
+		return a, fmt.Errorf("the old cluster must run, with release %s: %w", e62c18a4.Number, err)
 	}
 	if a.keys, err = list(ctx, node, api.GetKeys, nil); err != nil {
 		return a, err
@@ -134,7 +134,7 @@ func (d *Dir) fill(a answers, archive *Archive) (err error) {
 		return errBusy
 	}
 	if err := h.compare(a); err != nil {
-		return fmt.Errorf("the answers of the old cluster differ from its cosigned receipts: %w. Run this again, with --api and another node", err)
+		return fmt.Errorf("the responses of the old cluster differ from its cosigned receipts: %w. Run this again, with --api and another node", err)
 	}
 	s := &d.State
 	s.Leaves, s.Weights, s.Notes = h.leaves, h.weights, h.planned

@@ -79,7 +79,7 @@ func (r *Run) Check(ctx context.Context) (_ Report, err error) {
 		return Report{}, err
 	}
 	if !first.who.Everything {
-		return Report{}, fmt.Errorf("%s %s may not read all balances: give the key of an admin or an auditor. tallyvault migrate apply shows your own part", first.who.Role, first.who.Principal)
+		return Report{}, fmt.Errorf("%s %s may not read all balances: pass the key of an admin or an auditor. tallyvault migrate apply shows your own part", first.who.Role, first.who.Principal)
 	}
 	s := r.newSurvey(first)
 	err = s.all(ctx)

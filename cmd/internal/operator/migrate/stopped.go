@@ -42,7 +42,7 @@ func (d *Dir) CheckSilent(ctx context.Context) error {
 	limited, cancel := transfer.WithSilence(ctx, probeTime)
 	defer cancel()
 	if name, err := node.GetFrom(limited, "/v1/nodes", nil, new(api.Nodes)); err == nil {
-		return fmt.Errorf("the old cluster still runs: %s answers. Stop all old nodes for good; if they have decided anything since, run tallyvault migrate read again first", name)
+		return fmt.Errorf("the old cluster still runs: %s responds. Stop all old nodes permanently; if they have decided anything since, run tallyvault migrate read again first", name)
 	}
 	return ctx.Err()
 }
@@ -62,7 +62,7 @@ func (d *Dir) CheckStopped(node string) error {
 	}
 	lock := flock.New(filepath.Join(node, journalName, "lock"), flock.SetFlag(os.O_RDONLY))
 	if free, err := lock.TryRLock(); err != nil || !free {
-		return errors.Join(err, fmt.Errorf("the old node in %s still runs: stop all old nodes for good", node))
+		return errors.Join(err, fmt.Errorf("the old node in %s still runs: stop all old nodes permanently", node))
 	}
 	defer lock.Close() //nolint:errcheck // It was only read.
 	j, err := journal.OpenReadOnly(filepath.Join(node, journalName))

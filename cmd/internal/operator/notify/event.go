@@ -15,7 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// An Event is the body of a message of a [Feed]. docs/events.md describes it for its receivers.
+// An Event is the body of a message of a [Feed]. docs/api.md#webhooks describes it for its receivers.
 type Event struct {
 	ID        string    `json:"id"`
 	Type      string    `json:"type"`

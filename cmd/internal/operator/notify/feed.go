@@ -227,7 +227,7 @@ func (r *feedRun) enterEra(ctx context.Context) error {
 		return nil
 	}
 	if len(known) < len(r.at.Recoveries) {
-		return errors.New("the node is of an older era than the position: give the genesis or the addresses of the new nodes")
+		return errors.New("the node is of an older era than the position: pass the genesis or the addresses of the new nodes")
 	}
 	// Even if the position is below the loss, an event can have arrived just before a crash.
 	era := known[len(known)-1].Era

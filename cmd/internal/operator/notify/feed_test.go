@@ -276,7 +276,7 @@ func TestNodeInventsNoEvent(t *testing.T) {
 func TestWrongPositions(t *testing.T) {
 	n := newNode(t)
 	for text, want := range map[string]string{
-		"": "damaged", `{"genesis": "x"}`: "damaged", `{"cluster": "00", "next": 5}`: "another cluster", `{"version": 2}`: "newer release",
+		"": "corrupt", `{"genesis": "x"}`: "corrupt", `{"cluster": "00", "next": 5}`: "another cluster", `{"version": 2}`: "newer release",
 	} {
 		must(t, os.WriteFile(n.path, []byte(text), 0o600))
 		got, err := n.run(t, 1)
@@ -288,7 +288,7 @@ func TestWrongPositions(t *testing.T) {
 
 // --only must accept each word that a receipt can have, and the manual must name it.
 func TestTypesAreComplete(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/events.md")
+	manual, err := os.ReadFile("../../../../docs/api.md")
 	must(t, err)
 	for group, field := range map[string]struct {
 		receipt any
@@ -300,7 +300,7 @@ func TestTypesAreComplete(t *testing.T) {
 		member, _ := reflect.TypeOf(field.receipt).FieldByName(field.name)
 		for word := range strings.SplitSeq(member.Tag.Get("enum"), ",") {
 			if !slices.Contains(Types, group+"."+word) || !bytes.Contains(manual, []byte("."+word+"`")) {
-				t.Errorf("Types or docs/events.md lacks %s.%s", group, word)
+				t.Errorf("Types or docs/api.md lacks %s.%s", group, word)
 			}
 		}
 	}

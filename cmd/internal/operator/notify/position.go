@@ -40,7 +40,7 @@ func readPosition(path, cluster string) (p position, err error) {
 	}
 	switch err := json.Unmarshal(text, &p); {
 	case err != nil || p.Next == 0 || p.Cluster == "":
-		return p, fmt.Errorf("%s is damaged or has no position: name a new file, and give --after with a leaf below that of the last event that was received", path)
+		return p, fmt.Errorf("%s is corrupt or has no position: name a new file, and pass --after with a leaf below that of the last event that was received", path)
 	case p.Cluster != cluster:
 		return p, fmt.Errorf("%s has the position in another cluster: name another file", path)
 	}

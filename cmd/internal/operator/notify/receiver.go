@@ -141,7 +141,7 @@ type statusError struct {
 }
 
 func (e *statusError) Error() string {
-	return fmt.Sprintf("the webhook at %s answered %d %s", e.host, e.status, http.StatusText(e.status))
+	return fmt.Sprintf("the webhook at %s responded with %d %s", e.host, e.status, http.StatusText(e.status))
 }
 
 // IsGone reports whether a webhook answered 410, with which it asks for no further message.

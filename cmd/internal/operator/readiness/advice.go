@@ -64,7 +64,7 @@ func advice(s *Snapshot) (list []string) {
 	}
 	if noDelay {
 		list = append(list, "The admins have no delay, so a change of the treasury's rules or of an account takes effect before anybody can veto it. "+
-			"Next: tallyvault admin rules --delay 2d --post (runbooks/treasury-rules.md)")
+			"Next: tallyvault admin rules --delay 2d --post (runbooks/approve.md#set-a-delay)")
 	}
 	if slices.Sort(without); len(without) > 0 {
 		without = slices.Compact(without)
@@ -72,7 +72,7 @@ func advice(s *Snapshot) (list []string) {
 		if n > shownProviders {
 			without = append(without[:shownProviders], "others")
 		}
-		list = append(list, fmt.Sprintf("%s %s no registered account, so a stolen key can withdraw to any address: %s. Next: tallyvault account set NAME ADDRESS --post (runbooks/agreements.md)",
+		list = append(list, fmt.Sprintf("%s %s no registered account, so a stolen key can withdraw to any address: %s. Next: tallyvault account set NAME ADDRESS --post (runbooks/markets.md#bank-accounts)",
 			phrase.Count(n, "provider"), phrase.Verb(n, "has", "have"), phrase.List(without, "and")))
 	}
 	return list

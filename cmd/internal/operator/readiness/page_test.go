@@ -12,28 +12,35 @@ import (
 
 var update = flag.Bool("update", false, "write generated pages anew")
 
-const pageHead = "# Can we go live?\n" + `One command answers it, with the key of an admin or an auditor.
+const pageHead = "# Can we go live?\n" + `One command checks this, with the key of an admin or an auditor:
 
     tallyvault readiness --key auditor.key --genesis genesis.json
 
-The exit status is 0 only if all rows below are green. A row is grey if it cannot be judged, and then the cluster is not ready either. Work through
-the red rows first. The command beside each question shows the details.
+It exits with status 0 only if all rows below are green. A row is grey if it
+cannot be evaluated, and then the cluster is not ready either. Fix the red rows
+first. The command beside each question shows the details.
 
-Two kinds of evidence are not in the cluster. The release gate writes a report about exactly one build, and your Prometheus knows whether the
-dashboards work. Name both:
+Two kinds of evidence come from outside the cluster. The release gate writes a
+report about exactly one build, and your Prometheus shows whether the dashboards
+work. Pass both:
 
     tallyvault readiness --gate-report gate-report.json --prometheus http://prometheus.example.org:9090
 
-One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
+One row replays a whole journal, which takes as long as ` + "`tallyvault audit`" + `.
+` + "`--skip-replay`" + ` skips it.
 
-Advice follows the rows. It changes no colour and no exit status, and names three gaps: an [old protocol version](upgrade.md), no
-[delay](treasury-rules.md#set-a-delay) of the admins, and providers without a [registered account](agreements.md).
+Advice follows the rows, and changes neither a colour nor the exit status. It
+reports three gaps: an [old protocol version](upgrade.md), no admin
+[delay](approve.md#set-a-delay), and providers without a
+[registered account](markets.md#bank-accounts).
 
-The rows ` + "`" + `providers` + "`" + `, ` + "`" + `markets` + "`" + `, ` + "`" + `economics` + "`" + ` and ` + "`" + `governor` + "`" + ` do not apply while no market has a meter. They count as green then, so ask again
+The rows ` + "`providers`" + `, ` + "`markets`" + `, ` + "`economics`" + ` and ` + "`governor`" + ` do not apply while
+no market has a meter. They count as green until then, so run the check again
 before the first meter earns money.
 
-A single node can be Byzantine. So figures that all nodes share need the responses of a majority, and the worst one counts. The members of the committee
-are those that its signatures prove.
+A single node can be Byzantine. A figure that all nodes share therefore needs
+responses from a majority, and the worst response counts. A node counts as a
+member only if the committee's signatures prove it.
 `
 
 // titleOf returns the heading to which a link leads.
@@ -67,7 +74,7 @@ func TestChecklist(t *testing.T) {
 		fmt.Fprintf(&b, "\n## %s\n%s (`%s`)\n- Measured: %s\n- Green: %s\n- Red: %s See [%s](%s).\n", r.ID, r.Question, command, r.Measured, r.Threshold,
 			r.WhenRed, titleOf(t, r.Runbook), r.Runbook)
 	}
-	b.WriteString("\nThis page is made from the table that the command uses: `go test ./cmd/internal/operator/readiness -run Checklist -update`\n")
+	b.WriteString("\nThis page is generated from the table that the command uses: `go test ./cmd/internal/operator/readiness -run Checklist -update`\n")
 	const page = "../../../../runbooks/MAINNET_READINESS_CHECKLIST.md"
 	if *update {
 		if err := os.WriteFile(page, []byte(b.String()), 0o644); err != nil {

@@ -96,10 +96,14 @@ const width = 110
 func (r Result) Text(screen terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n%s, %s; %s.\n", r.Summary, r.Cluster, r.At, r.Nodes)
-	calm := [][]string{{"", "row", "figure", "threshold"}}
+	calm := words.Table{Header: []string{"", "row", "figure", "threshold"}, Prose: "figure", Optional: []string{"threshold"}}
 	for _, row := range r.Rows {
 		if row.State == Green {
-			calm = append(calm, []string{map[bool]string{false: "ok", true: "-"}[row.Unused], row.ID, row.Figure, row.Threshold})
+			mark := "ok"
+			if row.Unused {
+				mark = "-"
+			}
+			calm.Rows = append(calm.Rows, []string{mark, row.ID, row.Figure, row.Threshold})
 			continue
 		}
 		mark := "?   "
@@ -117,8 +121,8 @@ func (r Result) Text(screen terminal.Width) string {
 		}
 		fmt.Fprintf(&b, "    Next: %s (%s)\n", row.Command, row.Runbook)
 	}
-	if len(calm) > 1 {
-		b.WriteString("\n" + words.Columns(calm))
+	if len(calm.Rows) > 0 {
+		b.WriteString("\n" + calm.Fit(screen))
 	}
 	for _, line := range r.Advice {
 		b.WriteString("\n" + screen.Paragraph("Advice: "+line, width, "    "))

@@ -46,24 +46,24 @@ var rows = []Row{
 	},
 	{
 		"exports", "Does everybody see the same treasury?", "the bytes of the treasury's export after one log entry, from each node; the command line and the pages pass on the same bytes", "all exports identical",
-		"tallyvault status --digests", "audit.md#nodes-show-different-figures",
+		"tallyvault status --digests", "alarms.md#nodes-report-different-figures",
 		"The reason names the node that differs. It lies, or its memory is faulty: audit its journal, and replace it.", exportsEqual,
 	},
 	{
 		"settlement_audit", "Do the books balance?", "audits of the whole ledger, which every node makes by itself", "no audit failed on any node",
-		"tallyvault status", "audit.md#a-nodes-settlements-do-not-match",
+		"tallyvault status", "alarms.md#the-ledger-does-not-match-the-journal",
 		"Audit the journal of the node that the reason names. If only this node differs, replace it.", ledgersBalance,
 	},
 	{
 		"providers", "Do the providers deliver?", "of the readings that were due from each provider in the last day, the accepted ones; the median time from their signing to their acceptance; " +
 			"meters whose newest reading came more than an interval late; and the conditions `meter_silent` and `claim_overdue`",
 		fmt.Sprintf("more than %s accepted, in less than %s, from every provider; at most half its meters late, none silent, no claim missing", phrase.Percent(minAvailability), phrase.Duration(maxLatency.Milliseconds())),
-		"tallyvault provider service", "providers.md#how-much-did-the-providers-deliver-yesterday",
+		"tallyvault provider service", "register.md#how-much-did-the-providers-deliver-yesterday",
 		"The provider repairs its gateway or its network, or the admins suspend it. The row is green once a whole day was good and all meters send.", providersDeliver,
 	},
 	{
 		"violations", "Does a key try what it may not?", "commands and reads that registered keys signed without the right to, refused in the last 24 hours, on all nodes since their start; the row names everybody, but reads and single keys do not make it red", "commands of at most one person whose key is still valid",
-		"tallyvault key list", "keys.md#a-key-tries-what-it-may-not",
+		"tallyvault key list", "keys.md#a-key-exceeds-its-permissions",
 		"Talk to the owners of the keys. If it was not them, a key is stolen: revoke it. Attempts count until their key ends, for 24 hours at most.", noViolations,
 	},
 	{
@@ -73,7 +73,7 @@ var rows = []Row{
 	},
 	{
 		"replay", "Does the past add up again?", "a node's whole journal up to the newest checkpoint that any node shows, executed again from the genesis and compared with that checkpoint", "no difference, and receipts explain all balances",
-		auditURL, "audit.md#check-the-figures-yourself",
+		auditURL, "alarms.md#audit-the-journal",
 		"The reason names the first leaf that differs. Audit the journals of the other nodes too. If only this one differs, replace the node.", replayClean,
 	},
 	{
@@ -114,7 +114,7 @@ var rows = []Row{
 	},
 	{
 		"gate", "Is exactly this program tested?", "the gate report (`--gate-report FILE`), compared with the hashes of the programs that the nodes run", "every step passed, for the program of every node",
-		gate, "upgrade.md#2-install-it-on-one-node-after-the-other",
+		gate, "upgrade.md#2-upgrade-one-node-at-a-time",
 		"Run the gate on the commit that the nodes run. If they run another build than the tested one, install that one.", gatePassed,
 	},
 }

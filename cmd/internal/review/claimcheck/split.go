@@ -44,7 +44,7 @@ func rangesOf(list []api.Reading) (ranges []fsm.AttestedRange, covered int, err 
 	for i, r := range list {
 		id, err := envelope.ParseIdentity(r.Identity)
 		if err != nil {
-			return nil, 0, fmt.Errorf("the node's answer for reading %d: %w", r.Number, err)
+			return nil, 0, fmt.Errorf("the node's response for reading %d: %w", r.Number, err)
 		}
 		if i == 0 || r.Number != list[i-1].Number+1 {
 			if len(ranges) == oracle.MaxRanges {

@@ -49,7 +49,7 @@ func TestAttestationCoversRunsOfLiveReadings(t *testing.T) {
 
 func TestSplitVotesRefusesAWrongIdentity(t *testing.T) {
 	_, err := SplitVotes(fsm.Attest{}, []api.Reading{{Number: 3, Identity: "00"}}, 1)
-	if err == nil || !strings.Contains(err.Error(), "the node's answer for reading 3") {
+	if err == nil || !strings.Contains(err.Error(), "the node's response for reading 3") {
 		t.Error(err)
 	}
 }

@@ -130,13 +130,13 @@ func TestPeriods(t *testing.T) {
 
 // TestPageExplainsAccounts requires every group of accounts in the chart of accounts.
 func TestPageExplainsAccounts(t *testing.T) {
-	page, err := os.ReadFile("../../../../../docs/accounts.md")
+	page, err := os.ReadFile("../../../../../runbooks/accounting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, g := range groups {
 		if !strings.Contains(string(page), "| `"+g.name+"` |") {
-			t.Errorf("docs/accounts.md does not explain %s", g.name)
+			t.Errorf("runbooks/accounting.md does not explain %s", g.name)
 		}
 	}
 	for account := range booksOf(t, "").closing {

@@ -142,7 +142,7 @@ func readXML(text string, money phrase.Money) (pages []page, err error) {
 				err = decoder.DecodeElement(&r, &start)
 				pages = append(pages, r.page())
 			case "CstmrCdtTrfInitn":
-				return nil, errors.New("it is a file of transfers for the bank (pain.001), not its answer: " + wanted)
+				return nil, errors.New("it is a file of transfers for the bank (pain.001), not the bank's response: " + wanted)
 			}
 		}
 		_, broken := errors.AsType[*xml.SyntaxError](err)
@@ -152,7 +152,7 @@ func readXML(text string, money phrase.Money) (pages []page, err error) {
 		case errors.Is(err, io.EOF):
 			return nil, errors.New("it is XML, but no statement: " + wanted)
 		case broken:
-			return nil, fmt.Errorf("it is damaged or cut off, download it again: %w", err)
+			return nil, fmt.Errorf("it is corrupt or truncated, download it again: %w", err)
 		case err != nil:
 			return nil, err
 		}

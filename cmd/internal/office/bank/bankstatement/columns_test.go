@@ -176,8 +176,8 @@ func TestAScaleInATitleIsUnderstoodOrRefused(t *testing.T) {
 		"cents":              {text: "Date,Amount (cents)\n2026-12-13,80000\n2026-12-14,-3050\n", want: inAndOut},
 		"minor units":        {text: "Date,amount_minor\n2026-12-13,1250\n", money: dinars, want: "12-13 1250"},
 		"both units":         {text: "Date,Amount (euros and cents)\n2026-12-13,800\n", want: "12-13 80000"},
-		"fractions of cents": {text: "Date,Amount (cents)\n2026-12-13,800.50\n", want: "refused: the title"},
-		"thousands":          {text: "Date,Debit ('000),Credit ('000)\n2026-12-13,,8\n", want: "refused: the title"},
+		"fractions of cents": {text: "Date,Amount (cents)\n2026-12-13,800.50\n", want: "refused: the header"},
+		"thousands":          {text: "Date,Debit ('000),Credit ('000)\n2026-12-13,,8\n", want: "refused: the header"},
 	})
 }
 

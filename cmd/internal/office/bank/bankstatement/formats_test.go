@@ -108,7 +108,7 @@ func TestDamage(t *testing.T) {
 		strings.Replace(xml, ">.50<", ">0.505<", 1):                   "more than the 2 decimals",
 		strings.Replace(xml, ">.50<", ">0,50<", 1):                    "its amount cannot be read",
 		strings.Replace(xml, "DBIT", "DEBIT", 1):                      `"DEBIT" does not say`,
-		xml[:len(xml)/2]:                                              "cut off",
+		xml[:len(xml)/2]:                                              "truncated",
 		`<!DOCTYPE a [<!ENTITY b "b">]><Stmt>&b;</Stmt>`:              "declares a document type",
 		"<Stmt><Ntry>" + strings.Repeat("<a>", 70):                    "nested more than 64",
 		"<Stmt><Ntry><NtryDtls>" + strings.Repeat("<TxDtls/>", 1e5+1): "more than 100000",

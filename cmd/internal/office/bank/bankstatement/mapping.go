@@ -40,7 +40,7 @@ func (t *sheet) mapped() (o Options, isShipped bool, err error) {
 		return t.Options, isShipped, nil
 	}
 	if o, err = savedOptions(t.withoutOverruled(lines)); err != nil {
-		return o, false, fmt.Errorf("its mapping is damaged: %w", err)
+		return o, false, fmt.Errorf("its mapping is corrupt: %w", err)
 	}
 	o.Money, o.Account, o.shape = t.Money, t.Account, cmp.Or(t.shape, o.shape)
 	o.seen = slices.Concat(o.seen, t.seen)

@@ -32,7 +32,7 @@ func (t *sheet) findMoney() error {
 		return flags.err
 	}
 	if amount != none && m.in != none {
-		return errors.New("--amount-column and --in-column exclude each other, also in a saved format: give one of them")
+		return errors.New("--amount-column and --in-column exclude each other, also in a saved format: pass only one")
 	}
 	if t.hasTitle(m.out, titleFee) && m.in == none {
 		m.charged = append(m.charged, m.out)
@@ -218,7 +218,7 @@ func (t *sheet) checkScale(r *reading) error {
 	for _, column := range r.numbersIn() {
 		isMinor := t.hasTitle(column, titleMinor) && !t.hasTitle(column, titleBothUnits)
 		if t.hasTitle(column, titleScaled) || isMinor && !t.hasMinorUnits(column) {
-			return fmt.Errorf("the title %q says that its numbers are not in whole %s: download the statement with exact amounts, or correct the title",
+			return fmt.Errorf("the header %q says that its numbers are not in whole %s: download the statement with exact amounts, or correct the header",
 				t.titles.Cell(column), t.Money.Symbol)
 		}
 	}

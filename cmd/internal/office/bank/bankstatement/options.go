@@ -69,10 +69,10 @@ const (
 // Setting is a flag that says how a table is read.
 type Setting struct {
 	Name, Usage string
+	Choices     []string // nil for a flag that takes any value
 
-	choices []string
-	one     *string
-	many    *[]string
+	one  *string
+	many *[]string
 }
 
 // Repeatable reports whether the flag can have several values.
@@ -89,9 +89,9 @@ func (s Setting) values() []string {
 func Settings() []Setting { return new(Options).settings() }
 
 func (o *Options) settings() []Setting {
-	const column = "`TITLE` or number of the column "
+	const column = "`HEADER` or number of the column "
 	return []Setting{
-		{Name: "date-column", one: &o.Date, Usage: column + "with the days"},
+		{Name: "date-column", one: &o.Date, Usage: column + "with the dates"},
 		{Name: "amount-column", one: &o.Amount, Usage: column + "with the amounts"},
 		{Name: "in-column", one: &o.In, Usage: column + "for money that came in"},
 		{Name: "out-column", one: &o.Out, Usage: column + "for money that went out, or for fees on top of the amounts"},
@@ -102,33 +102,33 @@ func (o *Options) settings() []Setting {
 		{Name: "out-word", many: &o.OutWords, Usage: "a `WORD` that marks money that went out"},
 		{Name: "reference-column", one: &o.Reference, Usage: column + "with the bank's references"},
 		{Name: "text-column", many: &o.Texts, Usage: column + "with the payer's text"},
-		{Name: "party-column", one: &o.Party, Usage: column + "with the name of the other side"},
+		{Name: "party-column", one: &o.Party, Usage: column + "with the name of the counterparty"},
 		{Name: "currency-column", one: &o.Currency, Usage: column + "with the currency of the amounts"},
 		{Name: "currency-word", many: &o.CurrencyWords, Usage: "a `WORD` with which the bank writes the cluster's currency"},
 		{Name: "status-column", many: &o.Statuses, Usage: column + "that says whether a row is booked"},
-		{Name: "booked-word", many: &o.Booked, Usage: "a further `WORD` that marks a booked row in a column for the status"},
-		{Name: "unbooked-word", many: &o.Unbooked, Usage: "a further `WORD` that marks a row that moved no money"},
-		{Name: "ignore-column", many: &o.Ignore, Usage: "`TITLE` or number of a column that means nothing"},
-		{Name: "ignore-line", many: &o.IgnoreLines, Usage: "`NUMBER` of a line that is no movement"},
+		{Name: "booked-word", many: &o.Booked, Usage: "an additional `WORD` that marks a booked row in a column for the status"},
+		{Name: "unbooked-word", many: &o.Unbooked, Usage: "an additional `WORD` that marks a row that moved no money"},
+		{Name: "ignore-column", many: &o.Ignore, Usage: "`HEADER` or number of a column to ignore"},
+		{Name: "ignore-line", many: &o.IgnoreLines, Usage: "`NUMBER` of a line to ignore"},
 		{
-			Name: "decimal", one: &o.Decimal, choices: []string{decimalPoint, decimalComma},
-			Usage: "the decimal `MARK`, point or comma, for amounts such as 750.250 (default: detected)",
+			Name: "decimal", one: &o.Decimal, Choices: []string{decimalPoint, decimalComma},
+			Usage: "decimal `MARK`, if amounts such as 750.250 are ambiguous",
 		},
 		{
-			Name: "dates", one: &o.Dates, choices: []string{DayFirst, MonthFirst, yearFirst, serialDays},
-			Usage: "day-first or month-first, for dates such as 03/04/26 or 030426; year-first for 260403; serial for 46115 (default: detected)",
+			Name: "dates", one: &o.Dates, Choices: []string{DayFirst, MonthFirst, yearFirst, serialDays},
+			Usage: "`FORMAT` of ambiguous dates such as 03/04/26, 260403 (year-first) or 46115 (serial)",
 		},
 		{
-			Name: "row-order", one: &o.Order, choices: []string{oldestFirst, newestFirst},
-			Usage: "`ORDER` of the rows of one day: oldest-first or newest-first (default: detected)",
+			Name: "row-order", one: &o.Order, Choices: []string{oldestFirst, newestFirst},
+			Usage: "`ORDER` of the rows of one day, if it is not detected",
 		},
 		{
-			Name: "oldest-row", one: &o.Oldest, choices: []string{cameIn, wentOut},
-			Usage: "`DIRECTION` of the oldest movement, in or out, if only the balance shows the signs",
+			Name: "oldest-row", one: &o.Oldest, Choices: []string{cameIn, wentOut},
+			Usage: "`DIRECTION` of the oldest movement, if only the balance shows the signs",
 		},
 		{
-			Name: "end-rows", one: &o.Ends, choices: []string{endsMove, endsBalances, endsOpening, endsTotalled},
-			Usage: "`KIND` of the first and the last row, if their sums leave that open: movements, balances, opening or total",
+			Name: "end-rows", one: &o.Ends, Choices: []string{endsMove, endsBalances, endsOpening, endsTotalled},
+			Usage: "`KIND` of the first and the last row, if their sums are ambiguous",
 		},
 	}
 }
@@ -142,8 +142,8 @@ func (o *Options) Set(flag, value string) error {
 		return fmt.Errorf("--%s is no flag for a bank's table", flag)
 	}
 	s := settings[i]
-	if s.choices != nil && !slices.Contains(s.choices, value) {
-		return fmt.Errorf("--%s %q: want %s", flag, value, strings.Join(s.choices, " or "))
+	if s.Choices != nil && !slices.Contains(s.Choices, value) {
+		return fmt.Errorf("--%s %q: want %s", flag, value, strings.Join(s.Choices, " or "))
 	}
 	if s.many == &o.IgnoreLines {
 		if _, err := strconv.Atoi(value); err != nil {

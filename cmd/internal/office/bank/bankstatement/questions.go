@@ -136,7 +136,7 @@ func (t *sheet) amountsProblem(list []*reading) string {
 	r := list[0]
 	has := func(f fit) bool { return slices.ContainsFunc(list, func(r *reading) bool { return r.fit == f }) }
 	if has(fails) && has(fits) {
-		return "its titles and its balances disagree on the amounts"
+		return "its headers and its balances disagree on the amounts"
 	}
 	sameColumns := !slices.ContainsFunc(list, func(other *reading) bool { return !slices.Equal(other.moneyIn(), r.moneyIn()) })
 	var sides []string
@@ -154,7 +154,7 @@ func (t *sheet) amountsProblem(list []*reading) string {
 	case sameColumns && len(r.moneyIn()) == 1:
 		return fmt.Sprintf("nothing shows whether the column %q has money that came in or went out", t.name(r.moneyIn()[0]))
 	}
-	return "neither a title nor a balance shows which column has the money that came in or went out. There are " + strings.Join(t.names(), ", ")
+	return "neither a header nor a balance shows which column has the money that came in or went out. There are " + strings.Join(t.names(), ", ")
 }
 
 // amountsAnswer returns the flags that leave only the columns and signs of a reading.

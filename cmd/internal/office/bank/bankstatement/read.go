@@ -101,7 +101,7 @@ func readFile(file *table.File, o Options) ([]page, error) {
 func readArchive(file *table.File, o Options) (all []page, err error) {
 	archive, err := zip.NewReader(bytes.NewReader(file.Content), int64(len(file.Content)))
 	if err != nil {
-		return nil, fmt.Errorf("the archive is damaged, download it again: %w", err)
+		return nil, fmt.Errorf("the archive is corrupt, download it again: %w", err)
 	}
 	if len(archive.File) > maxFiles {
 		return nil, fmt.Errorf("the archive has more than %d files: download a shorter period", maxFiles)

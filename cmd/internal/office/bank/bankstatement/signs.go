@@ -219,6 +219,6 @@ func (t *sheet) checkSignWords(r *reading) error {
 	if len(words) == 0 || r.amount == none || r.side != none || r.byBalance {
 		return nil
 	}
-	return fmt.Errorf("no column has the word %q: leave out --in-word and --out-word, check the spelling, or add --sign-column",
+	return fmt.Errorf("no column has the word %q: omit --in-word and --out-word, check the spelling, or add --sign-column",
 		strings.Join(words, ", "))
 }

@@ -149,7 +149,7 @@ func TestOrderOfDates(t *testing.T) {
 
 func TestOtherFormats(t *testing.T) {
 	for text, want := range map[string]string{
-		"": "no row has a date", "Date,Amount\n": "no row has a date", "\x00\x01": "no row has a date", "<a><b></a>": "damaged", "PK\x03\x04": "archive is damaged",
+		"": "no row has a date", "Date,Amount\n": "no row has a date", "\x00\x01": "no row has a date", "<a><b></a>": "corrupt", "PK\x03\x04": "archive is corrupt",
 		"OFXHEADER:100\nDATA:OFXSGML\n<OFX>": "OFX", `<?xml version="1.0"?><?OFX OFXHEADER="200"?><OFX/>`: "OFX", "!Type:Bank\nD03/12/2026\nT5.00\n": "QIF",
 		"2026-12-03" + strings.Repeat(",1", maxColumns):             "line 1 has more than 256 columns",
 		"Date;Amount;Transaction ID\n2026-12-03;5,00;2,02612E+19\n": "line 2: a spreadsheet has rounded the reference",

@@ -123,10 +123,11 @@ func (d Data) signed(amount *big.Int) string {
 
 // A table is a part of a statement, for text and for the page.
 type table struct {
-	Title string
-	Head  []string
-	Rows  [][]string
-	Sums  []int // columns with amounts, aligned to the right
+	Title    string
+	Head     []string
+	Rows     [][]string
+	Sums     []int    // columns with amounts, aligned to the right
+	Optional []string // the columns that a narrow terminal may omit
 }
 
 // tables returns the parts of a statement that have rows.
@@ -164,6 +165,7 @@ func (d Data) held(b api.StatementBalance) string {
 
 func (d Data) movements() table {
 	t := table{Title: "Movements", Head: []string{"date", "amount", "balance", "reason", "receipt", "details"}, Sums: []int{1, 2, 4}}
+	t.Optional = []string{"receipt"}
 	for _, m := range d.Movements {
 		t.Rows = append(t.Rows, []string{
 			time.UnixMilli(m.At).UTC().Format(time.DateOnly), d.signed(decimal.MustSum(m.Amount)), d.Money.Number(m.Balance), m.Reason, fmt.Sprint(uint64(m.Leaf)), m.Text,
@@ -197,6 +199,7 @@ func (d Data) meters() table {
 
 func (d Data) readings() table {
 	t := table{Title: "Closed readings", Head: []string{"reading", "meter", "measured (UTC)", "register", "result", "receipt", "reason"}, Sums: []int{3, 5}}
+	t.Optional = []string{"receipt", "register", "reading"}
 	for _, r := range d.Readings {
 		register, receipt := d.provenRegister(r)
 		t.Rows = append(t.Rows, []string{

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -18,7 +19,7 @@ func TestWithdrawalsThatHaveNotArrived(t *testing.T) {
 		d.Waiting = append(d.Waiting, api.Withdrawal{ID: "9c56", State: state, Amount: "300", Payee: "IBAN 7", Reference: "TV-1", Requested: api.Moment{At: now}})
 	}
 	var text strings.Builder
-	if err := Text(&text, d); err != nil {
+	if err := Text(&text, d, terminal.None); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

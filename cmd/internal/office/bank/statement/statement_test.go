@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -38,7 +39,7 @@ func november() Data {
 
 func TestTextAnswersTheQuestion(t *testing.T) {
 	var out bytes.Buffer
-	if err := Text(&out, november()); err != nil {
+	if err := Text(&out, november(), terminal.None); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -112,7 +113,7 @@ func TestAgreementsCutsAndDebtsAreShown(t *testing.T) {
 	d.Notices = []api.StatementNotice{{Leaf: 44, At: d.Movements[2].At, Event: "cut", Text: "<b>cut</b>", Meter: "roof"}}
 	d.Owed = []api.Withdrawal{{Amount: "27000", Payee: "typed twice", Reference: "return of B4"}}
 	var text, sheet, page bytes.Buffer
-	if err := errors.Join(Text(&text, d), Table(&sheet, d), Page(&page, d, time.Now())); err != nil {
+	if err := errors.Join(Text(&text, d, terminal.None), Table(&sheet, d), Page(&page, d, time.Now())); err != nil {
 		t.Fatal(err)
 	}
 	said := strings.Join(strings.Fields(text.String()), " ")

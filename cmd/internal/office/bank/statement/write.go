@@ -1,6 +1,7 @@
 package statement
 
 import (
+	"cmp"
 	_ "embed" // the page's template
 	"fmt"
 	"html/template"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	tables "github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -16,24 +18,33 @@ import (
 
 // Text writes the statement for a terminal. The answer to the usual question comes last, where it stays
 // visible.
-func Text(out io.Writer, d Data) error {
+func Text(out io.Writer, d Data, width terminal.Width) error {
 	var b strings.Builder
 	b.WriteString(d.Title() + "\n" + d.basis() + "\n")
 	for _, t := range d.tables() {
-		rows := slices.Concat([][]string{t.Head}, t.Rows)
-		for _, row := range rows {
+		for _, row := range t.Rows {
 			for i, cell := range row {
 				row[i] = strings.ReplaceAll(cell, "\n", " ")
 			}
 		}
-		b.WriteString("\n" + t.Title + "\n" + words.Columns(rows, t.Sums...))
+		b.WriteString("\n" + t.Title + "\n" + t.fit(width))
 	}
 	for _, note := range d.notes() {
 		b.WriteString("\n" + note + "\n")
 	}
 	b.WriteString("\n" + d.Answer() + "\n")
-	_, err := io.WriteString(out, phrase.Escape(b.String()))
+	_, err := io.WriteString(out, width.Fold(phrase.Escape(b.String())))
 	return err
+}
+
+// fit aligns a table. On a narrow terminal, its last column wraps unless it has amounts.
+func (t table) fit(width terminal.Width) string {
+	fitted := words.Table{Header: slices.Clone(t.Head), Rows: t.Rows, Right: t.Sums, Optional: t.Optional}
+	if last := len(t.Head) - 1; width != terminal.None && !t.IsSum(last) {
+		fitted.Prose = cmp.Or(t.Head[last], "note")
+		fitted.Header[last] = fitted.Prose
+	}
+	return fitted.Fit(width)
 }
 
 // Table writes one row for each movement, and then one without an amount for each notice. With readings, it writes one row for each of these instead.

@@ -49,7 +49,7 @@ func (c *checksums) check(text string) error {
 	}
 	c.add([]byte("!"))
 	if uint16(want) != c.arc && uint16(want) != c.x25^x25Mask {
-		return fmt.Errorf("the telegram is damaged: its CRC is %04X, but %04X was computed", want, c.arc)
+		return fmt.Errorf("the telegram is corrupt: its CRC is %04X, but %04X was computed", want, c.arc)
 	}
 	return nil
 }

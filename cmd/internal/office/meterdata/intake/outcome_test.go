@@ -152,7 +152,7 @@ func TestRefusalsAreGathered(t *testing.T) {
 	}
 	for want, reason := range map[string]string{
 		"interrupted":         reasonOf(nil, fmt.Errorf("x: %w", context.Canceled)),
-		"no node answered":    reasonOf(nil, fmt.Errorf("%w: x", client.ErrUnavailable)),
+		"no node responded":   reasonOf(nil, fmt.Errorf("%w: x", client.ErrUnavailable)),
 		errNoRoom.Error():     reasonOf(errNoRoom, client.ErrUnknown),
 		"something different": reasonOf(nil, errors.New("something different")),
 	} {

@@ -272,25 +272,39 @@ func (o Options) DecimalBeside(separator string) DecimalMark {
 	return o.Decimal
 }
 
+// choices has the values of each setting with a fixed set, by the name of its flag.
+var choices = map[string][]string{
+	"layout":        {string(Long), string(Wide)},
+	"dates":         {string(DayFirst), string(MonthFirst), string(YearFirst)},
+	"decimal":       {string(DecimalPoint), string(DecimalComma)},
+	"labels":        {string(LabelStart), string(LabelEnd)},
+	"values":        {string(IntervalEnergy), string(RegisterValue)},
+	"negative":      {string(NegativeExport), string(NegativeZero)},
+	"other-months":  {Skip},
+	"unusable-rows": {Skip},
+	"count-from":    {FromFile, FromCluster},
+	"unit":          {string(KWh), string(Wh), string(MWh), string(W), string(KW)},
+}
+
+// Choices returns the values that the setting with this flag name accepts, or nil if it has no fixed set.
+func Choices(flag string) []string { return slices.Clone(choices[flag]) }
+
 // checkAnswers validates the answers to questions about a CSV file.
 func (o Options) checkAnswers() error {
-	for _, answer := range []struct {
-		name, given string
-		known       []string
-	}{
-		{"layout", string(o.Layout), []string{string(Long), string(Wide)}},
-		{"order of dates", string(o.Dates), []string{string(DayFirst), string(MonthFirst), string(YearFirst)}},
-		{"decimal mark", string(o.Decimal), []string{string(DecimalPoint), string(DecimalComma)}},
-		{"place of labels", string(o.Labels), []string{string(LabelStart), string(LabelEnd)}},
-		{"kind of values", string(o.Values), []string{string(IntervalEnergy), string(RegisterValue)}},
-		{"meaning of negative values", string(o.Negative), []string{string(NegativeExport), string(NegativeZero)}},
-		{"treatment of other months", o.Claim.OtherMonths, []string{Skip}},
-		{"treatment of unusable rows", o.Claim.UnusableRows, []string{Skip}},
-		{"start of counters", o.Claim.CountFrom, []string{FromFile, FromCluster}},
-		{"unit", string(o.Unit), []string{string(KWh), string(Wh), string(MWh), string(W), string(KW)}},
+	for _, answer := range []struct{ flag, name, given string }{
+		{"layout", "layout", string(o.Layout)},
+		{"dates", "order of dates", string(o.Dates)},
+		{"decimal", "decimal mark", string(o.Decimal)},
+		{"labels", "place of labels", string(o.Labels)},
+		{"values", "kind of values", string(o.Values)},
+		{"negative", "meaning of negative values", string(o.Negative)},
+		{"other-months", "treatment of other months", o.Claim.OtherMonths},
+		{"unusable-rows", "treatment of unusable rows", o.Claim.UnusableRows},
+		{"count-from", "start of counters", o.Claim.CountFrom},
+		{"unit", "unit", string(o.Unit)},
 	} {
-		if answer.given != "" && !slices.Contains(answer.known, answer.given) {
-			return fmt.Errorf("unknown %s %q: want %s", answer.name, answer.given, strings.Join(answer.known, " or "))
+		if known := choices[answer.flag]; answer.given != "" && !slices.Contains(known, answer.given) {
+			return fmt.Errorf("unknown %s %q: want %s", answer.name, answer.given, strings.Join(known, " or "))
 		}
 	}
 	return nil
@@ -319,7 +333,7 @@ func (o Options) withDefaults() (Options, error) {
 	case !o.Start.IsZero() && o.Interval == 0:
 		return o, errors.New("--start without --interval: a file without usable times needs both")
 	case !o.Start.IsZero() && o.TimeColumn != "":
-		return o, errors.New("--start and --time-column exclude each other: give one of them")
+		return o, errors.New("--start and --time-column exclude each other: pass only one of them")
 	case !o.Start.IsZero() && (o.Start.UnixMilli() < 0 || o.Start.Year() > maxYear):
 		return o, fmt.Errorf("start in the year %d: want 1970 to %d", o.Start.Year(), maxYear)
 	}

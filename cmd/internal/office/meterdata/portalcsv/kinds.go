@@ -241,7 +241,7 @@ func (s *stream) highest() (value int64) {
 func (c *collector) noteFlatRate(groups []*group) {
 	at := slices.IndexFunc(groups, func(g *group) bool { return g.shape == evidence.FlatRate && !g.figures.IsZero() })
 	if at >= 0 && c.b.Options().Values == "" && c.confirmedKind(groups[at]) == "" {
-		c.b.Note("the small, round values of %q count as energy of each interval; for readings of a register, give --values register", groups[at].label.text)
+		c.b.Note("the small, round values of %q count as energy of each interval; for readings of a register, pass --values register", groups[at].label.text)
 	}
 }
 

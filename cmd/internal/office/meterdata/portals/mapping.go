@@ -14,7 +14,7 @@ func ParseMapping(lines []doubt.Flag) (intervals.Options, error) {
 	var f Format
 	for _, line := range lines {
 		if err := f.set(line.Name, line.Value); err != nil {
-			return f.answers, fmt.Errorf("its mapping is damaged: %w", err)
+			return f.answers, fmt.Errorf("its mapping is corrupt: %w", err)
 		}
 	}
 	f.answers.Sheets = nil // The sheet with its headers is chosen already.

@@ -1,0 +1,49 @@
+package shell
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// A choiceFlag is a flag for text with a fixed list of values.
+type choiceFlag struct {
+	cli.StringFlag
+	choices []string
+}
+
+// ChoiceFlag declares the values of a flag. The help lists them at the end of its usage text, the shell completes
+// them, and [Choice] validates them.
+func ChoiceFlag(flag cli.StringFlag, choices ...string) cli.Flag {
+	flag.Usage += ": " + oneOf(choices)
+	return &choiceFlag{flag, choices}
+}
+
+// ChoicesOf returns the declared values of the flag with this name, or nil.
+func ChoicesOf(flags []cli.Flag, name string) []string {
+	for _, f := range flags {
+		if declared, is := f.(*choiceFlag); is && slices.Contains(declared.Names(), name) {
+			return declared.choices
+		}
+	}
+	return nil
+}
+
+// Choice returns the value of a [ChoiceFlag], and refuses one that the flag does not declare. A command calls it only
+// where it uses the value, because a variable such as TALLYVAULT_FORMAT may be meant for another command.
+func Choice(c *cli.Context, name string) (string, error) {
+	value, choices := c.String(name), ChoicesOf(c.Command.Flags, name)
+	if !slices.Contains(choices, value) {
+		return "", Usage("--%s %q: want %s", name, value, oneOf(choices))
+	}
+	return value, nil
+}
+
+func oneOf(choices []string) string {
+	last := len(choices) - 1
+	if last < 1 {
+		return strings.Join(choices, "")
+	}
+	return strings.Join(choices[:last], ", ") + " or " + choices[last]
+}
