@@ -19,7 +19,7 @@ func run(t *testing.T, program string, env ...string) {
 	cmd := exec.Command("/bin/sh", "-c", "./"+program)
 	cmd.Stdin = strings.NewReader(`{"condition": "disk_low"}`)
 	cmd.Env = append(append(os.Environ(), "CONDITION=disk_low", "EVENT=raised", "SEVERITY=critical", "OBJECT=node-a",
-		"SENTENCE=The disk of node-a has 4 % left.", "COMMAND=df -h DIR", "RUNBOOK=runbooks/disk.md"), env...)
+		"SENTENCE=The disk of node-a has 4 % left.", "COMMAND=df -h DIR", "RUNBOOK=runbooks/node-down.md#disk-problems"), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", program, err, out)
 	}
@@ -79,7 +79,7 @@ func TestSystemMail(t *testing.T) {
 	}
 	run(t, "mail.sh", "MAIL_TO=ann@example.org", "PATH="+dir+":"+os.Getenv("PATH"))
 	got, err := os.ReadFile(filepath.Join(dir, "mail.got"))
-	want := "-s|Tallyvault: disk_low raised (node-a)|ann@example.org|The disk of node-a has 4 % left.\n\nNext step: df -h DIR\nRunbook:   runbooks/disk.md\n"
+	want := "-s|Tallyvault: disk_low raised (node-a)|ann@example.org|The disk of node-a has 4 % left.\n\nNext step: df -h DIR\nRunbook:   runbooks/node-down.md#disk-problems\n"
 	if err != nil || string(got) != want {
 		t.Errorf("got %q, %v", got, err)
 	}

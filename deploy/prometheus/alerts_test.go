@@ -80,13 +80,13 @@ func alerts() []alert {
 	return append(all, []alert{
 		{
 			name: "NoNodeAnswers", severity: "critical", expr: `(sum(up{job="tallyvault"}) or vector(0)) == 0`, wait: "15s",
-			summary: "Prometheus reaches no node. Alerts about conditions end now, although nothing is solved.",
+			summary: "Prometheus reaches no node. Alerts about conditions resolve, although nothing is fixed.",
 			next:    "sudo tallyvault node doctor --config /etc/tallyvault/node.yaml", actor: "the operators", runbook: "node-down.md",
 			series: "up", labels: []string{`job="tallyvault"`}, good: "1+0", bad: "0", absent: true,
 		},
 		{
 			name: "NodeDown", severity: "warning", expr: `up{job="tallyvault"} == 0`, wait: "30s",
-			summary: "Prometheus does not reach {{ $labels.instance }}.", next: "tallyvault status", actor: "the operators", runbook: "node-down.md",
+			summary: "Prometheus cannot reach {{ $labels.instance }}.", next: "tallyvault status", actor: "the operators", runbook: "node-down.md",
 			series: "up", labels: []string{`job="tallyvault"`}, good: "1+0", bad: "0", carry: []string{testedInstance, `job="tallyvault"`},
 		},
 		latency("OracleSlow", "warning", 10),
@@ -109,7 +109,7 @@ func latency(name, severity string, seconds int) alert {
 	return alert{
 		name: name, severity: severity,
 		expr:    fmt.Sprintf("max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_latency_seconds_bucket[5m])))) > %d", seconds),
-		summary: fmt.Sprintf("Of 20 readings in market {{ $labels.market }}, one waits for its quorum for more than %d s.", seconds), next: "tallyvault reading list --status open", actor: "the oracles", runbook: "energy-stalled.md",
+		summary: fmt.Sprintf("The 95th percentile of the time to a quorum in market {{ $labels.market }} is above %d s.", seconds), next: "tallyvault reading list --status open", actor: "the oracles", runbook: "energy-stalled.md",
 		series: "oracle_latency_seconds_bucket", labels: []string{`market="energy"`, `le="60"`}, good: "0+0", bad: "10", carry: []string{`market="energy"`},
 	}
 }

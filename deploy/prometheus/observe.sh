@@ -38,7 +38,7 @@ start() {
 
 # give_up: reports that a program ended by itself.
 give_up() {
-	echo 'A program ended by itself. The last lines of all logs:' >&2
+	echo 'A process exited unexpectedly. The last lines of all logs:' >&2
 	tail -n 5 "$dir"/*.log >&2
 	exit 1
 }

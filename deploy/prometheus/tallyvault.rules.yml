@@ -7,7 +7,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Are commands accepted? Too few nodes answer, or they have no leader that they can call."
+          summary: "Are commands accepted? Too few nodes are reachable, or they cannot reach a leader."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
@@ -19,7 +19,7 @@ groups:
           summary: "Are outcomes final? Commands or receipts wait for a checkpoint, and none came for 4 s."
           who_can_act: "the operators"
           next_step: "tallyvault status"
-          runbook: "runbooks/not-final.md"
+          runbook: "runbooks/node-down.md#checkpoints-are-not-cosigned"
       - alert: MarketStalled
         expr: "max by (condition) (tallyvault_condition{condition=\"market_stalled\"}) > 0"
         keep_firing_for: 1m
@@ -37,7 +37,7 @@ groups:
           summary: "Are providers paid? A settlement waits for its payer's money."
           who_can_act: "the payer, and the admins, who record deposits"
           next_step: "tallyvault status"
-          runbook: "runbooks/payer-without-money.md"
+          runbook: "runbooks/treasury.md#a-payer-has-too-little-money"
       - alert: TreasuryStalled
         expr: "max by (condition) (tallyvault_condition{condition=\"treasury_stalled\"}) > 0"
         keep_firing_for: 1m
@@ -55,31 +55,31 @@ groups:
           summary: "{{ $labels.node }}: Can the nodes write? Less than 5 % of a node's disk is free."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md"
+          runbook: "runbooks/node-down.md#disk-problems"
       - alert: FileLost
         expr: "max by (condition, node) (tallyvault_condition{condition=\"file_lost\"}) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: Would the nodes start again? A file that a running node needs was deleted, moved or replaced."
+          summary: "{{ $labels.node }}: Can the nodes restart? A file that a running node needs was deleted, moved or replaced."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md#a-file-is-lost"
+          runbook: "runbooks/node-down.md#a-file-is-lost"
       - alert: JournalUnreadable
         expr: "max by (condition, node) (tallyvault_condition{condition=\"journal_unreadable\"}) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: Can the nodes read their journals? A read of the journal met damage or was refused, and still fails."
+          summary: "{{ $labels.node }}: Can the nodes read their journals? A read of the journal found corruption or was denied, and still fails."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md#the-journal-cannot-be-read"
+          runbook: "runbooks/node-down.md#the-journal-cannot-be-read"
       - alert: HostileMember
         expr: "max by (condition) (tallyvault_condition{condition=\"hostile_member\"}) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Which member misbehaves? A member sent messages for Raft, or logged entries, that no honest program writes."
+          summary: "Which member misbehaves? A member sent Raft messages, or logged entries, that no honest node writes."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/alarms.md#a-hostile-member"
@@ -115,7 +115,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Do all nodes run? A node has not answered for 3 s."
+          summary: "{{ $labels.node }}: Are all nodes up? A node has been unreachable for 3 s."
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
@@ -124,7 +124,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Do all nodes take part? A node has no leader that it can call, although enough others run."
+          summary: "{{ $labels.node }}: Do all nodes take part? A node cannot reach a leader, although enough others are up."
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md#a-node-is-cut-off"
@@ -160,7 +160,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Does a leader misbehave? A leader logged an entry that no honest program writes."
+          summary: "Does a leader misbehave? A leader logged an entry that no honest node writes."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/alarms.md#a-refused-entry"
@@ -190,7 +190,7 @@ groups:
           summary: "Is an oracle honest? The oracle voted in two ways on a reading, and its weight was not set since."
           who_can_act: "the admins"
           next_step: "tallyvault status"
-          runbook: "runbooks/providers.md#how-reliable-is-an-oracle"
+          runbook: "runbooks/register.md#how-reliable-is-an-oracle"
       - alert: MeterNotCounting
         expr: "max by (condition) (tallyvault_condition{condition=\"meter_not_counting\"}) > 0"
         keep_firing_for: 1m
@@ -241,7 +241,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do all meters send? Four readings in a row are missing, unless oracles have seven days or more to vote."
+          summary: "Are all meters reporting? Four readings in a row are missing, unless oracles have seven days or more to vote."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-is-silent"
@@ -259,10 +259,10 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "How long does the money last? At the present rate, the payer's money ends within one dispute window."
+          summary: "How long does the money last? At the present rate, the payer's money runs out within one dispute window."
           who_can_act: "the payer"
           next_step: "tallyvault status"
-          runbook: "runbooks/payer-without-money.md"
+          runbook: "runbooks/treasury.md#a-payer-has-too-little-money"
       - alert: AgreementNearCeiling
         expr: "max by (condition) (tallyvault_condition{condition=\"agreement_near_ceiling\"}) > 0"
         keep_firing_for: 1m
@@ -379,7 +379,7 @@ groups:
           summary: "Has corrected money come back? A provider lacks the money for a correction."
           who_can_act: "the admins"
           next_step: "tallyvault status"
-          runbook: "runbooks/corrections.md#the-company-repays"
+          runbook: "runbooks/disputes.md#the-company-repays"
       - alert: CorrectionMistaken
         expr: "max by (condition) (tallyvault_condition{condition=\"correction_mistaken\"}) > 0"
         keep_firing_for: 1m
@@ -388,7 +388,7 @@ groups:
           summary: "Do corrections fit their settlements? A correction contradicts its settlement, and is owed or was collected within 45 days."
           who_can_act: "the admins"
           next_step: "tallyvault status"
-          runbook: "runbooks/corrections.md#a-correction-is-a-mistake"
+          runbook: "runbooks/disputes.md#a-correction-is-a-mistake"
       - alert: DisputeOverdue
         expr: "max by (condition) (tallyvault_condition{condition=\"dispute_overdue\"}) > 0"
         keep_firing_for: 1m
@@ -406,7 +406,7 @@ groups:
           summary: "{{ $labels.node }}: Can the nodes write? Less than 15 % of a node's disk is free."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md"
+          runbook: "runbooks/node-down.md#disk-problems"
       - alert: StorageError
         expr: "max by (condition, node) (tallyvault_condition{condition=\"storage_error\"}) > 0"
         keep_firing_for: 1m
@@ -415,7 +415,7 @@ groups:
           summary: "{{ $labels.node }}: Can the nodes use their other files? An operation on another file of the node failed, and has not succeeded since."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md#a-file-cannot-be-used"
+          runbook: "runbooks/node-down.md#a-file-cannot-be-used"
       - alert: SnapshotFailing
         expr: "max by (condition, node) (tallyvault_condition{condition=\"snapshot_failing\"}) > 0"
         keep_firing_for: 1m
@@ -424,7 +424,7 @@ groups:
           summary: "{{ $labels.node }}: Do the nodes take snapshots? A snapshot cannot be written, read or received, or has been due for five minutes."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/disk.md#snapshots-fail"
+          runbook: "runbooks/node-down.md#snapshots-fail"
       - alert: AuditorBehind
         expr: "max by (condition, node) (tallyvault_condition{condition=\"auditor_behind\"}) > 0"
         keep_firing_for: 1m
@@ -442,7 +442,7 @@ groups:
           summary: "{{ $labels.node }}: Are the clocks right? A node's clock and the committee's time differ by more than 5 s."
           who_can_act: "its operator"
           next_step: "timedatectl"
-          runbook: "runbooks/clock.md"
+          runbook: "runbooks/node-down.md#a-clock-is-wrong"
       - alert: VersionsDiffer
         expr: "max by (condition) (tallyvault_condition{condition=\"versions_differ\"}) > 0"
         keep_firing_for: 1m
@@ -457,7 +457,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Does every node know the rules? The node's release does not know the rules that the committee follows, or has decided to follow."
+          summary: "{{ $labels.node }}: Does every node support the protocol version? The node's release does not support the active or the scheduled protocol version."
           who_can_act: "its operator"
           next_step: "tallyvault rules show"
           runbook: "runbooks/upgrade.md#a-node-is-behind"
@@ -466,7 +466,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Can new rules be activated? Enough nodes know newer rules than the committee follows."
+          summary: "Can a new protocol version be activated? Enough nodes support a later protocol version than the active one."
           who_can_act: "the admins"
           next_step: "tallyvault rules show"
           runbook: "runbooks/upgrade.md#4-activate-the-new-rules"
@@ -475,7 +475,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Can I still sign next week? The last key of a principal ends within seven days."
+          summary: "Can I still sign next week? The last key of a principal expires within seven days."
           who_can_act: "its owner, and the admins, who register another key"
           next_step: "tallyvault status"
           runbook: "runbooks/keys.md#a-principals-last-key-ends"
@@ -484,7 +484,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Can we start again after a fire? No backup of the journal was reported for three days."
+          summary: "Can we recover from a disaster? No backup of the journal was reported for three days."
           who_can_act: "the admins, or an auditor"
           next_step: "tallyvault status"
           runbook: "runbooks/backup.md"
@@ -493,10 +493,10 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Can clients still connect next week? The operator's TLS certificate ends within 14 days."
+          summary: "{{ $labels.node }}: Can clients still connect next week? The operator's TLS certificate expires within 14 days."
           who_can_act: "its operator"
           next_step: "tallyvault status"
-          runbook: "runbooks/certificate.md"
+          runbook: "runbooks/install.md#renew-a-certificate"
       - alert: Conservation
         expr: "max by (condition) (tallyvault_condition{condition=\"conservation\"}) > 0"
         keep_firing_for: 1m
@@ -584,7 +584,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus reaches no node. Alerts about conditions end now, although nothing is solved."
+          summary: "Prometheus reaches no node. Alerts about conditions resolve, although nothing is fixed."
           who_can_act: "the operators"
           next_step: "sudo tallyvault node doctor --config /etc/tallyvault/node.yaml"
           runbook: "runbooks/node-down.md"
@@ -594,7 +594,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Prometheus does not reach {{ $labels.instance }}."
+          summary: "Prometheus cannot reach {{ $labels.instance }}."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
@@ -603,7 +603,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Of 20 readings in market {{ $labels.market }}, one waits for its quorum for more than 10 s."
+          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is above 10 s."
           who_can_act: "the oracles"
           next_step: "tallyvault reading list --status open"
           runbook: "runbooks/energy-stalled.md"
@@ -612,7 +612,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Of 20 readings in market {{ $labels.market }}, one waits for its quorum for more than 30 s."
+          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is above 30 s."
           who_can_act: "the oracles"
           next_step: "tallyvault reading list --status open"
           runbook: "runbooks/energy-stalled.md"

@@ -47,7 +47,7 @@ func conditions() cog.Builder[dashboard.Panel] {
 		question: "What needs somebody now?", at: dashboard.GridPos{X: 0, Y: 0, W: 8, H: top},
 		reading: "Conditions that are raised now, and the number of meters, payers, nodes and so on that have each. Click on one to see who can act. " +
 			"`tallyvault status` names them all.",
-		runbook: "observability_map.md", without: "No node answers.",
+		runbook: "observability_map.md", without: "No node is reachable.",
 		queries: []query{{expr: `max by (condition, severity) (sum by (instance, condition, severity) (tallyvault_condition)) > 0 or on () label_replace(max(tallyvault_condition) == 0, "condition", "nothing", "", "")`}},
 	}.table("Severity", false,
 		column{field: "severity", title: "Severity", width: 90, texts: map[string]dashboard.ValueMappingResult{"critical": text("critical", red), "warning": text("warning", orange)}},
@@ -68,8 +68,8 @@ func spareNodes() cog.Builder[dashboard.Panel] {
 func waiting() cog.Builder[dashboard.Panel] {
 	return panel{
 		question: "How long do outcomes wait to be final?", at: dashboard.GridPos{X: 8, Y: top / 2, W: 4, H: top / 2},
-		reading: "The age of the newest checkpoint while commands or receipts wait for the next one. Normal are a few seconds.",
-		runbook: "not-final.md", unit: seconds, without: "unknown", limits: []limit{{4, red}},
+		reading: "The age of the newest checkpoint while commands or receipts wait for the next one. A few seconds are normal.",
+		runbook: "node-down.md#checkpoints-are-not-cosigned", unit: seconds, without: "unknown", limits: []limit{{4, red}},
 		queries: []query{{expr: "clamp_min(time() - max(tallyvault_checkpoint_timestamp_seconds), 0) * (min(tallyvault_final_lag_leaves) > bool 0)", name: "age"}},
 	}.figure()
 }
@@ -102,7 +102,7 @@ func misconduct(at dashboard.GridPos) cog.Builder[dashboard.Panel] {
 	const refused = `increase(tallyvault_raft_refused_total{misconduct="true"}[$__range])`
 	return panel{
 		question: "Does a member misbehave?", at: at,
-		reading: "Messages and entries in this period that no honest program sends, and the number of scraped nodes that got them. One node alone may lie; if f+1 name the same member, it is proven.",
+		reading: "Messages and entries in this period that no honest node sends, and the number of scraped nodes that got them. A single node may be Byzantine; if f+1 name the same member, it is proven.",
 		runbook: "alarms.md#a-hostile-member",
 		queries: []query{{expr: "round(sum by (node) (" + refused + "))"}, {expr: "sum by (node) (" + refused + " > bool 0)"}},
 	}.table("Messages", true, column{field: "node", title: "Member"},

@@ -30,12 +30,12 @@ func economics() *dashboard.DashboardBuilder {
 		panel{
 			question: "Who delivered?", at: dashboard.GridPos{X: 12, Y: top + 7, W: 12, H: 8},
 			reading: "Settlements of this period. A node names its providers only if its operator wishes; otherwise they share the name other.",
-			runbook: "providers.md", queries: []query{{expr: inPeriod("energy_settlements_total{"+oneMarket+"}", "provider, market")}},
+			runbook: "register.md#review-providers-and-oracles", queries: []query{{expr: inPeriod("energy_settlements_total{"+oneMarket+"}", "provider, market")}},
 		}.table("Settlements", true,
 			column{field: "provider", title: "Provider"}, column{field: "market", title: "Market"}, column{field: "A", title: "Settlements"}),
 		panel{
 			question: "How long does a provider wait for a settlement?", at: dashboard.GridPos{X: 0, Y: top + 15, W: 24, H: 7},
-			reading: "From the measurement to the settlement, for half of them. Meters that send late and markets that settle once a day make it longer.",
+			reading: "The median time from measurement to settlement. Meters that send late and markets that settle once a day make it longer.",
 			runbook: "energy-stalled.md", unit: millis,
 			queries: []query{{quantile(0.5, "energy_provider_fulfillment_ms_bucket{"+oneMarket+"}", "$__rate_interval", "market, le"), "{{market}}"}},
 		}.graph(),

@@ -16,7 +16,7 @@ func energy() *dashboard.DashboardBuilder {
 		}.graph(),
 		panel{
 			question: "How long do the oracles need?", at: dashboard.GridPos{X: 12, Y: top, W: 12, H: 8},
-			reading: "Of 20 readings, 19 have their votes within this time. An alert is raised at 10 s, and another one at 30 s.",
+			reading: "The 95th percentile of the time until a reading has its votes. An alert is raised at 10 s, and another one at 30 s.",
 			runbook: "energy-stalled.md#readings-wait-for-votes", unit: seconds, limits: []limit{{10, orange}, {30, red}},
 			queries: []query{{quantile(0.95, "oracle_latency_seconds_bucket{"+oneMarket+"}", "$__rate_interval", "market, le"), "{{market}}"}},
 		}.graph(),
@@ -31,7 +31,7 @@ func energy() *dashboard.DashboardBuilder {
 			question: "How reliable are the providers?", at: dashboard.GridPos{X: 8, Y: top + 8, W: 8, H: 8},
 			reading: "The expected share of successes, and how sure that is after so few events. A node names its providers only if its operator wishes; " +
 				"otherwise other is the worst one.",
-			runbook: "providers.md#how-reliable-is-a-provider",
+			runbook: "register.md#how-reliable-is-a-provider",
 			queries: []query{{expr: "max by (provider) (energy_reputation_score)"}, {expr: "max by (provider) (energy_reputation_confidence)"}},
 		}.table("Score", false,
 			column{field: "provider", title: "Provider"}, column{field: "A", title: "Score", unit: share}, column{field: "B", title: "Confidence", unit: share}),
@@ -73,7 +73,7 @@ func energy() *dashboard.DashboardBuilder {
 			question: "How many providers can send readings?", at: dashboard.GridPos{X: 0, Y: top + 31, W: 24, H: 7},
 			reading: "Only active providers can, in all markets together. An inactive one has no valid key left, and needs a new one from the admins. " +
 				"A suspended one needs their readmission.",
-			runbook: "providers.md", unit: number,
+			runbook: "register.md#review-providers-and-oracles", unit: number,
 			queries: []query{{"max by (status) (energy_provider_total)", "{{status}}"}},
 		}.graph(),
 	))

@@ -14,7 +14,7 @@ func treasury() *dashboard.DashboardBuilder {
 		}.graph(),
 		panel{
 			question: "Where do payments wait?", at: dashboard.GridPos{X: 10, Y: top, W: 10, H: 8},
-			reading: "Payments that have not ended, by status. A vote needs people, a time lock ends by itself, and an executed payment can still be rolled back.",
+			reading: "Payments that have not ended, by status. A vote needs people, a time lock expires automatically, and an executed payment can still be rolled back.",
 			runbook: "treasury.md#it-waits", unit: number,
 			queries: []query{{"max by (status) (treasury_disbursement_backlog)", "{{status}}"}},
 		}.graph(),
@@ -26,7 +26,7 @@ func treasury() *dashboard.DashboardBuilder {
 		}.figure(),
 		panel{
 			question: "How long does a payment take?", at: dashboard.GridPos{X: 20, Y: top + 4, W: 4, H: 4},
-			reading: "From the approval to the execution, for half of the payments in this period. The time lock is a part of it.",
+			reading: "The median time from approval to execution in this period. The time lock is a part of it.",
 			runbook: "treasury.md#it-waits", unit: seconds, without: "no payment",
 			queries: []query{{quantile(0.5, "treasury_disbursement_lag_seconds_bucket", "$__range", "le"), "median"}},
 		}.figure(),
@@ -54,7 +54,7 @@ func treasury() *dashboard.DashboardBuilder {
 		}.graph(),
 		panel{
 			question: "What must the admins sign and wait for?", at: dashboard.GridPos{X: 16, Y: top + 16, W: 8, H: 8},
-			reading: "Any admin can veto a command that waits for the delay. Rules 1 have no delay, and keep the threshold of the genesis.",
+			reading: "Any admin can veto a command that waits for the delay. Protocol version 1 has no delay, and keeps the threshold of the genesis.",
 			runbook: "alarms.md#a-command-waits-for-the-delay", unit: number,
 			queries: []query{
 				{"max(tallyvault_admin_waiting_commands)", "commands wait"},
