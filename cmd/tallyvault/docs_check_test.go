@@ -22,7 +22,7 @@ import (
 
 // Everything that documents and help texts show must exist: commands with their flags
 // and values (and all that are required), tests, make targets, routes and files. TestTutorialRuns also runs the
-// commands of docs/tutorial.md.
+// commands of the tutorial script.
 func TestDocumentedCommandsExist(t *testing.T) {
 	checked := map[string]int{}
 	for _, e := range append(examples(t), helpExamples()...) {
@@ -116,7 +116,7 @@ func checkProgram(line string) string {
 	}
 	keys := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w != "--key" && !strings.HasPrefix(w, "--key=") })
 	if len(keys) > 1 && (words[1] != "bench" || !slices.Contains(words, "--target")) {
-		return "it has two keys on one machine: show --post, and then tallyvault command approve ID --key ben.key"
+		return "it has two keys on one machine: show --post, and link to approve.md"
 	}
 	app := clicmd.NewApp(words, strings.NewReader(""), io.Discard, io.Discard)
 	reached := false

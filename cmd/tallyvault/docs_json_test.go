@@ -20,14 +20,16 @@ import (
 var foreign = map[string]string{
 	"deploy/examples/python/README.md": "input of the gateway; its own tests read it",
 	"deploy/examples/nodejs/README.md": "the same",
-	"docs/events.md":                   "an event of watch; TestDemoOfAFund reads its members",
 }
+
+// watchEvent is the word after the fence of an event of watch, which has no schema. TestDemoOfAFund reads its members.
+const watchEvent = "WatchEvent"
 
 // JSON on a page, and the JSON files of the examples, must be valid under their schemas.
 func TestDocumentedJSONIsValid(t *testing.T) {
 	checked := 0
 	for _, e := range examples(t) {
-		if !e.JSON || foreign[e.Page] != "" {
+		if !e.JSON || foreign[e.Page] != "" || e.Schema == watchEvent {
 			continue
 		}
 		if filepath.Ext(e.Schema) == ".json" {

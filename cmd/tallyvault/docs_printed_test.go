@@ -105,7 +105,7 @@ func TestDocumentedPagesAreListed(t *testing.T) {
 		table, _ := read(t, filepath.Join(repository, index))
 		for _, file := range documents(t) {
 			lines, page := read(t, file)
-			moved := len(lines) == 2 // only a link is left
+			moved := lines[0] == "# Moved" // only links are left
 			if !strings.HasPrefix(page, folder+"/") || page == index || moved {
 				continue
 			}

@@ -41,7 +41,7 @@ func TestDocumentedUnits(t *testing.T) {
 		if !found || len(blocks) < 2 {
 			t.Fatalf("runbooks/%s does not say what is in %s", runbook, named[1])
 		}
-		list, err := settings.Parse([]byte(blocks[1]))
+		list, err := settings.Parse([]byte(unindented(blocks[1])))
 		if err != nil {
 			t.Fatalf("%s on runbooks/%s: %v", named[1], runbook, err)
 		}
@@ -54,6 +54,13 @@ func TestDocumentedUnits(t *testing.T) {
 			t.Errorf("%s: %s, with %d settings: %s", unit, line, len(list), wrong)
 		}
 	}
+}
+
+// unindented returns the lines of a fenced block, without its language and the indentation of a list item.
+func unindented(block string) string {
+	_, lines, _ := strings.Cut(block, "\n")
+	indent := lines[:len(lines)-len(strings.TrimLeft(lines, " "))]
+	return strings.ReplaceAll("\n"+lines, "\n"+indent, "\n")
 }
 
 func TestDocumentedContainer(t *testing.T) {

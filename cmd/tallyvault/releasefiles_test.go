@@ -100,12 +100,12 @@ func wantUntouched(t *testing.T, dir, line string, words ...string) {
 	t.Helper()
 	before := treeState(t, dir)
 	status, out := runLine(line)
-	for _, want := range append(words, "not damaged") {
+	for _, want := range append(words, "not corrupt") {
 		if status == shell.ExitDone || !strings.Contains(out, want) {
 			t.Errorf("%s: status %d, want a failure with %q: %s", line, status, want, out)
 		}
 	}
-	for _, advice := range []string{"is damaged", "replace-node", "--clear"} {
+	for _, advice := range []string{"is corrupt", "replace-node", "--clear"} {
 		if strings.Contains(out, advice) {
 			t.Errorf("%s: says %q: %s", line, advice, out)
 		}

@@ -42,8 +42,15 @@ var internalLimits = []internalGroup{
 		client.maxStalls client.mostDoublings device.longestPause outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
 		cmd/internal/base/narrow/... signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
+	{"internal flow control and bookkeeping, which refuse no work of a user", `
+		client.longestInbox client.longestPublicFetch cluster.commandCallsPerSecond cluster.maxCosignatureCalls
+		cluster.maxKeptEntries cluster.maxOpenCuts cluster.maxOtherCalls cluster.maxPushes cluster.maxRangeBytes cluster.maxStatusStreamBytes
+		cluster.maxSubmit cluster.maxSubmitBytes cluster.otherCallsPerSecond flight.MaxTravelling flight.maxTravellingBytes fsm.MaxDueItems
+		fsm.MaxEntryBytes fsm.MaxEntryCommands fsm.MaxEntryWork fsm.maxTreasuryItems gateway.maxHeld oracle.maxBlocks outbox.maxCommands
+		outbox.maxNumbered peer.maxSharedCalls peer.maxSharedPerMember readahead.maxRunning
+		signing.maxRenumberings status.listLife`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
-		cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
+		cli.maxHelpWidth cli.maxNamesWidth cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
 		review.maxResolvedMeters cell.maxMoment query.maxEvenMoments query.maxSameInvoice query.maxSteps open.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `

@@ -23,24 +23,24 @@ type profile struct{ genesis.Genesis }
 
 // marketRows are the labels of the fields of genesis.Market in the table.
 var marketRows = [][2]string{
-	{"Mode", "mode of settlement"},
+	{"Mode", "settlement mode"},
 	{"BatchIntervalBlocks", "one settlement covers"},
-	{"ExpiryBlocks", "a reading without quorum expires after"},
+	{"ExpiryBlocks", "undecided readings expire after"},
 	{"DisputeWindowBlocks", "dispute window"},
 	{"DisputeEpochs", "time to decide a dispute"},
-	{"MaxReadingAgeMs", "oldest reading"},
-	{"MaxGapMs", "longest gap for which a meter's capacity counts"},
-	{"SkewMs", "error of a signer's clock"},
-	{"QuorumThresholdPpm", "oracle weight that must accept"},
-	{"MaxPendingPerMeter", "open readings of a meter"},
-	{"MaxLiveReadings", "open readings of a market"},
+	{"MaxReadingAgeMs", "maximum age of a reading"},
+	{"MaxGapMs", "maximum gap that counts towards capacity"},
+	{"SkewMs", "maximum clock skew of a signer"},
+	{"QuorumThresholdPpm", "oracle quorum"},
+	{"MaxPendingPerMeter", "open readings per meter"},
+	{"MaxLiveReadings", "open readings per market"},
 }
 
 func profileRows() []profileRow {
 	rows := []profileRow{
 		{"block", func(p profile) string { return p.blocks(1) }},
 		{"epoch", func(p profile) string { return p.epochs(1) }},
-		{"allowance", func(p profile) string { return spoken(uint64(p.AllowanceMs)) }},
+		{"clock allowance", func(p profile) string { return spoken(uint64(p.AllowanceMs)) }},
 	}
 	for _, row := range marketRows {
 		rows = append(rows, profileRow{row[1], func(p profile) string { return p.markets(row[0]) }})
@@ -51,16 +51,16 @@ func profileRows() []profileRow {
 		}}
 	}
 	return append(rows,
-		profileRow{"shortest dispute window", func(p profile) string { return p.blocks(p.MinDisputeWindow()) }},
-		profileRow{"treasury: admins who must approve", func(p profile) string {
+		profileRow{"minimum dispute window", func(p profile) string { return p.blocks(p.MinDisputeWindow()) }},
+		profileRow{"treasury: quorum of admins", func(p profile) string {
 			return p.brackets(func(b genesis.Bracket) string { return percent(uint64(b.Quorum[0].Ppm)) })
 		}},
-		window("treasury: vote", func(b genesis.Bracket) uint64 { return b.VoteWindowEpochs }),
+		window("treasury: voting window", func(b genesis.Bracket) uint64 { return b.VoteWindowEpochs }),
 		window("treasury: timelock", func(b genesis.Bracket) uint64 { return b.TimelockEpochs }),
 		window("treasury: rollback window", func(b genesis.Bracket) uint64 { return b.RollbackWindowEpochs }),
-		profileRow{"treasury: grace", func(p profile) string { return p.epochs(p.TreasuryRules().GraceEpochs) }},
-		profileRow{"treasury: shortest window", func(p profile) string { return p.epochs(p.MinTreasuryWindow()) }},
-		profileRow{"pause after a recovery that gives admins new keys", func(p profile) string { return p.blocks(p.RecoveryPause()) }})
+		profileRow{"treasury: grace period", func(p profile) string { return p.epochs(p.TreasuryRules().GraceEpochs) }},
+		profileRow{"treasury: minimum window", func(p profile) string { return p.epochs(p.MinTreasuryWindow()) }},
+		profileRow{"pause after a recovery with new admin keys", func(p profile) string { return p.blocks(p.RecoveryPause()) }})
 }
 
 func (p profile) blocks(n uint64) string { return spoken(n * uint64(p.BlockMs)) }

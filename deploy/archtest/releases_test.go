@@ -23,7 +23,7 @@ const (
 
 var (
 	releaseRow     = regexp.MustCompile(`(?m)^\| (v[\d.]+) \| ([0-9a-f]{8}|this source) \|([^|]*)\|`)
-	changelogEntry = regexp.MustCompile(`(?m)^## (.*)\n(?:Rules (.*)\.\n)?`)
+	changelogEntry = regexp.MustCompile(`(?m)^## (.*)\n(?:\nProtocol versions: (.*)\.\n)?`)
 )
 
 // release is a row in the table of releases.

@@ -10,7 +10,7 @@ license: Apache-2.0
 description: |-
   oracle and treasury run by a committee
   Nodes of several organisations check signed meter readings, keep one ledger,
-  and cosign a receipt for each payment. The program is the node, the tools of
+  and cosign a receipt for each payment. One binary is the node, the tools of
   all participants, and the offline verifier.
   The manual begins at /usr/share/doc/tallyvault/README.md.
 depends:
