@@ -215,7 +215,7 @@ func act(t *testing.T, s *site, month string) {
 	claim(t, s, month, ann, ben)
 	for _, flags := range [][]string{{"--read-only"}, {"--no-browser"}} {
 		reader := arrive(t, s, "cleo", flags...)
-		if reader.sees("claims/grant/kivu/"+month, "This browser only shows."); value[int](t, reader.tab, `document.querySelectorAll("form[method=post]").length`) > 0 {
+		if reader.sees("claims/grant/kivu/"+month, "This browser is read-only."); value[int](t, reader.tab, `document.querySelectorAll("form[method=post]").length`) > 0 {
 			t.Errorf("with %s, the page has a form", flags)
 		}
 	}
@@ -291,7 +291,7 @@ func sendOthers(t *testing.T, p *person) {
 	}))
 	defer other.Close()
 	do(t, p.tab, chromedp.Navigate(other.URL)) // the same host, so the browser sends the cookie
-	p.press("sign", "This form is not from these pages.")
+	p.press("sign", "This form is not from this web UI.")
 	if status, _ := get(t, question); status != http.StatusForbidden {
 		t.Errorf("another browser got the question with status %d", status)
 	}
@@ -299,7 +299,7 @@ func sendOthers(t *testing.T, p *person) {
 	do(t, p.tab, chromedp.Navigate(question))
 	p.press("sign", accepted)
 	value[bool](t, p.tab, fmt.Sprintf(`document.querySelector("main").innerHTML = %q; true`, form))
-	p.press("sign", "This form was sent before", accepted)
+	p.press("sign", "This form was already sent", accepted)
 }
 
 func claim(t *testing.T, s *site, month string, ann, ben *person) {

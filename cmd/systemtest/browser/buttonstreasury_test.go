@@ -51,7 +51,7 @@ func confirmAndTakeBack(s scene) {
 	ann.signsAlone("confirm", id+", and confirms it")
 	s.by("ben", "treasury execute "+id)
 
-	ann.sees(page, "Take it back")
+	ann.sees(page, "Roll it back")
 	ann.fill("reason", "never delivered")
 	s.decides(ann, "rollback", "Takes back disbursement "+id)
 	s.shows("treasury list", "rolled.back.*Inverter")

@@ -39,7 +39,7 @@ func TestLivePage(t *testing.T) {
 		sent syscall.Signal
 		says string
 	}{
-		{syscall.SIGSTOP, `/^This page stopped at \d\d:\d\d. It tries again by itself.$/.test(` + notice + `)`},
+		{syscall.SIGSTOP, `/^This page stopped at \d\d:\d\d. It retries automatically.$/.test(` + notice + `)`},
 		{syscall.SIGCONT, notice + ` === ""`},
 		{syscall.SIGKILL, `/^This page stopped at/.test(` + notice + `)`},
 	} {

@@ -221,8 +221,8 @@ func (m *fundMonth) decide() {
 // rotate ends the old key at once, so all further pages and downloads of the company need the new one.
 func (m *fundMonth) rotate() {
 	m.tana.passphrase = "six other words"
-	m.tana.task("rotate", "overlap", "at", "passphrase", m.tana.passphrase, "passphrase-again", m.tana.passphrase)
-	m.tana.agrees("rotate", "gets your new passphrase", accepted, "The old key has ended.", "tana-2.key")
+	m.tana.task("rotate", "overlap", "immediately", "passphrase", m.tana.passphrase, "passphrase-again", m.tana.passphrase)
+	m.tana.agrees("rotate", "gets your new passphrase", accepted, "The old key has expired.", "tana-2.key")
 	if outcome := m.tana.reads(); strings.Count(outcome, m.tana.settings) != 1 {
 		m.t.Errorf("want only the path of the file that needs a backup:\n%s", outcome)
 	}
@@ -230,7 +230,7 @@ func (m *fundMonth) rotate() {
 	m.tana.task("rows", "month", m.month)
 	m.tana.fetches("rows")
 	m.tana.leavesNoTrace(customerName)
-	m.tana = m.tana.startAgain("with the rights of tana", "This browser can act")
+	m.tana = m.tana.startAgain("with the permissions of tana", "This browser can act")
 }
 
 func (m *fundMonth) pay() {

@@ -28,7 +28,7 @@ var questions = []struct {
 		`[\d,]+\.\d\d EUR earned in all`,
 		"explain provider/" + provider, `([\d,]+\.\d\d) EUR available, ([\d,]+\.\d\d) held`,
 	},
-	{provider, "Did my readings count?", []string{"/providers", "/providers/" + provider}, `\d kWh[\s\S]*?(Counted|Being checked|Earned nothing|Silent)`, "", ""},
+	{provider, "Did my readings count?", []string{"/providers", "/providers/" + provider}, `\d kWh[\s\S]*?(Counted|Being checked|Earned nothing|Not reporting)`, "", ""},
 	{
 		payer, "How long does my money last?",
 		[]string{"/payers", "/payers/" + payer},
@@ -43,7 +43,7 @@ var questions = []struct {
 		"treasury list --status finalized", `^[^"]*?([0-9a-f]{64})`,
 	},
 	{admin, "What is broken?", nil, `All is well|Nothing is urgent|(One|\d+) things? (needs?|waits?)`, "", ""},
-	{admin, "Which node is silent?", []string{"/nodes"}, `\d of 3 nodes works?[\s\S]*node-c\s+(answers|silent)`, "", ""},
+	{admin, "Which node is silent?", []string{"/nodes"}, `\d of 3 nodes works?[\s\S]*node-c\s+(reachable|unreachable)`, "", ""},
 	{admin, "How can I prove it?", []string{"/journal", `/journal/\d+`}, `receipt verify receipt-\d+\.tlog-proof`, "", ""},
 }
 

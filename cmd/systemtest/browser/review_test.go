@@ -33,7 +33,7 @@ func TestUsualReviewsAreShort(t *testing.T) {
 	ben.sees("/", "Confirm “Installation")
 	s.by("cleo", "treasury execute "+id)
 	s.by("ben", "treasury execute "+id)
-	ann.sees(page, "Take it back")
+	ann.sees(page, "Roll it back")
 	ann.fill("reason", "wrong invoice")
 	ann.signsShort("rollback", "rollback", "300.00 EUR", "grant")
 	ann.landedOn(page)

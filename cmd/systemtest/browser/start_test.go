@@ -132,13 +132,13 @@ func TestFirstStart(t *testing.T) {
 	ben.signs("approve", "tana", accepted)
 
 	company.sees("", "You are registered.") // the page loads again by itself
-	company = company.startAgain("with the rights of tana", "This browser can act")
+	company = company.startAgain("with the permissions of tana", "This browser can act")
 
 	s.shell(t, "TALLYVAULT_SETTINGS_DIR="+company.settings, "TALLYVAULT_PASSPHRASE="+passphrase).Expect(0, "key rotate --overlap 0s --yes --wait-final")
-	company = company.startAgain("This key has ended.")
+	company = company.startAgain("This key is no longer valid.")
 	company.look("start-ended")
 	rig.Stop(t, s.programs...)
-	company.sees("start", "No node answers.")
+	company.sees("start", "No node is reachable.")
 	company.look("start-no-node")
 }
 

@@ -31,7 +31,7 @@ func newFund(t *testing.T, people, flags string) *site {
 func TestButtonActivatesTheRules(t *testing.T) {
 	s := foundFund(t, "", "--asset-symbol USD")
 	ann, ben := arrive(t, s, "ann"), arrive(t, s, "ben")
-	ann.sees("/", "Activate the newest rules")
+	ann.sees("/", "Activate the latest protocol version")
 	ann.begin("rules")
 	ann.signs("rules", "rules 3", postedForAll)
 	ben.sees("/", "Approve or decline")

@@ -46,7 +46,7 @@ func TestUpgradeOfAFund(t *testing.T) {
 
 	f.writeSheet(f.paid, "correction.csv", "house-2", "not_found")
 	for i, node := range nodes {
-		f.refuses(f.tv("claim correct correction.csv"+admins), "needs rules 3", "Upgrade the nodes")
+		f.refuses(f.tv("claim correct correction.csv"+admins), "needs protocol version 3", "Upgrade the nodes")
 		running[i] = f.upgrade(running[i], node)
 		load.awaitProgress()
 	}

@@ -2,7 +2,7 @@
 // The files of the releases are in deploy/compat and deploy/journals. The guards are these tests:
 //
 //   - TestOffers compares the surface and the Go API with each release. The only exceptions are
-//     those in runbooks/migrate.md. (offers_test.go)
+//     those in docs/releases/migrate.md. (offers_test.go)
 //   - TestStoredData opens each world with today's program, compares its facts, and goes on using
 //     it. (stored_test.go, fund_test.go)
 //   - TestDataOfE62c18a4 checks the release whose nodes need a migration. (e62c18a4_test.go)

@@ -31,7 +31,7 @@ func TestDataOfE62c18a4(t *testing.T) {
 			w.tv("audit --genesis genesis.json --journal " + node + "/journal"),
 			w.tv("node doctor --dir " + node),
 		} {
-			w.refuses(line, `v0\.1\.0`, `not\s+damaged`, `tallyvault\s+migrate`)
+			w.refuses(line, `v0\.1\.0`, `not\s+corrupt`, `tallyvault\s+migrate`)
 		}
 	}
 	after := w.contents()

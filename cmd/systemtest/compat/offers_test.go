@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-const exceptionsPage = "runbooks/migrate.md"
+const exceptionsPage = "docs/releases/migrate.md"
 
 // Everything that a release offered to programs is still there, apart from its listed exceptions.
 func TestOffers(t *testing.T) {

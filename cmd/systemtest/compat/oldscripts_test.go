@@ -78,14 +78,14 @@ func scriptsOf(t *testing.T, commit string) (all []oldScript) {
 
 var (
 	followedPage = regexp.MustCompile(`\bfollow (\S+\.md)`)
-	indentedLine = regexp.MustCompile(`(?m)^    .*\n`)
+	codeBlock    = regexp.MustCompile("(?m)^    .*\n|^ *```(?s:.*?)```\n") // an indented line, or a fenced block
 )
 
 // withRunbooks returns a script with the commands of the runbooks that it follows.
 func withRunbooks(t *testing.T, source, script string) string {
 	t.Helper()
 	for _, page := range followedPage.FindAllStringSubmatch(script, -1) {
-		script += strings.Join(indentedLine.FindAllString(string(read(t, source, "runbooks", page[1])), -1), "")
+		script += strings.Join(codeBlock.FindAllString(string(read(t, source, "runbooks", page[1])), -1), "")
 	}
 	return script
 }
@@ -99,6 +99,9 @@ func TestChangedRunbookMakesAnotherScript(t *testing.T) {
 	first := typed("Pay:\n\n    tallyvault deposit\n")
 	if first != typed("Now pay:\n\n    tallyvault deposit\n") || first == typed("Pay:\n\n    tallyvault deposit --post\n") {
 		t.Error("want another script for other commands, and only for them")
+	}
+	if typed("```sh\ntallyvault deposit\n```\n") == typed("```sh\ntallyvault deposit --post\n```\n") {
+		t.Error("want another script for other commands in a fenced block")
 	}
 }
 

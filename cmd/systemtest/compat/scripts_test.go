@@ -13,7 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
-const correctionsPage = "docs/compatibility.md"
+const correctionsPage = "docs/releases/corrected-results.md"
 
 // Each call in the scripts of a release that ended with 0 still does, and prints its JSON members. A refusal
 // may end in any way; it runs because later lines can need its effects.

@@ -115,7 +115,7 @@ type fault struct {
 
 // namedFaults need a certain place in a file, or a certain message.
 func namedFaults() []fault {
-	logDamaged, journalDamaged := []string{"raft log is damaged", "log.db", replaceIt}, []string{"journal is damaged", replaceIt}
+	logDamaged, journalDamaged := []string{"raft log is corrupt", "log.db", replaceIt}, []string{"journal is corrupt", replaceIt}
 	return []fault{
 		{"last entry flipped", "raft/log.db", flipInNewest, logDamaged},
 		{"zeroed page", "raft/log.db", zeroed, logDamaged},
@@ -131,7 +131,7 @@ func namedFaults() []fault {
 		{"another size", "signed.json", digit(`"size":"`), []string{"signed.json", replaceIt}},
 		{"another root", "signed.json", digit(`"root":"`), []string{"signed.json", replaceIt}},
 		{"emptied key", "keys/cosigner.key", emptied, []string{"keys/cosigner.key", replaceIt}},
-		{"emptied note", "checkpoint", emptied, []string{"remove it alone"}},
+		{"emptied note", "checkpoint", emptied, []string{"remove just this file"}},
 		{"lost", "genesis.json", missing, []string{"restore the genesis"}},
 		{"garbled pages", "statements.db", garbled, nil},
 	}

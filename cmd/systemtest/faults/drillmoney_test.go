@@ -135,7 +135,7 @@ func emptyPayer(l *lookout) {
 		l.send(&roof, 2)
 	}
 	l.raised("payer_without_money", "city")
-	l.follow("payer-without-money.md", "A payer has too little money", asWritten)
+	l.follow("treasury.md", "A payer has too little money", asWritten)
 	l.cleared("payer_without_money")
 }
 
@@ -153,7 +153,7 @@ func drainTreasury(l *lookout) {
 	l.t.Helper()
 	id := l.propose(`{"title": "Inverter", "destination": "provider/sunny", "amount": "400"}`, "ann", "ben")
 	l.raised("treasury_without_money", "treasury")
-	l.follow("treasury.md", "It is stuck", strings.NewReplacer("ID", id))
+	l.follow("treasury.md", "The treasury lacks money", strings.NewReplacer("ID", id))
 	l.cleared("treasury_without_money")
 }
 

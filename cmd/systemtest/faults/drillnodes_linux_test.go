@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	endian "encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -65,7 +64,7 @@ func (l *lookout) loseNodes(first, second *node) {
 		return err
 	})
 	for _, n := range []*node{first, second} {
-		l.follow("node-down.md", "A node stopped or was killed", l.namesOf(n, ""))
+		l.follow("node-down.md", "A node is down", l.namesOf(n, ""))
 	}
 	l.ready()
 	load.mustEnd(l.t)
@@ -99,14 +98,14 @@ func (l *lookout) neglectMachine(n *node) {
 	n.setClock(-40 * time.Second)
 	l.raised("clock_differs", n.Name)
 
-	l.follow("clock.md", "A clock is wrong", names)
+	l.follow("node-down.md", "A clock is wrong", names)
 	l.cleared("clock_differs")
 	l.cleared("clock_off")
-	l.follow("upgrade.md", "2. Install it on one node after the other", names)
+	l.follow("upgrade.md", "2. Upgrade one node at a time", names)
 	l.ready()
 	l.cleared("versions_differ")
 	certify(90)
-	own.follow("certificate.md", "A TLS certificate ends", names)
+	own.follow("install.md", "Renew a certificate", names)
 	own.cleared("certificate_ending")
 }
 
@@ -119,14 +118,14 @@ func (l *lookout) fillDisk(n *node) {
 	l.raised("disk_low", n.Name)
 	n.disk().leave(3)
 	l.raised("disk_full", n.Name)
-	l.follow("disk.md", "A disk is almost full", names)
+	l.follow("node-down.md", "A disk is almost full", names)
 
 	table := filepath.Join(l.dir, "fstab")
 	if err := errors.Join(os.WriteFile(table, nil, 0o600), runProgram("mount", "--bind", table, "/etc/fstab")); err != nil {
 		l.t.Fatal(err)
 	}
 	l.t.Cleanup(func() { _ = runProgram("umount", "-l", "/etc/fstab", n.Dir) })
-	l.follow("disk.md", "Move to a larger disk", names)
+	l.follow("node-down.md", "Move to a larger disk", names)
 	l.ready()
 	l.cleared("disk_full")
 	l.cleared("disk_low")
@@ -153,7 +152,7 @@ func (l *lookout) losesKeys() {
 	l.follow("keys.md", "Rotate your own key", strings.NewReplacer())
 	l.must("tallyvault key revoke sunny-2.key --key sunny-2.key --yes")
 	l.raised("key_ending", "sunny")
-	l.follow("keys.md", "A principal's last key ends", strings.NewReplacer())
+	l.follow("keys.md", "A principal's last key expires", strings.NewReplacer())
 	l.cleared("key_ending")
 	l.follow("keys.md", "A key was lost", strings.NewReplacer("sunny-new", "sunny-newest", "KEY", "sunny.key"))
 	l.follow("keys.md", "A key was stolen", strings.NewReplacer("sunny.", "sunny-new."))
@@ -173,7 +172,7 @@ func (l *lookout) falsifyJournal(i int) {
 	names := l.namesOf(old, "")
 	l.restartFalsified(old)
 	l.raised("books_disagree", old.Name)
-	l.follow("audit.md", "A node's settlements do not match", names)
+	l.follow("alarms.md", "The ledger does not match the journal", names)
 	if out, _ := l.shell("tallyvault audit --journal " + old.Dir); !strings.Contains(out, "NOT CLEAN: leaf "+leaf) {
 		l.t.Errorf("the audit does not name leaf %s:\n%s", leaf, out)
 	}
@@ -242,8 +241,7 @@ func falsify(path, old, text string) (changed bool, err error) {
 func (l *lookout) replace(i int) {
 	l.t.Helper()
 	l.replaceBy(i, "node-d")
-	hash := l.committee.Genesis.Hash
-	l.follow("replace-node.md", "Check the result", strings.NewReplacer("HEX", hex.EncodeToString(hash[:])))
+	l.follow("replace-node.md", "Check the result", strings.NewReplacer())
 }
 
 // replaceBy follows the runbook for a new node with this name.
@@ -269,12 +267,16 @@ func (l *lookout) replaceBy(i int, name string) {
 		}
 	}
 	names := l.namesOf(n, peers, "node-d", name, "d.example.org:7100", n.Peer, "d.example.org:7200", n.API,
-		"/etc/tallyvault/replace.json", filepath.Join(l.dir, name+"-installed.json"))
+		"/etc/tallyvault/join.json", filepath.Join(l.dir, name+"-installed.json"))
 	l.follow("replace-node.md", "Create the new node", names)
-	l.must("cp " + n.Dir + "/node.json node-d.json && rm -f replace.json replace-signed.json")
-	l.follow("replace-node.md", "Sign the replacement", l.namesOf(l.nodes[l.node], "", "node-c", l.nodes[i].Name))
+	l.must("cp " + n.Dir + "/node.json node-d.json && rm -f change.json join.json")
+	l.follow("replace-node.md", "Write the replacement", l.namesOf(l.nodes[l.node], "", "node-c", l.nodes[i].Name))
+	l.follow("replace-node.md", "Approve the change", strings.NewReplacer())
 	l.watchers[i].Close()
 	l.nodes[i], l.watchers[i], l.committee.URLs[i] = n, watcher, url
+	units := l.units
+	l.units = map[string]func(){"sudo systemctl enable --now tallyvault": func() { l.control("systemctl start tallyvault", names) }}
 	l.follow("replace-node.md", "Start the new node", names)
+	l.units = units
 	l.ready()
 }

@@ -30,6 +30,8 @@ var installations = map[string]struct{ script, example, program string }{
 			npm init --yes
 			npm install --no-audit --install-links "$SOURCE"
 			node --input-type=module -e 'import { connect } from "tallyvault/api"'
+			test -s node_modules/tallyvault/types/tallyvault.d.mts
+			test -s node_modules/tallyvault/types/api.d.mts
 			cp node_modules/tallyvault/example.mjs .`,
 		example: "node example.mjs",
 		program: "node_modules/.bin/tallyvault-gateway",

@@ -28,7 +28,7 @@ const (
 	gateways     = 10
 	metersEach   = 20
 	sendEvery    = 100 * time.Millisecond
-	mostAtOnce   = 256 // of the readings that waited while no node answered
+	mostAtOnce   = 256 // of the readings that waited while no node responded
 	decideWithin = 90 * time.Second
 	interval     = 10 * time.Second // between two readings of a meter
 	step         = 500              // of a register

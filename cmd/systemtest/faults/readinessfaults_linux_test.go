@@ -134,7 +134,7 @@ func loseMajority(l *lookout) {
 	}
 	l.turns("conditions", readiness.Red)
 	for _, n := range lost {
-		l.follow("node-down.md", "A node stopped or was killed", l.namesOf(n, ""))
+		l.follow("node-down.md", "A node is down", l.namesOf(n, ""))
 	}
 	l.ready()
 	l.turns("conditions", readiness.Green)

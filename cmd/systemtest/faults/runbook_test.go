@@ -75,6 +75,11 @@ func (l *lookout) follow(page, heading string, names *strings.Replacer) {
 			l.t.Errorf("%s\n\tdoes not work: %v\n%s\n%s\nCorrect the page or the program", e, err, text, out)
 		}
 		posted.Scan(out)
+		if approval := pages.Approval(e, out); approval != "" {
+			if out, err := l.shell(names.Replace(approval)); err != nil {
+				l.t.Errorf("%s\n\tcannot be approved: %v\n%s", e, err, out)
+			}
+		}
 	}
 	if ran == 0 {
 		l.t.Errorf("%s has no command below %q", page, heading)

@@ -44,7 +44,7 @@ func TestDrillsUpgrade(t *testing.T) {
 	}
 
 	for _, n := range first {
-		l.follow("upgrade.md", "2. Install it on one node after the other", names[n])
+		l.follow("upgrade.md", "2. Upgrade one node at a time", names[n])
 		r.ready()
 	}
 	last.pause()
@@ -58,9 +58,9 @@ func TestDrillsUpgrade(t *testing.T) {
 	}
 	load.awaitWrites(time.Now(), resumeWithin, "a refused command")
 	l.raised("rules_inactive", "committee")
-	l.follow("upgrade.md", "3. See who knows the new rules", names[last])
+	l.follow("upgrade.md", "3. Check the protocol version", names[last])
 
-	l.follow("upgrade.md", "4. Activate the new rules", names[last])
+	l.follow("upgrade.md", "4. Activate the protocol version", names[last])
 	if ended, ok := errors.AsType[*exec.ExitError](last.awaitExit(noticedWithin)); !ok || ended.ExitCode() != 2 {
 		t.Errorf("the node with the old release ended with %v; systemd starts it again unless the status is 2", ended)
 	}
@@ -98,8 +98,7 @@ func (l *lookout) upgradeNames(n *node, next string) *strings.Replacer {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	waiting := `$(tallyvault command pending --key ben.key --json | grep -o '"id": *"[0-9a-f]*"' | cut -d'"' -f4)`
-	return l.namesOf(n, "", pageProgram, own, "dist/tallyvault-linux-amd64", next, "--in 24h", "--in 3s", "approve ID", "approve "+waiting)
+	return l.namesOf(n, "", pageProgram, own, "dist/tallyvault-linux-amd64", next, "--in 24h", "--in 3s")
 }
 
 // endsWithAdvice checks that a node's log names the release that it needs.

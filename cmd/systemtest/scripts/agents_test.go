@@ -223,7 +223,7 @@ func failingAgents(f, dora *fund) {
 	dora.tool("ssh-add", "-X")
 	dora.expect(1, read+"gus.pub", "ssh-agent does not have the key SHA256:")
 	f.as("SSH_AUTH_SOCK=").expect(1, read+"dora.pub", "SSH_AUTH_SOCK names none")
-	f.as("SSH_AUTH_SOCK="+f.path("gone")).expect(1, read+"dora.pub", "no ssh-agent answers at")
+	f.as("SSH_AUTH_SOCK="+f.path("gone")).expect(1, read+"dora.pub", "no ssh-agent responds at")
 }
 
 // paperKeys registers keys on paper in the running cluster.

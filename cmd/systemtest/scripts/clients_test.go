@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,8 +63,10 @@ func TestLibraryCallsCoverEverySingleKeyCommand(t *testing.T) {
 
 func TestLibraryPageShowsTheExampleFiles(t *testing.T) {
 	page := repositoryText(t, clientsPage)
-	for _, name := range []string{"python/read.py", "python/disburse.py", "python/meter.py", "nodejs/read.mjs", "nodejs/disburse.mjs", "nodejs/meter.mjs"} {
-		if !strings.Contains(page, repositoryText(t, "deploy/examples/"+name)+"```") {
+	forLinter := regexp.MustCompile(`(?m)^//nolint:.*\n`)
+	for _, name := range []string{"go/propose/main.go", "python/disburse.py", "nodejs/disburse.mjs"} {
+		source := forLinter.ReplaceAllString(repositoryText(t, "deploy/examples/"+name), "")
+		if !strings.Contains(page, source+"```") {
 			t.Errorf("%s differs from deploy/examples/%s: copy that file into the page", clientsPage, name)
 		}
 	}
@@ -75,7 +78,7 @@ func TestLibraryForPython(t *testing.T) {
 		if exec.Command(python, "-c", "import cryptography").Run() != nil {
 			continue
 		}
-		r := newReader(t)
+		r := newReader(t, "ps")
 		r.must(`python3() { command ` + python + ` "$@"; }; export PYTHONDONTWRITEBYTECODE=1`)
 		r.useLibrary("Python", "env PYTHONPATH=$CLONE/deploy/examples/python "+python, ".py")
 		return
@@ -85,16 +88,16 @@ func TestLibraryForPython(t *testing.T) {
 
 func TestLibraryForNode(t *testing.T) {
 	t.Parallel()
-	newReader(t, "node").useLibrary("Node.js", "node", ".mjs")
+	newReader(t, "node", "ps").useLibrary("Node.js", "node", ".mjs")
 }
 
 const libraryScripts = "$CLONE/cmd/systemtest/scripts/testdata/clients/"
 
-// useLibrary runs the page's examples for one language. Then it kills the node that the library tries first,
-// and submits every command. A stream that began at that node must have each event once.
-func (r *reader) useLibrary(heading, interpreter, extension string) {
-	script := func(name string) string { return interpreter + " " + libraryScripts + name + extension }
-	caller := script("call")
+var libraryDirs = map[string]string{".py": "python", ".mjs": "nodejs"}
+
+// enterSandboxWithClone is enterSandbox, and sets $CLONE as the page does.
+func (r *reader) enterSandboxWithClone() {
+	r.t.Helper()
 	clone, err := filepath.Abs(repository)
 	if err != nil {
 		r.t.Fatal(err)
@@ -103,7 +106,29 @@ func (r *reader) useLibrary(heading, interpreter, extension string) {
 		r.t.Fatal(err)
 	}
 	r.enterSandbox()
-	r.follow(clientsPage, "Run the examples", heading)
+	r.follow(clientsPage, "Run the examples")
+}
+
+// runOtherExamples runs the examples of a library that the page only links to.
+func (r *reader) runOtherExamples(prefix, extension string) {
+	r.t.Helper()
+	read := `^roof-1 sunny city\nfirst register: 1000000\s*$`
+	meter := `^settled: 2000 disputed: [Tt]rue\nwithdrawal: [0-9a-f]{64}\s*$`
+	for _, example := range [][2]string{{"read", read}, {"meter", meter}} {
+		if out := r.must(prefix + example[0] + extension); !regexp.MustCompile(example[1]).MatchString(out) {
+			r.t.Errorf("%s%s: want %s, got:\n%s", example[0], extension, example[1], out)
+		}
+	}
+}
+
+// useLibrary runs the examples for one language. Then it kills the node that the library tries first,
+// and submits every command. A stream that began at that node must have each event once.
+func (r *reader) useLibrary(heading, interpreter, extension string) {
+	script := func(name string) string { return interpreter + " " + libraryScripts + name + extension }
+	caller := script("call")
+	r.enterSandboxWithClone()
+	r.follow(clientsPage, heading)
+	r.runOtherExamples(interpreter+" $CLONE/deploy/examples/"+libraryDirs[extension]+"/", extension)
 
 	r.must("export CLONE")
 	if out := r.must(script("order") + " $(cat node-?.pid)"); strings.TrimSpace(out) != "1 2 4 7" {
@@ -124,7 +149,7 @@ func (r *reader) useLibrary(heading, interpreter, extension string) {
 func (r *reader) submitLibraryCalls(caller string) {
 	r.must("tallyvault key new --principal sunny --role provider --out next.key")
 	known := map[string]string{
-		// The page's example has just sent a reading, and the meter's interval is one second.
+		// An example has just sent a reading, and the meter's interval is one second.
 		"FIRST":  strconv.FormatInt(time.Now().Add(time.Second).UnixMilli(), 10),
 		"SECOND": strconv.FormatInt(time.Now().Add(2*time.Second).UnixMilli(), 10),
 		"CITY":   strings.TrimSpace(r.must("sed -n 's/^id //p' city.key")),

@@ -70,7 +70,7 @@ func TestCorrectOffersTheActivation(t *testing.T) {
 	f.fill(monthAgo(2)+".csv", "visits.csv", "h-1 Eligible=0 Reason=not_found")
 	f.await("3 nodes know rules 3", "rules show --key ann.key")
 	term := rig.StartInTerminal(t, f.command(t.Context(), "claim correct visits.csv --key ann.key --key ben.key --submit"))
-	for _, question := range []string{`Their\s+activation\s+comes\s+first.*Activate protocol version 3`, `accepted: raise_rules.*Claw back 350.00 USD from sola`} {
+	for _, question := range []string{`Its\s+activation\s+comes\s+first.*Activate protocol version 3`, `accepted: raise_rules.*Claw back 350.00 USD from sola`} {
 		awaitScreen(t, term, `(?s)`+question+`.*\[yes/no\]`)
 		term.Type(t, "yes\n")
 	}
@@ -85,7 +85,7 @@ func TestCorrectAPaidClaim(t *testing.T) {
 	f.put("events.txt", "", 0o600)
 	f.background("watch --events --only claim --key grant.key --exec", `echo "$EVENT $CLAIM" >>events.txt`)
 	f.fill(monthAgo(2)+".csv", "visits.csv", "h-1 Eligible=0 Reason=not_found", "h-2 Eligible=0", "h-3 Eligible=0")
-	f.expect(1, "claim correct visits.csv"+desk, "needs rules 3", "rules raise")
+	f.expect(1, "claim correct visits.csv"+desk, "needs protocol version 3", "rules raise")
 	f.activateCorrections()
 
 	posted := f.run("claim correct visits.csv --post --yes --key ann.key")

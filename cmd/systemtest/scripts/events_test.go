@@ -22,7 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
-// delivered is an event as docs/events.md describes it.
+// delivered is an event as docs/api.md describes it.
 type delivered struct {
 	ID, Type string
 	Data     struct {
@@ -108,7 +108,7 @@ func checkEvents(t *testing.T, f *fund) {
 	f.run("treasury open %s --key ann.key --yes", payment)
 	f.run("treasury vote %s --verdict approve --key ann.key --yes", payment)
 	f.run("treasury veto %s --reason twice --key ben.key --yes", payment)
-	if out := stop(); !strings.Contains(out, "answered 503 Service Unavailable. Next attempt in 2s") {
+	if out := stop(); !strings.Contains(out, "responded with 503 Service Unavailable. Next attempt in 2s") {
 		t.Errorf("the pause does not grow:\n%.2000s", out)
 	}
 	ended := func(list []delivered) bool { return len(list) > 0 && list[len(list)-1].Type == "payment.cancelled" }
@@ -198,19 +198,19 @@ func TestGoneWebhookEndsTheWatchOfConditions(t *testing.T) {
 	f := &fund{TB: t, dir: t.TempDir()}
 	silent := httptest.NewServer(http.NotFoundHandler())
 	defer silent.Close()
-	f.expect(2, "watch --api https://"+silent.Listener.Addr().String()+f.goneWebhook(), "no_answer raised", "answered 410 Gone", "still raised")
+	f.expect(2, "watch --api https://"+silent.Listener.Addr().String()+f.goneWebhook(), "no_answer raised", "responded with 410 Gone", "still raised")
 }
 
 // checkGoneWebhook checks that a new URL gets the event that the old one refused, although --after would skip it.
 func checkGoneWebhook(t *testing.T, f *fund) {
 	const watch = "watch --events --only claim.paid --key ann.key"
-	f.expect(2, watch+f.goneWebhook(), "claim.paid evt_", "answered 410 Gone", "continues with this event")
+	f.expect(2, watch+f.goneWebhook(), "claim.paid evt_", "responded with 410 Gone", "continues with this event")
 	receiver := &books{t: t}
 	server := httptest.NewServer(receiver)
 	defer server.Close()
 	stop := f.background(watch + " --after now --webhook-secret-file secret --webhook " + server.URL)
 	f.until("the refused event", func() bool { return len(receiver.events()) > 0 })
-	if out := stop(); !strings.Contains(out, "takes the position of one that answered 410") {
+	if out := stop(); !strings.Contains(out, "takes the position of one that responded with 410") {
 		t.Errorf("watch does not say where it begins:\n%s", out)
 	}
 }

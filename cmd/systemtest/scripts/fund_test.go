@@ -405,7 +405,7 @@ func BenchmarkClaim(b *testing.B) {
 func TestDemoOfAFund(t *testing.T) {
 	t.Parallel()
 	f := &fund{TB: t, dir: t.TempDir()}
-	f.expect(2, "demo --fund --pv 3", "leave out --pv")
+	f.expect(2, "demo --fund --pv 3", "omit --pv")
 	f.expect(0, "demo --fund --dir demo", `grant/mwanga/\S+ +5,139\.65 +0\.00 +637\.09 .* 4,500\.00 .* paid`, "kivu-proof.json: verified", "1 dismissed, 1 upheld")
 	t.Run("events", func(t *testing.T) { checkEvents(t, &fund{TB: t, dir: f.path("demo")}) })
 }

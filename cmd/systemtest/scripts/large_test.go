@@ -92,7 +92,7 @@ func TestLargeInputs(t *testing.T) {
 		reader{"backup verify saved", "saved/policy-chain", 64 * miB},
 		reader{"mirror public", "public/checkpoint", 4 * miB},
 	)
-	f.replaced("saved/journal/mark", 3<<30, func() { f.capped("backup verify saved", "is damaged: journal/mark") })
+	f.replaced("saved/journal/mark", 3<<30, func() { f.capped("backup verify saved", "is corrupt: journal/mark") })
 	f.replaced("big", 3<<30, func() { f.capped("energy import big --dry-run", "binary data") })
 	asClaim := " --month " + monthAgo(1) + " --key sola.key"
 	for _, size := range []int64{64*miB + 1, 3 << 30} { // too large for a sheet, so it is read as meter data

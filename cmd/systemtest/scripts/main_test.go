@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
-	t.Parallel() // beside docs/tutorial.md
+	t.Parallel() // beside the tests that type pages
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,

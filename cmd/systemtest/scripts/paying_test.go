@@ -255,7 +255,7 @@ func TestAFileWaitsForItsHeldTransfer(t *testing.T) {
 	f.run("%s", regexp.MustCompile(`treasury record-payout \S+ --reference \S+ --result failed`).FindString(out)+desk)
 	f.expect(1, write, "has this file already", "--not-at-bank")
 	f.run("treasury recall %s"+desk, regexp.MustCompile(`record-payout (\S+)`).FindStringSubmatch(out)[1])
-	f.expect(0, write+" --not-at-bank", "which has ended", "1 transfer, 10.00 EUR")
+	f.expect(0, write+" --not-at-bank", "which is closed", "1 transfer, 10.00 EUR")
 	if file := f.file("file.xml"); sepa.ID(file) == id || bytes.Contains(file, []byte(companyIBANs["sola"])) {
 		t.Errorf("the file is\n%s", file)
 	}

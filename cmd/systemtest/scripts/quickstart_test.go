@@ -3,8 +3,6 @@
 package scripts
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,13 +14,29 @@ import (
 
 const quickstart = "docs/quickstart.md"
 
-// The pages of the sandbox and of the API go on where the quickstart ends, with two nodes.
+// The optional sections at the end of the quickstart.
+const (
+	ownMeterSection = "Add your own meter"
+	fundSection     = "Try a fund"
+)
+
+// quickstartTour returns the commands of the quickstart without its optional sections.
+func quickstartTour(t *testing.T) []pages.Example {
+	t.Helper()
+	return slices.DeleteFunc(consoleCommands(t, quickstart), func(e pages.Example) bool {
+		return e.Heading == ownMeterSection || e.Heading == fundSection
+	})
+}
+
+// The reader's own meter and the page of the API continue where the tour ends, with two nodes.
 func TestQuickstartRuns(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, apiTools...)
-	r.follow(quickstart)
+	for _, e := range quickstartTour(t) {
+		r.enter(e)
+	}
 	checkProseFits(t, r.transcript)
-	r.follow("docs/sandbox.md")
+	r.follow(quickstart, ownMeterSection)
 	r.follow(apiPage)
 	if err := r.terminal("tallyvault dev").Interrupt(t); err != nil {
 		t.Errorf("Ctrl-C: %v", err)
@@ -41,7 +55,7 @@ func checkProseFits(t *testing.T, output string) {
 
 func TestQuickstartIsShort(t *testing.T) {
 	t.Parallel()
-	commands := consoleCommands(t, quickstart)
+	commands := quickstartTour(t)
 	toReceipt := 1 + slices.IndexFunc(commands, func(e pages.Example) bool { return strings.Contains(e.Text, "receipt verify") })
 	if toReceipt == 0 || toReceipt > 5 || len(commands) > 14 {
 		t.Errorf("%d commands to the verified receipt and %d in all, want at most 5 and 14", toReceipt, len(commands))
@@ -59,14 +73,15 @@ func TestFundOfTheSandboxIsPaidAsItsPageSays(t *testing.T) {
 	month := regexp.MustCompile(`grant/sola/(\d{4}-\d\d)`).FindStringSubmatch(r.typeScreen(dev))[1]
 	r.awaitOutput("tallyvault claim list", "payable")
 
-	page, err := os.ReadFile(filepath.Join(repository, "docs/sandbox.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "## Try a fund")
-	own := strings.NewReplacer("2026-11", month, " ID ", " --all ")
-	for _, command := range regexp.MustCompile(`(?m)^    \S.*`).FindAllString(section, -1) {
-		r.must(own.Replace(command))
+	for _, e := range consoleCommands(t, quickstart, fundSection) {
+		r.must(strings.ReplaceAll(e.Console.Typed, "2026-11", month))
 	}
 	r.expect(0, "tallyvault claim list", `4,734\.50 +\S+ +paid`)
+}
+
+func TestSandboxOfTheREADMERuns(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	r.startSandbox("")
+	r.follow("README.md", "Try a sandbox")
 }

@@ -20,7 +20,7 @@ var pause = flag.Duration("pause", 0, "time that a slow reader takes before each
 
 // A reader types the console blocks of a page into a shell, and compares what she sees with the page:
 //
-//	newReader(t).follow("docs/tutorial.md")
+//	newReader(t).follow("docs/quickstart.md")
 //
 // [pages.Matcher] says which differences are allowed. If the page shows no output for a command, any will do. A command
 // must end with status 0, unless the page shows its refusal. With -v, or after a failure, the test prints the real transcript.

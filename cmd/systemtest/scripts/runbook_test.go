@@ -14,15 +14,17 @@ import (
 
 // follow PAGE HEADING [STEP] [OLD=NEW...]: runs the commands below a heading of a runbook, or those of one numbered step, with
 // names replaced. It answers their questions with yes, and leaves out systemctl. A node runs in the background, under the name of
-// its directory. All output is in stdout. With "!", a command must fail.
+// its directory. A second admin approves a posted command if the page omits that step. All output is in stdout. With "!", a command must fail.
 func follow(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: follow PAGE HEADING [STEP] [OLD=NEW...]")
 	}
 	commands, names := runbookCommands(ts, args[0], args[1], args[2:])
 	var posted pages.Posted
-	for _, text := range commands {
-		text = names.Replace(posted.Fill(text))
+	for len(commands) > 0 {
+		e := commands[0]
+		commands = commands[1:]
+		text := names.Replace(posted.Fill(e.Command()))
 		ts.Logf("%s", text)
 		if words := strings.Fields(text); strings.HasPrefix(text, "tallyvault serve ") {
 			name := words[slices.Index(words, "--dir")+1]
@@ -40,6 +42,9 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 		if err != nil {
 			ts.Fatalf("%s: %s\n\tdoes not work: %v", args[0], text, err)
 		}
+		if approval := pages.Approval(e, string(out)); approval != "" {
+			commands = slices.Insert(commands, 0, pages.Example{Text: approval})
+		}
 	}
 	if neg {
 		ts.Fatalf("no command fails")
@@ -47,7 +52,7 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // runbookCommands returns the commands that the arguments of follow select, and the replacement of their names.
-func runbookCommands(ts *testscript.TestScript, page, heading string, args []string) (commands []string, _ *strings.Replacer) {
+func runbookCommands(ts *testscript.TestScript, page, heading string, args []string) (commands []pages.Example, _ *strings.Replacer) {
 	examples, err := pages.Read(repository, "runbooks/"+page)
 	ts.Check(err)
 	step, names := 0, []string{"sudo -u tallyvault ", "", "sudo ", ""}
@@ -63,7 +68,7 @@ func runbookCommands(ts *testscript.TestScript, page, heading string, args []str
 	for _, e := range examples {
 		text := replacer.Replace(e.Command())
 		if e.Heading == heading && (step == 0 || e.Step == step) && !e.Inline && !e.JSON && !strings.HasPrefix(text, "systemctl ") {
-			commands = append(commands, e.Command())
+			commands = append(commands, e)
 		}
 	}
 	if len(commands) == 0 {

@@ -102,7 +102,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,003.5 kWh") {
 		t.Fatal(out)
 	}
-	r.expect(0, "tallyvault rules raise --newest --key ann.key --key ben.key --submit", "newest")
+	r.expect(0, "tallyvault rules raise --newest --key ann.key --key ben.key --submit", "the latest")
 	r.expect(0, "curl -fsS http://127.0.0.1:7300/treasury", "10,000.00")
 	r.expect(0, "tallyvault treasury rules --json", `"vote_window_epochs": ?"8640"`, `"timelock_epochs": ?"2"`, `"rollback_window_epochs": ?"2"`)
 	r.expect(1, "tallyvault dev", "running already")
@@ -192,7 +192,7 @@ func TestAdviceInTheSandboxFitsItsReader(t *testing.T) {
 	if !strings.Contains(page, "tallyvault deposit") || strings.Contains(page, "audrey.key") {
 		t.Errorf("want a command for the admins, without the auditor's key:\n%s", page)
 	}
-	r.expect(0, "tallyvault explain ann", `(?m)^scopes  .*propose`)
+	r.expect(0, "tallyvault explain ann", `scopes\s+\w+ +yes +.*propose`)
 
 	const propose = "tallyvault treasury submit --title Paint --amount 10000.01 "
 	r.expect(1, propose+"--to nobody --key ben.key", "set-payee .* --post --key ben.key")

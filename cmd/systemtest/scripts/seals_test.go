@@ -74,7 +74,7 @@ func (f *fund) checkWhoGetsASeal(name string) {
 		}
 	}
 	f.expect(1, "claim proof --out denied --key grant.key "+name, "your key may not read the bank transfers")
-	f.expect(0, "claim proof --out lone --key ann.key --api "+address+" "+name, "needs the seals of 2 nodes, and got 1. Leave out --api")
+	f.expect(0, "claim proof --out lone --key ann.key --api "+address+" "+name, "needs the seals of 2 nodes, and got 1. Omit --api")
 	f.expect(0, "receipt verify lone.json", ": verified", "completeness not shown")
 }
 
@@ -95,13 +95,13 @@ func (f *fund) getAs(person, address string) string {
 func (f *fund) checkReport() {
 	period := fmt.Sprintf("--from %s --until %s --key ann.key", monthAgo(3), monthAgo(1))
 	open := f.sendAndFill(monthAgo(1), []string{"roof|" + monthAgo(1) + "-20|30", "000123|" + monthAgo(1) + "-20|5"}, "m-000123 Reason=resubmit")
-	f.expect(1, "claim proof --out report "+period, `leaves out 1 claim without a verdict.*\n +`+open)
+	f.expect(1, "claim proof --out report "+period, `omits 1 claim without a verdict.*\n +`+open)
 	f.expect(0, "receipt verify report", "LEFT OUT, .*: "+open)
 	f.run("claim sign v.csv --key vera.key --yes")
 	f.expect(0, "claim proof --out report "+period, "2 claims, 17.00 USD owed, 11.00 USD paid; all decisions up to")
 	f.expect(0, "receipt verify report", "report: verified", `In all +140 kWh +17\.00 USD +11\.00 USD`,
 		`no settlement for 1 meter \(m-000123\)`, "cannot show that no further claim exists")
-	f.expect(2, "receipt verify report/index.html", "give its folder")
+	f.expect(2, "receipt verify report/index.html", "pass its folder")
 	f.expect(1, "claim proof --out report --key ann.key --month "+monthAgo(3), "is no part of this report")
 
 	last, earlier := "copy/"+claimreport.FileName(open), "report/"+claimreport.FileName("grant/sola/"+monthAgo(3))
@@ -110,7 +110,7 @@ func (f *fund) checkReport() {
 		"whose proof is not in the folder":     func() { f.tool("rm", last+".json", last+".html") },
 		"a different proof of claim":           func() { f.tool("cp", "unpaid.json", "copy") },
 		"it is the proof of another claim":     func() { f.tool("cp", "first.html", last+".html") },
-		"damaged or cut short":                 func() { f.put(last+".html", "<html>All is well.", 0o600) },
+		"corrupt or truncated":                 func() { f.put(last+".html", "<html>All is well.", 0o600) },
 	} {
 		f.must(os.CopyFS(f.path("copy"), os.DirFS(f.path("report"))))
 		alter()

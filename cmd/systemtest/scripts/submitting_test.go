@@ -45,7 +45,7 @@ func TestALateCompany(t *testing.T) {
 
 	f.run("dispute open settlement/mwh/1 --owed 90kWh --note photo --key sola.key --yes")
 	f.write("in.csv", "Meter|Date|Register (kWh)", "roof|"+monthAgo(2)+"-15|140")
-	f.expect(1, submit+monthAgo(2), "had 10 kWh taken back as a false reading")
+	f.expect(1, submit+monthAgo(2), "had 10 kWh clawed back as a false reading")
 	f.expect(0, "mwh submit-reading --meter m-000123 --register 900kWh --measured-at "+oldest+"-28T10:00:00Z --key sola.key", "claims the device's history")
 }
 
@@ -116,7 +116,7 @@ func TestAPlatformsExportIsAClaim(t *testing.T) {
 	f.run("claim sheet --month %s --out check.csv --key vera.key", first)
 	f.run("claim sign check.csv --key vera.key --yes")
 	f.expect(0, submit(first, first)+" --format sola", "unchanged: 1 meter")
-	f.expect(1, submit(first, second)+" --format sola", "it has values from "+first, "give the file of that month")
+	f.expect(1, submit(first, second)+" --format sola", "it has values from "+first, "submit the file of that month")
 
 	// The price doubles after 15 days. The first reading adds the last hour of the month before.
 	hours, cheap := len(files[second]), 15*24+1

@@ -9,13 +9,13 @@ import (
 	"testing"
 )
 
-// TestTutorialRuns types docs/tutorial.md in an empty directory, and every example of
+// TestTutorialRuns types testdata/tutorial.md in an empty directory, and every example of
 // the page that a node serves at /reference.
 func TestTutorialRuns(t *testing.T) {
 	t.Parallel() // beside the scripts
 	r := newReader(t, "curl")
 	referenceRan := false
-	for _, e := range consoleCommands(t, "docs/tutorial.md") {
+	for _, e := range consoleCommands(t, "cmd/systemtest/scripts/testdata/tutorial.md") {
 		r.enter(e)
 		if e.Heading == "Use the API" && !referenceRan {
 			r.reference()

@@ -128,7 +128,7 @@ func (q quietMonth) openOnWindows() {
 
 func TestWindowStaysAfterAnErrorUnderWine(t *testing.T) {
 	s := rig.Shell{TB: t, Dir: t.TempDir(), Program: wineProgram(t), Env: []string{"TALLYVAULT_GENESIS=missing.json"}}
-	s.Expect(2, "", "tallyvault dev") // without a console, it prints the help
+	s.Expect(2, "", "tallyvault demo") // without a console, it prints the help
 	window := rig.StartInTerminal(t, s.Command(t.Context(), ""))
 	if _, err := window.Printed(`(?s)missing\.json.*Enter`); err != nil {
 		t.Fatal(err)
