@@ -2,9 +2,10 @@ package shell
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // A choiceFlag is a flag for text with a fixed list of values.
@@ -16,7 +17,7 @@ type choiceFlag struct {
 // ChoiceFlag declares the values of a flag. The help lists them at the end of its usage text, the shell completes
 // them, and [Choice] validates them.
 func ChoiceFlag(flag cli.StringFlag, choices ...string) cli.Flag {
-	flag.Usage += ": " + oneOf(choices)
+	flag.Usage += ": " + phrase.List(choices, "or")
 	return &choiceFlag{flag, choices}
 }
 
@@ -35,15 +36,7 @@ func ChoicesOf(flags []cli.Flag, name string) []string {
 func Choice(c *cli.Context, name string) (string, error) {
 	value, choices := c.String(name), ChoicesOf(c.Command.Flags, name)
 	if !slices.Contains(choices, value) {
-		return "", Usage("--%s %q: want %s", name, value, oneOf(choices))
+		return "", Usage("--%s %q: want %s", name, value, phrase.List(choices, "or"))
 	}
 	return value, nil
-}
-
-func oneOf(choices []string) string {
-	last := len(choices) - 1
-	if last < 1 {
-		return strings.Join(choices, "")
-	}
-	return strings.Join(choices[:last], ", ") + " or " + choices[last]
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport"
 )
 
@@ -24,7 +25,7 @@ func LogFlags() []cli.Flag {
 func Logger(c *cli.Context) (*slog.Logger, *slog.LevelVar, error) {
 	first, ok := transport.ParseLevel(c.String("log-level"))
 	if !ok {
-		return nil, nil, Usage("--log-level %q: want %s", c.String("log-level"), oneOf(logLevels))
+		return nil, nil, Usage("--log-level %q: want %s", c.String("log-level"), phrase.List(logLevels, "or"))
 	}
 	level := new(slog.LevelVar)
 	level.Set(first)
