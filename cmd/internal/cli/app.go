@@ -69,10 +69,9 @@ func NewApp(args []string, stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 	return app
 }
 
-// hasLongForm reports whether a subcommand shortens a review, an outcome or a report for a terminal.
-func hasLongForm(c *cli.Command, name string) bool {
-	signs := shell.HasFlag(c, "wait-final") || shell.HasFlag(c, "yes") && shell.HasFlag(c, "check")
-	return signs || slices.Contains([]string{"tallyvault command show", "tallyvault command pending", "tallyvault node doctor"}, name)
+// signs reports whether a subcommand signs or sends a command. It then shortens the review and the outcome for a terminal.
+func signs(c *cli.Command) bool {
+	return shell.HasFlag(c, "wait-final") || shell.HasFlag(c, "yes") && shell.HasFlag(c, "check")
 }
 
 // addSharedFlags gives a command and its subcommands the behaviour that all of them
@@ -90,8 +89,8 @@ func addSharedFlags(c *cli.Command, name string) {
 		c.Action = showGroupHelp
 		return
 	}
-	if hasLongForm(c, name) {
-		c.Flags = append(c.Flags, verboseFlag())
+	if signs(c) {
+		c.Flags = append(c.Flags, shell.VerboseFlag())
 	}
 	c.Flags = append(c.Flags, shell.ConfigFlag())
 	shell.AcceptDays(c.Flags)

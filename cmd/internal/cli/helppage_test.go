@@ -64,6 +64,9 @@ func checkLeaf(t *testing.T, name string, c *cli.Command) {
 	if shell.HasFlag(c, "json") == withoutResult.MatchString(name) {
 		t.Errorf("%s must either take --json, or match withoutResult", name)
 	}
+	if strings.Contains(c.Description, "--verbose") && !shell.HasFlag(c, "verbose") {
+		t.Errorf("%s: its help offers --verbose, which it does not take", name)
+	}
 	for _, f := range c.Flags {
 		if usageOf(f) == "" {
 			t.Errorf("%s --%s: no usage", name, f.Names()[0])

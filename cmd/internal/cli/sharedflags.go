@@ -16,16 +16,12 @@ var sharedFlags = sync.OnceValue(func() []cli.Flag {
 	flags := slices.Concat(
 		[]cli.Flag{shell.KeyFlag("the caller")},
 		shell.ClusterFlags(),
-		[]cli.Flag{shell.ConfigFlag(), shell.JSONFlag(), shell.TypedJSONFlag(), verboseFlag()},
+		[]cli.Flag{shell.ConfigFlag(), shell.JSONFlag(), shell.TypedJSONFlag(), shell.VerboseFlag()},
 		shell.ReadFlags(), signing.ThresholdFlags(), signing.SingleFlags(),
 	)
 	shell.AcceptDays(flags)
 	return flags
 })
-
-func verboseFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show the details that the short form omits"}
-}
 
 // isShared reports whether a flag is one of [sharedFlags], and not a command's own flag of the same name.
 func isShared(f cli.Flag) bool {

@@ -55,7 +55,7 @@ It exits with status 1 if a check fails. Warnings do not affect the exit status.
 // doctorFlags returns the doctor's own flags, and all other flags of serve.
 func doctorFlags() []cli.Flag {
 	own := &cli.Command{Flags: []cli.Flag{
-		DirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
+		DirFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(), shell.VerboseFlag(),
 		&cli.StringFlag{Name: "user", Usage: "`NAME` or number of the user that runs the node (default: see above)"},
 		&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` at which the node serves health checks and metrics, to check that it is free or that the node is ready"},
 	}}

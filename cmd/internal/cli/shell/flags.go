@@ -52,6 +52,11 @@ func TakesValue(f cli.Flag) bool {
 	return ok && described.TakesValue()
 }
 
+// VerboseFlag is --verbose, for a command that shortens its output on a terminal.
+func VerboseFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show the details that the short form omits"}
+}
+
 func YesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "yes", Usage: "sign without asking (on the command line only)"}
 }

@@ -36,7 +36,7 @@ With --complete, the command then exits with status 1.
 
    tallyvault command pending --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			shell.KeyFlag("an admin or an auditor"), shell.JSONFlag(),
+			shell.KeyFlag("an admin or an auditor"), shell.JSONFlag(), shell.VerboseFlag(),
 			&cli.BoolFlag{Name: "complete", Usage: "exit with status 1 unless all nodes respond"},
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis"),

@@ -23,7 +23,7 @@ func commandShowCommand() *cli.Command {
 		Description: `Shows the same review as "command approve", with the values before and after.
 
    tallyvault command show 9f3a61c2be04 --key ben.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.TypedJSONFlag()}, shell.ClusterFlags()...),
+		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.TypedJSONFlag(), shell.VerboseFlag()}, shell.ClusterFlags()...),
 		Before: shell.Needs("key", "genesis"),
 		Action: shell.Connected(commandShow),
 	}

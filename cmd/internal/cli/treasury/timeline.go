@@ -29,7 +29,7 @@ terminal shows one row for each step, or the whole receipts with --verbose.
    tallyvault treasury timeline ID --format html --out payment.html --key auditor.key --genesis genesis.json`,
 		Flags: shell.ReadFlags(
 			formatFlag(formatText, formatJSON, formatHTML),
-			shell.OutFlag("the history"),
+			shell.OutFlag("the history"), shell.VerboseFlag(),
 		),
 		Action: treasuryTimeline,
 	}
