@@ -20,6 +20,7 @@ type Table struct {
 	Prose    string   // the column of free text, which wraps
 	Optional []string // the columns that may be omitted, in that order
 	Empty    string   // the sentence that a terminal shows if there is no row
+	OnStderr bool     // a pipe behind the command does not get the table
 
 	// Piped maps a header to the one that releases printed, which a pipe still gets.
 	Piped map[string]string
@@ -55,7 +56,7 @@ func (t Table) Fit(width terminal.Width) string {
 	narrower := t
 	for omitted := 0; ; omitted++ {
 		if text := narrower.wrapped(width).aligned(); width.Fits(text) {
-			return text + omittedNote(t.Optional[:omitted], width)
+			return text + t.omittedNote(t.Optional[:omitted], width)
 		}
 		if omitted == len(t.Optional) {
 			return width.Fold(t.records())
@@ -145,11 +146,15 @@ func (t Table) without(header string) Table {
 	return t
 }
 
-func omittedNote(headers []string, width terminal.Width) string {
+func (t Table) omittedNote(headers []string, width terminal.Width) string {
 	if len(headers) == 0 {
 		return ""
 	}
-	return width.Fold("Hidden to fit the terminal: "+strings.Join(Each(headers, strings.TrimSpace), ", ")+". Add | cat to see all.") + "\n"
+	remedy := "Add | cat to see all."
+	if t.OnStderr {
+		remedy = "Widen it to see all."
+	}
+	return width.Fold("Hidden to fit the terminal: "+strings.Join(Each(headers, strings.TrimSpace), ", ")+". "+remedy) + "\n"
 }
 
 // records returns one line for each cell, because a row that the terminal breaks would put values below the wrong header.

@@ -111,5 +111,6 @@ func showReadings(c *cli.Context, list []api.Reading, meters map[string]api.Mete
 	}
 	table := readingTable(list, meters)
 	table.Optional = []string{"status", "required", "reject", "accept", "measured"}
+	table.OnStderr = true
 	shell.PrintMessage(c, "%s\n", table.Fit(width))
 }

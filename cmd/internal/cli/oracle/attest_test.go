@@ -35,6 +35,9 @@ func TestSummaryShowsTheOddMeterFirst(t *testing.T) {
 	if !regexp.MustCompile(`\nc +2 .* -1 +its register falls or jumps\nb +3 .* 10 +90 %\na +2 .* 5 +50 %\n`).MatchString(got) {
 		t.Error(got)
 	}
+	if narrow := meterTable(list, nil, 80); !strings.Contains(narrow, "Widen it") || strings.Contains(narrow, "| cat") {
+		t.Errorf("a pipe does not redirect the review:\n%s", narrow)
+	}
 }
 
 func TestWarningOfCreditedUnits(t *testing.T) {

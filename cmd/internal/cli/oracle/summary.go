@@ -44,7 +44,7 @@ func meterTable(list []api.Reading, meters map[string]api.Meter, width terminal.
 	ids := slices.SortedFunc(maps.Keys(byMeter), func(a, b string) int { return cmp.Or(cmp.Compare(byMeter[b].load, byMeter[a].load), cmp.Compare(a, b)) })
 	table := words.Table{
 		Header:   []string{"meter", "readings", "from", "to", "increase", "highest share of its capacity"},
-		Optional: []string{"from", "to"},
+		Optional: []string{"from", "to"}, OnStderr: true,
 	}
 	for _, id := range ids[:min(len(ids), shownMeters)] {
 		s, grown, load := byMeter[id], "", "its register falls or jumps"
