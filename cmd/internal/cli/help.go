@@ -198,6 +198,9 @@ func wantedValue(flags []cli.Flag, name string, err error) string {
 		if !slices.Contains(f.Names(), name) {
 			continue
 		}
+		if !shell.TakesValue(f) {
+			return "want true or false, or the flag alone"
+		}
 		switch f.(type) {
 		case *cli.GenericFlag: // a duration, whose error has the reason
 			return invalidValue.ReplaceAllString(err.Error(), "")
@@ -208,8 +211,6 @@ func wantedValue(flags []cli.Flag, name string, err error) string {
 			return "want a whole number"
 		case *cli.Float64Flag:
 			return "want a number"
-		case *cli.BoolFlag:
-			return "want true or false, or the flag alone"
 		}
 	}
 	return err.Error()

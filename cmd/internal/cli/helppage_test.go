@@ -147,6 +147,14 @@ func TestHelpInventsNoCommand(t *testing.T) {
 	}
 }
 
+func TestEverySwitchExplainsAWrongValue(t *testing.T) {
+	for _, line := range []string{"version --json=maybe", "key new --json=maybe"} {
+		if said := runPiped(line); !strings.Contains(said, "want true or false") {
+			t.Errorf("%s: %s", line, said)
+		}
+	}
+}
+
 // Scripts that set TALLYVAULT_JSON or the key json rely on the text of commands that had no --json.
 func TestSettingsDoNotReachALaterJSONFlag(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "config")
