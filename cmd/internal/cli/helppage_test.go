@@ -76,11 +76,10 @@ func checkLeaf(t *testing.T, name string, c *cli.Command) {
 		}
 	}
 	// Wrapping must not change a word, or the examples would fail when pasted.
-	noise := strings.NewReplacer(`\`+"\n", "", "#", "")
-	wrapped := strings.Fields(noise.Replace(strings.Join(reflow(c.Description, narrowTerminal), "\n")))
-	written := strings.Fields(noise.Replace(c.Description))
-	slices.Sort(wrapped)
-	slices.Sort(written)
+	// Comments of examples move, so they are left out.
+	noise := regexp.MustCompile(`\\\n| # .*`)
+	wrapped := strings.Fields(noise.ReplaceAllString(strings.Join(reflow(c.Description, narrowTerminal), "\n"), ""))
+	written := strings.Fields(noise.ReplaceAllString(c.Description, ""))
 	if !slices.Equal(wrapped, written) {
 		t.Errorf("%s: wrapping changes the words of its description:\n%s", name, helpOf(c, narrowTerminal))
 	}
