@@ -46,9 +46,9 @@ var internalLimits = []internalGroup{
 		client.longestInbox client.longestPublicFetch cluster.commandCallsPerSecond cluster.maxCosignatureCalls
 		cluster.maxKeptEntries cluster.maxOpenCuts cluster.maxOtherCalls cluster.maxPushes cluster.maxRangeBytes cluster.maxStatusStreamBytes
 		cluster.maxSubmit cluster.maxSubmitBytes cluster.otherCallsPerSecond flight.MaxTravelling flight.maxTravellingBytes fsm.MaxDueItems
-		fsm.MaxEntryBytes fsm.MaxEntryCommands fsm.MaxEntryWork fsm.maxTreasuryItems gateway.maxHeld oracle.maxBlocks outbox.maxCommands
+		fsm.MaxEntryBytes fsm.MaxEntryCommands fsm.MaxEntryWork fsm.maxTreasuryItems gateway.maxHeld outbox.maxCommands
 		outbox.maxNumbered peer.maxSharedCalls peer.maxSharedPerMember readahead.maxRunning
-		signing.maxRenumberings status.listLife`},
+		status.listLife`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cli.maxHelpWidth cli.maxNamesWidth cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems

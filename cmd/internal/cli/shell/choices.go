@@ -14,8 +14,8 @@ type choiceFlag struct {
 	choices []string
 }
 
-// ChoiceFlag declares the values of a flag. The help lists them at the end of its usage text, the shell completes
-// them, and [Choice] validates them.
+// ChoiceFlag declares the values of a flag. The help lists them at the end of its usage text, and the shell
+// completes them. The command validates the value, with [Choice] or with its own parser.
 func ChoiceFlag(flag cli.StringFlag, choices ...string) cli.Flag {
 	flag.Usage += ": " + phrase.List(choices, "or")
 	return &choiceFlag{flag, choices}
