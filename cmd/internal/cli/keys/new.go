@@ -229,6 +229,7 @@ func prove(owner publickey.File, key keyfile.Signer, paper bool) (s publickey.Fi
 
 // print writes the result. If that loses a paper key, it removes the new files, so that the admins cannot register the lost key.
 func (k newKey) print(c *cli.Context, asJSON bool) (err error) {
+	defer shell.CatchClosedPipe()()
 	switch {
 	case asJSON && k.PaperKey != "":
 		shell.PrintMessage(c, "\nThe second key of %s is saved nowhere: it is only in the field paper_key. Print it, and keep the paper away from this machine.\n", k.Principal)
@@ -236,7 +237,7 @@ func (k newKey) print(c *cli.Context, asJSON bool) (err error) {
 	case asJSON:
 		return shell.PrintJSON(c, k)
 	case k.PaperKey != "":
-		shell.PrintMessage(c, "\nThe second key of %s is saved nowhere. Copy or print these five lines now, and keep the paper away from\nthis machine. If you lose %s, type them into a file and use that as your key.\n\n", k.Principal, k.primary)
+		shell.PrintMessage(c, "\nThe second key of %s is saved nowhere. Copy or print these five lines now, and keep the paper away from this machine. If you lose %s, type them into a file and use that as your key.\n\n", k.Principal, k.primary)
 		err = shell.Printf(c, "%s", k.PaperKey)
 	}
 	if err != nil {

@@ -101,21 +101,26 @@ func nodeInit(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	defer shell.CatchClosedPipe()()
 	shell.PrintMessage(c, "Created node %s.\n  private  %s  keep it secret, with an encrypted copy\n  public   %s  send it to the person who creates the genesis\n",
 		n.Name, filepath.Join(dir, "keys"), filepath.Join(dir, "node.json"))
 	warnOfIPAddress(c, n, dir)
 	result := createdNode{nodeFacts: nodeFactsOf(n), Dir: dir, NodeFile: filepath.Join(dir, "node.json"), Principals: []createdPrincipal{}}
 	if !c.Bool("json") {
 		if err := shell.Printf(c, "%s", aboutNode(n, shell.OutputWidth(c))); err != nil {
-			return err
+			return result.sheetLost(err)
 		}
 	}
 	if err := result.giveSheet(c, recovery); err != nil {
-		return err
+		return result.sheetLost(err)
 	}
 	// The result may have the only copy of the recovery key, so it is also printed after a failure.
 	err = result.createKeys(c, people)
-	return cmp.Or(shell.PrintIfJSON(c, result), err)
+	unprinted := shell.PrintIfJSON(c, result)
+	if unprinted != nil && result.RecoverySheet != "" {
+		return result.sheetLost(unprinted)
+	}
+	return cmp.Or(unprinted, err)
 }
 
 func warnOfIPAddress(c *cli.Context, n genesis.Node, dir string) {

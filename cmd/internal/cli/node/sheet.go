@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/recoverysheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -31,11 +32,20 @@ func (n *createdNode) giveSheet(c *cli.Context, key keyfile.Key) error {
 		return shell.Printf(c, "\n%s", text)
 	}
 	if err := keyfile.WriteSheet(path, text); err != nil {
-		return shell.WithAdvice(err, "The recovery key of this node is lost. Delete %s and run this command again.", n.Dir)
+		return err
 	}
 	n.RecoverySheetFile = path
 	shell.PrintMessage(c, "  recovery %s  print it, keep the paper away from this machine, and delete the file\n", path)
 	return nil
+}
+
+// sheetLost explains a failure that kept the recovery sheet from its owner.
+func (n *createdNode) sheetLost(err error) error {
+	created := []string{n.Dir}
+	for _, p := range n.Principals {
+		created = append(created, p.KeyFile, p.PublicFile)
+	}
+	return shell.WithAdvice(err, "The recovery key of this node is lost. Delete %s and run this command again.", phrase.List(created, "and"))
 }
 
 func nodeSheetCommand() *cli.Command {

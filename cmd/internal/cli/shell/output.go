@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"strconv"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -64,6 +66,14 @@ func Prosef(c *cli.Context, format string, args ...any) error {
 func WriteResult(c *cli.Context, text string) error {
 	_, err := io.WriteString(c.App.Writer, text)
 	return notWritten(err)
+}
+
+// CatchClosedPipe makes a write to a closed pipe fail instead of ending the program, until restore is called.
+// A command needs that if its result has the only copy of a key.
+func CatchClosedPipe() (restore func()) {
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGPIPE)
+	return func() { signal.Stop(caught) }
 }
 
 // notWritten names the operation in an error of writing a result, and returns nil for none.
