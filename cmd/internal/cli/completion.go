@@ -78,6 +78,7 @@ func candidates(app *cli.App, words []string) []string {
 	if len(words) == 0 {
 		return nil
 	}
+	words = joinedAtColons(words)
 	rest, last := words[:len(words)-1], words[len(words)-1]
 	flags, commands, atNoun := slices.Concat(app.Flags, sharedFlags()), app.Commands, true
 	rest = slices.DeleteFunc(slices.Clone(rest), func(word string) bool { return word == "=" }) // bash splits --flag=value
@@ -118,6 +119,19 @@ func candidates(app *cli.App, words []string) []string {
 		return beginningWith(last, dashed(append(flagNames(flags), "help")))
 	}
 	return beginningWith(last, namesOf(commands))
+}
+
+// joinedAtColons restores the URLs and addresses that bash splits at each colon.
+func joinedAtColons(words []string) []string {
+	joined := []string{words[0]}
+	for i, word := range words[1:] {
+		if word == ":" || words[i] == ":" {
+			joined[len(joined)-1] += word
+		} else {
+			joined = append(joined, word)
+		}
+	}
+	return joined
 }
 
 // choicesOf returns the declared values of the flag that a word names.

@@ -24,6 +24,7 @@ func TestCandidates(t *testing.T) {
 		"nonsense words here":               "",
 		"serve --log-level w":               "warn",
 		"treasury list --status v":          "voting",
+		"--api https : //a : 7200 tre":      "treasury",
 		"--gen":                             "--genesis",
 		"--key k treasury --json vot":       "vote",
 		"treasury vote --verdict ":          "approve reject",
