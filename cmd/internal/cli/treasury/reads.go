@@ -58,7 +58,7 @@ func treasuryReads() []*cli.Command {
 		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
 			words.Table{
 				Header: []string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
-				IDs:    []string{"WITHDRAWAL"}, Prose: "TO", Optional: []string{"FROM"},
+				IDs:    []string{"WITHDRAWAL"}, Prose: "TO", Optional: []string{"REFERENCE", "FROM"},
 				Empty: "No withdrawals to list.",
 			},
 			func(money phrase.Money, w api.Withdrawal) []string {
