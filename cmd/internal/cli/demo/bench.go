@@ -36,6 +36,12 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
    tallyvault bench --dir /var/tmp/bench --life --meters 1000 --for 3m
 
+--fleet measures a large fleet with the market and the rate limits of production. All meters
+report at once through gateways, and then each every half hour, until the first readings are
+settled. A million meters need 20 GB of memory and a quarter of an hour:
+
+   tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 5m
+
 --failovers measures instead how long writes stop when the leader is killed:
 
    tallyvault bench --dir /var/tmp/bench --nodes 5 --failovers 10
@@ -83,9 +89,10 @@ func BenchCommand() *cli.Command {
 			&cli.BoolFlag{Name: "hold", Usage: "with --leaves: release no settlements before the repetition"},
 			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
 			&cli.BoolFlag{Name: "life", Usage: "measure routine jobs, and the cost of a reading at the real pace; --leaves is what readings add in a month (default: 60000)"},
+			&cli.BoolFlag{Name: "fleet", Usage: "measure meters that report through gateways, at once and then at the real pace; --clients is the number of gateways, and --settle-every is 1m by default"},
 			&cli.DurationFlag{Name: "rtt", Usage: "round trip between each two nodes, such as 250ms"},
 			&cli.StringFlag{Name: "bandwidth", Usage: "with --rtt: `RATE` of each link in each direction, such as 10Mbit or 512kbit (default: no limit)"},
-			&cli.StringFlag{Name: "program", Usage: "`FILE` of the release that runs the nodes, and with --life the agents and jobs (default: this one)"},
+			&cli.StringFlag{Name: "program", Usage: "`FILE` of the release that runs the nodes, and with --life or --fleet the agents and jobs (default: this one)"},
 			shell.JSONFlag(),
 			&cli.StringSliceFlag{Name: "target", Usage: "`URL` of the API of a running cluster's node, repeatable"},
 			shell.GenesisFlag(" named by --target"),
@@ -99,6 +106,11 @@ func BenchCommand() *cli.Command {
 }
 
 func checkBench(c *cli.Context) error {
+	for _, flag := range []string{"batch", "per-signature", "agreements", "pending", "leaves", "hold", "failovers", "life", "rtt", "bandwidth"} {
+		if c.Bool("fleet") && c.IsSet(flag) {
+			return shell.Usage("--%s cannot be combined with --fleet", flag)
+		}
+	}
 	if len(c.StringSlice("target")) == 0 {
 		if _, err := exec.LookPath(c.String("program")); err != nil && c.IsSet("program") {
 			return shell.Usage("--program must name a release of tallyvault: %v", err)
@@ -108,7 +120,7 @@ func checkBench(c *cli.Context) error {
 		}
 		return shell.RequireFlags(c, "dir")
 	}
-	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements", "life", "program", "rtt", "bandwidth"} {
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements", "life", "fleet", "program", "rtt", "bandwidth"} {
 		if c.IsSet(flag) {
 			return shell.Usage("--%s cannot be combined with --target", flag)
 		}
@@ -143,7 +155,7 @@ func runBench(c *cli.Context) error {
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
-		Life: c.Bool("life"), Link: link, Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
+		Life: c.Bool("life"), Fleet: c.Bool("fleet"), Link: link, Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
 	}
 	if c.IsSet("rtt") && !c.IsSet("for") {
 		config.For = bench.DefaultBlock

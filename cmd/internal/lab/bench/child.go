@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -39,10 +40,36 @@ func (s *cluster) start(ctx context.Context, c Config, fail context.CancelCauseF
 
 func (s *cluster) startNode(ctx context.Context, c Config, n *server, fail context.CancelCauseFunc) error {
 	args := []string{
-		"serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
+		"serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops,
 		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2 * MaxClients),
 	}
+	if c.Fleet { // gateways and agents keep their limits; an admin's key registers the meters and watches
+		args = append(args, "--rate-limit", "*@admin=off", "--rate-limit", "reads@admin=off")
+	} else {
+		args = append(args, "--rate-limit", "off")
+	}
 	return n.start(ctx, fail, program(c, append(args, n.flags...)...))
+}
+
+// startAgents runs an agent for each oracle as a process of the program.
+func (s *cluster) startAgents(ctx context.Context, c Config, fail context.CancelCauseFunc) (agents []*server, err error) {
+	policy := filepath.Join(c.Dir, "policy.json")
+	if err := os.WriteFile(policy, []byte(`{"rules": [{"market": "energy", "meter": "*"}]}`), 0o600); err != nil {
+		return nil, err
+	}
+	for i, key := range s.Oracles {
+		agent := &server{name: fmt.Sprint("agent-", i+1)}
+		agent.dir = filepath.Join(c.Dir, agent.name)
+		flags, err := s.keyFile(agent.dir, key)
+		if err == nil {
+			err = agent.start(ctx, fail, program(c, append([]string{"oracle", "agent", "--policy", policy}, flags...)...))
+		}
+		if err != nil {
+			return nil, errors.Join(err, stopAll(agents))
+		}
+		agents = append(agents, agent)
+	}
+	return agents, nil
 }
 
 // program returns a call of the program under measurement.
@@ -68,11 +95,11 @@ func (n *server) start(ctx context.Context, fail context.CancelCauseFunc, cmd *e
 	return nil
 }
 
-// stop stops all nodes and returns when all processes have ended.
-func (s *cluster) stop() error {
-	errs := make([]error, len(s.nodes))
+// stopAll stops servers and returns when all their processes have ended.
+func stopAll(servers []*server) error {
+	errs := make([]error, len(servers))
 	var all sync.WaitGroup
-	for i, n := range s.nodes {
+	for i, n := range servers {
 		if n.process != nil {
 			all.Go(func() { errs[i] = n.stop() })
 		}

@@ -71,6 +71,9 @@ type Config struct {
 	// Life replaces the phases by the measurements of a committee that lives for years. Leaves is then the length of
 	// the shorter journal, and For the time at the real pace.
 	Life bool
+	// Fleet replaces the phases by the measurements of [FleetRun]. Clients is then the number of gateways, SettleEvery
+	// the market's batch interval, and For the least time at the real pace.
+	Fleet bool
 
 	// Link, if set, is the shape of the link between each two nodes. Unless Failovers is set, the measurements of
 	// [Distance] replace the phases, and For is the time of each block of writes.
@@ -95,9 +98,10 @@ const (
 	MaxNodes   = 7
 	MaxBatch   = 1024
 	MaxClients = 1024
-	MaxMeters  = 100_000
-	MaxFor     = time.Hour
-	MaxLeaves  = 100_000_000
+	// MaxMeters leaves room for the meters of all phases in one cluster. Only a fleet can have more.
+	MaxMeters = oracle.MaxMeters / 4
+	MaxFor    = time.Hour
+	MaxLeaves = 100_000_000
 	// MaxFailovers bounds the readings that are signed in advance.
 	MaxFailovers = 1_000
 )
@@ -130,8 +134,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%d readings for each signature: must be 1 to %d, and not more than a request has", c.PerSignature, fsm.MaxReadings)
 	case c.Clients < 1 || c.Clients > MaxClients:
 		return fmt.Errorf("%d clients: must be 1 to %d", c.Clients, MaxClients)
-	case c.Meters < 1 || c.Meters > MaxMeters:
-		return fmt.Errorf("%d meters: must be 1 to %d", c.Meters, MaxMeters)
+	case c.Meters < 1 || c.Meters > oracle.MaxMeters || c.Meters > MaxMeters && !c.Fleet:
+		return fmt.Errorf("%d meters: must be 1 to %d, or with --fleet to %d", c.Meters, MaxMeters, oracle.MaxMeters)
 	case c.For <= 0 || c.For > MaxFor:
 		return fmt.Errorf("a duration of %v: must be above 0 and at most %v", c.For, MaxFor)
 	case c.Pending < 0 || c.Pending > oracle.MaxLiveReadings:

@@ -28,7 +28,7 @@ func TestConfig(t *testing.T) {
 		{"great batch", func(c *Config) { c.Batch = MaxBatch + 1 }, 0, "batches of 1025"},
 		{"many clients", func(c *Config) { c.Clients = MaxClients + 1 }, 0, "1025 clients"},
 		{"no meters", func(c *Config) { c.Meters = 0 }, 0, "0 meters"},
-		{"many meters", func(c *Config) { c.Meters = MaxMeters + 1 }, 0, "100001 meters"},
+		{"many meters", func(c *Config) { c.Meters = MaxMeters + 1 }, 0, "262145 meters"},
 		{"no time", func(c *Config) { c.For = 0 }, 0, "duration"},
 		{"too long", func(c *Config) { c.For = MaxFor + 1 }, 0, "duration"},
 		{"too many pending", func(c *Config) { c.Pending = oracle.MaxLiveReadings + 1 }, 0, "pending"},

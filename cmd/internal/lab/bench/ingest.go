@@ -60,10 +60,12 @@ func (r rig) ingest(ctx context.Context) error {
 }
 
 // rate returns the figures of the readings that the phase has sent.
-func (p *phase) rate(t *counts) Rate {
+func (p *phase) rate(t *counts) Rate { return rateOf(t.accepted, p.elapsed, &t.latency) }
+
+func rateOf(readings int, elapsed time.Duration, latency *histogram) Rate {
 	return Rate{
-		Seconds: p.elapsed.Round(time.Millisecond).Seconds(), Readings: t.accepted, ReadingsPerS: float64(t.accepted) / p.elapsed.Seconds(),
-		P50Ms: milliseconds(t.latency.quantile(50)), P99Ms: milliseconds(t.latency.quantile(99)),
+		Seconds: elapsed.Round(time.Millisecond).Seconds(), Readings: readings, ReadingsPerS: float64(readings) / elapsed.Seconds(),
+		P50Ms: milliseconds(latency.quantile(50)), P99Ms: milliseconds(latency.quantile(99)),
 	}
 }
 

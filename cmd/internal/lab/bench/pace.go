@@ -56,28 +56,17 @@ type Pace struct {
 // pace gives each meter half a day of credited readings, and then sends at the real pace. The agents are processes
 // of the program.
 func (r rig) pace(ctx context.Context, fail context.CancelCauseFunc) error {
-	policy := filepath.Join(r.config.Dir, "policy.json")
-	if err := os.WriteFile(policy, []byte(`{"rules": [{"market": "energy", "meter": "*"}]}`), 0o600); err != nil {
+	agents, err := r.cluster.startAgents(ctx, r.config, fail)
+	if err != nil {
 		return err
 	}
-	for i, key := range r.cluster.Oracles {
-		agent := &server{name: fmt.Sprint("agent-", i+1)}
-		agent.dir = filepath.Join(r.config.Dir, agent.name)
-		flags, err := r.cluster.keyFile(agent.dir, key)
-		if err == nil {
-			err = agent.start(ctx, fail, program(r.config, append([]string{"oracle", "agent", "--policy", policy}, flags...)...))
-		}
-		if err != nil {
-			return err
-		}
-		defer agent.stop() //nolint:errcheck // its votes are counted
-	}
+	defer stopAll(agents) //nolint:errcheck // their votes are counted
 	p := r.newPhase(settleMarket, "r", "pace", settledPerCore)
 	p.open = maxOpen
 	side, stop := context.WithCancel(ctx)
 	defer stop()
 	go p.followClosed(side)
-	err := p.fill(ctx)
+	err = p.fill(ctx)
 	if stop(); err == nil {
 		err = p.sendAtPace(ctx, &r.summary.Life.Pace)
 	}

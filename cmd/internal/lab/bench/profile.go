@@ -17,12 +17,18 @@ import (
 // maxProfile is the longest processor profile that a node records.
 const maxProfile = 2 * time.Minute
 
-// profile starts processor profiles of this process and the nodes for the first window,
-// without the time spent on signing before it. The caller calls end when the window has
-// ended.
+// profile starts the profiles of the first window, without the time spent on signing before it.
 func (p *phase) profile(ctx context.Context, length time.Duration) (end func() error, err error) {
-	dir := p.profiles
-	if dir == "" || p.elapsed > 0 {
+	if p.elapsed > 0 {
+		return func() error { return nil }, nil
+	}
+	return p.cluster.profile(ctx, p.profiles, length)
+}
+
+// profile starts processor profiles in a directory, unless that is empty. Those of the nodes have a length, and that of
+// this process lasts until the caller calls end.
+func (s *cluster) profile(ctx context.Context, dir string, length time.Duration) (end func() error, err error) {
+	if dir == "" {
 		return func() error { return nil }, nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -37,7 +43,7 @@ func (p *phase) profile(ctx context.Context, length time.Duration) (end func() e
 	}
 	length = max(min(length, maxProfile), time.Second)
 	group, ctx := errgroup.WithContext(ctx)
-	for _, n := range p.cluster.nodes {
+	for _, n := range s.nodes {
 		group.Go(func() error {
 			err := fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", n.ops, int(length.Seconds())),
 				filepath.Join(dir, n.name+".pprof"))
@@ -55,6 +61,15 @@ func (p *phase) profile(ctx context.Context, length time.Duration) (end func() e
 
 // fetch writes the answer of a URL into a file.
 func fetch(ctx context.Context, url, path string) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(download(ctx, url, file), file.Close())
+}
+
+// download copies the answer of a URL.
+func download(ctx context.Context, url string, to io.Writer) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return err
@@ -67,12 +82,8 @@ func fetch(ctx context.Context, url, path string) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("the answer has status %d", response.StatusCode)
 	}
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(file, response.Body)
-	return errors.Join(err, file.Close())
+	_, err = io.Copy(to, response.Body)
+	return err
 }
 
 // writeHeapProfiles writes each node's heap profile, as of its last garbage collection,

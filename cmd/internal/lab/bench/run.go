@@ -41,6 +41,9 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	if c.Life {
 		return s, life(ctx, c, &s)
 	}
+	if c.Fleet {
+		return s, runFleet(ctx, c, &s)
+	}
 	own, err := newCluster(c)
 	if err != nil {
 		return s, fmt.Errorf("bootstrapping a cluster in %s: %w", c.Dir, err)
@@ -72,7 +75,7 @@ func (s *cluster) running(ctx context.Context, c Config, do func(context.Context
 		err = cause
 	}
 	fail(context.Canceled) // nodes that end from here on were stopped
-	return errors.Join(err, s.stop())
+	return errors.Join(err, stopAll(s.nodes))
 }
 
 // measure runs the phases on a cluster that is starting or running. If one of the bench's own nodes ends, fail is

@@ -47,6 +47,7 @@ type Summary struct {
 	Life  *Life  `json:"life,omitempty"`
 
 	Distance *Distance `json:"distance,omitempty"`
+	Fleet    *FleetRun `json:"fleet,omitempty"`
 
 	// Of both phases: refusals by code, repeated requests by reason, and lost readings,
 	// which have no outcome or are missing in the state although they were accepted.
@@ -120,6 +121,10 @@ func (s Summary) WriteText(out io.Writer) {
 	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) } //nolint:errcheck // words for people
 	if s.Life != nil {
 		s.Life.writeText(say, s.Meters)
+		return
+	}
+	if s.Fleet != nil {
+		s.Fleet.writeText(say, s)
 		return
 	}
 	if s.Distance != nil {

@@ -24,6 +24,16 @@ func usageOf(pid int) (usage, error) {
 	return usage{stat.CPUTime(), int64(status.VmRSS), int64(status.RssAnon)}, errors.Join(statErr, err)
 }
 
+// mostMemory returns the anonymous memory of the largest process; zero where the system cannot tell.
+func mostMemory(servers []*server) (most int64) {
+	for _, s := range servers {
+		if u, err := usageOf(s.process.Pid()); err == nil {
+			most = max(most, u.anonymous)
+		}
+	}
+	return most
+}
+
 // usage returns the resources of all nodes so far; zero where the system cannot tell.
 func (p *phase) usage() []usage {
 	out := make([]usage, len(p.cluster.nodes))
