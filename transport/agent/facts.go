@@ -10,9 +10,12 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/meterfilter"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -100,17 +103,17 @@ func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error 
 		clear(w.facts)
 		w.factsAt = now
 	}
-	return w.fetchTerms(ctx, slices.Sorted(maps.Keys(w.uncertainMeters(page))))
+	return w.fetchTerms(ctx, meterfilter.Split(slices.Collect(maps.Keys(w.uncertainMeters(page)))), w.namedMetersFrom)
 }
 
 // fetchAllFacts requests the facts about all meters of the market.
 func (w *marketVoter) fetchAllFacts(ctx context.Context) error {
 	w.factsAt = time.Now()
-	return w.fetchTerms(ctx, []string{"!", "~"}) // every id lies between these two
+	return w.fetchTerms(ctx, [][]string{{"!", "~"}}, w.metersBetweenFrom) // every id lies between these two
 }
 
-// fetchTerms requests the terms of sorted meters and of those between them, and the market's parameters if they are old.
-func (w *marketVoter) fetchTerms(ctx context.Context, ids []string) error {
+// fetchTerms requests the terms of groups of sorted meters, and the market's parameters if they are old.
+func (w *marketVoter) fetchTerms(ctx context.Context, groups [][]string, request factsRequest[meterTerms]) error {
 	now := time.Now()
 	var row *api.MarketRow
 	var rowErr error
@@ -122,7 +125,12 @@ func (w *marketVoter) fetchTerms(ctx context.Context, ids []string) error {
 	}
 	meters := map[string]*meterTerms{}
 	store := func(id string, terms *meterTerms) { meters[id] = terms }
-	err := requestTwice(ctx, ids, w.metersFrom, store)
+	var err error
+	for _, ids := range groups {
+		if err = requestTwice(ctx, ids, request, store); err != nil {
+			break
+		}
+	}
 	beside.Wait()
 	if rowErr != nil {
 		return fmt.Errorf("requesting the parameters of market %s: %w", w.market, rowErr)
@@ -273,21 +281,39 @@ func (w *marketVoter) rowFrom(ctx context.Context, _, except []string) (found ma
 	return map[string]api.MarketRow{w.market: list.Markets[i].MarketRow}, nodes, nil
 }
 
-// metersFrom requests the facts about meters, and about those between them in the list.
-func (w *marketVoter) metersFrom(ctx context.Context, ids, except []string) (found map[string]meterTerms, nodes []string, err error) {
+// namedMetersFrom requests the terms of meters that fit one filter. Those between them may be a whole fleet, so it reads them only from a
+// node of v1.1.1 or older, which refuses the filter.
+func (w *marketVoter) namedMetersFrom(ctx context.Context, ids, except []string) (found map[string]meterTerms, nodes []string, err error) {
+	found = map[string]meterTerms{}
+	err = w.listMeters(ctx, url.Values{"meters": {strings.Join(ids, ",")}}, ids[len(ids)-1], except, &nodes, found)
+	if client.IsCode(err, string(fsm.MalformedPayload)) {
+		return w.metersBetweenFrom(ctx, ids, except)
+	}
+	return found, nodes, err
+}
+
+// metersBetweenFrom requests the terms of all meters from the first to the last of some.
+func (w *marketVoter) metersBetweenFrom(ctx context.Context, ids, except []string) (found map[string]meterTerms, nodes []string, err error) {
 	found = map[string]meterTerms{}
 	first, last := ids[0], ids[len(ids)-1]
-	query := url.Values{"market": {w.market}, "limit": {strconv.Itoa(pageSize)}, "after": {first[:len(first)-1]}}
+	err = w.listMeters(ctx, url.Values{"after": {first[:len(first)-1]}}, last, except, &nodes, found)
+	return found, nodes, err
+}
+
+// listMeters adds the terms of the market's meters that a query selects to found, up to the page with the last one.
+func (w *marketVoter) listMeters(ctx context.Context, query url.Values, last string, except []string, nodes *[]string, found map[string]meterTerms) error {
+	query.Set("market", w.market)
+	query.Set("limit", strconv.Itoa(pageSize))
 	for {
-		list, err := readFrom(ctx, w, api.GetMeters, query, except, &nodes)
+		list, err := readFrom(ctx, w, api.GetMeters, query, except, nodes)
 		if err != nil {
-			return nil, nodes, err
+			return err
 		}
 		for _, m := range list.Meters {
 			found[m.Meter] = termsOf(m)
 		}
 		if list.Next == "" || list.Next >= last {
-			return found, nodes, nil
+			return nil
 		}
 		query.Set("after", list.Next)
 	}

@@ -2,7 +2,10 @@ package agent
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,4 +53,52 @@ func TestFactsFollowTheMarket(t *testing.T) {
 	fetch(want)
 	w.factsAt, want.Capacity = w.factsAt.Add(-maxFactsAge), 8500
 	fetch(want)
+}
+
+// The meters of a page can lie at both ends of a large fleet. Only an old node, which refuses the filter, has to list it.
+func TestFactsOfAPageAreRequestedByName(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		var fleet []api.Meter
+		for i := range 5 * pageSize {
+			fleet = append(fleet, api.Meter{Meter: fmt.Sprintf("roof-%030d", i), Market: "energy", Capacity: api.Uint64(1000 + i)})
+		}
+		listed := 0
+		w := voterAt(t, func(w http.ResponseWriter, r *http.Request) {
+			query := r.URL.Query()
+			if old && query.Has("meters") {
+				w.Header().Set("Content-Type", api.ProblemContentType)
+				w.WriteHeader(http.StatusBadRequest)
+				_ = json.NewEncoder(w).Encode(api.Problem{Code: "MalformedPayload", Status: http.StatusBadRequest})
+				return
+			}
+			var page api.Meters
+			named := strings.Split(query.Get("meters"), ",")
+			for _, m := range fleet {
+				if len(page.Meters) == pageSize {
+					page.Next = page.Meters[pageSize-1].Meter
+				} else if m.Meter > query.Get("after") && (!query.Has("meters") || slices.Contains(named, m.Meter)) {
+					page.Meters = append(page.Meters, m)
+				}
+			}
+			listed += len(page.Meters)
+			_ = json.NewEncoder(w).Encode(page)
+		})
+		var page []api.Reading
+		for i := 0; i < len(fleet); i += 10 {
+			r := reading(uint64(i+1), 1010, quarter)
+			r.Meter = fleet[i].Meter
+			page = append(page, r)
+		}
+		if err := w.fetchFacts(t.Context(), page); err != nil {
+			t.Fatal(err)
+		}
+		for i, r := range page {
+			if got := w.factsOf(r.Meter).Capacity; got != uint64(1000+10*i) {
+				t.Fatalf("old node %t: %s has the capacity %d", old, r.Meter, got)
+			}
+		}
+		if !old && listed != len(page) {
+			t.Errorf("the node listed %d meters for %d readings", listed, len(page))
+		}
+	}
 }

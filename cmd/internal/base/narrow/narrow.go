@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/meterfilter"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -24,8 +25,6 @@ import (
 const (
 	// maxReads bounds the reads of one call that run at the same time.
 	maxReads = 16
-	// maxFilterBytes keeps a request line below the 8 KiB that common reverse proxies accept.
-	maxFilterBytes = 6_000
 	// maxGap is the most unwanted numbers between two wanted ones that are cheaper to read than a further request.
 	maxGap = 64
 	// pageItems is the most items on a page.
@@ -80,25 +79,10 @@ func joined(query, filter url.Values) url.Values {
 
 // ByMeters returns filters that select each of some meters once. Each also has the parameters in more, which may be nil.
 func ByMeters(ids []string, more url.Values) (filters []url.Values) {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	for len(ids) > 0 {
-		n := fitting(ids)
-		filters = append(filters, joined(more, url.Values{"meters": {strings.Join(ids[:n], ",")}}))
-		ids = ids[n:]
+	for _, some := range meterfilter.Split(ids) {
+		filters = append(filters, joined(more, url.Values{"meters": {strings.Join(some, ",")}}))
 	}
 	return filters
-}
-
-// fitting returns how many of the first ids fit one filter and one page. That is at least one.
-func fitting(ids []string) int {
-	size := 0
-	for n, id := range ids {
-		size += len(url.QueryEscape(id + ","))
-		if n == pageItems || n > 0 && size > maxFilterBytes {
-			return n
-		}
-	}
-	return len(ids)
 }
 
 // A Span is the numbers from First to Last of a market's readings, settlements or disputes.

@@ -28,7 +28,7 @@ func TestFiltersFitARequestLineAndAPage(t *testing.T) {
 		var selected []string
 		for _, filter := range ByMeters(slices.Concat(ids, ids[:9]), url.Values{"through": {"2026-11"}}) {
 			some := strings.Split(filter.Get("meters"), ",")
-			if len(filter.Encode()) > maxFilterBytes+100 || len(some) > pageItems || !filter.Has("through") {
+			if len(filter.Encode()) > 6_100 || len(some) > pageItems || !filter.Has("through") {
 				t.Errorf("%s: a filter has %d ids in %d bytes", format, len(some), len(filter.Encode()))
 			}
 			selected = append(selected, some...)
