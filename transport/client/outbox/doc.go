@@ -31,7 +31,8 @@
 // A refusal counts when two nodes confirm it, unless the client knows only one. SettlementConflict,
 // MalformedPayload and MeterMismatch are final, but a meter that is not registered yet waits for that.
 // After any other refusal the outbox waits, longer each time, and later measurements of the same meter
-// wait too. That includes codes of a newer release.
+// wait too. That includes codes of a newer release. While a market has no room for open readings, all
+// meters wait, and the outbox tries one command every 8 seconds.
 //
 // Nonces are on disk. If the disk is lost, or replaced by an old copy, the outbox reads the last
 // nonce of each lane from the cluster. If the gateway then stores its measurements again, the

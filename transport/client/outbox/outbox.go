@@ -95,6 +95,7 @@ type Outbox struct {
 	// Used by the sender only.
 	signer  command.Signer // in the newest era that the outbox knows
 	pauses  pauses
+	full    pause  // of all meters, while a market has no room
 	next    string // the meter at which pick continues
 	resumed bool   // resume has run since the start, and since the last outage
 

@@ -2,9 +2,11 @@ package outbox
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -19,6 +21,20 @@ type pause struct {
 	// most is how many readings of the meter the next command may contain; 0 means no limit. So a
 	// long backlog is not sent and refused again and again while the cluster takes little of it.
 	most int
+}
+
+// afterResults returns the pause of all meters after a command. A full market refuses any meter, and each refusal stays in
+// the journal. The pause is short, because it also holds up the meters of other markets.
+func (w pause) afterResults(results []client.ReadingResult, now time.Time) pause {
+	if !slices.ContainsFunc(results, foundMarketFull) {
+		return pause{}
+	}
+	wait := min(max(2*w.wait, firstPause), longestFullPause)
+	return pause{until: now.Add(wait), wait: wait}
+}
+
+func foundMarketFull(r client.ReadingResult) bool {
+	return r.Refused != nil && r.Refused.Fields["reason"] == oracle.LimitLiveReadings
 }
 
 // room returns how many readings of a meter may be sent now.
@@ -72,7 +88,7 @@ func (p pauses) learnFrom(c *sentCommand, o api.Outcome, results []client.Readin
 		for ; i < len(results) && c.payload.Readings[i].Meter == meter; i++ {
 			if refused := results[i].Refused; refused == nil {
 				accepted++
-			} else if !isFinal(refused) {
+			} else if !isFinal(refused) && !foundMarketFull(results[i]) {
 				waits = true
 			}
 		}
@@ -101,6 +117,7 @@ func (o *Outbox) applyResult(t table, c *sentCommand, result client.Result, f lo
 			return false, nil //nolint:nilerr // send the same bytes again
 		}
 		o.pauses.learnFrom(c, result.Outcome, results, first.Signed, now)
+		o.full = o.full.afterResults(results, now)
 		if waiting { // otherwise an event has already brought the outcome
 			err = t.finish(c, result.Outcome, results, changed)
 		}

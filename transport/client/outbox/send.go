@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/transfer"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -17,12 +18,17 @@ const (
 	sendTimeout  = 20 * time.Second // in which nothing moves, for one attempt at a batch
 	firstPause   = time.Second
 	longestPause = time.Minute
-	maxIdle      = 30 * time.Second // between two checks for measurements to send
+	// longestFullPause is the longest time between two commands while a market is full.
+	longestFullPause = 8 * time.Second
+	maxIdle          = 30 * time.Second // between two checks for measurements to send
 )
 
 // send signs and sends measurements until ctx ends.
 func (o *Outbox) send(ctx context.Context) error {
-	for wait := time.Duration(0); ; {
+	for delay := time.Duration(0); ; {
+		if wait.Sleep(ctx, time.Until(o.full.until)) != nil {
+			return nil //nolint:nilerr // the caller has ended ctx
+		}
 		sent, err := o.sendBatch(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -32,18 +38,18 @@ func (o *Outbox) send(ctx context.Context) error {
 		case errors.Is(err, errUnreachable):
 			// Stored measurements are safe while the cluster is unreachable.
 			o.resumed = false
-			wait = min(max(2*wait, firstPause), longestPause)
-			o.config.Logger.Warn("the cluster cannot be reached", "error", err, "again_in", wait)
+			delay = min(max(2*delay, firstPause), longestPause)
+			o.config.Logger.Warn("the cluster cannot be reached", "error", err, "again_in", delay)
 		case err != nil:
 			return err
 		case sent:
-			wait = 0
+			delay = 0
 			continue
 		default:
-			wait = o.idleTime()
+			delay = o.idleTime()
 		}
 		select {
-		case <-time.After(wait):
+		case <-time.After(delay):
 		case <-o.stored:
 		case <-ctx.Done():
 		}
@@ -58,13 +64,13 @@ var errUnreachable = errors.New("no response from the cluster")
 
 // idleTime is the time until the first pause ends, and at most maxIdle.
 func (o *Outbox) idleTime() time.Duration {
-	wait := maxIdle
+	idle, now := maxIdle, time.Now()
 	for _, p := range o.pauses {
-		if left := time.Until(p.until); left > 0 {
-			wait = min(wait, left)
+		if left := p.until.Sub(now); left > 0 {
+			idle = min(idle, left)
 		}
 	}
-	return wait
+	return idle
 }
 
 // sendBatch sends one batch and records its results. sent means that more may be ready.
