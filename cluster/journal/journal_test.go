@@ -268,3 +268,31 @@ func TestReadOnlyBesideAWriter(t *testing.T) {
 	expect(t, j, 400)
 	mustClose(t, j)
 }
+
+// A reader may begin and end at any leaf, in a plain or a sealed segment, and a block may be longer than one read.
+func TestRangesOfLongLeaves(t *testing.T) {
+	j := openTiny(t, t.TempDir())
+	defer mustClose(t, j)
+	var leaves [][]byte
+	var hashes []tlog.Hash
+	for i := range int(2*j.leaves.lay.segment) - 1 {
+		leaves = append(leaves, bytes.Repeat([]byte{byte(i)}, maxPlainRead/3+i%4*5_000))
+		hashes = append(hashes, tlog.RecordHash(leaves[i]))
+	}
+	if err := errors.Join(j.Append(0, leaves, hashes), j.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	for from := range j.Size() {
+		next, to := from, min(from+2*j.leaves.lay.block, j.Size())
+		err := j.Leaves(from, to, func(i uint64, leaf []byte) error {
+			if i != next || !bytes.Equal(leaf, leaves[i]) {
+				t.Errorf("from %d: leaf %d with %d bytes comes in place of leaf %d", from, i, len(leaf), next)
+			}
+			next++
+			return nil
+		})
+		if err != nil || next != to {
+			t.Errorf("the leaves from %d to %d end at %d: %v", from, to, next, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sort"
 	"sync"
 )
 
@@ -20,36 +21,31 @@ type segment struct {
 	sealed *sealed
 }
 
-// read returns block b of the segment, up to the record limit (counted from the
-// segment's first record).
-func (s *segment) read(b int, limit uint64, lay layout) (block, error) {
+// maxPlainRead is the number of bytes that are read from a plain segment at a time.
+const maxPlainRead = 128 << 10
+
+// readPlain returns records from lo on, before hi, if the segment is plain. It returns at least one, and no more than
+// fit maxPlainRead, because a reader may stop at any of them.
+func (s *segment) readPlain(lo, hi int) (b block, plain bool, err error) {
 	s.mu.RLock()
-	if s.plain != nil {
-		defer s.mu.RUnlock()
-		lo := uint64(b) * lay.block
-		return s.plain.read(block{}, int(lo), int(min(lo+lay.block, limit)))
+	defer s.mu.RUnlock()
+	if s.plain == nil {
+		return block{}, false, nil
 	}
+	fitting := sort.Search(hi-lo, func(n int) bool { return s.plain.end(lo+n)-s.plain.end(lo-1) > maxPlainRead })
+	b, err = s.plain.read(block{}, lo, lo+max(fitting, 1))
+	return b, true, err
+}
+
+// readSealed returns block b of a segment that is no longer plain.
+func (s *segment) readSealed(b int) (block, error) {
+	s.mu.RLock()
 	file := s.sealed
 	s.mu.RUnlock()
 	if file == nil {
 		return block{}, ErrClosed
 	}
 	return file.read(block{}, b)
-}
-
-// record returns record i of the segment if the segment is plain, so that no
-// decompression is needed.
-func (s *segment) record(i int) (record []byte, plain bool, err error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.plain == nil {
-		return nil, false, nil
-	}
-	b, err := s.plain.read(block{}, i, i+1)
-	if err != nil {
-		return nil, true, err
-	}
-	return b.record(0), true, nil
 }
 
 func (s *segment) close() error {

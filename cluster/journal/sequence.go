@@ -121,45 +121,55 @@ func (q *sequence) record(i uint64) ([]byte, error) {
 	if count := q.count.Load(); i >= count {
 		return nil, &RangeError{Name: q.name + " record", Got: i, Max: count}
 	}
-	s := q.at(i)
-	if record, plain, err := s.record(int(i % q.lay.segment)); plain {
-		return record, q.readFailed(i, i+1, err)
+	b, err := q.from(i, i+1, true)
+	if err != nil {
+		return nil, err
 	}
-	id := blockID{q.kind, i / q.lay.block}
-	b, ok := q.cache.get(id)
-	if !ok {
-		// A segment never becomes plain again, so the block is complete.
-		var err error
-		if b, err = s.read(int(i%q.lay.segment/q.lay.block), q.lay.segment, q.lay); err != nil {
-			return nil, q.readFailed(i, i+1, err)
-		}
-		q.cache.put(id, b)
-	}
-	return b.record(int(i % q.lay.block)), nil
+	return b.record(0), nil
 }
 
-// each calls fn for the records [from, to) in order. It reads whole blocks and does not
-// use the cache, since one long pass would only evict everything from it.
+// each calls fn for the records [from, to) in order. It caches only a block in whose middle it begins: a reader that has
+// stopped there continues, and one long pass would only evict everything else.
 func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error) error {
 	count := q.count.Load()
 	if to > count || from > to {
 		return &RangeError{Name: q.name + " range end", Got: max(from, to), Max: count + 1}
 	}
 	for i := from; i < to; {
-		inSegment := i % q.lay.segment
-		limit := min(to-(i-inSegment), q.lay.segment)
-		b, err := q.at(i).read(int(inSegment/q.lay.block), limit, q.lay)
+		b, err := q.from(i, to, i%q.lay.block > 0)
 		if err != nil {
-			return q.readFailed(i, min(to, i+q.lay.block), err)
+			return err
 		}
-		for at := inSegment % q.lay.block; at < q.lay.block && i < to; at++ {
-			if err := fn(i, b.record(int(at))); err != nil {
+		for at := 0; at < len(b.spans) && i < to; at, i = at+1, i+1 {
+			if err := fn(i, b.record(at)); err != nil {
 				return err
 			}
-			i++
 		}
 	}
 	return nil
+}
+
+// from returns record i and some that follow it in its block. The caller needs none from record to on. If keep is set, a
+// decompressed block stays in the cache.
+func (q *sequence) from(i, to uint64, keep bool) (block, error) {
+	s, inSegment, inBlock := q.at(i), i%q.lay.segment, i%q.lay.block
+	to = min(to, i-inBlock+q.lay.block)
+	if b, plain, err := s.readPlain(int(inSegment), int(inSegment+to-i)); plain {
+		return b, q.readFailed(i, to, err)
+	}
+	id := blockID{q.kind, i / q.lay.block}
+	b, cached := q.cache.get(id)
+	if !cached {
+		var err error
+		if b, err = s.readSealed(int(inSegment / q.lay.block)); err != nil {
+			return block{}, q.readFailed(i, to, err)
+		}
+		if keep {
+			q.cache.put(id, b)
+		}
+	}
+	b.spans = b.spans[inBlock:]
+	return b, nil
 }
 
 // readFailed records the error of a read of the records [from, to), if there is one, and returns it.
