@@ -242,10 +242,28 @@ func FrameType(b []byte) Type {
 	return Type(binary.BigEndian.Uint16(b))
 }
 
+// FrameKeys returns the keys that signed the command in a frame, without decoding its payload.
+func FrameKeys(b []byte) ([]KeyID, error) {
+	c, err := splitFrame(b)
+	if err != nil {
+		return nil, err
+	}
+	return c.KeyIDs, nil
+}
+
 // ParseFrame decodes a frame. The payload keeps referring to b.
 func ParseFrame(b []byte) (*Command, error) { return parseFrame(b, nil) }
 
 func parseFrame(b []byte, p *strict.Parser) (*Command, error) {
+	c, err := splitFrame(b)
+	if err == nil {
+		c.parse(commandOf(c.Type), p)
+	}
+	return c, err
+}
+
+// splitFrame returns a command with only the type, the signatures and the bytes of the payload.
+func splitFrame(b []byte) (*Command, error) {
 	if len(b) < frameHead {
 		return nil, errors.New("command frame is cut short")
 	}
@@ -270,6 +288,5 @@ func parseFrame(b []byte, p *strict.Parser) (*Command, error) {
 		b = b[copy(c.Sigs[i][:], b):]
 	}
 	c.Payload = b
-	c.parse(s, p)
 	return c, nil
 }

@@ -15,16 +15,21 @@ import (
 // did not use up the nonce gives no event: the same command may have, or still get,
 // another outcome.
 func (srv *Server) commandEvent(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
+	v := srv.config.Node.View()
+	keys, err := fsm.FrameKeys(s.Text[1:])
+	signers := ownersOf(v, keys)
+	if err == nil && f.provider != "" && !slices.Contains(signers, f.provider) {
+		return nil, nil // most commands of a large fleet, whose payloads take long to decode
+	}
 	command, err := fsm.ParseFrame(s.Text[1:])
 	if err != nil {
 		return nil, fmt.Errorf("command in leaf %d: %w", s.Leaf, err)
 	}
-	v := srv.config.Node.View()
 	whole := r.ReadsCommand(v, command)
 	if _, many := command.Body().(*fsm.SubmitReadings); !whole && !many {
 		return nil, nil
 	}
-	e := &api.Event{Leaf: api.Uint64(s.Leaf), Signers: signersOf(v, command)}
+	e := &api.Event{Leaf: api.Uint64(s.Leaf), Signers: signers}
 	e.Market, e.Meter = commandSubject(v, command)
 	if !f.matchesCommand(command, e) {
 		return nil, nil
@@ -45,9 +50,9 @@ func (srv *Server) commandEvent(r rights.Reader, f eventFilter, s cluster.Scanne
 	return e, nil
 }
 
-// signersOf returns the owners of the keys that signed a command.
-func signersOf(v *fsm.View, c *fsm.Command) (owners []string) {
-	for _, id := range c.KeyIDs {
+// ownersOf returns the principals that own some keys.
+func ownersOf(v *fsm.View, keys []fsm.KeyID) (owners []string) {
+	for _, id := range keys {
 		if key, ok := v.Key(id); ok {
 			owners = append(owners, key.Principal)
 		}
@@ -55,13 +60,13 @@ func signersOf(v *fsm.View, c *fsm.Command) (owners []string) {
 	return owners
 }
 
-// matchesCommand reports whether a command concerns the filter's market, meter and provider.
+// matchesCommand reports whether a command concerns the filter's market and meter.
 func (f eventFilter) matchesCommand(c *fsm.Command, e *api.Event) bool {
 	meter := f.meter == "" || f.meter == e.Meter
 	if many, ok := c.Body().(*fsm.SubmitReadings); ok {
 		meter = f.readingsIn(many) > 0
 	}
-	return meter && (f.market == "" || f.market == e.Market) && (f.provider == "" || slices.Contains(e.Signers, f.provider))
+	return meter && (f.market == "" || f.market == e.Market)
 }
 
 // readingsIn returns how many readings of a submit_readings belong to the filter's meter.

@@ -84,7 +84,7 @@ func (srv *Server) event(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) 
 		}
 		return srv.commandEvent(r, f, s)
 	case s.Text[0] == fsm.LeafReceipt:
-		if !f.wantsReceipt(fsm.ReceiptKind(s.Text)) {
+		if kind := fsm.ReceiptKind(s.Text); !f.wantsReceipt(kind) || f.isAboutOthers(kind, s.Text) {
 			return nil, nil
 		}
 		return srv.receiptEvent(r, f, s)
@@ -133,6 +133,12 @@ type subject struct{ market, meter, provider string }
 
 func (f eventFilter) matches(s subject) bool {
 	return (f.market == "" || f.market == s.market) && (f.meter == "" || f.meter == s.meter) && (f.provider == "" || f.provider == s.provider)
+}
+
+// isAboutOthers reports whether the text of a receipt shows that it cannot match the filter's provider. Settlements and
+// releases are most of a journal, and name theirs. An id needs no escaping in JSON.
+func (f eventFilter) isAboutOthers(kind string, text []byte) bool {
+	return (kind == fsm.KindSettlement || kind == fsm.KindRelease) && !bytes.Contains(text, []byte(f.provider))
 }
 
 func (srv *Server) receiptSubject(f eventFilter, body any) (subject, error) {
