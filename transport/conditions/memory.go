@@ -14,6 +14,8 @@ type memory struct {
 	found   map[rowObject]firstSight  // when each was first found
 	meters  map[string]meterHistory   // those with units or readings that did not count
 
+	spendings map[string]*spending // by payer, in the last round
+
 	uncredited journalCache[waiting.Uncredited]     // by meter
 	settled    journalCache[oracle.CreditedReading] // by settlement
 	excluded   map[string]*exclusions               // by meter; computed once in a round

@@ -3,7 +3,6 @@ package conditions
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"math/big"
 	"slices"
 	"strings"
@@ -13,14 +12,11 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/advice"
-	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const (
-	// minCovered is the part of the dispute window, a quarter, over which a payer's rate is measured at least.
-	minCovered = 4
 	payoutWait = 2 * day
 	maxListed  = 1_000 // disbursements of one status that a check looks at
 )
@@ -44,88 +40,10 @@ func (s *Sight) emptyPayers() (found []Finding) {
 	return found
 }
 
-// spending is what the meters of a payer cost, according to the settlements that are not released yet.
-type spending struct {
-	meters map[string]*metered
-	window uint64 // the longest dispute window of the markets
-}
-
-// metered is the price of a meter's units, and the time in which it counted them.
-type metered struct {
-	gross big.Int
-	ms    int64
-}
-
-// spendings returns the spending of the payers that match.
-func spendings(v *fsm.View, match func(payer string) bool) map[string]*spending {
-	rates := map[string]*spending{}
-	for m := range v.Oracle().Markets {
-		v.Oracle().Settlements(m.ID, 0, func(set oracle.Settlement) bool {
-			if match(set.Payer) && !set.Rehearsal {
-				if rates[set.Payer] == nil {
-					rates[set.Payer] = &spending{meters: map[string]*metered{}}
-				}
-				rates[set.Payer].add(set, m.DisputeWindowBlocks)
-			}
-			return true
-		})
-	}
-	return rates
-}
-
-func (r *spending) add(set oracle.Settlement, window uint64) {
-	r.window = max(r.window, window)
-	m := r.meters[set.Meter]
-	if m == nil {
-		m = &metered{}
-		r.meters[set.Meter] = m
-	}
-	m.gross.Add(&m.gross, set.Rest().Gross.Big())
-	m.ms += set.ToMeasuredAt - set.FromMeasuredAt
-}
-
-// rateScale makes rates whole numbers: they are in minor units for this many milliseconds.
-var rateScale = big.NewInt(1 << 50)
-
-// lasts returns for how many blocks a balance lasts. It is unknown if the settlements of all meters cover too
-// little time. The time is that of the measurements: many days can be settled at once.
-func (r *spending) lasts(balance *big.Int, blockMs int64) (blocks uint64, known bool) {
-	if r == nil {
-		return 0, false
-	}
-	sum, longest := new(big.Int), int64(0)
-	for _, m := range r.meters {
-		if longest = max(longest, m.ms); m.ms > 0 {
-			rate := new(big.Int).Mul(&m.gross, rateScale)
-			sum.Add(sum, rate.Quo(rate, big.NewInt(m.ms)))
-		}
-	}
-	if sum.Sign() == 0 || uint64(longest/blockMs) < max(r.window/minCovered, 1) {
-		return 0, false
-	}
-	left := new(big.Int).Mul(balance, rateScale)
-	if left.Quo(left, sum.Mul(sum, big.NewInt(blockMs))); !left.IsUint64() {
-		return math.MaxUint64, true
-	}
-	return left.Uint64(), true
-}
-
-// MoneyLasts returns for how many blocks the balances of the payers that match last at their present rates.
-// Payers without a known rate are absent.
-func MoneyLasts(v *fsm.View, match func(payer string) bool) map[string]uint64 {
-	out := map[string]uint64{}
-	for payer, rate := range spendings(v, match) {
-		balance := waiting.Balance(v, treasury.Payer(payer))
-		if blocks, known := rate.lasts(balance.Big(), int64(v.Genesis().BlockMs)); known {
-			out[payer] = blocks
-		}
-	}
-	return out
-}
-
 // poorPayers finds the payers whose money ends within one dispute window.
 func (s *Sight) poorPayers() (found []Finding) {
 	rates := spendings(s.View, func(string) bool { return true })
+	s.memory.spendings = rates
 	s.eachPayer(func(payer string, balance *big.Int) {
 		r := rates[payer]
 		left, known := r.lasts(balance, int64(s.Genesis().BlockMs))

@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"maps"
 	"math/big"
 	"strings"
 	"testing"
@@ -12,11 +13,13 @@ import (
 // The rate of a payer is that of the deliveries, no matter how many days are settled at once.
 func TestMoneyLasts(t *testing.T) {
 	const hour, blockMs = 3_600_000, 1_000
-	r := &spending{meters: map[string]*metered{}}
+	meters := map[string]metered{}
 	settle := func(meter string, gross uint64, hours int64) {
-		r.add(oracle.Settlement{Meter: meter, Gross: treasury.Amount{Lo: gross}, ToMeasuredAt: hours * hour}, 24*3_600)
+		meters[meter] = meters[meter].plus(&oracle.Settlement{Gross: treasury.Amount{Lo: gross}, ToMeasuredAt: hours * hour})
 	}
 	lasts := func(balance int64) any {
+		r := &spending{window: 24 * 3_600}
+		r.addRates(meters)
 		if blocks, known := r.lasts(big.NewInt(balance), blockMs); known {
 			return blocks / 3_600
 		}
@@ -47,5 +50,19 @@ func TestSameInvoices(t *testing.T) {
 	found := sameInvoices([]*treasury.Disbursement{payment(3, "INVOICE 77"), payment(1, "invoice  77"), payment(2, "invoice 78")})
 	if len(found) != 1 || found[0].Object != (treasury.ID{3}).String() || found[0].Since != 3 || !strings.Contains(found[0].Detail, (treasury.ID{1}).String()+", which is voting") {
 		t.Errorf("%+v", found)
+	}
+}
+
+// With many settlements a request uses the rates of the last check, which must be those that it would compute.
+func TestReportKeepsTheRates(t *testing.T) {
+	v := newVillage(t, nil)
+	v.decide(accept, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000)
+	all := func(string) bool { return true }
+	want, rates := MoneyLasts(v.View(), all), v.watcher.Check().spendings
+	if got := lastingAt(rates, v.View(), all); want["city"] == 0 || !maps.Equal(got, want) {
+		t.Errorf("the money lasts for %v blocks, want %v", got, want)
+	}
+	if got := lastingAt(rates, v.View(), func(string) bool { return false }); len(got) > 0 {
+		t.Errorf("a reader without rights sees %v", got)
 	}
 }

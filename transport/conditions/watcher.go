@@ -39,6 +39,8 @@ type Report struct {
 	Found []Found
 	// Meters has the condition of each meter that has one, also of those that are only counted in Found.
 	Meters map[string]string
+
+	spendings map[string]*spending // by payer
 }
 
 // roundOf has the position of each pace among the rounds.
@@ -86,6 +88,9 @@ func (w *Watcher) Latest() Report {
 		}
 		all.Found = append(all.Found, part.Found...)
 		all.Meters = part.Meters // the surveys come last
+		if part.spendings != nil {
+			all.spendings = part.spendings
+		}
 	}
 	if i := slices.IndexFunc(w.rounds[:], (*round).isStale); i >= 0 {
 		all.Found = append(all.Found, w.rounds[i].latest.Load().stale())
@@ -138,6 +143,7 @@ func (r *round) check(s Sight, began time.Time) {
 	s.memory = &r.memory
 	r.memory.look(&s)
 	report := Report{Sight: &s, Found: r.memory.check(&s, r.rows), Meters: map[string]string{}}
+	report.spendings = r.memory.spendings
 	for _, f := range report.Found {
 		report.addMeters(f.Name, f.Finding)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -37,7 +36,7 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: debt.Queued.String(), Settlements: api.Uint64(debt.InQueue), Disputed: DisputedFrom(s, p.Name).String(),
 	}
 	if debt.InQueue == 0 {
-		out.LastsMs = s.lastingMs(conditions.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }), p.Name)
+		out.LastsMs = s.lastingMs(s.Watcher.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }), p.Name)
 	}
 	return out, nil
 }
@@ -47,14 +46,13 @@ type payersInput struct {
 	Soonest bool `query:"soonest" doc:"list first those who owe money, then those whose money ends first, instead of by name"`
 }
 
-// Payers lists payers with their money. The price of credited readings and the duration come from one walk
-// over all unreleased settlements.
+// Payers lists payers with their money. The durations come from one walk over all unreleased settlements.
 func Payers(s State, r rights.Reader, in *payersInput) (api.Payers, error) {
 	_, settlements := s.Oracle().CountOpen()
 	if err := s.ChargeRows(settlements); err != nil {
 		return api.Payers{}, err
 	}
-	lasts := conditions.MoneyLasts(s.View, r.Is)
+	lasts := s.Watcher.MoneyLasts(s.View, r.Is)
 	if in.Soonest {
 		return soonestPayers(s, r, in, lasts)
 	}
