@@ -200,6 +200,7 @@ func loadMeter(s *State, r *coder) error {
 	if m.Until != 0 && m.Until < row.base.measuredAt || row.fresh && (old.units != 0 || row.remainder != 0) || old.waiting && old.rehearsal {
 		return errors.New("its end, its freshness or its waiting units are impossible")
 	}
+	s.shareNames(row.spec)
 	s.setRefund(&row, old)
 	s.meters.Set(m.ID, row)
 	return nil

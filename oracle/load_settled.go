@@ -20,12 +20,15 @@ func loadSettlement(s *State, r *coder) error {
 	if set.FromNumber < 1 || set.FromNumber > set.ToNumber || set.ToNumber > b.lastNumber {
 		return fmt.Errorf("numbers %d to %d are not between 1 and %d", set.FromNumber, set.ToNumber, b.lastNumber)
 	}
-	if meter, ok := s.meters.Get(set.Meter); !ok || meter.spec.market != set.Market {
+	meter, ok := s.meters.Get(set.Meter)
+	if !ok || meter.spec.market != set.Market {
 		return fmt.Errorf("meter %s does not belong to the market", set.Meter)
 	}
 	if err := set.check(); err != nil {
 		return err
 	}
+	set.Meter = meter.spec.id
+	s.share(&set.Market, &set.Provider, &set.Payer, &set.Asset)
 	b.settlements.Set(set.Number, set)
 	return nil
 }

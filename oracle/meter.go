@@ -93,6 +93,12 @@ type meterSpec struct {
 	decimals                    uint8
 }
 
+// shareNames makes a new spec use the state's names.
+func (s *State) shareNames(spec *meterSpec) *meterSpec {
+	s.share(&spec.market, &spec.provider, &spec.payer)
+	return spec
+}
+
 func (m Meter) spec() *meterSpec {
 	return &meterSpec{
 		id: m.ID, market: m.Market, provider: m.Provider, payer: m.Payer,
@@ -165,7 +171,7 @@ func (s *State) AddMeter(m Meter) *Refusal {
 	if r := s.checkMeter(m); r != nil {
 		return r
 	}
-	s.meters.Set(m.ID, meterRow{spec: m.spec()})
+	s.meters.Set(m.ID, meterRow{spec: s.shareNames(m.spec())})
 	return nil
 }
 

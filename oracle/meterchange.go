@@ -103,7 +103,7 @@ func (s *State) SetMeter(c Clock, ch MeterChange) *Refusal {
 	if m.Until != 0 && m.Until < row.base.measuredAt {
 		return conflict(ReasonClosed, Field{"until", i64(m.Until)}, Field{"closed_until", i64(row.base.measuredAt)})
 	}
-	row.spec = m.spec()
+	row.spec = s.shareNames(m.spec())
 	s.meters.Set(m.ID, row)
 	return nil
 }
