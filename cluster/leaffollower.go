@@ -31,8 +31,8 @@ type leafFollower struct {
 	busy    bool
 }
 
-// rest pauses after work of some length if the node is busy. The pause ends early when it no longer is, or when
-// urgent returns true.
+// rest pauses after work of some length if the node is busy, or computes a digest for which finality waits. The pause
+// ends early when that is over, or when urgent returns true.
 func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
 	const look = 250 * time.Millisecond
 	for left := work * (r.share - 1); ; left -= look {
@@ -40,7 +40,7 @@ func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
 			working := r.replica.working.total()
 			r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
 		}
-		if left <= 0 || !r.busy || r.urgent != nil && r.urgent() {
+		if left <= 0 || !r.busy && r.replica.digesting.Load() == 0 || r.urgent != nil && r.urgent() {
 			return ctx.Err() == nil
 		}
 		if !pause(ctx, min(left, look)) {

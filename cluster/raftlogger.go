@@ -82,14 +82,14 @@ func (s raftSink) Accept(name string, level hclog.Level, message string, args ..
 }
 
 // snapshotNotDue reports whether the library complains that a snapshot cannot be taken
-// yet, as while a log is replayed or before a state is proven. The library retries by
-// itself.
+// yet, as while a log is replayed or before a state is proven, or that it ended with the
+// node. The library retries by itself.
 func snapshotNotDue(message string, args []any) bool {
 	if message != "failed to take snapshot" || len(args) != 2 {
 		return false
 	}
 	why := fmt.Sprint(args[1])
-	return strings.HasPrefix(why, "cannot take snapshot now") || strings.HasPrefix(why, "failed to start snapshot: "+noSnapshotBefore)
+	return strings.HasSuffix(why, context.Canceled.Error()) || strings.HasPrefix(why, "cannot take snapshot now") || strings.HasPrefix(why, "failed to start snapshot: "+noSnapshotBefore)
 }
 
 // peerGone reports whether the library complains about an exchange with another member. That happens whenever a node

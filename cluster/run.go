@@ -229,6 +229,7 @@ func (n *Node) shutdown(server *http.Server, cancel context.CancelFunc, wait *sy
 	}
 	hangUp := time.AfterFunc(hangUpAfter, n.port.Close)
 	defer hangUp.Stop()
+	n.replica.stopping.Store(true)
 	if err := within(stopRaftFor, "Raft", n.consensus.close); err != nil {
 		return err
 	}

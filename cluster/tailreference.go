@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -56,7 +57,7 @@ func writeWithTailReference(w io.Writer, s *snapshot.Snapshot, before func(*snap
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // writeImage puts the image of a base into the directory of an unfinished snapshot.
-func (s *snapshotFiles) writeImage(id string, base snapshot.Base) error {
+func (s *snapshotFiles) writeImage(id string, base snapshot.Base, stopping *atomic.Bool) error {
 	name := fmt.Sprintf("%s%x", imagePrefix, base.Digest)
 	path := filepath.Join(s.path(id)+unfinishedTrail, name)
 	kept, _ := fs.Glob(os.DirFS(s.path("")), "*[0-9]/"+name) // the pattern is valid, and leaves out unfinished snapshots
@@ -70,7 +71,7 @@ func (s *snapshotFiles) writeImage(id string, base snapshot.Base) error {
 		return err
 	}
 	sum := crc32.New(castagnoli)
-	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(f, sum)}, base.Digest); err == nil {
+	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(f, sum), stopping}, base.Digest); err == nil {
 		_, err = f.Write(sum.Sum(nil))
 	}
 	return errors.Join(err, durable.Close(f), durable.SyncDir(filepath.Dir(path)))

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -186,5 +187,29 @@ func TestLogBehindASnapshotIsBoundedByBytes(t *testing.T) {
 		if last, _ := log.LastIndex(); err != nil || got != first || last != 50 {
 			t.Errorf("entries of %d bytes: %d to %d are left, want them from %d: %v", size, got, last, first, err)
 		}
+	}
+}
+
+// Raft stops only after its snapshot, so a node that stops writes none.
+func TestStopEndsASnapshot(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	h.commands(h.c.deposits("bank", 3)...)
+	x := newReceiver(t, h, len(h.logs))
+	s, err := h.r.Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, wire := raft.NewInmemTransport("")
+	sink, err := x.store.Create(1, uint64(len(h.logs)), 2, raft.Configuration{}, 1, wire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.r.stopping.Store(true)
+	err = s.Persist(sink)
+	if kept, _ := x.store.List(); !errors.Is(err, context.Canceled) || len(kept) > 0 {
+		t.Errorf("%d snapshots are kept: %v", len(kept), err)
+	}
+	if why := fmt.Errorf("failed to persist snapshot: %v", err); !snapshotNotDue("failed to take snapshot", []any{"error", why}) {
+		t.Errorf("the log has an error for %q", why)
 	}
 }

@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"runtime"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -31,7 +33,7 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 	if base := r.bases.proven; base.Leaf != 0 && base.Leaf >= published.Size {
 		return nil, fmt.Errorf(noSnapshotBefore+"a checkpoint includes leaf %d", base.Leaf)
 	}
-	return &snapshotWriter{base: r.bases.proven, published: published, view: view, journal: r.journal, disk: r.disk, host: r.host}, nil
+	return &snapshotWriter{base: r.bases.proven, published: published, view: view, journal: r.journal, disk: r.disk, host: r.host, stopping: &r.stopping}, nil
 }
 
 // A snapshotWriter writes one view to disk.
@@ -42,6 +44,7 @@ type snapshotWriter struct {
 	journal   *journal.Journal
 	disk      *diskWatch
 	host      snapshotHost
+	stopping  *atomic.Bool
 }
 
 // Persist implements raft.FSMSnapshot. It syncs the journal first: once the snapshot
@@ -61,10 +64,10 @@ func (s *snapshotWriter) Persist(sink raft.SnapshotSink) error {
 	}
 	before := (*snapshot.Snapshot).WriteBase
 	if err == nil && onDisk && s.base.Leaf != 0 && s.view.Rules() > 1 {
-		before, err = (*snapshot.Snapshot).WriteWithoutImage, k.store.writeImage(k.ID(), s.base)
+		before, err = (*snapshot.Snapshot).WriteWithoutImage, k.store.writeImage(k.ID(), s.base, s.stopping)
 	}
 	if err == nil {
-		err = writeWithTailReference(yieldingWriter{sink}, &file, before)
+		err = writeWithTailReference(yieldingWriter{sink, s.stopping}, &file, before)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("write a snapshot: %w", err), sink.Cancel())
@@ -73,10 +76,17 @@ func (s *snapshotWriter) Persist(sink raft.SnapshotSink) error {
 }
 
 // A yieldingWriter yields the processor before each write. Encoding a large state would
-// otherwise hold a core for a whole time slice while Apply waits.
-type yieldingWriter struct{ io.Writer }
+// otherwise hold a core for a whole time slice while Apply waits. It gives up when the node stops, because Raft waits
+// for its snapshot, and a large one takes longer than a stop may.
+type yieldingWriter struct {
+	io.Writer
+	stopping *atomic.Bool
+}
 
 func (y yieldingWriter) Write(b []byte) (int, error) {
+	if y.stopping.Load() {
+		return 0, context.Canceled
+	}
 	runtime.Gosched()
 	return y.Writer.Write(b)
 }

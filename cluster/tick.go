@@ -137,12 +137,13 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// A committee counts as far if its round trip is at least farRoundTrip.
+// While the digest of a large state is computed, cuts are up to cutBesideDigest apart. A committee counts as far if its round trip is at least farRoundTrip.
 const (
-	cutEvery     = 500 * time.Millisecond
-	cutUnderLoad = 250 * time.Millisecond
-	muchWork     = 256
-	farRoundTrip = 150 * time.Millisecond
+	cutEvery        = 500 * time.Millisecond
+	cutUnderLoad    = 250 * time.Millisecond
+	cutBesideDigest = 2 * time.Second
+	muchWork        = 256
+	farRoundTrip    = 150 * time.Millisecond
 )
 
 // maxOpenCuts limits the cuts that are proposed and not applied.
@@ -218,7 +219,8 @@ func (l *leadership) untilCut(view *fsm.View) (wait time.Duration, needed bool) 
 func (l *leadership) cutInterval(view *fsm.View) time.Duration {
 	interval := cutEvery
 	if l.replica.digesting.Load() > 0 {
-		return interval // digests are due after a number of cuts
+		// The fourth cut stops Apply until the digest is ready. So the cuts share the time of the last one, with a margin.
+		return min(max(interval, time.Duration(l.replica.digestTook.Load())/3), cutBesideDigest)
 	}
 	// An early cut is of use only if the cosignatures keep pace.
 	applied := view.Cut().Number

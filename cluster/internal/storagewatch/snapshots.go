@@ -1,6 +1,8 @@
 package storagewatch
 
 import (
+	"context"
+	"errors"
 	"io"
 
 	"github.com/hashicorp/raft"
@@ -114,7 +116,7 @@ type ownSnapshot struct {
 // Persist implements raft.FSMSnapshot.
 func (s ownSnapshot) Persist(to raft.SnapshotSink) error {
 	err := s.FSMSnapshot.Persist(to.(*sink).SnapshotSink)
-	if err != nil {
+	if err != nil && !errors.Is(err, context.Canceled) { // a node that stops gives up its snapshot
 		s.faults.Report(take, err)
 	}
 	return err
