@@ -38,7 +38,11 @@ func PaceHeap(ctx context.Context) {
 	}
 }
 
-// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB and twice the live heap.
+// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB and twice the live heap. A large heap takes long to
+// mark, so it gets more: two percent for each MiB a second, which keeps the collector's share of the time the same, up to
+// its own size.
 func gcPercent(live, perSecond uint64) int {
-	return int(min(max(100*min(8*perSecond, 512<<20)/max(live, 1), restingPercent), 200))
+	small := 100 * min(8*perSecond, 512<<20) / max(live, 1)
+	large := min(2*perSecond>>20, 100)
+	return int(min(max(small, large, restingPercent), 200))
 }
