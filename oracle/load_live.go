@@ -8,7 +8,7 @@ import (
 )
 
 func loadReading(s *State, r *coder) error {
-	market, sub := r.marketID(), &submission{meter: new(meterSpec)}
+	market, sub := r.marketID(), &submission{meter: new(meterSpec), quality: new(Quality)}
 	row := liveRow{sub: sub}
 	r.reading(&row)
 	meterID := sub.meter.id
@@ -30,7 +30,7 @@ func loadReading(s *State, r *coder) error {
 	if taken {
 		return errors.New("the meter has another reading of the same time")
 	}
-	sub.meter = meter.spec
+	sub.meter, sub.quality = meter.spec, b.keepQuality(*sub.quality)
 	b.live.Set(sub.number, row)
 	meter.pending = slices.Insert(meter.pending, place, moment{sub.measuredAt, sub.number}) // no copy of the state shares it yet
 	s.meters.Set(meterID, meter)

@@ -85,7 +85,7 @@ type submission struct {
 	acceptedHeight       uint64
 	expires              uint64 // no vote counts from this height on
 	electorate           uint64
-	quality              Quality
+	quality              *Quality
 }
 
 // voteDetails holds observed registers, exclusions and equivocations. Most readings have none,
@@ -108,7 +108,7 @@ type liveRow struct {
 func (r liveRow) reading() Reading {
 	out := Reading{
 		Number: r.sub.number, Identity: r.sub.identity, Market: r.sub.meter.market, Meter: r.sub.meter.id,
-		Register: r.sub.register, MeasuredAt: r.sub.measuredAt, IssuedAt: r.sub.issuedAt, Quality: r.sub.quality,
+		Register: r.sub.register, MeasuredAt: r.sub.measuredAt, IssuedAt: r.sub.issuedAt, Quality: *r.sub.quality,
 		AcceptedHeight: r.sub.acceptedHeight, ExpiresHeight: r.sub.expires, AcceptedAt: r.sub.acceptedAt, Electorate: r.sub.electorate,
 		Accept: r.accept, Reject: r.reject,
 	}

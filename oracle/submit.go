@@ -189,10 +189,7 @@ func (s *State) addReading(b *book, c Clock, r SubmitReading, id Identity, meter
 	sub := &submission{
 		number: number, identity: id, meter: meter.spec, register: r.Register,
 		measuredAt: r.MeasuredAt, issuedAt: r.IssuedAt, acceptedAt: c.Now, acceptedHeight: c.Height,
-		expires: expires, electorate: b.newest,
-		// Substrings would keep the whole payload in memory, so the words are
-		// cloned.
-		quality: Quality{strings.Clone(r.Quality.ClockSync), strings.Clone(r.Quality.MeterStatus)},
+		expires: expires, electorate: b.newest, quality: b.keepQuality(r.Quality),
 	}
 	b.identities.add(number, id)
 	b.live.Set(number, liveRow{sub: sub})
@@ -200,6 +197,15 @@ func (s *State) addReading(b *book, c Clock, r SubmitReading, id Identity, meter
 	s.meters.Set(meter.spec.id, meter)
 	b.retainElectorate(b.newest)
 	return number
+}
+
+// keepQuality returns a copy of a quality that a reading can keep. Substrings would keep the whole payload in memory. Most
+// readings repeat the words of the one before, and share its copy.
+func (b *book) keepQuality(q Quality) *Quality {
+	if b.lastQuality == nil || *b.lastQuality != q {
+		b.lastQuality = &Quality{strings.Clone(q.ClockSync), strings.Clone(q.MeterStatus)}
+	}
+	return b.lastQuality
 }
 
 // ValidQualityWord reports whether s is empty or an id of up to 32 characters.
