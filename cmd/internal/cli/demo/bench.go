@@ -37,8 +37,8 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
    tallyvault bench --dir /var/tmp/bench --life --meters 1000 --for 3m
 
 --fleet measures a large fleet with the market and the rate limits of production. All meters
-report at once through gateways, and then each every half hour, until the first readings are
-settled. A million meters need 20 GB of memory and a quarter of an hour:
+report at once through gateways, and then each every half hour, while the readings are
+settled. A million meters need 20 GB of memory and 20 minutes:
 
    tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 5m
 

@@ -72,7 +72,7 @@ type Config struct {
 	// the shorter journal, and For the time at the real pace.
 	Life bool
 	// Fleet replaces the phases by the measurements of [FleetRun]. Clients is then the number of gateways, SettleEvery
-	// the market's batch interval, and For the least time at the real pace.
+	// the market's batch interval, and For the time for which the last part outlasts it.
 	Fleet bool
 
 	// Link, if set, is the shape of the link between each two nodes. Unless Failovers is set, the measurements of

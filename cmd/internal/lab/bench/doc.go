@@ -68,6 +68,18 @@
 //
 // The script compare.sh alternates two releases and etcd.
 //
+// # Fleet
+//
+// Fleet replaces the phases. Its cluster has the market and the rate limits of production, and the newest rules. The agents
+// are processes. The gateways are outboxes in this process, each of another provider, and a reading is settled when its
+// gateway says so. An epoch is as long as the batch interval, so that each part has the digest and the snapshot of a state.
+//
+//   - All meters report at once. The agents start only when the market is full, so the gateways must send again.
+//   - The meters report in turn, each every half hour, while those first readings are settled as fast as they were credited.
+//   - They go on for one more batch interval, in which readings are settled at their own pace.
+//
+// Then status, the first page and a restart are timed.
+//
 // # Protection against false figures
 //
 // A directory in memory is refused, because an fsync there costs nothing. Readings that

@@ -7,22 +7,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 const (
 	defaultFleetBatch = time.Minute
 	// fleetWithin bounds each step. By then every meter has its next reading.
 	fleetWithin = realInterval
-	// gatherFor is how long a gateway gathers readings at the real pace.
-	gatherFor = time.Second
-	pollFleet = 100 * time.Millisecond
+	pollFleet   = 100 * time.Millisecond
 	// fleetJobRounds is the number of times for which the median of a job is taken.
 	fleetJobRounds = 3
 )
@@ -33,13 +31,11 @@ type FleetRun struct {
 	CreditedSeconds float64 `json:"credited_seconds"`
 	Deferred        int     `json:"deferred"` // refusals for now, after which a gateway sent the reading again
 
-	// They report at the real pace, while those first readings are settled.
-	Pace       Rate    `json:"pace"`
-	FinalP99Ms float64 `json:"final_p99_ms"`
-	Settled    int     `json:"settled"`
-	Snapshots  int     `json:"snapshots"` // of the first node
-	Elections  int     `json:"elections"` // in both parts
+	// Then they report at the real pace: first until all those readings are settled, and then for one more batch interval.
+	Settling FleetPace `json:"settling"`
+	Steady   FleetPace `json:"steady"`
 
+	Elections   int   `json:"elections"`
 	Jobs        []Job `json:"jobs"`
 	NodeMemory  int64 `json:"node_anonymous_bytes"` // the most that one had at the real pace
 	AgentMemory int64 `json:"agent_anonymous_bytes"`
@@ -52,6 +48,7 @@ type fleetRun struct {
 	seen     *stages
 	gateways []*gateway
 	agents   []*server
+	leader   int // index of the leader at the start
 }
 
 // runFleet founds a cluster with the energy market of the profile production, and measures a fleet there.
@@ -63,6 +60,7 @@ func runFleet(ctx context.Context, c Config, s *Summary) error {
 	c.SettleEvery = cmp.Or(c.SettleEvery, defaultFleetBatch)
 	g.Markets = g.Markets[:1]
 	g.Markets[0].BatchIntervalBlocks = uint64(c.SettleEvery.Milliseconds()) / uint64(g.BlockMs)
+	g.EpochBlocks = g.Markets[0].BatchIntervalBlocks // each epoch freezes a state, for a digest and a snapshot
 	own, err := found(c, g)
 	if err != nil {
 		return fmt.Errorf("bootstrapping a cluster in %s: %w", c.Dir, err)
@@ -72,8 +70,8 @@ func runFleet(ctx context.Context, c Config, s *Summary) error {
 	err = own.withJobs(ctx, c, func(ctx context.Context, j jobs) error {
 		return (&fleetRun{jobs: j, out: s.Fleet, seen: seen}).measure(ctx)
 	})
-	counts, _ := seen.now()
-	s.Readings, s.Refused, s.Fleet.Deferred, s.Fleet.Settled = counts.accepted, counts.failed, counts.deferred, counts.settled
+	counts := seen.now()
+	s.Readings, s.Refused, s.Fleet.Deferred = counts.accepted, counts.failed, counts.deferred
 	return err
 }
 
@@ -82,18 +80,17 @@ func (r *fleetRun) measure(ctx context.Context) error {
 		return err
 	}
 	sending, stop := context.WithCancel(ctx)
-	var running errgroup.Group
+	var running sync.WaitGroup
 	defer func() {
 		stop()
-		_ = running.Wait()    // an error has ended the run
+		running.Wait()
 		_ = stopAll(r.agents) // their votes are counted
 	}()
 	for _, g := range r.gateways {
-		running.Go(func() error {
+		running.Go(func() {
 			if err := g.run(sending); err != nil {
 				r.fail(fmt.Errorf("gateway of %s: %w", g.parties.Provider, err))
 			}
-			return nil
 		})
 	}
 	term, err := r.nodes[0].gauge(ctx, termGauge)
@@ -103,7 +100,7 @@ func (r *fleetRun) measure(ctx context.Context) error {
 	if err := r.profiled(ctx, "at-once", r.reportAtOnce); err != nil {
 		return fmt.Errorf("all meters at once: %w", err)
 	}
-	if err := r.profiled(ctx, "pace", r.reportAtPace); err != nil {
+	if err := r.reportAtPace(ctx); err != nil {
 		return fmt.Errorf("at the real pace: %w", err)
 	}
 	later, err := r.nodes[0].gauge(ctx, termGauge)
@@ -127,9 +124,11 @@ func (r *fleetRun) profiled(ctx context.Context, folder string, step func(contex
 }
 
 // register activates the newest rules, and gives each gateway its share of the meters.
-func (r *fleetRun) register(ctx context.Context) error {
-	leader, err := r.ready(ctx, r.watchers)
-	if err = cmp.Or(err, r.ActivateRules(ctx, r.watchers[leader])); err != nil {
+func (r *fleetRun) register(ctx context.Context) (err error) {
+	if r.leader, err = r.ready(ctx, r.watchers); err != nil {
+		return err
+	}
+	if err := r.ActivateRules(ctx, r.watchers[r.leader]); err != nil {
 		return err
 	}
 	meters, n := r.config.Meters, r.config.Clients
@@ -146,17 +145,17 @@ func (r *fleetRun) register(ctx context.Context) error {
 }
 
 // await shows the progress of a step until it is done. A reading that fails for good ends the run.
-func (r *fleetRun) await(ctx context.Context, step func(c stageCounts, waiting int) (done bool, progress string)) error {
+func (r *fleetRun) await(ctx context.Context, step func(stageCounts) (done bool, progress string)) error {
 	ctx, cancel := context.WithTimeout(ctx, fleetWithin+r.config.SettleEvery+r.config.For)
 	defer cancel()
 	return poll(ctx, pollFleet, func() (bool, error) {
-		counts, waiting := r.seen.now()
+		counts := r.seen.now()
 		if len(counts.failed) > 0 {
 			r.fail(fmt.Errorf("readings were not credited: %v", counts.failed))
 		}
-		done, progress := step(counts, waiting)
+		done, progress := step(counts)
 		r.config.Progress.Show(progress)
-		return done, fmt.Errorf("only %s", progress)
+		return done, errors.New(progress)
 	})
 }
 
@@ -164,85 +163,30 @@ func (r *fleetRun) await(ctx context.Context, step func(c stageCounts, waiting i
 // market is full, or has all readings. So every large fleet meets the limit of open readings.
 func (r *fleetRun) reportAtOnce(ctx context.Context) (err error) {
 	began, all := time.Now(), r.config.Meters
-	var storing errgroup.Group
+	var storing sync.WaitGroup
+	defer storing.Wait()
 	for _, g := range r.gateways {
-		storing.Go(func() error { return g.report(g.meters, 1) })
+		storing.Go(func() {
+			if err := g.report(g.meters, 1); err != nil {
+				r.fail(err)
+			}
+		})
 	}
-	err = r.await(ctx, func(c stageCounts, _ int) (bool, string) {
+	err = r.await(ctx, func(c stageCounts) (bool, string) {
 		return c.deferred > 0 || c.accepted == all, fmt.Sprintf("%d of %d readings accepted", c.accepted, all)
 	})
 	if err == nil {
 		r.agents, err = r.startAgents(ctx, r.config, r.fail)
 	}
-	if err = cmp.Or(storing.Wait(), err); err != nil {
+	if err != nil {
 		return err
 	}
-	err = r.await(ctx, func(c stageCounts, _ int) (bool, string) {
+	err = r.await(ctx, func(c stageCounts) (bool, string) {
 		closed, _ := closedUpTo(ctx, r.watchers[0], settleMarket) // the next look may succeed
 		return int(closed) == all, fmt.Sprintf("%d of %d readings credited, %d accepted, %d deferred", closed, all, c.accepted, c.deferred)
 	})
 	r.out.CreditedSeconds = time.Since(began).Round(time.Millisecond).Seconds()
 	return err
-}
-
-// reportAtPace lets the meters report in turn, each after half an hour, until all first readings are settled.
-func (r *fleetRun) reportAtPace(ctx context.Context) error {
-	side, stop := context.WithCancel(ctx)
-	defer stop()
-	published, began := &finality{}, time.Now()
-	go published.watch(side, r.watchers[0])
-	paced, end := context.WithCancel(ctx)
-	var reporting errgroup.Group
-	for i, g := range r.gateways {
-		reporting.Go(func() error { return r.keepPace(paced, g, gatherFor*time.Duration(i)/time.Duration(len(r.gateways))) })
-	}
-	reporting.Go(func() error { return r.watchResources(paced) })
-	err := r.await(ctx, func(c stageCounts, _ int) (bool, string) {
-		return c.settled >= r.config.Meters && time.Since(began) >= r.config.For, fmt.Sprintf("%d of %d readings settled", c.settled, r.config.Meters)
-	})
-	end()
-	elapsed := time.Since(began)
-	err = cmp.Or(reporting.Wait(), err, r.await(ctx, func(_ stageCounts, waiting int) (bool, string) {
-		return waiting == 0, fmt.Sprintf("%d readings wait for their response", waiting)
-	}))
-	if err != nil {
-		return err
-	}
-	final, err := published.latencies(ctx, r.seen.samples)
-	if err != nil {
-		return err
-	}
-	r.out.Pace = rateOf(len(r.seen.samples), elapsed, &r.seen.latency)
-	r.out.FinalP99Ms = milliseconds(final.quantile(99))
-	return nil
-}
-
-// keepPace gives a gateway the second readings of its meters, evenly spread over half an hour, until ctx ends.
-func (r *fleetRun) keepPace(ctx context.Context, g *gateway, delay time.Duration) error {
-	next, rounds := time.Now().Add(delay), int(realInterval/gatherFor)
-	for round := 0; round < rounds && wait.Sleep(ctx, time.Until(next)) == nil; round++ {
-		meters := g.meters[round*len(g.meters)/rounds : (round+1)*len(g.meters)/rounds]
-		r.seen.expect(meters, next)
-		if err := g.report(meters, 2); err != nil {
-			return err
-		}
-		next = next.Add(gatherFor)
-	}
-	return nil
-}
-
-// watchResources counts the first node's snapshots, and keeps the most memory of a node and an agent, until ctx ends.
-func (r *fleetRun) watchResources(ctx context.Context) error {
-	newest := float64(time.Now().Unix())
-	for range wait.Ticks(ctx, 5*time.Second) {
-		if at, err := r.nodes[0].gauge(ctx, snapshotGauge); err == nil && at > newest {
-			newest = at
-			r.out.Snapshots++
-		}
-		r.out.NodeMemory = max(r.out.NodeMemory, mostMemory(r.nodes))
-		r.out.AgentMemory = max(r.out.AgentMemory, mostMemory(r.agents))
-	}
-	return nil
 }
 
 // timeJobs times what an admin and an operator wait for.
@@ -262,10 +206,9 @@ func (r *fleetRun) timeJobs(ctx context.Context) error {
 func (f *FleetRun) writeText(say func(format string, args ...any), s Summary) {
 	say("%s at once, through %s: all credited in %.1f s", phrase.Count(uint64(s.Meters), "meter"), phrase.Count(uint64(s.Clients), "gateway"), f.CreditedSeconds)
 	say("  the full market deferred %s", phrase.Count(uint64(f.Deferred), "reading"))
-	say("at the real pace: %s in %.0f s, beside %s and %s", phrase.Count(uint64(f.Pace.Readings), "reading"), f.Pace.Seconds,
-		phrase.Count(uint64(f.Settled), "settlement"), phrase.Count(uint64(f.Snapshots), "snapshot"))
-	say("  answered within %.0f ms (p50), %.0f ms (p99); final within %.0f ms (p99)", f.Pace.P50Ms, f.Pace.P99Ms, f.FinalP99Ms)
-	say("  most memory of a node: %d MB; of an agent: %d MB", f.NodeMemory/1e6, f.AgentMemory/1e6)
+	f.Settling.writeText(say, "at the real pace, while those are settled")
+	f.Steady.writeText(say, "at the real pace, afterwards")
+	say("most memory of a node: %d MB; of an agent: %d MB", f.NodeMemory/1e6, f.AgentMemory/1e6)
 	say("%s", phrase.Count(uint64(f.Elections), "election"))
 	for _, job := range f.Jobs {
 		say("%s: %.2f s", job.Name, job.Seconds)

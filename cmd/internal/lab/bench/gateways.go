@@ -3,10 +3,8 @@ package bench
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
@@ -88,64 +86,4 @@ func (g *gateway) report(meters []string, number int) error {
 		}
 	}
 	return nil
-}
-
-// stages follows what all gateways learn about their readings.
-type stages struct {
-	mu       sync.Mutex
-	counts   stageCounts
-	reported map[string]time.Time // second readings that are not accepted yet, by meter
-	latency  histogram            // from there to the acceptance
-	samples  []sample             // of those acceptances
-}
-
-type stageCounts struct {
-	accepted int
-	deferred int            // refusals for now, after which a gateway sends the reading again
-	settled  int            // first readings
-	failed   map[string]int // by stage and cause
-}
-
-func newStages() *stages {
-	return &stages{counts: stageCounts{failed: map[string]int{}}, reported: map[string]time.Time{}}
-}
-
-// add counts a change of a reading's stage. A stage comes again when it is final.
-func (s *stages) add(change outbox.Status) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch stage := change.Stage; {
-	case change.Final, stage == outbox.Sent, stage == outbox.Paid:
-	case stage == outbox.Stored:
-		s.counts.deferred++
-	case stage == outbox.Accepted:
-		s.counts.accepted++
-		if at, timed := s.reported[change.Meter]; timed {
-			delete(s.reported, change.Meter)
-			s.latency.record(time.Since(at))
-			s.samples = append(s.samples, sample{time.Now(), change.Leaf})
-		}
-	case stage != outbox.Settled:
-		s.counts.failed[fmt.Sprint(stage, " ", change.Code, change.Reason)]++
-	case change.Register == delta:
-		s.counts.settled++
-	}
-}
-
-// expect starts the clock for the second readings of some meters.
-func (s *stages) expect(meters []string, due time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, meter := range meters {
-		s.reported[meter] = due
-	}
-}
-
-// now returns the counts so far, and the number of second readings that wait for their acceptance.
-func (s *stages) now() (counts stageCounts, waiting int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	counts = s.counts
-	counts.failed = maps.Clone(counts.failed)
-	return counts, len(s.reported)
 }

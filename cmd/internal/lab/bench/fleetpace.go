@@ -1,0 +1,119 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/wait"
+)
+
+const (
+	// gatherFor is how long a gateway gathers readings at the real pace.
+	gatherFor = time.Second
+	// pollResources is shorter than the time between two snapshots.
+	pollResources = 5 * time.Second
+)
+
+// FleetPace has the figures of some time in which each meter reports every half hour.
+type FleetPace struct {
+	Rate               // from the moment when a gateway has a reading to its acceptance
+	FinalP99Ms float64 `json:"final_p99_ms"`
+	Settled    int     `json:"settled"`
+	Snapshots  int     `json:"snapshots"` // of the leader
+}
+
+// reportAtPace lets the meters report in turn, and measures the two times of [FleetRun].
+func (r *fleetRun) reportAtPace(ctx context.Context) error {
+	paced, stop := context.WithCancel(ctx)
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	defer stop()
+	for i, g := range r.gateways {
+		reporting.Go(func() {
+			if err := r.keepPace(paced, g, gatherFor*time.Duration(i)/time.Duration(len(r.gateways))); err != nil {
+				r.fail(err)
+			}
+		})
+	}
+	err := r.profiled(ctx, "settling", func(ctx context.Context) error {
+		return r.measurePace(ctx, &r.out.Settling, func(c stageCounts, _ time.Duration) (bool, string) {
+			return c.firstSettled >= r.config.Meters, fmt.Sprintf("%d of %d readings settled", c.firstSettled, r.config.Meters)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	whole := r.config.SettleEvery + r.config.For
+	return r.profiled(ctx, "steady", func(ctx context.Context) error {
+		return r.measurePace(ctx, &r.out.Steady, func(_ stageCounts, elapsed time.Duration) (bool, string) {
+			return elapsed >= whole, fmt.Sprintf("%v of %v at the real pace", elapsed.Round(time.Second), whole)
+		})
+	})
+}
+
+// keepPace gives a gateway the second readings of its meters, evenly spread over half an hour, until ctx ends.
+func (r *fleetRun) keepPace(ctx context.Context, g *gateway, delay time.Duration) error {
+	next, rounds := time.Now().Add(delay), int(realInterval/gatherFor)
+	for round := 0; round < rounds && wait.Sleep(ctx, time.Until(next)) == nil; round++ {
+		meters := g.meters[round*len(g.meters)/rounds : (round+1)*len(g.meters)/rounds]
+		r.seen.expect(meters, next)
+		if err := g.report(meters, 2); err != nil {
+			return err
+		}
+		next = next.Add(gatherFor)
+	}
+	return nil
+}
+
+// measurePace measures the readings that the gateways get until a step is done.
+func (r *fleetRun) measurePace(ctx context.Context, out *FleetPace, step func(stageCounts, time.Duration) (bool, string)) error {
+	side, stop := context.WithCancel(ctx)
+	published, before, began := &finality{}, r.seen.now(), time.Now()
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stop()
+	watching.Go(func() { published.watch(side, r.watchers[r.leader]) })
+	watching.Go(func() { r.watchResources(side, out) })
+	if err := r.await(ctx, func(c stageCounts) (bool, string) { return step(c, time.Since(began)) }); err != nil {
+		return err
+	}
+	ended := time.Now()
+	out.Settled = r.seen.now().settled - before.settled
+	err := r.await(ctx, func(stageCounts) (bool, string) {
+		return !r.seen.waitsSince(ended), "the last readings wait for their response"
+	})
+	if err != nil {
+		return err
+	}
+	samples, latency := r.seen.answeredBetween(began, ended)
+	final, err := published.latencies(ctx, samples)
+	if err != nil {
+		return err
+	}
+	out.Rate, out.FinalP99Ms = rateOf(len(samples), ended.Sub(began), latency), milliseconds(final.quantile(99))
+	return nil
+}
+
+// watchResources counts the leader's snapshots, and keeps the most memory of a node and an agent, until ctx ends.
+func (r *fleetRun) watchResources(ctx context.Context, out *FleetPace) {
+	newest := float64(time.Now().Unix())
+	for range wait.Ticks(ctx, pollResources) {
+		if at, err := r.nodes[r.leader].gauge(ctx, snapshotGauge); err == nil && at > newest {
+			newest = at
+			out.Snapshots++
+		}
+		r.out.NodeMemory = max(r.out.NodeMemory, mostMemory(r.nodes))
+		r.out.AgentMemory = max(r.out.AgentMemory, mostMemory(r.agents))
+	}
+}
+
+func (p FleetPace) writeText(say func(format string, args ...any), title string) {
+	say("%s: %s in %.0f s, beside %s and %s", title, phrase.Count(uint64(p.Readings), "reading"), p.Seconds,
+		phrase.Count(uint64(p.Settled), "settlement"), phrase.Count(uint64(p.Snapshots), "snapshot"))
+	if p.Readings > 0 {
+		say("  answered within %.0f ms (p50), %.0f ms (p99); final within %.0f ms (p99)", p.P50Ms, p.P99Ms, p.FinalP99Ms)
+	}
+}
