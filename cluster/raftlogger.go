@@ -89,7 +89,8 @@ func snapshotNotDue(message string, args []any) bool {
 		return false
 	}
 	why := fmt.Sprint(args[1])
-	return strings.HasSuffix(why, context.Canceled.Error()) || strings.HasPrefix(why, "cannot take snapshot now") || strings.HasPrefix(why, "failed to start snapshot: "+noSnapshotBefore)
+	return strings.HasPrefix(why, "cannot take snapshot now") || strings.HasPrefix(why, "failed to start snapshot: "+noSnapshotBefore) ||
+		strings.HasSuffix(why, context.Canceled.Error())
 }
 
 // peerGone reports whether the library complains about an exchange with another member. That happens whenever a node

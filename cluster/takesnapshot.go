@@ -33,7 +33,9 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 	if base := r.bases.proven; base.Leaf != 0 && base.Leaf >= published.Size {
 		return nil, fmt.Errorf(noSnapshotBefore+"a checkpoint includes leaf %d", base.Leaf)
 	}
-	return &snapshotWriter{base: r.bases.proven, published: published, view: view, journal: r.journal, disk: r.disk, host: r.host, stopping: &r.stopping}, nil
+	return &snapshotWriter{
+		base: r.bases.proven, published: published, view: view, journal: r.journal, disk: r.disk, host: r.host, stopping: &r.stopping,
+	}, nil
 }
 
 // A snapshotWriter writes one view to disk.

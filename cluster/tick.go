@@ -137,7 +137,8 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// While the digest of a large state is computed, cuts are up to cutBesideDigest apart. A committee counts as far if its round trip is at least farRoundTrip.
+// While the digest of a large state is computed, cuts are up to cutBesideDigest apart.
+// A committee counts as far if its round trip is at least farRoundTrip.
 const (
 	cutEvery        = 500 * time.Millisecond
 	cutUnderLoad    = 250 * time.Millisecond

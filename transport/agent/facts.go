@@ -281,8 +281,8 @@ func (w *marketVoter) rowFrom(ctx context.Context, _, except []string) (found ma
 	return map[string]api.MarketRow{w.market: list.Markets[i].MarketRow}, nodes, nil
 }
 
-// namedMetersFrom requests the terms of meters that fit one filter. Those between them may be a whole fleet, so it reads them only from a
-// node of v1.1.1 or older, which refuses the filter.
+// namedMetersFrom requests the terms of meters that fit one filter. Those between them may be a whole fleet, so it reads
+// them only from a node of v1.1.1 or older, which refuses the filter.
 func (w *marketVoter) namedMetersFrom(ctx context.Context, ids, except []string) (found map[string]meterTerms, nodes []string, err error) {
 	found = map[string]meterTerms{}
 	err = w.listMeters(ctx, url.Values{"meters": {strings.Join(ids, ",")}}, ids[len(ids)-1], except, &nodes, found)

@@ -104,9 +104,10 @@ func (r *fleetRun) measure(ctx context.Context) error {
 		return fmt.Errorf("at the real pace: %w", err)
 	}
 	later, err := r.nodes[0].gauge(ctx, termGauge)
-	if r.out.Elections = int(later - term); err != nil {
+	if err != nil {
 		return err
 	}
+	r.out.Elections = int(later - term)
 	return r.timeJobs(ctx)
 }
 
