@@ -38,7 +38,6 @@ type replica struct {
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     stopwatch     // of the time that entries take
 	digesting   atomic.Int32  // digests in progress
-	digestTook  atomic.Int64  // the duration of the last one
 	places      places
 	viewChanged signal // fires when view has changed
 	gapChanged  signal // fires when a gap has opened or closed
@@ -214,9 +213,7 @@ func (r *replica) startDigest(frozen *fsm.View) {
 	r.pendingDigest = owed
 	r.digesting.Add(1)
 	r.digests.Go(func() {
-		began := time.Now()
 		owed <- frozen.Digest()
-		r.digestTook.Store(int64(time.Since(began)))
 		r.digesting.Add(-1)
 		r.host.ledgerAudited(frozen.Conserved())
 	})

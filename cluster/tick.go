@@ -137,12 +137,13 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// While the digest of a large state is computed, cuts are up to cutBesideDigest apart.
+// The fourth cut after a frozen state stops Apply until its digest is ready, which takes seconds for a million meters. So cuts
+// are then as far apart as finality within a second allows.
 // A committee counts as far if its round trip is at least farRoundTrip.
 const (
 	cutEvery        = 500 * time.Millisecond
 	cutUnderLoad    = 250 * time.Millisecond
-	cutBesideDigest = 2 * time.Second
+	cutBesideDigest = 800 * time.Millisecond
 	muchWork        = 256
 	farRoundTrip    = 150 * time.Millisecond
 )
@@ -220,8 +221,7 @@ func (l *leadership) untilCut(view *fsm.View) (wait time.Duration, needed bool) 
 func (l *leadership) cutInterval(view *fsm.View) time.Duration {
 	interval := cutEvery
 	if l.replica.digesting.Load() > 0 {
-		// The fourth cut stops Apply until the digest is ready. So the cuts share the time of the last one, with a margin.
-		return min(max(interval, time.Duration(l.replica.digestTook.Load())/3), cutBesideDigest)
+		return cutBesideDigest
 	}
 	// An early cut is of use only if the cosignatures keep pace.
 	applied := view.Cut().Number

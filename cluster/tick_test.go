@@ -45,7 +45,6 @@ func TestIntervalOfCuts(t *testing.T) {
 		commands  []*fsm.Command
 		cosigned  *fsm.Cosigned
 		digesting bool
-		took      time.Duration // the digest before
 		roundTrip time.Duration
 		open      int // cuts that are not applied
 		want      time.Duration
@@ -57,10 +56,7 @@ func TestIntervalOfCuts(t *testing.T) {
 		"one is not final yet":   {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut - 1}, want: cutUnderLoad},
 		"two are not final yet":  {commands: large, cosigned: &fsm.Cosigned{Cut: last.Cut - 2}, want: cutEvery},
 		"behind an open cut":     {commands: large, cosigned: last, open: 1, want: cutUnderLoad},
-		"during a digest":        {commands: large, cosigned: last, digesting: true, want: cutEvery},
-		"during a long digest":   {commands: large, digesting: true, took: 3 * time.Second, want: time.Second},
-		"after a stalled digest": {commands: large, digesting: true, took: time.Minute, want: cutBesideDigest},
-		"after a long digest":    {commands: large, cosigned: last, took: 3 * time.Second, want: cutUnderLoad},
+		"during a digest":        {commands: large, cosigned: last, digesting: true, want: cutBesideDigest},
 		"in one country":         {roundTrip: 20 * time.Millisecond, want: cutEvery},
 		"on three continents":    {roundTrip: 300 * time.Millisecond, open: 1, want: 300 * time.Millisecond},
 		"by satellite":           {roundTrip: 800 * time.Millisecond, open: 2, want: cutEvery},
@@ -71,7 +67,6 @@ func TestIntervalOfCuts(t *testing.T) {
 			if c.cosigned != nil {
 				l.collector.keep(c.cosigned)
 			}
-			h.r.digestTook.Store(int64(c.took))
 			if c.digesting {
 				h.r.digesting.Add(1)
 				defer h.r.digesting.Add(-1)
