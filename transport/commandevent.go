@@ -15,10 +15,13 @@ import (
 // did not use up the nonce gives no event: the same command may have, or still get,
 // another outcome.
 func (srv *Server) commandEvent(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
-	v := srv.config.Node.View()
 	keys, err := fsm.FrameKeys(s.Text[1:])
+	if err != nil {
+		return nil, fmt.Errorf("command in leaf %d: %w", s.Leaf, err)
+	}
+	v := srv.config.Node.View()
 	signers := ownersOf(v, keys)
-	if err == nil && f.provider != "" && !slices.Contains(signers, f.provider) {
+	if f.provider != "" && !slices.Contains(signers, f.provider) {
 		return nil, nil // most commands of a large fleet, whose payloads take long to decode
 	}
 	command, err := fsm.ParseFrame(s.Text[1:])
