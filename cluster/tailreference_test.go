@@ -209,7 +209,7 @@ func TestStopEndsASnapshot(t *testing.T) {
 	if kept, _ := x.store.List(); !errors.Is(err, context.Canceled) || len(kept) > 0 {
 		t.Errorf("%d snapshots are kept: %v", len(kept), err)
 	}
-	if why := fmt.Errorf("failed to persist snapshot: %v", err); !snapshotNotDue("failed to take snapshot", []any{"error", why}) {
+	if why := fmt.Errorf("failed to persist snapshot: %w", err); !snapshotNotDue("failed to take snapshot", []any{"error", why}) {
 		t.Errorf("the log has an error for %q", why)
 	}
 }
