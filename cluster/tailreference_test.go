@@ -17,8 +17,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// persisted writes a history's snapshot as Raft would, and opens it again.
-func (x *receiver) persisted(t *testing.T, h *history) string {
+// beginSnapshot returns a history's snapshot and its sink, as Raft has them before it writes.
+func (x *receiver) beginSnapshot(t *testing.T, h *history) (raft.FSMSnapshot, raft.SnapshotSink) {
 	t.Helper()
 	s, err := h.r.Snapshot()
 	if err != nil {
@@ -29,6 +29,13 @@ func (x *receiver) persisted(t *testing.T, h *history) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s, sink
+}
+
+// persisted writes a history's snapshot as Raft would, and opens it again.
+func (x *receiver) persisted(t *testing.T, h *history) string {
+	t.Helper()
+	s, sink := x.beginSnapshot(t, h)
 	if err := s.Persist(sink); err != nil {
 		t.Fatal(err)
 	}
@@ -195,17 +202,9 @@ func TestStopEndsASnapshot(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
 	h.commands(h.c.deposits("bank", 3)...)
 	x := newReceiver(t, h, len(h.logs))
-	s, err := h.r.Snapshot()
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, wire := raft.NewInmemTransport("")
-	sink, err := x.store.Create(1, uint64(len(h.logs)), 2, raft.Configuration{}, 1, wire)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s, sink := x.beginSnapshot(t, h)
 	h.r.stopping.Store(true)
-	err = s.Persist(sink)
+	err := s.Persist(sink)
 	if kept, _ := x.store.List(); !errors.Is(err, context.Canceled) || len(kept) > 0 {
 		t.Errorf("%d snapshots are kept: %v", len(kept), err)
 	}
