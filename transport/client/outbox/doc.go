@@ -32,7 +32,7 @@
 // MalformedPayload and MeterMismatch are final, but a meter that is not registered yet waits for that.
 // After any other refusal the outbox waits, longer each time, and later measurements of the same meter
 // wait too. That includes codes of a newer release. While a market has no room for open readings, all
-// meters wait, and the outbox tries one command every 8 seconds.
+// its meters wait in that way, and the outbox tries it with one reading.
 //
 // Nonces are on disk. If the disk is lost, or replaced by an old copy, the outbox reads the last
 // nonce of each lane from the cluster. If the gateway then stores its measurements again, the

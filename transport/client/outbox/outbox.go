@@ -94,8 +94,8 @@ type Outbox struct {
 
 	// Used by the sender only.
 	signer  command.Signer // in the newest era that the outbox knows
-	pauses  pauses
-	full    pause  // of all meters, while a market has no room
+	pauses  pauses         // of meters
+	full    pauses         // of markets that had no room for open readings
 	next    string // the meter at which pick continues
 	resumed bool   // resume has run since the start, and since the last outage
 
@@ -127,7 +127,7 @@ func Open(c Config) (*Outbox, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening outbox %s: %w", c.Path, err)
 	}
-	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}}
+	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}, full: pauses{}}
 	o.rewound = make(chan struct{}, 1)
 	o.advanced = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {

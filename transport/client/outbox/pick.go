@@ -33,7 +33,8 @@ type selection struct {
 // picker selects measurements within one transaction.
 type picker struct {
 	table
-	pauses   pauses
+	pauses   pauses // of meters
+	markets  pauses
 	now      time.Time
 	busy     map[string]bool // the meters in commands without a known outcome
 	numbered string          // a numbered lane without such a command, or ""
@@ -44,7 +45,7 @@ type picker struct {
 // earlier one waits.
 func (o *Outbox) pick(from string) (s selection, err error) {
 	err = o.db.View(func(tx *bbolt.Tx) error {
-		p := &picker{table: table{tx}, pauses: o.pauses, now: time.Now(), busy: map[string]bool{}}
+		p := &picker{table: table{tx}, pauses: o.pauses, markets: o.full, now: time.Now(), busy: map[string]bool{}}
 		stored, err := p.readCommands()
 		if err != nil {
 			return err
@@ -97,7 +98,7 @@ func (p *picker) readCommands() (stored []*sentCommand, err error) {
 // beginning with from. next is the first one that is left out, or "" if there is none.
 func (p *picker) pickFresh(from string) (fresh []*record, next string, err error) {
 	var turns []string // up to the first meter that is left out
-	full := false
+	full, most := false, fsm.MaxReadings
 	for key := range p.openMeters(from) {
 		ready, err := p.ready(key)
 		if err != nil {
@@ -109,13 +110,16 @@ func (p *picker) pickFresh(from string) (fresh []*record, next string, err error
 		if !full {
 			turns = append(turns, ready[0].Meter)
 		}
-		room := fsm.MaxReadings - len(fresh)
+		if len(fresh) == 0 {
+			most = p.markets.room(ready[0].Market, p.now)
+		}
+		room := most - len(fresh)
 		if room == 0 || len(fresh) > 0 && ready[0].Market != fresh[0].Market {
 			full = true
 		} else {
 			fresh = append(fresh, ready[:min(len(ready), room)]...)
 		}
-		if full && len(fresh) == fsm.MaxReadings {
+		if full && len(fresh) == most {
 			break
 		}
 	}
@@ -178,6 +182,9 @@ func (p *picker) ready(key []byte) (list []*record, err error) {
 		r, err := p.get(key)
 		if err != nil {
 			return nil, err
+		}
+		if p.markets.room(r.Market, p.now) == 0 {
+			break
 		}
 		if len(list) == 0 && p.numbered == "" && !p.isRegistered(r) || len(list) > 0 && r.Market != list[0].Market {
 			break

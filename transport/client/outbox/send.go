@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/transfer"
-	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -18,17 +17,12 @@ const (
 	sendTimeout  = 20 * time.Second // in which nothing moves, for one attempt at a batch
 	firstPause   = time.Second
 	longestPause = time.Minute
-	// longestFullPause is the longest time between two commands while a market is full.
-	longestFullPause = 8 * time.Second
-	maxIdle          = 30 * time.Second // between two checks for measurements to send
+	maxIdle      = 30 * time.Second // between two checks for measurements to send
 )
 
 // send signs and sends measurements until ctx ends.
 func (o *Outbox) send(ctx context.Context) error {
-	for delay := time.Duration(0); ; {
-		if wait.Sleep(ctx, time.Until(o.full.until)) != nil {
-			return nil //nolint:nilerr // the caller has ended ctx
-		}
+	for wait := time.Duration(0); ; {
 		sent, err := o.sendBatch(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -38,18 +32,18 @@ func (o *Outbox) send(ctx context.Context) error {
 		case errors.Is(err, errUnreachable):
 			// Stored measurements are safe while the cluster is unreachable.
 			o.resumed = false
-			delay = min(max(2*delay, firstPause), longestPause)
-			o.config.Logger.Warn("the cluster cannot be reached", "error", err, "again_in", delay)
+			wait = min(max(2*wait, firstPause), longestPause)
+			o.config.Logger.Warn("the cluster cannot be reached", "error", err, "again_in", wait)
 		case err != nil:
 			return err
 		case sent:
-			delay = 0
+			wait = 0
 			continue
 		default:
-			delay = o.idleTime()
+			wait = o.idleTime()
 		}
 		select {
-		case <-time.After(delay):
+		case <-time.After(wait):
 		case <-o.stored:
 		case <-ctx.Done():
 		}
@@ -64,13 +58,8 @@ var errUnreachable = errors.New("no response from the cluster")
 
 // idleTime is the time until the first pause ends, and at most maxIdle.
 func (o *Outbox) idleTime() time.Duration {
-	idle, now := maxIdle, time.Now()
-	for _, p := range o.pauses {
-		if left := p.until.Sub(now); left > 0 {
-			idle = min(idle, left)
-		}
-	}
-	return idle
+	now := time.Now()
+	return min(o.pauses.firstEnd(now), o.full.firstEnd(now))
 }
 
 // sendBatch sends one batch and records its results. sent means that more may be ready.
