@@ -168,3 +168,24 @@ func TestSwappedFilesAreNamed(t *testing.T) {
 		swap(a, b)
 	}
 }
+
+func TestVerifyReadsPastTheCache(t *testing.T) {
+	dir := makeDamageable(t)
+	j := openTiny(t, dir)
+	defer j.Close()
+	for i := range uint64(damageSize) {
+		if _, err := j.Leaf(i); err != nil {
+			t.Fatal(err)
+		}
+	}
+	name := filepath.Join("leaves", "0000000000"+sealedSuffix)
+	whole, err := os.ReadFile(filepath.Join(dir, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	whole[len(whole)/4] ^= 1
+	if err := os.WriteFile(filepath.Join(dir, name), whole, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	wantDamage(t, j.Verify(nil), name, "a flipped bit in a cached block")
+}

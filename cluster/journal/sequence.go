@@ -128,8 +128,8 @@ func (q *sequence) record(i uint64) ([]byte, error) {
 	return b.record(0), nil
 }
 
-// each calls fn for the records [from, to) in order. It caches only a block in whose middle it begins: a reader that has
-// stopped there continues, and one long pass would only evict everything else.
+// each calls fn for the records [from, to) in order. It uses the cache only for a block in whose middle it begins: a
+// reader that has stopped there continues. One long pass would only evict everything else, and Verify must read the files.
 func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error) error {
 	count := q.count.Load()
 	if to > count || from > to {
@@ -149,9 +149,9 @@ func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error)
 	return nil
 }
 
-// from returns record i and some that follow it in its block. The caller needs none from record to on. If keep is set, a
-// decompressed block stays in the cache.
-func (q *sequence) from(i, to uint64, keep bool) (block, error) {
+// from returns record i and some that follow it in its block. The caller needs none from record to on. With useCache, a
+// decompressed block comes from the cache, or stays there.
+func (q *sequence) from(i, to uint64, useCache bool) (block, error) {
 	s, inSegment, inBlock := q.at(i), i%q.lay.segment, i%q.lay.block
 	to = min(to, i-inBlock+q.lay.block)
 	if b, plain, err := s.readPlain(int(inSegment), int(inSegment+to-i)); plain {
@@ -159,12 +159,12 @@ func (q *sequence) from(i, to uint64, keep bool) (block, error) {
 	}
 	id := blockID{q.kind, i / q.lay.block}
 	b, cached := q.cache.get(id)
-	if !cached {
+	if !cached || !useCache {
 		var err error
 		if b, err = s.readSealed(int(inSegment / q.lay.block)); err != nil {
 			return block{}, q.readFailed(i, to, err)
 		}
-		if keep {
+		if useCache {
 			q.cache.put(id, b)
 		}
 	}
