@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"errors"
 	"maps"
 	"math/big"
 	"strings"
@@ -53,16 +54,22 @@ func TestSameInvoices(t *testing.T) {
 	}
 }
 
-// With many settlements a request uses the rates of the last check, which must be those that it would compute.
-func TestReportKeepsTheRates(t *testing.T) {
+// With many settlements a request uses the rates of the last check, and does not pay for a walk.
+func TestManySettlementsAreNotWalked(t *testing.T) {
 	v := newVillage(t, nil)
 	v.decide(accept, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000)
-	all := func(string) bool { return true }
-	want, rates := MoneyLasts(v.View(), all), v.watcher.Check().spendings
-	if got := lastingAt(rates, v.View(), all); want["city"] == 0 || !maps.Equal(got, want) {
-		t.Errorf("the money lasts for %v blocks, want %v", got, want)
+	v.watcher.Check()
+	all, spent := func(string) bool { return true }, errors.New("the budget is spent")
+	refuse := func(int) error { return spent }
+	if _, err := v.watcher.MoneyLasts(v.View(), all, refuse); !errors.Is(err, spent) {
+		t.Errorf("a walk over few settlements: %v", err)
 	}
-	if got := lastingAt(rates, v.View(), func(string) bool { return false }); len(got) > 0 {
+	v.watcher.walkUpTo = 0
+	want := MoneyLasts(v.View(), all)
+	if got, err := v.watcher.MoneyLasts(v.View(), all, refuse); err != nil || want["city"] == 0 || !maps.Equal(got, want) {
+		t.Errorf("the money lasts for %v blocks, want %v: %v", got, want, err)
+	}
+	if got, _ := v.watcher.MoneyLasts(v.View(), func(string) bool { return false }, refuse); len(got) > 0 {
 		t.Errorf("a reader without rights sees %v", got)
 	}
 }

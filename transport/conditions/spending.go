@@ -13,7 +13,7 @@ import (
 const (
 	// minCovered is the part of the dispute window, a quarter, over which a payer's rate is measured at least.
 	minCovered = 4
-	// fewSettlements is the number up to which a request computes the rates itself, in some milliseconds.
+	// fewSettlements can be walked in some milliseconds.
 	fewSettlements = 10_000
 )
 
@@ -93,19 +93,27 @@ func MoneyLasts(v *fsm.View, match func(payer string) bool) map[string]uint64 {
 	return lastingAt(spendings(v, match), v, match)
 }
 
-// MoneyLasts is like the function of that name. With many settlements it takes the rates from the last check.
-func (w *Watcher) MoneyLasts(v *fsm.View, match func(payer string) bool) map[string]uint64 {
-	if _, settlements := v.Oracle().CountOpen(); settlements <= fewSettlements {
-		return MoneyLasts(v, match)
+// MoneyLasts is like the function of that name. With many settlements it takes the rates from the last check. Otherwise it
+// walks them, unless charge returns an error for their number.
+func (w *Watcher) MoneyLasts(v *fsm.View, match func(payer string) bool, charge func(rows int) error) (map[string]uint64, error) {
+	_, settlements := v.Oracle().CountOpen()
+	if settlements > w.walkUpTo {
+		return lastingAt(w.Latest().spendings, v, match), nil
 	}
-	return lastingAt(w.Latest().spendings, v, match)
+	if err := charge(settlements); err != nil {
+		return nil, err
+	}
+	return MoneyLasts(v, match), nil
 }
 
 func lastingAt(rates map[string]*spending, v *fsm.View, match func(payer string) bool) map[string]uint64 {
 	out := map[string]uint64{}
 	for payer, rate := range rates {
+		if !match(payer) {
+			continue
+		}
 		balance := waiting.Balance(v, treasury.Payer(payer))
-		if blocks, known := rate.lasts(balance.Big(), int64(v.Genesis().BlockMs)); known && match(payer) {
+		if blocks, known := rate.lasts(balance.Big(), int64(v.Genesis().BlockMs)); known {
 			out[payer] = blocks
 		}
 	}

@@ -31,6 +31,8 @@ var (
 type Watcher struct {
 	look   func() *Sight
 	rounds [3]*round // the conditions that are quickly checked, the walks, and the surveys
+	// walkUpTo is the number of settlements up to which a request computes the payers' rates itself.
+	walkUpTo int
 }
 
 // Report is the result of the checks.
@@ -48,7 +50,7 @@ var roundOf = map[pace]int{quick: 0, patient: 0, walk: 1, survey: 2}
 
 // NewWatcher returns a watcher that looks at a node with a function.
 func NewWatcher(look func() *Sight) *Watcher {
-	w := &Watcher{look: look, rounds: [3]*round{{schedule: quickSchedule}, {schedule: slowSchedule}, {schedule: slowSchedule}}}
+	w := &Watcher{look: look, walkUpTo: fewSettlements, rounds: [3]*round{{schedule: quickSchedule}, {schedule: slowSchedule}, {schedule: slowSchedule}}}
 	for i := range table {
 		r := w.rounds[roundOf[table[i].pace]]
 		r.rows = append(r.rows, &table[i])

@@ -26,8 +26,8 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 	if !known || p.Role != genesis.RolePayer || !r.Is(in.Payer) {
 		return api.PayerPosition{}, Missing(api.KindPayer, in.Payer)
 	}
-	_, settlements := s.Oracle().CountOpen()
-	if err := s.ChargeRows(settlements); err != nil {
+	lasts, err := s.Watcher.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }, s.ChargeRows)
+	if err != nil {
 		return api.PayerPosition{}, err
 	}
 	debt := waiting.PayerDebt(s.View, p.Name)
@@ -36,7 +36,7 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: debt.Queued.String(), Settlements: api.Uint64(debt.InQueue), Disputed: DisputedFrom(s, p.Name).String(),
 	}
 	if debt.InQueue == 0 {
-		out.LastsMs = s.lastingMs(s.Watcher.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }), p.Name)
+		out.LastsMs = s.lastingMs(lasts, p.Name)
 	}
 	return out, nil
 }
@@ -46,13 +46,12 @@ type payersInput struct {
 	Soonest bool `query:"soonest" doc:"list first those who owe money, then those whose money ends first, instead of by name"`
 }
 
-// Payers lists payers with their money. The durations come from one walk over all unreleased settlements.
+// Payers lists payers with their money.
 func Payers(s State, r rights.Reader, in *payersInput) (api.Payers, error) {
-	_, settlements := s.Oracle().CountOpen()
-	if err := s.ChargeRows(settlements); err != nil {
+	lasts, err := s.Watcher.MoneyLasts(s.View, r.Is, s.ChargeRows)
+	if err != nil {
 		return api.Payers{}, err
 	}
-	lasts := s.Watcher.MoneyLasts(s.View, r.Is)
 	if in.Soonest {
 		return soonestPayers(s, r, in, lasts)
 	}
