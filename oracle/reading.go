@@ -85,7 +85,7 @@ type submission struct {
 	acceptedHeight       uint64
 	expires              uint64 // no vote counts from this height on
 	electorate           uint64
-	quality              *Quality
+	quality              *Quality // shared with other readings and with views, so it never changes
 }
 
 // voteDetails holds observed registers, exclusions and equivocations. Most readings have none,

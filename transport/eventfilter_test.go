@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cluster"
@@ -47,6 +48,20 @@ func TestFiltersDecodeOnlyWhatTheyNeed(t *testing.T) {
 			e, err := new(Server).event(reader, f, cluster.ScannedLeaf{Leaf: 1, Text: []byte(text)})
 			if decoded := err != nil; e != nil || decoded != wanted[name] {
 				t.Errorf("filter %q, %s: decoded %v, event %v", tt.filter, name, decoded, e)
+			}
+		}
+	}
+}
+
+func TestFiltersSkipOtherProviders(t *testing.T) {
+	f := eventFilter{provider: "sunny"}
+	for provider, skipped := range map[string]bool{"sunny": false, "windy": true} {
+		for kind, receipt := range map[string]any{
+			fsm.KindSettlement: fsm.SettlementReceipt{Provider: provider}, fsm.KindRelease: fsm.ReleaseReceipt{Provider: provider},
+		} {
+			text, err := json.Marshal(receipt)
+			if err != nil || f.isAboutOthers(kind, text) != skipped || (eventFilter{}).isAboutOthers(kind, text) {
+				t.Errorf("%s of %s: want skipped = %v, and never without a filter: %v", kind, provider, skipped, err)
 			}
 		}
 	}

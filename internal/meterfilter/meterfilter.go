@@ -9,8 +9,8 @@ import (
 const (
 	// maxBytes keeps a request line below the 8 KiB that common reverse proxies accept.
 	maxBytes = 6_000
-	// pageItems is the most items on a page.
-	pageItems = 1_000
+	// PageItems is the most items on a page.
+	PageItems = 1_000
 )
 
 // Split returns the ids in order, each once, in groups that fit one request if they are joined by commas.
@@ -28,7 +28,7 @@ func fitting(ids []string) int {
 	size := 0
 	for n, id := range ids {
 		size += len(url.QueryEscape(id + ","))
-		if n == pageItems || n > 0 && size > maxBytes {
+		if n == PageItems || n > 0 && size > maxBytes {
 			return n
 		}
 	}

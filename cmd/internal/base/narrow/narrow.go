@@ -27,8 +27,6 @@ const (
 	maxReads = 16
 	// maxGap is the most unwanted numbers between two wanted ones that are cheaper to read than a further request.
 	maxGap = 64
-	// pageItems is the most items on a page.
-	pageItems = 1_000
 )
 
 // Each calls read for all keys side by side, and returns the results in the order of the keys. The first error ends all.
@@ -117,7 +115,7 @@ func readSpan[P api.Paged[T], T any](ctx context.Context, node *client.Client, r
 	query = joined(query, nil)
 	for after := max(s.First, 1) - 1; after < s.Last; {
 		query.Set("after", strconv.FormatUint(after, 10))
-		query.Set("limit", strconv.FormatUint(min(s.Last-after, pageItems), 10))
+		query.Set("limit", strconv.FormatUint(min(s.Last-after, meterfilter.PageItems), 10))
 		page, err := client.Read(ctx, node, route, query)
 		if err != nil {
 			return nil, err

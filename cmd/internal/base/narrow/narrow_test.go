@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/internal/meterfilter"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -28,7 +29,7 @@ func TestFiltersFitARequestLineAndAPage(t *testing.T) {
 		var selected []string
 		for _, filter := range ByMeters(slices.Concat(ids, ids[:9]), url.Values{"through": {"2026-11"}}) {
 			some := strings.Split(filter.Get("meters"), ",")
-			if len(filter.Encode()) > 6_100 || len(some) > pageItems || !filter.Has("through") {
+			if len(filter.Encode()) > 6_100 || len(some) > meterfilter.PageItems || !filter.Has("through") {
 				t.Errorf("%s: a filter has %d ids in %d bytes", format, len(some), len(filter.Encode()))
 			}
 			selected = append(selected, some...)
