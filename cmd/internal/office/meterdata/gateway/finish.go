@@ -53,8 +53,24 @@ func (g *Gateway) finish(ctx context.Context) error {
 	return &UnfinishedError{Reasons: reasons, OnlyUnsent: onlyUnsent}
 }
 
+// patience ends when the number of unsent readings has not fallen for some time.
+type patience struct {
+	timeout time.Duration
+	until   int64
+	unsent  int
+}
+
+func (p *patience) isOver(now int64, unsent int) bool {
+	if unsent < p.unsent {
+		p.until = now + p.timeout.Milliseconds()
+	}
+	p.unsent = unsent
+	return now > p.until
+}
+
 // drain waits until all readings are sent that are due by the deadline, and returns the number of unsent ones.
 func (g *Gateway) drain(ctx context.Context, deadline int64) (unsent int, err error) {
+	waits := patience{timeout: g.config.Timeout, until: deadline}
 	for range wait.Ticks(ctx, finishEvery) {
 		now, waiting := g.config.Client.Now().UnixMilli(), false
 		for _, m := range g.meters {
@@ -70,7 +86,7 @@ func (g *Gateway) drain(ctx context.Context, deadline int64) (unsent int, err er
 		if unsent, err = g.reportBacklog(); err != nil {
 			return 0, err
 		}
-		if now > deadline || unsent == 0 && !waiting {
+		if waits.isOver(now, unsent) || unsent == 0 && !waiting {
 			break
 		}
 	}

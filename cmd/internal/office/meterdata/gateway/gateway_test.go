@@ -130,6 +130,19 @@ func TestStateOfANewerReleaseIsRefused(t *testing.T) {
 	}
 }
 
+func TestTimeoutDoesNotCountWhileReadingsAreAccepted(t *testing.T) {
+	p := patience{timeout: time.Minute, until: minute}
+	for _, step := range []struct {
+		seconds int64
+		unsent  int
+		over    bool
+	}{{1, 300, false}, {50, 280, false}, {100, 260, false}, {160, 260, false}, {161, 261, true}} {
+		if p.isOver(1000*step.seconds, step.unsent) != step.over {
+			t.Errorf("%+v", step)
+		}
+	}
+}
+
 func TestRegisterIsExact(t *testing.T) {
 	for _, c := range []struct {
 		number, unit, market string

@@ -32,7 +32,7 @@ type Config struct {
 	Client *client.Client
 	Signer command.Signer
 	Outbox string // path of its file
-	// Timeout limits each read from the cluster, and the sending after the end of the input.
+	// Timeout limits each read from the cluster, and the time without an accepted reading after the end of the input.
 	Timeout  time.Duration
 	Logger   *slog.Logger
 	Registry prometheus.Registerer
