@@ -173,7 +173,7 @@ func runBench(c *cli.Context) error {
 	}
 	summary, err := bench.Run(c.Context, config)
 	if err != nil {
-		return fmt.Errorf("bench: %w", err)
+		return err
 	}
 	if c.Bool("json") {
 		err = shell.PrintJSON(c, summary)
@@ -181,7 +181,7 @@ func runBench(c *cli.Context) error {
 		summary.WriteText(c.App.Writer)
 	}
 	if err == nil && !summary.Clean() {
-		err = fmt.Errorf("bench: %d readings lost, refused %v: the results are not valid", summary.Lost, summary.Refused)
+		err = fmt.Errorf("%d readings lost, refused %v: the results are not valid", summary.Lost, summary.Refused)
 	}
 	return err
 }

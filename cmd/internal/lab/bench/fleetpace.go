@@ -111,9 +111,11 @@ func (r *fleetRun) watchResources(ctx context.Context, out *FleetPace) {
 }
 
 func (p FleetPace) writeText(say func(format string, args ...any), title string) {
-	say("%s: %s in %.0f s, beside %s and %s", title, phrase.Count(uint64(p.Readings), "reading"), p.Seconds,
+	say("%s: %s in %.0f s, with %s and %s", title, phrase.Count(uint64(p.Readings), "reading"), p.Seconds,
 		phrase.Count(uint64(p.Settled), "settlement"), phrase.Count(uint64(p.Snapshots), "snapshot"))
-	if p.Readings > 0 {
-		say("  answered within %.0f ms (p50), %.0f ms (p99); final within %.0f ms (p99)", p.P50Ms, p.P99Ms, p.FinalP99Ms)
+	if p.Readings == 0 {
+		say("  no meter was due in this time; use more --meters or a longer --settle-every")
+		return
 	}
+	say("  answered within %.0f ms (p50), %.0f ms (p99); final within %.0f ms (p99)", p.P50Ms, p.P99Ms, p.FinalP99Ms)
 }

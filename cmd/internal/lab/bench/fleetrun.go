@@ -206,12 +206,13 @@ func (r *fleetRun) timeJobs(ctx context.Context) error {
 
 func (f *FleetRun) writeText(say func(format string, args ...any), s Summary) {
 	say("%s at once, through %s: all credited in %.1f s", phrase.Count(uint64(s.Meters), "meter"), phrase.Count(uint64(s.Clients), "gateway"), f.CreditedSeconds)
-	say("  the full market deferred %s", phrase.Count(uint64(f.Deferred), "reading"))
-	f.Settling.writeText(say, "at the real pace, while those are settled")
-	f.Steady.writeText(say, "at the real pace, afterwards")
+	say("  none lost or expired; %s sent again because the market was full", phrase.Count(uint64(f.Deferred), "reading"))
+	f.Settling.writeText(say, "each meter every half hour, while those are settled")
+	f.Steady.writeText(say, "each meter every half hour, afterwards")
 	say("most memory of a node: %d MB; of an agent: %d MB", f.NodeMemory/1e6, f.AgentMemory/1e6)
 	say("%s", phrase.Count(uint64(f.Elections), "election"))
+	say("time for jobs with this state:")
 	for _, job := range f.Jobs {
-		say("%s: %.2f s", job.Name, job.Seconds)
+		say("  %s: %.2f s", job.Name, job.Seconds)
 	}
 }
