@@ -39,7 +39,7 @@ var internalLimits = []internalGroup{
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRowAge client.longestPause
-		client.maxStalls client.mostDoublings device.longestPause outbox.longestPause outbox.longestFullPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
+		client.maxStalls client.mostDoublings device.longestPause outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals notify.maxAhead backup.longestStep client.maxKeptTiles
 		cmd/internal/base/narrow/... meterfilter.maxBytes journal.maxPlainRead signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
 	{"internal flow control and bookkeeping, which refuse no work of a user", `
