@@ -3,6 +3,7 @@ package shell
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -33,6 +34,7 @@ func PaceHeap(ctx context.Context) {
 		}
 		if most = max(most, percent); percent == restingPercent && most > 100 { // the load is over
 			most = 0
+			runtime.GC() // pools keep their buffers through one collection
 			debug.FreeOSMemory()
 		}
 	}
