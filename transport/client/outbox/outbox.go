@@ -93,11 +93,12 @@ type Outbox struct {
 	advanced   chan struct{} // receives a value after applied has changed
 
 	// Used by the sender only.
-	signer  command.Signer // in the newest era that the outbox knows
-	pauses  pauses         // of meters
-	full    pauses         // of markets that had no room for open readings
-	next    string // the meter at which pick continues
-	resumed bool   // resume has run since the start, and since the last outage
+	signer  command.Signer    // in the newest era that the outbox knows
+	pauses  pauses            // of meters
+	full    pauses            // of markets that had no room for open readings
+	held    map[string]string // the market of each meter that such a pause has held up
+	next    string            // the meter at which pick continues
+	resumed bool              // resume has run since the start, and since the last outage
 
 	notifying sync.Mutex // held during calls of OnChange
 }
@@ -127,7 +128,7 @@ func Open(c Config) (*Outbox, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening outbox %s: %w", c.Path, err)
 	}
-	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}, full: pauses{}}
+	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}, full: pauses{}, held: map[string]string{}}
 	o.rewound = make(chan struct{}, 1)
 	o.advanced = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {

@@ -35,6 +35,7 @@ type picker struct {
 	table
 	pauses   pauses // of meters
 	markets  pauses
+	held     map[string]string // saves decoding a record of each meter for each selection while its market is paused
 	now      time.Time
 	busy     map[string]bool // the meters in commands without a known outcome
 	numbered string          // a numbered lane without such a command, or ""
@@ -45,7 +46,7 @@ type picker struct {
 // earlier one waits.
 func (o *Outbox) pick(from string) (s selection, err error) {
 	err = o.db.View(func(tx *bbolt.Tx) error {
-		p := &picker{table: table{tx}, pauses: o.pauses, markets: o.full, now: time.Now(), busy: map[string]bool{}}
+		p := &picker{table: table{tx}, pauses: o.pauses, markets: o.full, held: o.held, now: time.Now(), busy: map[string]bool{}}
 		stored, err := p.readCommands()
 		if err != nil {
 			return err
@@ -173,9 +174,10 @@ func (t table) openMeters(from string) iter.Seq[[]byte] {
 // key is that of the oldest.
 func (p *picker) ready(key []byte) (list []*record, err error) {
 	meter := meterIn(key)
-	if p.busy[meter] {
+	if market, held := p.held[meter]; p.busy[meter] || held && p.markets.room(market, p.now) == 0 {
 		return nil, nil
 	}
+	delete(p.held, meter)
 	c := p.bucket(bucketOpen).Cursor()
 	key, _ = c.Seek(key)
 	for room := p.pauses.room(meter, p.now); len(list) < room && key != nil && meterIn(key) == meter; key, _ = c.Next() {
@@ -183,7 +185,8 @@ func (p *picker) ready(key []byte) (list []*record, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if p.markets.room(r.Market, p.now) == 0 {
+		if len(list) == 0 && p.markets.room(r.Market, p.now) == 0 {
+			p.held[meter] = r.Market
 			break
 		}
 		if len(list) == 0 && p.numbered == "" && !p.isRegistered(r) || len(list) > 0 && r.Market != list[0].Market {
