@@ -123,7 +123,7 @@ func TestSurfaceDiffLosesNothing(t *testing.T) {
 
 // A guard without its data would pass on nothing.
 func TestReleasesAreComplete(t *testing.T) {
-	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "b7c60890"}
+	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "b7c60890", "90ae8178"}
 	entries, err := os.ReadDir(releasesDir)
 	must(t, err)
 	for _, e := range entries {
