@@ -68,7 +68,7 @@ func checkEras(w *world, commit string) {
 	w.verifyInLibraries("--genesis genesis.json --chain "+w.bareChain("receipts/chain.json"), w.files("receipts/*.tlog-proof"))
 	var inJournals []int
 	for _, node := range nodes {
-		inJournals = append(inJournals, number(w.t, w.audit(node).Balances[payer]))
+		inJournals = append(inJournals, number(w.t, w.auditKilled(node).Balances[payer]))
 	}
 	w.refuses(w.serve("f"), "replaced")
 
@@ -167,6 +167,26 @@ func (w *world) audit(node string) (result auditResult) {
 	w.t.Helper()
 	w.ask("audit --genesis genesis.json --journal "+node+"/journal", &result)
 	return result
+}
+
+// auditKilled audits the directory of a killed node. If the node had published a checkpoint since its last mark, the audit
+// reports that the journal ends too early. Nothing else may be wrong.
+func (w *world) auditKilled(node string) auditResult {
+	w.t.Helper()
+	var result struct {
+		auditResult
+		Checkpoint int
+		Conserved  bool
+		Alarms     []any
+		Mismatch   struct{ Leaf int }
+	}
+	text, err := w.command(w.tv("audit --json --genesis genesis.json --journal " + node + "/journal")).Output()
+	must(w.t, json.Unmarshal(text, &result))
+	endsEarly := result.Leaves < result.Checkpoint && result.Mismatch.Leaf == result.Leaves
+	if (err != nil) != endsEarly || !result.Conserved || len(result.Alarms) > 0 {
+		w.t.Fatalf("the audit of %s: %v\n%s", node, err, text)
+	}
+	return result.auditResult
 }
 
 const payer = "payer/city"
