@@ -22,8 +22,8 @@ type pause struct {
 }
 
 // room returns how many readings of a meter or market may be sent now.
-func (p pauses) room(meter string, now time.Time) int {
-	switch w := p[meter]; {
+func (p pauses) room(name string, now time.Time) int {
+	switch w := p[name]; {
 	case now.Before(w.until):
 		return 0
 	case w.most == 0:
@@ -33,32 +33,32 @@ func (p pauses) room(meter string, now time.Time) int {
 	}
 }
 
-// extend pauses a meter, each time for twice as long.
-func (p pauses) extend(meter string, now time.Time) {
-	w := p[meter]
+// extend pauses a meter or market, each time for twice as long.
+func (p pauses) extend(name string, now time.Time) {
+	w := p[name]
 	w.wait = min(max(2*w.wait, firstPause), longestPause)
 	w.until = now.Add(w.wait)
-	p[meter] = w
+	p[name] = w
 }
 
-// learn adapts to how many readings of a meter one command brought in, and whether others have to
-// wait.
-func (p pauses) learn(meter string, accepted int, waits bool, now time.Time) {
-	w := p[meter]
+// learn adapts to how many readings of a meter or market one command brought in, and whether
+// others have to wait.
+func (p pauses) learn(name string, accepted int, waits bool, now time.Time) {
+	w := p[name]
 	if accepted > 0 {
 		w.wait = 0
 	}
 	if waits {
 		w.most = max(accepted, 1)
-		p[meter] = w
-		p.extend(meter, now)
+		p[name] = w
+		p.extend(name, now)
 		return
 	}
 	if w.most *= 2; w.most == 0 || w.most >= fsm.MaxReadings {
-		delete(p, meter)
+		delete(p, name)
 		return
 	}
-	p[meter] = pause{most: w.most}
+	p[name] = pause{most: w.most}
 }
 
 // learnFrom adapts the pauses to the results of a command. signed is how often its first measurement
