@@ -97,12 +97,16 @@ func (f Figures) canBeRegister(h Hints) bool {
 	case h.Register:
 		return f.Rises > 4*f.Falls || f.course.climbs() || f.course.hardlyMoves()
 	case h.Usage || h.Edges: // These titles outweigh a few small steps, and the steady load of a home.
-		return isHigh && (f.course.creepsUp() && f.course.small >= someSteps || f.course.hardlyMoves() && h.Power > usualHome)
+		keepsRising := f.course.small >= someSteps || !h.Usage && f.fallsOnlyInOutages()
+		return isHigh && (f.course.creepsUp() && keepsRising || f.course.hardlyMoves() && h.Power > usualHome)
 	case f.Restarts(h.Step) && f.Rises >= 2*f.Falls:
 		return true
 	}
 	return isHigh && (f.course.climbs() || f.course.hardlyMoves())
 }
+
+// fallsOnlyInOutages reports whether the values fall, and return to their height each time.
+func (f Figures) fallsOnlyInOutages() bool { return f.outages > 0 && f.Falls == f.outages }
 
 // canBeBalance reports whether titles and numbers allow a prepaid credit.
 func (f Figures) canBeBalance(h Hints) bool {

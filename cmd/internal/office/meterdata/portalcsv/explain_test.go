@@ -37,6 +37,7 @@ func metered(header, pattern string, n int) string {
 			"{opening}", kWh(731_040+total-use), "{counter}", kWh(731_040+total), "{whole}", fmt.Sprint((731_040+total)/1000),
 			"{evening}", once(23, 731_040+total), "{morning}", once(0, 731_040+total-today+6400), "{today}", kWh(today),
 			"{day}", once(0, 6400), "{days}", kWh(6400), "{credit}", kWh(9_000-total+i/20*10_000), "{money}", kWh(900_000-55*total),
+			"{high}", kWh(20_000_000+total), "{higher}", kWh(20_000_000+3*total), "{twice}", kWh(2*total),
 			"{price}", kWh(31*use), "{other}", kWh(100+i*i*37%410), "{gas}", kWh(52_000+i*i*90), "{sum}", kWh(use+100+i*i*37%410),
 		).Replace(pattern)
 	})
@@ -84,6 +85,8 @@ func TestFurtherColumns(t *testing.T) {
 		{"one with a missing part", "time,1.8.0 (kWh),1.8.1 (kWh)", "<,{sum},{use}", 3, "may be a part"},
 		{"one of registers", "time,Index 1.8.0,Index 1.8.1,Index 1.8.2", "<,1{counter},{counter},1000", 4, "Index 1.8.1 0.8; Index 1.8.2 0"},
 		{"a numbered sum", "time,k1,k2,k3", "<,{use},{other},{sum}", 9, "may be the sum"},
+		{"a total register", "time,Total (kWh),T1 (kWh),T2 (kWh)", "<,{higher},{high},{twice}", 9, "T1 2.275; T2 4.55"},
+		{"a total register that counts more than its part", "time,Total (kWh),T1 (kWh)", "<,{higher},{high}", 9, "--value-column 'Total (kWh)'"},
 		{"rows of a total", "time,meter,kWh", "<,a,{use}\n<,b,{other}\n<,Total,{sum}", 3, "a 0.8; b 0.485"},
 		{"rows of an unknown total", "time,meter,kWh", "<,a,{use}\n<,b,{other}\n<,Yote,{sum}", 3, "--meter a --meter b"},
 		{"rows of a still register", "time,meter,kWh", "<,a,{use}\n<,b,41.207", 9, `meter "b" never fall`},
@@ -109,6 +112,18 @@ func TestFurtherColumns(t *testing.T) {
 		got := outcomeOf(metered(c.header, c.pattern, c.rows), intervals.Options{})
 		if isAsked := strings.Contains(got, "answer with") && strings.Contains(got, c.want); got != c.want && !isAsked {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAnOutageDoesNotProveIntervals(t *testing.T) {
+	for _, mark := range []string{"0.000", "-1.000"} {
+		text := "start,end,Kiasi (kWh)\n" + rows(4, "2026-11-17 00:00", time.Hour, func(i int, at time.Time) string {
+			reading := []string{"43.800", mark, "44.679", "45.065"}[i]
+			return at.Format(time.RFC3339) + "," + at.Add(time.Hour).Format(time.RFC3339) + "," + reading
+		})
+		if got := outcomeOf(text, intervals.Options{}); !strings.Contains(got, "--values interval or --values register") {
+			t.Errorf("with %s: got %s, want a question", mark, got)
 		}
 	}
 }

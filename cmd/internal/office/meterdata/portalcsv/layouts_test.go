@@ -123,7 +123,7 @@ func newSample(r *rand.Rand) sample {
 		g.rows = 1 + r.IntN(6)
 	}
 	g.step = []time.Duration{15 * time.Minute, time.Hour, time.Hour, 24 * time.Hour}[r.IntN(4)]
-	g.unknown = strings.Fields("Matumizi Jumla Salio Kipimo Akiba Hesabu Ziada Baki Kiasi")
+	g.unknown = strings.Fields("Matumizi Kiwango Salio Kipimo Akiba Hesabu Ziada Baki Kiasi")
 	r.Shuffle(len(g.unknown), func(i, j int) { g.unknown[i], g.unknown[j] = g.unknown[j], g.unknown[i] })
 	s := sample{rows: g.rows, base: []doubt.Flag{{Name: "tz", Value: "UTC"}, {Name: "interval", Value: g.step.String()}}}
 	uses := g.uses()
@@ -275,6 +275,9 @@ func (g *generator) addEnergy(known string, values [][]int, wide bool) []doubt.F
 func (g *generator) addDerived(uses []usage, wide bool) {
 	for _, at := range g.Perm(len(derivations))[:g.IntN(3)] {
 		d := derivations[at]
+		if d.known == "This month" && g.rows <= 2 {
+			continue // It begins low, so two rows cannot tell it from a further meter.
+		}
 		var values []int
 		for _, u := range uses {
 			values = append(values, d.of(u, g.Rand)...)

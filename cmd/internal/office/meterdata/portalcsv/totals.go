@@ -232,16 +232,27 @@ func (x *explainer) findTotal(list []*group, sumOf func(*group) int64) {
 			counting++
 		}
 	}
+	isNamedSum := total.total && isNear(sum, sumOf(total), 1000)
 	switch {
 	case sum == 0 || !isNear(sum, sumOf(total), 50):
-	case total.total && isNear(sum, sumOf(total), 1000):
+	case isNamedSum && growsLike(total, parts):
 		total.reason = isTotal
-	case counting > 1:
+	case isNamedSum, counting > 1:
 		x.compareTotal(total, parts)
 	}
 	for _, part := range parts {
 		part.isAddend = part.isAddend || total.reason == isTotal
 	}
+}
+
+// growsLike reports whether a group that may be a register counts the energy of others. High readings are near each
+// other whatever they count.
+func growsLike(total *group, parts []*group) bool {
+	counted := int64(0)
+	for _, part := range parts {
+		counted = evidence.Sum(counted, part.figures.Counted)
+	}
+	return !total.mayCount() || isNear(counted, total.figures.Counted, 50)
 }
 
 // compareTotal compares a group with the sum of others in each row. A title such as m3 beside m1 may be that of a meter.
