@@ -39,6 +39,16 @@ func TestATitleOfUseMayHaveEndReadings(t *testing.T) {
 	})
 }
 
+func TestAQuestionOffersTheReadingsAtBothEnds(t *testing.T) {
+	const rows = "|m-1,2026-11-01 00:00,Wh,45400,45660,7.80" +
+		"|m-1,2026-11-01 01:00,Wh,45660,46080,12.60" +
+		"|m-1,2026-11-01 02:00,Wh,46080,46300,6.60"
+	check(t, company(), []example{
+		{"Meter,Time,Unit,Awali,End reading,Bei" + rows, "", "asks: .*--opening-column Awali: 0.9 kWh"},
+		{"Meter,Time,Unit,Opening reading,Mwisho,Bei" + rows, "", "asks: .*--opening-column 'Opening reading': 0.9 kWh"},
+	})
+}
+
 func TestEnergyThatWasNotDelivered(t *testing.T) {
 	check(t, company(), []example{
 		{"Meter,kWh purchased|m-1,50", "", "asks: .*has purchases.*: 50 kWh"},
@@ -56,6 +66,9 @@ func TestEnergyInSeveralColumnsOrRows(t *testing.T) {
 		{"Meter,HT (kWh),NT (kWh)|m-1,20,5.5|m-2,,3", "", `asks: .*--add-column 'NT \(kWh\)': 28.5 kWh`},
 		{"Meter,Week 1,Week 2,Week 3,Week 4|m-1,1,2,3,4|Total,1,2,3,4", "unit=kwh", "asks: .*--add-column 'Week 4': 10 kWh"},
 		{"Meter,Usage (kWh),Usage at night (kWh)|m-1,20,5.5", "", "asks: .*: 20 kWh.*: 5.5 kWh.*: 25.5 kWh"},
+		{"Meter,Usage (MWh),Night usage (MWh)|m-1,0.02,0.005", "", "asks: .*: 25 kWh"},
+		{"Meter,Usage (kWh),Usiku (Wh)|m-1,20,5500", "", "asks: .*: 25.5 kWh"},
+		{"Meter,Delivered (kWh),Usiku (Wh)|m-1,20,5500", "", "20 kWh.*Not read.*Usiku"},
 		{"Meter,Delivered (kWh),Usiku (Wh)|m-1,20,5500", "add-column=3", "25.5 kWh.*Added"},
 		{"Meter,Register HT (kWh),Register NT (kWh)|m-1,20,5.5", "", `asks: .*--add-column 'Register NT \(kWh\)': [^:]*25.5 kWh`},
 		{"Meter,Delivered (kWh),Day (kWh),Night (kWh)|m-1,25.5,20,5.5", "", "25.5 kWh"},

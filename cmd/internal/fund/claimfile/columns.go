@@ -244,6 +244,16 @@ func (c *column) at(sampled int) float64 {
 	return c.floats[sampled]
 }
 
+// highest returns the highest number of the sample, and at least 0.
+func (c *column) highest() (most float64) {
+	for i := range c.grid.sample {
+		if c.at(i) > most {
+			most = c.at(i)
+		}
+	}
+	return most
+}
+
 // share returns the part of the sample's rows that pass a test, among those with a number in each of some columns.
 // It is NaN without such a row.
 func (g *grid) share(passes func(sampled int) bool, columns ...*column) float64 {

@@ -42,6 +42,9 @@ func (r *reader) importFile(g *grid) (intervals.File, error) {
 		case err != nil && !asks && g == nil:
 			return file, fmt.Errorf("%w. A sheet of the month needs the header Meter, or --meter-column", err)
 		default:
+			if asks && g != nil {
+				g.offerChain(question)
+			}
 			r.adaptLayouts(file.Summary.Layouts, g)
 			return file, err
 		}
@@ -116,8 +119,11 @@ func (g *grid) withColumns(o intervals.Options) (intervals.Options, error) {
 	if c := g.unitColumn(); c != nil {
 		o.UnitColumn = cmp.Or(o.UnitColumn, c.flag)
 	}
-	if from, to := g.findChain(); from != nil && o.ValueColumn+o.OpeningColumn == "" && len(o.EnergyColumns) == 0 && o.Values != intervals.IntervalEnergy {
-		o.OpeningColumn, o.ValueColumn = from.flag, to.flag
+	isOpen := o.ValueColumn+o.OpeningColumn == "" && len(o.EnergyColumns) == 0 && o.Values != intervals.IntervalEnergy
+	if columns := g.valueColumns(); isOpen && len(columns) == 2 {
+		if from, to := g.findChain(columns); from != nil {
+			o.OpeningColumn, o.ValueColumn = from.flag, to.flag
+		}
 	}
 	if c := g.openingFor(o); c != nil {
 		o.OpeningColumn = cmp.Or(o.OpeningColumn, c.flag)
@@ -150,21 +156,38 @@ func (g *grid) openingFor(o intervals.Options) *column {
 	return openings[0]
 }
 
-// findChain returns the only two columns with energy, if each row of a meter begins where the one before has ended.
-// The title of one of them must name a counter.
-func (g *grid) findChain() (from, to *column) {
-	both := g.free(func(c *column) bool { return c.mayHaveEnergy() && !c.hasTimes() })
-	if len(both) != 2 {
-		return nil, nil
-	}
-	for i, from := range both {
-		to := both[1-i]
-		isTitled := from.kind == opening && to.kind == unknownKind || from.kind == unknownKind && to.kind == closing
-		if isTitled && g.continues(from, to) {
-			return from, to
+func (g *grid) valueColumns() []*column {
+	return g.free(func(c *column) bool { return c.mayHaveEnergy() && !c.hasTimes() })
+}
+
+// findChain returns two of some columns, if each row of a meter begins in one where the row before has ended in the
+// other. The title of one of them must name a counter.
+func (g *grid) findChain(columns []*column) (from, to *column) {
+	for _, from := range columns {
+		for _, to := range columns {
+			isTitled := from.kind == opening && to.kind == unknownKind || from.kind == unknownKind && to.kind == closing
+			if isTitled && g.continues(from, to) {
+				return from, to
+			}
 		}
 	}
 	return nil, nil
+}
+
+// offerChain adds the readings at both ends to a question about the column with the energy. Either of them alone
+// would lose one row of each meter.
+func (g *grid) offerChain(q *doubt.Question) {
+	offers := func(name string) bool {
+		isNamed := func(f doubt.Flag) bool { return f.Name == name }
+		return slices.ContainsFunc(q.Answers, func(a doubt.Answer) bool { return slices.ContainsFunc(a.Flags, isNamed) })
+	}
+	if !offers("value-column") || offers("opening-column") {
+		return
+	}
+	if from, to := g.findChain(g.valueColumns()); from != nil {
+		both := doubt.With("value-column", to.flag).And("opening-column", from.flag)
+		q.Answers = slices.Insert(q.Answers, 0, both.Means("their difference"))
+	}
 }
 
 // continues reports whether one column has the number that another has in the meter's row before.

@@ -135,12 +135,13 @@ func sumAt(columns []*column, sampled int) (sum float64) {
 // equals reports whether each number of a column is a value that follows from other columns, or is its rounded form.
 func (s *sheet) equals(c *column, value func(sampled int) float64, others ...*column) bool {
 	power, _ := unit.Power(c.unit, others[0].unit)
+	mostRoom := c.highest() / 4 // Rounding does not explain much of small numbers, such as those in MWh.
 	fits := func(i int) bool {
 		room := 0.1 // of the last decimal of the counters
 		if c.at(i) == math.Round(c.at(i)) {
 			room = 0.5
 		}
-		return math.Abs(c.at(i)-value(i)/math.Pow10(power)) <= room+noise // false if a number is missing
+		return math.Abs(c.at(i)-value(i)/math.Pow10(power)) <= min(room, mostRoom)+noise // false if a number is missing
 	}
 	return s.share(fits, c) == 1
 }

@@ -193,7 +193,8 @@ func (l *layout) addValues() {
 	switch shape := l.IntN(6); {
 	case shape == 5 && l.step == 0: // two tariffs
 		night := func(meter, step int) int { return l.used(meter, step) / 30 * 10 }
-		l.addEnergy("value-column", used(), func(meter, step int) int { return l.used(meter, step) - night(meter, step) })
+		day := l.title("Consumption", "Usage") // Delivered is all energy, whatever an unknown column has.
+		l.addEnergy("value-column", day, func(meter, step int) int { return l.used(meter, step) - night(meter, step) })
 		if l.hasUnitColumn { // nothing else shows that the column has energy
 			l.addEnergy("add-column", "Night usage", night)
 		} else {
