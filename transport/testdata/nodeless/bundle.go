@@ -12,6 +12,8 @@ import (
 
 // Bundle implements [Node]. It proves the leaves with the note of [Memory.Checkpoint].
 func (m *Memory) Bundle(_ context.Context, leaves []uint64) (cluster.Bundle, error) {
+	m.rootsLock.Lock()
+	defer m.rootsLock.Unlock()
 	size, last := m.FinalSize(), leaves[len(leaves)-1]
 	var b cluster.Bundle
 	for _, leaf := range leaves {

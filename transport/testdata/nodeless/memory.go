@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sort"
+	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -34,10 +35,12 @@ type Memory struct {
 	founding *genesis.Signed
 	view     *fsm.View
 	index    *statements.Index
-	roots    map[[2]uint64]tlog.Hash // of subtrees, by their leaves
 	refs     map[fsm.Ref][]uint64
 	outcomes map[fsm.Identity]*fsm.Outcome
 	readings map[string][]*fsm.Outcome // of the commands that submitted some, by market
+
+	rootsLock sync.Mutex              // a review asks for several bundles at once
+	roots     map[[2]uint64]tlog.Hash // of subtrees, by their leaves
 }
 
 // Open returns a node before its first entry, with its files in an empty directory.
