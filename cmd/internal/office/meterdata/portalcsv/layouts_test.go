@@ -145,7 +145,9 @@ func newSample(r *rand.Rand) sample {
 		kind, title = "register", "Meter reading"
 	}
 	wide := g.meters > 1 && r.IntN(2) == 0
-	g.addTimes(uses[0].times, wide)
+	// Between start and end times, a few readings with a dip are the intervals of a steady load.
+	mayHaveEnds := g.rows > 1 && (!isRegister || fault != dipFault || g.rows > 12)
+	g.addTimes(uses[0].times, wide, mayHaveEnds)
 	s.full = g.addEnergy(title, values, wide)
 	s.full = append(s.full, doubt.Flag{Name: "values", Value: kind}, doubt.Flag{Name: "decimal", Value: "point"})
 	if g.comma {
@@ -158,6 +160,8 @@ func newSample(r *rand.Rand) sample {
 	s.proves = g.rows >= 60 && !isRegister && !wide
 	return s
 }
+
+const dipFault = 1
 
 // spoil may give a fault to the readings of a register: it stands still, dips, or has the mark of an error. It returns
 // the energy that the register then lacks.
@@ -174,7 +178,7 @@ func (g *generator) spoil(readings []int, fault int) (wh int) {
 		return 0
 	}
 	switch at := 1 + g.IntN(last-1); fault {
-	case 1:
+	case dipFault:
 		readings[at] = readings[at-1] - 1 - g.IntN(100)
 	case 2:
 		readings[at] = 0
@@ -215,7 +219,7 @@ func (g *generator) title(known string) string {
 	return title
 }
 
-func (g *generator) addTimes(times []time.Time, wide bool) {
+func (g *generator) addTimes(times []time.Time, wide, mayHaveEnds bool) {
 	var starts, ends, meters []string
 	for m := range g.meters {
 		if wide && m > 0 {
@@ -228,7 +232,7 @@ func (g *generator) addTimes(times []time.Time, wide bool) {
 		}
 	}
 	g.add(g.title("timestamp"), starts)
-	if g.rows > 1 && g.IntN(5) == 0 {
+	if mayHaveEnds && g.IntN(5) == 0 {
 		g.add(g.title("period_end"), ends)
 	}
 	if !wide && g.meters > 1 {
