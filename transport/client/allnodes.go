@@ -125,7 +125,7 @@ func (c *Client) requestTogether(ctx context.Context, nodes []*endpoint, forms [
 			}
 		})
 	}
-	ahead := c.ahead.Load()
+	ahead := c.clock.correction()
 	for i := range nodes {
 		send(i)
 	}

@@ -64,7 +64,7 @@ type Config struct {
 	// not begun to answer. Two round trips are added to it. Default 1 s.
 	Patience time.Duration
 	// Clock reads the local time, which nodes then correct; see [Client.Now]. Default
-	// time.Now.
+	// time.Now. Only times with a monotonic part show that the clock was set.
 	Clock func() time.Time
 	// NoRetry ends a read with an error when no node could answer. Without it the client
 	// retries until the context ends. Use it to examine a node.
@@ -97,7 +97,8 @@ type Client struct {
 	last      atomic.Int64 // index of the endpoint that answered last
 	feedAfter atomic.Int64 // unix ns before which [Client.Feed] reads the list of readings
 	shortened atomic.Int64 // bytes of a request with commands; 0 means the most
-	ahead     atomic.Int64 // cluster time minus local time, in ns
+
+	clock correctedClock
 
 	listing   sync.Mutex
 	listed    []*endpoint // see endpoints
@@ -110,11 +111,6 @@ type Client struct {
 	signing  chan struct{} // has a value while a call signs or sends with a nonce of config.Lane
 	reserved uint64        // the last nonce that [Client.Sign] has used; guarded by signing
 	unknown  unknownCommands
-
-	mu sync.Mutex
-	// stated holds the differences between the cluster's time and the local clock that single
-	// nodes have stated.
-	stated map[string]time.Duration
 }
 
 // ParseGenesis is [genesis.Parse] for a file that a person has named. Its errors begin with the name.
@@ -195,7 +191,7 @@ func newClient(c Config) (*Client, error) {
 	if client.ownConnections {
 		c.Connections = &Connections{}
 	}
-	client.config = c
+	client.config, client.clock.local = c, c.Clock
 	if c.Genesis != nil {
 		client.committee = newCommittee(c.Genesis)
 		client.committee.connections = c.Connections

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -17,6 +18,8 @@ const (
 	// agreeWithin is the largest difference between two nodes that state the same time, and
 	// the largest correction on the word of one node.
 	agreeWithin = time.Minute
+	// maxDrift is the distance by which the wall clock and the monotonic clock may move apart before a correction ends.
+	maxDrift = time.Second
 )
 
 // errClock means that one node alone finds this machine's clock wrong.
@@ -27,9 +30,10 @@ var errClock = errors.New("only one node finds this machine's clock wrong")
 //
 // A lying node could collect tokens and commands that are valid later. So a correction of
 // more than a minute takes two nodes that agree, unless the client has only one URL.
-func (c *Client) Now() time.Time {
-	return c.config.Clock().Add(time.Duration(c.ahead.Load()))
-}
+//
+// A correction ends when the local clock is set, as by NTP, or the machine wakes from a suspend.
+// If the clock is still wrong then, the next refusal corrects it again.
+func (c *Client) Now() time.Time { return c.clock.now() }
 
 // adjustClock corrects the clock if a node has refused a request for a wrong time. It reports
 // whether the correction was longer than an answer takes. The error is errClock if the
@@ -49,11 +53,9 @@ func (c *Client) adjustClock(node string, p *api.Problem) (adjusted bool, err er
 			return false, nil //nolint:nilerr // the refusal may be old
 		}
 	}
-	ahead := time.UnixMilli(now).Sub(c.config.Clock())
-	if !c.confirmTime(node, ahead) {
-		return false, fmt.Errorf("%w: by %s; if the node is right, set the clock", errClock, ahead.Round(time.Second))
+	if err := c.clock.correct(node, time.UnixMilli(now), len(c.endpoints()) == 1); err != nil {
+		return false, err
 	}
-	c.ahead.Store(int64(ahead))
 	if time.UnixMilli(now).Sub(before).Abs() < time.Second {
 		return false, nil
 	}
@@ -63,27 +65,88 @@ func (c *Client) adjustClock(node string, p *api.Problem) (adjusted bool, err er
 
 // correctedSince reports whether the clock's correction differs from an earlier one by a second or more.
 // Requests that leave together are all refused for their tokens, and only the first refusal changes the clock.
-func (c *Client) correctedSince(ahead int64) bool {
-	return time.Duration(c.ahead.Load()-ahead).Abs() >= time.Second
+func (c *Client) correctedSince(ahead time.Duration) bool {
+	return (c.clock.correction() - ahead).Abs() >= time.Second
 }
 
-// confirmTime reports whether the client may believe a node that the cluster's time is so far
-// ahead of the local clock. Otherwise it keeps the statement for comparison with other nodes.
-func (c *Client) confirmTime(node string, ahead time.Duration) bool {
-	if len(c.endpoints()) == 1 || ahead.Abs() <= agreeWithin {
+// correctedClock is a local clock with its difference to the cluster's time. It is safe for concurrent use.
+type correctedClock struct {
+	local func() time.Time
+
+	mu    sync.Mutex
+	ahead time.Duration // cluster time minus local time
+	// stated holds the differences that single nodes have stated, and that no second node has confirmed.
+	stated map[string]time.Duration
+	// since is the local time from which ahead and stated apply. They hold only until the local clock is set.
+	since time.Time
+}
+
+// read returns the local time, and drops all differences if the local clock was set. The caller holds mu,
+// so that a time from before the step is never compared with a correction from after it.
+func (k *correctedClock) read() time.Time {
+	local := k.local()
+	if movedApart(k.since, local) {
+		k.ahead, k.stated = 0, nil
+	}
+	if k.ahead == 0 && k.stated == nil {
+		k.since = local
+	}
+	return local
+}
+
+// movedApart reports whether the wall clock and the monotonic clock disagree on the time between two readings.
+// They do after a step of the wall clock, and after a suspend. Times without a monotonic part never disagree.
+func movedApart(from, to time.Time) bool {
+	wall, monotonic := to.Round(0).Sub(from.Round(0)), to.Sub(from)
+	return (wall - monotonic).Abs() > maxDrift
+}
+
+func (k *correctedClock) now() time.Time {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	local := k.read()
+	if k.ahead == 0 {
+		return local
+	}
+	// Add also shifts the monotonic part, which would jump when the correction ends. A caller's deadline would move with it.
+	return local.Add(k.ahead).Round(0)
+}
+
+func (k *correctedClock) correction() time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.read()
+	return k.ahead
+}
+
+// correct adopts the time that a node has stated. The error is errClock if the correction needs a second node.
+func (k *correctedClock) correct(node string, clusterTime time.Time, onlyNode bool) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	local := k.read()
+	ahead := clusterTime.Sub(local)
+	if !onlyNode && !k.confirm(node, ahead) {
+		return fmt.Errorf("%w: by %s; if the node is right, set the clock", errClock, ahead.Round(time.Second))
+	}
+	k.ahead, k.since = ahead, local
+	return nil
+}
+
+// confirm reports whether the client may believe a node that the cluster's time is so far
+// ahead of the local clock. Otherwise it keeps the statement for comparison with other nodes. The caller holds mu.
+func (k *correctedClock) confirm(node string, ahead time.Duration) bool {
+	if ahead.Abs() <= agreeWithin {
 		return true
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for other, stated := range c.stated {
+	for other, stated := range k.stated {
 		if other != node && (stated-ahead).Abs() <= agreeWithin {
-			c.stated = nil // the local clock may be set right later
+			k.stated = nil // the local clock may be set right later
 			return true
 		}
 	}
-	if c.stated == nil {
-		c.stated = map[string]time.Duration{}
+	if k.stated == nil {
+		k.stated = map[string]time.Duration{}
 	}
-	c.stated[node] = ahead
+	k.stated[node] = ahead
 	return false
 }

@@ -123,7 +123,8 @@
 // # Time
 //
 // Tokens and commands carry the time, and the clock of a device may be wrong. A refusal for a
-// wrong time includes the cluster's time; [Client.Now] returns the corrected time from then on.
+// wrong time includes the cluster's time; [Client.Now] returns the corrected time from then on,
+// until the local clock is set or the machine is suspended.
 // A correction of more than a minute takes two nodes that agree. Otherwise one node could collect
 // tokens and commands that are valid in the future.
 //

@@ -159,7 +159,7 @@ func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) attemp
 // finish makes the request and reads the whole answer.
 func (k *call) finish() attempt {
 	defer k.exchange.End()
-	ahead := k.client.ahead.Load()
+	ahead := k.client.clock.correction()
 	t := k.roundTrip()
 	if t.err != nil || t.answer.problem == nil {
 		return t

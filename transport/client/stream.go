@@ -99,7 +99,7 @@ var errNewToken = errors.New("the node requires a new token")
 // openStream requests a streamed document from one node. Every answer other than 200 is an
 // error.
 func (k *call) openStream() (response *http.Response, by string, err error) {
-	ahead := k.client.ahead.Load()
+	ahead := k.client.clock.correction()
 	response, by, err = k.start(math.MaxInt64)
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, by, err

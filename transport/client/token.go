@@ -41,7 +41,8 @@ type TokenCache struct {
 func (t *TokenCache) get(key crypto.Signer, cluster string, clock func() time.Time, rest time.Duration) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now, owner := clock(), cluster+"/"+keysign.ID(key).String()
+	// A node checks a token by the wall clock, so its age includes a step of that clock and a suspend.
+	now, owner := clock().Round(0), cluster+"/"+keysign.ID(key).String()
 	age := now.Sub(t.issued)
 	switch {
 	case owner != t.owner:
