@@ -1506,14 +1506,57 @@ const utc = (ms) => new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
 // ---------------------------------------------------------------------------
 // Network: authenticated nodes, retries with a time limit
 
-/** The clock of this machine, corrected by the time of the cluster. */
+const MAX_DRIFT_MS = 1000; // by which the wall clock and the monotonic clock may move apart before a correction ends
+
+/** Unlike performance.now, this clock is the same for all processes of a machine. @returns {number} */
+const monotonicMs = () => Number(process.hrtime.bigint() / 1_000_000n);
+
+/**
+ * Reports whether the wall clock was set between two values of Clock._originMs.
+ * @param {number | undefined} originMs
+ * @param {number | undefined} laterOriginMs
+ * @returns {boolean}
+ */
+function movedApart(originMs, laterOriginMs) {
+  if (originMs === undefined || laterOriginMs === undefined) return false;
+  return Math.abs(laterOriginMs - originMs) > MAX_DRIFT_MS;
+}
+
+/**
+ * The clock of this machine, corrected by the time of the cluster.
+ *
+ * A correction ends when the wall clock and the monotonic clock move apart, as after a step by NTP or a suspend.
+ */
 export class Clock {
   #read;
+  #monotonic;
+  #correctionMs = 0;
+  /** @type {number | undefined} */
+  #correctedOriginMs;
 
-  /** @param {() => number} read unix milliseconds */
-  constructor(read = Date.now) {
+  /**
+   * @param {() => number} read unix milliseconds
+   * @param {() => number} [monotonic] milliseconds; a clock with its own read and without this keeps its correction
+   */
+  constructor(read = Date.now, monotonic = read === Date.now ? monotonicMs : undefined) {
     this.#read = read;
-    this.correctionMs = 0;
+    this.#monotonic = monotonic;
+  }
+
+  /** The wall time at which the monotonic clock was zero. @returns {number | undefined} */
+  get _originMs() {
+    return this.#monotonic ? Math.floor(this.#read() - this.#monotonic()) : undefined;
+  }
+
+  /** @returns {number} */
+  get correctionMs() {
+    return movedApart(this.#correctedOriginMs, this._originMs) ? 0 : this.#correctionMs;
+  }
+
+  /** @param {number} correctionMs */
+  set correctionMs(correctionMs) {
+    this.#correctionMs = correctionMs;
+    this.#correctedOriginMs = this._originMs;
   }
 
   nowMs() {
@@ -2610,6 +2653,9 @@ export class Outbox {
   #last = 0; // seq
   #changes = 0; // number of changes in the file
   #isE62c18a4 = false;
+  #isClosed = false;
+  /** @type {number | undefined} */
+  #openedOriginMs;
 
   /** @param {string} file @param {Clock} clock */
   constructor(file, clock = new Clock()) {
@@ -2623,10 +2669,30 @@ export class Outbox {
       this.close();
       throw error;
     }
-    this.clock.correctionMs = Number(this.fact("correction_ms") ?? this.clock.correctionMs);
+    this.#openedOriginMs = clock._originMs;
+    if (!this.#clockWasSet()) this.clock.correctionMs = Number(this.fact("correction_ms") ?? this.clock.correctionMs);
+  }
+
+  /** Reports whether the corrections in this outbox belong to an earlier setting of the wall clock. @returns {boolean} */
+  #clockWasSet() {
+    return movedApart(this.fact("clock_origin_ms") ?? this.#openedOriginMs, this.clock._originMs);
+  }
+
+  /** Ends the stored correction if the wall clock was set. It precedes every write of a time or a correction. @returns {void} */
+  #trackClock() {
+    const origin = { fact: "clock_origin_ms", value: this.clock._originMs };
+    if (this.#clockWasSet()) {
+      // These readings have the cluster's time. A correction of the new setting must not move them.
+      const corrected = [...this.#rows.values()].filter((row) => row.fate === FATE.stored && row.correction);
+      this.#write([origin, { fact: "correction_ms", value: null }, ...corrected.map(({ seq }) => ({ seq, set: { correction: null } }))]);
+    } else if (origin.value !== undefined && this.fact(origin.fact) === undefined) {
+      this.#write([origin]);
+    }
   }
 
   close() {
+    if (this.#isClosed) return; // the lock may belong to another program by now
+    this.#isClosed = true;
     if (this.#descriptor !== undefined) fs.closeSync(this.#descriptor);
     this.#descriptor = undefined;
     fs.rmSync(this.#file + ".lock", { force: true });
@@ -2743,6 +2809,7 @@ export class Outbox {
 
   /** Stores many measurements with one sync, all or none. @param {Measurement[]} measurements */
   addAll(measurements) {
+    this.#trackClock();
     const rows = new Map();
     const seqs = measurements.map((m) => this.#stage(m, rows));
     this.#write([...rows.values()].map((row) => ({ add: row })));
@@ -2755,6 +2822,7 @@ export class Outbox {
    * @returns {(number | TallyvaultError)[]} for each its number, or the reason why it was left out
    */
   addEach(measurements) {
+    this.#trackClock();
     const rows = new Map();
     const results = measurements.map((m) => resultOrError(() => this.#stage(m, rows)));
     this.#write([...rows.values()].map((row) => ({ add: row })));
@@ -2875,6 +2943,7 @@ export class Outbox {
 
   /** Corrects the clock, and the times that it gave to readings not sent yet. */
   correctClock(clusterNowMs) {
+    this.#trackClock();
     this.clock.correct(clusterNowMs);
     const now = this.clock.correctionMs;
     const moved = [];

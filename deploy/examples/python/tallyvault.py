@@ -1445,12 +1445,45 @@ def _utc(ms: int) -> str:
 # Network: authenticated nodes, retries with a time limit
 
 
-class Clock:
-    """The clock of this machine, corrected by the time of the cluster."""
+_MAX_DRIFT_MS = 1000  # by which the wall clock and the monotonic clock may move apart before a correction ends
 
-    def __init__(self, read: Callable[[], float] = time.time, correction_ms: int = 0):
+
+def _moved_apart(origin_ms: int | None, later_origin_ms: int | None) -> bool:
+    """Reports whether the wall clock was set between two values of Clock._origin_ms."""
+    if origin_ms is None or later_origin_ms is None:
+        return False
+    return abs(later_origin_ms - origin_ms) > _MAX_DRIFT_MS
+
+
+class Clock:
+    """The clock of this machine, corrected by the time of the cluster.
+
+    A correction ends when the wall clock and the monotonic clock move apart, as after a step by NTP or a suspend.
+    Both functions return seconds. A clock with its own read and without monotonic keeps its correction.
+    """
+
+    _monotonic: Callable[[], float] | None = None
+
+    def __init__(self, read: Callable[[], float] = time.time, correction_ms: int = 0, *, monotonic: Callable[[], float] | None = None):
         self._read = read
+        self._monotonic = time.monotonic if monotonic is None and read is time.time else monotonic
         self.correction_ms = correction_ms
+
+    @property
+    def _origin_ms(self) -> int | None:
+        """The wall time at which the monotonic clock was zero. All processes of a machine see the same value."""
+        if self._monotonic is None:
+            return None
+        return int((self._read() - self._monotonic()) * 1000)
+
+    @property
+    def correction_ms(self) -> int:
+        correction_ms, origin_ms = self._correction
+        return 0 if _moved_apart(origin_ms, self._origin_ms) else correction_ms
+
+    @correction_ms.setter
+    def correction_ms(self, correction_ms: int) -> None:
+        self._correction = (correction_ms, self._origin_ms)  # one value, so that no thread sees half of a change
 
     def now_ms(self) -> int:
         return self.local_ms() + self.correction_ms
@@ -2522,7 +2555,30 @@ class Outbox:
         except BaseException:
             self.close()
             raise
-        self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
+        self._opened_origin_ms = self._origin_ms()
+        self._load_correction()
+
+    def _origin_ms(self) -> int | None:
+        return getattr(self.clock, "_origin_ms", None)  # a program's clock need not be a Clock
+
+    def _clock_was_set(self) -> bool:
+        """Reports whether the corrections in this outbox belong to an earlier setting of the wall clock."""
+        stored = self.fact("clock_origin_ms")
+        return _moved_apart(self._opened_origin_ms if stored is None else int(stored), self._origin_ms())
+
+    def _load_correction(self) -> None:
+        stored = self.fact("correction_ms")
+        if stored and not self._clock_was_set():
+            self.clock.correction_ms = int(stored)
+
+    def _track_clock(self, db: sqlite3.Connection) -> None:
+        """Ends the stored correction if the wall clock was set. It precedes every write of a time or a correction."""
+        if self._clock_was_set():
+            # These readings have the cluster's time. A correction of the new setting must not move them.
+            db.execute("UPDATE readings SET correction = NULL WHERE fate = 'stored' AND correction != 0")
+            db.execute("DELETE FROM facts WHERE name IN ('correction_ms', 'clock_origin_ms')")
+        if (origin_ms := self._origin_ms()) is not None:
+            db.execute("INSERT OR IGNORE INTO facts VALUES ('clock_origin_ms', ?)", (str(origin_ms),))
 
     def _prepare(self) -> None:
         """Creates the tables of a new outbox, and adds what one of v0.1.0 lacks. That release can still use it then."""
@@ -2575,14 +2631,15 @@ class Outbox:
     def add_all(self, rows: Iterable[tuple[str, str, int, int | None, str, str]]) -> list[int]:
         """Stores many measurements in one transaction, all or none."""
         with self._transaction() as db:
+            self._track_clock(db)
             return [self._add(db, *row) for row in rows]
 
     def add_each(self, rows: Iterable[tuple[str, str, int, int | None, str, str]]) -> list[int | Error]:
         """Stores many measurements in one transaction. Returns for each its number, or the reason why it was left out."""
         results: list[int | Error] = []
         with self._transaction() as db:
-            # The program that sends may have corrected the clock since this one opened the outbox.
-            self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
+            self._track_clock(db)
+            self._load_correction()  # the program that sends may have corrected the clock since this one opened the outbox
             for row in rows:
                 try:
                     results.append(self._add(db, *row))
@@ -2687,6 +2744,7 @@ class Outbox:
         """Corrects the clock, and the times that it gave to readings not sent yet."""
         self.clock.correct(cluster_now_ms)
         with self._transaction() as db:
+            self._track_clock(db)
             now = self.clock.correction_ms
             db.execute("UPDATE OR IGNORE readings SET measured_at = measured_at + ? - correction, correction = ? "
                        "WHERE fate = 'stored' AND correction IS NOT NULL", (now, now))

@@ -433,11 +433,23 @@ export class Committee {
 /** A node that is not in the genesis. It may have joined the committee later. */
 export class UnknownNode extends TallyvaultError {
 }
-/** The clock of this machine, corrected by the time of the cluster. */
+/**
+ * The clock of this machine, corrected by the time of the cluster.
+ *
+ * A correction ends when the wall clock and the monotonic clock move apart, as after a step by NTP or a suspend.
+ */
 export class Clock {
-    /** @param {() => number} read unix milliseconds */
-    constructor(read?: () => number);
-    correctionMs: number;
+    /**
+     * @param {() => number} read unix milliseconds
+     * @param {() => number} [monotonic] milliseconds; a clock with its own read and without this keeps its correction
+     */
+    constructor(read?: () => number, monotonic?: () => number);
+    /** The wall time at which the monotonic clock was zero. @returns {number | undefined} */
+    get _originMs(): number | undefined;
+    /** @param {number} correctionMs */
+    set correctionMs(correctionMs: number);
+    /** @returns {number} */
+    get correctionMs(): number;
     nowMs(): number;
     localMs(): number;
     correct(clusterNowMs: any): void;
