@@ -2626,6 +2626,9 @@ export const FATE = {
  * @typedef {{market: string, meter: string, register: number | bigint | string, measuredAt?: number, clockSync?: string, meterStatus?: string}} Measurement
  */
 
+/** The member of a measurement with the local time at which it began to wait for the outbox. */
+const ARRIVED_MS = Symbol("arrivedMs");
+
 const isOpen = (r) => r.fate === FATE.stored || r.fate === FATE.sent;
 
 /** Whether a reading is final. @param {Reading} r */
@@ -2839,7 +2842,7 @@ export class Outbox {
     const register = BigInt(m.register);
     if (register < 0n || register >= 1n << 64n) throw new TallyvaultError(`register ${register} does not fit into 64 bits`);
     const stamped = m.measuredAt === undefined;
-    const measuredAt = stamped ? this.clock.nowMs() : m.measuredAt;
+    const measuredAt = stamped ? this.#stampOf(m) : m.measuredAt;
     if (!Number.isSafeInteger(measuredAt)) throw new TallyvaultError(`time ${measuredAt} is not in unix milliseconds`);
     const place = `${m.meter} ${measuredAt}`;
     const known = this.#rows.get(this.#places.get(place)) ?? rows.get(place);
@@ -2854,6 +2857,11 @@ export class Outbox {
       acceptedLeaf: null, leaf: null, settlement: null, net: null, final: false,
     });
     return this.#last + rows.size;
+  }
+
+  /** @param {Measurement} m @returns {number} the time of a measurement that states none */
+  #stampOf(m) {
+    return m[ARRIVED_MS] === undefined ? this.clock.nowMs() : m[ARRIVED_MS] + this.clock.correctionMs;
   }
 
   /** @returns {Reading[]} in the order in which they were stored */
@@ -3116,6 +3124,9 @@ function syncDirectory(file) {
   fs.closeSync(descriptor);
 }
 
+const OUTBOX_LOCKED = "OutboxLocked"; // the code of an error
+const EMPTY_LOCK_LIFE_MS = 5000; // a program creates its lock file first, and then writes its process ID
+
 /** Creates a lock file. Replaces one whose process does not exist any more. */
 function lock(file) {
   for (let attempt = 0; attempt < 2; attempt++) {
@@ -3125,12 +3136,25 @@ function lock(file) {
     } catch (error) {
       if (error.code !== "EEXIST") throw error;
     }
-    const holder = Number(fs.readFileSync(file, "utf8")) || 0;
-    if (holder > 0 && isAlive(holder)) break;
+    if (!isAbandoned(file)) break;
     fs.rmSync(file, { force: true });
   }
-  throw new TallyvaultError(`another program already uses ${file.replace(/\.lock$/, "")}; stop it first. `
+  const error = new TallyvaultError(`another program already uses ${file.replace(/\.lock$/, "")}; stop it first. `
     + 'To store and send at the same time, pipe the measurements to "run" instead of "add"');
+  throw Object.assign(error, { code: OUTBOX_LOCKED });
+}
+
+/** Reports whether a program has ended without removing its lock file. @param {string} file @returns {boolean} */
+function isAbandoned(file) {
+  const readHolder = () => Number(fs.readFileSync(file, "utf8")) || 0;
+  try {
+    const holder = readHolder();
+    if (holder <= 0) return Math.abs(Date.now() - fs.statSync(file).mtimeMs) > EMPTY_LOCK_LIFE_MS;
+    return !isAlive(holder) && readHolder() === holder; // the holder may just have ended, and left the file to the next program
+  } catch (error) {
+    if (error.code === "ENOENT") return false;
+    throw error;
+  }
 }
 
 function isAlive(pid) {
@@ -3620,8 +3644,42 @@ const keyFrom = (flags) => {
   return Key.load(flags.key);
 };
 
+const LOCK_POLL_MS = 20;
+const WAIT_FOR_WRITE_MS = 10_000; // of an add
+const WAIT_FOR_SEND_MS = 90_000; // which takes up to a minute by default
+const MAX_WAITING_ARRIVALS = 1024; // of up to 64 KiB each
+
+/**
+ * Opens the outbox, and waits while another program has locked it.
+ * @template T
+ * @param {() => T} open
+ * @param {number} waitMs
+ * @param {() => boolean} waitsLonger the time counts only while this returns false
+ * @returns {Promise<T>}
+ */
+async function whenUnlocked(open, waitMs = WAIT_FOR_WRITE_MS, waitsLonger = () => false) {
+  const began = performance.now();
+  let ends = began + waitMs;
+  let isReported = false;
+  for (;;) {
+    try {
+      return open();
+    } catch (error) {
+      if (error.code !== OUTBOX_LOCKED) throw error;
+      if (waitsLonger()) ends = performance.now() + waitMs;
+      if (performance.now() > ends) throw error;
+    }
+    if (!isReported && performance.now() - began > 1000) {
+      log('waiting for another program to close the outbox; "run" keeps it open until you stop it');
+      isReported = true;
+    }
+    await sleep(LOCK_POLL_MS);
+  }
+}
+
 async function withGateway(flags, clock, use) {
-  const gateway = new Gateway(flags.outbox, genesisOf(flags), keyFrom(flags), { urls: flags.node, via: flags.via, clock });
+  const [genesis, key] = [genesisOf(flags), keyFrom(flags)];
+  const gateway = await whenUnlocked(() => new Gateway(flags.outbox, genesis, key, { urls: flags.node, via: flags.via, clock }));
   try {
     return await use(gateway);
   } finally {
@@ -3629,8 +3687,8 @@ async function withGateway(flags, clock, use) {
   }
 }
 
-function withOutbox(flags, clock, use) {
-  const outbox = new Outbox(flags.outbox, clock);
+async function withOutbox(flags, clock, use, waitMs, waitsLonger) {
+  const outbox = await whenUnlocked(() => new Outbox(flags.outbox, clock), waitMs, waitsLonger);
   try {
     return use(outbox);
   } finally {
@@ -3711,7 +3769,7 @@ function logObstacle({ obstacle }) {
   if (obstacle) log(`no answer: ${obstacle.message}`);
 }
 
-/** @typedef {{number: number, text: string}} Line */
+/** @typedef {{number: number, text: string, arrivedMs?: number}} Line arrivedMs is a local time */
 
 /**
  * Yields the lines that have arrived together, without blank ones. The last line needs no line break.
@@ -3740,10 +3798,10 @@ async function* arrivalsIn(stream) {
 function storeLines(outbox, lines, market) {
   const good = [];
   const errors = new Map(); // by the number of the line
-  for (const { number, text } of lines) {
+  for (const { number, text, arrivedMs } of lines) {
     const measurement = resultOrError(() => measurementIn(text, number, market));
     if (measurement instanceof TallyvaultError) errors.set(number, measurement.message);
-    else good.push({ number, measurement });
+    else good.push({ number, measurement: { ...measurement, [ARRIVED_MS]: arrivedMs } });
   }
   const seqs = [];
   for (const [i, result] of outbox.addEach(good.map((line) => line.measurement)).entries()) {
@@ -3755,27 +3813,44 @@ function storeLines(outbox, lines, market) {
 }
 
 /**
- * Stores the lines of a pipe or terminal as they arrive.
+ * Yields the arrivals that have lines, each line with its local time.
+ * @param {Readable} stream
+ * @param {Clock} clock
+ * @returns {AsyncGenerator<Line[]>}
+ */
+async function* timedArrivalsIn(stream, clock) {
+  for await (const lines of arrivalsIn(stream)) {
+    const arrivedMs = clock.localMs();
+    if (lines.length > 0) yield lines.map((line) => ({ ...line, arrivedMs }));
+  }
+}
+
+/**
+ * Stores the lines of a pipe or terminal as they arrive. It locks the outbox only while it writes.
  * @param {{outbox: string, market: string}} flags
  * @param {Clock} clock
  * @returns {Promise<number>} the exit status
  */
 async function addArriving(flags, clock) {
   let [received, stored, lastSeq] = [0, 0, 0];
-  let outbox;
+  // The queue reads ahead, so lines get their own times also while another program has the outbox.
+  const queue = Readable.from(timedArrivalsIn(process.stdin, clock), { highWaterMark: MAX_WAITING_ARRIVALS });
+  const takeQueued = () => Array.from({ length: queue.readableLength }, () => queue.read()).flat();
+  const isReading = () => !process.stdin.readableEnded && queue.readableLength < MAX_WAITING_ARRIVALS;
   try {
-    for await (const lines of arrivalsIn(process.stdin)) {
-      outbox ??= new Outbox(flags.outbox, clock); // no earlier, because the producer may read this outbox first
-      const { seqs, errors } = storeLines(outbox, lines, flags.market);
+    for await (const first of queue) {
+      const store = (outbox) => storeLines(outbox, [...first, ...takeQueued()], flags.market);
+      const { seqs, errors } = await withOutbox(flags, clock, store, WAIT_FOR_SEND_MS, isReading);
       for (const message of errors) log(`error: ${message}`);
-      received += lines.length;
+      received += seqs.length + errors.length;
       stored += seqs.length;
       lastSeq = seqs.at(-1) ?? lastSeq;
+      await sleep(2 * LOCK_POLL_MS); // a program that waits for the outbox gets its turn
     }
-    outbox ??= new Outbox(flags.outbox, clock); // an empty input also creates the file
   } finally {
-    outbox?.close();
+    process.stdin.destroy(); // after an error, an open pipe would keep this program running
   }
+  if (received === 0) await withOutbox(flags, clock, () => {}); // an empty input also creates the file
   logStored(stored, lastSeq);
   return stored === received ? 0 : 1;
 }
@@ -3800,7 +3875,7 @@ const VERBS = {
     } else {
       return addArriving(flags, clock);
     }
-    const seqs = withOutbox(flags, clock, (outbox) => outbox.addAll(measurements));
+    const seqs = await withOutbox(flags, clock, (outbox) => outbox.addAll(measurements));
     logStored(seqs.length, seqs.at(-1));
     return 0;
   },
@@ -3849,15 +3924,15 @@ const VERBS = {
     }
   }),
 
-  show(flags, rest, clock) {
-    const rows = withOutbox(flags, clock, (outbox) => outbox.readings());
+  async show(flags, rest, clock) {
+    const rows = await withOutbox(flags, clock, (outbox) => outbox.readings());
     for (const row of rows) print(flags.json ? JSON.stringify(toMembers(row)) : formatRow(row));
     return 0;
   },
 
-  retry(flags, rest, clock) {
+  async retry(flags, rest, clock) {
     const seq = sequenceIn(rest);
-    withOutbox(flags, clock, (outbox) => {
+    await withOutbox(flags, clock, (outbox) => {
       const { fate } = outbox.reading(seq);
       if (fate !== FATE.refused) throw new TallyvaultError(`reading ${seq} is ${fate}, not refused`);
       outbox.requeue(seq, { skewed: 0, detail: "", recovery: "", code: "" });
@@ -3865,9 +3940,9 @@ const VERBS = {
     return 0;
   },
 
-  prune(flags, rest, clock) {
+  async prune(flags, rest, clock) {
     requireFlags(flags, "before");
-    log(`deleted ${withOutbox(flags, clock, (outbox) => outbox.prune(timeOf(flags.before)))}`);
+    log(`deleted ${await withOutbox(flags, clock, (outbox) => outbox.prune(timeOf(flags.before)))}`);
     return 0;
   },
 

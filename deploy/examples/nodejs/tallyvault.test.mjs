@@ -256,7 +256,9 @@ describe("added lines", { timeout: 60_000 }, () => {
         assert.match((await reports.next()).value, /^error: line \d+: it must be like/);
         times.push(Date.now());
       }
-      assert.match(run("show").stderr, /another program already uses .* to "run" instead of "add"/);
+      const shown = run("show");
+      assert.deepEqual([shown.status, shown.stdout.match(/stored/g).length], [0, 2]);
+      assert.equal(run("add", { input: '{"meter": "c", "register": 5}' }).status, 0);
     } finally {
       add.kill("SIGKILL");
       await closed;
@@ -264,6 +266,29 @@ describe("added lines", { timeout: 60_000 }, () => {
     const [first, second] = readings();
     const events = [times[0], first.measuredAt, times[1], second.measuredAt, times[2]];
     assert.deepEqual(events, [...events].sort((a, b) => a - b));
+  });
+
+  it("of a pipe wait for a program that has the outbox, and keep their time", async () => {
+    const sender = new tv.Outbox(outboxFile);
+    const add = spawn(process.execPath, words("add"), { timeout: 30_000 });
+    const closed = once(add, "close");
+    add.stdin.write('{"meter": "a", "register": 5}\n');
+    assert.match(String(await once(add.stderr, "data")), /^waiting for another program/);
+    const waited = Date.now();
+    add.stdin.end('{"meter": "a", "register": 6}\n');
+    sender.add(m("b", 7, 1000));
+    sender.close();
+    assert.deepEqual(await closed, [0, null]);
+    const all = readings();
+    assert.deepEqual(all.map((r) => [r.seq, r.register]), [[1, "7"], [2, "5"], [3, "6"]]);
+    assert.ok(all[1].measuredAt < waited && waited <= all[2].measuredAt);
+  });
+
+  it("of an open pipe end with an error of the outbox", async () => {
+    fs.writeFileSync(outboxFile, "not an outbox\n");
+    const add = spawn(process.execPath, words("add"), { timeout: 30_000 });
+    add.stdin.write('{"meter": "a", "register": 5}\n');
+    assert.deepEqual(await once(add, "close"), [1, null]);
   });
 
   it("of a pipe are stored in spite of bad ones", () => {
@@ -386,6 +411,24 @@ describe("outbox", () => {
     assert.throws(() => new tv.Outbox(outboxFile, clock()), /another program/);
     outbox.close();
     new tv.Outbox(outboxFile, clock()).close();
+  });
+
+  it("a lock file without a process ID counts until it is old", (t) => {
+    fs.writeFileSync(outboxFile + ".lock", "");
+    now = fs.statSync(outboxFile + ".lock").mtimeMs;
+    t.mock.method(Date, "now", () => now);
+    assert.throws(() => new tv.Outbox(outboxFile, clock()), /another program already uses .* to "run" instead of "add"/);
+    now += 5001;
+    new tv.Outbox(outboxFile, clock()).close();
+  });
+
+  it("a second close leaves the lock of the next program", () => {
+    const first = new tv.Outbox(outboxFile, clock());
+    first.close();
+    const next = new tv.Outbox(outboxFile, clock());
+    first.close();
+    assert.throws(() => new tv.Outbox(outboxFile, clock()), /another program/);
+    next.close();
   });
 
   it("it is written anew when most of it is overtaken", () => {
