@@ -236,6 +236,51 @@ func TestTitlesThatProveNothing(t *testing.T) {
 	}
 }
 
+func TestAWordForPowerNeedsAUnit(t *testing.T) {
+	for _, title := range []string{
+		"export_power", "grid_import_power", "Power export", "PowerImport", "powerimport", "ACPower", "Power consumption", "import_pwr", "power1",
+		"Leistung", "Bezugsleistung", "Wirkleistungsbezug", "Puissance soutirée", "Potencia exportada", "Terugleververmogen", "Medeleffekt", "Moc pobrana",
+	} {
+		text := quarters("Time,"+title, use)
+		if got := described(readMapped(t, text, nil)); !strings.Contains(got, "has power, but no unit: answer with --unit kw") {
+			t.Errorf("%s: %s", title, got)
+		}
+		for flag, want := range map[string]string{"unit=kw": "=6", "unit=kwh": "=24"} {
+			if got := described(readMapped(t, text, nil, flag)); !strings.HasSuffix(got, want) {
+				t.Errorf("%s with %s: %s, want %s", title, flag, got, want)
+			}
+		}
+	}
+}
+
+func TestPowerWithoutAUnitBesideEnergy(t *testing.T) {
+	text := quarters("Time,Meter,Import (kWh),export_power", func(q int) string { return "a," + use(q) + "," + use(q/3) })
+	if got := described(readMapped(t, text, nil)); !strings.Contains(got, "--unit kw or") || !strings.Contains(got, "--ignore-column export_power") {
+		t.Error(got)
+	}
+	for flags, want := range map[string]string{
+		"unit=kw": "a=24 a-export=6", "unit=kwh": "a=24 a-export=24", "ignore-column=export_power": "a=24",
+		"unit=kw;value-column=Import (kWh);export-column=export_power": "a=24 a-export=6",
+	} {
+		if got := described(readMapped(t, text, nil, strings.Split(flags, ";")...)); got != want {
+			t.Errorf("%s: %s, want %s", flags, got, want)
+		}
+	}
+	if got := described(readMapped(t, text, confirm(t, text, "unit=kw"))); got != "a=24 a-export=6" {
+		t.Errorf("with its mapping: %s", got)
+	}
+}
+
+func TestAConfirmedUnitSettlesAWordForPower(t *testing.T) {
+	mapping := []doubt.Flag{
+		{Name: "energy-column", Value: "Power usage"},
+		{Name: "form", Value: "column=2 values=interval unit=kwh direction=import naming=only usual=1200"},
+	}
+	if got := described(readMapped(t, quarters("Time,Power usage", use), mapping)); got != "power-usage=24" {
+		t.Error(got)
+	}
+}
+
 func TestAHeadingSettlesNoUnknownUnit(t *testing.T) {
 	text := "Energy report (kWh)\n" + quarters("Time,Usage (pulses)", use)
 	if got := described(readMapped(t, text, nil)); !strings.HasPrefix(got, "asks: the title") {

@@ -109,6 +109,9 @@ func (f Figures) Varies() bool { return f.Rises+f.Falls > 0 }
 // Creeps reports whether the values are large against their rises, or have none. A few new meters may be among them.
 func (f Figures) Creeps() bool { return f.creeps*5 >= f.Rises*4 }
 
+// HardlyMoves reports whether the steps are too small for a real use.
+func (f Figures) HardlyMoves() bool { return f.course.hardlyMoves() }
+
 // IsLevel reports whether the values stay near one height, as those of a balance or a voltage do.
 func (f Figures) IsLevel() bool { return f.Lowest > 0 && f.Highest-f.Lowest <= f.Lowest }
 

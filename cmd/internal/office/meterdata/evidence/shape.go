@@ -24,6 +24,8 @@ type Hints struct {
 	Usage     bool // its title names the use of energy
 	Daily     bool // its title names a day
 	Balance   bool // its title names a balance
+	Energy    bool // its title names energy or its flow
+	Foreign   bool // its title has an unknown word, which may change the meaning of the others
 	Edges     bool // the rows have the start and the end of an interval
 	NamedEdge bool // the title of the time names one of them
 	EndLabels bool // the options say that each time ends an interval
@@ -32,6 +34,9 @@ type Hints struct {
 	Step  int64 // the usual distance between two values, in ms; 0 if it is unknown
 	Power int64 // the median of the average powers in W, if the values are intervals
 }
+
+// NamesOnlyEnergy reports whether the title rules out a balance.
+func (h Hints) NamesOnlyEnergy() bool { return h.Energy && !h.Foreign }
 
 // Average powers in W.
 const (
@@ -116,10 +121,14 @@ func (f Figures) canBeBalance(h Hints) bool {
 		return false
 	case h.Balance:
 		return f.Falls >= f.Rises || !f.fluctuates()
+	case h.NamesOnlyEnergy(): // The values of a solar roof fall all afternoon.
+		return false
 	case h.Usage:
 		return mostlyFalls && f.Falls >= manySteps && f.course.sinks()
 	case h.Edges:
 		return mostlyFalls && f.course.sinks()
+	case h.Energy && !f.course.sinks():
+		return false
 	}
 	return mostlyFalls || f.Highest > SmallValue && f.course.sinks()
 }

@@ -31,6 +31,12 @@ func (c *collector) confirmedKind(g *group) intervals.Kind {
 	return ""
 }
 
+// isUnlikeConfirmed reports whether the values of a group are so unlike the confirmed ones that its title proves nothing.
+func (c *collector) isUnlikeConfirmed(g *group) bool {
+	f := c.columnOf(g).form
+	return f != nil && (f.IsExceededBy(g.power) || g.figures.HardlyMoves())
+}
+
 // checkConfirmed returns a question if the values of a group have another kind, direction or unit than the confirmed ones.
 func (c *collector) checkConfirmed(g *group) error {
 	f, o := c.columnOf(g).form, c.b.Options()

@@ -48,13 +48,16 @@ func (c *collector) hintsOf(g *group) evidence.Hints {
 		Register:  g.label.isRegister(),
 		Usage:     g.label.is(topicInterval) && !g.label.is(topicTotal) && !g.label.isBalance(),
 		Daily:     g.daily,
-		Balance:   g.label.isBalance() || l.hasUnknown && g.figures.IsLevel() && g.figures.Rises == 0 && !g.label.is(topicInterval),
+		Energy:    g.label.namesEnergy() && !c.isUnlikeConfirmed(g),
+		Foreign:   g.label.isForeign(),
 		Edges:     edges,
 		EndLabels: c.b.Options().Labels == intervals.LabelEnd,
 		NoUnit:    g.unit.kind == noUnit,
 		Step:      g.step,
 		Power:     g.power,
 	}
+	sinksBesideUnknown := l.hasUnknown && g.figures.IsLevel() && g.figures.Rises == 0 && !g.label.is(topicInterval)
+	hints.Balance = g.label.isBalance() || sinksBesideUnknown && !hints.NamesOnlyEnergy()
 	if at := l.labelColumn(); at != none && !hints.Register && !hints.Daily {
 		hints.NamedEdge = l.columns[at].label.is(topicStart) || l.columns[at].label.isEnd() || l.period != none
 	}
@@ -64,6 +67,16 @@ func (c *collector) hintsOf(g *group) evidence.Hints {
 func (l label) isRegister() bool { return l.is(topicRegister) || l.has("meter", "reading") }
 
 func (l label) isBalance() bool { return l.is(topicBalance) || l.has("credit") }
+
+// namesEnergy reports whether a title has a word for energy or its flow, or is only a unit of energy. The title of a
+// register or of a stock does not count.
+func (l label) namesEnergy() bool {
+	if l.isRegister() || l.isBalance() || l.is(topicStock) {
+		return false
+	}
+	topics := []topic{topicNamedEnergy, topicInterval, topicProduction, topicExport, topicDelivery}
+	return slices.ContainsFunc(topics, l.is) || unitOf(l.text).kind == energyUnit
+}
 
 // followOthers gives a group that proves nothing alone the shape of similar groups. The columns of one export have
 // the same kind if they differ only in direction, tariff or meter.

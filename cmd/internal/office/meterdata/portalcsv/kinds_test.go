@@ -13,6 +13,8 @@ import (
 // register, in hours unless the case has days.
 func TestKindOfValues(t *testing.T) {
 	const ask = "--values interval or --values register"
+	const balance = "--values interval"
+	const afternoon = "3.1 2.9 2.6 2.2 1.8 1.4 0.9 0.4"
 	rising := func(first, step float64, n int) string {
 		var values []string
 		for i := range n {
@@ -61,6 +63,17 @@ func TestKindOfValues(t *testing.T) {
 		{"a short register with an exchanged meter", "x", "41.2 41.5 41.7 0.1 0.4", ask},
 		{"a short register by its name, with a wrong reading", "Meterstand", "41.2 0 41.7", "0.5, 1 not used"},
 		{"a balance alone", "x", rising(50, -0.3, 8), "--values interval"},
+		{"the afternoon of a roof", "Energy", afternoon, "15.3"},
+		{"that of a large one", "PV production", "41 39.5 37 34 31.5 28.5", "211.5"},
+		{"one in German", "Einspeisung", afternoon, "15.3"},
+		{"one below a unit alone", "", afternoon, "15.3"},
+		{"one below the name of a roof", "Barn energy", afternoon, "15.3"},
+		{"a long one in small steps", "Export", rising(2.4, -0.1, 12), "22.2"},
+		{"use that sinks all evening", "Usage", rising(2.4, -0.1, 12), "22.2"},
+		{"energy with an unknown word that sinks", "Wallet energy", rising(50, -1.5, 8), balance},
+		{"energy that is left", "Remaining energy", afternoon, balance},
+		{"energy that is available", "Available energy", afternoon, balance},
+		{"a compound for it", "Restenergie", afternoon, balance},
 		{"usage that rises", "Usage", rising(0.5, 0.5, 9), "22.5"},
 		{"usage that only rises, or a new register", "Usage", rising(0.5, 0.5, 12), ask},
 		{"the production of a morning, or a new register", "x", rising(0, 0.5, 12), ask},

@@ -103,6 +103,8 @@ func (l *layout) ignoreOthers(chosen []valueColumn, o intervals.Options) error {
 
 func (c *column) isConfirmedEnergy() bool { return c.form != nil && c.form.Naming != "" }
 
+func (c *column) hasConfirmedUnit() bool { return c.form != nil && c.form.Unit != "" }
+
 // isIdle reports whether the numbers of a column could not change the energy in any role.
 func (c *column) isIdle() bool { return c.filled == 0 || c.label.is(factors) && c.high == million }
 

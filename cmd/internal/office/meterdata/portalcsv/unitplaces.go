@@ -30,6 +30,8 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	case !hasOwn && len(above) == 1 && above[0] != given && o.Unit != "" && len(o.Forms) > 0 && !o.HasFlag("unit"):
 		return doubt.Ask(fmt.Sprintf("the mapping has %s, but the lines above the header name %s", o.Unit, above[0].name),
 			oneOf("unit", string(cmp.Or(above[0].name, intervals.KWh)), string(o.Unit))...)
+	case v.unit.kind == energyUnit && given.kind == powerUnit && slices.ContainsFunc(l.values, l.isBarePower):
+		// The unit of the options is that of the other column.
 	case o.Unit != "" && (!hasOwn || explicit):
 		v.unit = given
 	case o.Unit != "" && v.unit.name != given.name:
@@ -45,8 +47,8 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 			doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("meter-column", strange.ref()))
 	case len(above) > 1:
 		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
-	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower() && !l.isUnitOfPower(above):
-		return askUnit("the column %q has power, but no unit", l.names[v.index])
+	case l.typed == none && v.unitAt == none && l.isBarePower(*v) && !l.isUnitOfPower(above) && !l.columns[v.index].hasConfirmedUnit():
+		return l.askPower(l.columns[v.index])
 	case len(above) == 1:
 		v.unit, v.assumed = above[0], true
 	default:
@@ -155,9 +157,23 @@ func unitAnswer(text string) doubt.Answer {
 	return doubt.Like("another one")
 }
 
-// isPower reports whether a name is that of power. English names such as "Power usage" mean energy.
+// isPower reports whether a name has a word for power. A name such as "Power usage" may mean power or energy.
 func (l label) isPower() bool {
-	return l.is(topicPower) || l.has("power") && !l.is(topicUsage)
+	return slices.ContainsFunc(l.words, func(word string) bool { return topicPower.has(strings.TrimRight(word, "0123456789")) })
+}
+
+// isBarePower reports whether a column has a word for power in its title, and no unit of its own.
+func (l *layout) isBarePower(v valueColumn) bool {
+	return !v.hasOwnUnit && l.columns[v.index].label.isPower()
+}
+
+// askPower asks for the unit of a column of power. Beside other columns, it may repeat their energy.
+func (l *layout) askPower(c *column) error {
+	answers := oneOf("unit", "kw", "w", "kwh")
+	if len(l.values) > 1 {
+		answers = append(answers, doubt.With("ignore-column", c.ref()))
+	}
+	return doubt.Ask(fmt.Sprintf("the column %q has power, but no unit", c.name), answers...)
 }
 
 // unitAbove returns the units that the lines above the header name: after a label as in

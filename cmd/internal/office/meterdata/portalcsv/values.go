@@ -61,12 +61,12 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 		}
 	}
 	isNamed := o.ValueColumn != "" || o.ExportColumn != "" || len(o.MeterColumns) > 0
-	for i := range chosen {
-		if err := l.setUnit(&chosen[i], o, above, isNamed); err != nil {
+	l.values, l.directions = chosen, map[intervals.Direction]int{}
+	for i := range l.values {
+		if err := l.setUnit(&l.values[i], o, above, isNamed); err != nil {
 			return err
 		}
 	}
-	l.values, l.directions = chosen, map[intervals.Direction]int{}
 	for _, v := range chosen {
 		l.directions[v.direction]++
 	}

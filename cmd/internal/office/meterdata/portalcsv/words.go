@@ -43,13 +43,16 @@ var (
 	topicEnergy = topicOf(`energy- -energi- energie- -energie- electric- elektr- electri- elettric- strom- kwh wh mwh power- leistung- puissance- potencia- potenza- vermogen- effekt- watt- value- wert- valeur- valor- valore- waarde- varde- vaerdi- verdi- wartosc- reading- menge- volume- quantity- quantit- cantidad-`)
 	topicIssued = topicOf(`revision- creat- updat- modif- issue- print- process- invoice- due bill- erstellt- rechnungs- facture- factur- import-`)
 	topicDaily  = topicOf(`today- daily- tages- heute- eday day jour- dia diario- giornalier- dag- vandaag- etoday`)
-	topicPower  = topicOf(`leistung- -leistung puissance- potencia- potenza- vermogen- effekt effekten moc`)
+	topicPower  = topicOf(`-power- pwr wattage -leistung- -puissance- -potencia- -potenza- -vermogen- -effekt -effekten effektut- effektforb- moc mocy -teho vykon prikon`)
 	topicLoad   = topicOf(`load demand lastgang`)
-	topicUsage  = topicOf(`usage use used consum- import- export- purchas- bought sold`)
 	// topicInterval names the energy of an interval. Import and export are also the names of registers.
 	topicInterval = topicOf(`usage use used consum- consom- conso -verbrauch verbruik forbrug forbruk- kulutus zuzycie interval- delta`)
 	topicBalance  = topicOf(`balance remaining remain left saldo solde guthaben- restguthaben- restant- prepaid`)
-	topicTotal    = topicOf(cell.TotalWords + ` total- merged- combined- gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt`)
+	// topicStock names energy that is kept, and so can fall as a balance does.
+	topicStock = topicOf(`avail- unused stored stock reserve- level allowance- quota- -credit- -kredit- -guthaben- -saldo- -tegoed- rest- verfugbar- disponib- beschikba- tilgjeng- tillgang- dostepn-`)
+	// topicNamedEnergy is the part of topicEnergy that names energy itself, and the words for its flow from the grid.
+	topicNamedEnergy = topicOf(`-energy- -energi- electricity strom import- -bezug- delivered- geleverd- afname- soutir- prelev- prelievo- pobor- odber-`)
+	topicTotal       = topicOf(cell.TotalWords + ` total- merged- combined- gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt`)
 )
 
 // term is one word of a topic.
