@@ -25,6 +25,7 @@
 //	times.go, dated.go      its columns of dates and months; rows of other months
 //	heading.go              the month above its titles
 //	values.go               its columns of energy and counters; quantities.go has their numbers and units
+//	delivered.go            the titles that are known to mean delivered energy, for both readers
 //	beside.go, factor.go    the other columns with numbers: start readings, and factors
 //	parts.go, tariffs.go    energy in several columns, or in several rows
 //	series.go               daily energy, or daily counters

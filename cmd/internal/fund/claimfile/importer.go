@@ -46,6 +46,9 @@ func (r *reader) importFile(g *grid) (intervals.File, error) {
 				g.offerChain(question)
 			}
 			r.adaptLayouts(file.Summary.Layouts, g)
+			if err == nil && !o.NamesEnergy() {
+				err = r.checkOnlySeries(file.Summary, g)
+			}
 			return file, err
 		}
 	}

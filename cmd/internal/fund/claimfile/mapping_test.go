@@ -75,7 +75,7 @@ func TestAMappingReadsTheNextExport(t *testing.T) {
 			return fmt.Sprintf("m-1,2026-11-%02d %02d:00,%d", 1+i/24, i%24, factor*(100+i%4*100))
 		})
 	}
-	r := company().mapped(t, company(), hours(1), doubt.Flag{Name: "unit", Value: "wh"})
+	r := company().mapped(t, company(), hours(1), doubt.Flag{Name: "unit", Value: "wh"}, doubt.Flag{Name: "value-column", Value: "Thamani"})
 	check(t, r, []example{{hours(2), "", "24 kWh on 1 meter"}, {hours(1000), "", "asks: .*when the mapping was confirmed"}})
 }
 

@@ -53,7 +53,10 @@ func (s *sheet) kindOfDays(days []dayColumn) (intervals.Kind, error) {
 	if isTitled && (isShort || !oftenRises) || isDelivered && haveFewLeaps(byMeter) {
 		return intervals.IntervalEnergy, nil
 	}
-	hints := evidence.Hints{Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs)}
+	hints := evidence.Hints{
+		Register: c.kind == closing, Usage: c.kind == usedEnergy || isDelivered, Energy: c.kind != closing && c.isDelivered(),
+		Step: dayMs, Power: evidence.Watts(all[len(all)/2], dayMs),
+	}
 	switch shape := f.Judge(hints); {
 	case shape.IsRegister() && !isTitled:
 		return intervals.RegisterValue, nil

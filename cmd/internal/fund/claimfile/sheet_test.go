@@ -20,7 +20,7 @@ func TestSheetsWithOneReadingNeedNoFlag(t *testing.T) {
 		{"Meter,Date,kWh|m-1,2026-11-01,1|m-1,2026-11-15,2|m-1,2026-11-16,4|m-1,2026-11-30,8", "", "15 kWh"},
 		{"Meter,Date,kWh|m-1,11/03/2026,1|m-1,04/11/2026,2", "", "3 kWh"},
 		{"Zähler;Kunde;Verbrauch (kWh)|47001;Ada;1.041,5|47002;Ben;8,5", "", "1,050 kWh"},
-		{"Nambari,Mteja,Matumizi (kWh)|47001,Ada,41.5", "", "41.5 kWh"},
+		{"Nambari,Mteja,kWh|47001,Ada,41.5", "", "41.5 kWh"},
 		{"Sola Ltd|Printed 2026-12-02|Agreement of March 2026|Serial,Energy sold|,kWh|47001,41.5", "", "41.5 kWh"},
 		{"Meter,Delivered (kWh)|m-1,41.5|Prepared by Ada,", "", "41.5 kWh.*1 row without a known meter"},
 		{"Meter,Delivered (kWh)|Old name,41.5|m-2,1", "meter=Old name=m-1;meter=*", "42.5 kWh"},
@@ -59,7 +59,7 @@ func TestStartReadings(t *testing.T) {
 	})
 	check(t, company().counted("m-1", 700*kWh), []example{
 		{"Meter,Awali,End reading (kWh)|m-1,700,741.5", "", "41.5 kWh"},
-		{"Meter,Matumizi (kWh)|m-1,41.5", "", "41.5 kWh"},
+		{"Meter,Matumizi (kWh)|m-1,41.5", "value-column=2", "41.5 kWh"},
 		{"Meter,Usomaji (kWh)|m-1,741.5", "", `asks: .*--values interval: 741.5 kWh.*--values register: 41.5 kWh`},
 		{"Meter,Start,End,Delivered (kWh)|m-1,660,700,40", "", "refused: .*would count twice"},
 	})

@@ -61,7 +61,10 @@ func (s *sheet) findValues() (err error) {
 	if err := s.findUsed(); err != nil {
 		return err
 	}
-	return s.checkOtherNumbers()
+	if err := s.checkOtherNumbers(); err != nil {
+		return err
+	}
+	return s.checkOnlyColumn()
 }
 
 // checkOtherNumbers asks about the columns without a role that would change the units.
