@@ -55,7 +55,7 @@ func detectedFlag(name, usage string) cli.Flag {
 
 // SaveFormatFlag saves how a file was read.
 func SaveFormatFlag() cli.Flag {
-	return &cli.StringFlag{Name: "save-format", Usage: "csv: confirm how the table was read, for files with its headers and for --format `NAME`"}
+	return &cli.StringFlag{Name: "save-format", Usage: "csv: confirm how the table was read, for --require-mapping and for --format `NAME`"}
 }
 
 // maxProblems is the number of problems printed as text. import --json has all of them.

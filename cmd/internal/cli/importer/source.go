@@ -74,7 +74,8 @@ func (s Source) Options(flags []doubt.Flag, find doubt.Finder) (intervals.Option
 
 // Describing completes a file with the flags of a source, and with --save-format. summary says how a reading came about.
 func Describing[T any](c *cli.Context, s Source, f mapping.File[T], summary func(T) intervals.Summary) mapping.File[T] {
-	f.Format, f.Flags, f.SaveFlag = s.named, s.flags, "save-format"
+	f.Format, f.Flags = s.named, s.flags
+	f.SaveFlag, f.FormatFlag = "save-format", "format"
 	f.Save = func(reading T, flags []doubt.Flag, mappings string) error {
 		return s.saveFormat(c, flags, summary(reading), mappings)
 	}

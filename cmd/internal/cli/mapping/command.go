@@ -20,7 +20,7 @@ const (
 // Flags are those of each command that calls [Read].
 func Flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: requireFlag, Usage: "without a terminal, refuse a table whose layout nobody has confirmed"},
+		&cli.BoolFlag{Name: requireFlag, Usage: "use the mapping of a saved format too; without a terminal, refuse a table whose layout nobody has confirmed"},
 		&cli.BoolFlag{Name: reviewFlag, Usage: "show the layout of the table, to correct its mapping"},
 	}
 }
@@ -139,6 +139,15 @@ func show(c *cli.Context) error {
 	text.WriteString("\nSettings:\n")
 	for _, line := range m.Lines {
 		fmt.Fprintf(&text, "  %s\n", words.Line(line))
+	}
+	if m.OnlyIfRequired {
+		text.WriteString("\nThese settings apply only with --" + requireFlag + ".\n")
+	}
+	if m.Otherwise != nil {
+		text.WriteString("\nSettings without --" + requireFlag + ":\n")
+		for _, line := range m.Otherwise.Lines {
+			fmt.Fprintf(&text, "  %s\n", words.Line(line))
+		}
 	}
 	return shell.PrintProse(c, listed{id, m}, text.String())
 }

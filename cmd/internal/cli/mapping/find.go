@@ -37,10 +37,13 @@ type shelf struct {
 	key   string             // the path of --key, which stands for a party that no node can name
 	saved string             // the path of the key that "tallyvault use" has saved
 	named []settings.Mapping // of the saved format that the command names
+
+	isRequired bool // the mappings that were saved with a format apply too
 }
 
 func newShelf(c *cli.Context, owner Owner, format Format) (*shelf, error) {
 	s := &shelf{scope: settings.Scope{Kind: owner.Kind, Account: owner.Account, Format: format.Name}}
+	s.isRequired = c.Bool(requireFlag) || c.Bool(reviewFlag)
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return nil, err
@@ -104,6 +107,25 @@ func (s *shelf) applying(prefix string) ([]settings.Mapping, error) {
 	return append(own, general...), nil
 }
 
+// usable returns the saved mappings that this command may use, and those that it leaves out. A format belongs to the job
+// that saved it, and must not change the result of another job with the same headers.
+func (s *shelf) usable(prefix string) (used, omitted []settings.Mapping, err error) {
+	saved, err := s.applying(prefix)
+	for _, m := range saved {
+		if !m.OnlyIfRequired || s.isRequired {
+			used = append(used, m)
+			continue
+		}
+		if m.Otherwise != nil {
+			used = append(used, *m.Otherwise)
+		}
+		if m.Otherwise == nil || !readAlike(m, *m.Otherwise) {
+			omitted = append(omitted, m)
+		}
+	}
+	return used, omitted, err
+}
+
 // A match is a mapping for the headers of a file.
 type match struct {
 	settings.Mapping
@@ -114,7 +136,7 @@ type match struct {
 func (s *shelf) find(headers []string, onlyNamed bool) (*match, error) {
 	key := settings.HeadersKey(headers)
 	if !onlyNamed {
-		saved, err := s.applying(key)
+		saved, _, err := s.usable(key)
 		if err != nil {
 			return nil, err
 		}

@@ -35,8 +35,9 @@ type File[T any] struct {
 	IsSound func(T) bool
 
 	// SaveFlag names the flag that saves a format. Save writes that format, with the lines of its mappings at the end.
-	SaveFlag string
-	Save     func(reading T, flags []doubt.Flag, mappings string) error
+	// FormatFlag names the flag that uses it.
+	SaveFlag, FormatFlag string
+	Save                 func(reading T, flags []doubt.Flag, mappings string) error
 }
 
 // Format is the saved or shipped format that a command names, if any.
@@ -63,6 +64,8 @@ type attempt[T any] struct {
 	// found has the mappings that were found, and edited those that a person has changed since. The key is that of the headers.
 	found  map[string]*match
 	edited map[string][]doubt.Flag
+	// omitted has the mappings for the file's headers that apply only with a flag.
+	omitted map[string]settings.Mapping
 }
 
 type session[T any] struct {
@@ -87,6 +90,7 @@ func Read[T any](c *cli.Context, f File[T]) (reading T, err error) {
 		}
 		a, err = s.read(f.Flags, none)
 	}
+	s.warnOfOmitted(a)
 	if err != nil {
 		s.nameMappings(a, " To change it, add --"+reviewFlag+".")
 		if c.Bool(requireFlag) && a.found != nil && len(a.found) == 0 {
@@ -124,12 +128,15 @@ func (s session[T]) read(flags []doubt.Flag, edited map[string][]doubt.Flag) (at
 
 // readOnce leaves found nil if the reader stops before it has seen any headers.
 func (s session[T]) readOnce(flags []doubt.Flag, edited map[string][]doubt.Flag) (a attempt[T], err error) {
-	a = attempt[T]{flags: flags, edited: edited}
+	a = attempt[T]{flags: flags, edited: edited, omitted: map[string]settings.Mapping{}}
 	a.reading, a.layouts, err = s.Read(flags, func(headers []string) ([]doubt.Flag, error) {
 		if a.found == nil {
 			a.found = map[string]*match{}
 		}
 		key := settings.HeadersKey(headers)
+		if _, omitted, _ := s.shelf.usable(key); len(omitted) > 0 { // find reports the error
+			a.omitted[key] = omitted[0]
+		}
 		if lines, isEdited := edited[key]; isEdited {
 			return lines, nil
 		}
@@ -146,31 +153,44 @@ func (s session[T]) readOnce(flags []doubt.Flag, edited map[string][]doubt.Flag)
 // readPastQuestion handles a question that comes before the headers, such as that about the sheet of a workbook. A
 // mapping answers it if its answer leads to its own headers, and no other sheet has them too.
 func (s session[T]) readPastQuestion(asked attempt[T], q *doubt.Question, open error) (attempt[T], error) {
-	all, err := s.shelf.applying("")
+	used, omitted, err := s.shelf.usable("")
 	if err != nil {
 		return asked, err
 	}
 	if s.startsAnew() {
 		return asked, open
 	}
+	for _, m := range used {
+		if answer := s.answerOf(m, q, asked.flags); answer != nil {
+			return s.readOnce(slices.Concat(asked.flags, answer), asked.edited)
+		}
+	}
+	for _, m := range omitted {
+		if s.answerOf(m, q, asked.flags) != nil {
+			asked.omitted[settings.HeadersKey(m.Headers)] = m
+		}
+	}
+	return asked, open
+}
+
+// answerOf returns the answer of a mapping to a question that comes before the headers, or nil.
+func (s session[T]) answerOf(m settings.Mapping, q *doubt.Question, flags []doubt.Flag) []doubt.Flag {
 	var offered []doubt.Flag
 	for _, a := range q.Answers {
 		offered = append(offered, a.Flags...)
 	}
-	for _, m := range all {
-		key := settings.HeadersKey(m.Headers)
-		answer := slices.DeleteFunc(linesOf(m), func(f doubt.Flag) bool { return !slices.Contains(offered, f) })
-		isRival := func(f doubt.Flag) bool {
-			return f.Name == allSheets.Name && f != allSheets && !slices.Contains(answer, f) && s.keyAfter(asked.flags, f) == key
-		}
-		if len(answer) == 0 || len(m.SavedAs) > 1 || s.keyAfter(asked.flags, answer...) != key {
-			continue
-		}
-		if slices.Contains(answer, allSheets) || !slices.ContainsFunc(offered, isRival) {
-			return s.readOnce(slices.Concat(asked.flags, answer), asked.edited)
-		}
+	key := settings.HeadersKey(m.Headers)
+	answer := slices.DeleteFunc(linesOf(m), func(f doubt.Flag) bool { return !slices.Contains(offered, f) })
+	isRival := func(f doubt.Flag) bool {
+		return f.Name == allSheets.Name && f != allSheets && !slices.Contains(answer, f) && s.keyAfter(flags, f) == key
 	}
-	return asked, open
+	if len(answer) == 0 || len(m.SavedAs) > 1 || s.keyAfter(flags, answer...) != key {
+		return nil
+	}
+	if !slices.Contains(answer, allSheets) && slices.ContainsFunc(offered, isRival) {
+		return nil
+	}
+	return answer
 }
 
 var allSheets = doubt.Flag{Name: "worksheet", Value: "*"}

@@ -48,14 +48,17 @@ func TestAMappingChoosesOnlyTheOneSheetWithItsHeaders(t *testing.T) {
 	if _, err := readWorkbook(t, sheets, "a.key", "--save", "Hours"); err != nil {
 		t.Fatal(err)
 	}
-	if sheet, err := readWorkbook(t, sheets, "a.key"); err != nil || sheet != "Hours" {
+	if sheet, err := readWorkbook(t, sheets, "a.key", "--require-mapping"); err != nil || sheet != "Hours" {
 		t.Errorf("the same sheets: %q, %v", sheet, err)
 	}
-	if sheet, err := readWorkbook(t, sheets, "b.key"); !errors.As(err, new(*doubt.Question)) {
+	if sheet, err := readWorkbook(t, sheets, "a.key"); !errors.As(err, new(*doubt.Question)) {
+		t.Errorf("without the flag: %q, %v", sheet, err)
+	}
+	if sheet, err := readWorkbook(t, sheets, "b.key", "--require-mapping"); !errors.As(err, new(*doubt.Question)) {
 		t.Errorf("another party: %q, %v", sheet, err)
 	}
 	sheets["Corrected"] = "time"
-	if sheet, err := readWorkbook(t, sheets, "a.key"); !errors.As(err, new(*doubt.Question)) {
+	if sheet, err := readWorkbook(t, sheets, "a.key", "--require-mapping"); !errors.As(err, new(*doubt.Question)) {
 		t.Errorf("a second sheet with these headers: %q, %v", sheet, err)
 	}
 }

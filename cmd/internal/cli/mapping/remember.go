@@ -35,6 +35,10 @@ func (s session[T]) remember(a attempt[T], confirmed []string) error {
 		if !slices.Contains(confirmed, keyOf(l)) {
 			continue
 		}
+		if m, isOmitted := a.omitted[keyOf(l)]; isOmitted {
+			shell.PrintMessage(s.c, "This layout is not saved, because scripts may rely on the mapping %s. --%s replaces that.\n", m.ID(), reviewFlag)
+			continue
+		}
 		if err := s.save(l); err != nil { // this file is confirmed all the same
 			shell.PrintMessage(s.c, "warning: %v\n", err)
 		}
@@ -51,6 +55,25 @@ func (s session[T]) nameMappings(a attempt[T], advice string) {
 			name = "of the format " + s.Format.Name
 		}
 		shell.PrintMessage(s.c, "Read with the mapping %s, confirmed on %s.%s\n", name, m.Confirmed, advice)
+	}
+}
+
+// warnOfOmitted names the mappings that would have read the file with a flag.
+func (s session[T]) warnOfOmitted(a attempt[T]) {
+	if s.saves() {
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(a.omitted)) {
+		m := a.omitted[key]
+		var flags []string
+		for _, name := range m.SavedAs {
+			flags = append(flags, doubt.Typed([]doubt.Flag{{Name: s.FormatFlag, Value: name}}))
+		}
+		if len(m.SavedAs) < 2 {
+			flags = append(flags, "--"+requireFlag)
+		}
+		shell.PrintCaution(s.c, "warning: the mapping %s has these headers and is left out, because it was saved with a format. To use it, pass %s.\n",
+			m.ID(), phrase.List(flags, "or"))
 	}
 }
 
@@ -80,11 +103,13 @@ func (s session[T]) checkConfirmed(a attempt[T]) error {
 		refusal := fmt.Errorf("%w, and --%s is set", ErrUnconfirmed, requireFlag)
 		return shell.WithAdvice(refusal, "It would be read as %s. %s.", s.Sum(a.reading), advice)
 	}
-	shell.PrintMessage(s.c, "note: the layout of this file is unconfirmed. %s.\n", advice)
+	if len(a.omitted) == 0 { // else a warning has the next step
+		shell.PrintMessage(s.c, "note: the layout of this file is unconfirmed. %s.\n", advice)
+	}
 	return nil
 }
 
-// saveFormat saves the format with its mappings, and these for commands that name no format.
+// saveFormat saves the format with its mappings, and these for commands that require a mapping and name no format.
 func (s session[T]) saveFormat(a attempt[T]) error {
 	var lines strings.Builder
 	s.shelf.scope.Format = ""
@@ -139,7 +164,8 @@ func (s session[T]) save(l doubt.Layout) error {
 	if !s.saves() {
 		noteCopies(s.c, m.ID())
 	} else {
-		m.SavedAs = namesOf(m, s.c.String(s.SaveFlag))
+		name := s.c.String(s.SaveFlag)
+		m.SavedAs, m.OnlyIfRequired, m.Otherwise = namesOf(m, name), true, keptBeside(m, name)
 	}
 	if err := settings.WriteMapping(m); err != nil {
 		return fmt.Errorf("saving the mapping: %w", err)
@@ -149,6 +175,9 @@ func (s session[T]) save(l doubt.Layout) error {
 		return nil
 	}
 	shell.PrintMessage(s.c, "Saved the mapping %s for files with these headers.\n", m.ID())
+	if m.OnlyIfRequired {
+		shell.PrintMessage(s.c, "It applies with --%s, or if you name the format.\n", requireFlag)
+	}
 	if len(l.Unsaved) > 0 {
 		shell.PrintMessage(s.c, "Not in the mapping, because it may not hold for the next file: %s\n", doubt.Typed(l.Unsaved))
 	}
@@ -169,11 +198,33 @@ func noteCopies(c *cli.Context, id string) {
 // sizes matches the only part of a mapping that differs between two files of one kind.
 var sizes = lazyregexp.New(` ?usual=\d+`)
 
+// readAlike reports whether two mappings read their tables in the same way.
+func readAlike(a, b settings.Mapping) bool {
+	meaning := func(m settings.Mapping) string { return sizes.ReplaceAllString(strings.Join(m.Lines, "\n"), "") }
+	return meaning(a) == meaning(b)
+}
+
+// keptBeside returns the mapping that commands without a flag keep when a format is saved, or nil. They lose it only if
+// it is that of the same format, and the new one corrects it.
+func keptBeside(m settings.Mapping, name string) *settings.Mapping {
+	old, err := settings.ReadMapping(m.ID())
+	if err != nil {
+		return nil // there is none, or it is corrupt
+	}
+	kept := &old
+	if old.OnlyIfRequired {
+		kept = old.Otherwise
+	}
+	if kept != nil && slices.Contains(kept.SavedAs, name) && !readAlike(*kept, m) {
+		return nil
+	}
+	return kept
+}
+
 // namesOf returns the name of a new format, and those of the formats that read its headers in another way.
 func namesOf(m settings.Mapping, name string) []string {
-	meaning := func(m settings.Mapping) string { return sizes.ReplaceAllString(strings.Join(m.Lines, "\n"), "") }
 	old, err := settings.ReadMapping(m.ID())
-	if err != nil || len(old.SavedAs) < 2 && meaning(old) == meaning(m) {
+	if err != nil || (len(old.SavedAs) < 2 && readAlike(old, m)) {
 		return []string{name}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(append(old.SavedAs, name))))

@@ -55,7 +55,7 @@ func readingFlags() (flags []cli.Flag) {
 	}
 	return append(append(flags, mapping.Flags()...),
 		&cli.StringFlag{Name: "bank-format", Usage: "csv: use the saved format with this `NAME`, or the built-in " + phrase.List(bankstatement.ShippedFormats(), "or")},
-		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: save the layout for later files with the same headers, and for --bank-format `NAME`"},
+		&cli.StringFlag{Name: "save-bank-format", Usage: "csv: save the layout for later files, for --require-mapping and for --bank-format `NAME`"},
 		AccountFlags()[1],
 		&cli.StringFlag{Name: "bank-account", Usage: "`NUMBER` of the committee's bank account as the file has it, if that is no IBAN"},
 		signing.UsedReferencesFlag(),
@@ -97,7 +97,7 @@ func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstate
 		},
 		Sum:      func(s bankstatement.Statement) string { return s.Sums(money) },
 		IsSound:  func(s bankstatement.Statement) bool { return s.Check() == nil },
-		SaveFlag: "save-bank-format",
+		SaveFlag: "save-bank-format", FormatFlag: "bank-format",
 		Save: func(s bankstatement.Statement, _ []doubt.Flag, mappings string) error {
 			return saveBankFormat(c, s, mappings)
 		},

@@ -33,6 +33,10 @@ type Mapping struct {
 	Confirmed string   `json:"confirmed"` // the day
 	Headers   []string `json:"headers"`
 	Lines     []string `json:"lines"` // each is a name, a space and a value
+	// OnlyIfRequired marks a mapping that was saved with a format. It applies only to commands that require a mapping.
+	OnlyIfRequired bool `json:"only_if_required,omitempty"`
+	// Otherwise is the mapping that the other commands had before that format was saved, and keep.
+	Otherwise *Mapping `json:"otherwise,omitempty"`
 }
 
 // ID names the mapping in commands. It begins with the [HeadersKey].
