@@ -3,7 +3,6 @@ package device
 import (
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -35,12 +34,12 @@ const (
 type broker struct {
 	address url.URL
 	login   credentials
-	secure  *tls.Config
+	dialer  *dialer
 	topics  []string
 }
 
-func newBroker(address *url.URL, login credentials, secure *tls.Config, topics []string) *broker {
-	b := &broker{address: url.URL{Scheme: address.Scheme, Host: address.Host}, login: login, secure: secure, topics: topics}
+func newBroker(address *url.URL, login credentials, dialer *dialer, topics []string) *broker {
+	b := &broker{address: url.URL{Scheme: address.Scheme, Host: address.Host}, login: login, dialer: dialer, topics: topics}
 	if address.Port() == "" {
 		port := "1883"
 		if address.Scheme == "mqtts" {
@@ -75,7 +74,7 @@ func (b *broker) session(ctx context.Context, to Receiver) error {
 		return err
 	}
 	lost := make(chan error, 1)
-	options := b.options().
+	options := b.options(ctx).
 		SetConnectionLostHandler(func(_ mqtt.Client, err error) { lost <- err }).
 		SetDefaultPublishHandler(func(_ mqtt.Client, m mqtt.Message) {
 			to.Message(Message{Topic: m.Topic(), Payload: m.Payload(), Repeated: m.Retained() || m.Duplicate()})
@@ -83,7 +82,7 @@ func (b *broker) session(ctx context.Context, to Receiver) error {
 	client := mqtt.NewClient(options)
 	defer client.Disconnect(uint(firstPause.Milliseconds()))
 	if err := await(ctx, client.Connect()); err != nil {
-		return connectError(err)
+		return b.connectError(err)
 	}
 	refused, err := b.subscribe(ctx, client)
 	if err != nil {
@@ -102,13 +101,15 @@ func (b *broker) session(ctx context.Context, to Receiver) error {
 	}
 }
 
-func (b *broker) options() *mqtt.ClientOptions {
+func (b *broker) options(ctx context.Context) *mqtt.ClientOptions {
 	return mqtt.NewClientOptions().
 		AddBroker(b.address.String()).
 		SetClientID("tallyvault" + rand.Text()[:12]). // a broker disconnects the older of two clients with one ID
 		SetUsername(b.login.user).
 		SetPassword(b.login.password).
-		SetTLSConfig(b.secure).
+		SetCustomOpenConnectionFn(func(*url.URL, mqtt.ClientOptions) (net.Conn, error) {
+			return b.dialer.dial(ctx, "tcp", b.address.Host) // the library would follow ALL_PROXY
+		}).
 		SetProtocolVersion(protocol311).
 		SetCleanSession(true).
 		SetAutoReconnect(false).
@@ -116,19 +117,14 @@ func (b *broker) options() *mqtt.ClientOptions {
 		SetMaxIncomingPacketSize(maxPacket)
 }
 
-func connectError(err error) error {
-	if errors.Is(err, packets.ErrorRefusedNotAuthorised) || errors.Is(err, packets.ErrorRefusedBadUsernameOrPassword) {
-		return errors.New("the broker refuses the login: check USER:PASSWORD in the file of --credentials")
+func (b *broker) connectError(err error) error {
+	switch {
+	case errors.Is(err, packets.ErrorRefusedNotAuthorised), errors.Is(err, packets.ErrorRefusedBadUsernameOrPassword):
+		err = errors.New("the broker refuses the login: check USER:PASSWORD in the file of --credentials")
+	case errors.Is(err, packets.ErrorNetworkError) && b.dialer.connected(err):
+		return fmt.Errorf("%w; the port does not answer in MQTT: check it, and whether it needs mqtts://; for websockets, %s", err, websocketPipe)
 	}
-	return withTLSAdvice(err)
-}
-
-// withTLSAdvice adds the next step to the error for a certificate that is not trusted.
-func withTLSAdvice(err error) error {
-	if _, is := errors.AsType[*tls.CertificateVerificationError](err); is {
-		return fmt.Errorf("%w; check the host name, and pass a private authority as --ca-file", err)
-	}
-	return err
+	return b.dialer.withAdvice(err)
 }
 
 // subscribe subscribes to all topics, and returns those that the broker refuses. It registers no handlers, because the

@@ -2,12 +2,13 @@ package device
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/wait"
@@ -18,13 +19,14 @@ type poller struct {
 	address *url.URL
 	login   credentials
 	every   time.Duration
+	dialer  *dialer
 	client  *http.Client
 }
 
-func newPoller(address *url.URL, login credentials, secure *tls.Config, every time.Duration) *poller {
-	return &poller{address: address, login: login, every: every, client: &http.Client{
-		// Devices are on the local network, and can keep only a few connections open.
-		Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true},
+func newPoller(address *url.URL, login credentials, dialer *dialer, every time.Duration) *poller {
+	return &poller{address: address, login: login, every: every, dialer: dialer, client: &http.Client{
+		// Devices can keep only a few connections open.
+		Transport: &http.Transport{DialContext: dialer.dial, DialTLSContext: dialer.dial, DisableKeepAlives: true},
 		// A redirect could lead the credentials to another server, or return the counter of another device.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       requestTimeout,
@@ -42,10 +44,12 @@ func (p *poller) Run(ctx context.Context, to Receiver) error {
 		if ctx.Err() != nil {
 			break
 		}
-		to.State(err)
-		if err == nil {
-			to.Message(Message{Payload: body})
+		if err != nil {
+			to.State(p.dialer.withAdvice(err))
+			continue
 		}
+		to.State(nil)
+		to.Message(Message{Payload: body})
 	}
 	return nil
 }
@@ -66,15 +70,26 @@ func (p *poller) get(ctx context.Context) ([]byte, error) {
 		err = failure.Err // without the URL
 	}
 	if err != nil {
-		return nil, withTLSAdvice(err)
+		return nil, err
 	}
 	defer response.Body.Close()
-	switch response.StatusCode {
-	case http.StatusOK:
-		return io.ReadAll(io.LimitReader(response.Body, MaxMessage+1))
-	case http.StatusUnauthorized, http.StatusForbidden:
-		return nil, fmt.Errorf("HTTP status %d: check --credentials, which supports basic authentication and bearer tokens", response.StatusCode)
+	if response.StatusCode != http.StatusOK {
+		return nil, statusError(response)
+	}
+	return io.ReadAll(io.LimitReader(response.Body, MaxMessage+1))
+}
+
+func statusError(response *http.Response) error {
+	switch status := response.StatusCode; {
+	case status == http.StatusUnauthorized && slices.ContainsFunc(response.Header.Values("WWW-Authenticate"), isDigest):
+		return fmt.Errorf("HTTP status %d: the device asks for digest authentication, which the gateway lacks: pipe curl --digest | jq%s", status, recipe)
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		return fmt.Errorf("HTTP status %d: check --credentials, which supports basic authentication and bearer tokens; for other logins, %s", status, urlPipe)
+	case status == http.StatusUpgradeRequired:
+		return fmt.Errorf("HTTP status %d: the URL needs another protocol, such as websockets: pipe a client for it%s", status, recipe)
 	default:
-		return nil, fmt.Errorf("HTTP status %d instead of 200: check the URL; redirects are not followed", response.StatusCode)
+		return fmt.Errorf("HTTP status %d instead of 200: check the URL; redirects are not followed", status)
 	}
 }
+
+func isDigest(challenge string) bool { return strings.HasPrefix(strings.ToLower(challenge), "digest ") }

@@ -6,7 +6,6 @@ package device
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -60,7 +59,10 @@ func (e Endpoint) parse() (Kind, *url.URL, error) {
 	if address.User != nil {
 		return 0, nil, errors.New("the source has a user or password, which other users can see: put USER:PASSWORD into a file, and pass it as --credentials")
 	}
-	if e.CAFile != "" && address.Scheme != "mqtts" && address.Scheme != "https" {
+	if address.Scheme == "ws" || address.Scheme == "wss" {
+		return 0, nil, errors.New("the gateway lacks websockets: use the broker's port for mqtt:// or mqtts://, or " + websocketPipe)
+	}
+	if e.CAFile != "" && !usesTLS(address) {
 		return 0, nil, errors.New("a CA file has no effect without TLS: begin the source with mqtts:// or https://")
 	}
 	switch address.Scheme {
@@ -117,12 +119,11 @@ func Open(e Endpoint, topics []string, stdin io.Reader) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	if kind == HTTP {
-		return newPoller(address, login, secure, e.Poll), nil
+		return newPoller(address, login, &dialer{secure: usesTLS(address), authorities: roots, pipe: urlPipe}, e.Poll), nil
 	}
 	if login.token != "" {
 		return nil, fmt.Errorf("credentials %s: a broker needs USER:PASSWORD", e.Credentials)
 	}
-	return newBroker(address, login, secure, topics), nil
+	return newBroker(address, login, &dialer{secure: usesTLS(address), authorities: roots, pipe: brokerPipe}, topics), nil
 }

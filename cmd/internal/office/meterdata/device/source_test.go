@@ -68,7 +68,9 @@ func collect(t *testing.T, e Endpoint, topics []string, stdin string, most int) 
 func TestOpenRefuses(t *testing.T) {
 	for want, e := range map[string]Endpoint{
 		"must be mqtt://":     {Address: "broker:1883"},
-		"or stdin":            {Address: "ws://broker"},
+		"or stdin":            {Address: "ftp://broker"},
+		"pipe mosquitto_sub":  {Address: "ws://broker"},
+		"lacks websockets":    {Address: "wss://broker/mqtt?secret", CAFile: "ca.pem"},
 		"pass it as --cred":   {Address: "mqtt://sunny:secret@broker"},
 		"pass the topic":      {Address: "mqtt://broker/tele/roof"},
 		"without TLS":         {Address: "mqtt://broker", CAFile: "ca.pem"},
@@ -100,6 +102,11 @@ func TestPoll(t *testing.T) {
 			http.Redirect(w, r, "/", http.StatusFound)
 		case r.URL.Path == "/broken":
 			panic(http.ErrAbortHandler)
+		case r.URL.Path == "/digest":
+			w.Header().Set("WWW-Authenticate", `Digest qop="auth", realm="shelly", nonce="1", algorithm=SHA-256`)
+			w.WriteHeader(http.StatusUnauthorized)
+		case r.URL.Path == "/websocket":
+			w.WriteHeader(http.StatusUpgradeRequired)
 		case r.URL.Path == "/large":
 			fmt.Fprint(w, "1"+strings.Repeat(" ", 2*MaxMessage))
 		case user+"|"+password == "sunny|a:b", r.Header.Get("Authorization") == "Bearer token":
@@ -115,6 +122,8 @@ func TestPoll(t *testing.T) {
 		{"/?password=secret", "wrong", "status 401: check --credentials"},
 		{"/broken?password=secret", "token", "EOF"},
 		{"/moved", "token", "redirects are not followed"},
+		{"/digest", "sunny:secret", "pipe curl --digest | jq into --source stdin"},
+		{"/websocket", "token", "such as websockets"},
 		{"/large", "token", "=oversized false"},
 	} {
 		got := collect(t, Endpoint{Address: server.URL + c.path, Credentials: fileWith(t, c.login), Poll: 10 * time.Millisecond}, nil, "", 2)
