@@ -56,6 +56,8 @@ type Config struct {
 	VotesPerCommand int
 	// VoteAtOnce sends each vote without delay, also where a market settles in batches.
 	VoteAtOnce bool
+	// Tables reads the references that are no plain CSV. Without it, they are unreadable.
+	Tables TableReader
 }
 
 // Agent attests to readings by a policy.
@@ -87,7 +89,7 @@ func New(c Config) (*Agent, error) {
 	m.begin(c.Policy)
 	return &Agent{
 		config: c, signer: command.Signer{Key: c.Key, External: c.Signer, Cluster: c.Cluster, Era: c.Era},
-		metrics: m, references: newSeriesCache(c.Policy, c.Logger, m), lastAnswer: map[string]time.Time{},
+		metrics: m, references: newSeriesCache(c.Policy, c.Logger, m, c.Tables), lastAnswer: map[string]time.Time{},
 	}, nil
 }
 

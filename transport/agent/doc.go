@@ -64,7 +64,7 @@
 //	  "default": "abstain",
 //	  "reject_unknown_meters": true,
 //	  "references": {
-//	    "grid": {"url": "https://readings.example/feeder-7.csv", "refresh": "1m"}
+//	    "grid": {"url": "https://readings.example/feeder-7.csv", "unit": "Wh", "refresh": "1m"}
 //	  },
 //	  "rules": [
 //	    {
@@ -160,6 +160,11 @@
 // need not start at the same value. With over, the tolerance is zero while the sum of
 // that period exceeds it, which reveals small but lasting differences. Between two registers
 // of the series that are at most max_gap apart, the series is interpolated.
+//
+// A file or server can state its unit. Without one, its registers count the steps of each
+// meter. That may be a mistake, so such a series excludes only if most of its growth, in the
+// step and the day before, was within a factor of three of the meter's. Otherwise a surplus
+// is rejected and waits, and a shortfall is accepted.
 //
 // If the series is older than max_age, or has no data for the time, the reading
 // waits for up to wait and then gets the vote in missing. Unless that is accept, the next

@@ -52,7 +52,7 @@ func voterAt(t *testing.T, node http.HandlerFunc) *marketVoter {
 	w := voterWith(10)
 	w.agent.config.Client, w.nonce, w.lane = c, 1, "0"
 	w.agent.signer = command.Signer{Key: ed25519.NewKeyFromSeed(make([]byte, 32))}
-	w.agent.references, w.agent.lastAnswer = newSeriesCache(Policy{}, nil, nil), map[string]time.Time{}
+	w.agent.references, w.agent.lastAnswer = newSeriesCache(Policy{}, nil, nil, nil), map[string]time.Time{}
 	w.facts, w.rowAt = map[string]*Facts{"m": {}}, time.Now()
 	return w
 }

@@ -148,7 +148,7 @@ func (r Rule) MarshalJSON() ([]byte, error) {
 	return json.Marshal(members)
 }
 
-// CheckUnits returns an error for each rule with a quantity that its market cannot count.
+// CheckUnits returns an error for each rule with a quantity or a reference that its market cannot count.
 func (p Policy) CheckUnits(markets []api.Market) error {
 	var errs []error
 	for i, r := range p.Rules {
@@ -156,7 +156,7 @@ func (p Policy) CheckUnits(markets []api.Market) error {
 			if m.MarketRow.Market != r.Market {
 				continue
 			}
-			if _, err := r.inSteps(m.Unit, 0); err != nil {
+			if err := p.scaled(&r, m.Unit, 0).unitError; err != nil {
 				errs = append(errs, fmt.Errorf("rule %d: %w", i+1, err))
 			}
 		}
@@ -168,6 +168,28 @@ func (p Policy) CheckUnits(markets []api.Market) error {
 type scaledRule struct {
 	limits    *Rule // nil if there is no rule, or after an error
 	unitError error
+
+	seriesHasUnit bool // the source of its reference states one
+	seriesPower   int  // see [Source.unitPower]
+}
+
+// sourceOf returns the source of a rule's reference. It is empty for a rule without one.
+func (p Policy) sourceOf(r *Rule) Source {
+	if r.Reference == nil {
+		return Source{}
+	}
+	return p.References[r.Reference.Series]
+}
+
+// scaled converts a rule for one kind of meter.
+func (p Policy) scaled(r *Rule, market string, decimals uint8) scaledRule {
+	source := p.sourceOf(r)
+	power, err := source.unitPower(market, decimals)
+	if err != nil {
+		return scaledRule{unitError: err}
+	}
+	limits, err := r.inSteps(market, decimals)
+	return scaledRule{limits: limits, unitError: err, seriesHasUnit: source.Unit != "", seriesPower: power}
 }
 
 type scaleKey struct {
@@ -182,14 +204,14 @@ func (e *Evaluator) ruleInSteps(number int, facts Facts) scaledRule {
 		return scaledRule{}
 	}
 	rule := &e.policy.Rules[number-1]
-	if rule.quantities == nil {
+	if rule.quantities == nil && e.policy.sourceOf(rule).Unit == "" {
 		return scaledRule{limits: rule}
 	}
 	key := scaleKey{rule: number}
 	key.unit, key.decimals = facts.scale()
 	scaled, known := e.scaled[key]
 	if !known {
-		scaled.limits, scaled.unitError = rule.inSteps(key.unit, key.decimals)
+		scaled = e.policy.scaled(rule, key.unit, key.decimals)
 		e.scaled[key] = scaled
 	}
 	return scaled

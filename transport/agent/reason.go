@@ -25,6 +25,7 @@ const (
 	OffReference     Reason = "off_reference"
 	NoReference      Reason = "no_reference"
 	WrongUnit        Reason = "wrong_unit"
+	OffScale         Reason = "off_scale"
 )
 
 // ReasonMeaning describes a reason. Effect is what an exceeded limit does: "excludes" if the false
@@ -64,6 +65,7 @@ func Reasons() []ReasonMeaning {
 		{OffReference, excludes, "the meter added more than an independent series; a difference from other meters only rejects; see reference"},
 		{NoReference, "", "the independent series has no data for the time; missing in reference decides"},
 		{WrongUnit, "", "a quantity of the rule does not fit the unit of the market; the agent abstains"},
+		{OffScale, "", "the independent series has no unit and is far from the meter's scale, so it excludes nothing; one that is too small rejects"},
 	}
 }
 

@@ -21,13 +21,14 @@ type Source struct {
 	Refresh  Duration `json:"refresh,omitempty" doc:"time between two reads (5m when absent)"`
 	MaxAge   Duration `json:"max_age,omitempty" doc:"how long the last successful read stays valid while new ones fail (24h when absent)"`
 	MaxBytes int64    `json:"max_bytes,omitempty" minimum:"1" maximum:"268435456" doc:"greatest accepted size in bytes (16777216 when absent)"`
+	Unit     string   `json:"unit,omitempty" doc:"unit of the registers of a file or URL, like Wh or kWh; they may then have decimals. When absent, they are whole steps of each meter's register, and a series that is far from a meter's scale excludes nothing"`
 }
 
 // Reference limits the difference between a reading and an independent series.
 type Reference struct {
 	Series       string     `json:"series" doc:"name of one of the policy's references"`
 	Meter        string     `json:"meter,omitempty" doc:"name of the meter in the series (the meter's id when absent)"`
-	ScalePPM     api.Uint64 `json:"scale_ppm,omitempty" pattern:"^(0|[1-9][0-9]*)$" doc:"factor for the increase of the series in millionths, for a series in another unit or of a plant of another size (1000000 when absent)"`
+	ScalePPM     api.Uint64 `json:"scale_ppm,omitempty" pattern:"^(0|[1-9][0-9]*)$" doc:"factor for the increase of the series in millionths, for a plant of another size; it applies in addition to the unit of the series (1000000 when absent)"`
 	Tolerance    api.Uint64 `json:"tolerance" pattern:"^(0|[1-9][0-9]*|[0-9]+([.][0-9]+)? *[^ 0-9.,].*)$" doc:"greatest difference between the two increases"`
 	TolerancePPM api.Uint64 `json:"tolerance_ppm,omitempty" pattern:"^(0|[1-9][0-9]*)$" doc:"additional tolerance, in millionths of the increase of the series"`
 	Over         Duration   `json:"over,omitempty" doc:"the tolerance also applies to the sum of about this period before the reading, as far as the agent has the history; this reveals small but lasting differences"`
@@ -44,7 +45,7 @@ const (
 
 func (r *Reference) gap() time.Duration { return cmp.Or(time.Duration(r.MaxGap), defaultGap) }
 
-// scale converts units of the series to units of the meter.
+// scale converts units of the series to those of a plant of the meter's size.
 func (r *Reference) scale(n uint64) uint64 {
 	return fraction(n, cmp.Or(uint64(r.ScalePPM), wholePPM), wholePPM)
 }
@@ -84,6 +85,14 @@ func (s *evaluation) compareSeries(st step, a assessment) assessment {
 	if growth > expected && s.toleranceUsedUp(st.to) {
 		tolerance = 0
 	}
+	var offScale *Verdict
+	if distance(growth, expected) > tolerance && growth > 0 {
+		offScale = s.offScale(st, expected)
+	}
+	if offScale != nil && offScale.Vote == Reject && growth > expected {
+		a.delay, a.open = offScale, true
+		return a
+	}
 	if growth > plus(expected, tolerance) {
 		expected = min(growth, max(expected, s.withArrears(st)))
 	}
@@ -95,7 +104,10 @@ func (s *evaluation) compareSeries(st step, a assessment) assessment {
 	case a.excess != nil:
 		a.units = min(expected, a.most)
 	case surplus == 0:
-	case !s.provesSurplus(st, surplus):
+		if offScale != nil && offScale.Vote == Accept {
+			a.delay = cmp.Or(a.delay, offScale)
+		}
+	case offScale != nil || !s.provesSurplus(st, surplus):
 		a.delay, a.open = ref.differs(growth, st.elapsed(), expected, tolerance), true
 	default:
 		a.units, a.excess = expected, ref.differs(growth, st.elapsed(), expected, tolerance)
@@ -172,5 +184,5 @@ func (s *evaluation) seriesGrowth(from, to int64) (units uint64, why string) {
 		return 0, "has no data for " + meter + " at " + moment(to)
 	}
 	// Scaling the difference instead would round each step down.
-	return minus(ref.scale(last), ref.scale(first)), ""
+	return minus(s.inMeterSteps(last), s.inMeterSteps(first)), ""
 }

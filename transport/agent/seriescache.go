@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -30,6 +29,7 @@ type SeriesCache struct {
 	log     *slog.Logger
 	metrics *metrics
 	client  *http.Client
+	tables  TableReader // nil: only plain CSV is read
 	entries map[string]*cachedSeries
 }
 
@@ -51,16 +51,16 @@ type version struct{ tag, modified string }
 
 // NewSeriesCache returns an empty cache for the references of a valid policy.
 func NewSeriesCache(p Policy, log *slog.Logger) *SeriesCache {
-	return newSeriesCache(p, log, newMetrics(nil))
+	return NewSeriesCacheWithTables(p, log, nil)
 }
 
-func newSeriesCache(p Policy, log *slog.Logger, m *metrics) *SeriesCache {
-	l := &SeriesCache{log: log, metrics: m, entries: map[string]*cachedSeries{}, client: &http.Client{
-		Transport: proxy.Web(),
-		// A source is read only where the policy says, so redirects are not
-		// followed.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
+// NewSeriesCacheWithTables is like [NewSeriesCache], and also reads the tables that are no plain CSV.
+func NewSeriesCacheWithTables(p Policy, log *slog.Logger, tables TableReader) *SeriesCache {
+	return newSeriesCache(p, log, newMetrics(nil), tables)
+}
+
+func newSeriesCache(p Policy, log *slog.Logger, m *metrics, tables TableReader) *SeriesCache {
+	l := &SeriesCache{log: log, metrics: m, tables: tables, entries: map[string]*cachedSeries{}, client: newSourceClient()}
 	for name, source := range p.References {
 		if source.Meters != "" {
 			continue // made from readings
@@ -68,6 +68,26 @@ func newSeriesCache(p Policy, log *slog.Logger, m *metrics) *SeriesCache {
 		l.entries[name] = &cachedSeries{name: name, source: source}
 	}
 	return l
+}
+
+func newSourceClient() *http.Client {
+	return &http.Client{
+		Transport: proxy.Web(),
+		// A source is read only where the policy says, so redirects are not
+		// followed.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// Read reads the file or URL of a source once, as an agent does. Tables may be nil.
+func (s Source) Read(ctx context.Context, tables TableReader) (*Series, error) {
+	client := newSourceClient()
+	defer client.CloseIdleConnections()
+	data, _, err := (&cachedSeries{source: s}).fetch(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	return s.parse(data, tables)
 }
 
 // Load reads all references once. The error names those that cannot be read.
@@ -130,7 +150,7 @@ func (l *SeriesCache) read(ctx context.Context, s *cachedSeries) error {
 	data, found, err := s.fetch(ctx, l.client)
 	var series *Series
 	if err == nil && data != nil {
-		series, err = ReadSeries(bytes.NewReader(data), s.source.Format)
+		series, err = s.source.parse(data, l.tables)
 	}
 	if err != nil {
 		l.metrics.reference(s.name, "failed")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -136,6 +137,11 @@ func (s Source) inspect(in *validation, at jsontext.Pointer) {
 		in.require(safeURL(s.URL), at+"/url", "%q is not allowed; use an https URL, or an http URL of this machine, without a password", s.URL)
 	}
 	in.require(slices.Contains([]string{"", formatCSV, formatJSON}, s.Format), at+"/format", "expected csv or json, found %q", s.Format)
+	if s.Unit != "" {
+		in.require(s.Meters == "", at+"/unit", "meters of the market have their registered units; remove unit")
+		in.require(unit.InAnHour(s.Unit) == s.Unit, at+"/unit", "%.64q is a rate; a reference has registers, in a unit like Wh or kWh", s.Unit)
+		in.require(!unit.IsNumber(s.Unit), at+"/unit", "%.64q has a number; state a unit like Wh or kWh, and a factor as scale_ppm of the rule", s.Unit)
+	}
 	for name, d := range map[string]Duration{"timeout": s.Timeout, "refresh": s.Refresh, "max_age": s.MaxAge} {
 		in.require(d >= 0, at.AppendToken(name), "a duration must not be negative")
 	}

@@ -40,6 +40,10 @@ func (p Policy) Warnings() []string {
 		if r.Reference != nil {
 			used[r.Reference.Series] = true
 		}
+		if p.sourceOf(&r).Unit != "" && r.Reference.scale(wholePPM) != wholePPM {
+			out = append(out, fmt.Sprintf("rule %d applies scale_ppm in addition to the unit of reference %s; "+
+				"remove it unless the plants differ in size", number, r.Reference.Series))
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.References)) {
 		if !used[name] {
@@ -104,7 +108,7 @@ func (w *marketVoter) warnOfRate(meter string) {
 // warnOfUnchecked warns of a verdict that only the oracle can correct. Its meter is either not paid, or
 // paid without the check.
 func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
-	unchecked := v.Reason == NoReference || v.Reason == WrongUnit
+	unchecked := v.Reason == NoReference || v.Reason == WrongUnit || v.Reason == OffScale
 	if unchecked && w.due(warning{v.Rule, v.Reason}) {
 		w.log.Warn("readings cannot be checked", "meter", meter, "rule", v.Rule, "reason", string(v.Reason), "explanation", v.Explanation,
 			"next", "correct the reference or the policy; tallyvault oracle explain lists the readings")

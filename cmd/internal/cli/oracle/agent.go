@@ -104,7 +104,7 @@ func oracleAgent(c *cli.Context) error {
 	}
 	config := agent.Config{
 		Client: node, Signer: key.Signer, VotesPerCommand: shell.MostRows(c, oracle.MaxAttested), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: service.Log,
-		VoteAtOnce: c.Bool("vote-at-once"), Registry: service.Registry,
+		VoteAtOnce: c.Bool("vote-at-once"), Registry: service.Registry, Tables: readReferenceTable,
 	}
 	if path := c.String("decision-log"); path != "" {
 		config.Decisions, err = agent.OpenDecisions(path, agent.LogOptions{Bytes: c.Int64("decision-log-bytes"), Files: c.Int("decision-log-files")})

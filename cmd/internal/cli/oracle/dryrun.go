@@ -44,7 +44,7 @@ func oracleDryRun(c *cli.Context, policy agent.Policy) error {
 	if err != nil {
 		return err
 	}
-	library := agent.NewSeriesCache(policy, log)
+	library := agent.NewSeriesCacheWithTables(policy, log, readReferenceTable)
 	if err := library.Load(c.Context); err != nil {
 		shell.PrintMessage(c, "Some references cannot be read: %v\n", err)
 	}

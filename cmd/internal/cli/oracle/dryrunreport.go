@@ -31,6 +31,9 @@ func dryRunWords(counts []agent.MeterCount, width terminal.Width) string {
 		if n.FirstExplanation != "" {
 			fmt.Fprintf(&notes, "%s: first rejection, measured %s: %s\n", n.Meter, words.Time(n.FirstMeasuredAt), n.FirstExplanation)
 		}
+		if n.Reasons[agent.OffScale] > 0 {
+			fmt.Fprintf(&notes, "%s: its reference is far from the meter's scale, so it excludes nothing. Set the unit of the reference.\n", n.Meter)
+		}
 		readings, accept, reject, abstain = readings+n.Readings, accept+n.Accept, reject+n.Reject, abstain+n.Abstain
 		against, despite = against+n.WouldReject, despite+n.WouldAccept
 		excluded = max(excluded, n.Excluded)

@@ -69,7 +69,8 @@ func oraclePolicyCheckCommand() *cli.Command {
 		ArgsUsage: "FILE",
 		Description: `Reports errors with line and column, and warns of rules that never apply, have no limits or
 use hold. With a cluster, it also checks the units, and warns of a rate below a meter's
-capacity. --meter shows which rule applies to a meter.
+capacity. It reads each reference from its file or URL, and shows its meters and period; one
+that cannot be read is a warning. --meter shows which rule applies to a meter.
 
    tallyvault oracle policy check policy.json
    tallyvault oracle policy check policy.json --market energy \
@@ -90,6 +91,8 @@ type policyReport struct {
 	Default    string   `json:"default"`
 	Warnings   []string `json:"warnings"`
 	Rule       *int     `json:"rule,omitempty"` // the rule for --meter; 0 is the default vote
+
+	Series []referenceSummary `json:"series,omitempty"` // the references with a file or URL
 }
 
 func oraclePolicyCheck(c *cli.Context) error {
@@ -107,6 +110,9 @@ func oraclePolicyCheck(c *cli.Context) error {
 	}
 	report.Warnings = append(report.Warnings, rates...)
 	report.References = append(report.References, slices.Sorted(maps.Keys(p.References))...)
+	if report.Series = summarizeReferences(c.Context, p); len(report.Series) > 0 {
+		shell.PrintMessage(c, "Warning: a reference must be a measurement. An estimate or a forecast excludes honest energy wherever it is too low.\n")
+	}
 	if meter := c.String("meter"); meter != "" {
 		_, rule := p.RuleFor(c.String("market"), meter)
 		report.Rule = &rule
@@ -164,6 +170,9 @@ func (r policyReport) words(file, market, meter string) string {
 	fmt.Fprintf(&b, "%s is a valid policy with %d rules for %s. Default: %s.\n", file, r.Rules, strings.Join(r.Markets, ", "), r.Default)
 	if len(r.References) > 0 {
 		fmt.Fprintf(&b, "It compares readings with %s.\n", strings.Join(r.References, ", "))
+	}
+	for _, s := range r.Series {
+		b.WriteString(s.words())
 	}
 	for _, w := range r.Warnings {
 		fmt.Fprintf(&b, "Warning: %s.\n", w)
