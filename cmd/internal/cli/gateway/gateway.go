@@ -38,20 +38,23 @@ wait in an outbox on disk while the cluster is unreachable. Try a new device wit
    tallyvault %[1]s gateway --file meters.csv --key sunny.key
 
 --file has a row for each meter, with the columns meter, source, topic, field, unit,
-credentials and ca-file. A flag supplies the value for an empty cell or a missing column.
+restarts (yes or no), credentials and ca-file, and field-2 to field-4 for a sum. A flag
+supplies the value for an empty cell or a missing column.
 
-If a counter falls, the gateway holds its values and prints the command for an exchange.
+If a counter falls, the gateway holds its values. Once it counts again, the gateway prints
+the command for an exchange, or with --restarts continues by itself.
 When standard input ends, the exit status is 0 if the cluster has accepted all readings,
 1 if a value was skipped, and 3 if readings stay in the outbox.
-runbooks/gateway.md has recipes for Tasmota, Shelly, Home Assistant and Modbus.`, m.Market),
+runbooks/gateway.md has recipes for Tasmota, Shelly, Home Assistant, P1 and Modbus.`, m.Market),
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: m.Market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the registered " + m.Noun},
 			&cli.StringFlag{Name: "file", Usage: "CSV or xlsx `FILE` with many meters, instead of --meter"},
 			&cli.StringFlag{Name: "source", Usage: "`ADDRESS` of the values: mqtt://HOST[:PORT], mqtts://HOST[:PORT], an http(s) URL, or stdin"},
 			&cli.StringFlag{Name: "topic", Usage: "MQTT `TOPIC`; with stdin, the first word of this meter's lines"},
-			&cli.StringFlag{Name: "field", Usage: "`PATH` of the number in a JSON message, such as ENERGY.Total, meters.0.total or /SML/1.8.0"},
-			&cli.StringFlag{Name: "unit", Usage: "`UNIT` of the device's number: that of the market, or another size of it, such as Wh for kWh"},
+			&fieldFlag{cli.StringFlag{Name: "field", Usage: "`PATH` of the number in a JSON message, such as ENERGY.Total, meters.0.total or /SML/1.8.0; repeat it for a sum"}},
+			&cli.StringFlag{Name: "unit", Usage: "`UNIT` of the device's number: that of the market, or another size of it, such as Wh or Wmin for kWh"},
+			&cli.BoolFlag{Name: "restarts", Usage: "the device loses its total, or counts each day anew: continue the register without an exchange"},
 			&cli.StringFlag{Name: "credentials", Usage: "`FILE` with one line: USER:PASSWORD, or a bearer token for a URL"},
 			&cli.StringFlag{Name: "ca-file", Usage: "PEM `FILE` with the CA of the source's certificate (default: the system's CAs)"},
 			&cli.DurationFlag{Name: "poll", Value: 10 * time.Second, Usage: "polling interval for a URL"},

@@ -20,13 +20,17 @@ import (
 
 const maxFile = 16 << 20 // bytes
 
-// columns are those of --file. Each has a flag of the same name.
+// columns are those of --file. Each has a flag of the same name, or stands for a repetition of it.
 var columns = []table.Column{
 	{Title: "meter", Also: []string{"meter id"}},
 	{Title: "source", Optional: true},
 	{Title: "topic", Optional: true},
 	{Title: "field", Optional: true},
+	{Title: "field-2", Also: []string{"field 2", "field2"}, Optional: true},
+	{Title: "field-3", Also: []string{"field 3", "field3"}, Optional: true},
+	{Title: "field-4", Also: []string{"field 4", "field4"}, Optional: true},
 	{Title: "unit", Optional: true},
+	{Title: "restarts", Optional: true},
 	{Title: "credentials", Optional: true},
 	{Title: "ca-file", Also: []string{"ca file"}, Optional: true},
 }
@@ -34,7 +38,8 @@ var columns = []table.Column{
 // readMeters returns the meter of the flags, or those of --file. Its errors are usage errors, so that systemd does not
 // restart the gateway with the same file.
 func readMeters(c *cli.Context) ([]gateway.Meter, error) {
-	usual := gateway.Meter{ID: c.String("meter"), Topic: c.String("topic"), Field: c.String("field"), Unit: c.String("unit")}
+	usual := gateway.Meter{ID: c.String("meter"), Topic: c.String("topic"), Unit: c.String("unit"), Restarts: c.Bool("restarts")}
+	usual.Fields = gateway.DistinctFields(fieldsOf(c))
 	usual.Endpoint.Address, usual.Endpoint.Poll = c.String("source"), c.Duration("poll")
 	usual.Endpoint.Credentials, usual.Endpoint.CAFile = c.String("credentials"), c.String("ca-file")
 	if !c.IsSet("file") {
@@ -64,7 +69,7 @@ func parseMeters(file []byte, dir string, usual gateway.Meter) ([]gateway.Meter,
 	rows := slices.Concat(list.Rows, list.Totals) // a meter may be called total
 	switch {
 	case len(list.Ignored) > 0: // a flag would take the place of a misspelt column
-		return nil, fmt.Errorf("unknown columns %.40q: use only meter, source, topic, field, unit, credentials and ca-file", list.Ignored)
+		return nil, fmt.Errorf("unknown columns %.40q: use only meter, source, topic, field, field-2 to field-4, unit, restarts, credentials and ca-file", list.Ignored)
 	case list.Short > 0:
 		return nil, fmt.Errorf("line %d has fewer cells than the header, so the file may be cut off: complete the line", list.Short)
 	case len(rows) == 0:
@@ -93,12 +98,32 @@ func meterIn(row table.Row, dir string, usual gateway.Meter) (gateway.Meter, err
 	m := usual
 	m.ID = id
 	m.Topic = cmp.Or(cells["topic"], m.Topic)
-	m.Field = cmp.Or(cells["field"], m.Field)
+	if cells["field"] == "" && cells["field-2"]+cells["field-3"]+cells["field-4"] != "" {
+		return m, errors.New("the sum lacks its first part: fill the column field")
+	}
+	if cells["field"] != "" {
+		m.Fields = gateway.DistinctFields([]string{cells["field"], cells["field-2"], cells["field-3"], cells["field-4"]})
+	}
+	if m.Restarts, err = yesOrNo(cells["restarts"], m.Restarts); err != nil {
+		return m, err
+	}
 	m.Unit = cmp.Or(cells["unit"], m.Unit)
 	m.Endpoint.Address = cmp.Or(cells["source"], m.Endpoint.Address)
 	m.Endpoint.Credentials = cmp.Or(pathIn(dir, cells["credentials"]), m.Endpoint.Credentials)
 	m.Endpoint.CAFile = cmp.Or(pathIn(dir, cells["ca-file"]), m.Endpoint.CAFile)
 	return m, m.Check()
+}
+
+func yesOrNo(cell string, usual bool) (bool, error) {
+	switch strings.ToLower(cell) {
+	case "":
+		return usual, nil
+	case "yes", "true":
+		return true, nil
+	case "no", "false":
+		return false, nil
+	}
+	return false, fmt.Errorf("restarts is %.40q: write yes or no", cell)
 }
 
 func pathIn(dir, path string) string {

@@ -24,10 +24,13 @@ const (
 	NoField     Fault = "no_field"
 	Malformed   Fault = "malformed"
 	Oversized   Fault = "oversized"
+	OtherUnit   Fault = "other_unit"
 )
 
 // Faults returns all faults.
-func Faults() []Fault { return []Fault{Repeated, Unavailable, NoField, Malformed, Oversized} }
+func Faults() []Fault {
+	return []Fault{Repeated, Unavailable, NoField, Malformed, Oversized, OtherUnit}
+}
 
 // Problem describes a message that is no measurement.
 type Problem struct {
@@ -49,7 +52,7 @@ func Value(payload []byte, field string) (string, *Problem) {
 	if len(payload) > MaxMessage {
 		return "", problem(Oversized, "the message has more than %d bytes", MaxMessage)
 	}
-	value := jsontext.Value(bytes.TrimSpace(bytes.TrimPrefix(payload, []byte(byteOrderMark))))
+	value := trimmed(payload)
 	for _, name := range PathOf(field) {
 		if isAbsent(string(value)) {
 			break
@@ -60,6 +63,10 @@ func Value(payload []byte, field string) (string, *Problem) {
 		}
 	}
 	return number(value)
+}
+
+func trimmed(payload []byte) jsontext.Value {
+	return bytes.TrimSpace(bytes.TrimPrefix(payload, []byte(byteOrderMark)))
 }
 
 // PathOf returns the names in a field of [Value].

@@ -2,8 +2,8 @@
 //
 // # Readings
 //
-// A value is the counter of a device in a stated unit. It becomes a register without rounding up: digits below the
-// meter's resolution are cut, and count once the counter has passed them. Its time is that of its arrival.
+// A value is the counter of a device in a stated unit, or the sum of several. It becomes a register without rounding up:
+// digits below the meter's resolution are cut, and count once the counter has passed them. Its time is that of its arrival.
 //
 // Time is divided into the meter's intervals, from the Unix epoch on. The first value of an interval becomes its
 // reading, provided that half an interval has passed since the reading before; the cluster refuses closer ones. Later
@@ -21,11 +21,19 @@
 //   - The cluster's register moves, so that the kept values continue it. The admins have then approved an exchange, or
 //     the oracles have rejected the last reading, which was a spike. The kept values become readings.
 //
-// Once a fall has lasted and the meter has no open reading, the gateway reports the command for the exchange.
+// Once a fall has lasted, the counter has counted and the meter has no open reading, the gateway reports the command for
+// the exchange.
+//
+// # Restarts
+//
+// If the provider declares that a device loses its total, its register is its value plus an offset (counter.go). A value
+// that falls or jumps is set aside, because the device may sleep or err. Once the device counts on from it, the offset
+// moves so that the register continues. The value itself is never paid: after a rollback, it is an old total.
 //
 // # Files
 //
-// The outbox has the readings. The state file beside it has the falls, and the terms of each meter, so that the gateway
-// can start while the cluster is unreachable. Readings are written before the state, and a kept value that is not later
-// than the last reading is dropped. So a crash between the two writes repeats nothing.
+// The outbox has the readings. The state file beside it has the falls, the offsets, and the terms of each meter, so that
+// the gateway can start while the cluster is unreachable. Readings are written before a fall, and a kept value that is not
+// later than the last reading is dropped. So a crash between the two writes repeats nothing. An offset is written before
+// the readings that include it; if those are lost, the next one has their units.
 package gateway

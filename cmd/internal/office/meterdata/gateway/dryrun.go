@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -112,29 +113,32 @@ func (d *dryRun) reportSource(e event) {
 func (d *dryRun) describe(e event) string {
 	m := d.meters[e.meter]
 	text := m.ID
-	if e.number != "" {
-		text += fmt.Sprintf(": %s %s", e.number, m.Unit)
+	if len(e.numbers) > 0 {
+		text += fmt.Sprintf(": %s %s", strings.Join(e.numbers, " + "), m.Unit)
 	}
 	terms, registered := d.terms[m.ID]
 	var register uint64
 	if e.problem == nil && registered {
-		register, e.problem = m.register(e.number, terms)
+		register, e.problem = m.register(sumOf(exact(e.numbers)), terms)
 	}
 	switch {
 	case e.problem != nil:
 		d.ignored++
 		return fmt.Sprintf("%s: ignored: %s", cmp.Or(text, e.source.String()), e.problem.Detail)
 	case registered:
-		return text + ", " + compared(sample{Register: register, MeasuredAt: e.at.UnixMilli()}, terms)
+		return text + ", " + m.compared(sample{Register: register, MeasuredAt: e.at.UnixMilli()}, terms)
 	}
 	return text
 }
 
 // compared describes a value beside the cluster's newest register.
-func compared(value sample, terms api.Meter) string {
+func (m Meter) compared(value sample, terms api.Meter) string {
 	mark := narrow.MarkOf(terms)
 	if mark == nil {
 		return "would be the baseline of " + quantity(value.Register, terms)
+	}
+	if value.Register < mark.Register && m.Restarts {
+		return fmt.Sprintf("below the cluster's %s: it would continue that with an offset", quantity(mark.Register, terms))
 	}
 	if value.Register < mark.Register {
 		return fmt.Sprintf("below the cluster's %s: it would be held", quantity(mark.Register, terms))

@@ -29,6 +29,16 @@ func (g *Gateway) reportFall(m *served) {
 	g.config.Advise(m.exchangeAdvice())
 }
 
+// stop ends the work for a meter whose register is not the sum of its fields, and advises the exchange.
+func (g *Gateway) stop(m *served, value sample, cause error) {
+	m.stopped = cause
+	g.stopped++
+	command := m.withValue(advice.Command("meter exchange"), value).With("post")
+	g.config.Logger.Error("the meter is stopped", "meter", m.ID, "error", cause, "next", command.String())
+	g.config.Advise(fmt.Sprintf("Meter %s was read with fewer fields. To continue with their sum, an admin runs:\n\n  %s\n\n"+
+		"Units since its last reading are not paid, and neither are earlier units of the other fields.\n", m.ID, command))
+}
+
 // exchangeCommand returns the command that starts the register anew at the first value after the fall.
 func (t *track) exchangeCommand() advice.Line {
 	return t.withValue(advice.Command("meter exchange"), t.fall.Held[0]).With("post")
@@ -48,6 +58,7 @@ func (t *track) exchangeAdvice() string {
 	fmt.Fprintf(&text, "The counter of meter %s fell from %s to %s. The gateway stores its readings, and sends them after an exchange. "+
 		"Only if the device was reset or replaced, and will not return to its old total, an admin runs:\n\n  %s\n\n",
 		t.terms.Meter, quantity(max(before.Register, credited.Register), t.terms), quantity(first.Register, t.terms), t.exchangeCommand())
+	text.WriteString("If the device often loses its total, start the gateway with --restarts instead, which needs no admin. ")
 	fmt.Fprintf(&text, "Units from %s to %s are not paid", exactTime(credited.MeasuredAt), exactTime(first.MeasuredAt))
 	if before.Register <= credited.Register {
 		return text.String() + ".\n"

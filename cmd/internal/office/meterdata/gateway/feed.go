@@ -27,7 +27,7 @@ type event struct {
 	// meter is empty in the event of a state, and for a message whose topic belongs to no meter.
 	meter   string
 	at      time.Time
-	number  string // empty if the message has none
+	numbers []string // one for each field, or none
 	problem *device.Problem
 
 	isState bool
@@ -101,7 +101,7 @@ func (f feed) read(message device.Message, at time.Time, emit func(event)) {
 	}
 	for _, m := range meters {
 		e := event{meter: m.ID, at: at}
-		e.number, e.problem = device.Value(message.Payload, m.Field)
+		e.numbers, e.problem = m.numbers(message.Payload)
 		if e.problem == nil && message.Repeated {
 			e.problem = &device.Problem{Fault: device.Repeated, Detail: "the message is retained or redelivered, so its age is unknown"}
 		}

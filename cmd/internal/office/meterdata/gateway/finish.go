@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,6 +42,9 @@ func (g *Gateway) finish(ctx context.Context) error {
 		if unsent, err = g.drain(ctx, deadline); err != nil {
 			return err
 		}
+	}
+	if err := g.whyStopped(); err != nil {
+		return SettingsError{err}
 	}
 	reasons := g.leftOut()
 	onlyUnsent := len(reasons) == 0
@@ -101,6 +105,15 @@ func (g *Gateway) refreshFalls(ctx context.Context) error {
 	return g.applyRefresh(g.readTerms(ctx, r))
 }
 
+// whyStopped returns the errors of all stopped meters.
+func (g *Gateway) whyStopped() error {
+	var causes []error
+	for _, m := range g.config.Meters {
+		causes = append(causes, g.meters[m.ID].stopped)
+	}
+	return errors.Join(causes...)
+}
+
 // leftOut describes the values of this run that are in no accepted or unsent reading.
 func (g *Gateway) leftOut() (reasons []string) {
 	if g.ignored > 0 {
@@ -119,6 +132,9 @@ func (g *Gateway) leftOut() (reasons []string) {
 		}
 		if m.fall != nil {
 			reasons = append(reasons, fmt.Sprintf("the values of meter %s are held, because its counter fell", id))
+		}
+		if m.counter != nil && m.counter.Doubt != nil {
+			reasons = append(reasons, fmt.Sprintf("the last value of meter %s waits until its counter counts on", id))
 		}
 	}
 	return reasons

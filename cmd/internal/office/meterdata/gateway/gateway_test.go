@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
 
 func TestMain(m *testing.M) { testrun.Isolated(m) }
@@ -66,7 +67,7 @@ func TestADayWithoutTheCluster(t *testing.T) {
 		}
 		for i := range 60 {
 			counter += 7
-			g.take(event{meter: "roof", at: time.UnixMilli(int64(60*hour+i) * minute), number: unit.Plain(counter, 0) + ".9"})
+			g.take(event{meter: "roof", at: time.UnixMilli(int64(60*hour+i) * minute), numbers: []string{unit.Plain(counter, 0) + ".9"}})
 			must(t, g.commit())
 		}
 		if hour < 24 {
@@ -153,21 +154,54 @@ func TestRegisterIsExact(t *testing.T) {
 		{"1234.5679", "kWh", "kWh", 3, 1234567},
 		{"1234.56", "Wh", "kWh", 3, 1234},
 		{"1234.56", "wh", "MWh", 7, 12345},
+		{"7259", "Wmin", "kWh", 3, 120},
+		{"7259", "wmin", "kWh", 6, 120983},
 		{"1.5", "MWh", "kWh", 3, 1500000},
 		{"8.07", "m3", "m3", 2, 807},
 		{"9007199254740.993", "kWh", "kWh", 3, 9007199254740993},
 	} {
 		m, terms := Meter{Unit: c.unit}, api.Meter{Unit: c.market, Decimals: c.decimals}
-		if got, wrong := m.register(c.number, terms); got != c.want || wrong != nil || m.checkTerms(terms, "") != nil {
+		if got, wrong := m.register(exact([]string{c.number})[0], terms); got != c.want || wrong != nil || m.checkTerms(terms, "") != nil {
 			t.Errorf("%+v: %d, %v", c, got, wrong)
 		}
 	}
-	if _, wrong := (Meter{Unit: "GWh"}).register("99999999999", roofTerms()); wrong == nil {
+	if _, wrong := (Meter{Unit: "GWh"}).register(exact([]string{"99999999999"})[0], roofTerms()); wrong == nil {
 		t.Error("a register beyond 64 bits passes")
 	}
-	for _, wrong := range []string{"W", "kW", "mWh", "Wmin", "m3"} {
+	for _, wrong := range []string{"W", "kW", "mWh", "Ws", "m3"} {
 		if (Meter{Unit: wrong}).checkTerms(roofTerms(), "energy") == nil {
 			t.Errorf("%s passes for kWh", wrong)
 		}
+	}
+}
+
+// withSavedRoof is [withoutCluster] for a gateway that has run before.
+func withSavedRoof(t *testing.T) Config {
+	config := withoutCluster(t)
+	state, err := openState(config.Outbox)
+	must(t, err)
+	must(t, errors.Join(state.save([]*track{newRoof()}), state.db.Close()))
+	return config
+}
+
+func TestNotReadyWhileValuesCannotBeStored(t *testing.T) {
+	g, err := Open(t.Context(), withSavedRoof(t))
+	must(t, err)
+	defer g.Close()
+	g.take(event{source: g.feeds[0].source, isState: true})
+	must(t, g.Ready())
+
+	g.dropping = outbox.ErrFull
+	if g.tick(); !errors.Is(g.Ready(), outbox.ErrFull) {
+		t.Errorf("with a full outbox: %v", g.Ready())
+	}
+	g.take(event{meter: "roof", at: time.Now().Add(-time.Hour), numbers: []string{"5010"}})
+	must(t, g.commit())
+	g.tick()
+	must(t, g.Ready())
+
+	g.take(event{meter: "roof", at: time.Now().Add(2 * time.Hour), numbers: []string{"5020"}})
+	if g.tick(); g.Ready() == nil || !strings.Contains(g.Ready().Error(), "check the clock") {
+		t.Errorf("with a reading in the future: %v", g.Ready())
 	}
 }

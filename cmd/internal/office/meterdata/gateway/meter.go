@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,8 +22,9 @@ type Meter struct {
 	ID       string
 	Endpoint device.Endpoint
 	Topic    string
-	Field    string // see [device.Value]
-	Unit     string // of the device's values
+	Fields   []string // their sum is the value; see [device.Value] and [DistinctFields]
+	Unit     string   // of the device's values
+	Restarts bool     // the device loses its total
 }
 
 // Check checks a description without the cluster.
@@ -56,11 +56,14 @@ func CheckDistinct(meters []Meter) error {
 		if listed[m.ID] {
 			return fmt.Errorf("meter %s is listed twice: keep one row", m.ID)
 		}
-		counter := [3]string{strings.TrimSuffix(m.Endpoint.Address, "/"), m.Topic, strings.Join(device.PathOf(m.Field), "/")}
-		if other, taken := counters[counter]; taken {
-			return fmt.Errorf("the meters %s and %s have the same source, topic and field, so one counter would be paid twice", other, m.ID)
+		listed[m.ID] = true
+		for _, field := range m.paths() {
+			counter := [3]string{strings.TrimSuffix(m.Endpoint.Address, "/"), m.Topic, strings.Join(device.PathOf(field), "/")}
+			if other, taken := counters[counter]; taken {
+				return fmt.Errorf("the meters %s and %s have the same source, topic and field, so one counter would be paid twice", other, m.ID)
+			}
+			counters[counter] = m.ID
 		}
-		listed[m.ID], counters[counter] = true, m.ID
 	}
 	return nil
 }
@@ -70,8 +73,8 @@ func (m Meter) checkTerms(terms api.Meter, market string) error {
 	if terms.Market != market {
 		return fmt.Errorf("meter %s belongs to market %s: use tallyvault %s gateway", m.ID, terms.Market, phrase.Quote(terms.Market))
 	}
-	if _, fits := unit.Power(m.Unit, terms.Unit); !fits {
-		return fmt.Errorf("meter %s counts %s, not %q: state the unit of the device's total, which may differ only in its prefix: k, M (a capital), G or none",
+	if _, fits := unitSize(m.Unit, terms.Unit); !fits {
+		return fmt.Errorf("meter %s counts %s, not %q: state the unit of the device's total, which may differ only in its prefix: k, M (a capital), G or none; Wmin is a sixtieth of a Wh",
 			m.ID, unit.Name(terms.Unit), m.Unit)
 	}
 	return nil
@@ -83,17 +86,6 @@ func retirement(terms api.Meter, now time.Time) string {
 		return ""
 	}
 	return fmt.Sprintf("warning: meter %s is retired since %s, so its readings are refused. If it was moved, pass its successor.\n", terms.Meter, words.Time(terms.Until))
-}
-
-// register converts a number of [device.Value] to the meter's smallest steps, and cuts a fraction of a step.
-func (m Meter) register(number string, terms api.Meter) (uint64, *device.Problem) {
-	size, _ := unit.Power(m.Unit, terms.Unit) // checkTerms has accepted it
-	whole, _, _ := strings.Cut(unit.Shift(number, size+int(terms.Decimals)), ".")
-	register, err := strconv.ParseUint(whole, 10, 64)
-	if err != nil {
-		return 0, &device.Problem{Fault: device.Malformed, Detail: fmt.Sprintf("%s %s is too large for a register", number, m.Unit)}
-	}
-	return register, nil
 }
 
 func idsOf(meters []Meter) []string {

@@ -37,7 +37,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 		messages:    counter("gateway_messages_total", "Messages for a meter, by result: value, or the reason why it was ignored.", "result"),
 		readings:    counter("gateway_readings_total", "Readings that have reached a stage.", "stage"),
 		unsent:      gauge("gateway_unsent_readings", "Readings in the outbox that the cluster has not accepted or refused yet."),
-		held:        gauge("gateway_held_meters", "Meters whose values are held because their counter fell."),
+		held:        gauge("gateway_held_meters", "Meters whose values are held because their counter fell, or with --restarts has not counted since a fall or a jump."),
 		sourcesDown: gauge("gateway_sources_down", "Brokers and URLs that fail."),
 		lastValue: in.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "gateway_last_value_timestamp_seconds", Help: "Unix time of a meter's last usable value.",

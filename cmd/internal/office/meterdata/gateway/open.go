@@ -52,9 +52,11 @@ type Gateway struct {
 
 	touched  map[*served]bool        // meters with something to write
 	ignored  int                     // messages without a value
+	stopped  int                     // meters
 	values   int                     // and those with one
 	doubtful atomic.Bool             // a reading has failed, or exceeds the capacity
 	failures map[device.Source]error // nil for a source that works
+	dropping error                   // why the outbox did not take the last readings
 	unready  atomic.Pointer[error]
 }
 
@@ -67,6 +69,7 @@ type served struct {
 	// advised is the first value of the fall whose exchange was advised last, at the time advisedAt.
 	advised   sample
 	advisedAt time.Time
+	stopped   error // why the meter takes no values until the next start
 }
 
 // SettingsError is a mistake in the description of a meter or its source. Another start does not change it.
@@ -167,6 +170,12 @@ func (g *Gateway) resume(m Meter, terms api.Meter, saved savedMeter) error {
 	s := &served{Meter: m, track: track{terms: terms, changed: true}, lastValueAt: time.Now()}
 	if hasSameScale(saved.Terms, terms) {
 		s.fall = saved.Fall
+		if m.Restarts {
+			s.counter = saved.Counter
+		}
+		if len(m.Fields) > 1 {
+			s.sum = saved.Sum
+		}
 	}
 	newest, stored, err := g.box.Newest(m.ID)
 	if err != nil {
@@ -179,6 +188,9 @@ func (g *Gateway) resume(m Meter, terms api.Meter, saved savedMeter) error {
 	mayMove := s.fall == nil || !stored
 	if mark := narrow.MarkOf(terms); mark != nil && mayMove && mark.MeasuredAt > s.last.MeasuredAt {
 		s.last = *mark
+		if s.isRebased() || s.counter != nil && s.counter.Last.To < mark.MeasuredAt {
+			s.counter = nil // the offset belongs to the register before an exchange or an import
+		}
 	}
 	g.config.Advise(retirement(terms, g.config.Client.Now()))
 	g.metrics.lastValue.WithLabelValues(m.ID) // an alert must also see a meter that never sends

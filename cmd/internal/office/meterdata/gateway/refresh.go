@@ -34,7 +34,7 @@ type progress struct {
 
 func (m *served) needsRefresh() bool {
 	pause := refreshEvery
-	if m.fall != nil {
+	if m.fall != nil || m.isRebased() {
 		pause = min(fallenEvery, time.Duration(m.terms.IntervalMs)*time.Millisecond)
 	}
 	return time.Since(m.refreshedAt) >= pause
@@ -87,11 +87,30 @@ func (g *Gateway) applyRefresh(r *refresh) error {
 		m.terms = terms
 		// The cluster may have accepted a reading just after the read, so the outbox is checked before it.
 		allClosed := before.unsent == 0 && m.last == before.last && terms.Pending == 0
-		if allClosed && m.fall != nil {
-			m.followCluster()
-			g.reportFall(m)
+		if allClosed && m.stopped == nil {
+			g.follow(m)
 		}
 		g.touch(m)
 	}
 	return nil
+}
+
+// isRebased reports whether the cluster's register has a start that the meter's counter does not know.
+func (t *track) isRebased() bool { return t.counter != nil && t.counter.RebasedAt != t.terms.RebasedAt }
+
+// follow compares a meter whose readings are all closed with the cluster's register.
+func (g *Gateway) follow(m *served) {
+	mark := narrow.MarkOf(m.terms)
+	switch {
+	case m.fall != nil:
+		m.followCluster()
+		if m.fall != nil && m.Restarts && mark != nil { // the fall is from a run without the declaration
+			m.startCounter(*mark)
+		}
+		g.reportFall(m)
+	case m.isRebased() && mark != nil && *mark != m.last: // the admins have exchanged the meter
+		m.startCounter(*mark)
+	case m.isRebased():
+		m.counter.RebasedAt, m.changed = m.terms.RebasedAt, true
+	}
 }

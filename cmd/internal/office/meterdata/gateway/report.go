@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -24,8 +23,6 @@ const (
 	// silentAfter is the time without a value that causes a warning, unless two intervals are longer.
 	silentAfter = time.Minute
 )
-
-var errNotConnected = errors.New("not connected yet")
 
 // limitedLog counts events, so that a device cannot flood the log.
 type limitedLog map[string]*repetitions
@@ -56,22 +53,6 @@ func quantity(register uint64, terms api.Meter) string {
 }
 
 func explainMeter(id string) string { return advice.Command("explain", "meter/"+id).String() }
-
-// Ready returns the failure of a source, or nil if all work. An unreachable cluster is no failure: the readings are safe.
-func (g *Gateway) Ready() error { return *g.unready.Load() }
-
-func (g *Gateway) updateReady() {
-	var unready error
-	down := 0
-	for _, f := range g.feeds {
-		if failure := g.failures[f.source]; failure != nil {
-			unready = fmt.Errorf("%s: %w", f.source, failure)
-			down++
-		}
-	}
-	g.metrics.sourcesDown.Set(float64(down))
-	g.unready.Store(&unready)
-}
 
 func (g *Gateway) reportSource(source device.Source, failure error) {
 	worked := g.failures[source] == nil
@@ -115,7 +96,7 @@ func (g *Gateway) reportValue(m *served, value sample, effect step, before track
 		m.advised = sample{}
 		g.config.Advise(fmt.Sprintf("The counter of meter %s has returned, and its readings are sent again. Do not approve the exchange.\n", m.ID))
 	}
-	if effect == stepAboveCapacity {
+	if effect == stepAboveCapacity || effect == stepRestored {
 		g.doubtful.Store(true)
 	}
 	times, due := g.log.count(fmt.Sprint(m.ID, " ", effect))
@@ -125,6 +106,14 @@ func (g *Gateway) reportValue(m *served, value sample, effect step, before track
 		log.Warn("the counter fell; its values are held until it returns or the admins exchange the meter", "times", times)
 	case effect == stepReturned:
 		log.Warn("the counter has returned; readings are sent again", "fell_to", quantity(before.fall.Held[0].Register, m.terms), "times", times)
+	case effect == stepRestarted:
+		log.Info("the counter fell and counts again; an offset continues the register", "offset", quantity(m.counter.Offset, m.terms), "times", times)
+	case effect == stepRestored:
+		log.Warn("the counter jumped, as when its old total returns; the offset is lowered, so that the jump is not paid",
+			"offset", quantity(m.counter.Offset, m.terms), "times", times)
+	case effect == stepJumped:
+		log.Warn("the counter rose by more than the meter's capacity; the value waits until the device counts on from it",
+			"next", "check the unit and the field", "times", times)
 	case effect == stepAboveCapacity:
 		log.Warn("the counter rose by more than the meter's capacity, so the oracles may reject or exclude it",
 			"next", "check the unit and the field; excluded units must be disputed in time: "+explainMeter(m.ID), "times", times)
@@ -194,7 +183,7 @@ func (g *Gateway) reportIdle(m *served, now int64) {
 	if limit := max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond); time.Since(m.lastValueAt) > limit {
 		g.warn(m.ID, "the meter has sent no value", "within", limit, "next", "check the device, the topic and the field")
 	}
-	if ahead := time.Duration(m.last.MeasuredAt-now) * time.Millisecond; ahead > silentAfter {
+	if ahead := m.datedAhead(now); ahead > 0 {
 		g.warn(m.ID, "the last reading is dated in the future, so none is stored until then", "ahead", ahead, "next", "check the clock of this machine")
 	}
 }

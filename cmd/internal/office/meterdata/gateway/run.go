@@ -42,7 +42,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// serve handles events until the sources have ended. Only this goroutine uses the meters.
+// serve handles events until the sources have ended, or all meters are stopped. Only this goroutine uses the meters.
 func (g *Gateway) serve(ctx context.Context, events <-chan event, ended <-chan struct{}) error {
 	ticks, backlog := time.NewTicker(ticksEvery), time.NewTicker(backlogEvery)
 	defer ticks.Stop()
@@ -80,7 +80,7 @@ func (g *Gateway) serve(ctx context.Context, events <-chan event, ended <-chan s
 		if err != nil {
 			return err
 		}
-		if err := g.commit(); err != nil {
+		if err := g.commit(); err != nil || g.stopped == len(g.meters) {
 			return err
 		}
 	}
@@ -99,19 +99,38 @@ func (g *Gateway) take(e event) {
 		return
 	}
 	m := g.meters[e.meter]
+	parts := exact(e.numbers)
 	var register uint64
 	if e.problem == nil {
-		register, e.problem = m.register(e.number, m.terms)
+		register, e.problem = m.register(sumOf(parts), m.terms)
 	}
 	if e.problem != nil {
 		g.reportIgnored(e)
 		return
 	}
-	before := m.track
-	value := sample{Register: register, MeasuredAt: e.at.UnixMilli()}
-	g.reportValue(m, value, m.observe(value), before)
 	m.lastValueAt = time.Now()
-	g.touch(m)
+	if m.stopped != nil {
+		return
+	}
+	defer g.touch(m)
+	value := sample{Register: register, MeasuredAt: e.at.UnixMilli()}
+	if err := m.checkSum(parts, value); err != nil {
+		g.stop(m, value, err)
+		return
+	}
+	before := m.track
+	g.reportValue(m, value, m.take(value), before)
+}
+
+// take passes a value to the meter's counter, or else to its track.
+func (m *served) take(value sample) step {
+	if m.Restarts && m.counter == nil && m.fall == nil {
+		m.startCounter(m.last)
+	}
+	if m.counter != nil {
+		return m.count(value)
+	}
+	return m.observe(value)
 }
 
 // touch notes a meter for the next commit, if it has something to write.
@@ -127,17 +146,18 @@ func (g *Gateway) tick() {
 		m.closeSilentInterval(now)
 		g.touch(m)
 		g.reportIdle(m, now)
-		if m.fall != nil {
+		if m.fall != nil || m.counter != nil && m.counter.Doubt != nil {
 			held++
 		}
 	}
 	g.metrics.held.Set(float64(held))
+	g.updateReady()
 }
 
-// commit writes the new readings, and then the changed falls.
+// commit writes the changed counters, the new readings, and then the other changed meters.
 func (g *Gateway) commit() error {
 	var measurements []outbox.Measurement
-	var changed []*track
+	var counters, others []*track
 	for m := range g.touched {
 		for _, r := range m.readings {
 			measurements = append(measurements, outbox.Measurement{
@@ -145,16 +165,21 @@ func (g *Gateway) commit() error {
 				ClockSync: "unstated", MeterStatus: "unstated",
 			})
 		}
-		if m.changed {
-			changed = append(changed, &m.track)
+		if m.changed && m.counter != nil {
+			counters = append(counters, &m.track)
+		} else if m.changed {
+			others = append(others, &m.track)
 		}
 		m.readings, m.changed = nil, false
 	}
 	clear(g.touched)
+	if err := g.state.save(counters); err != nil {
+		return err
+	}
 	if err := g.store(measurements); err != nil {
 		return err
 	}
-	return g.state.save(changed)
+	return g.state.save(others)
 }
 
 func (g *Gateway) store(measurements []outbox.Measurement) error {
@@ -162,7 +187,7 @@ func (g *Gateway) store(measurements []outbox.Measurement) error {
 		return nil
 	}
 	err := g.box.Store(measurements...)
-	if errors.Is(err, outbox.ErrFull) { // the gateway must go on sending, to make room
+	if g.dropping = err; errors.Is(err, outbox.ErrFull) { // the gateway must go on sending, to make room
 		g.reportDropped(len(measurements), err)
 		return nil
 	}

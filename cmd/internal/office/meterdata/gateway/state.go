@@ -32,8 +32,10 @@ var (
 
 // savedMeter is the part of a track that the outbox does not have.
 type savedMeter struct {
-	Terms api.Meter `json:"terms"`
-	Fall  *fall     `json:"fall,omitempty"`
+	Terms   api.Meter `json:"terms"`
+	Fall    *fall     `json:"fall,omitempty"`
+	Counter *counter  `json:"counter,omitempty"`
+	Sum     *summed   `json:"sum,omitempty"`
 }
 
 // stateFile keeps the saved meters. Only one process can have it open.
@@ -133,7 +135,7 @@ func (f stateFile) save(tracks []*track) error {
 	}
 	err := f.db.Update(func(tx *bbolt.Tx) error {
 		for _, t := range tracks {
-			text, err := json.Marshal(savedMeter{Terms: t.terms, Fall: t.fall})
+			text, err := json.Marshal(savedMeter{Terms: t.terms, Fall: t.fall, Counter: t.counter, Sum: t.sum})
 			if err != nil {
 				return err
 			}

@@ -26,9 +26,12 @@ type track struct {
 	// newest is the last value, if that is no reading and not below the last one.
 	newest sample
 	fall   *fall
+	// counter is set for a device that loses its total. Its register never falls.
+	counter *counter
+	sum     *summed // set for a meter with several fields
 
 	readings []sample // not yet in the outbox
-	changed  bool     // the fall differs from the one on disk
+	changed  bool     // the saved meter differs from the one on disk
 }
 
 // fall has the values since a counter fell below the last reading.
@@ -47,6 +50,9 @@ const (
 	stepAboveCapacity
 	stepFell
 	stepReturned
+	stepJumped    // a counter's value waits, because it is above the capacity
+	stepRestarted // a counter continues with a higher offset
+	stepRestored  // a counter's old total has returned
 )
 
 // dueAfter returns the earliest time of the reading that follows one at the given time.
@@ -184,10 +190,17 @@ func (t *track) isLasting() bool {
 	return t.fall != nil && t.fall.Last.MeasuredAt-t.fall.Held[0].MeasuredAt >= min(t.terms.IntervalMs, lastingAfter.Milliseconds())
 }
 
-// needsExchange reports whether to advise an exchange. Some devices report zero while they sleep, and an exchange from
-// that value would claim their whole counter. Held values that are about to be sent must close first.
+// isCounting reports whether a fallen counter has risen in the last two intervals that had values.
+func (t *track) isCounting() bool {
+	const intervals = 2
+	held := t.fall.Held
+	return t.fall.High.Register > held[max(len(held)-1-intervals, 0)].Register
+}
+
+// needsExchange reports whether to advise an exchange. Some devices report zero or an earlier total while they sleep, and
+// an exchange from that value would claim units twice. Held values that are about to be sent must close first.
 func (t *track) needsExchange() bool {
-	return t.isLasting() && t.fall.High.Register > 0 && len(t.readings) == 0 && t.terms.Base != nil
+	return t.isLasting() && (t.isCounting() || t.hasCounted()) && len(t.readings) == 0 && t.terms.Base != nil
 }
 
 // followCluster compares the values of a fall with the cluster's register, and releases those that continue it. The

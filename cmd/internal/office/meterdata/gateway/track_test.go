@@ -39,6 +39,8 @@ func play(t *track, script string) {
 		case isBase:
 			t.terms.Base = &api.Base{Register: api.Uint64(s.Register), MeasuredAt: s.MeasuredAt, Excluded: api.Uint64(number(excluded))}
 			t.followCluster()
+		case isValue && t.counter != nil:
+			t.count(s)
 		case isValue:
 			t.observe(s)
 		default:
@@ -120,9 +122,12 @@ func TestExchangeAdvice(t *testing.T) {
 		}
 	}
 	for name, script := range map[string]string{
-		"a fall of four minutes":            "23=3 27=9",
-		"a device that sleeps":              "20=0 30=0 40=0",
-		"held values that are not yet sent": "21=3 30=900 40=1800 50=2 60=9 base:21=3",
+		"a fall of four minutes":             "23=3 27=9",
+		"a device that sleeps":               "20=0 30=0 40=0",
+		"an earlier total that stands still": "20=4000 30=4000 40=4000",
+		"a zero before an earlier total":     "20=0 21=4000 30=4000 40=4000",
+		"one small step, long ago":           "20=4000 21=4001 30=4001 40=4001 50=4001",
+		"held values that are not yet sent":  "21=3 30=900 40=1800 50=2 60=9 base:21=3",
 	} {
 		roof := newRoof()
 		if play(roof, script); roof.needsExchange() {
