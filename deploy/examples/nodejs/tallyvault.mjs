@@ -2626,8 +2626,8 @@ export const FATE = {
  * @typedef {{market: string, meter: string, register: number | bigint | string, measuredAt?: number, clockSync?: string, meterStatus?: string}} Measurement
  */
 
-/** The member of a measurement with the local time at which it began to wait for the outbox. */
-const ARRIVED_MS = Symbol("arrivedMs");
+/** The member of a measurement with the time at which it began to wait for the outbox, as in a Line. */
+const ARRIVED = Symbol("arrived");
 
 const isOpen = (r) => r.fate === FATE.stored || r.fate === FATE.sent;
 
@@ -2861,7 +2861,10 @@ export class Outbox {
 
   /** @param {Measurement} m @returns {number} the time of a measurement that states none */
   #stampOf(m) {
-    return m[ARRIVED_MS] === undefined ? this.clock.nowMs() : m[ARRIVED_MS] + this.clock.correctionMs;
+    if (m[ARRIVED] === undefined) return this.clock.nowMs();
+    const { localMs, originMs } = m[ARRIVED];
+    const stepMs = movedApart(originMs, this.clock._originMs) ? this.clock._originMs - originMs : 0;
+    return localMs + stepMs + this.clock.correctionMs; // the correction belongs to the clock's present setting
   }
 
   /** @returns {Reading[]} in the order in which they were stored */
@@ -3127,21 +3130,37 @@ function syncDirectory(file) {
 const OUTBOX_LOCKED = "OutboxLocked"; // the code of an error
 const EMPTY_LOCK_LIFE_MS = 5000; // a program creates its lock file first, and then writes its process ID
 
-/** Creates a lock file. Replaces one whose process does not exist any more. */
+/** Creates a lock file, or throws an error with the code OUTBOX_LOCKED. */
 function lock(file) {
-  for (let attempt = 0; attempt < 2; attempt++) {
-    try {
-      fs.writeFileSync(file, String(process.pid), { flag: "wx" });
-      return;
-    } catch (error) {
-      if (error.code !== "EEXIST") throw error;
-    }
-    if (!isAbandoned(file)) break;
-    fs.rmSync(file, { force: true });
-  }
+  if (tryLock(file)) return;
   const error = new TallyvaultError(`another program already uses ${file.replace(/\.lock$/, "")}; stop it first. `
     + 'To store and send at the same time, pipe the measurements to "run" instead of "add"');
   throw Object.assign(error, { code: OUTBOX_LOCKED });
+}
+
+/** Creates a lock file. Replaces one whose process does not exist any more. @param {string} file @returns {boolean} */
+function tryLock(file) {
+  if (createLock(file)) return true;
+  // Two programs can find the same abandoned lock. Without a second lock, the slower would remove the new one of the faster.
+  const takeover = file + ".takeover";
+  if (!isAbandoned(file) || !tryLock(takeover)) return false;
+  try {
+    if (isAbandoned(file)) fs.rmSync(file, { force: true });
+  } finally {
+    fs.rmSync(takeover, { force: true });
+  }
+  return createLock(file);
+}
+
+/** @param {string} file @returns {boolean} false if the file exists */
+function createLock(file) {
+  try {
+    fs.writeFileSync(file, String(process.pid), { flag: "wx" });
+    return true;
+  } catch (error) {
+    if (error.code === "EEXIST") return false;
+    throw error;
+  }
 }
 
 /** Reports whether a program has ended without removing its lock file. @param {string} file @returns {boolean} */
@@ -3769,7 +3788,7 @@ function logObstacle({ obstacle }) {
   if (obstacle) log(`no answer: ${obstacle.message}`);
 }
 
-/** @typedef {{number: number, text: string, arrivedMs?: number}} Line arrivedMs is a local time */
+/** @typedef {{number: number, text: string, arrived?: {localMs: number, originMs?: number}}} Line */
 
 /**
  * Yields the lines that have arrived together, without blank ones. The last line needs no line break.
@@ -3798,10 +3817,10 @@ async function* arrivalsIn(stream) {
 function storeLines(outbox, lines, market) {
   const good = [];
   const errors = new Map(); // by the number of the line
-  for (const { number, text, arrivedMs } of lines) {
+  for (const { number, text, arrived } of lines) {
     const measurement = resultOrError(() => measurementIn(text, number, market));
     if (measurement instanceof TallyvaultError) errors.set(number, measurement.message);
-    else good.push({ number, measurement: { ...measurement, [ARRIVED_MS]: arrivedMs } });
+    else good.push({ number, measurement: { ...measurement, [ARRIVED]: arrived } });
   }
   const seqs = [];
   for (const [i, result] of outbox.addEach(good.map((line) => line.measurement)).entries()) {
@@ -3820,8 +3839,8 @@ function storeLines(outbox, lines, market) {
  */
 async function* timedArrivalsIn(stream, clock) {
   for await (const lines of arrivalsIn(stream)) {
-    const arrivedMs = clock.localMs();
-    if (lines.length > 0) yield lines.map((line) => ({ ...line, arrivedMs }));
+    const arrived = { localMs: clock.localMs(), originMs: clock._originMs };
+    if (lines.length > 0) yield lines.map((line) => ({ ...line, arrived }));
   }
 }
 

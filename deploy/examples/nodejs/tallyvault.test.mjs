@@ -284,6 +284,23 @@ describe("added lines", { timeout: 60_000 }, () => {
     assert.ok(all[1].measuredAt < waited && waited <= all[2].measuredAt);
   });
 
+  it("of a pipe get the right time if the clock is set while they wait", async () => {
+    const [right, marker] = [1_764_000_000_000, outboxFile + ".set"];
+    const program = `import fs from "node:fs";
+      import * as tv from ${JSON.stringify(new URL("tallyvault.mjs", import.meta.url))};
+      const clock = new tv.Clock(() => ${right} + (fs.existsSync(${JSON.stringify(marker)}) ? 0 : 3_600_000), () => 0);
+      process.exitCode = await tv.main(${JSON.stringify(words("add").slice(1))}, clock);`;
+    const sender = new tv.Outbox(outboxFile);
+    const add = spawn(process.execPath, ["--input-type=module", "--eval", program], { timeout: 30_000 });
+    const closed = once(add, "close");
+    add.stdin.end('{"meter": "a", "register": 5}\n');
+    assert.match(String(await once(add.stderr, "data")), /^waiting for another program/);
+    fs.writeFileSync(marker, "");
+    sender.close();
+    assert.deepEqual(await closed, [0, null]);
+    assert.deepEqual(readings().map((r) => r.measuredAt), [right]);
+  });
+
   it("of an open pipe end with an error of the outbox", async () => {
     fs.writeFileSync(outboxFile, "not an outbox\n");
     const add = spawn(process.execPath, words("add"), { timeout: 30_000 });
@@ -420,6 +437,23 @@ describe("outbox", () => {
     assert.throws(() => new tv.Outbox(outboxFile, clock()), /another program already uses .* to "run" instead of "add"/);
     now += 5001;
     new tv.Outbox(outboxFile, clock()).close();
+  });
+
+  it("only one of two programs replaces an abandoned lock", (t) => {
+    fs.writeFileSync(outboxFile + ".lock", String(spawnSync(process.execPath, ["--version"]).pid));
+    const remove = t.mock.method(fs, "rmSync");
+    remove.mock.mockImplementationOnce((file) => { // the second program comes just before the first removes the lock
+      assert.throws(() => new tv.Outbox(outboxFile, clock()), /another program/);
+      fs.unlinkSync(file);
+    });
+    new tv.Outbox(outboxFile, clock()).close();
+  });
+
+  it("a kill during the replacement of a lock blocks nobody", () => {
+    const ended = String(spawnSync(process.execPath, ["--version"]).pid);
+    for (const suffix of [".lock", ".lock.takeover"]) fs.writeFileSync(outboxFile + suffix, ended);
+    new tv.Outbox(outboxFile, clock()).close();
+    assert.deepEqual(fs.readdirSync(path.dirname(outboxFile)), [path.basename(outboxFile)]);
   });
 
   it("a second close leaves the lock of the next program", () => {

@@ -693,13 +693,13 @@ export const ERA_ZERO: string;
 export type Shape = ((value: any) => unknown) | Shape[] | {
     [member: string]: Shape;
 };
-/**
- * arrivedMs is a local time
- */
 export type Line = {
     number: number;
     text: string;
-    arrivedMs?: number;
+    arrived?: {
+        localMs: number;
+        originMs?: number;
+    };
 };
 export type Witness = {
     name: string;
