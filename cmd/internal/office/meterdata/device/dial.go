@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/url"
 	"sync/atomic"
+
+	"github.com/tallyvault/tallyvault/internal/transfer"
 )
 
 // These are the next steps for all that the gateway cannot do itself.
@@ -42,7 +44,7 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := transfer.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil || !d.secure {
