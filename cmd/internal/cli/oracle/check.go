@@ -1,10 +1,7 @@
 package oracle
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,11 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/crosscheck"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
-	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func oracleCheckCommand() *cli.Command {
@@ -32,24 +25,27 @@ func oracleCheckCommand() *cli.Command {
 		Description: `Reads any file that "tallyvault energy import" reads, and compares it with the settlements
 that are still held. For each meter it reports the kWh settled and measured, the money at
 stake and the deadline for a dispute. A settlement is compared only if the file has measured
-values for all of its time: gaps and estimates never count as zero.
+values for all of its time: gaps and estimates never count as zero. It also reports energy
+that oracles excluded although the file confirms it.
 
    tallyvault oracle check grid.csv --tz Europe/Berlin --key olga.key
    tallyvault oracle check grid.csv --tz Europe/Berlin \
       --meter DE0012=roof-1 --dispute --key olga.key
 
---dispute opens a not_owed dispute for each surplus beyond the tolerance, after a review.
+--dispute opens a not_owed dispute for each surplus beyond the tolerance, and claims the
+confirmed energy with the reason excluded, after a review. An oracle needs no bond for that.
 Running it again, or as another oracle, opens nothing twice.
 
-The exit status is 1 if a surplus is not disputed, if a meter of the file was not compared,
-or if the file has unusable rows, gaps or estimates. See runbooks/disputes.md.`,
+The exit status is 1 if a surplus is not disputed, if confirmed energy is not claimed, if a
+meter of the file was not compared, or if the file has unusable rows, gaps or estimates.
+See runbooks/disputes.md.`,
 		Flags: slices.Concat([]cli.Flag{
 			shell.MarketFlag(),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
 			&cli.StringFlag{Name: "tolerance", Value: "2%", Usage: "`PERCENT` of the measured energy by which a meter may be too high"},
 			&cli.StringFlag{Name: "min-surplus", Value: "0.1kWh", Usage: "`ENERGY` by which a meter may be too high in any case"},
 			&cli.StringSliceFlag{Name: "count-status", Usage: "further `STATUS` of values that were measured, repeatable"},
-			&cli.BoolFlag{Name: "dispute", Usage: "dispute the surpluses", EnvVars: shell.Env("CHECK_DISPUTE")},
+			&cli.BoolFlag{Name: "dispute", Usage: "dispute the surpluses, and claim the excluded energy that the file confirms", EnvVars: shell.Env("CHECK_DISPUTE")},
 			shell.KeyFlag("the oracle"), shell.YesFlag(), signing.ValidForFlag(), shell.RowsFlag(), signing.WaitFinalFlag(), shell.JSONFlag(),
 		}, importer.FormatFlags(), []cli.Flag{importer.SaveFormatFlag()}, shell.ClusterFlags()),
 		Before: shell.NeedsAnd(checkTolerance, "key", "genesis"),
@@ -115,7 +111,7 @@ func oracleCheck(c *cli.Context) error {
 		}
 	}
 	if c.Bool("dispute") {
-		err = disputeSurpluses(c, report)
+		err = disputeDifferences(c, report)
 	}
 	if c.Bool("json") {
 		err = errors.Join(err, shell.PrintJSON(c, report))
@@ -141,44 +137,4 @@ func readReport(c *cli.Context, request crosscheck.Request) (*checkReport, error
 		return nil, err
 	}
 	return newCheckReport(request, found, money), nil
-}
-
-// checkDisputable refuses disputes that would rest on a doubtful file, or give away the signer's money.
-func (r *checkReport) checkDisputable() error {
-	if r.RowsRefused > 0 { // of two values for one time, the reader keeps the first
-		return shell.WithAdvice(errors.New("nothing is disputed, because the file has unusable rows"), "Correct or delete them, and run the check again.")
-	}
-	for _, m := range r.Meters {
-		if len(m.Surpluses) > 0 && m.terms.Provider == r.reader {
-			return shell.WithAdvice(fmt.Errorf("meter %s is your own, so a dispute would refund its surplus immediately", m.Meter),
-				"Pass an oracle's key. To refund a settlement yourself, use tallyvault dispute open.")
-		}
-	}
-	return nil
-}
-
-// disputeSurpluses disputes the surpluses for which the signer has room, the largest first, and marks them in the report.
-func disputeSurpluses(c *cli.Context, report *checkReport) error {
-	list := report.surpluses()
-	if err := report.checkDisputable(); len(list) > 0 && err != nil {
-		return err
-	}
-	if room := max(0, oracle.MaxOpenDisputes-report.openByReader); len(list) > room {
-		shell.PrintMessage(c, "warning: you can have %d open disputes, so the %d smallest are omitted. Run the check again when the admins have decided some, or as another oracle.\n",
-			oracle.MaxOpenDisputes, len(list)-room)
-		slices.SortStableFunc(list, func(a, b *checkedSurplus) int { return b.gross.Cmp(a.gross) })
-		list = list[:room]
-	}
-	slices.SortFunc(list, func(a, b *checkedSurplus) int { return cmp.Compare(a.Settlement, b.Settlement) })
-	parts := slices.Collect(slices.Chunk(list, shell.MostRows(c, fsm.MaxDisputesPerCommand)))
-	note := fmt.Sprintf("measured less in the file %.40s", phrase.Escape(filepath.Base(c.Args().First())))
-	commands := signing.Singles("dispute", len(parts), func(i int, h fsm.Header) any {
-		return fsm.Dispute{Header: h, Market: report.Market, Reason: oracle.NotOwed, Note: note, Disputes: words.Each(parts[i], (*checkedSurplus).objection)}
-	})
-	return signing.Sequence{Commands: commands, Repeatable: true, Quiet: c.Bool("json"), Accepted: func(i int, _ api.Outcome) error {
-		for _, s := range parts[i] {
-			s.Opened = true
-		}
-		return nil
-	}}.Run(c)
 }

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ func checkedRoof(c crosscheck.Comparison) checkedMeter {
 func TestSmallSurplusesAddUp(t *testing.T) {
 	c := crosscheck.Comparison{Compared: 50, Settled: 16_500, Measured: 15_000}
 	for range 50 {
-		c.Surpluses = append(c.Surpluses, crosscheck.Surplus{Units: 30, UnitPrice: 25_000}) // 0.75 cents
+		c.Surpluses = append(c.Surpluses, crosscheck.Difference{Units: 30, UnitPrice: 25_000}) // 0.75 cents
 	}
 	if m := checkedRoof(c); m.AtStake != "37" || m.SettledKWh != "16.5" || m.Surpluses[0].SurplusKWh != "0.03" {
 		t.Errorf("%+v", m)
@@ -44,13 +45,33 @@ func TestOmissionsAreNamedAndFail(t *testing.T) {
 }
 
 func TestDisputesThatAreRefused(t *testing.T) {
-	meters := []checkedMeter{checkedRoof(crosscheck.Comparison{Compared: 1, Surpluses: []crosscheck.Surplus{{Units: 1}}})}
+	meters := []checkedMeter{checkedRoof(crosscheck.Comparison{Compared: 1, Surpluses: []crosscheck.Difference{{Units: 1}}})}
 	for want, r := range map[string]checkReport{
 		"is your own":   {Meters: meters, reader: "sunny"},
 		"unusable rows": {Meters: meters, reader: "olga", RowsRefused: 1},
 	} {
 		if err := r.checkDisputable(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
+
+func TestClaimsHaveTheirOwnCommandsAndSpareThePayer(t *testing.T) {
+	claims := crosscheck.Exclusions{Excluded: 900, Claims: []crosscheck.Difference{{Settlement: 1, Units: 300}, {Settlement: 3, Units: 200}}}
+	claimed := checkedRoof(crosscheck.Comparison{Compared: 2, Exclusions: claims})
+	claimed.terms.Payer = "city"
+	r := checkReport{Meters: []checkedMeter{claimed, checkedRoof(crosscheck.Comparison{Compared: 1, Surpluses: []crosscheck.Difference{{Settlement: 2, Units: 1}}})}}
+	if claimed.Result != resultExcluded || claimed.ConfirmedKWh != "0.5" {
+		t.Errorf("%+v", claimed)
+	}
+	for reader, want := range map[string]string{"olga": "not_owed 1; excluded 2; ", "city": "not_owed 1; "} {
+		r.reader = reader
+		got := ""
+		for _, part := range commandParts(r.disputable(), 64) {
+			got += fmt.Sprintf("%s %d; ", part[0].reason, len(part))
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", reader, got, want)
 		}
 	}
 }

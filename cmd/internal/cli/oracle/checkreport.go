@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -18,6 +19,8 @@ const (
 	resultOK          = "ok"
 	resultSurplus     = "surplus"
 	resultDisputed    = "disputed" // by an earlier run, or by somebody else
+	resultExcluded    = "excluded" // the file confirms excluded energy
+	resultClaimed     = "claimed"  // that energy, by an earlier run or by somebody else
 	resultClosed      = "closed"   // its surplus cannot be disputed
 	resultPartial     = "partial"  // ok, but for gaps or estimates
 	resultNotCompared = "not_compared"
@@ -47,28 +50,37 @@ type checkedMeter struct {
 	MeasuredKWh string `json:"measured_kwh"`
 	DisputedKWh string `json:"disputed_kwh"`
 	ClosedKWh   string `json:"closed_kwh"`
-	AtStake     string `json:"at_stake"` // minor units
+	AtStake     string `json:"at_stake"` // minor units of the surpluses or of the claims; no meter has both
 	Deadline    int64  `json:"deadline,omitempty"`
 
-	Surpluses   []*checkedSurplus `json:"surpluses,omitempty"`
-	NotCompared []notCompared     `json:"not_compared,omitempty"`
+	ExcludedKWh    string `json:"excluded_kwh"`
+	ConfirmedKWh   string `json:"confirmed_kwh"` // the sum of the claims
+	ClaimedKWh     string `json:"claimed_kwh"`   // before this run
+	UnclaimableKWh string `json:"unclaimable_kwh"`
+
+	Surpluses   []*checkedDifference `json:"surpluses,omitempty"`
+	Claims      []*checkedDifference `json:"claims,omitempty"`
+	NotCompared []notCompared        `json:"not_compared,omitempty"`
 
 	terms api.Meter
 }
 
-type checkedSurplus struct {
-	Settlement api.Uint64 `json:"settlement"`
-	OwedKWh    string     `json:"owed_kwh"`
-	SurplusKWh string     `json:"surplus_kwh"`
-	AtStake    string     `json:"at_stake"`
-	Deadline   int64      `json:"deadline,omitempty"`
-	Opened     bool       `json:"opened"` // by this run
+// checkedDifference is a surplus or a claim.
+type checkedDifference struct {
+	Settlement   api.Uint64 `json:"settlement"`
+	OwedKWh      string     `json:"owed_kwh"`
+	SurplusKWh   string     `json:"surplus_kwh,omitempty"`
+	ConfirmedKWh string     `json:"confirmed_kwh,omitempty"`
+	AtStake      string     `json:"at_stake"`
+	Deadline     int64      `json:"deadline,omitempty"`
+	Opened       bool       `json:"opened"` // by this run
 
-	owed  uint64
-	gross *big.Int
+	reason string // of its dispute
+	owed   uint64
+	gross  *big.Int
 }
 
-func (s *checkedSurplus) objection() fsm.DisputedSettlement {
+func (s *checkedDifference) objection() fsm.DisputedSettlement {
 	return fsm.DisputedSettlement{Settlement: uint64(s.Settlement), Owed: s.owed}
 }
 
@@ -106,45 +118,56 @@ func newCheckedMeter(r crosscheck.Result) checkedMeter {
 	m := checkedMeter{
 		Meter: r.Terms.Meter, Settlements: r.Compared, Deadline: r.Deadline, terms: r.Terms,
 		SettledKWh: kWh(r.Settled), MeasuredKWh: kWh(r.Measured), DisputedKWh: kWh(r.Disputed), ClosedKWh: kWh(r.Closed),
+		ExcludedKWh: kWh(r.Excluded), ClaimedKWh: kWh(r.Claimed), UnclaimableKWh: kWh(r.Unclaimable),
 	}
 	// As in the rules, a fraction of a minor unit is carried to the next settlement.
 	atStake, remainder := new(big.Int), new(big.Int)
 	perUnit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(r.Terms.Decimals)), nil)
-	for _, s := range r.Surpluses {
-		gross := new(big.Int).Mul(new(big.Int).SetUint64(s.Units), new(big.Int).SetUint64(s.UnitPrice))
+	priced := func(d crosscheck.Difference) *checkedDifference {
+		gross := new(big.Int).Mul(new(big.Int).SetUint64(d.Units), new(big.Int).SetUint64(d.UnitPrice))
 		gross.QuoRem(gross.Add(gross, remainder), perUnit, remainder)
 		atStake.Add(atStake, gross)
-		m.Surpluses = append(m.Surpluses, &checkedSurplus{
-			Settlement: api.Uint64(s.Settlement), OwedKWh: kWh(s.Owed), SurplusKWh: kWh(s.Units), AtStake: gross.String(), Deadline: s.Deadline,
-			owed: s.Owed, gross: gross,
-		})
+		return &checkedDifference{
+			Settlement: api.Uint64(d.Settlement), OwedKWh: kWh(d.Owed), AtStake: gross.String(), Deadline: d.Deadline, owed: d.Owed, gross: gross,
+		}
 	}
-	m.AtStake = atStake.String()
+	for _, d := range r.Surpluses {
+		surplus := priced(d)
+		surplus.reason, surplus.SurplusKWh = oracle.NotOwed, kWh(d.Units)
+		m.Surpluses = append(m.Surpluses, surplus)
+	}
+	var confirmed uint64
+	for _, d := range r.Claims {
+		claim := priced(d)
+		claim.reason, claim.ConfirmedKWh = oracle.WronglyExcluded, kWh(d.Units)
+		m.Claims, confirmed = append(m.Claims, claim), confirmed+d.Units
+	}
 	for _, o := range r.Omitted {
 		m.NotCompared = append(m.NotCompared, notCompared{Settlement: api.Uint64(o.Settlement), Reason: o.Reason, From: o.From, To: o.To, Status: o.Status})
 	}
-	switch {
-	case len(r.Surpluses) > 0:
-		m.Result = resultSurplus
-	case r.Closed > 0:
-		m.Result = resultClosed
-	case r.Compared == 0:
-		m.Result = resultNotCompared
-	case slices.ContainsFunc(m.NotCompared, notCompared.isFaultOfFile):
-		m.Result = resultPartial
-	case r.Disputed > 0:
-		m.Result = resultDisputed
-	default:
-		m.Result = resultOK
-	}
+	m.AtStake, m.ConfirmedKWh, m.Result = atStake.String(), kWh(confirmed), resultOf(r, m.NotCompared)
 	return m
 }
 
-func (r *checkReport) surpluses() (list []*checkedSurplus) {
-	for _, m := range r.Meters {
-		list = append(list, m.Surpluses...)
+func resultOf(r crosscheck.Result, omitted []notCompared) string {
+	switch {
+	case len(r.Surpluses) > 0:
+		return resultSurplus
+	case len(r.Claims) > 0:
+		return resultExcluded
+	case r.Closed > 0:
+		return resultClosed
+	case r.Compared == 0:
+		return resultNotCompared
+	case slices.ContainsFunc(omitted, notCompared.isFaultOfFile):
+		return resultPartial
+	case r.Disputed > 0:
+		return resultDisputed
+	case r.Claimed > 0:
+		return resultClaimed
+	default:
+		return resultOK
 	}
-	return list
 }
 
 // isComplete reports whether every meter of the file was compared, as far as the file spans its held settlements.

@@ -19,10 +19,11 @@ import (
 // listedNotes is the number of lines or names of one kind below the table. The JSON has all.
 const listedNotes = 10
 
-// print writes a table in which the meters with a surplus come last, above the notes.
+// print writes a table in which the meters with a surplus or a claim come last, above the notes.
 func (r *checkReport) print(c *cli.Context) error {
 	meters := slices.Clone(r.Meters)
-	slices.SortStableFunc(meters, func(a, b checkedMeter) int { return cmp.Compare(min(len(a.Surpluses), 1), min(len(b.Surpluses), 1)) })
+	rank := func(m checkedMeter) int { return min(len(m.Surpluses)+len(m.Claims), 1) }
+	slices.SortStableFunc(meters, func(a, b checkedMeter) int { return cmp.Compare(rank(a), rank(b)) })
 	table := words.Table{
 		Header: []string{"meter", "settled kWh", "measured kWh", "at stake", "deadline UTC", "result"},
 		Right:  []int{1, 2, 3}, Optional: []string{"settled kWh", "measured kWh"},
@@ -55,10 +56,7 @@ func (r *checkReport) notes() []string {
 	var notes []string
 	others := uint64(0)
 	for _, m := range r.Meters {
-		if m.ClosedKWh != "0" {
-			notes = append(notes, fmt.Sprintf("Meter %s has a surplus of %s kWh that cannot be disputed: the window is over, the admins have decided, "+
-				"or an unpaid settlement has a dispute already.", m.Meter, m.ClosedKWh))
-		}
+		notes = append(notes, m.findings()...)
 		if m.Settlements == 0 && len(m.NotCompared) == 0 {
 			notes = append(notes, m.withoutSettlements())
 		}
@@ -79,6 +77,22 @@ func (r *checkReport) notes() []string {
 	}
 	if len(r.NotRegistered) > 0 {
 		notes = append(notes, fmt.Sprintf("Not in market %s, as far as your key may read it: %s. Pass --meter NAME=ID for each meter to check.", r.Market, listed(r.NotRegistered)))
+	}
+	return notes
+}
+
+// findings describes the energy of a meter that is paid wrongly, as far as the table does not show it.
+func (m checkedMeter) findings() (notes []string) {
+	if m.ClosedKWh != "0" {
+		notes = append(notes, fmt.Sprintf("Meter %s has a surplus of %s kWh that cannot be disputed: the window is over, the admins have decided, "+
+			"or an unpaid settlement has a dispute already.", m.Meter, m.ClosedKWh))
+	}
+	if len(m.Claims) > 0 {
+		notes = append(notes, fmt.Sprintf("Oracles excluded %s kWh of meter %s. The file confirms %s kWh that nobody has claimed.", m.ExcludedKWh, m.Meter, m.ConfirmedKWh))
+	}
+	if m.UnclaimableKWh != "0" {
+		notes = append(notes, fmt.Sprintf("The file confirms %s excluded kWh of meter %s that are not claimed any more: the window is over, or the admins have decided.",
+			m.UnclaimableKWh, m.Meter))
 	}
 	return notes
 }
@@ -108,19 +122,38 @@ func (n notCompared) cause() string {
 
 // status returns the error that ends the command after the report and the disputes.
 func (r *checkReport) status(c *cli.Context) error {
-	left, atStake := uint64(0), new(big.Int)
-	for _, s := range r.surpluses() {
-		if !s.Opened {
-			left++
-			atStake.Add(atStake, s.gross)
+	var surpluses, claims []*checkedDifference
+	claimAdvice := "Pass --dispute to claim it before the deadline. A provider may need a bond for that; an oracle needs none."
+	for _, m := range r.Meters {
+		surpluses, claims = append(surpluses, m.Surpluses...), append(claims, m.Claims...)
+		if len(m.Claims) > 0 && m.terms.Payer == r.reader {
+			claimAdvice = "Your own claim would make you pay at once, so ask an oracle to run the check with --dispute."
 		}
 	}
-	if left > 0 {
-		shell.PrintMessage(c, "Not disputed: the surplus in %s, about %s. Pass --dispute to dispute it before the deadline.\n",
-			phrase.Count(left, "settlement"), r.money.Amount(atStake.String()))
+	surplus, claim := r.unopened(surpluses), r.unopened(claims)
+	if surplus != "" {
+		shell.PrintMessage(c, "Not disputed: the surplus in %s. Pass --dispute to dispute it before the deadline.\n", surplus)
 	}
-	if left > 0 || !r.isComplete() {
+	if claim != "" {
+		shell.PrintMessage(c, "Not claimed: the confirmed energy in %s. %s\n", claim, claimAdvice)
+	}
+	if surplus != "" || claim != "" || !r.isComplete() {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
 	return nil
+}
+
+// unopened describes the differences that this run has not disputed, or returns "" if there are none.
+func (r *checkReport) unopened(list []*checkedDifference) string {
+	left, atStake := uint64(0), new(big.Int)
+	for _, d := range list {
+		if !d.Opened {
+			left++
+			atStake.Add(atStake, d.gross)
+		}
+	}
+	if left == 0 {
+		return ""
+	}
+	return phrase.Count(left, "settlement") + ", about " + r.money.Amount(atStake.String())
 }

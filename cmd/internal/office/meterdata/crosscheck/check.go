@@ -34,7 +34,7 @@ type Report struct {
 	Unchecked []string          // the other meters with held settlements, in order
 	Reader    string            // the owner of the key
 	// OpenByReader is the number of open disputes in this market that the reader has opened. It is counted only if
-	// a meter has a surplus.
+	// a meter has a surplus or excluded units.
 	OpenByReader int
 }
 
@@ -55,6 +55,10 @@ type checked struct {
 func (m *checked) result() Result {
 	return Result{Terms: m.terms, Comparison: compare(m.settlements, m.file, m.tolerance)}
 }
+
+// needsHistory reports whether disputes and released settlements can change the result. They can only lower a surplus or
+// concern excluded units, so most meters need no further read.
+func (r Result) needsHistory() bool { return r.hasSurplus() || r.Excluded > 0 }
 
 // Check compares a file with the held settlements of its meters. It only reads.
 func Check(ctx context.Context, node *client.Client, request Request) (Report, error) {
@@ -79,13 +83,12 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 	}
 	report := Report{Meters: map[string]Result{}, Reader: reader.Principal}
 	report.Unchecked = slices.DeleteFunc(slices.Sorted(maps.Keys(held)), func(id string) bool { return meters[id] != nil })
-	// Disputes and released settlements can only lower a surplus, so most meters need no further read.
 	var suspects []*checked
 	for id, m := range meters {
 		m.settlements = held[id]
 		result := m.result()
 		report.Meters[id] = result
-		if result.hasSurplus() {
+		if result.needsHistory() {
 			suspects = append(suspects, m)
 		}
 	}
@@ -96,7 +99,7 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 		return Report{}, err
 	}
 	results, err := narrow.Each(ctx, suspects, func(ctx context.Context, m *checked) (Result, error) {
-		if result := m.result(); !result.hasSurplus() {
+		if result := m.result(); !result.needsHistory() {
 			return result, nil
 		}
 		err := m.addReleased(ctx, node, market.MaxGapMs)

@@ -26,8 +26,8 @@ type Omission struct {
 	Status     string // of an estimate, as the file has it
 }
 
-// Surplus is the part of a settlement that the file does not show.
-type Surplus struct {
+// Difference is a surplus of a settlement, which the file does not show, or a claim of excluded units that it shows.
+type Difference struct {
 	Settlement  uint64
 	Owed, Units uint64
 	UnitPrice   uint64 // for one unit of the market; zero in a rehearsal
@@ -40,11 +40,13 @@ type Comparison struct {
 	Settled, Measured uint64
 	Disputed          uint64 // open or refunded
 	// Surpluses can be disputed. There are none if their sum is within the tolerance.
-	Surpluses []Surplus
+	Surpluses []Difference
 	// Closed is a surplus beyond the tolerance that cannot be disputed now.
 	Closed   uint64
 	Omitted  []Omission
-	Deadline int64 // the first of the surpluses, or else of all settlements; 0 if there is none
+	Deadline int64 // the first of the surpluses or claims, or else of all settlements; 0 if there is none
+
+	Exclusions
 }
 
 func (c Comparison) hasSurplus() bool { return len(c.Surpluses) > 0 || c.Closed > 0 }
@@ -72,6 +74,11 @@ type settlement struct {
 	disputed   uint64 // units in open disputes, and refunded ones
 	restores   bool   // its units were excluded from another settlement
 	waiting    bool   // it leaves units waiting for a ceiling
+	cut        uint64 // units of its time that an agreement took out of it
+
+	excluded, lowered uint64 // the rise or fall of the meter's excluded total
+	claimable         bool
+	claimed           uint64 // excluded units in open disputes, and restored ones
 }
 
 // entry is a settlement beside the file.
@@ -81,13 +88,28 @@ type entry struct {
 	measured   uint64
 	unmeasured uint64 // the most units in its gaps and estimates
 	surplus    uint64 // after the shortfalls
+	confirmed  uint64 // excluded units that the file shows, and that nobody has claimed
 }
 
 func compare(settlements []settlement, file measurement, tolerance Tolerance) Comparison {
+	settlements = slices.SortedFunc(slices.Values(settlements), func(a, b settlement) int { return cmp.Compare(a.number, b.number) })
+	dropLowered(settlements)
 	entries, omitted := entriesOf(settlements, file)
 	measure(entries, file)
-	offsetShortfalls(entries)
-	c := Comparison{Omitted: omitted}
+	shortfall := offsetShortfalls(entries)
+	c := Comparison{Omitted: omitted, Exclusions: compareExclusions(entries, file, tolerance, shortfall)}
+	c.addSurpluses(entries, tolerance)
+	if found := slices.Concat(c.Surpluses, c.Claims); len(found) > 0 {
+		c.Deadline = 0
+		for _, d := range found {
+			c.Deadline = earlier(c.Deadline, d.Deadline)
+		}
+	}
+	return c
+}
+
+// addSurpluses adds up the held entries, and keeps their surpluses if they exceed the tolerance.
+func (c *Comparison) addSurpluses(entries []entry, tolerance Tolerance) {
 	var open, base uint64
 	for _, e := range entries {
 		if !e.held {
@@ -121,13 +143,7 @@ func compare(settlements []settlement, file measurement, tolerance Tolerance) Co
 	}
 	if tolerance.allows(open, base) {
 		c.Surpluses = nil
-		return c
 	}
-	c.Deadline = 0
-	for _, s := range c.Surpluses {
-		c.Deadline = earlier(c.Deadline, s.Deadline)
-	}
-	return c
 }
 
 // earlier returns the earlier of two deadlines. Zero is no deadline.
@@ -138,9 +154,8 @@ func earlier(a, b int64) int64 {
 	return min(a, b)
 }
 
-// entriesOf orders the settlements whose units belong to their own time, and gives each instant to one of them.
+// entriesOf returns the ordered settlements whose units belong to their own time, and gives each instant to one of them.
 func entriesOf(settlements []settlement, file measurement) (entries []entry, omitted []Omission) {
-	slices.SortFunc(settlements, func(a, b settlement) int { return cmp.Compare(a.number, b.number) })
 	var covered int64
 	unitsWait := false
 	for _, s := range settlements {
@@ -165,11 +180,12 @@ func entriesOf(settlements []settlement, file measurement) (entries []entry, omi
 	return entries, omitted
 }
 
+func areJoined(first, second entry) bool {
+	return first.omission == nil && second.omission == nil && first.to == second.from
+}
+
 // measure sets the measured units. For an entry that is not compared, they are only a part.
 func measure(entries []entry, file measurement) {
-	areJoined := func(first, second entry) bool {
-		return first.omission == nil && second.omission == nil && first.to == second.from
-	}
 	for i := range entries {
 		e := &entries[i]
 		start, end := file.at(e.from), file.at(e.to)
@@ -185,9 +201,9 @@ func measure(entries []entry, file measurement) {
 }
 
 // offsetShortfalls sets the surpluses. A shortfall offsets those after it, and what is left of it those before. Gaps and
-// estimates can hide a shortfall, which the meter makes up as soon as it counts again.
-func offsetShortfalls(entries []entry) {
-	var shortfall, hidden uint64
+// estimates can hide a shortfall, which the meter makes up as soon as it counts again. It returns the shortfall that is left.
+func offsetShortfalls(entries []entry) (shortfall uint64) {
+	var hidden uint64
 	offset := func(e *entry, by *uint64) {
 		both := min(*by, e.surplus)
 		*by -= both
@@ -211,8 +227,9 @@ func offsetShortfalls(entries []entry) {
 	for i := range slices.Backward(entries) {
 		offset(&entries[i], &shortfall)
 	}
+	return shortfall
 }
 
-func (e entry) asSurplus() Surplus {
-	return Surplus{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, UnitPrice: e.price, Deadline: e.deadline}
+func (e entry) asSurplus() Difference {
+	return Difference{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, UnitPrice: e.price, Deadline: e.deadline}
 }

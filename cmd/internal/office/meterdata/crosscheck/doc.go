@@ -1,5 +1,5 @@
 // Package crosscheck compares the held settlements of meters with an independent measurement, such as the file of a
-// grid operator. Every doubt counts for the provider.
+// grid operator. No doubt makes a surplus or a claim.
 //
 //   - A settlement is compared only if the file has a measured value for all of its time. A gap, an estimate or an
 //     unknown status makes it not compared.
@@ -12,4 +12,12 @@
 //
 // A meter has a surplus if the rest exceeds the tolerance. The owed units of each settlement are then the measured ones,
 // plus its share of the shortfalls.
+//
+// The shortfall that is left confirms units that oracles excluded, as when one of two inverters catches up.
+//
+//   - Only a shortfall up to the end of their settlement confirms them, and only as far as the meter has not made it up
+//     later. Intervals that cross the start or the end of the compared time count as little as they can.
+//   - Each unit of a shortfall confirms one excluded unit, the oldest first. Claimed units have used theirs, so a second
+//     check claims nothing.
+//   - Up to half of a settlement's excluded units are confirmed only if they exceed the tolerance.
 package crosscheck

@@ -46,6 +46,12 @@ func settlementOf(set api.Settlement) (settlement, error) {
 		number: uint64(set.Number), from: set.FromMeasuredAt, to: set.ToMeasuredAt, units: uint64(*set.Delta),
 		restores: set.Restores != 0, waiting: set.Cut != nil && set.Cut.Waiting > 0,
 	}
+	if set.Cut != nil {
+		s.cut = uint64(set.Cut.Outside + set.Cut.Waiting)
+	}
+	if before, after := uint64(set.ExcludedBefore), uint64(set.ExcludedAfter); !s.restores {
+		s.excluded, s.lowered = minus(after, before), minus(before, after)
+	}
 	if !set.Rehearsal {
 		s.price = uint64(*set.UnitPrice)
 	}
@@ -65,9 +71,10 @@ func heldSettlement(set api.Settlement, market api.Market, now api.Status) (sett
 	if release != nil {
 		s.deadline = now.Now + (int64(*release)-int64(now.Height))*now.BlockMs
 		s.disputable = s.deadline > now.Now+closingMs
+		s.claimable = s.disputable
 	}
 	if set.Status == fsm.StatusReceivable { // its window has not begun, and one dispute suspends all of it
-		s.disputable = set.Disputed == ""
+		s.disputable, s.claimable = set.Disputed == "", true
 	}
 	return s, nil
 }
@@ -89,7 +96,7 @@ func addDisputes(ctx context.Context, node *client.Client, market, opener string
 		if d.Status == fsm.DisputeOpen && d.Opener == opener {
 			own++
 		}
-		if s := byNumber[d.Settlement]; s != nil && d.Reason != oracle.WronglyExcluded {
+		if s := byNumber[d.Settlement]; s != nil {
 			s.addDispute(d)
 		}
 	}
@@ -101,10 +108,12 @@ func (s *settlement) addDispute(d api.Dispute) {
 	if d.Status != fsm.DisputeOpen {
 		units = uint64(d.Upheld)
 	}
-	s.disputed = min(s.units, s.disputed+units)
-	if d.EndedBy == oracle.ByDecision && d.Upheld < d.Units {
-		s.disputable = false
+	isDenied := d.EndedBy == oracle.ByDecision && d.Upheld < d.Units
+	if d.Reason == oracle.WronglyExcluded {
+		s.claimed, s.claimable = s.claimed+units, s.claimable && !isDenied
+		return
 	}
+	s.disputed, s.disputable = min(s.units, s.disputed+units), s.disputable && !isDenied
 }
 
 // readDisputes returns the open disputes, and the ended ones that were opened since a time, by number.
