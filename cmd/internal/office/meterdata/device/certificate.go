@@ -13,11 +13,15 @@ import (
 var oidSubjectAltName = asn1.ObjectIdentifier{2, 5, 29, 17}
 
 // verifyPrivate checks a server's certificates against those of a CA file, which may hold the server's own.
-// It differs from the check of package tls only in [withCommonName].
+// It differs from the check of package tls in [withCommonName], and in that a certificate in the file may have any name:
+// a device's own certificate rarely names its address.
 func verifyPrivate(presented []*x509.Certificate, host string, authorities *x509.CertPool) error {
 	options := x509.VerifyOptions{DNSName: host, Roots: authorities, Intermediates: x509.NewCertPool()}
 	for _, certificate := range presented[1:] { // package tls refuses a server that presents none
 		options.Intermediates.AddCert(certificate)
+	}
+	if chains, err := presented[0].Verify(x509.VerifyOptions{Roots: authorities}); err == nil && len(chains[0]) == 1 {
+		return nil
 	}
 	if _, err := withCommonName(presented[0]).Verify(options); err != nil {
 		return &tls.CertificateVerificationError{UnverifiedCertificates: presented, Err: err}
@@ -55,7 +59,7 @@ func certificateAdvice(failure *tls.CertificateVerificationError, hasCAFile bool
 	case !hasCAFile:
 		return "check the host name, and pass a private authority as --ca-file"
 	case isOtherHost:
-		return "use the certificate's name in --source, or issue a certificate for this host"
+		return "use the certificate's name in --source, or pass the server's own certificate as --ca-file"
 	}
 	return "--ca-file must hold the server's certificate, or that of its authority"
 }

@@ -129,7 +129,7 @@ func TestPrivateCertificates(t *testing.T) {
 		{"a name for an address", ip, signed, ca, otherHost},
 		{"no name", local, issue(t, ca, ""), ca, otherHost},
 		{"a Common Name beside another host", local, issue(t, ca, local, named("other.lan")), ca, otherHost},
-		{"in the file for another host", local, ownOther, ownOther, otherHost},
+		{"in the file for another host", local, ownOther, ownOther, received},
 		{"another authority of the same name", local, signed, issue(t, nil, "CA", authority), otherCA},
 		{"another self-signed one", local, issue(t, nil, local), own, otherCA},
 		{"signed by a server", local, issue(t, signed, local), ca, otherCA},
