@@ -4,6 +4,7 @@ package api
 type ClosedReading struct {
 	Reading
 	Paid *ReadingMoney `json:"paid,omitempty" doc:"the settlement that covers it; absent if it earned nothing"`
+	From *Base         `json:"from,omitempty" doc:"the meter's base before the first reading of a settlement; only with details"`
 }
 
 // ReadingMoney is the money of a settlement. It can cover many readings, which are paid together.

@@ -17,9 +17,10 @@ import (
 
 type meterReadingsInput struct {
 	Input
-	Meter  string `path:"meter" maxLength:"64"`
-	Before string `query:"before" maxLength:"40" doc:"next from the previous page; absent for the first page"`
-	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the response"`
+	Meter   string `path:"meter" maxLength:"64"`
+	Before  string `query:"before" maxLength:"40" doc:"next from the previous page; absent for the first page"`
+	Limit   int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the response"`
+	Details bool   `query:"details" doc:"add issued_at, clock_sync, meter_status and from; the first page then also has the credited readings that wait for their settlement"`
 }
 
 func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadingsInput) (api.MeterReadings, error) {
@@ -33,7 +34,9 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 	}
 	out := api.MeterReadings{Meter: m.ID, Market: m.Market, Unit: UnitOf(s, m.Market), Decimals: m.Decimals, Readings: []api.ClosedReading{}}
 	out.Facts = facts
-	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) error {
+	all := newSubmissions(s)
+	defer func() { s.OweParsed(all.bytes) }()
+	last, err := closedAt(s, all, places, in.Limit, func(f Found, closed []api.Reading) error {
 		if b, uncredited := f.Body.(*fsm.ReadingReceipt); uncredited {
 			closed[0].Cause = causeOf(s, b)
 		}
@@ -41,15 +44,59 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 		for _, one := range slices.Backward(closed) {
 			out.Readings = append(out.Readings, api.ClosedReading{Reading: one, Paid: paid})
 		}
+		if b, settled := f.Body.(*fsm.SettlementReceipt); settled && in.Details && b.Restores == 0 && len(closed) > 0 {
+			out.Readings[len(out.Readings)-1].From = &api.Base{
+				Register: api.Uint64(b.FromRegister), MeasuredAt: b.FromMeasuredAt, Excluded: api.Uint64(b.ExcludedBefore),
+			}
+		}
 		return err
 	})
 	if last != nil {
 		out.Next = meterCursor(*last)
 	}
+	if err == nil && in.Details {
+		if in.Before == "" {
+			out.Readings = addCredited(s, m, out.Readings)
+		}
+		err = addSigned(all, out.Readings)
+	}
 	// A reading can be rejected before the earlier ones are settled.
 	slices.SortStableFunc(out.Readings, func(a, b api.ClosedReading) int { return cmp.Compare(b.MeasuredAt, a.MeasuredAt) })
 	explainFalls(m, out.Readings)
 	return out, err
+}
+
+// addCredited adds the readings of a meter that wait for their settlement. The index may be ahead of the state, so the
+// list can have them already.
+func addCredited(s State, m oracle.Meter, list []api.ClosedReading) []api.ClosedReading {
+	for i, r := range s.Oracle().SpanReadings(m.ID) {
+		if slices.ContainsFunc(list, func(listed api.ClosedReading) bool { return uint64(listed.Number) == r.Number }) {
+			break
+		}
+		credited := api.ClosedReading{Reading: api.Reading{Market: m.Market, Number: api.Uint64(r.Number)}}
+		describeCredited(&credited.Reading, r, m)
+		if i == 0 {
+			credited.From = &api.Base{Register: api.Uint64(m.Span.FromRegister), MeasuredAt: m.Span.FromMeasuredAt, Excluded: api.Uint64(m.Span.FromExcluded)}
+		}
+		list = append(list, credited)
+		s.OweRows(RowsPerText)
+	}
+	return list
+}
+
+// addSigned adds to readings what their provider signed.
+func addSigned(all *submissions, list []api.ClosedReading) error {
+	for i := range list {
+		r := &list[i].Reading
+		submitted, err := all.of(r.Market, uint64(r.Number))
+		if err != nil {
+			return err
+		}
+		submitted.Describe(r)
+		signed := submitted.Reading
+		r.Text, r.IssuedAt, r.ClockSync, r.MeterStatus = "", signed.IssuedAt, signed.Quality.ClockSync, signed.Quality.MeterStatus
+	}
+	return nil
 }
 
 // placesOfMeter returns the places of the receipts that closed readings of a meter, the newest first, and one more than
@@ -127,7 +174,9 @@ func StatementReadings(ctx context.Context, s State, r rights.Reader, in *Period
 	if err != nil {
 		return out, err
 	}
-	last, err := closedAt(s, places, in.Limit, func(_ Found, closed []api.Reading) error {
+	all := newSubmissions(s)
+	defer func() { s.OweParsed(all.bytes) }()
+	last, err := closedAt(s, all, places, in.Limit, func(_ Found, closed []api.Reading) error {
 		out.Readings = append(out.Readings, closed...)
 		return nil
 	})
@@ -139,9 +188,8 @@ func StatementReadings(ctx context.Context, s State, r rights.Reader, in *Period
 
 // closedAt yields the receipts at the places with the readings that they closed, until the page has limit
 // readings. If another page follows, it returns the last place of this one.
-func closedAt(s State, places []statements.Place, limit int, yield func(Found, []api.Reading) error) (last *statements.Place, err error) {
-	all, count := newSubmissions(s), 0
-	defer func() { s.OweParsed(all.bytes) }()
+func closedAt(s State, all *submissions, places []statements.Place, limit int, yield func(Found, []api.Reading) error) (last *statements.Place, err error) {
+	count := 0
 	for i, place := range places {
 		if count >= limit {
 			last = &places[i-1]

@@ -211,13 +211,18 @@ func ClosedReading(s State, reader rights.Reader, market string, number uint64) 
 		out.Receipt = &r.Shown
 	}
 	if r, m, credited := s.Oracle().CreditedReading(market, number); credited {
-		out.Status, out.Meter, out.SettlesHeight = "credited", m.ID, new(api.Uint64(m.Span.Settles))
-		out.Excluded, out.ExcludedFor = api.Uint64(r.Excluded), r.Reason
+		describeCredited(&out, r, m)
 	}
 	if out.Meter == "" || !reader.ReadsMeter(s.View, out.Meter) {
 		return api.Reading{}, Missing(oracle.KindReading, fsm.NumberKey(market, number))
 	}
 	return out, nil
+}
+
+// describeCredited describes a reading that waits for its settlement.
+func describeCredited(out *api.Reading, r oracle.CreditedReading, m oracle.Meter) {
+	out.Status, out.Meter, out.SettlesHeight = "credited", m.ID, new(api.Uint64(m.Span.Settles))
+	out.Excluded, out.ExcludedFor = api.Uint64(r.Excluded), r.Reason
 }
 
 // newestOf returns the newest receipt about the money of a settlement, given its first one. A
