@@ -3,32 +3,18 @@
 package importer
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"time"
 
-	"github.com/schollz/progressbar/v3"
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/mapping"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/readonce"
-	"github.com/tallyvault/tallyvault/internal/transfer"
-	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func Command(market string) *cli.Command {
@@ -42,11 +28,14 @@ and dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows th
 Exports of portals are read as downloaded. Import prints how it understood the file, and the
 energy of one day: compare it with the portal. On a terminal you confirm a new layout once,
 and later files with its headers are read in the same way. Without a terminal a new layout
-gets a note, and a question stops the import and lists the flags that answer it; --save-format confirms.
+gets a note, and a question stops the import and lists the flags that answer it;
+--save-format confirms it for --require-mapping.
 
 Register values continue from the meter's newest one in the cluster. You can therefore import
 the same or an overlapping file again, also after a crash or from another machine: nothing is
 counted twice. If a meter has too many open readings, import waits until some are closed.
+Earlier intervals are compared with the cluster. If it lacks their energy, as when files
+arrive out of order, --add-missing adds that to the next readings.
 
 The name in the file determines the ID of the meter: 10006414 becomes m-10006414, and
 channel E1 of N1 in a NEM12 file becomes n1-e1. --meter sets another ID. Energy drawn from
@@ -62,7 +51,7 @@ sends nothing; with --genesis it also shows which readings the cluster already h
 
 Import reports rows that it cannot use and continues; --strict stops at the first one.
 The exit status is 0 if the cluster has all readings, 1 if rows were not used, readings
-refused or not sent, or rejected energy is skipped, and 3 if outcomes are unknown.
+refused or not sent, or energy is missing or skipped, and 3 if outcomes are unknown.
 You can always run the command again.`, market),
 		Flags: append(append(append([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
@@ -70,7 +59,8 @@ You can always run the command again.`, market),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
 			SaveFormatFlag(), mapping.YesFlag(),
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
-			&cli.BoolFlag{Name: "skip-rejected", Usage: "continue after rejected readings whose energy the file lacks; that energy is never paid"},
+			&cli.BoolFlag{Name: "skip-rejected", Usage: "continue after rejected readings whose energy the file lacks; that energy is not paid"},
+			&cli.BoolFlag{Name: "add-missing", Usage: "add energy that the cluster lacks before the newest reading to the next readings, within the meter's capacity"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
 			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a CSV or xlsx `FILE` for meter register --file, with --provider and --payer"},
 			&cli.StringFlag{Name: "provider", Usage: "with --meters-out: `NAME` of the provider, who submits the readings and is paid"},
@@ -129,7 +119,13 @@ func importFile(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := d.compare(ctx, c, node); err != nil {
+		return err
+	}
 	for _, m := range d.Meters {
+		if !c.Bool("dry-run") { // its output lists them
+			m.Warnings = append(m.gapWarnings(), m.Warnings...)
+		}
 		for _, text := range m.Warnings {
 			shell.PrintMessage(c, "warning: %s\n", text)
 		}
@@ -160,191 +156,6 @@ func checkImportFlags(c *cli.Context) error {
 		}
 	}
 	return nil
-}
-
-// importPlan is the result of comparing the file with the cluster, before anything is sent.
-type importPlan struct {
-	imported
-	market api.Market
-	meters map[string]api.Meter
-	plans  []intake.Plan
-}
-
-// planImport reads the meters' state from the cluster and decides which readings to send.
-func planImport(ctx context.Context, c *cli.Context, node *client.Client, file intervals.File, named []NamedSeries) (importPlan, error) {
-	ctx, cancel := shell.TimeLimit(ctx, c)
-	defer cancel()
-	d := importPlan{imported: newImported(file, named)}
-	ids := words.Each(named, func(n NamedSeries) string { return n.ID })
-	ctx = readonce.Ensure(ctx)
-	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = narrow.Meters(ctx, node, ids) })()
-	market, known, err := narrow.Market(ctx, node, c.String("market"))
-	if err != nil {
-		return d, err
-	}
-	if !known {
-		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
-	}
-	d.market, d.asked = market, true
-	if d.meters, err = narrow.Meters(ctx, node, ids); err != nil {
-		return d, err
-	}
-	beginnings, err := intake.Beginnings(ctx, node, market.Market, d.meters)
-	if err != nil {
-		return d, err
-	}
-	for i, n := range named {
-		out := &d.Meters[i]
-		m, ok := d.meters[n.ID]
-		switch {
-		case !ok:
-			out.Wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s "+
-				"--provider NAME --payer NAME --capacity QUANTITY --interval TIME --post", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
-		case m.Market != d.market.Market:
-			out.Wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
-		}
-		if out.Wrong != "" {
-			continue
-		}
-		out.meter = m
-		if err := d.planMeter(out, n.Series, beginnings[n.ID]); err != nil {
-			return d, err
-		}
-	}
-	if !c.Bool("skip-rejected") {
-		err = d.holdBack(ctx, node)
-	}
-	return d, err
-}
-
-// planMeter decides which readings of one registered meter to send.
-func (d *importPlan) planMeter(out *importedMeter, series intervals.Series, beginning intake.Beginning) error {
-	m := out.meter
-	decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
-	if err != nil {
-		return err
-	}
-	within := intake.BoundsOf(d.market, time.Now())
-	if 2*series.Shortest() < m.IntervalMs { // The file has a value every few seconds or minutes.
-		within.Every = m.IntervalMs
-	}
-	resumed := beginning.Resume(m, out.From, within.Oldest, d.market.MaxGapMs)
-	plan, err := intake.NewPlan(series, m.Meter, decimals, resumed.Mark, within)
-	if err != nil {
-		return err
-	}
-	out.LeftOut = cutAtLimits(&plan, m)
-	out.Warnings = warnings(plan, m, d.market.MaxGapMs)
-	out.addResumption(resumed)
-	plan.Readings = slices.Insert(plan.Readings, 0, resumed.Resend...)
-	out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
-	d.plans = append(d.plans, plan)
-	return nil
-}
-
-// send sends the planned readings and prints the result.
-func (d importPlan) send(ctx context.Context, c *cli.Context, node *client.Client, g *genesis.Signed) error {
-	key, err := shell.SigningKey(c)
-	if err != nil {
-		return err
-	}
-	p, err := signing.HeadersFor(c)
-	if err != nil {
-		return err
-	}
-	bar := NewSendBar(c, d.toSend())
-	result, ended := intake.Send(ctx, intake.Config{
-		Client: node, Signer: command.Signer{External: key.Signer, Cluster: g.Cluster, Era: p.Era}, Market: d.market,
-		ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status"),
-		Timeout: c.Duration("timeout"), Room: c.Duration("room"), Progress: bar.Show, ReadingsPerCommand: shell.MostRows(c, fsm.MaxReadings),
-	}, d.plans, d.meters)
-	bar.End()
-	d.sent = &importResult{
-		Accepted: result.Accepted, There: result.AlreadyAccepted, Refused: result.Refused(),
-		Refusals: result.Refusals, Unsent: result.Unsent,
-	}
-	if c.Bool("wait-final") && result.Accepted > 0 && ended == nil {
-		waiting, cancel := shell.TimeLimit(ctx, c)
-		defer cancel()
-		outcome, err := node.AwaitFinal(waiting, result.Last)
-		d.sent.Final, ended = outcome.Final, err
-	}
-	if ended == nil {
-		d.sent.Oracles = d.awaitVerdict(ctx, c, node)
-	}
-	if err := d.report(c); err != nil {
-		return err
-	}
-	return d.status(ended)
-}
-
-// verdictPatience is the longest time to wait for the oracles. Agents vote within seconds, people
-// within hours.
-const verdictPatience = 10 * time.Second
-
-// awaitVerdict returns the oracles' decisions about the file, or nil if they cannot be read.
-func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *client.Client) *intake.Verdict {
-	spans := map[string]intake.Span{}
-	for _, m := range d.Meters {
-		if m.Wrong == "" {
-			spans[m.Meter] = intake.Span{From: cmp.Or(m.resentFrom, m.From), To: m.To, IsFirst: m.meter.Base == nil, Earlier: d.market.LastReading}
-		}
-	}
-	if len(spans) == 0 {
-		return nil
-	}
-	patience := min(verdictPatience, c.Duration("room"))
-	ctx, cancel := transfer.WithTimeout(ctx, patience+c.Duration("timeout"))
-	defer cancel()
-	v, err := intake.AwaitVerdict(ctx, node, d.market.Market, spans, patience)
-	if err != nil {
-		shell.PrintMessage(c, "The oracles' decisions are unknown: %v\n", err)
-		return nil
-	}
-	return &v
-}
-
-// status returns the error that ends the command after its report.
-func (d importPlan) status(ended error) error {
-	switch {
-	case errors.Is(ended, client.ErrUnknown):
-		return shell.WithAdvice(ended, "Run the same command again: it finds out what there is and sends the rest.")
-	case ended != nil:
-		return shell.WithAdvice(ended, "Accepted readings count. Run the same command again to send the rest.")
-	case d.sent.Refused > 0 || len(d.sent.Unsent) > 0 || len(d.wrong()) > 0 || d.Refused > 0, d.sent.Oracles != nil && d.sent.Oracles.LeavesEnergyOut():
-		return shell.ExitStatus(shell.ExitRefused)
-	}
-	return nil
-}
-
-// sendBar draws a progress bar if standard error is a terminal.
-type sendBar struct{ bar *progressbar.ProgressBar }
-
-func NewSendBar(c *cli.Context, readings int) *sendBar {
-	if c.App.ErrWriter != os.Stderr || !shell.OnTerminal(os.Stderr) || readings == 0 {
-		return &sendBar{}
-	}
-	return &sendBar{progressbar.NewOptions(readings,
-		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription("readings"),
-		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
-}
-
-func (b *sendBar) Show(done int, waiting string) {
-	if b.bar == nil {
-		return
-	}
-	text := "readings"
-	if waiting != "" {
-		text += ", " + waiting
-	}
-	b.bar.Describe(text)
-	_ = b.bar.Set(done) // the import continues without a bar
-}
-
-func (b *sendBar) End() {
-	if b.bar != nil {
-		_ = b.bar.Finish()
-	}
 }
 
 // rebase moves the times of a historical file to a range that a test cluster accepts. The

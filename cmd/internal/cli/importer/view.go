@@ -67,10 +67,14 @@ type importedMeter struct {
 	Wrong    string   `json:"wrong,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	LeftOut  []string `json:"left_out,omitempty"`
+	// Differences are in register units, for the time before the meter's newest reading.
+	Differences []intake.Difference `json:"differences,omitempty"`
 	planned
 
 	meter      api.Meter
 	resentFrom int64 // replaces From if an expired reading is sent again
+	lateFrom   int64 // replaces From if later readings have energy of the file, whose own may have failed
+	lastAdded  int64 // the time of the last reading, if energy is added
 }
 
 // planned is the output for an [intake.Plan].
@@ -144,6 +148,10 @@ func (i imported) wrong() []string {
 		if m.TooOld > 0 && m.Mark == nil {
 			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market and are not counted", m.Meter, m.TooOld))
 		}
+		if m.TooOld > 0 && m.Mark != nil && m.ToSend != nil && *m.ToSend == 0 {
+			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market, and no newer one follows that could include them. "+
+				"Import a newer file, and then this one again with --add-missing", m.Meter, m.TooOld))
+		}
 		if m.Torn != nil {
 			list = append(list, fmt.Sprintf("meter %s: the interval %s to %s began before the meter's newest reading in the cluster and is not sent",
 				m.Meter, words.Time(m.Torn.From), words.Time(m.Torn.To)))
@@ -202,6 +210,7 @@ func (i imported) text(width terminal.Width) string {
 			fmt.Fprintf(&text, "gap: %s has no values from %s to %s\n", m.Meter, words.Time(g.From), words.Time(g.To))
 		}
 	}
+	text.WriteString(i.additions("would be added"))
 	for _, w := range i.wrong() {
 		text.WriteString(w + "\n")
 	}
@@ -262,7 +271,7 @@ func (i imported) report(c *cli.Context) error {
 		there += m.There
 	}
 	text := i.Read.text(len(i.Meters), i.From, i.To)
-	text += r.counts(there)
+	text += r.counts(there) + i.additions("are added")
 	if r.Final {
 		text += "All of them are final: covered by a cosigned checkpoint.\n"
 	}

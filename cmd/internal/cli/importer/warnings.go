@@ -54,6 +54,8 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	}
 	if p.Skipped != nil && narrow.AtStart(m) {
 		list = append(list, fmt.Sprintf("meter %s starts at %s, and the file at %s. The energy between them is not in its readings", m.Meter, words.Time(m.CountsFrom), words.Time(p.Skipped.To)))
+	} else if p.Skipped != nil {
+		list = append(list, gapWarning(m.Meter, p.Skipped.From-1, p.Skipped.To))
 	}
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
 		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Fixed(1, m.Decimals, m.Unit)))
@@ -70,6 +72,27 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 			}
 		}
 		before, refunded = &narrow.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
+	}
+	return list
+}
+
+func gapWarning(meter string, from, to int64) string {
+	return fmt.Sprintf("meter %s has no values from %s to %s, so that energy is not sent. If you get them later, import them with --add-missing",
+		meter, words.Time(from), words.Time(to))
+}
+
+// gapWarnings names the gaps in the file that its new readings will span.
+func (m importedMeter) gapWarnings() (list []string) {
+	if m.Wrong != "" {
+		return nil
+	}
+	for _, g := range m.GapList {
+		if m.Mark == nil || g.To > m.Mark.MeasuredAt {
+			list = append(list, gapWarning(m.Meter, g.From, g.To))
+		}
+	}
+	if more := m.Gaps - len(m.GapList); more > 0 {
+		list = append(list, fmt.Sprintf("meter %s has %s more in the file", m.Meter, phrase.Count(uint64(more), "gap")))
 	}
 	return list
 }
@@ -99,8 +122,8 @@ func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {
 		m.Meter, capacity, words.Time(at))
 }
 
-// holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. After the file's
-// first reading, it could never be added.
+// holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. Their own file
+// must come first, so that they become readings again.
 func (d *importPlan) holdBack(ctx context.Context, node *client.Client) error {
 	gaps := map[string]narrow.Period{}
 	for _, p := range d.plans {

@@ -5,11 +5,11 @@
 //
 // Only the cluster's state decides which intervals are missing; this machine keeps no
 // record. A meter's [narrow.Mark] is its newest open reading, or its base if none is open.
-// Intervals of the file that end at or before the mark are in the cluster already. Each
+// Intervals of the file that end at or before the mark get no reading. Each
 // later interval becomes a reading at its end. The reading's register is that of the mark
 // plus everything that the file has counted since:
 //
-//	mark 12:00 1,000 Wh   file 11:30-12:00 400   in the cluster already
+//	mark 12:00 1,000 Wh   file 11:30-12:00 400   only compared
 //	                           12:00-12:30 250   12:30  1,250
 //	                           12:30-13:00  50   13:00  1,300
 //
@@ -29,6 +29,13 @@
 // a crashed one, do no harm because of the cluster's rules: it accepts one reading for
 // each meter and time, and none at or before the base. The register counts every interval
 // once.
+//
+// # Intervals before the mark
+//
+// Their energy is compared with a [Ledger], which says from the cluster's readings how many units
+// each period has. [Plan.Add] puts missing units into later readings. Each of these names the period
+// and the units in its meter status (late.go), so the ledger moves them back to their period, and a
+// repetition on any machine finds nothing missing.
 //
 // # Expired first readings
 //

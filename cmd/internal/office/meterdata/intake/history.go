@@ -55,7 +55,7 @@ func rejectedByMeter(ctx context.Context, node *client.Client, market string, sp
 // readBeginning completes the newest closed readings of a meter without a base.
 func readBeginning(ctx context.Context, node *client.Client, m api.Meter, closed []api.Reading) (b Beginning, err error) {
 	if len(closed) >= MaxListed {
-		err := eachClosed(ctx, node, m.Meter, func(r api.ClosedReading) bool {
+		err := eachClosed(ctx, node, m.Meter, url.Values{}, func(r api.ClosedReading) bool {
 			closed = append(closed, r.Reading)
 			return true
 		})
@@ -83,13 +83,39 @@ func marksOf(readings []api.Reading, statuses ...string) (marks []narrow.Mark) {
 	return marks
 }
 
-func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.Mark, error) {
+func openReadings(ctx context.Context, node *client.Client, m api.Meter) ([]api.Reading, error) {
 	if m.Pending == 0 {
 		return nil, nil
 	}
 	open, err := client.ReadAll(ctx, node, api.GetReadings, url.Values{"market": {m.Market}, "meter": {m.Meter}})
 	if err != nil {
 		return nil, fmt.Errorf("reading the open readings of meter %s: %w", m.Meter, err)
+	}
+	return open, nil
+}
+
+// ReadLedger reads the readings of a meter, back to the last one that counts at or before a time.
+func ReadLedger(ctx context.Context, node *client.Client, market api.Market, m api.Meter, since int64) (Ledger, error) {
+	// The open ones come first, so that a reading that closes meanwhile is in both lists and not in neither.
+	open, err := openReadings(ctx, node, m)
+	if err != nil {
+		return Ledger{}, err
+	}
+	var readings []api.ClosedReading
+	err = eachClosed(ctx, node, m.Meter, url.Values{"details": {"true"}}, func(r api.ClosedReading) bool {
+		readings = append(readings, r)
+		return hasFailed(r.Reading) || r.MeasuredAt > since
+	})
+	for _, r := range open {
+		readings = append(readings, api.ClosedReading{Reading: r, From: r.Base})
+	}
+	return NewLedger(m, readings, market.MaxReadingAgeMs), err
+}
+
+func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.Mark, error) {
+	open, err := openReadings(ctx, node, m)
+	if err != nil {
+		return nil, err
 	}
 	if marks := marksOf(open, "pending", "accepted"); len(marks) > 0 || m.Newest == nil {
 		return marks, nil
@@ -98,8 +124,8 @@ func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.
 }
 
 // eachClosed yields the closed readings of a meter, the newest first, until yield returns false.
-func eachClosed(ctx context.Context, node *client.Client, meter string, yield func(api.ClosedReading) bool) error {
-	query := url.Values{"limit": {"200"}}
+func eachClosed(ctx context.Context, node *client.Client, meter string, query url.Values, yield func(api.ClosedReading) bool) error {
+	query.Set("limit", "200")
 	for {
 		page, err := client.Read(ctx, node, api.GetMeterReadings.Of(meter), query)
 		if err != nil {
@@ -131,7 +157,7 @@ func baselineTime(ctx context.Context, node *client.Client, m api.Meter, rejecte
 		return m.RebasedAt, nil
 	}
 	at := m.RebasedAt
-	err := eachClosed(ctx, node, m.Meter, func(r api.ClosedReading) bool {
+	err := eachClosed(ctx, node, m.Meter, url.Values{}, func(r api.ClosedReading) bool {
 		if r.Paid != nil && r.MeasuredAt <= m.RebasedAt {
 			at = 0 // RebasedAt is the time of an exchange.
 		}

@@ -54,6 +54,12 @@ type Plan struct {
 	Straddling *intervals.Gap
 	// Skipped is the time between the mark and a file that begins later, if no reading will have its energy.
 	Skipped *narrow.Period
+
+	covered []interval // of the file, up to the mark
+	// agrees means that the file arrives at the mark's register by itself.
+	agrees     bool
+	isRegister bool  // the file has readings of a register
+	step       int64 // the length of the file's last interval, in ms
 }
 
 // NewPlan selects the readings to send for a meter whose register counts 10^-decimals
@@ -65,9 +71,15 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 		return p, err
 	}
 	readings, isRegister, err := s.Readings(decimals)
-	switch {
-	case err != nil:
+	if err != nil {
 		return p, err
+	}
+	if p.isRegister = isRegister; isRegister {
+		p.keepCovered(readings)
+	} else {
+		p.keepCovered(points)
+	}
+	switch {
 	case mark == nil && isRegister:
 		points, mark = p.fromBaseline(readings, within)
 		if mark != nil {
@@ -110,6 +122,17 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 		}
 	}
 	return p, nil
+}
+
+// keepCovered keeps the intervals that end at or before the mark.
+func (p *Plan) keepCovered(points []intervals.Point) {
+	for i, point := range points[1:] {
+		p.step = point.MeasuredAt - point.IntervalStart
+		if p.Mark != nil && point.MeasuredAt <= p.Mark.MeasuredAt {
+			p.covered = append(p.covered, interval{period{point.IntervalStart, point.MeasuredAt}, point.Register - points[i].Register})
+			p.agrees = point.MeasuredAt == p.Mark.MeasuredAt && point.Register == p.Mark.Register
+		}
+	}
 }
 
 // fromBaseline makes the first point within the bounds the baseline, and returns the
