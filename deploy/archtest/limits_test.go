@@ -32,7 +32,7 @@ var internalLimits = []internalGroup{
 		format.maxJSON nodedir.maxStatement keyfile.maxPlain inbox.maxFile client.maxChainBody client.maxEventLine client.maxNodesBody
 		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition accounting.maxPart`},
 	{"sizes of batches, caches and steps of work, and pauses between attempts; the rest follows later", `
-		feed.MaxReadings cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
+		intake.mostLate feed.MaxReadings cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
 		cluster.maxOwnEntries cluster.maxPatienceStep cluster.maxPlaces cluster.maxSharedBatch cluster.maxUnproven journal.filterRowsMax journal.maxGap
 		journal.maxFailedReads storagefault.maxOperations storagewatch.maxPlaces
 		ratelimit.maxBuckets statements.mostHours statements.mostSpans witness.longestPause witness.longestHearsay witness.maxAttempts

@@ -10,7 +10,7 @@ import (
 
 // number is the release that this source is, or will become. .ci/version reads this line, and a test
 // in deploy/archtest compares the libraries, the changelog and the table of releases with it.
-const number = "v1.3.0"
+const number = "v1.4.0"
 
 // release replaces the result of [Build]. "make release" sets it with the linker, because it
 // also builds outside a clone, where the Go toolchain records no commit.

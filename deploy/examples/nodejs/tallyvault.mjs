@@ -85,7 +85,7 @@ const READING_TTL_MS = 3_600_000;
 export const OUTBOX_VERSION = 1;
 
 /** The release of this library, and the writer's name in an outbox. */
-export const RELEASE = "v1.3.0";
+export const RELEASE = "v1.4.0";
 
 /** The refusals that this file knows. Any other code is that of a newer release, and is never final. */
 export const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",

@@ -105,7 +105,7 @@ MAX_BATCH = 256  # readings under one signature of this gateway, each of another
 READING_TTL_MS = 3_600_000
 
 OUTBOX_VERSION = 1  # the newest format of an outbox that this file reads
-RELEASE = "v1.3.0"  # the release of this library, and the writer's name in an outbox
+RELEASE = "v1.4.0"  # the release of this library, and the writer's name in an outbox
 
 # The refusals that this file knows. Any other code is that of a newer release, and is never final.
 _CODES = {"MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",

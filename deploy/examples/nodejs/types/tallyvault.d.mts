@@ -135,7 +135,7 @@ export const MAX_TOKEN_LIFE_S: 300;
 /** The newest format of an outbox that this file reads. */
 export const OUTBOX_VERSION: 1;
 /** The release of this library, and the writer's name in an outbox. */
-export const RELEASE: "v1.3.0";
+export const RELEASE: "v1.4.0";
 /** The refusals that this file knows. Any other code is that of a newer release, and is never final. */
 export const CODES: Set<string>;
 /** An error of this program, with a message for people. */
