@@ -1,24 +1,38 @@
 package gateway
 
-import "github.com/tallyvault/tallyvault/oracle"
+import (
+	"cmp"
 
-// shortestStep is the part of an interval that always counts as the time between two values, because messages can arrive
-// in bursts.
-const shortestStep = 15
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+const (
+	// burstsPerInterval divides an interval into the times within which messages count as having arrived together.
+	burstsPerInterval = 15
+	// returnFactor is the factor by which a step to the old total must exceed all that the device has counted since its
+	// fall, to be taken for the return of that total.
+	returnFactor = 3
+)
 
 // counter continues the register of a device that loses its total: the register is the device's value plus an offset.
 // Where a value has two explanations, it takes the one with fewer units.
 type counter struct {
 	Offset uint64 `json:"offset"`
-	// Last is the newest value that counts, and Previous the one in the message before it.
+	// Last is the newest value that counts, and Previous the value before it rose to that.
 	Last     level  `json:"last"`
 	Previous uint64 `json:"previous"`
+	// Jump is a value above the capacity from which the device has hardly counted on. Previous is then the one before it.
+	Jump uint64 `json:"jump,omitempty"`
 	// Doubt is the newest value, if that does not continue Last. It counts once the device counts on from it.
 	Doubt *level `json:"doubt,omitempty"`
-	// Lost is the total that the device had before its last fall.
-	Lost uint64 `json:"lost"`
+	// Lost is the total that the device had before its last fall, and FellTo the one after it.
+	Lost   uint64 `json:"lost"`
+	FellTo uint64 `json:"fell_to"`
 	// RebasedAt is the start of the cluster's register that the offset belongs to.
 	RebasedAt int64 `json:"rebased_at"`
+
+	// The times of the newest message, of the first one of its burst, and of the last one before that burst.
+	seenAt, burstFrom, beforeBurst int64
 }
 
 // A level is a value of the device, with the times of its first and its last message.
@@ -33,6 +47,10 @@ func levelOf(s sample) level { return level{Value: s.Register, From: s.MeasuredA
 func (l level) last() sample { return sample{Register: l.Value, MeasuredAt: l.To} }
 
 func (c *counter) register() uint64 { return c.Last.Value + c.Offset }
+
+func (c *counter) countedSinceFall() uint64 { return minus(c.Last.Value, c.FellTo) }
+
+func minus(a, b uint64) uint64 { return a - min(a, b) }
 
 // startCounter continues a register without an offset, and counts the values that a fall has held.
 func (t *track) startCounter(from sample) {
@@ -54,9 +72,13 @@ func (t *track) startCounter(from sample) {
 func (t *track) count(s sample) step {
 	t.closeSilentInterval(s.MeasuredAt)
 	c, result := t.counter, stepUsual
+	if s.MeasuredAt-c.burstFrom > t.terms.IntervalMs/burstsPerInterval {
+		c.burstFrom, c.beforeBurst = s.MeasuredAt, cmp.Or(c.seenAt, c.Last.To)
+	}
+	c.seenAt = s.MeasuredAt
 	switch {
 	case c.Last.To == 0: // the first value of a meter without a register
-		c.Last = levelOf(s)
+		c.Last, c.Previous = levelOf(s), s.Register
 	case c.Doubt != nil && s.Register == c.Doubt.Value:
 		c.Doubt.To = s.MeasuredAt
 		return stepUsual
@@ -70,10 +92,10 @@ func (t *track) count(s sample) step {
 }
 
 // isLeap is a stricter [track.isJump], for a step that may be the return of an earlier total. The time between two
-// messages counts as an interval only if the device has shown the same value for so long.
+// messages counts as an interval only if the device has shown the same value for so long, or a broker sends its backlog.
 func (t *track) isLeap(from level, to sample) bool {
 	interval := t.terms.IntervalMs
-	elapsed := max(to.MeasuredAt-from.To, min(to.MeasuredAt-from.From, interval), interval/shortestStep)
+	elapsed := max(to.MeasuredAt-from.To, min(to.MeasuredAt-min(from.From, t.counter.beforeBurst), interval), interval/burstsPerInterval)
 	return to.Register > from.Value && to.Register-from.Value > oracle.MostUnits(uint64(t.terms.Capacity), elapsed, elapsed)
 }
 
@@ -86,7 +108,7 @@ func (t *track) continuesLast(s sample) bool {
 	case c.Doubt != nil && c.Doubt.Value > c.Last.Value && s.Register >= c.Doubt.Value:
 		return false // waiting does not make a jump plausible
 	case c.Last.Value < c.Lost && s.Register >= c.Lost:
-		return !t.isLeap(c.Last, s)
+		return !t.isLeap(c.Last, s) && (s.Register-c.Last.Value)/returnFactor <= c.countedSinceFall()
 	}
 	return !t.isJump(c.Last.last(), s)
 }
@@ -101,11 +123,19 @@ func (t *track) countsOnFromDoubt(s sample) bool {
 	return s.Register > c.Doubt.Value && !t.isLeap(*c.Doubt, s)
 }
 
-// undoesSpike reports whether a fall only takes back the small rise of a single message.
+// exceedsOneInterval reports whether the meter cannot count from one value to another in an interval.
+func (t *track) exceedsOneInterval(from, to uint64) bool {
+	return t.isJump(sample{Register: from}, sample{Register: to})
+}
+
+// undoesSpike reports whether a fall only takes back a jump, or a small rise that has not lasted.
 func (t *track) undoesSpike(s sample) bool {
 	c := t.counter
-	return c.Doubt == nil && c.Previous <= s.Register && s.Register < c.Last.Value &&
-		!t.isJump(s, sample{Register: c.Last.Value, MeasuredAt: s.MeasuredAt})
+	if c.Doubt != nil || s.Register < c.Previous || s.Register >= c.Last.Value {
+		return false
+	}
+	isBrief := c.Last.To-c.Last.From < t.terms.IntervalMs
+	return s.Register < c.Jump || isBrief && !t.exceedsOneInterval(s.Register, c.Last.Value)
 }
 
 // doubt sets a value aside until the device counts on from it.
@@ -119,36 +149,57 @@ func (t *track) doubt(s sample) step {
 }
 
 // acceptDoubt moves the offset, so that a fall or the return of an old total does not change the register.
-func (t *track) acceptDoubt() step {
+func (t *track) acceptDoubt() (result step) {
 	c := t.counter
-	register, value, result := c.register(), c.Doubt.Value, stepAboveCapacity
+	value := c.Doubt.Value
 	// A source that has repeated an old value for a while makes up for it in one step.
 	isCatchUp := value < c.Lost && !t.isJump(sample{Register: c.Last.Value, MeasuredAt: c.Last.From}, c.Doubt.last())
 	switch {
 	case value < c.Last.Value:
-		c.Offset, c.Lost, result = register-value, c.Last.Value, stepRestarted
+		c.Offset, c.Lost, c.FellTo, c.Jump, result = c.register()-value, c.Last.Value, value, 0, stepRestarted
 	case c.Offset > 0 && !isCatchUp:
-		c.Offset, c.Lost, result = register-min(register, value), 0, stepRestored
+		c.Offset, c.Lost, c.Jump, result = minus(c.register()+t.countedInReturn(), value), 0, 0, stepRestored
+	default:
+		c.Previous, c.Jump, result = c.Last.Value, value, stepAboveCapacity
 	}
 	c.Last = *c.Doubt
 	return result
 }
 
+// countedInReturn returns the units that a returned total has beyond the lost one and all that was counted since. It
+// returns none if the meter cannot have counted them.
+func (t *track) countedInReturn() uint64 {
+	c := t.counter
+	known := sample{Register: c.Lost + c.countedSinceFall(), MeasuredAt: c.Last.To}
+	if c.Last.Value >= c.Lost || t.isJump(known, sample{Register: c.Doubt.Value, MeasuredAt: c.Doubt.From}) {
+		return 0
+	}
+	return minus(c.Doubt.Value, known.Register)
+}
+
 // accept makes a value the last one, and passes its register on.
 func (t *track) accept(s sample) {
 	c := t.counter
-	before := *c
-	c.Previous, c.Doubt = min(c.Last.Value, s.Register), nil
-	if s.Register != c.Last.Value {
+	isNew := s.Register != c.Last.Value
+	if s.Register < c.Jump || t.exceedsOneInterval(c.Jump, s.Register) {
+		c.Jump = 0
+	}
+	if isNew && c.Jump == 0 {
+		c.Previous = min(c.Last.Value, s.Register)
+	}
+	if isNew {
 		c.Last = levelOf(s)
 	}
-	c.Last.To = s.MeasuredAt
-	if c.register() >= t.last.Register {
-		t.observe(sample{Register: c.register(), MeasuredAt: s.MeasuredAt})
-	} else { // a spike has become a reading, so the counter must catch up
-		t.newest = sample{}
-	}
 	// A power cut stops both the device and the gateway, so each new value is written.
-	isNew := c.Last.Value != before.Last.Value || c.Previous != before.Previous || before.Doubt != nil
-	t.changed = t.changed || isNew || len(t.readings) > 0
+	t.changed = t.changed || isNew || c.Doubt != nil
+	c.Last.To, c.Doubt = s.MeasuredAt, nil
+	if t.isBehind() {
+		t.newest = sample{}
+	} else {
+		t.observe(sample{Register: c.register(), MeasuredAt: s.MeasuredAt})
+	}
+	t.changed = t.changed || len(t.readings) > 0
 }
+
+// isBehind reports whether a spike has become a reading. The counter must then catch up, unless the cluster drops it.
+func (t *track) isBehind() bool { return t.counter != nil && t.counter.register() < t.last.Register }

@@ -32,6 +32,11 @@ func TestCounter(t *testing.T) {
 		{"a frozen source catches up", "20=0 30=100 50=100 60=100 61=3000 70=3010", "30=5100 50=5100 60=5100 70=8010"},
 		{"a spike", "20=99000 21=5020 30=5030", "21=5020 30=5030"},
 		{"a spike before a restart", "20=99000 21=0 30=30", "30=5030"},
+		{"a small spike that is polled twice", "20=5400 21=5400 22=5020 30=5030 40=5500", "20=5400 40=5500"},
+		{"a sleeping total that creeps", "20=5900 30=6800 40=5000 50=5001 600=6810 610=6820", "20=5900 30=6800 50=6801 610=6820"},
+		{"the old total returns after silence", "20=0 30=100 90=5110 100=5120", "30=5100 100=5120"},
+		{"a backlog passes the old total", "20=0 30=900 40=1800 120=2700 120=3600 120=4500 120=5400 130=6300", "30=5900 40=6800 120=7700 130=11300"},
+		{"a backlog begins with the fall", "70=0 70=500 70=1000 70=1500 80=2500", "70=5500 80=7500"},
 		{"a small spike", "20=5400 21=5020 30=5030 40=5500", "20=5400 40=5500"},
 	} {
 		roof := newRoof()
@@ -61,6 +66,13 @@ func TestCounterFollowsTheCluster(t *testing.T) {
 	if play(&roof.track, "50=1900"); written(roof.readings) != "50=1900" {
 		t.Errorf("after an exchange: %q", written(roof.readings))
 	}
+
+	play(&roof.track, "60=99000 61=99001 70=1930 80=1940")
+	roof.readings, roof.terms.Base = nil, &api.Base{Register: 1900, MeasuredAt: 50 * minute}
+	g.follow(roof)
+	if play(&roof.track, "90=1950"); written(roof.readings) != "90=1950" {
+		t.Errorf("after a rejected spike of two messages: %q", written(roof.readings))
+	}
 }
 
 // plant is a device with faults, and a gateway that reads it.
@@ -71,7 +83,10 @@ type plant struct {
 	now     int64
 	total   uint64 // that the device shows while it is awake
 	falls   int
-	truth   uint64 // all that it has counted
+	// lostTotal and fellTo are the totals around the last fall.
+	lostTotal, fellTo uint64
+	mayLose           uint64
+	truth             uint64 // all that it has counted
 }
 
 func (p *plant) check(err error) {
@@ -119,8 +134,12 @@ func (p *plant) paid() uint64 {
 // count sends the values of a device that works.
 func (p *plant) count(least int) {
 	for range rapid.IntRange(least, 8).Draw(p.t, "values") {
+		before := p.total
 		p.pass(1)
 		p.show(p.total)
+		if before < p.lostTotal && p.total >= p.lostTotal && p.total-before > returnFactor*(before-p.fellTo) {
+			p.mayLose += p.total - before // no gateway can tell this from a total that returns
+		}
 	}
 }
 
@@ -139,19 +158,21 @@ func (p *plant) sleep() {
 // fall restarts the device, or rolls it back. It returns the Wh that the gateway may lose.
 func (p *plant) fall() uint64 {
 	p.falls++
-	p.now += minute
-	p.show(p.total) // a value of a single message could be a spike
+	p.now += 10 * minute
+	p.show(p.total) // a value that has not lasted could be a spike
 	before, seen := p.truth, p.total
 	p.pass(0)
 	p.total = rapid.Uint64Range(0, seen).Draw(p.t, "saved total") * uint64(rapid.IntRange(0, 1).Draw(p.t, "saves"))
 	p.pass(0)
 	p.show(p.total)
 	lost := p.truth - before
+	p.fellTo = p.total
 	p.pass(1)
 	p.show(p.total)
 	if p.total >= seen { // no gateway can tell this from a device that has slept
 		return p.truth - before
 	}
+	p.lostTotal = seen
 	return lost
 }
 
@@ -167,21 +188,20 @@ func TestNoFaultPaysMoreThanTheTruth(t *testing.T) {
 		defer func() {
 			p.check(errors.Join(p.gateway.Close(), os.Remove(config.Outbox), os.Remove(config.Outbox+stateSuffix)))
 		}()
-		var mayLose uint64
 		for range rapid.IntRange(1, 5).Draw(t, "faults") {
 			p.count(2)
 			if rapid.Bool().Draw(t, "sleeps") {
 				p.sleep()
 			} else {
-				mayLose += p.fall()
+				p.mayLose += p.fall()
 			}
 		}
 		p.count(2)
-		p.now += 30 * minute
+		p.now, p.total, p.truth = p.now+30*minute, p.total+1, p.truth+1
 		p.gateway.take(event{meter: "roof", at: time.UnixMilli(p.now), numbers: []string{unit.Plain(p.total, 0)}})
 		p.check(p.gateway.commit())
-		if isBounded := p.config.Meters[0].Restarts || p.falls == 0; isBounded && p.paid()+mayLose < p.truth {
-			t.Fatalf("%d of %d Wh are sent, and only %d may be lost", p.paid(), p.truth, mayLose)
+		if isBounded := p.config.Meters[0].Restarts || p.falls == 0; isBounded && p.paid()+p.mayLose < p.truth {
+			t.Fatalf("%d of %d Wh are sent, and only %d may be lost", p.paid(), p.truth, p.mayLose)
 		}
 	})
 }

@@ -133,7 +133,7 @@ func (g *Gateway) leftOut() (reasons []string) {
 		if m.fall != nil {
 			reasons = append(reasons, fmt.Sprintf("the values of meter %s are held, because its counter fell", id))
 		}
-		if m.counter != nil && m.counter.Doubt != nil {
+		if m.isBehind() || m.counter != nil && m.counter.Doubt != nil {
 			reasons = append(reasons, fmt.Sprintf("the last value of meter %s waits until its counter counts on", id))
 		}
 	}

@@ -34,7 +34,7 @@ type progress struct {
 
 func (m *served) needsRefresh() bool {
 	pause := refreshEvery
-	if m.fall != nil || m.isRebased() {
+	if m.fall != nil || m.isRebased() || m.isBehind() {
 		pause = min(fallenEvery, time.Duration(m.terms.IntervalMs)*time.Millisecond)
 	}
 	return time.Since(m.refreshedAt) >= pause
@@ -112,5 +112,7 @@ func (g *Gateway) follow(m *served) {
 		m.startCounter(*mark)
 	case m.isRebased():
 		m.counter.RebasedAt, m.changed = m.terms.RebasedAt, true
+	case m.isBehind():
+		m.last.Register = m.leastRegister()
 	}
 }

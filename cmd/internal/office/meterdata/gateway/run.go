@@ -146,7 +146,7 @@ func (g *Gateway) tick() {
 		m.closeSilentInterval(now)
 		g.touch(m)
 		g.reportIdle(m, now)
-		if m.fall != nil || m.counter != nil && m.counter.Doubt != nil {
+		if m.fall != nil || m.isBehind() || m.counter != nil && m.counter.Doubt != nil {
 			held++
 		}
 	}

@@ -130,8 +130,7 @@ func (t *track) beginFall(s sample) {
 
 // exceedsInterval reports whether a register lies further above the first value of the fall than one interval can hold.
 func (t *track) exceedsInterval(register uint64) bool {
-	first := t.fall.Held[0]
-	return t.isJump(first, sample{Register: register, MeasuredAt: first.MeasuredAt})
+	return t.exceedsOneInterval(t.fall.Held[0].Register, register)
 }
 
 // hasCounted reports whether the held values are worth more than one interval.
@@ -203,14 +202,20 @@ func (t *track) needsExchange() bool {
 	return t.isLasting() && (t.isCounting() || t.hasCounted()) && len(t.readings) == 0 && t.terms.Base != nil
 }
 
+// leastRegister returns the lowest register that the cluster credits next. The rules let one fall by its excluded total.
+func (t *track) leastRegister() uint64 {
+	if t.terms.Base == nil {
+		return 0
+	}
+	return minus(narrow.MarkOf(t.terms).Register, uint64(t.terms.Base.Excluded))
+}
+
 // followCluster compares the values of a fall with the cluster's register, and releases those that continue it. The
 // terms must be from a time at which all readings of the meter were closed.
 func (t *track) followCluster() {
 	old, wasChanged := t.fall, t.changed
-	t.fall, t.newest, t.last.Register = nil, sample{}, 0
+	t.fall, t.newest, t.last.Register = nil, sample{}, t.leastRegister()
 	if mark := narrow.MarkOf(t.terms); mark != nil {
-		// The rules let a register fall by its excluded total.
-		t.last.Register = mark.Register - min(mark.Register, uint64(t.terms.Base.Excluded))
 		t.last.MeasuredAt = max(t.last.MeasuredAt, mark.MeasuredAt)
 	}
 	for _, s := range old.values() {
