@@ -86,8 +86,8 @@ func takesValue(command *cli.Command, name string) bool {
 
 // takesArgument reports whether a word is an argument. A plain word before another one belongs to the sentence.
 func (p Printed) takesArgument(word, rest string) bool {
-	if p.arguments >= len(strings.Fields(p.Command.ArgsUsage)) {
-		return false
+	if p.arguments >= len(strings.Fields(p.Command.ArgsUsage)) { // only a name like energy/17 is surely one more of a list
+		return strings.Contains(p.Command.ArgsUsage, "...") && strings.Contains(word, "/")
 	}
 	isPlain := strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == ""
 	isKeyword := strings.Contains(p.Command.ArgsUsage, "["+word+"]")
