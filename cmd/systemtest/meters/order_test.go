@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
@@ -37,14 +38,32 @@ func TestLateFileIsPaidOnce(t *testing.T) {
 	}
 	rig.Await(t, "the settlement of four days", func() error { return rig.Lacks(fmt.Sprint(*s.settlements()[0].Delta), "^120000$") })
 
-	truth[id][5] = 125
-	s.write("day.csv", truth.csv(0, 1, nil))
-	out, err := s.Command(s.Context(), send).CombinedOutput()
-	must(t, err)
-	dispute := regexp.MustCompile(`dispute open energy/\d+ --reason not_owed --owed 119.5\b`).Find(out)
-	if dispute == nil {
-		t.Fatalf("no dispute of 0.5 kWh in:\n%s", out)
+	s.write("grid.csv", truth.csv(0, days+1, nil))
+	s.Expect(0, "oracle check grid.csv --tz UTC --values interval --key olga.key", ` ok\n`)
+
+	warnings := func(wh uint64) string {
+		truth[id][5] = wh
+		s.write("day.csv", truth.csv(0, 1, nil))
+		out, err := s.Command(s.Context(), send).CombinedOutput()
+		must(t, err)
+		return string(out)
 	}
-	s.Expect(0, string(dispute)+" --key sunny.key --yes")
-	importDay(0, 0, "", "has a dispute already")
+	for _, c := range []struct {
+		wh   uint64
+		owed string
+	}{{125, "119.5"}, {25, "119.4"}} {
+		out := warnings(c.wh)
+		dispute := regexp.MustCompile(`(dispute open energy/\d+ --reason not_owed) --note '(.*)' --owed ` + c.owed + `\s`).FindStringSubmatch(out)
+		if dispute == nil {
+			t.Fatalf("no dispute that leaves %s kWh in:\n%s", c.owed, out)
+		}
+		if out, err := s.Command(s.Context(), dispute[1]+" --key sunny.key --yes --owed "+c.owed, "--note", dispute[2]).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		if out := warnings(c.wh); strings.Contains(out, "too much") {
+			t.Errorf("after the dispute:\n%s", out)
+		}
+	}
+	truth[id][5] = 325
+	importDay(1, 0, "", "add the missing 0.3 kWh")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -27,41 +28,67 @@ func (d *importPlan) compare(ctx context.Context, c *cli.Context, node *client.C
 	for i := range d.plans {
 		plans[i] = &d.plans[i]
 	}
-	adds := c.Bool("add-missing")
+	run := comparison{importPlan: d, node: node, adds: c.Bool("add-missing")}
+	if err := run.readDisputes(ctx, c); err != nil {
+		return err
+	}
 	_, err := narrow.Each(ctx, plans, func(ctx context.Context, p *intake.Plan) (none struct{}, err error) {
 		ctx, cancel := shell.TimeLimit(ctx, c)
 		defer cancel()
-		return none, d.compareMeter(ctx, node, meters[p.Meter], p, adds)
+		return none, run.compareMeter(ctx, meters[p.Meter], p)
 	})
 	return err
 }
 
-func (d *importPlan) compareMeter(ctx context.Context, node *client.Client, m *importedMeter, p *intake.Plan, adds bool) error {
-	from, needsLedger := p.ComparesFrom(m.meter.RebasedAt)
-	if !needsLedger || narrow.AtStart(m.meter) || m.resentFrom != 0 { // other messages name that energy
+// comparison has what the meters of an import share while they are compared.
+type comparison struct {
+	*importPlan
+	node     *client.Client
+	adds     bool
+	disputes map[string][]api.Dispute // by meter
+}
+
+func (r *comparison) readDisputes(ctx context.Context, c *cli.Context) (err error) {
+	if !slices.ContainsFunc(r.plans, func(p intake.Plan) bool { return p.Covered > 0 }) {
 		return nil
 	}
-	ledger, err := intake.ReadLedger(ctx, node, d.market, m.meter, from)
+	ctx, cancel := shell.TimeLimit(ctx, c)
+	defer cancel()
+	r.disputes, err = intake.ReadDisputes(ctx, r.node, r.market.Market, r.meters, r.From)
+	if _, isRefusal := errors.AsType[*client.Refused](err); isRefusal { // the key may not read them; that adds nothing twice
+		return nil
+	}
+	return err
+}
+
+func (r *comparison) compareMeter(ctx context.Context, m *importedMeter, p *intake.Plan) error {
+	from, isCovered := p.CoveredFrom()
+	isNamed := narrow.AtStart(m.meter) || m.resentFrom != 0 // other messages name that energy
+	if !isCovered || isNamed || p.IsWholeRegister(m.meter.RebasedAt) && r.disputes[m.Meter] == nil {
+		return nil
+	}
+	ledger, err := intake.ReadLedger(ctx, r.node, r.market, m.meter, from)
 	if _, isRefusal := errors.AsType[*client.Refused](err); isRefusal {
 		if narrow.IsRefusedFilter(err) {
 			err = errors.New("that needs a node of v1.4.0 or later")
 		}
-		m.notCompared(p.Mark.MeasuredAt, err.Error(), adds)
+		m.notCompared(p.Mark.MeasuredAt, err.Error(), r.adds)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	if from < ledger.KnownFrom {
-		m.notCompared(ledger.KnownFrom, "the cluster lists no earlier readings", adds)
+		m.notCompared(ledger.KnownFrom, "the cluster lists no earlier readings", r.adds)
 	}
+	ledger.AddDisputes(r.disputes[m.Meter])
 	m.Differences = p.Compare(ledger)
-	d.addMissing(m, p, adds)
+	r.addMissing(m, p)
 	if p.HasLate(ledger) || m.lastAdded != 0 {
 		m.lateFrom = p.Mark.MeasuredAt + 1
 	}
-	for _, difference := range m.Differences {
-		if err := m.explain(ctx, node, difference, adds); err != nil {
+	for _, d := range m.Differences {
+		if err := r.explain(ctx, m, ledger, d); err != nil {
 			return err
 		}
 	}
@@ -78,20 +105,14 @@ func (m *importedMeter) notCompared(until int64, reason string, adds bool) {
 	}
 }
 
-// addMissing adds missing energy if that is asked for. Displaced energy follows from an earlier such request.
-func (d *importPlan) addMissing(m *importedMeter, p *intake.Plan, adds bool) {
-	var wanted []*intake.Difference
-	for i, difference := range m.Differences {
-		if difference.Finding == intake.Displaced || difference.Finding == intake.Missing && adds {
-			wanted = append(wanted, &m.Differences[i])
-		}
+func (r *comparison) addMissing(m *importedMeter, p *intake.Plan) {
+	p.Add(m.Differences, r.adds, m.meter, intake.BoundsOf(r.market, time.Now()), r.market.MaxGapMs)
+	if !slices.ContainsFunc(m.Differences, func(d intake.Difference) bool { return d.Added > 0 }) {
+		return
 	}
-	p.Add(wanted, m.meter, intake.BoundsOf(d.market, time.Now()), d.market.MaxGapMs)
-	if m.ToSend = new(len(p.Readings)); slices.ContainsFunc(wanted, func(d *intake.Difference) bool { return d.Added > 0 }) {
-		m.lastAdded = p.Readings[len(p.Readings)-1].MeasuredAt
-		m.Warnings = append(m.Warnings, fmt.Sprintf("meter %s: the added energy makes its next readings high. If the oracles exclude some of it, "+
-			"ask one to run tallyvault oracle check with this file", m.Meter))
-	}
+	m.ToSend, m.lastAdded = new(len(p.Readings)), p.Readings[len(p.Readings)-1].MeasuredAt
+	m.Warnings = append(m.Warnings, fmt.Sprintf("meter %s: the added energy makes its readings up to %s high, so oracles may delay or exclude it. "+
+		"An oracle can claim excluded energy with a file that covers both times", m.Meter, words.Time(m.lastAdded)))
 }
 
 func (m *importedMeter) quantity(units uint64) string {
@@ -99,26 +120,31 @@ func (m *importedMeter) quantity(units uint64) string {
 }
 
 // explain turns a difference into a warning, or into a reason for the exit status 1.
-func (m *importedMeter) explain(ctx context.Context, node *client.Client, d intake.Difference, adds bool) error {
+func (r *comparison) explain(ctx context.Context, m *importedMeter, ledger intake.Ledger, d intake.Difference) error {
 	both := fmt.Sprintf("meter %s: from %s to %s, the file has %s and the cluster %s. ",
 		m.Meter, words.Time(d.From), words.Time(d.To), m.quantity(d.File), m.quantity(d.Cluster))
-	const longerFile = "Import a file, or a zip archive of files, that covers all of that time"
+	longerFile := fmt.Sprintf("The cluster counts the time from %s to %s as one: import a file, or a zip archive of files, that covers all of it",
+		words.Time(d.NeedsFrom), words.Time(d.NeedsTo))
 	switch left := m.quantity(d.Units - d.Added); d.Finding {
 	case intake.Missing, intake.Displaced:
-		if d.Finding == intake.Missing && !adds {
+		if d.Finding == intake.Missing && !r.adds {
 			m.LeftOut = append(m.LeftOut, both+"If the file is right, add the missing "+left+" with --add-missing")
 		} else if d.Added < d.Units {
 			m.LeftOut = append(m.LeftOut, both+"The meter's limits leave no room yet for "+left+": import the file again later with --add-missing")
 		}
 	case intake.Unknown:
-		m.LeftOut = append(m.LeftOut, both+"The file covers only a part of the time that the cluster counts as one, so it is unknown whether "+
-			left+" are missing, and they are not added. "+longerFile)
+		m.LeftOut = append(m.LeftOut, both+"It is unknown whether "+left+" are missing, so they are not added. "+longerFile)
 	case intake.Unchecked:
-		m.Warnings = append(m.Warnings, both+"The file covers only a part of that time, so its energy is not checked. "+longerFile)
+		m.Warnings = append(m.Warnings, both+"That is not checked. "+longerFile)
 	case intake.BeforeStart:
-		m.Warnings = append(m.Warnings, both+"That is before the start or exchange that the admins set, so the difference of "+left+" is never added")
+		text := both + "That is before the meter's start or exchange at " + words.Time(ledger.Start) + ", so " + left + " are never added. If they are owed, settle them with the payer"
+		if m.To <= ledger.Start {
+			m.LeftOut = append(m.LeftOut, text)
+		} else { // a file of the year so far would fail for ever
+			m.Warnings = append(m.Warnings, text)
+		}
 	case intake.Surplus:
-		next, err := returnAdvice(ctx, node, m.meter, d)
+		next, err := r.returnAdvice(ctx, m.meter, ledger, d)
 		m.Warnings = append(m.Warnings, both+"If the file is right, "+left+" too much are counted. "+next)
 		return err
 	}

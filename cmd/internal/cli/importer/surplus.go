@@ -19,58 +19,74 @@ import (
 )
 
 // returnAdvice says how a provider returns units that the cluster counts and the file lacks.
-func returnAdvice(ctx context.Context, node *client.Client, m api.Meter, d intake.Difference) (string, error) {
-	list, err := client.ReadAll(ctx, node, api.GetMeterSettlements.Of(m.Meter), url.Values{"since": {strconv.FormatInt(d.From, 10)}})
+func (r *comparison) returnAdvice(ctx context.Context, m api.Meter, ledger intake.Ledger, d intake.Difference) (string, error) {
+	numbers := ledger.Settlements(d)
+	if slices.Contains(numbers, 0) {
+		return fmt.Sprintf("Only settlements can be disputed: once the oracles have voted, run %s, and import the file again to see the dispute",
+			advice.Command("settle", m.Meter)), nil
+	}
+	list, err := client.ReadAll(ctx, r.node, api.GetMeterSettlements.Of(m.Meter), url.Values{"since": {strconv.FormatInt(d.From, 10)}})
 	if err != nil {
 		return "", fmt.Errorf("reading the settlements of meter %s: %w", m.Meter, err)
 	}
-	return disputeAdvice(m, d, list), nil
+	var open []disputable
+	for _, s := range list {
+		isOpen := s.Status == fsm.StatusHeld || s.Status == fsm.StatusReceivable
+		if isOpen && s.Delta != nil && slices.Contains(numbers, uint64(s.Number)) {
+			open = append(open, disputableOf(s, r.disputes[m.Meter]))
+		}
+	}
+	return disputeAdvice(m, d, open), nil
 }
 
-// disputeAdvice takes the surplus from the largest settlements of its period that can still be disputed.
-func disputeAdvice(m api.Meter, d intake.Difference, list []api.Settlement) string {
-	list = slices.DeleteFunc(list, func(s api.Settlement) bool {
-		return s.Delta == nil || s.ToMeasuredAt <= d.From || s.FromMeasuredAt >= d.To
-	})
-	if at := slices.IndexFunc(list, isDisputed); at >= 0 {
-		return "That time has a dispute already: check it with " + advice.Command("explain", "settlement/"+keyOf(list[at])).String()
+// disputable is a settlement with the units that no dispute has taken yet.
+type disputable struct {
+	key   string
+	units uint64
+}
+
+func disputableOf(s api.Settlement, disputes []api.Dispute) disputable {
+	out := disputable{key: fsm.NumberKey(s.Market, uint64(s.Number)), units: uint64(*s.Delta)}
+	for _, d := range disputes {
+		if d.Settlement == s.Number {
+			out.units -= min(out.units, intake.TakenBy(d))
+		}
 	}
-	if m.Base == nil || m.Base.MeasuredAt < d.To || m.Span != nil && m.Span.FromMeasuredAt < d.To {
-		return fmt.Sprintf("Only settlements can be disputed: once the oracles have voted, run %s, and import the file again to see the dispute",
-			advice.Command("settle", m.Meter))
-	}
-	list = slices.DeleteFunc(list, func(s api.Settlement) bool {
-		return s.Status != fsm.StatusHeld && s.Status != fsm.StatusReceivable || *s.Delta == 0
-	})
-	slices.SortStableFunc(list, func(a, b api.Settlement) int { return cmp.Compare(*b.Delta, *a.Delta) })
-	var whole, commands []string
+	return out
+}
+
+// disputeAdvice takes the surplus from the largest settlements, so that it needs few disputes.
+func disputeAdvice(m api.Meter, d intake.Difference, open []disputable) string {
+	slices.SortStableFunc(open, func(a, b disputable) int { return cmp.Compare(b.units, a.units) })
+	var whole, commands, text []string
 	left := d.Units
-	for _, s := range list {
-		if credited := uint64(*s.Delta); left >= credited {
-			whole, left = append(whole, keyOf(s)), left-credited
-		} else if left > 0 {
-			commands, left = append(commands, notOwed(keyOf(s)).With("owed", unit.Plain(credited-left, m.Decimals)).String()), 0
+	for _, s := range open {
+		switch {
+		case left == 0, s.units == 0:
+		case left >= s.units:
+			whole, left = append(whole, s.key), left-s.units
+		default:
+			commands, left = append(commands, disputeCommand(d, s.key).With("owed", unit.Plain(s.units-left, m.Decimals)).String()), 0
 		}
 	}
 	if len(whole) > 0 {
-		commands = append(commands, notOwed(whole...).String())
+		commands = append(commands, disputeCommand(d, whole...).String())
 	}
-	var text []string
 	if left > 0 {
-		text = append(text, fmt.Sprintf("For %s, no dispute is possible any more: unless you have returned that, settle it with the payer.", unit.Quantity(left, m.Decimals, m.Unit)))
+		text = append(text, fmt.Sprintf("For %s, the dispute window is over: settle that with the payer.", unit.Quantity(left, m.Decimals, m.Unit)))
 	}
 	if len(commands) > 0 {
-		text = append(text, "To return "+unit.Quantity(d.Units-left, m.Decimals, m.Unit)+", run:\n  "+strings.Join(commands, "\n  "))
+		text = append(text, "To return "+unit.Quantity(d.Units-left, m.Decimals, m.Unit)+", for a small fine, run:\n  "+strings.Join(commands, "\n  "))
 	}
 	return strings.Join(text, " ")
 }
 
-func isDisputed(s api.Settlement) bool {
-	return s.Disputes > 0 || s.Refunded != "" && s.Refunded != "0"
-}
-
-func keyOf(s api.Settlement) string { return fsm.NumberKey(s.Market, uint64(s.Number)) }
-
-func notOwed(settlements ...string) advice.Line {
-	return advice.Command("dispute open", settlements...).With("reason", oracle.NotOwed)
+// disputeCommand returns a provider's admission. A register that was too high must fall, because the next file continues
+// the true one.
+func disputeCommand(d intake.Difference, settlements ...string) advice.Line {
+	reason := oracle.NotOwed
+	if d.OfRegister {
+		reason = oracle.FalseReading
+	}
+	return advice.Command("dispute open", settlements...).With("reason", reason).With("note", intake.ReturnNote(d))
 }

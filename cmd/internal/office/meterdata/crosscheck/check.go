@@ -102,7 +102,7 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 		if result := m.result(); !result.needsHistory() {
 			return result, nil
 		}
-		err := m.addReleased(ctx, node, market.MaxGapMs)
+		err := m.addHistory(ctx, node, market)
 		return m.result(), err
 	})
 	for _, result := range results {

@@ -69,12 +69,14 @@ type settlement struct {
 	price    uint64
 	deadline int64
 
-	held       bool
-	disputable bool
-	disputed   uint64 // units in open disputes, and refunded ones
-	restores   bool   // its units were excluded from another settlement
-	waiting    bool   // it leaves units waiting for a ceiling
-	cut        uint64 // units of its time that an agreement took out of it
+	held         bool
+	disputable   bool
+	disputed     uint64    // units in open disputes, and refunded ones
+	unverified   uint64    // late units of a time that the file has not measured
+	lateOmission *Omission // that time
+	restores     bool      // its units were excluded from another settlement
+	waiting      bool      // it leaves units waiting for a ceiling
+	cut          uint64    // units of its time that an agreement took out of it
 
 	excluded, lowered uint64 // the rise or fall of the meter's excluded total
 	claimable         bool
@@ -121,6 +123,9 @@ func (c *Comparison) addSurpluses(entries []entry, tolerance Tolerance) {
 		if e.omission != nil {
 			c.Omitted = append(c.Omitted, *e.omission)
 			continue
+		}
+		if e.lateOmission != nil {
+			c.Omitted = append(c.Omitted, *e.lateOmission)
 		}
 		c.Compared++
 		c.Settled += e.units
@@ -211,7 +216,7 @@ func offsetShortfalls(entries []entry) (shortfall uint64) {
 	}
 	for i := range entries {
 		e := &entries[i]
-		counted := e.units - e.disputed
+		counted := minus(e.units-e.disputed, e.unverified)
 		shortfall += e.measured - min(e.measured, counted)
 		above := counted - min(counted, e.measured)
 		switch {

@@ -7,6 +7,8 @@
 //     more than the meter's capacity for its part inside. Between two compared settlements it is split by time.
 //   - A meter that was stuck catches up later. So a shortfall offsets the surplus of other settlements, also if it is in a
 //     released one. Gaps and estimates may hide a shortfall up to the capacity, which offsets the next surplus.
+//   - Units that an import added late make up for the shortfall of their own time. If the file has not measured that
+//     time, they are not compared.
 //   - Units that are disputed or refunded no longer count as settled, so a second check finds no surplus. A settlement
 //     of which the admins have found units owed is not disputed again.
 //

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -88,7 +89,7 @@ func addDisputes(ctx context.Context, node *client.Client, market, opener string
 			byNumber[api.Uint64(s.number)], since = &m.settlements[i], min(since, s.from)
 		}
 	}
-	disputes, err := readDisputes(ctx, node, market, since)
+	disputes, err := narrow.Disputes(ctx, node, market, since)
 	if err != nil {
 		return 0, fmt.Errorf("reading the disputes: %w", err)
 	}
@@ -116,37 +117,9 @@ func (s *settlement) addDispute(d api.Dispute) {
 	s.disputed, s.disputable = min(s.units, s.disputed+units), s.disputable && !isDenied
 }
 
-// readDisputes returns the open disputes, and the ended ones that were opened since a time, by number.
-func readDisputes(ctx context.Context, node *client.Client, market string, since int64) (map[api.Uint64]api.Dispute, error) {
-	open, err := client.ReadAll(ctx, node, api.GetDisputes, url.Values{"market": {market}})
-	if err != nil {
-		return nil, err
-	}
-	all := map[api.Uint64]api.Dispute{}
-	for _, d := range open {
-		all[d.Number] = d
-	}
-	for query := (url.Values{"market": {market}, "ended": {"true"}}); ; {
-		page, err := client.Read(ctx, node, api.GetDisputes, query)
-		if err != nil {
-			return nil, err
-		}
-		for _, d := range page.Disputes { // the newest first
-			if d.OpenedAt < since {
-				return all, nil
-			}
-			all[d.Number] = d
-		}
-		if page.Next == "" {
-			return all, nil
-		}
-		query.Set("after", page.Next)
-	}
-}
-
-// addReleased adds the released settlements, as far back as the file has their time and the meter could still catch up.
-func (m *checked) addReleased(ctx context.Context, node *client.Client, maxGapMs int64) error {
-	since := max(m.file.start(), m.settlements[0].from-maxGapMs)
+// addReleased adds the released settlements, since a time, as far as the file has it.
+func (m *checked) addReleased(ctx context.Context, node *client.Client, since int64) error {
+	since = max(m.file.start(), since)
 	all, err := client.ReadAll(ctx, node, api.GetMeterSettlements.Of(m.terms.Meter), url.Values{"since": {strconv.FormatInt(since, 10)}})
 	if client.IsCode(err, string(fsm.NotFound)) {
 		return fmt.Errorf("the node does not list the released settlements of meter %s: pass a node of v1.3.0 or later as --api", m.terms.Meter)

@@ -20,15 +20,16 @@ type adding struct {
 	next     int   // the first reading that has no late units yet
 }
 
-// Add puts the units of differences into the plan's readings, as far as the meter's capacity leaves room. The rest goes
-// into further readings, up to the present. It sets what it has added in each difference.
-func (p *Plan) Add(differences []*Difference, m api.Meter, within Bounds, maxGapMs int64) {
+// Add puts displaced units into the plan's readings, and missing ones if that is asked for, as far as the meter's capacity
+// leaves room. The rest goes into further readings, up to the present. It sets what it has added in each difference.
+func (p *Plan) Add(differences []Difference, missing bool, m api.Meter, within Bounds, maxGapMs int64) {
 	if m.Until != 0 {
 		within.Latest = min(within.Latest, m.Until)
 	}
 	a := adding{Plan: p, within: within, capacity: uint64(m.Capacity), highest: cmp.Or(uint64(m.Highest), math.MaxUint64), maxGapMs: maxGapMs, step: max(m.IntervalMs, p.step)}
-	for _, d := range differences {
-		for d.Added < d.Units {
+	for i := range differences {
+		d := &differences[i]
+		for isWanted := d.Finding == Displaced || d.Finding == Missing && missing; isWanted && d.Added < d.Units; {
 			isOnly := a.next == len(p.Readings)
 			if isOnly && !a.appendReading(d.Units-d.Added) {
 				return

@@ -27,10 +27,12 @@ type failer interface {
 
 // cluster has the readings of one meter, which counts at most 3 kWh in half an hour.
 type cluster struct {
-	t        failer
-	meter    api.Meter
-	readings []api.ClosedReading
-	now      int // minutes
+	t            failer
+	meter        api.Meter
+	readings     []api.ClosedReading
+	disputes     []api.Dispute
+	hasRegisters bool // the files have readings of a register instead of intervals
+	now          int  // minutes
 }
 
 func newCluster(t failer) *cluster {
@@ -53,21 +55,21 @@ func (c *cluster) accept(r Reading) {
 // plan compares a file of half-hours with the cluster. It keeps nothing from earlier runs.
 func (c *cluster) plan(adds bool, start int, values ...string) (Plan, []Difference) {
 	within := Bounds{Oldest: ms(-600), Latest: ms(c.now)}
-	p, err := NewPlan(series(c.t, start, values...), "a", 3, narrow.MarkOf(c.meter), within)
+	file := series(c.t, start, values...)
+	if c.hasRegisters {
+		file = registerSeries(c.t, start, values[0], values[1:]...)
+	}
+	p, err := NewPlan(file, "a", 3, narrow.MarkOf(c.meter), within)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	if _, needsLedger := p.ComparesFrom(c.meter.RebasedAt); !needsLedger {
+	if _, isCovered := p.CoveredFrom(); !isCovered || p.IsWholeRegister(c.meter.RebasedAt) && c.disputes == nil {
 		return p, nil
 	}
-	differences := p.Compare(NewLedger(c.meter, c.readings, aYear))
-	var wanted []*Difference
-	for i, d := range differences {
-		if d.Finding == Displaced || d.Finding == Missing && adds {
-			wanted = append(wanted, &differences[i])
-		}
-	}
-	p.Add(wanted, c.meter, within, aYear)
+	ledger := NewLedger(c.meter, c.readings, aYear)
+	ledger.AddDisputes(c.disputes)
+	differences := p.Compare(ledger)
+	p.Add(differences, adds, c.meter, within, aYear)
 	return p, differences
 }
 
@@ -138,6 +140,49 @@ func TestNothingIsAddedFromBeforeAStartOrAnExchange(t *testing.T) {
 	c.meter.Base, c.meter.RebasedAt = &api.Base{Register: 50, MeasuredAt: ms(120)}, ms(120)
 	if got, want := c.run("120 1", "+0 1 1 2 2 1"), "before_start 60-120: 4000 of 4000, 0 added; 1050"; got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestFilesOfARegister(t *testing.T) {
+	const first, second, third = "0 1000 1 1", "60 1002 2 2", "120 1006 1 1"
+	for name, c := range map[string]struct {
+		steps []string
+		want  string
+	}{
+		"a late file is paid already":  {[]string{first, third, "+" + second}, "1008000"},
+		"a file before the baseline":   {[]string{second, "+" + first, third}, "1008000"},
+		"a reading that was estimated": {[]string{first, "60 1002 2 1", "150 1007 1", "+" + second}, "1008000"},
+		"the next one corrects it":     {[]string{"0 1000 1 1.5", "+0 1000 1 1 2"}, "1004000"},
+		"none follows yet":             {[]string{"0 1000 1 1.5", first}, "surplus 30-60: 500 of 1000, 0 added; 1002500"},
+	} {
+		cluster := newCluster(t)
+		cluster.hasRegisters = true
+		if got := cluster.run(c.steps...); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestRefundsCountInTheirPeriod(t *testing.T) {
+	noted := ReturnNote(Difference{From: ms(0), To: ms(60)})
+	for name, c := range map[string]struct{ note, file, want string }{
+		"the corrected file":        {noted, "+0 1.5 1.5", "6000"},
+		"a lower correction":        {noted, "0 1 1.5", "surplus 0-60: 500 of 2500, 0 added; 6000"},
+		"a higher one":              {noted, "0 2 1.5", "missing 0-60: 500 of 3500, 0 added; 6000"},
+		"it hides no missing day":   {noted, "0 1.5 1.5 0.5 0.5 1 1", "missing 60-150: 1000 of 2000, 0 added; 6000"},
+		"a part of its period":      {noted, "+0 2.5", "unknown 0-30: 500 of 2500, 0 added; 6000"},
+		"a decision is not undone":  {"", "+0 2 2", "6000"},
+		"and counts as its surplus": {"", "0 1.5 1.5", "6000"},
+	} {
+		cluster := newCluster(t)
+		cluster.run("0 2 2", "120 1 1")
+		for i := range 3 {
+			cluster.readings[i].Paid = &api.ReadingMoney{Settlement: 7}
+		}
+		cluster.disputes = []api.Dispute{{Settlement: 7, Status: "upheld", Upheld: 1000, Note: c.note}}
+		if got := cluster.run(c.file); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
 	}
 }
 

@@ -16,6 +16,14 @@ type period struct{ from, to int64 }
 func (p period) overlaps(q period) bool { return p.from < q.to && q.from < p.to }
 func (p period) contains(q period) bool { return p.from <= q.from && q.to <= p.to }
 
+// and returns the shortest period that contains both. The zero period is none.
+func (p period) and(q period) period {
+	if p == (period{}) {
+		return q
+	}
+	return period{min(p.from, q.from), max(p.to, q.to)}
+}
+
 // An interval is a period with its register units.
 type interval struct {
 	period
@@ -28,6 +36,10 @@ type entry struct {
 	// least and most differ if a dispute or a ceiling has lowered the meter's base between the readings.
 	least, most uint64
 	isLate      bool
+	// reading is the one that has the units, and fromRegister the register before it.
+	reading      narrow.Mark
+	fromRegister uint64
+	settlement   uint64 // 0 until the reading is settled
 	// isDisplaced means that the reading had only late units, and has taken the place of the period's own readings.
 	isDisplaced bool
 	// oldest is the earliest time of a reading that the market accepted when this one was signed.
@@ -38,7 +50,9 @@ type entry struct {
 type Ledger struct {
 	meter   api.Meter
 	entries []entry
-	// Start is the time from which units can be added: that from which the meter counts, or of its last exchange.
+	returns []returned
+	// Start is the time from which units can be added: that from which the meter counts, or of its last exchange. A
+	// baseline above zero is a start too: the register is then the device's own, and later readings would undo an addition.
 	Start int64
 	// KnownFrom is the time before which the cluster has readings that it does not list, or else 0.
 	KnownFrom int64
@@ -62,13 +76,14 @@ func NewLedger(m api.Meter, readings []api.ClosedReading, maxAgeMs int64) Ledger
 			failed = append(failed, r)
 			continue
 		}
-		if r.Status == string(oracle.Baseline) && r.MeasuredAt == m.RebasedAt {
+		if r.Status == string(oracle.Baseline) && r.MeasuredAt == m.RebasedAt && *r.Register == 0 {
 			l.Start = m.CountsFrom
 		}
 		l.KnownFrom = min(l.KnownFrom, r.MeasuredAt)
 		if from, lowered, continues := baseOf(r, before); continues {
 			l.KnownFrom = min(l.KnownFrom, from.MeasuredAt)
 			for _, step := range append(included(failed, from, r), r) {
+				step.Paid = r.Paid
 				l.add(from, lowered, step, step.IssuedAt-maxAgeMs+margin.Milliseconds())
 				from, lowered = markOf(step), 0
 			}
@@ -123,15 +138,46 @@ func included(failed []api.ClosedReading, from narrow.Mark, counted api.ClosedRe
 func (l *Ledger) add(from narrow.Mark, lowered uint64, r api.ClosedReading, oldest int64) {
 	register := uint64(*r.Register)
 	own := entry{period: period{from.MeasuredAt, r.MeasuredAt}, least: minus(register, from.Register), most: math.MaxUint64, oldest: oldest}
+	own.reading, own.fromRegister = markOf(r), from.Register
+	if r.Paid != nil {
+		own.settlement = uint64(r.Paid.Settlement)
+	}
 	if base := from.Register - lowered; register >= base { // otherwise it has fallen by excluded units
 		own.most = register - base
 	}
 	if carried, ok := parseLate(r.MeterStatus, r.MeasuredAt); ok {
 		units := min(carried.units, own.most)
 		own.least, own.most, own.isDisplaced = minus(own.least, units), own.most-units, carried.isOnly
-		l.entries = append(l.entries, entry{period: carried.period, least: units, most: units, isLate: true})
+		l.entries = append(l.entries, entry{period: carried.period, least: units, most: units, isLate: true, reading: own.reading, settlement: own.settlement})
 	}
 	l.entries = append(l.entries, own)
+}
+
+// LateUnits are units of the period From to To that a reading at a later time has.
+type LateUnits struct {
+	From, To, At int64
+	Units        uint64
+}
+
+// Late returns all late units, in the order of their readings.
+func (l Ledger) Late() (list []LateUnits) {
+	for _, e := range l.entries {
+		if e.isLate {
+			list = append(list, LateUnits{From: e.from, To: e.to, At: e.reading.MeasuredAt, Units: e.most})
+		}
+	}
+	return list
+}
+
+// Settlements returns the numbers of the settlements that have units of a difference's period. The number 0 stands for
+// readings that are not settled yet.
+func (l Ledger) Settlements(d Difference) (numbers []uint64) {
+	for _, e := range l.entries {
+		if e.most > 0 && e.overlaps(period{d.From, d.To}) {
+			numbers = append(numbers, e.settlement)
+		}
+	}
+	return numbers
 }
 
 // minus and plus stop at the ends of the range.

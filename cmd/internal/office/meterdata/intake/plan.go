@@ -55,9 +55,11 @@ type Plan struct {
 	// Skipped is the time between the mark and a file that begins later, if no reading will have its energy.
 	Skipped *narrow.Period
 
-	covered []interval // of the file, up to the mark
+	covered   []interval // of the file, up to the mark
+	registers []uint64   // of the file, at the end of each
 	// agrees means that the file arrives at the mark's register by itself.
 	agrees     bool
+	isRaw      bool  // the file's own registers are sent, so the next one corrects each earlier difference
 	isRegister bool  // the file has readings of a register
 	step       int64 // the length of the file's last interval, in ms
 }
@@ -89,7 +91,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 	case mark == nil:
 		points, mark = p.fromBaseline(points, within)
 	case isRegister && continues(readings, *mark):
-		points = p.afterMark(readings, *mark)
+		points, p.isRaw = p.afterMark(readings, *mark), true
 	default:
 		if begin := points[0].MeasuredAt; begin > mark.MeasuredAt {
 			p.Skipped = &narrow.Period{From: mark.MeasuredAt + 1, To: begin}
@@ -130,6 +132,7 @@ func (p *Plan) keepCovered(points []intervals.Point) {
 		p.step = point.MeasuredAt - point.IntervalStart
 		if p.Mark != nil && point.MeasuredAt <= p.Mark.MeasuredAt {
 			p.covered = append(p.covered, interval{period{point.IntervalStart, point.MeasuredAt}, point.Register - points[i].Register})
+			p.registers = append(p.registers, point.Register)
 			p.agrees = point.MeasuredAt == p.Mark.MeasuredAt && point.Register == p.Mark.Register
 		}
 	}

@@ -179,31 +179,6 @@ func TestInterrupted(t *testing.T) {
 
 // TestRegistersAsTheyAre plans files with readings of a register that shows 8350 kWh.
 func TestRegistersAsTheyAre(t *testing.T) {
-	file := func(start int, first string, values ...string) intervals.Series {
-		b, err := intervals.NewBuilder(intervals.Options{Interval: 30 * time.Minute})
-		if err != nil {
-			t.Fatal(err)
-		}
-		meter, err := b.Meter("a", "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		number, err := intervals.ParseDecimal(first)
-		if err != nil {
-			t.Fatal(err)
-		}
-		meter.BeginRegister(number)
-		for i, v := range values {
-			if err := b.Add(meter, intervals.Value{Line: i + 1, Start: at(start + 30*i).UnixMilli(), Length: 1_800_000, Text: v}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		f, err := b.Build()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return f.Series[0]
-	}
 	ms := func(minutes int) int64 { return at(minutes).UnixMilli() }
 	for _, c := range []struct {
 		name  string
@@ -217,9 +192,36 @@ func TestRegistersAsTheyAre(t *testing.T) {
 		{"readings that began at 0", 60, &narrow.Mark{Register: 120_000, MeasuredAt: ms(0)}, []Reading{{Register: 120_500, MeasuredAt: ms(90)}, {Register: 121_500, MeasuredAt: ms(120)}}},
 		{"readings that began at 0, overlapping", 0, &narrow.Mark{Register: 120_000, MeasuredAt: ms(30)}, []Reading{{Register: 121_000, MeasuredAt: ms(60)}}},
 	} {
-		p, err := NewPlan(file(c.start, "8350.274", "0.5", "1"), "a", 3, c.mark, Bounds{Oldest: ms(-1000), Latest: ms(1000)})
+		p, err := NewPlan(registerSeries(t, c.start, "8350.274", "0.5", "1"), "a", 3, c.mark, Bounds{Oldest: ms(-1000), Latest: ms(1000)})
 		if err != nil || !slices.Equal(p.Readings, c.want) {
 			t.Errorf("%s: %v\ngot  %v\nwant %v", c.name, err, p.Readings, c.want)
 		}
 	}
+}
+
+// registerSeries is [series] for readings of a register with a first value.
+func registerSeries(t interface{ Fatal(...any) }, start int, first string, values ...string) intervals.Series {
+	b, err := intervals.NewBuilder(intervals.Options{Interval: 30 * time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	meter, err := b.Meter("a", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	number, err := intervals.ParseDecimal(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	meter.BeginRegister(number)
+	for i, v := range values {
+		if err := b.Add(meter, intervals.Value{Line: i + 1, Start: at(start + 30*i).UnixMilli(), Length: 1_800_000, Text: v}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f, err := b.Build()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f.Series[0]
 }

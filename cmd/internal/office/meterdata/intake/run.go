@@ -1,0 +1,117 @@
+package intake
+
+import "slices"
+
+// A run is successive intervals of a file that are compared as a whole, so that more in one makes up for less in another.
+type run struct {
+	intervals []interval
+	lack      Finding // what it means if the cluster has less
+	// needs is the period that was corrected as a whole, if the file has only a part of it.
+	needs period
+}
+
+// runsOf cuts gapless intervals where the meaning of a lack changes.
+func (l Ledger) runsOf(gapless []interval) (runs []run) {
+	corrected := l.correctedBeyond(periodOf(gapless))
+	displaced := slices.DeleteFunc(slices.Clone(l.entries), func(e entry) bool { return !e.isDisplaced })
+	lackIn := func(i interval) Finding {
+		switch {
+		case i.from < l.Start:
+			return BeforeStart
+		case slices.ContainsFunc(corrected, i.overlaps):
+			return Unknown
+		case slices.ContainsFunc(displaced, func(e entry) bool { return e.contains(i.period) }):
+			return Displaced
+		}
+		return Missing
+	}
+	for _, part := range splitBy(gapless, func(a, b interval) bool { return lackIn(a) != lackIn(b) }) {
+		r := run{intervals: part, lack: lackIn(part[0])}
+		for _, p := range corrected {
+			if r.lack == Unknown && p.overlaps(periodOf(part)) {
+				r.needs = r.needs.and(p)
+			}
+		}
+		runs = append(runs, r)
+	}
+	return runs
+}
+
+// correctedBeyond returns the periods with late or returned units that do not lie within a file's. Nothing says to which
+// of their parts those units belong.
+func (l Ledger) correctedBeyond(file period) (list []period) {
+	for _, e := range l.entries {
+		if e.isLate {
+			list = append(list, e.period)
+		}
+	}
+	for _, r := range l.returns {
+		if r.isNoted {
+			list = append(list, r.period)
+		}
+	}
+	return slices.DeleteFunc(list, file.contains)
+}
+
+// unitsIn returns the units of the intervals that overlap a period.
+func (r run) unitsIn(p period) (units uint64) {
+	for _, i := range r.intervals {
+		if i.overlaps(p) {
+			units += i.units
+		}
+	}
+	return units
+}
+
+// compare returns the differences of one run.
+func (r run) compare(l Ledger) []Difference {
+	whole := periodOf(r.intervals)
+	pieces, list := r.countedPieces(l)
+	for _, i := range r.intervals {
+		pieces = append(pieces, piece{period: i.period, file: i.units})
+	}
+	for _, back := range l.returns {
+		p := piece{period: back.period, returnedMost: back.units}
+		if back.isNoted && whole.contains(back.period) {
+			p.returnedLeast = back.units
+		}
+		if back.overlaps(whole) {
+			pieces = append(pieces, p)
+		}
+	}
+	d, differs := r.net(joined(pieces))
+	if !differs {
+		return list
+	}
+	if d.NeedsFrom, d.NeedsTo = r.needs.from, r.needs.to; d.Finding == Surplus && r.lack == Unknown {
+		d.Finding = Unchecked // it may have made up for a lack outside the file
+	}
+	return append(list, d)
+}
+
+// countedPieces returns the cluster's units for the run, and the differences of entries that may hide a gap.
+func (r run) countedPieces(l Ledger) (pieces []piece, doubts []Difference) {
+	whole := periodOf(r.intervals)
+	for _, e := range l.entries {
+		if !e.overlaps(whole) {
+			continue
+		}
+		if whole.contains(e.period) {
+			pieces = append(pieces, piece{period: e.period, least: e.least, most: e.most})
+			continue
+		}
+		inFile := r.unitsIn(e.period)
+		finding := r.judgeGap(l, e, inFile)
+		if finding == Missing {
+			continue
+		}
+		most := min(e.most, inFile) // any part of its units may lie outside the file
+		pieces = append(pieces, piece{period: e.period, most: most})
+		if finding != agreed {
+			doubts = append(doubts, Difference{
+				Finding: finding, From: e.from, To: e.to, File: inFile, Cluster: e.most, Units: most, NeedsFrom: e.from, NeedsTo: e.to,
+			})
+		}
+	}
+	return pieces, doubts
+}
