@@ -50,6 +50,11 @@ func (c *counter) register() uint64 { return c.Last.Value + c.Offset }
 
 func (c *counter) countedSinceFall() uint64 { return minus(c.Last.Value, c.FellTo) }
 
+// mayReturnTo reports whether a step reaches the lost total, although the device has hardly counted since its fall.
+func (c *counter) mayReturnTo(value uint64) bool {
+	return value >= c.Lost && minus(value, c.Last.Value)/returnFactor > c.countedSinceFall()
+}
+
 func minus(a, b uint64) uint64 { return a - min(a, b) }
 
 // startCounter continues a register without an offset, and counts the values that a fall has held.
@@ -108,7 +113,7 @@ func (t *track) continuesLast(s sample) bool {
 	case c.Doubt != nil && c.Doubt.Value > c.Last.Value && s.Register >= c.Doubt.Value:
 		return false // waiting does not make a jump plausible
 	case c.Last.Value < c.Lost && s.Register >= c.Lost:
-		return !t.isLeap(c.Last, s) && (s.Register-c.Last.Value)/returnFactor <= c.countedSinceFall()
+		return !t.isLeap(c.Last, s) && !c.mayReturnTo(s.Register)
 	}
 	return !t.isJump(c.Last.last(), s)
 }
@@ -153,7 +158,7 @@ func (t *track) acceptDoubt() (result step) {
 	c := t.counter
 	value := c.Doubt.Value
 	// A source that has repeated an old value for a while makes up for it in one step.
-	isCatchUp := value < c.Lost && !t.isJump(sample{Register: c.Last.Value, MeasuredAt: c.Last.From}, c.Doubt.last())
+	isCatchUp := !c.mayReturnTo(value) && !t.isJump(sample{Register: c.Last.Value, MeasuredAt: c.Last.From}, c.Doubt.last())
 	switch {
 	case value < c.Last.Value:
 		c.Offset, c.Lost, c.FellTo, c.Jump, result = c.register()-value, c.Last.Value, value, 0, stepRestarted
