@@ -6,11 +6,31 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
+
+// The oracles reject the reading that adds a late day, and the next file takes its time.
+func TestFailedAdditionIsNamed(t *testing.T) {
+	t.Parallel()
+	const id = "home-0000"
+	truth := homes{id: slices.Repeat([]uint64{625}, (days+1)*halfHours)}
+	s := newSandbox(t)
+	s.register(truth)
+	s.deliver(truth, 0)
+	s.deliver(truth, 2)
+	late := firstDay.AddDate(0, 0, 1).UnixMilli()
+	status := "only." + strconv.FormatInt(late, 36) + ".1ffuo0.n5c"
+	at := firstDay.AddDate(0, 0, days).Add(30 * time.Minute).Format(time.RFC3339)
+	s.Expect(0, "energy submit-reading --meter "+id+" --register 90 --measured-at "+at+" --meter-status "+status+" --key sunny.key")
+	s.Await("meter show "+id+" --key sunny.key --json", `"pending": 0`)
+	s.write("day.csv", truth.csv(days, days+1, nil))
+	s.Expect(1, "energy import day.csv --tz UTC --values interval --key sunny.key", "no later one includes it")
+}
 
 // The second day arrives last, and the first one again with lower values. Credited readings wait for their settlement.
 func TestLateFileIsPaidOnce(t *testing.T) {

@@ -32,6 +32,9 @@ func (d *importPlan) compare(ctx context.Context, c *cli.Context, node *client.C
 	if err := run.readDisputes(ctx, c); err != nil {
 		return err
 	}
+	if err := run.reportFailedLate(ctx, c, meters); err != nil {
+		return err
+	}
 	_, err := narrow.Each(ctx, plans, func(ctx context.Context, p *intake.Plan) (none struct{}, err error) {
 		ctx, cancel := shell.TimeLimit(ctx, c)
 		defer cancel()
@@ -57,6 +60,33 @@ func (r *comparison) readDisputes(ctx context.Context, c *cli.Context) (err erro
 	r.disputes, err = intake.ReadDisputes(ctx, r.node, r.market.Market, r.meters, r.From)
 	if _, isRefusal := errors.AsType[*client.Refused](err); isRefusal { // the key may not read them; that adds nothing twice
 		return nil
+	}
+	return err
+}
+
+// reportFailedLate names energy of other files that an earlier import has added in vain.
+func (r *comparison) reportFailedLate(ctx context.Context, c *cli.Context, meters map[string]*importedMeter) error {
+	marks := map[string]narrow.Mark{}
+	for _, p := range r.plans {
+		if p.Mark != nil && len(p.Readings) > 0 {
+			marks[p.Meter] = *p.Mark
+		}
+	}
+	if len(marks) == 0 {
+		return nil
+	}
+	ctx, cancel := shell.TimeLimit(ctx, c)
+	defer cancel()
+	failed, err := intake.FailedLate(ctx, r.node, r.market.Market, marks)
+	for id, list := range failed {
+		m := meters[id]
+		for _, l := range list {
+			text := fmt.Sprintf("meter %s: the readings that added its energy from %s to %s were rejected or have expired, and no later one includes it. "+
+				"Import that file again with --add-missing", id, words.Time(l.From), words.Time(l.To))
+			if isCompared := m.From <= l.From && l.To <= m.To; !isCompared && !slices.Contains(m.LeftOut, text) {
+				m.LeftOut = append(m.LeftOut, text)
+			}
+		}
 	}
 	return err
 }
@@ -132,6 +162,8 @@ func (r *comparison) explain(ctx context.Context, m *importedMeter, ledger intak
 		} else if d.Added < d.Units {
 			m.LeftOut = append(m.LeftOut, both+"The meter's limits leave no room yet for "+left+": import the file again later with --add-missing")
 		}
+	case intake.AboveCapacity:
+		m.LeftOut = append(m.LeftOut, both+"That is more than the meter's capacity, so nothing is added: is the unit of the file right?")
 	case intake.Unknown:
 		m.LeftOut = append(m.LeftOut, both+"It is unknown whether "+left+" are missing, so they are not added. "+longerFile)
 	case intake.Unchecked:

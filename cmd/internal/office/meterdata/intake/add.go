@@ -39,9 +39,10 @@ func (p *Plan) Add(differences []Difference, missing bool, m api.Meter, within B
 	}
 }
 
-// room returns the units that a meter can count in a time. The rules tolerate a fifth more, but oracles need not.
-func (a *adding) room(elapsedMs int64) uint64 {
-	return oracle.MostUnits(a.capacity, elapsedMs, a.maxGapMs) / 6 * 5
+// room returns the units that a meter can count in the active times of a period. The rules tolerate a fifth more, but
+// oracles need not.
+func (a *adding) room(from, elapsedMs int64) uint64 {
+	return oracle.MostUnits(a.capacity, a.idle.activeMs(period{from, from + elapsedMs}), a.maxGapMs) / 6 * 5
 }
 
 // before returns the reading before the next one.
@@ -58,10 +59,10 @@ func (a *adding) before() narrow.Mark {
 func (a *adding) appendReading(units uint64) bool {
 	last := a.before()
 	elapsed := a.step * max(1, (a.within.Oldest-last.MeasuredAt+a.step-1)/a.step)
-	for a.room(elapsed) < units && elapsed+a.step <= min(a.maxGapMs, a.within.Latest-last.MeasuredAt) {
+	for a.room(last.MeasuredAt, elapsed) < units && elapsed+a.step <= min(a.maxGapMs, a.within.Latest-last.MeasuredAt) {
 		elapsed += a.step
 	}
-	if last.MeasuredAt+elapsed > a.within.Latest || a.room(elapsed) == 0 || last.Register >= a.highest {
+	if last.MeasuredAt+elapsed > a.within.Latest || a.room(last.MeasuredAt, elapsed) == 0 || last.Register >= a.highest {
 		return false
 	}
 	a.Readings = append(a.Readings, Reading{Register: last.Register, MeasuredAt: last.MeasuredAt + elapsed})
@@ -71,7 +72,7 @@ func (a *adding) appendReading(units uint64) bool {
 // fill adds as many of the late units to the next reading as it has room for, and returns their number.
 func (a *adding) fill(l late) uint64 {
 	before, r := a.before(), &a.Readings[a.next]
-	unused := minus(a.room(r.MeasuredAt-before.MeasuredAt), r.Register-before.Register)
+	unused := minus(a.room(before.MeasuredAt, r.MeasuredAt-before.MeasuredAt), r.Register-before.Register)
 	l.units = min(l.units, mostLate, unused, minus(a.highest, a.Readings[len(a.Readings)-1].Register))
 	if l.units > 0 {
 		r.Quality = l.String()

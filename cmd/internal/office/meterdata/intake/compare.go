@@ -14,6 +14,8 @@ const (
 	Missing Finding = "missing"
 	// Displaced units are missing because a reading with late units has taken the place of their readings.
 	Displaced Finding = "displaced"
+	// AboveCapacity units are missing, but the meter cannot have counted as many as the file has.
+	AboveCapacity Finding = "above_capacity"
 	// BeforeStart units are missing, but from before the meter's start or exchange.
 	BeforeStart Finding = "before_start"
 	// Unknown units may be missing: the cluster counts them only together with a time that the file lacks.

@@ -118,6 +118,7 @@ func TestCompare(t *testing.T) {
 		"actual values are lower":       {[]string{"0 1 2 2 1", "+0 1 1.5 1.5 1"}, "surplus 30-90: 1000 of 3000, 0 added; 6000"},
 		"they are only shifted":         {[]string{first, second, third, "+0 1 2 1 2"}, "8000"},
 		"rounding":                      {[]string{"0 1.0009", "30 1.0009", "60 1", "+0 1.0009 1.0009"}, "3000"},
+		"a file of another scale":       {[]string{first, "+0 1000 1000"}, "above_capacity 0-60: 1998000 of 2000000, 0 added; 2000"},
 		"a small file in a gap":         {[]string{first, third, "+60 0.1 0.1"}, "unknown 60-150: 200 of 200, 0 added; 4000"},
 		"with the file after it":        {[]string{first, third, "+60 0.1 0.1 1", "+60 0.1 0.1"}, "4200"},
 		"a part of an added period":     {[]string{first, third, "+" + second, "+60 2"}, "8000"},
@@ -183,6 +184,21 @@ func TestRefundsCountInTheirPeriod(t *testing.T) {
 		if got := cluster.run(c.file); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
+	}
+}
+
+func TestLateUnitsAreNotDatedAtNight(t *testing.T) {
+	night := strings.Repeat(" 0", 16)
+	day := night + strings.Repeat(" 1", 16) + night
+	c := newCluster(t)
+	c.run("0"+day, "2880"+day, "+1440"+day, "4320"+day)
+	for i, r := range c.readings[1:] {
+		if hour := (r.MeasuredAt - ms(0)) / (2 * halfHour) % 24; *r.Register > *c.readings[i].Register && (hour < 8 || hour > 16) {
+			t.Errorf("the register grows at %d h", hour)
+		}
+	}
+	if c.meter.Base.Register != 64_000 {
+		t.Errorf("%d Wh are paid", c.meter.Base.Register)
 	}
 }
 

@@ -112,6 +112,38 @@ func ReadLedger(ctx context.Context, node *client.Client, market api.Market, m a
 	return NewLedger(m, readings, market.MaxReadingAgeMs), err
 }
 
+// FailedLate returns the late units of the readings after their meter's mark that were rejected or have expired, by meter.
+// The next import continues from the mark, so it does not include them.
+func FailedLate(ctx context.Context, node *client.Client, market string, marks map[string]narrow.Mark) (map[string][]LateUnits, error) {
+	spans := map[string]Span{}
+	for id, mark := range marks {
+		spans[id] = Span{From: mark.MeasuredAt + 1, To: math.MaxInt64}
+	}
+	lists, err := rejectedByMeter(ctx, node, market, spans)
+	if err != nil {
+		return nil, err
+	}
+	found, err := narrow.Each(ctx, lists, func(ctx context.Context, rejected []api.Reading) (list []LateUnits, err error) {
+		id := rejected[0].Meter
+		err = eachClosed(ctx, node, id, url.Values{"details": {"true"}}, func(r api.ClosedReading) bool {
+			isAfter := r.MeasuredAt > marks[id].MeasuredAt
+			if l, ok := parseLate(r.MeterStatus, r.MeasuredAt); ok && isAfter && hasFailed(r.Reading) {
+				list = append(list, LateUnits{From: l.from, To: l.to, At: r.MeasuredAt, Units: l.units})
+			}
+			return isAfter
+		})
+		return list, err
+	})
+	if narrow.IsRefusedFilter(err) { // no import adds units through a node that lacks the details
+		return nil, nil
+	}
+	byMeter := map[string][]LateUnits{}
+	for i, list := range found {
+		byMeter[lists[i][0].Meter] = list
+	}
+	return byMeter, err
+}
+
 func openMarks(ctx context.Context, node *client.Client, m api.Meter) ([]narrow.Mark, error) {
 	open, err := openReadings(ctx, node, m)
 	if err != nil {

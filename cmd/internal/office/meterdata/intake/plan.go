@@ -59,8 +59,9 @@ type Plan struct {
 	registers []uint64   // of the file, at the end of each
 	// agrees means that the file arrives at the mark's register by itself.
 	agrees     bool
-	isRaw      bool  // the file's own registers are sent, so the next one corrects each earlier difference
-	isRegister bool  // the file has readings of a register
+	isRaw      bool // the file's own registers are sent, so the next one corrects each earlier difference
+	isRegister bool // the file has readings of a register
+	idle       idleTimes
 	step       int64 // the length of the file's last interval, in ms
 }
 
@@ -80,6 +81,9 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 		p.keepCovered(readings)
 	} else {
 		p.keepCovered(points)
+	}
+	if len(p.covered) > 0 {
+		p.idle = idleTimesOf(points)
 	}
 	switch {
 	case mark == nil && isRegister:

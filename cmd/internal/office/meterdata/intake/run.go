@@ -1,6 +1,10 @@
 package intake
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/oracle"
+)
 
 // A run is successive intervals of a file that are compared as a whole, so that more in one makes up for less in another.
 type run struct {
@@ -85,6 +89,9 @@ func (r run) compare(l Ledger) []Difference {
 	}
 	if d.NeedsFrom, d.NeedsTo = r.needs.from, r.needs.to; d.Finding == Surplus && r.lack == Unknown {
 		d.Finding = Unchecked // it may have made up for a lack outside the file
+	}
+	if length := d.To - d.From; d.Finding != Surplus && d.Finding != BeforeStart && d.File > oracle.MostUnits(uint64(l.meter.Capacity), length, length) {
+		d.Finding = AboveCapacity
 	}
 	return append(list, d)
 }
