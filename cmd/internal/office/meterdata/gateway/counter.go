@@ -15,7 +15,6 @@ const (
 )
 
 // counter continues the register of a device that loses its total: the register is the device's value plus an offset.
-// Where a value has two explanations, it takes the one with fewer units.
 type counter struct {
 	Offset uint64 `json:"offset"`
 	// Last is the newest value that counts, and Previous the value before it rose to that.
@@ -44,15 +43,18 @@ type level struct {
 
 func levelOf(s sample) level { return level{Value: s.Register, From: s.MeasuredAt, To: s.MeasuredAt} }
 
-func (l level) last() sample { return sample{Register: l.Value, MeasuredAt: l.To} }
+func (l level) first() sample { return sample{Register: l.Value, MeasuredAt: l.From} }
+func (l level) last() sample  { return sample{Register: l.Value, MeasuredAt: l.To} }
 
 func (c *counter) register() uint64 { return c.Last.Value + c.Offset }
 
 func (c *counter) countedSinceFall() uint64 { return minus(c.Last.Value, c.FellTo) }
 
-// mayReturnTo reports whether a step reaches the lost total, although the device has hardly counted since its fall.
+// mayReturnTo reports whether a step reaches the lost total, although the device has hardly counted since its fall. So
+// does a step that just makes up for the fall.
 func (c *counter) mayReturnTo(value uint64) bool {
-	return value >= c.Lost && minus(value, c.Last.Value)/returnFactor > c.countedSinceFall()
+	counted := c.countedSinceFall()
+	return value >= c.Lost && (minus(value, c.Last.Value)/returnFactor > counted || value == c.Lost+counted)
 }
 
 func minus(a, b uint64) uint64 { return a - min(a, b) }
@@ -158,11 +160,13 @@ func (t *track) acceptDoubt() (result step) {
 	c := t.counter
 	value := c.Doubt.Value
 	// A source that has repeated an old value for a while makes up for it in one step.
-	isCatchUp := !c.mayReturnTo(value) && !t.isJump(sample{Register: c.Last.Value, MeasuredAt: c.Last.From}, c.Doubt.last())
+	isCatchUp := !c.mayReturnTo(value) && !t.isJump(sample{Register: c.Last.Value, MeasuredAt: c.Last.From}, c.Doubt.first())
+	// No total that the device ever had is far above the register.
+	isSpike := t.isJump(sample{Register: c.register(), MeasuredAt: c.Last.To}, c.Doubt.first())
 	switch {
 	case value < c.Last.Value:
 		c.Offset, c.Lost, c.FellTo, c.Jump, result = c.register()-value, c.Last.Value, value, 0, stepRestarted
-	case c.Offset > 0 && !isCatchUp:
+	case c.Offset > 0 && !isCatchUp && !isSpike:
 		c.Offset, c.Lost, c.Jump, result = minus(c.register()+t.countedInReturn(), value), 0, 0, stepRestored
 	default:
 		c.Previous, c.Jump, result = c.Last.Value, value, stepAboveCapacity
@@ -176,7 +180,7 @@ func (t *track) acceptDoubt() (result step) {
 func (t *track) countedInReturn() uint64 {
 	c := t.counter
 	known := sample{Register: c.Lost + c.countedSinceFall(), MeasuredAt: c.Last.To}
-	if c.Last.Value >= c.Lost || t.isJump(known, sample{Register: c.Doubt.Value, MeasuredAt: c.Doubt.From}) {
+	if c.Last.Value >= c.Lost || t.isJump(known, c.Doubt.first()) {
 		return 0
 	}
 	return minus(c.Doubt.Value, known.Register)

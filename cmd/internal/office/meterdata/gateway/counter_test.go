@@ -31,6 +31,8 @@ func TestCounter(t *testing.T) {
 		{"a small total returns", "20=4500 30=4510 31=5010 40=5020", "30=5010 40=5020"},
 		{"a frozen source catches up", "20=0 30=100 50=100 60=100 61=3000 70=3010", "30=5100 50=5100 60=5100 70=8010"},
 		{"it passes the old total", "20=0 30=1000 40=2000 50=3000 90=3000 91=7000 100=7010", "30=6000 40=7000 50=8000 90=8000 100=12010"},
+		{"it returns before the night", "20=0 30=1000 40=2000 41=7000 400=7000 410=7010", "30=6000 40=7000 410=7010"},
+		{"it returns exactly, after silence", "20=0 30=1000 40=2000 400=7000 410=7010", "30=6000 40=7000 410=7010"},
 		{"a spike", "20=99000 21=5020 30=5030", "21=5020 30=5030"},
 		{"a spike before a restart", "20=99000 21=0 30=30", "30=5030"},
 		{"a small spike that is polled twice", "20=5400 21=5400 22=5020 30=5030 40=5500", "20=5400 40=5500"},
@@ -68,10 +70,10 @@ func TestCounterFollowsTheCluster(t *testing.T) {
 		t.Errorf("after an exchange: %q", written(roof.readings))
 	}
 
-	play(&roof.track, "60=99000 61=99001 70=1930 80=1940")
+	play(&roof.track, "51=0 52=10 60=99000 61=99001 70=30 80=40")
 	roof.readings, roof.terms.Base = nil, &api.Base{Register: 1900, MeasuredAt: 50 * minute}
 	g.follow(roof)
-	if play(&roof.track, "90=1950"); written(roof.readings) != "90=1950" {
+	if play(&roof.track, "90=50"); written(roof.readings) != "90=1950" {
 		t.Errorf("after a rejected spike of two messages: %q", written(roof.readings))
 	}
 }
@@ -138,8 +140,10 @@ func (p *plant) count(least int) {
 		before := p.total
 		p.pass(1)
 		p.show(p.total)
-		if before < p.lostTotal && p.total >= p.lostTotal && p.total-before > returnFactor*(before-p.fellTo) {
+		if before < p.lostTotal && p.total >= p.lostTotal && (p.total-before > returnFactor*(before-p.fellTo) || p.total-before == p.lostTotal-p.fellTo) {
 			p.mayLose += p.total - before // no gateway can tell this from a total that returns
+			p.pass(1)
+			p.show(p.total)
 		}
 	}
 }
