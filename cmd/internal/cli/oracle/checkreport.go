@@ -92,9 +92,9 @@ type notCompared struct {
 	Status     string            `json:"status,omitempty"`
 }
 
-// isFaultOfFile reports whether the file covers the settlement's time, but without a measurement.
+// isFaultOfFile reports whether the file covers the settlement's time, but lacks a measurement for some of its units.
 func (n notCompared) isFaultOfFile() bool {
-	return n.Reason == crosscheck.Gap || n.Reason == crosscheck.Estimate
+	return n.Reason == crosscheck.Gap || n.Reason == crosscheck.Estimate || n.Reason == crosscheck.LateUnits
 }
 
 func newCheckReport(request crosscheck.Request, found crosscheck.Report, money phrase.Money) *checkReport {

@@ -113,6 +113,8 @@ func (n notCompared) cause() string {
 		return "the file has a gap from " + span + "."
 	case crosscheck.Estimate:
 		return fmt.Sprintf("the value from %s has the status %s. If that means measured, pass --count-status %[2]s.", span, n.Status)
+	case crosscheck.LateUnits:
+		return "its provider has added units late, so the file must also have measured values from " + span + "."
 	case crosscheck.OutsideFile:
 		return "the file must cover all of " + span + "."
 	default:

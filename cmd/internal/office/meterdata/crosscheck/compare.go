@@ -16,6 +16,9 @@ const (
 	Estimate    Reason = "estimate"
 	// EarlierUnits means that the settlement has units of another time, which waited for a ceiling or won a dispute.
 	EarlierUnits Reason = "earlier_units"
+	// LateUnits means that its provider assigns some of its units to a time that the file has not measured. The others are
+	// compared.
+	LateUnits Reason = "late_units"
 )
 
 // Omission is a held settlement that was not compared.
@@ -216,7 +219,7 @@ func offsetShortfalls(entries []entry) (shortfall uint64) {
 	}
 	for i := range entries {
 		e := &entries[i]
-		counted := minus(e.units-e.disputed, e.unverified)
+		counted := minus(e.units-e.disputed, minus(e.unverified, e.excluded))
 		shortfall += e.measured - min(e.measured, counted)
 		above := counted - min(counted, e.measured)
 		switch {

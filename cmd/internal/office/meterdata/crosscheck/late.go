@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -33,25 +34,40 @@ func (m *checked) addHistory(ctx context.Context, node *client.Client, market ap
 	return nil
 }
 
-// addLate marks the late units that the file cannot show. The time before the meter's baseline has no settlement, so it
-// gets an empty one, whose shortfall late units can make up.
+// addLate enters late units. They are only the provider's statement, so impossible ones stay ordinary units.
 func (m *checked) addLate(late []intake.LateUnits) {
+	late = slices.DeleteFunc(late, func(l intake.LateUnits) bool {
+		return l.From < m.terms.CountsFrom || l.Units > oracle.MostUnits(uint64(m.terms.Capacity), l.To-l.From, l.To-l.From)
+	})
+	isCounted := slices.ContainsFunc(m.settlements, func(s settlement) bool { return s.from < m.terms.RebasedAt }) // before an exchange
 	first := settlement{from: m.terms.RebasedAt, to: m.terms.RebasedAt}
+	var beforeBaseline uint64
 	for _, l := range late {
-		omission := m.file.omission(l.From, l.To)
+		isBefore, to := l.From < first.to && !isCounted, l.To
+		if isBefore {
+			to = max(to, first.to)
+		}
 		at := slices.IndexFunc(m.settlements, func(s settlement) bool { return !s.restores && s.from < l.At && l.At <= s.to })
 		switch {
 		case at < 0:
-		case omission != nil:
-			s := &m.settlements[at]
-			omission.Settlement = s.number
-			s.unverified, s.lateOmission = s.unverified+l.Units, omission
-		case l.From >= m.terms.CountsFrom:
-			first.from = min(first.from, l.From)
+		case m.file.omission(l.From, to) != nil:
+			m.settlements[at].addUnverified(l.Units, l.From, to)
+		case isBefore:
+			first.from, beforeBaseline = min(first.from, l.From), beforeBaseline+l.Units
 		}
 	}
-	isCounted := slices.ContainsFunc(m.settlements, func(s settlement) bool { return s.from < first.to }) // before an exchange
-	if first.from < first.to && !isCounted {
+	// The time before the baseline has no settlement. It gets one that lacks just what the late units make up for.
+	if beforeBaseline > 0 {
+		first.units = minus(m.file.at(first.to).most-m.file.at(first.from).least, beforeBaseline)
 		m.settlements = append(m.settlements, first)
 	}
+}
+
+// addUnverified sets aside late units of a time that the file has not measured.
+func (s *settlement) addUnverified(units uint64, from, to int64) {
+	if s.lateOmission == nil {
+		s.lateOmission = &Omission{Settlement: s.number, Reason: LateUnits, From: from, To: to}
+	}
+	s.lateOmission.From, s.lateOmission.To = min(s.lateOmission.From, from), max(s.lateOmission.To, to)
+	s.unverified += units
 }
