@@ -68,7 +68,7 @@ func (r *comparison) readDisputes(ctx context.Context, c *cli.Context) (err erro
 func (r *comparison) reportFailedLate(ctx context.Context, c *cli.Context, meters map[string]*importedMeter) error {
 	marks := map[string]narrow.Mark{}
 	for _, p := range r.plans {
-		if p.Mark != nil && len(p.Readings) > 0 {
+		if p.Mark != nil && len(p.Readings) > 0 && r.meters[p.Meter].Newest == nil {
 			marks[p.Meter] = *p.Mark
 		}
 	}

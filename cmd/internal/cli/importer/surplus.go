@@ -76,7 +76,7 @@ func disputeAdvice(m api.Meter, d intake.Difference, open []disputable) string {
 		text = append(text, fmt.Sprintf("For %s, the dispute window is over: settle that with the payer.", unit.Quantity(left, m.Decimals, m.Unit)))
 	}
 	if len(commands) > 0 {
-		text = append(text, "To return "+unit.Quantity(d.Units-left, m.Decimals, m.Unit)+", for a small fine, run:\n  "+strings.Join(commands, "\n  "))
+		text = append(text, "To return "+unit.Quantity(d.Units-left, m.Decimals, m.Unit)+", run:\n  "+strings.Join(commands, "\n  "))
 	}
 	return strings.Join(text, " ")
 }

@@ -57,6 +57,11 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	} else if p.Skipped != nil {
 		list = append(list, gapWarning(m.Meter, p.Skipped.From-1, p.Skipped.To))
 	}
+	if p.Contradicts != nil {
+		list = append(list, fmt.Sprintf("meter %s: at %s, the file has the register %s and the cluster %s. Only the file's growth is sent, so that difference stays. "+
+			"If an earlier value was an estimate, import corrected values from then until now",
+			m.Meter, words.Time(p.Mark.MeasuredAt), unit.Quantity(*p.Contradicts, m.Decimals, m.Unit), unit.Quantity(p.Mark.Register, m.Decimals, m.Unit)))
+	}
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
 		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Fixed(1, m.Decimals, m.Unit)))
 	}

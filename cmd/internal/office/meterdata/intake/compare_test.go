@@ -154,6 +154,8 @@ func TestFilesOfARegister(t *testing.T) {
 		"a file before the baseline":   {[]string{second, "+" + first, third}, "1008000"},
 		"a reading that was estimated": {[]string{first, "60 1002 2 1", "150 1007 1", "+" + second}, "1008000"},
 		"the next one corrects it":     {[]string{"0 1000 1 1.5", "+0 1000 1 1 2"}, "1004000"},
+		"a young meter's gap":          {[]string{"0 0 1 1", "120 4 2 2", "+60 2 1 1"}, "unknown 60-150: 2000 of 2000, 0 added; 6000"},
+		"with the readings after it":   {[]string{"0 0 1 1", "120 4 2 2", "+60 2 1 1 2 2"}, "missing 60-150: 2000 of 4000, 2000 added; 8000"},
 		"none follows yet":             {[]string{"0 1000 1 1.5", first}, "surplus 30-60: 500 of 1000, 0 added; 1002500"},
 	} {
 		cluster := newCluster(t)
@@ -199,6 +201,29 @@ func TestLateUnitsAreNotDatedAtNight(t *testing.T) {
 	}
 	if c.meter.Base.Register != 64_000 {
 		t.Errorf("%d Wh are paid", c.meter.Base.Register)
+	}
+}
+
+func TestARefundOnALaterSettlementIsNotAdvisedAgain(t *testing.T) {
+	c := newCluster(t)
+	c.run("0 2 2", "60 1 1")
+	c.readings[4].Paid = &api.ReadingMoney{Settlement: 7}
+	c.disputes = []api.Dispute{{Settlement: 7, Status: "upheld", Upheld: 1000}}
+	for file, want := range map[string]string{"0 2 1": "6000", "0 2 1 1 1": "6000", "0 2 0.5": "surplus 30-60: 500 of 500, 0 added; 6000"} {
+		if got := c.run(file); got != want {
+			t.Errorf("%s: %s, want %s", file, got, want)
+		}
+	}
+}
+
+func TestAFileThatBeginsWithAnotherRegisterIsNamed(t *testing.T) {
+	for first, isNamed := range map[string]bool{"1002": false, "1005": true, "990": true, "8000": false} {
+		c := newCluster(t)
+		c.hasRegisters = true
+		c.run("0 1000 1 1")
+		if p, _ := c.plan(false, 60, first, "1"); (p.Contradicts != nil) != isNamed {
+			t.Errorf("%s: %v", first, p.Contradicts)
+		}
 	}
 }
 

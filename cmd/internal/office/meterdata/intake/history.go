@@ -125,13 +125,18 @@ func FailedLate(ctx context.Context, node *client.Client, market string, marks m
 	}
 	found, err := narrow.Each(ctx, lists, func(ctx context.Context, rejected []api.Reading) (list []LateUnits, err error) {
 		id := rejected[0].Meter
+		var newest []api.ClosedReading // the last one is the mark's
 		err = eachClosed(ctx, node, id, url.Values{"details": {"true"}}, func(r api.ClosedReading) bool {
-			isAfter := r.MeasuredAt > marks[id].MeasuredAt
-			if l, ok := parseLate(r.MeterStatus, r.MeasuredAt); ok && isAfter && hasFailed(r.Reading) {
+			newest = append(newest, r)
+			return hasFailed(r.Reading) || r.MeasuredAt > marks[id].MeasuredAt
+		})
+		for _, r := range newest {
+			mark := newest[len(newest)-1]
+			isLast := r.MeasuredAt > marks[id].MeasuredAt && r.Number > mark.Number // otherwise an import has run since
+			if l, ok := parseLate(r.MeterStatus, r.MeasuredAt); ok && isLast && hasFailed(r.Reading) {
 				list = append(list, LateUnits{From: l.from, To: l.to, At: r.MeasuredAt, Units: l.units})
 			}
-			return isAfter
-		})
+		}
 		return list, err
 	})
 	if narrow.IsRefusedFilter(err) { // no import adds units through a node that lacks the details

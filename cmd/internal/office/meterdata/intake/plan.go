@@ -54,6 +54,8 @@ type Plan struct {
 	Straddling *intervals.Gap
 	// Skipped is the time between the mark and a file that begins later, if no reading will have its energy.
 	Skipped *narrow.Period
+	// Contradicts is the file's register at the time of the mark, if the file begins there with another value.
+	Contradicts *uint64
 
 	covered   []interval // of the file, up to the mark
 	registers []uint64   // of the file, at the end of each
@@ -99,6 +101,9 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 	default:
 		if begin := points[0].MeasuredAt; begin > mark.MeasuredAt {
 			p.Skipped = &narrow.Period{From: mark.MeasuredAt + 1, To: begin}
+		}
+		if isRegister && len(p.covered) == 0 {
+			p.Contradicts = contradiction(readings, *mark)
 		}
 		points = p.fromMark(points, *mark)
 	}

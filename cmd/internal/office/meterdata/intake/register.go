@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 )
 
 // hasScaleOf reports whether the file has readings of a register, of which the cluster has one too.
@@ -22,14 +23,39 @@ func (p Plan) hasScaleOf(l Ledger) bool {
 }
 
 // withoutCorrected drops the differences of the device's own register that a later reading of it has corrected.
-func (p Plan) withoutCorrected(l Ledger, list []Difference) []Difference {
-	last := len(p.covered) - 1
-	next := slices.IndexFunc(l.entries, func(e entry) bool { return !e.isLate && e.to > p.covered[last].to })
-	if p.isRaw || next >= 0 && l.entries[next].reading.Register >= p.registers[last] {
-		return slices.DeleteFunc(list, func(d Difference) bool { return d.Finding != BeforeStart })
+func (p Plan) withoutCorrected(l Ledger, list []Difference) (left []Difference) {
+	end, register := p.covered[len(p.covered)-1].to, p.registers[len(p.covered)-1]
+	var next entry
+	if at := slices.IndexFunc(l.entries, func(e entry) bool { return !e.isLate && e.to > end }); at >= 0 {
+		next = l.entries[at]
 	}
-	for i := range list {
-		list[i].OfRegister = true
+	for _, d := range list {
+		switch {
+		case d.Finding == BeforeStart:
+		case p.isRaw:
+			continue
+		case next.reading.Register < register:
+			d.OfRegister = true
+		case d.Finding == Surplus, isNear(next.fromRegister, register):
+			continue
+		case d.Finding == Missing: // no import continues a register from so far below, so it may have skipped that time
+			d.Finding, d.NeedsFrom, d.NeedsTo = Unknown, d.From, next.to
+		}
+		left = append(left, d)
 	}
-	return list
+	return left
+}
+
+// isNear reports whether a file's register can be of the same scale as the cluster's.
+func isNear(cluster, file uint64) bool { return distance(cluster, file) <= cluster/leastShare }
+
+func distance(a, b uint64) uint64 { return max(a, b) - min(a, b) }
+
+// contradiction returns the file's register at the time of the mark, if that is a little higher or lower.
+func contradiction(readings []intervals.Point, mark narrow.Mark) *uint64 {
+	at := slices.IndexFunc(readings, func(r intervals.Point) bool { return r.MeasuredAt == mark.MeasuredAt })
+	if at < 0 || !isNear(mark.Register, readings[at].Register) || distance(mark.Register, readings[at].Register) <= 1 {
+		return nil
+	}
+	return &readings[at].Register
 }

@@ -69,21 +69,11 @@ func (r run) unitsIn(p period) (units uint64) {
 
 // compare returns the differences of one run.
 func (r run) compare(l Ledger) []Difference {
-	whole := periodOf(r.intervals)
 	pieces, list := r.countedPieces(l)
 	for _, i := range r.intervals {
 		pieces = append(pieces, piece{period: i.period, file: i.units})
 	}
-	for _, back := range l.returns {
-		p := piece{period: back.period, returnedMost: back.units}
-		if back.isNoted && whole.contains(back.period) {
-			p.returnedLeast = back.units
-		}
-		if back.overlaps(whole) {
-			pieces = append(pieces, p)
-		}
-	}
-	d, differs := r.net(joined(pieces))
+	d, differs := r.netOfReturns(l, pieces)
 	if !differs {
 		return list
 	}
@@ -94,6 +84,32 @@ func (r run) compare(l Ledger) []Difference {
 		d.Finding = AboveCapacity
 	}
 	return append(list, d)
+}
+
+// netOfReturns returns the difference of the pieces after disputes.
+func (r run) netOfReturns(l Ledger, pieces []piece) (d Difference, differs bool) {
+	whole := periodOf(r.intervals)
+	var others []piece
+	var takenSince uint64
+	for _, back := range l.returns {
+		switch {
+		case back.isNoted && whole.contains(back.period):
+			pieces = append(pieces, piece{period: back.period, returnedLeast: back.units, returnedMost: back.units})
+		case back.overlaps(whole):
+			others, takenSince = append(others, piece{period: back.period, returnedMost: back.units}), takenSince+back.units
+		case !back.isNoted && back.to > whole.from:
+			takenSince += back.units
+		}
+	}
+	d, differs = r.net(joined(slices.Concat(pieces, others)))
+	if d.Finding != Surplus || takenSince == 0 {
+		return d, differs
+	}
+	// An oracle may dispute a surplus in any settlement that follows it.
+	gross, _ := r.net(joined(pieces))
+	d.Units = min(d.Units, minus(gross.Units, takenSince))
+	d.Cluster = plus(d.File, d.Units)
+	return d, d.Units > whole.rounding()
 }
 
 // countedPieces returns the cluster's units for the run, and the differences of entries that may hide a gap.
