@@ -84,8 +84,8 @@ func (t *track) count(s sample) step {
 	}
 	c.seenAt = s.MeasuredAt
 	switch {
-	case c.Last.To == 0: // the first value of a meter without a register
-		c.Last, c.Previous = levelOf(s), s.Register
+	case c.Last.To == 0: // the first value of a meter without a register, which becomes its baseline
+		c.Last, c.Previous, c.RebasedAt = levelOf(s), s.Register, s.MeasuredAt
 	case c.Doubt != nil && s.Register == c.Doubt.Value:
 		c.Doubt.To = s.MeasuredAt
 		return stepUsual

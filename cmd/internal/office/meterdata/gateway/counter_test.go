@@ -78,6 +78,15 @@ func TestCounterFollowsTheCluster(t *testing.T) {
 	}
 }
 
+func TestItsOwnBaselineIsNoExchange(t *testing.T) {
+	roof := &track{terms: roofTerms()}
+	roof.startCounter(sample{})
+	play(roof, "10=5000 20=0 30=100")
+	if roof.terms.RebasedAt = 10 * minute; roof.isRebased() {
+		t.Error("the counter would lose its offset")
+	}
+}
+
 // plant is a device with faults, and a gateway that reads it.
 type plant struct {
 	t       *rapid.T

@@ -96,7 +96,7 @@ func (g *Gateway) applyRefresh(r *refresh) error {
 }
 
 // isRebased reports whether the cluster's register has a start that the meter's counter does not know.
-func (t *track) isRebased() bool { return t.counter != nil && t.counter.RebasedAt != t.terms.RebasedAt }
+func (t *track) isRebased() bool { return t.counter != nil && t.counter.RebasedAt < t.terms.RebasedAt }
 
 // follow compares a meter whose readings are all closed with the cluster's register.
 func (g *Gateway) follow(m *served) {
