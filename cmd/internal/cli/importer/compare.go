@@ -153,7 +153,7 @@ func (m *importedMeter) quantity(units uint64) string {
 func (r *comparison) explain(ctx context.Context, m *importedMeter, ledger intake.Ledger, d intake.Difference) error {
 	both := fmt.Sprintf("meter %s: from %s to %s, the file has %s and the cluster %s. ",
 		m.Meter, words.Time(d.From), words.Time(d.To), m.quantity(d.File), m.quantity(d.Cluster))
-	longerFile := fmt.Sprintf("The cluster counts the time from %s to %s as one: import a file, or a zip archive of files, that covers all of it",
+	longerFile := fmt.Sprintf("The cluster's readings or refunds join the time from %s to %s: import a file, or a zip archive of files, that covers all of it",
 		words.Time(d.NeedsFrom), words.Time(d.NeedsTo))
 	switch left := m.quantity(d.Units - d.Added); d.Finding {
 	case intake.Missing, intake.Displaced:
@@ -167,7 +167,7 @@ func (r *comparison) explain(ctx context.Context, m *importedMeter, ledger intak
 	case intake.Unknown:
 		m.LeftOut = append(m.LeftOut, both+"It is unknown whether "+left+" are missing, so they are not added. "+longerFile)
 	case intake.Unchecked:
-		m.Warnings = append(m.Warnings, both+"That is not checked. "+longerFile)
+		m.Warnings = append(m.Warnings, both+"That may be right. "+longerFile)
 	case intake.BeforeStart:
 		text := both + "That is before the meter's start or exchange at " + words.Time(ledger.Start) + ", so " + left + " are never added. If they are owed, settle them with the payer"
 		if m.To <= ledger.Start {

@@ -209,7 +209,11 @@ func TestARefundOnALaterSettlementIsNotAdvisedAgain(t *testing.T) {
 	c.run("0 2 2", "60 1 1")
 	c.readings[4].Paid = &api.ReadingMoney{Settlement: 7}
 	c.disputes = []api.Dispute{{Settlement: 7, Status: "upheld", Upheld: 1000}}
-	for file, want := range map[string]string{"0 2 1": "6000", "0 2 1 1 1": "6000", "0 2 0.5": "surplus 30-60: 500 of 500, 0 added; 6000"} {
+	for file, want := range map[string]string{
+		"0 2 1":       "unchecked 30-60: 1000 of 1000, 0 added; 6000",
+		"0 2 1 1 1":   "6000",
+		"0 2 0.5 1 1": "surplus 30-60: 500 of 500, 0 added; 6000",
+	} {
 		if got := c.run(file); got != want {
 			t.Errorf("%s: %s, want %s", file, got, want)
 		}

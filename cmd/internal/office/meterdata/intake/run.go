@@ -77,7 +77,10 @@ func (r run) compare(l Ledger) []Difference {
 	if !differs {
 		return list
 	}
-	if d.NeedsFrom, d.NeedsTo = r.needs.from, r.needs.to; d.Finding == Surplus && r.lack == Unknown {
+	if r.lack == Unknown {
+		d.NeedsFrom, d.NeedsTo = r.needs.from, r.needs.to
+	}
+	if d.Finding == Surplus && r.lack == Unknown {
 		d.Finding = Unchecked // it may have made up for a lack outside the file
 	}
 	if length := d.To - d.From; d.Finding != Surplus && d.Finding != BeforeStart && d.File > oracle.MostUnits(uint64(l.meter.Capacity), length, length) {
@@ -90,25 +93,29 @@ func (r run) compare(l Ledger) []Difference {
 func (r run) netOfReturns(l Ledger, pieces []piece) (d Difference, differs bool) {
 	whole := periodOf(r.intervals)
 	var others []piece
-	var takenSince uint64
+	var taken, takenLater uint64
+	withLater := whole
 	for _, back := range l.returns {
 		switch {
 		case back.isNoted && whole.contains(back.period):
 			pieces = append(pieces, piece{period: back.period, returnedLeast: back.units, returnedMost: back.units})
 		case back.overlaps(whole):
-			others, takenSince = append(others, piece{period: back.period, returnedMost: back.units}), takenSince+back.units
+			others, taken = append(others, piece{period: back.period, returnedMost: back.units}), taken+back.units
 		case !back.isNoted && back.to > whole.from:
-			takenSince += back.units
+			takenLater, withLater = takenLater+back.units, withLater.and(back.period)
 		}
 	}
 	d, differs = r.net(joined(slices.Concat(pieces, others)))
-	if d.Finding != Surplus || takenSince == 0 {
+	if d.Finding != Surplus || taken+takenLater == 0 {
 		return d, differs
 	}
 	// An oracle may dispute a surplus in any settlement that follows it.
 	gross, _ := r.net(joined(pieces))
-	d.Units = min(d.Units, minus(gross.Units, takenSince))
+	d.Units = min(d.Units, minus(gross.Units, taken))
 	d.Cluster = plus(d.File, d.Units)
+	if takenLater > 0 {
+		d.Finding, d.NeedsFrom, d.NeedsTo = Unchecked, withLater.from, withLater.to
+	}
 	return d, d.Units > whole.rounding()
 }
 
