@@ -30,8 +30,17 @@ var (
 		// Each node answers from its own state.
 		"dbe36273 witnesses:47": awaitWitnesses("other.json", "X", "Y", "Z"),
 		"dbe36273 witnesses:52": awaitWitnesses("genesis.json", "A", "B", "C"),
+		// Without the vote of node-d, the crash of a second old node leaves no quorum.
+		"dbe36273 replace_node:58": awaitMovedVote,
+		"65fe5e51 replace_node:66": awaitMovedVote,
 	}
 )
+
+// awaitMovedVote waits until Raft has moved the vote of node-c to node-d. The deposit shows that both changes are committed.
+const awaitMovedVote = `await 'command=AddVoter \S*server-id=node-d' cat node-a.log node-b.log
+await 'command=RemoveServer \S*server-id=node-c' cat node-a.log node-b.log node-d.log
+exec tallyvault deposit --account payer/city --amount 1 --reference 'behind the changes' --key ann.key --key ben.key --submit --yes
+`
 
 // checkAdaptedLines fails for a row whose script does not run, as when a newer release has the same one.
 func checkAdaptedLines(t *testing.T, scripts map[string][]oldScript) {
