@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -12,11 +13,15 @@ var ibanLengths = map[string]int{
 	"ME": 22, "MK": 19, "MT": 31, "NL": 18, "NO": 15, "PL": 28, "PT": 25, "RO": 24, "RS": 22, "SE": 24, "SI": 19, "SK": 24, "SM": 27, "VA": 22,
 }
 
+// ErrMistypedIBAN is the fault of a number of a SEPA country with the wrong length or wrong check digits.
+var ErrMistypedIBAN = errors.New("its IBAN has a typing error")
+
 // IBAN is a part of a payment address that looks like the number of a bank account.
 type IBAN struct {
 	Number   string // without spaces, in upper case
 	From, To int    // its place in the text
-	Problem  string // why it is no valid IBAN, or ""
+	Err      error  // why it is no valid IBAN, or nil
+	Problem  string // the text of Err, or ""
 }
 
 // IBANs returns the parts of a text that begin like an IBAN: two letters and two digits at the beginning
@@ -48,13 +53,16 @@ func cutIBAN(text string, from int) IBAN {
 	n := IBAN{Number: strings.ToUpper(string(number)), From: from, To: end}
 	switch {
 	case length == 0:
-		n.Problem = country + " is no country of SEPA: make this transfer by hand"
+		n.Err = errors.New(country + " is no country of SEPA: make this transfer by hand")
 	case len(number) < length:
-		n.Problem = fmt.Sprintf("its IBAN has a typing error: it has %d characters, and one of %s has %d", len(number), country, length)
+		n.Err = fmt.Errorf("%w: it has %d characters, and one of %s has %d", ErrMistypedIBAN, len(number), country, length)
 	case end < len(text) && isAlphanumeric(text[end]):
-		n.Problem = fmt.Sprintf("its IBAN has a typing error: it is too long, and one of %s has %d characters", country, length)
+		n.Err = fmt.Errorf("%w: it is too long, and one of %s has %d characters", ErrMistypedIBAN, country, length)
 	case !checksMatch(n.Number):
-		n.Problem = "its IBAN has a typing error: the check digits do not match"
+		n.Err = fmt.Errorf("%w: the check digits do not match", ErrMistypedIBAN)
+	}
+	if n.Err != nil {
+		n.Problem = n.Err.Error()
 	}
 	return n
 }

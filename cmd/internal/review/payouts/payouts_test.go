@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 var euro = phrase.Money{Symbol: "EUR", Decimals: 2}
@@ -62,6 +63,24 @@ func TestReferences(t *testing.T) {
 	for _, other := range []string{"", "wire 7", "TV-1-2", id, "tv-20261399-221530-3f9a-0001"} {
 		if FileOf(other) != "" {
 			t.Errorf("%q belongs to %s", other, FileOf(other))
+		}
+	}
+}
+
+func TestIsMistyped(t *testing.T) {
+	for address, want := range map[string]string{
+		"Acme, DE89 3704 0044 0532 0130 00":  "",
+		"Acme, DE89 3704 0044 0532 0130 01":  "its IBAN has a typing error: the check digits do not match",
+		"Acme, DE89 3704 0044 0532 0130 001": "its IBAN has a typing error: it is too long, and one of DE has 22 characters",
+		"Acme, DE89 3704 0044 0":             "its IBAN has a typing error: it has 13 characters, and one of DE has 22",
+		"Acme, DE89 3704 0044":               "", // too short to be meant as an IBAN
+		"Acme, TR33 0006 1005 1978 6457 84":  "", // outside SEPA
+	} {
+		if got := IsMistyped(address); got != (want != "") {
+			t.Errorf("%s is mistyped: %v", address, got)
+		}
+		if got := treasury.IBANs(address)[0].Problem; want != "" && got != want {
+			t.Errorf("%s: %q, want %q", address, got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package payouts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -122,7 +123,7 @@ func SEPAProblem(w api.Withdrawal) string {
 func IsMistyped(address string) bool {
 	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {
 		const shortest = 13 // of a part that is meant as an IBAN
-		return strings.Contains(n.Problem, "typing error") && len(n.Number) >= shortest
+		return errors.Is(n.Err, treasury.ErrMistypedIBAN) && len(n.Number) >= shortest
 	})
 }
 

@@ -40,8 +40,8 @@ func FindRecipient(address string) (Recipient, error) {
 		if postcode.MatchString(address[n.From:]) {
 			continue
 		}
-		if n.Problem != "" {
-			return Recipient{}, errors.New(n.Problem)
+		if n.Err != nil {
+			return Recipient{}, n.Err
 		}
 		if r.IBAN != "" && r.IBAN != n.Number {
 			return Recipient{}, errors.New("it names more than one IBAN")
