@@ -1,6 +1,7 @@
 package matching
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,53 +37,61 @@ func written(text string) string {
 	return strings.TrimRight(strings.ToLower(accountNamed.FindString(text)), "._-")
 }
 
-// in returns the account that the text of a transfer names. An invisible mark or a wide digit can be a part of
-// the name or follow it, so the text is read in both ways.
+// in returns the account that the text of a transfer names, or the reason why it names none.
 func (a accounts) in(text string) (account, problem string) {
+	account, err := a.findInBothWays(text)
+	if err != nil {
+		return "", err.Error()
+	}
+	return account, ""
+}
+
+// findInBothWays is find for any text. An invisible mark or a wide digit can be a part of the name or follow it.
+func (a accounts) findInBothWays(text string) (string, error) {
 	if isASCII(text) {
 		return a.find(text)
 	}
-	joined, problem := a.find(narrow(text))
+	joined, err := a.find(narrow(text))
 	apart, _ := a.find(invisible.ReplaceAllString(aroundSlash.ReplaceAllString(text, "/"), " "))
 	if differ(joined, apart) {
-		return "", fmt.Sprintf("its text can mean %s or %s", apart, joined)
+		return "", fmt.Errorf("its text can mean %s or %s", apart, joined)
 	}
-	if joined == "" && apart != "" && strings.HasSuffix(problem, doesNotExist) {
-		return apart, ""
+	if apart != "" && errors.Is(err, errNoSuchAccount) {
+		return apart, nil
 	}
-	return joined, problem
+	return joined, err
 }
 
-const doesNotExist = "which does not exist"
+var errNoSuchAccount = errors.New("which does not exist")
 
 // find returns the account in a text. Banks break lines within words and replace signs such as "_". So a text that
 // could also mean an account with a longer name has none.
-func (a accounts) find(text string) (account, problem string) {
+func (a accounts) find(text string) (account string, err error) {
 	for _, at := range accountNamed.FindAllStringIndex(text, -1) {
 		named := written(text[at[0]:at[1]])
 		if next, _ := utf8.DecodeRuneInString(text[at[1]:]); continuesName(text[at[1]-1], next) {
 			named += string(next) + "..."
 		}
 		if !a.exist[named] {
-			return "", fmt.Sprintf("its text names %q, %s", named, doesNotExist)
+			return "", fmt.Errorf("its text names %q, %w", named, errNoSuchAccount)
 		}
 		if account != "" && account != named {
-			return "", fmt.Sprintf("its text names %s and %s", account, named)
+			return "", fmt.Errorf("its text names %s and %s", account, named)
 		}
 		account = named
 		rest := squeeze(text[at[0]:min(len(text), at[0]+4*a.longest)])
 		for n := len(squeeze(named)); n <= min(len(rest), a.longest); n++ {
 			for _, other := range a.squeezed[rest[:n]] {
 				if other != named {
-					return "", fmt.Sprintf("its text can mean %s or %s", named, other)
+					return "", fmt.Errorf("its text can mean %s or %s", named, other)
 				}
 			}
 		}
 	}
 	if account == "" {
-		return "", "its text names no account such as payer/city"
+		return "", errors.New("its text names no account such as payer/city")
 	}
-	return account, ""
+	return account, nil
 }
 
 // continuesName reports whether a character makes a word longer, as in "payer/müller". Other scripts begin a new word.
