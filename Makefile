@@ -225,11 +225,15 @@ nightly: export TALLYVAULT_TEST_FULL = 1
 nightly: $(NIGHTLY) ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint
-lint: fmt workflows vet golangci tidy deadcode ## run all static checks
+lint: fmt brackets workflows vet golangci tidy deadcode ## run all static checks
 
 .PHONY: fmt
 fmt: $(GOFUMPT) ## list files that are not formatted by gofumpt
 	@files=$$($(GOFUMPT) -l .); if [[ -n $$files ]]; then echo "not formatted (run gofumpt -w on them):"; echo "$$files"; exit 1; fi
+
+.PHONY: brackets
+brackets: ## list conditions that mix && with || without brackets, except in older files
+	go test ./deploy/archtest -run '^TestBrackets$$'
 
 .PHONY: workflows
 workflows: $(ACTIONLINT) ## check the workflows of GitHub

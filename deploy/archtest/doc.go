@@ -13,6 +13,7 @@
 //   - The repository stays tidy: a fixed list of top-level entries, small files, no
 //     paths of one machine, no notes of unfinished work, no init functions.
 //     (files_test.go)
+//   - A condition that mixes && with || has brackets, except in older files. (brackets_test.go)
 //   - Text from others in commands that people copy is quoted for a shell.
 //     (commands_test.go)
 //   - The tables of faults in docs/dev/faults.md name tests that exist. (record_test.go)
