@@ -4,10 +4,12 @@ package transport_test
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +25,9 @@ import (
 // nobody sends requests without a token.
 const nobody = ""
 
+// voter is a member of a house, and no admin. It is an oracle without weight in any market.
+const voter = "oracle-v"
+
 // secrets are texts that identify a household in answers, with those who may read them.
 // Payers are known by name to the providers of their meters.
 var secrets = map[string][]string{
@@ -32,8 +37,9 @@ var secrets = map[string][]string{
 	"IBAN-OF-SUNNY": {"sunny"},
 	"payer/city":    {"sunny", "city", "oracle-a"}, // explanations name the account of a payer who lacks money
 	"bank-city":     {"city"},
-	"5100200":       {"city"}, // an amount
-	"windy":         {"windy", "town", "oracle-a"},
+	"5100200":       {"city"},                             // an amount
+	"WIRE-OF-SUNNY": {"sunny"},                            // the reference of a payout
+	"windy":         {"windy", "town", "oracle-a", voter}, // a disbursement is for this provider
 	meterB:          {"windy", "town", "oracle-a"},
 	"2222888":       {"windy", "town", "oracle-a"},
 	"IBAN-OF-WINDY": {"windy"},
@@ -42,11 +48,15 @@ var secrets = map[string][]string{
 	"payer/town":    {"windy", "town", "oracle-a"},
 	"bank-town":     {"town"},
 	"5300400":       {"town"},
+	"WIRE-OF-WINDY": {"windy"},
+	"2444666":       {"windy", "town", "oracle-a"}, // the register of an open reading
+	"inverter":      {voter},                       // the title of the disbursement
+	"WHY-PAUSED":    {voter},
 }
 
 // readers are one principal of each role, and nobody. Alice is an admin and ada an auditor;
 // oracle-h has weight in another market only.
-var readers = []string{nobody, "sunny", "windy", "city", "town", "oracle-a", "oracle-h", "alice", "ada"}
+var readers = []string{nobody, "sunny", "windy", "city", "town", "oracle-a", "oracle-h", voter, "alice", "ada"}
 
 func readsEverything(who string) bool { return who == "alice" || who == "ada" }
 
@@ -64,13 +74,13 @@ func householdsHeldFor(t *testing.T, window uint64) *story {
 		heat.Market = "heat"
 		g.Markets = append(g.Markets, heat)
 		g.OracleWeights = append(g.OracleWeights, genesis.OracleWeight{Market: "heat", Oracle: "oracle-h", Weight: 1})
-		for name, role := range map[string]string{"town": genesis.RolePayer, "oracle-h": genesis.RoleOracle} {
+		for name, role := range map[string]string{"town": genesis.RolePayer, "oracle-h": genesis.RoleOracle, voter: genesis.RoleOracle} {
 			key := keyOf(name)
 			possession := genesis.Possession{Principal: name, Role: role, Key: publicOf(key)}
 			g.Principals = append(g.Principals, genesis.Principal{Principal: name, Role: role, PublicKey: publicOf(key), Proof: possession.Prove(key)})
 		}
 	})
-	c.people["town"], c.people["oracle-h"] = keyOf("town"), keyOf("oracle-h")
+	c.people["town"], c.people["oracle-h"], c.people[voter] = keyOf("town"), keyOf("oracle-h"), keyOf(voter)
 	s := &story{threeNodes: c, web: insecure(t)}
 	for _, m := range []fsm.MeterRow{{Meter: meterA, Provider: "sunny", Payer: "city"}, {Meter: meterB, Provider: "windy", Payer: "town"}} {
 		m.Capacity, m.IntervalMs, m.Decimals, m.CountsFrom = 1_000_000, 1_000, 3, 1
@@ -110,18 +120,36 @@ func (s *story) accepted(t *testing.T, who, lane string, cmd any) api.Outcome {
 	return decode[api.Outcome](t, text)
 }
 
+var (
+	base64Text = regexp.MustCompile(`[A-Za-z0-9+/]{40,}`)
+	// The genesis is public, with the names of the first principals.
+	genesisPayload = regexp.MustCompile(`genesis\.v1\+json","payload":"[^"]*"`)
+)
+
 // checkAnswer fails if an answer contains a secret that the reader may not know. The request
-// itself is no secret.
+// itself is no secret. Signed commands and receipts are in base64, so it searches them too.
 func checkAnswer(t *testing.T, who, request string, body []byte) {
 	t.Helper()
 	if readsEverything(who) {
 		return
 	}
+	body = base64Text.ReplaceAllFunc(genesisPayload.ReplaceAll(body, nil), func(text []byte) []byte {
+		decoded, _ := base64.RawStdEncoding.AppendDecode(nil, text)
+		return slices.Concat(text, decoded)
+	})
 	for secret, known := range secrets {
 		if !slices.Contains(known, who) && !strings.Contains(request, secret) && bytes.Contains(body, []byte(secret)) {
 			t.Errorf("%s as %q shows %q: %.600s", request, who, secret, body)
 		}
 	}
+}
+
+// limitedRoutes refuse all keys but those of admins, auditors and the listed readers, whatever the object.
+var limitedRoutes = map[string][]string{
+	"disbursements": {voter}, "disbursement": {voter}, "treasury-timeline": {voter}, "treasury-balance": {voter},
+	"treasury-history": {voter}, "treasury-course": {voter}, "treasury-summary": {voter}, "treasury-rules": {voter},
+	"treasury-export": nil, "payouts": nil, "payees": nil, "deposits": nil, "opening": nil, "payment-receipts": nil,
+	"pending": nil, "node-report": nil, "feed": {"oracle-a"}, "market-days": {"oracle-a"},
 }
 
 // routesByRole requests objects of both households through every route.
@@ -139,10 +167,11 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 	requests := map[string][]string{
 		"outcome": both("/v1/commands/%s", commands["sunny"], commands["windy"]),
 		"pending": {"/v1/pending"}, "markets": {"/v1/markets"}, "market-days": {"/v1/markets/energy/days"}, "provider-service": {"/v1/provider-service", "/v1/provider-service?limit=1"}, "governor": {"/v1/governor", "/v1/governor?market=energy&limit=5"}, "energy-summary": {"/v1/energy/summary"}, "market-history": {"/v1/markets/energy/history"}, "providers": {"/v1/providers", "/v1/providers?limit=1"},
-		"meters":   append(both("/v1/meters?meter=%s", meterA, meterB), "/v1/meters", "/v1/meters?limit=1", "/v1/meters?market=energy", "/v1/meters?details=true", "/v1/meters?payer=city&idle=true&details=true&limit=1", "/v1/meters?payer=town", "/v1/meters?meters="+meterA+","+meterB),
-		"names":    both("/v1/names?text=%.3s", "sunny", "windy"),
-		"readings": append(both("/v1/readings?market=energy&meter=%s", meterA, meterB), "/v1/readings?market=energy", "/v1/readings?market=energy&meters="+meterA+","+meterB),
-		"reading":  numbers("/v1/readings"), "feed": {"/v1/feed?market=energy&signed=true"},
+		"meters": append(both("/v1/meters?meter=%s", meterA, meterB), "/v1/meters", "/v1/meters?limit=1", "/v1/meters?market=energy", "/v1/meters?details=true", "/v1/meters?payer=city&idle=true&details=true&limit=1", "/v1/meters?payer=town", "/v1/meters?meters="+meterA+","+meterB),
+		"names":  both("/v1/names?text=%.3s", "sunny", "windy"),
+		"readings": append(both("/v1/readings?market=energy&meter=%s", meterA, meterB), "/v1/readings?market=energy", "/v1/readings?market=energy&meters="+meterA+","+meterB,
+			"/v1/readings?market=energy&signed=true", "/v1/readings?market=energy&signed=true&brief=true"),
+		"reading": numbers("/v1/readings"), "feed": {"/v1/feed?market=energy&signed=true"},
 		"opening": {"/v1/treasury/opening?day=2100-01-01", "/v1/treasury/opening?day=2100-01-01&limit=1"}, "payment-receipts": {"/v1/treasury/receipts", "/v1/treasury/receipts?limit=1"},
 		"rejected-readings": append(both("/v1/readings/rejected?meter=%s", meterA, meterB), "/v1/readings/rejected"),
 		"meter-settlements": both("/v1/meters/%s/settlements", meterA, meterB),
@@ -180,7 +209,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"treasury-timeline": {"/v1/treasury/timeline?disbursement=" + paid}, "treasury-balance": {"/v1/treasury/balance"},
 		"treasury-history": {"/v1/treasury/history"}, "treasury-course": {"/v1/treasury/course"}, "treasury-summary": {"/v1/treasury/summary"}, "treasury-rules": {"/v1/treasury/rules"},
 		"withdrawals": {"/v1/treasury/withdrawals", "/v1/treasury/withdrawals?limit=1", "/v1/treasury/withdrawals?account=provider/windy"}, "treasury-export": {"/v1/treasury/export"}, "payees": {"/v1/treasury/payees"},
-		"payouts": {"/v1/treasury/payouts?reference=b", "/v1/treasury/payouts?reference=b&limit=1"}, "deposits": both("/v1/treasury/deposits?reference=%s", "bank-city", "bank-town"),
+		"payouts": {"/v1/treasury/payouts", "/v1/treasury/payouts?reference=wire", "/v1/treasury/payouts?reference=wire&limit=1"}, "deposits": both("/v1/treasury/deposits?reference=%s", "bank-city", "bank-town"),
 	}
 	public := []string{"nodes", "conditions", "checkpoint", "final-checkpoint", "witnesses", "policy", "genesis", "asset", "receipt-list", "reader"}
 	_, document := s.do(t, http.MethodGet, s.Nodes[0].URL+"/openapi.json", "", nil)
@@ -201,6 +230,11 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 				checkAnswer(t, who, path, body)
 				if readsEverything(who) && response.StatusCode != 200 && !strings.Contains(path, "/3") && !strings.Contains(path, "/4") {
 					t.Errorf("%s as %s: %d %s", path, who, response.StatusCode, body)
+				}
+				if entitled, limited := limitedRoutes[get.OperationID]; limited && who != nobody && !readsEverything(who) {
+					if want := map[bool]int{true: 200, false: 403}[slices.Contains(entitled, who)]; response.StatusCode != want {
+						t.Errorf("%s as %s: %d, want %d", path, who, response.StatusCode, want)
+					}
 				}
 				if who == nobody && response.StatusCode != 401 && !slices.Contains(public, get.OperationID) && !strings.HasPrefix(path, "/tile/0") {
 					t.Errorf("%s without a token: %d", path, response.StatusCode)
@@ -277,6 +311,7 @@ func (s *story) hiddenIDs(t *testing.T, withdrawal, command string) {
 		{"meter/" + meterB, "meter/meter-x"},
 		{"bank-town", "bank-tawn"},
 		{"inverter", "invertar"},
+		{"WIRE-OF-WINDY", "WIRE-OF-WINDA"},
 		{key, strings.Repeat("ab", 16)},
 		{key[:12], strings.Repeat("ab", 6)},
 		{"key/" + key, "key/" + strings.Repeat("ab", 16)},
@@ -361,7 +396,7 @@ func (s *story) eventsByRole(t *testing.T) {
 			}
 			checkAnswer(t, who, "event "+e.String(), text)
 		}
-		if want := who != nobody && who != "oracle-h"; kinds["settlement"] != want || kinds["reading_accepted"] != want {
+		if want := who != nobody && who != "oracle-h" && who != voter; kinds["settlement"] != want || kinds["reading_accepted"] != want {
 			t.Errorf("%q receives events %v", who, kinds)
 		}
 	}
@@ -390,8 +425,8 @@ func (s *story) receiptsByRole(t *testing.T, settlements [3]api.OneSettlement) {
 		fsm.KindThreshold:    {&fsm.ThresholdReceipt{Command: "deposit", Facts: []fsm.Field{{Name: "account", Value: "payer/town"}}}, []string{"town"}},
 		fsm.KindNotice:       {&fsm.NoticeReceipt{Event: fsm.NoticeCut, Facts: []fsm.Field{{Name: "agreement", Value: "town/gone"}, {Name: "meter", Value: meterB}}}, market},
 		fsm.KindWithdrawal:   {&fsm.WithdrawalReceipt{Account: "provider/windy"}, []string{"windy"}},
-		fsm.KindDisbursement: {&fsm.DisbursementReceipt{Destination: "provider/windy"}, nil},
-		fsm.KindPause:        {&fsm.PauseReceipt{By: "bob"}, nil},
+		fsm.KindDisbursement: {&fsm.DisbursementReceipt{Destination: "provider/windy"}, []string{voter}},
+		fsm.KindPause:        {&fsm.PauseReceipt{By: "bob"}, []string{voter}},
 		fsm.KindCut:          {&fsm.CutReceipt{}, readers},
 		fsm.KindPolicy:       {&fsm.PolicyReceipt{}, readers},
 		fsm.KindRules:        {&fsm.RulesReceipt{}, readers},

@@ -32,6 +32,18 @@ func (srv *Server) Reads(id fsm.KeyID, receipt any) (bool, error) {
 	return reader.ReadsReceipt(srv.config.Node, v, receipt)
 }
 
+// AgeSessions makes all sessions and sign-in links older.
+func (srv *Server) AgeSessions(by time.Duration) {
+	srv.sessions.mu.Lock()
+	defer srv.sessions.mu.Unlock()
+	for _, all := range []map[string]session{srv.sessions.links, srv.sessions.opened} {
+		for secret, s := range all {
+			s.until = s.until.Add(-by)
+			all[secret] = s
+		}
+	}
+}
+
 // SetRowCost sets the cost of examining a row, in signature checks.
 func (srv *Server) SetRowCost(checks float64) { srv.rowCost = checks }
 

@@ -5,7 +5,9 @@ package transport_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,16 +18,41 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/explorer"
 )
+
+// pagePaths returns the pages about both households. It fails if it lacks a kind of page.
+func (s *story) pagePaths(t *testing.T, paid, withdrawal string) []string {
+	paths := []string{"/treasury", "/payments", "/payments/" + paid, "/markets", "/markets/energy", "/markets/heat", "/providers", "/payers", "/journal", "/nodes", "/check", "/policies"}
+	paths = append(paths, "/agreements", "/agreements/city/sunny", "/agreements/town/windy", "/journal?kind=notice")
+	paths = append(paths, "/", "/meters", "/meters/"+meterA, "/meters/"+meterB, "/disputes/energy/1", "/disputes/energy/2", "/claims", "/people", explorer.TreasuryFile)
+	paths = append(paths, "/journal/1", "/papers/1", "/proofs/1", "/find?q=WIRE-OF-WINDY")
+	for _, path := range s.claims("") {
+		paths = append(paths, strings.TrimPrefix(path, "/v1"))
+	}
+	for _, name := range []string{"sunny", "windy", "city", "town", meterA, meterB, "bank-town", "IBAN-OF-WINDY", withdrawal, "oracle-a", "energy/2"} {
+		paths = append(paths, "/providers/"+name, "/payers/"+name, "/find?"+url.Values{"q": {name}}.Encode())
+	}
+	for _, pattern := range explorer.Patterns() {
+		if pattern == explorer.Changes || strings.HasSuffix(pattern, ".css") || strings.HasSuffix(pattern, ".js") {
+			continue // they contain no records
+		}
+		mux := http.NewServeMux()
+		mux.Handle(pattern, http.NotFoundHandler())
+		if !slices.ContainsFunc(paths, func(path string) bool {
+			_, matched := mux.Handler(httptest.NewRequest(http.MethodGet, path, http.NoBody))
+			return matched != ""
+		}) {
+			t.Errorf("this test does not know the page %s: add paths for it", pattern)
+		}
+	}
+	return paths
+}
 
 // pagesByRole opens every page about both households as every role, and each page to which these link. None
 // names another household.
 func (s *story) pagesByRole(t *testing.T, paid, withdrawal string) {
-	paths := []string{"/treasury", "/payments", "/payments/" + paid, "/markets", "/markets/energy", "/markets/heat", "/providers", "/payers", "/journal", "/nodes", "/check", "/policies"}
-	paths = append(paths, "/agreements", "/agreements/city/sunny", "/agreements/town/windy", "/journal?kind=notice")
-	for _, name := range []string{"sunny", "windy", "city", "town", meterA, meterB, "bank-town", "IBAN-OF-WINDY", withdrawal, "oracle-a", "energy/2"} {
-		paths = append(paths, "/providers/"+name, "/payers/"+name, "/find?"+url.Values{"q": {name}}.Encode())
-	}
+	paths := s.pagePaths(t, paid, withdrawal)
 	for leaf := range s.Nodes[0].Cluster.FinalSize() {
 		paths = append(paths, fmt.Sprintf("/journal/%d", leaf), fmt.Sprintf("/papers/%d", leaf), fmt.Sprintf("/proofs/%d", leaf))
 	}
@@ -51,6 +78,63 @@ func (s *story) pagesByRole(t *testing.T, paid, withdrawal string) {
 		}
 		if shown < 4 || readsEverything(who) && shown < len(paths)/2 {
 			t.Errorf("%q can open %d of %d pages", who, shown, len(paths))
+		}
+	}
+}
+
+// linkAt returns the path of a sign-in link of a server.
+func (s *story) linkAt(t *testing.T, server, who string) string {
+	t.Helper()
+	response, text := s.do(t, http.MethodPost, server+"/v1/sessions", s.token(t, who), nil)
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("%s", text)
+	}
+	return decode[api.SessionLink](t, text).Path
+}
+
+// browserAt signs a browser in at a server.
+func (s *story) browserAt(t *testing.T, server, who string) browser {
+	t.Helper()
+	b := browser{story: s, url: server}
+	answer, _ := b.request(t, http.MethodPost, s.linkAt(t, server, who))
+	if len(answer.Cookies()) != 1 {
+		t.Fatalf("the link of %s: %s", who, answer.Status)
+	}
+	b.cookie = answer.Cookies()[0]
+	return b
+}
+
+// expiredSessions: after eight hours, the browser of an auditor sees on each page what a stranger sees.
+func (s *story) expiredSessions(t *testing.T, paths []string) {
+	h := s.another(t, transport.Config{Limits: transport.Limits{ChecksPerSecond: 1e6, ChecksBurst: 1e6}}, nil)
+	ada := s.browserAt(t, h.url, "ada")
+	if h.server.AgeSessions(7 * time.Hour); !ada.reads(t, "/treasury") {
+		t.Error("a session has ended after seven hours")
+	}
+	if h.server.AgeSessions(time.Hour + time.Second); ada.reads(t, "/treasury") {
+		t.Error("reading has extended a session")
+	}
+	for _, path := range paths {
+		ada = s.browserAt(t, h.url, "ada") // anew, because the first use of an expired session deletes it
+		h.server.AgeSessions(8*time.Hour + time.Second)
+		status, text := ada.open(t, path)
+		checkAnswer(t, nobody, path, []byte(text))
+		if want, _ := (browser{story: s, url: h.url}).open(t, path); status != want {
+			t.Errorf("%s with an expired session: status %d, and %d without one", path, status, want)
+		}
+	}
+}
+
+// expiredLinks: after five minutes, a link neither opens a session nor names its owner.
+func (s *story) expiredLinks(t *testing.T) {
+	h := s.another(t, transport.Config{}, nil)
+	link := s.linkAt(t, h.url, "sunny")
+	h.server.AgeSessions(5*time.Minute + time.Second)
+	for _, method := range []string{http.MethodGet, http.MethodPost} {
+		answer, text := browser{story: s, url: h.url}.request(t, method, link)
+		checkAnswer(t, nobody, method+" of an expired link", []byte(text))
+		if answer.StatusCode != http.StatusForbidden || len(answer.Cookies()) > 0 || !strings.Contains(text, "expired") {
+			t.Errorf("%s of an expired link: %s, cookies %v", method, answer.Status, answer.Cookies())
 		}
 	}
 }
@@ -173,17 +257,7 @@ func TestSystemPagesAreBudgeted(t *testing.T) {
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}
 	h := c.another(t, transport.Config{Limits: transport.Limits{ChecksPerSecond: 0.01, ChecksBurst: 1024, Streams: 8, StreamsPerAddress: 3}}, nil)
-	link := func(who string) browser {
-		response, text := s.do(t, http.MethodPost, h.url+"/v1/sessions", s.token(t, who), nil)
-		if response.StatusCode != http.StatusOK {
-			t.Fatalf("%s", text)
-		}
-		b := browser{story: s, url: h.url}
-		answer, _ := b.request(t, http.MethodPost, decode[api.SessionLink](t, text).Path)
-		b.cookie = answer.Cookies()[0]
-		return b
-	}
-	ada := link("ada")
+	ada := s.browserAt(t, h.url, "ada")
 	for i := range 20 {
 		if answer, text := ada.request(t, http.MethodGet, []string{"/", "/treasury", "/markets/energy", "/providers/sunny", "/payers/city"}[i%5]); answer.StatusCode != http.StatusOK {
 			t.Fatalf("page %d: %s %s", i+1, answer.Status, text)
