@@ -63,7 +63,13 @@ func (r *rig) nextEra(change ...func(*genesis.Era)) *genesis.SignedEra {
 // signEra signs with all keys that the file names.
 func (r *rig) signEra(e genesis.Era) *genesis.SignedEra {
 	r.t.Helper()
-	signed, err := genesis.AssembleEra(&noise{n: byte(e.Number)}, e)
+	return r.signEraWith(&noise{n: byte(e.Number)}, e)
+}
+
+// signEraWith draws the log key of the era from random.
+func (r *rig) signEraWith(random *noise, e genesis.Era) *genesis.SignedEra {
+	r.t.Helper()
+	signed, err := genesis.AssembleEra(random, e)
 	if err != nil {
 		r.t.Fatal(err)
 	}
