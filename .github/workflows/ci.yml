@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        steps: [tests, guards, lint, inventory settlement-audit scripts]
+        steps: [tests, guards, lint, refusals inventory settlement-audit scripts]
     uses: ./.github/workflows/step.yml
     with:
       command: .ci/run ${{ matrix.steps }}

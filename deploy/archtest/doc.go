@@ -21,6 +21,7 @@
 //     (limits_test.go, profiles_test.go)
 //   - The source, the libraries, the changelog and the table of releases agree on the
 //     numbers of releases, and texts for people name no commit. (releases_test.go)
+//   - Every refusal of the rules runs in a test. (refusals_test.go, in the step "refusals")
 //   - Every step and every test is in a run. (runs_test.go, gate_test.go)
 //   - The scripts of the runs explain failures. (gatescripts_test.go)
 //
