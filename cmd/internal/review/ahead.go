@@ -36,7 +36,10 @@ func (r *reviewer) readAhead(ctx context.Context, steps ...step) (stop func()) {
 
 // stepsOfCheck returns the steps of [Check] that read anything for these commands.
 func (r *reviewer) stepsOfCheck() []step {
-	steps := []step{(*reviewer).try, (*reviewer).rehearseGuard, (*reviewer).compare}
+	steps := []step{(*reviewer).try, (*reviewer).rehearseGuard}
+	for _, check := range r.row.cautions {
+		steps = append(steps, func(r *reviewer, ctx context.Context) { _ = check(r, ctx) })
+	}
 	if r.OnScreen || r.row.describedByNode {
 		steps = append(steps, func(r *reviewer, ctx context.Context) { r.brief(ctx) })
 	}

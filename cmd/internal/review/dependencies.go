@@ -6,31 +6,25 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // starvedDependencies warns of each disbursement that would reserve money that its dependencies need. An approved
 // disbursement reserves its amount before it waits for them, so they would wait for each other.
 func (r *reviewer) starvedDependencies(ctx context.Context) error {
-	readEach(ctx, r.list, func(ctx context.Context, c *fsm.Command) error {
-		_, err := r.advancedBy(ctx, c)
+	payments, err := r.advanced(ctx)
+	if err != nil {
 		return err
-	})
+	}
 	reserved := new(big.Int) // by the earlier dependents of this run
-	for _, c := range r.list {
-		d, err := r.advancedBy(ctx, c)
-		if err != nil {
-			return err
-		}
-		if len(d.Deps) == 0 || !awaitsReservation(d) {
+	for _, d := range payments {
+		if len(d.Deps) == 0 || !awaitsReservation(d.Disbursement) {
 			continue
 		}
-		if err := r.checkReservation(ctx, d, reserved); err != nil {
+		if err := r.checkReservation(ctx, d.Disbursement, reserved); err != nil {
 			return err
 		}
 	}
@@ -43,15 +37,11 @@ func (r *reviewer) checkReservation(ctx context.Context, d api.Disbursement, res
 	if err != nil {
 		return err
 	}
-	balance, err := client.Read(ctx, r.Node, api.GetTreasuryBalance, nil)
+	left, err := r.freeMoney(ctx)
 	if err != nil {
 		return err
 	}
-	if err := decimal.Check(balance.Free, balance.SetAside); err != nil {
-		return err
-	}
-	left := new(big.Int).Sub(decimal.MustSum(balance.Free), reserved)
-	left.Sub(left, decimal.MustSum(balance.SetAside, d.Amount))
+	left.Sub(left, reserved).Sub(left, decimal.MustSum(d.Amount))
 	if left.Sign() < 0 {
 		return nil // it would reserve nothing
 	}
@@ -64,27 +54,6 @@ func (r *reviewer) checkReservation(ctx context.Context, d api.Disbursement, res
 			words.Line(phrase.List(words.FirstOf(ids, words.ShownProblems), "and")), money.Amount(short.String()))
 	}
 	return nil
-}
-
-// advancedBy returns the disbursement that a command brings closer to its approval, or the zero value.
-func (r *reviewer) advancedBy(ctx context.Context, c *fsm.Command) (api.Disbursement, error) {
-	name := func(id [32]byte) string { return treasury.ID(id).String() }
-	draft := func(b fsm.DisbursementBody) api.Disbursement {
-		return api.Disbursement{Status: treasury.Draft.String(), Title: b.Title, Amount: b.Amount.String(), Deps: words.Each(b.Deps, name)}
-	}
-	switch b := c.Body().(type) {
-	case *fsm.Propose:
-		return draft(b.DisbursementBody), nil
-	case *fsm.Amend:
-		return draft(b.DisbursementBody), nil
-	case *fsm.Open:
-		return r.disbursementIfProposed(ctx, name(b.Disbursement))
-	case *fsm.Vote:
-		if b.Verdict == fsm.VerdictApprove {
-			return r.disbursementIfProposed(ctx, name(b.Disbursement))
-		}
-	}
-	return api.Disbursement{}, nil
 }
 
 // unfundedDependencies returns the direct and indirect dependencies that must still reserve their amounts, and the sum of these.
@@ -101,7 +70,7 @@ func (r *reviewer) unfundedDependencies(ctx context.Context, d api.Disbursement)
 		if err != nil {
 			return nil, nil, err
 		}
-		if awaitsReservation(dependency) {
+		if awaitsReservation(dependency.Disbursement) {
 			ids = append(ids, id)
 			needed.Add(needed, decimal.MustSum(dependency.Amount))
 		}
@@ -115,16 +84,4 @@ func (r *reviewer) unfundedDependencies(ctx context.Context, d api.Disbursement)
 func awaitsReservation(d api.Disbursement) bool {
 	early := []string{treasury.Draft.String(), treasury.Voting.String(), treasury.Queued.String()}
 	return !d.Reserved && slices.Contains(early, d.Status)
-}
-
-// disbursementIfProposed returns the zero value for an unknown id, which a dependency may have.
-func (r *reviewer) disbursementIfProposed(ctx context.Context, id string) (api.Disbursement, error) {
-	one, err := client.Read(ctx, r.Node, api.GetDisbursement.Of(id), nil)
-	if client.IsCode(err, string(fsm.NotFound)) {
-		return api.Disbursement{}, nil
-	}
-	if err != nil {
-		return api.Disbursement{}, err
-	}
-	return one.Disbursement, decimal.Check(one.Amount)
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -216,14 +215,14 @@ func (r *reviewer) agreed(ctx context.Context) (all []upholding, err error) {
 
 // opened returns the disputes that the commands open. One ends at once if it costs its opener money.
 func (r *reviewer) opened(ctx context.Context) (all []upholding, err error) {
-	role, err := r.signersRole(ctx)
+	key, err := r.signersKey(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for i, b := range bodies[fsm.Dispute](r) {
-		admits := role == genesis.RoleProvider
+		admits := key.Role == genesis.RoleProvider
 		if b.Reason == oracle.WronglyExcluded {
-			admits = role == genesis.RolePayer
+			admits = key.Role == genesis.RolePayer
 		}
 		if !admits && b.Reason != oracle.FalseReading {
 			continue
@@ -256,26 +255,6 @@ func (r *reviewer) decisionsOf(ctx context.Context, b *fsm.Dispute) (list []clai
 		}
 	}
 	return list, err
-}
-
-// signersRole returns the role of the key that signs commands with one signature, or "" if there is none yet.
-func (r *reviewer) signersRole(ctx context.Context) (string, error) {
-	var id envelope.KeyID
-	switch signer, signatures := r.list[0].Header().Signer, r.Commands[0].Signatures; {
-	case signer != nil:
-		id = *signer
-	case len(signatures) > 0:
-		id = signatures[0].KeyID
-	case len(r.Keys) > 0:
-		id = r.Keys[0]
-	default:
-		return "", nil
-	}
-	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"key": {id.String()}})
-	if err != nil || len(keys) == 0 {
-		return "", err
-	}
-	return keys[0].Role, nil
 }
 
 // decisions describes the disputes that the commands decide, since these have only their numbers.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -124,4 +125,24 @@ func (v keyView) lapses(w api.WaitingCommand, rules api.AdminRules) bool {
 		return name == owner || !slices.Contains(rules.Admins, name)
 	})
 	return len(left) < int(rules.Threshold)
+}
+
+// signersKey returns the key that signs commands with one signature, or the zero value if there is none yet.
+func (r *reviewer) signersKey(ctx context.Context) (api.Key, error) {
+	var id envelope.KeyID
+	switch signer, signatures := r.list[0].Header().Signer, r.Commands[0].Signatures; {
+	case signer != nil:
+		id = *signer
+	case len(signatures) > 0:
+		id = signatures[0].KeyID
+	case len(r.Keys) > 0:
+		id = r.Keys[0]
+	default:
+		return api.Key{}, nil
+	}
+	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"key": {id.String()}})
+	if err != nil || len(keys) == 0 {
+		return api.Key{}, err
+	}
+	return keys[0], nil
 }

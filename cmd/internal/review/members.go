@@ -14,7 +14,7 @@ import (
 
 // membership is the row of all commands that change the members.
 var membership = row{
-	cautions: (*reviewer).memberChanges,
+	cautions: checks{(*reviewer).memberChanges},
 	unread:   "NOT KNOWN how many nodes may be down afterwards. Compare tallyvault status with the table in tallyvault node remove --help.",
 }
 

@@ -2,7 +2,6 @@ package review
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -73,18 +72,17 @@ func effectOfAddress(w api.Withdrawal, address string) string {
 	return "it cannot be executed, and any admin can veto it"
 }
 
-func (r *reviewer) proposalCautions(ctx context.Context) error {
-	return errors.Join(r.returnedPayments(ctx), r.starvedDependencies(ctx))
-}
-
-// returnedPayments checks proposals against the transfers to their payees that came back.
+// returnedPayments checks payments against the transfers to their payees that came back.
 func (r *reviewer) returnedPayments(ctx context.Context) error {
-	for _, one := range r.list {
-		b, id := proposalIn(one)
+	payments, err := r.advanced(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range payments {
 		if !treasury.AccountID(b.Destination).IsPayee() {
 			continue
 		}
-		if err := r.checkRepeat(ctx, b, id); err != nil {
+		if err := r.checkRepeat(ctx, b.Disbursement); err != nil {
 			return err
 		}
 		history, err := narrow.List(ctx, r.Node, api.GetWithdrawals, nil, url.Values{"account": {b.Destination}})
@@ -93,22 +91,15 @@ func (r *reviewer) returnedPayments(ctx context.Context) error {
 		}
 		w := api.Withdrawal{Account: b.Destination, Payee: b.Payee}
 		if w.MarkAddress(history); w.CameBack != "" {
-			r.add(Caution, "%s: %s.%s", quoted.Text(b.Payee), payouts.NewMark(w), words.AtStake(r.money(), b.Amount.Big()))
+			r.add(Caution, "%s: %s.%s", quoted.Text(b.Payee), payouts.NewMark(w), words.AtStake(r.money(), decimal.MustSum(b.Amount)))
 		}
 	}
 	return nil
 }
 
-// proposalIn returns the body of a proposal or an amendment, and the ID of its disbursement.
-func proposalIn(c *fsm.Command) (b fsm.DisbursementBody, id string) {
-	if amend, is := c.Body().(*fsm.Amend); is {
-		return amend.DisbursementBody, fsm.Identity(amend.Disbursement).String()
-	}
-	return c.Body().(*fsm.Propose).DisbursementBody, c.Identity().String()
-}
-
-// checkRepeat holds a proposal back if the payment that it repeats has not come back, is repeated already, or was smaller.
-func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id string) error {
+// checkRepeat objects to a payment if the one that it repeats has not come back, is repeated already, or was smaller.
+// That holds its content back. Once it is a draft, its voters decide.
+func (r *reviewer) checkRepeat(ctx context.Context, b api.Disbursement) error {
 	first := claim.Repeated(b.Summary)
 	if first == "" {
 		return nil
@@ -117,19 +108,22 @@ func (r *reviewer) checkRepeat(ctx context.Context, b fsm.DisbursementBody, id s
 	if err != nil {
 		return err
 	}
-	paid, err := decimal.Amount(d.Amount)
-	if err != nil {
+	if err := decimal.Check(d.Amount); err != nil {
 		return err
+	}
+	level := Caution
+	if kind := r.list[0].Type; kind == fsm.TypePropose || kind == fsm.TypeAmend {
+		level = Hold
 	}
 	switch back := d.Returned(); {
 	case back == nil || d.Destination != b.Destination:
-		r.add(Hold, "no paid transfer of %.12s to %s is recorded as returned. See its next step: tallyvault explain %s", first, b.Destination, phrase.Quote(first))
-	case back.PaidAgainBy != "" && back.PaidAgainBy != id:
-		r.add(Hold, "the disbursement %.12s pays it again already: tallyvault treasury status %s", back.PaidAgainBy, phrase.Quote(back.PaidAgainBy))
-	case b.Amount.Cmp(paid) > 0:
-		r.add(Hold, "%.12s paid only %s. Repeat at most that, and propose any further money separately.", first, r.money().Amount(d.Amount))
+		r.add(level, "no paid transfer of %.12s to %s is recorded as returned. See its next step: tallyvault explain %s", first, b.Destination, phrase.Quote(first))
+	case back.PaidAgainBy != "" && back.PaidAgainBy != b.ID:
+		r.add(level, "the disbursement %.12s pays it again already: tallyvault treasury status %s", back.PaidAgainBy, phrase.Quote(back.PaidAgainBy))
+	case decimal.MustSum(b.Amount).Cmp(decimal.MustSum(d.Amount)) > 0:
+		r.add(level, "%.12s paid only %s. Repeat at most that, and propose any further money separately.", first, r.money().Amount(d.Amount))
 	default:
-		return r.laterPayments(ctx, d.Disbursement, id)
+		return r.laterPayments(ctx, d.Disbursement, b.ID)
 	}
 	return nil
 }

@@ -54,6 +54,8 @@ type Request struct {
 
 	Words words.Describer // its genesis may be nil
 	Node  *client.Client  // may be nil
+	// Migration is nil unless the signer has the bank transfers of an earlier cluster.
+	Migration *Migration
 	// VerifyBundle checks that the committee has cosigned some receipts. If it is nil, the policy of Node's genesis does.
 	VerifyBundle func(api.Bundle) ([]receipt.Proven, error)
 }
@@ -252,13 +254,18 @@ func (r *reviewer) guardFailed(err error) error {
 
 // compare collects the cautions of the row.
 func (r *reviewer) compare(ctx context.Context) {
+	if r.row.doubts != nil {
+		r.row.doubts(r)
+	}
 	if r.row.cautions == nil {
 		return
 	}
 	before := len(r.findings)
 	err := r.unasked
 	if err == nil {
-		err = r.row.cautions(r, ctx)
+		for _, check := range r.row.cautions {
+			err = cmp.Or(err, check(r, ctx))
+		}
 	}
 	noted := slices.ContainsFunc(r.findings[before:], func(f Finding) bool { return f.Level == Note })
 	switch {

@@ -22,8 +22,10 @@ type row struct {
 	guard func(*reviewer, context.Context) error
 	// guardsClaims means that the guard reads open claims, and not the books.
 	guardsClaims bool
-	// cautions finds what else a signer must know. unread is the note for a signer without an answer of a node.
-	cautions func(*reviewer, context.Context) error
+	// doubts finds what a signer must know from the payloads alone, so it also runs without a node.
+	doubts func(*reviewer)
+	// cautions find what else a signer must know. unread is the note for a signer without an answer of a node.
+	cautions checks
 	unread   string
 	// cautionsSender means that the sender of signed commands gets the cautions too, since they can arise after the last signature.
 	cautionsSender bool
@@ -39,6 +41,10 @@ type row struct {
 	// triesFirstOnly means that a later command can pass only some time after the first.
 	triesFirstOnly bool
 }
+
+// checks add the findings of one subject each. An error means that a check has not seen all that it needs, and does not
+// stop the others.
+type checks []func(*reviewer, context.Context) error
 
 // Notes for a signer whose cautions could not be read.
 const (
@@ -60,102 +66,114 @@ var rows = map[fsm.Type]row{
 	fsm.TypeResolve: {
 		names: of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
 		guard: guardDisputes((*reviewer).resolved), guardsClaims: true,
-		cautions: (*reviewer).decisions, unread: unreadDisputes,
+		cautions: checks{(*reviewer).decisions}, unread: unreadDisputes,
 	},
 	fsm.TypeCorrect: {
 		names: of(namesOfCorrection), guard: (*reviewer).guardCorrections, cause: (*reviewer).changedSinceCorrection,
-		cautions: (*reviewer).correctionCautions, unread: unreadBooks,
+		cautions: checks{(*reviewer).correctionCautions}, unread: unreadBooks,
 	},
 
 	// Markets, meters and agreements.
 	fsm.TypeSetMarket: {
 		replaces: of(func(b *fsm.SetMarket) []object { return named("market", b.Market.Market) }),
-		cautions: (*reviewer).marketChanges, unread: unreadParameters,
+		cautions: checks{(*reviewer).marketChanges}, unread: unreadParameters,
 	},
 	fsm.TypeRollbackMarket: {
 		names:    of(func(b *fsm.RollbackMarket) []mention { return needs(kindMarket, b.Market) }),
-		cautions: (*reviewer).marketRollbacks, unread: unreadParameters,
+		cautions: checks{(*reviewer).marketRollbacks}, unread: unreadParameters,
 	},
 	fsm.TypeSetOracleWeight: {names: of(namesOfWeight), replaces: of(objectsOfWeight), inForce: (*reviewer).weights},
-	fsm.TypeRegisterMeters:  {names: of(namesOfNewMeters), cautions: (*reviewer).newMeters, record: (*reviewer).recordOfMeters},
+	fsm.TypeRegisterMeters:  {names: of(namesOfNewMeters), cautions: checks{(*reviewer).newMeters}, record: (*reviewer).recordOfMeters},
 	fsm.TypeSetMeters: {
 		names: of(namesOfMeterChanges), replaces: of(objectsOfMeters),
-		cautions: (*reviewer).meterChanges, unread: unreadParameters,
+		cautions: checks{(*reviewer).meterChanges}, unread: unreadParameters,
 	},
 	fsm.TypeRebaseMeter: {
 		names:    of(func(b *fsm.RebaseMeter) []mention { return needs(kindMeter, b.Meter) }),
-		cautions: (*reviewer).rebases, unread: unreadParameters,
+		cautions: checks{(*reviewer).rebases}, unread: unreadParameters,
 	},
 	fsm.TypeSetAgreement: {
-		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: (*reviewer).agreementCautions,
+		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: checks{(*reviewer).agreementCautions},
 		replaces: of(func(b *fsm.SetAgreement) []object { return named("agreement", b.Payer+"/"+b.Provider) }),
 	},
 
 	// Principals and their keys.
-	fsm.TypeRotateKey:          {cautions: (*reviewer).keyChanges, unread: unreadKeys},
-	fsm.TypeRevokeKey:          {cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true},
-	fsm.TypeRevokePrincipalKey: {cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true},
-	fsm.TypeRegisterPrincipal:  {names: of(namesOfPrincipal), cautions: (*reviewer).firstKeys},
+	fsm.TypeRotateKey:          {cautions: checks{(*reviewer).keyChanges}, unread: unreadKeys},
+	fsm.TypeRevokeKey:          {cautions: checks{(*reviewer).keyChanges}, unread: unreadKeys, cautionsSender: true},
+	fsm.TypeRevokePrincipalKey: {cautions: checks{(*reviewer).keyChanges}, unread: unreadKeys, cautionsSender: true},
+	fsm.TypeRegisterPrincipal:  {names: of(namesOfPrincipal), cautions: checks{(*reviewer).firstKeys}},
 	fsm.TypeRegisterKey: {
 		names:    of(func(b *fsm.RegisterKey) []mention { return needs(kindPrincipal, b.Principal) }),
-		cautions: (*reviewer).keyChanges, unread: unreadKeys, cautionsSender: true,
+		cautions: checks{(*reviewer).keyChanges}, unread: unreadKeys, cautionsSender: true,
 	},
 	fsm.TypeSetProvider: {
 		names:    of(func(b *fsm.SetProvider) []mention { return needs(genesis.RoleProvider, b.Provider) }),
-		cautions: (*reviewer).keyChanges,
+		cautions: checks{(*reviewer).keyChanges},
 	},
 	fsm.TypeSetDisplayName: {names: of(namesOfDisplayName)},
 	fsm.TypeRevokePrincipal: {
 		names:    of(func(b *fsm.RevokePrincipal) []mention { return needs(kindPrincipal, b.Principal) }),
-		cautions: (*reviewer).removals, unread: unreadKeys, cause: (*reviewer).tooFewAdmins,
+		cautions: checks{(*reviewer).removals}, unread: unreadKeys, cause: (*reviewer).tooFewAdmins,
 	},
 	fsm.TypeSetAdminRules: {
 		replaces: theOnlyObject, inForce: (*reviewer).adminRules,
-		cautions: (*reviewer).allAdminsNeeded, cause: (*reviewer).tooFewAdmins,
+		cautions: checks{(*reviewer).allAdminsNeeded}, cause: (*reviewer).tooFewAdmins,
 	},
 
 	// Disbursements and their rules.
 	fsm.TypeCancel: byID, fsm.TypeQueue: byID, fsm.TypeExecute: byID, fsm.TypeVeto: byID, fsm.TypeRollback: byID,
-	fsm.TypeUnpause: {cautions: (*reviewer).unrecordedPayouts},
+	fsm.TypeUnpause: {cautions: checks{(*reviewer).unrecordedPayouts}},
 	fsm.TypePause:   {}, fsm.TypeSetAsset: {},
-	fsm.TypeOpen:        {cautions: (*reviewer).starvedDependencies, describedByNode: true},
-	fsm.TypeVote:        {cautions: (*reviewer).starvedDependencies, describedByNode: true},
-	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
-	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: (*reviewer).proposalCautions},
+	fsm.TypeOpen:        {cautions: ofPayments, describedByNode: true},
+	fsm.TypeVote:        {cautions: ofPayments, describedByNode: true},
+	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) }), cautions: ofPayments},
+	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: ofPayments},
 	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
 	fsm.TypeSetHouse: {
-		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: (*reviewer).keylessMembers,
+		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: checks{(*reviewer).keylessMembers},
 		replaces: of(func(b *fsm.SetHouse) []object { return named("house", b.House.House) }),
 	},
 	fsm.TypeSetBudget: {
-		inForce: (*reviewer).budgetsInForce, cautions: (*reviewer).budgets, unread: unreadBooks,
+		inForce: (*reviewer).budgetsInForce, cautions: checks{(*reviewer).budgets}, unread: unreadBooks,
 		replaces: of(func(b *fsm.SetBudget) []object { return named("destination", cmp.Or(b.Destination, "all")) }),
 	},
 	fsm.TypeSetPayee: {
-		inForce: (*reviewer).payees, cautions: (*reviewer).affectedPayments,
+		doubts:  addressIn(func(b *fsm.SetPayee) string { return b.Address }),
+		inForce: (*reviewer).payees, cautions: checks{(*reviewer).affectedPayments},
 		replaces: of(func(b *fsm.SetPayee) []object { return named("payee", b.Payee) }),
 	},
 
 	// Money that enters or leaves.
-	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: byID,
-	fsm.TypeRecordPayout: {cautions: (*reviewer).droppedCorrections},
-	fsm.TypeDeposit:      {names: of(namesOfDeposit), cautions: (*reviewer).returnedTransfers, record: (*reviewer).recordOfDeposit},
-	fsm.TypePayout:       {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},
-	fsm.TypeRecall:       {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
+	fsm.TypeWithdraw: {
+		doubts:   addressIn(func(b *fsm.Withdraw) string { return b.Payee }),
+		cautions: checks{(*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
+	},
+	fsm.TypeCancelWithdrawal: byID,
+	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections}},
+	fsm.TypePayout: {
+		guard: (*reviewer).guardPayouts, cause: (*reviewer).usedReference,
+		doubts: (*reviewer).unpayableRows, cautions: checks{(*reviewer).payoutCautions},
+	},
+	fsm.TypeRecall: {cautions: checks{(*reviewer).recalls}, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
+	fsm.TypeDeposit: {
+		names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit,
+		cautions: checks{(*reviewer).returnedTransfers, (*reviewer).sameDeposit},
+	},
 	fsm.TypeDebit: {
 		names:    of(func(b *fsm.Debit) []mention { return owner(b.Account) }),
-		cautions: (*reviewer).debits, unread: unreadBooks, cause: (*reviewer).usedReference,
+		cautions: checks{(*reviewer).debits}, unread: unreadBooks, cause: (*reviewer).usedReference,
 	},
 	fsm.TypeSetAccount: {
 		names:    of(func(b *fsm.SetAccount) []mention { return needs(kindPrincipal, b.Principal) }),
 		replaces: of(objectsOfAccount), inForce: (*reviewer).accounts,
-		cautions: (*reviewer).accountCautions,
+		doubts:   addressIn(func(b *fsm.SetAccount) string { return b.Address }),
+		cautions: checks{(*reviewer).accountCautions},
 	},
 
 	// The committee.
 	fsm.TypeReplaceNode: membership, fsm.TypeCancelReplacement: membership, fsm.TypeAddNodes: membership, fsm.TypeRemoveNodes: membership,
 	fsm.TypeSetWitnesses: {},
-	fsm.TypeRaiseRules:   {cautions: (*reviewer).activations, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
+	fsm.TypeRaiseRules:   {cautions: checks{(*reviewer).activations}, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
 }
 
 // of adapts a function for the payload of one command to a row.

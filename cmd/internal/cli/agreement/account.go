@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	treasurycmd "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -116,7 +115,6 @@ func (p *plan) addAccount(r row) {
 			p.warn("Unless an admin vetoes it, the account of %s becomes: %s", b.Principal, old.change())
 		}
 	default:
-		treasurycmd.WarnOfAddress(p.c, b.Address)
 		p.payloads[accountStep] = append(p.payloads[accountStep], b)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/keysign"
@@ -133,6 +134,9 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 	parsed, err := command.Parse(kind[0])
 	if err != nil {
 		return review.Report{}, err
+	}
+	if parsed.Type == fsm.TypeDeposit {
+		q.Migration = migrationOf(j.c)
 	}
 	if demand := review.DemandOf(parsed); j.asksNode(demand) {
 		// A signer may be offline, so only the requests of a guard are repeated.

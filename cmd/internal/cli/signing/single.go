@@ -30,7 +30,7 @@ type Single struct {
 	// Build makes the payload. It may read from the node. It runs again if another program has used the nonce.
 	Build func(ctx context.Context, node *client.Client, h fsm.Header) (any, error)
 	// Built, if set, gets the ID of the command after each Build. That can be the ID of an interrupted run's command.
-	Built func(ctx context.Context, node *client.Client, id envelope.Identity) error
+	Built func(id envelope.Identity)
 }
 
 // Singles returns n commands of one kind whose payloads need no node.
@@ -250,9 +250,7 @@ func (r *sequenceRun) buildFrom(ctx context.Context, node *client.Client, h fsm.
 		}
 		e = earlier.adopt(e)
 		if one.Built != nil {
-			if err := one.Built(ctx, node, e.Identity()); err != nil {
-				return err
-			}
+			one.Built(e.Identity())
 		}
 		r.list = append(r.list, e)
 		r.places = append(r.places, place)

@@ -11,8 +11,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -78,4 +80,19 @@ func checkReferencesIn(c *cli.Context, list ...envelope.Envelope) error {
 		return nil
 	}
 	return cmp.Or(CheckUnusedReferences(c, false, deposits...), CheckUnusedReferences(c, true, payouts...))
+}
+
+// migrationOf returns the deposits from before a migration for a review, or nil. A signer who lacks them is refused elsewhere.
+func migrationOf(c *cli.Context) *review.Migration {
+	used, migrated, err := UsedReferences(c)
+	if err != nil || !migrated {
+		return nil
+	}
+	m := &review.Migration{Opening: migrate.OpeningPrefix(used.ID())}
+	for _, t := range used.Transfers {
+		if !t.Payout {
+			m.Deposits = append(m.Deposits, api.Deposit{At: t.At, Account: t.Account, Amount: t.Amount.String(), Reference: t.Reference})
+		}
+	}
+	return m
 }

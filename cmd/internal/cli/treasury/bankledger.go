@@ -41,7 +41,7 @@ func readLedger(ctx context.Context, c *cli.Context, nodes *client.Client) (l ma
 		return l, err
 	}
 	err = narrow.All(ctx,
-		narrow.Into(&l.Records, func(ctx context.Context) ([]*matching.Record, error) { return readRecords(ctx, c, nodes, nil) }),
+		narrow.Into(&l.Records, func(ctx context.Context) ([]*matching.Record, error) { return readRecords(ctx, c, nodes) }),
 		func(ctx context.Context) error { return addOwners(ctx, nodes, &l) })
 	if err != nil {
 		return l, err
@@ -181,20 +181,15 @@ func addWaiting(l *matching.Ledger, waiting []waitingCommand) {
 	}
 }
 
-// readRecords returns the deposits and the payouts, also from before a migration. With an amount, it may leave out all
-// but the deposits of that amount.
-func readRecords(ctx context.Context, c *cli.Context, node *client.Client, amount *fsm.Amount) (list []*matching.Record, err error) {
+// readRecords returns the deposits and the payouts, also from before a migration.
+func readRecords(ctx context.Context, c *cli.Context, node *client.Client) (list []*matching.Record, err error) {
 	var deposits []api.Deposit
 	var paid []api.Payout
-	if amount != nil {
-		deposits, err = narrow.List(ctx, node, api.GetDeposits, nil, url.Values{"amount": {amount.String()}})
-	} else {
-		err = narrow.All(ctx,
-			narrow.Into(&deposits, func(ctx context.Context) ([]api.Deposit, error) {
-				return client.ReadAll(ctx, node, api.GetDeposits, nil)
-			}),
-			narrow.Into(&paid, func(ctx context.Context) ([]api.Payout, error) { return client.ReadAll(ctx, node, api.GetPayouts, nil) }))
-	}
+	err = narrow.All(ctx,
+		narrow.Into(&deposits, func(ctx context.Context) ([]api.Deposit, error) {
+			return client.ReadAll(ctx, node, api.GetDeposits, nil)
+		}),
+		narrow.Into(&paid, func(ctx context.Context) ([]api.Payout, error) { return client.ReadAll(ctx, node, api.GetPayouts, nil) }))
 	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
 		books, err := readBooks(ctx, c, node, accounting.Period{}, false)
 		if err != nil {

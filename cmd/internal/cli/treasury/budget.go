@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -72,34 +71,6 @@ func fetchBudgets(ctx context.Context, c *cli.Context, node *client.Client) ([]a
 		shell.PrintMessage(c, "%s\n", d.WaitingList(list))
 	}
 	return append([]api.Budget{}, rules.Budgets...), cmp.Or(err, err2, err3)
-}
-
-// warnOfLimits prints why so many payments of a proposal would expire: a budget, or for a series the free money.
-func warnOfLimits(ctx context.Context, c *cli.Context, node *client.Client, b fsm.DisbursementBody, times int) {
-	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
-	money, err2 := shell.ClusterMoney(ctx, c, node)
-	if cmp.Or(err, err2) != nil {
-		return // a proposer need not have the right to read them
-	}
-	for _, budget := range rules.Budgets {
-		most, err := decimal.Amount(budget.Amount)
-		if err == nil && cmp.Or(budget.Destination, b.Destination) == b.Destination && most.Cmp(b.Amount) < 0 {
-			shell.PrintMessage(c, "warning: the payment exceeds the whole budget of %s for %s. It expires unless the admins raise that: tallyvault treasury budget set --help\n",
-				money.Amount(budget.Amount), cmp.Or(budget.Destination, "all destinations"))
-		}
-	}
-	balance, err := client.Read(ctx, node, api.GetTreasuryBalance, nil)
-	if err != nil || decimal.Check(balance.Free, balance.SetAside) != nil {
-		return
-	}
-	sum, free := b.Amount.MulWrap64(uint64(times)), decimal.MustSum(balance.Free)
-	if free.Sub(free, decimal.MustSum(balance.SetAside)).Cmp(sum.Big()) < 0 {
-		text := "warning: the payments need %s, and only %s are free. Those that cannot reserve their money after the vote expire after the grace period.\n"
-		if times == 1 {
-			text = "warning: the payment needs %s, and only %s are free. After its vote it waits for money, until the grace period ends.\n"
-		}
-		shell.PrintMessage(c, text, money.Amount(sum.String()), money.Amount(free.String()))
-	}
 }
 
 func setBudget(c *cli.Context) error {

@@ -2,16 +2,12 @@ package treasury
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -79,41 +75,9 @@ func deposit(c *cli.Context) error {
 	if err := signing.CheckUnusedReferences(c, false, reference); err != nil {
 		return err
 	}
-	if err := warnOfSameDeposit(c, account, reference, amount); err != nil {
-		return err
-	}
 	return signing.RunThreshold(c, "deposit", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.Deposit{
 			ThresholdHeader: h, Account: account, Asset: treasury.Asset, Amount: amount, Reference: reference,
 		}, nil
 	})
-}
-
-// recentDays is how far back a deposit that somebody types is compared.
-const recentDays = 14
-
-// warnOfSameDeposit names the deposits of the same amount that an account got in the last days. The same
-// money may have been recorded from a file of the bank, under another reference.
-func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amount) error {
-	if !signing.ModeOf(c).Addressed() {
-		return nil // nothing is sent yet
-	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	list, err := readRecords(ctx, c, node, &amount)
-	if err != nil { // the command must be saved and sent in any case
-		cause, _ := words.Cause(err)
-		shell.PrintMessage(c, "Not compared with earlier deposits: %s.\n\n", cause)
-	}
-	for _, d := range list {
-		recent := d.At.After(time.Now().AddDate(0, 0, -recentDays))
-		if recent && d.Account == account && d.Amount.Cmp(amount.Big()) == 0 && payouts.Normal(d.Reference) != payouts.Normal(reference) {
-			shell.PrintCaution(c, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %s.%s\n\n",
-				account, words.Time(d.At.UnixMilli()), quoted.Text(d.Reference), words.AtStake(shell.KnownMoney(c), amount.Big()))
-		}
-	}
-	return nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 func treasuryPayoutsCommand() *cli.Command {
@@ -115,20 +114,4 @@ func PayingAccount(c *cli.Context) (sepa.Account, error) {
 		return a, shell.Usage("%v", err)
 	}
 	return a, nil
-}
-
-// WarnOfAddress prints why no file for the bank can pay to an address, while its owner can still correct it.
-func WarnOfAddress(c *cli.Context, address string) {
-	r, err := sepa.FindRecipient(address)
-	if err == nil && r.Name != "" {
-		err = sepa.Transfer{Reference: "1", To: r, Cents: 1}.Check()
-	}
-	money := shell.KnownMoney(c)
-	switch byHand := money.Symbol != "" && !payouts.Euros(money); {
-	case address == "" || payouts.IsCorrection(address) || byHand && !payouts.IsMistyped(address):
-	case err != nil:
-		shell.PrintCaution(c, "CHECK THE ACCOUNT %s: %v. No SEPA file can pay to it.\n\n", quoted.Text(address), err)
-	case r.LacksAddress(""):
-		shell.PrintMessage(c, "Some banks want a postal address for a transfer to %s. Write it behind the name: \"Alpen AG, Bahnhofstr. 1, 8001 Zuerich, IBAN\".\n\n", r.IBAN[:2])
-	}
 }

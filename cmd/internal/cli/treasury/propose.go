@@ -117,11 +117,7 @@ func submitProposal(c *cli.Context) error {
 	}
 	var id envelope.Identity
 	commands := signing.Singles("propose", 1, func(_ int, h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: b} })
-	commands[0].Built = func(ctx context.Context, node *client.Client, proposal envelope.Identity) error {
-		id = proposal
-		warnOfLimits(ctx, c, node, b, 1)
-		return errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, id.String()))
-	}
+	commands[0].Built = func(proposal envelope.Identity) { id = proposal }
 	if c.Bool("open") {
 		commands = append(commands, signing.Singles("open", 1, func(_ int, h fsm.Header) any { return fsm.Open{Header: h, Disbursement: id} })...)
 	}
@@ -214,22 +210,6 @@ func fetchRecipients(ctx context.Context, node *client.Client) (map[string]strin
 	return addresses, nil
 }
 
-// warnOfUnknownPayee prints that a payment waits until its recipient is registered.
-func warnOfUnknownPayee(ctx context.Context, c *cli.Context, node *client.Client, destination string) error {
-	name, outside := strings.CutPrefix(destination, "payee/")
-	if !outside {
-		return nil
-	}
-	payees, err := fetchPayees(ctx, node)
-	if err != nil {
-		return fmt.Errorf("requesting the payees: %w", err)
-	}
-	if !slices.ContainsFunc(payees, func(p api.Payee) bool { return p.Payee == name }) {
-		shell.PrintMessage(c, "payee/%s is not registered yet. The payment waits after its vote until the admins register it: tallyvault treasury set-payee %s --address TEXT --post\n\n", name, phrase.Quote(name))
-	}
-	return nil
-}
-
 func treasuryAmendCommand() *cli.Command {
 	return &cli.Command{
 		Name: "amend", Usage: "replace the contents of your draft", ArgsUsage: "ID FILE",
@@ -244,9 +224,9 @@ func treasuryAmendCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return signing.Single{Name: "amend", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-				return fsm.Amend{Header: h, Disbursement: id, DisbursementBody: b}, warnOfSameInvoice(ctx, c, node, b, shell.ArgumentID(c))
-			}}.Run(c)
+			return signing.RunSingle(c, "amend", func(h fsm.Header) (any, error) {
+				return fsm.Amend{Header: h, Disbursement: id, DisbursementBody: b}, nil
+			})
 		},
 	}
 }

@@ -58,7 +58,6 @@ ignores spaces, dashes and any name beside an IBAN. Without --address the payee 
 
 func setPayee(c *cli.Context) error {
 	name := strings.TrimPrefix(c.Args().First(), "payee/")
-	WarnOfAddress(c, c.String("address"))
 	return signing.RunThreshold(c, "set_payee", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.SetPayee{ThresholdHeader: h, Payee: name, Address: c.String("address")}, nil
 	})

@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/series"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
@@ -32,85 +30,22 @@ import (
 // maxTimes bounds the payments of a series.
 const maxTimes = 120
 
-// intervals are the values of --every, in months and days.
-var intervals = map[string][2]int{"day": {0, 1}, "week": {0, 7}, "month": {1, 0}, "quarter": {3, 0}, "year": {12, 0}}
-
-// A series is recurring payments. The cluster knows only its disbursements, so their titles hold all that belongs to
-// it: "Rent (3 of 12, every month from 2027-01-31)".
-type series struct {
-	title, every string
-	times        int
-	first        time.Time
-}
-
-var titleOfPart = regexp.MustCompile(`^(.*) \((\d+) of (\d+), every (\w+) from (\d{4}-\d\d-\d\d)\)$`)
-
-// seriesOf returns the series of a disbursement with a title and its place in it, from 1. The place is 0 if it has none.
-func seriesOf(title string) (s series, n int) {
-	part := titleOfPart.FindStringSubmatch(title)
-	if part == nil {
-		return s, 0
-	}
-	s.title, s.every = part[1], part[4]
-	n, _ = strconv.Atoi(part[2])
-	s.times, _ = strconv.Atoi(part[3])
-	s.first, _ = time.Parse(time.DateOnly, part[5])
-	return s, n
-}
-
-// isCalled reports whether the series has a title, apart from letter case and spaces.
-func (s series) isCalled(title string) bool {
-	return slices.EqualFunc(strings.Fields(s.title), strings.Fields(title), strings.EqualFold)
-}
-
-// day returns the day of a payment, counted from 1. In a month that is too short, it is the last one.
-func (s series) day(n int) time.Time {
-	step := intervals[s.every]
-	month := time.Date(s.first.Year(), s.first.Month()+time.Month((n-1)*step[0]), 1, 0, 0, 0, 0, time.UTC)
-	return month.AddDate(0, 0, min(s.first.Day(), month.AddDate(0, 1, -1).Day())-1+(n-1)*step[1])
-}
-
-// part returns the proposal of a payment. Its memo has the day, so that the recipient can tell the transfers apart.
-func (s series) part(b fsm.DisbursementBody, n int, epoch uint64) fsm.DisbursementBody {
-	b.Title = fmt.Sprintf("%s (%d of %d, every %s from %s)", s.title, n, s.times, s.every, s.first.Format(time.DateOnly))
-	if b.ScheduledEpoch = epoch; b.Memo != "" {
-		b.Memo += ", " + s.day(n).Format(time.DateOnly)
-	}
-	return b
-}
-
-// stands reports whether a payment is made, or can still be made.
-func stands(d api.Disbursement) bool {
-	return (d.Ended == nil || d.Status == treasury.Finalized.String()) && (d.Transfer == nil || d.Transfer.State != treasury.Recalled.String())
-}
-
 // isVetoed reports whether an admin has stopped a payment.
 func isVetoed(d api.Disbursement) bool { return d.Ending == treasury.EndVeto }
 
-// byDay returns, by their days, the payments that pass a test, of all series with this title and from any proposer.
-func (s series) byDay(like []api.Disbursement, test func(api.Disbursement) bool) map[time.Time]api.Disbursement {
-	days := map[time.Time]api.Disbursement{}
-	for _, d := range like {
-		if other, n := seriesOf(d.Title); n > 0 && s.isCalled(other.title) && test(d) {
-			days[other.day(n)] = d
-		}
-	}
-	return days
-}
-
 // heldBack returns the vetoed payments by their days, without those that --vetoed names.
-func (s series) heldBack(like []api.Disbursement, named []string) (map[time.Time]api.Disbursement, error) {
-	vetoed := s.byDay(like, isVetoed)
+func heldBack(s series.Series, like []api.Disbursement, named []string) (map[time.Time]api.Disbursement, error) {
+	vetoed := s.ByDay(like, isVetoed)
 	for _, text := range named {
 		found := false
-		for n := 1; n <= s.times; n++ {
-			if text == "all" || text == s.day(n).Format(time.DateOnly) {
-				delete(vetoed, s.day(n))
+		for n := 1; n <= s.Times; n++ {
+			if text == "all" || text == s.Day(n).Format(time.DateOnly) {
+				delete(vetoed, s.Day(n))
 				found = true
 			}
 		}
 		if !found {
-			return nil, shell.Usage("--vetoed %q: want all, or a day of this series such as %s", text, s.first.Format(time.DateOnly))
+			return nil, shell.Usage("--vetoed %q: want all, or a day of this series such as %s", text, s.First.Format(time.DateOnly))
 		}
 	}
 	return vetoed, nil
@@ -136,10 +71,10 @@ func seriesFlags() []cli.Flag {
 
 func checkSeries(c *cli.Context) error {
 	_, noDuration := words.ParseDuration(c.String("every")) // a variable or a file may set one for status --every
-	switch _, known := intervals[c.String("every")]; {
+	switch {
 	case (!c.IsSet("every") || noDuration == nil) && !slices.ContainsFunc([]string{"times", "first", "vetoed"}, c.IsSet):
 		return nil
-	case !known:
+	case !series.IsInterval(c.String("every")):
 		return shell.Usage("--every %q: want day, week, month, quarter or year", c.String("every"))
 	case c.Int("times") < 2 || c.Int("times") > maxTimes:
 		return shell.Usage("--times: want the number of payments, from 2 to %d", maxTimes)
@@ -154,10 +89,8 @@ func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
 	}
 	var steps []step
 	err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
-		if steps, err = planSeries(ctx, c, node, b); len(steps) > 0 {
-			warnOfLimits(ctx, c, node, b, len(steps))
-		}
-		return cmp.Or(err, warnOfUnknownPayee(ctx, c, node, b.Destination))
+		steps, err = planSeries(ctx, c, node, b)
+		return err
 	})(c)
 	if err == nil {
 		err = runSteps(c, "propose", steps)
@@ -174,8 +107,7 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	all, err := narrow.Disbursements(ctx, node, url.Values{"destination": {b.Destination}})
-	like := slices.DeleteFunc(slices.Clone(all), func(d api.Disbursement) bool { return d.Amount != b.Amount.String() })
+	like, err := paymentsLike(ctx, node, b.Destination, b.Amount.String())
 	now, err2 := node.Status(ctx)
 	if err := cmp.Or(err, err2); err != nil {
 		return nil, err
@@ -184,35 +116,32 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	vetoed, err := s.heldBack(like, c.StringSlice("vetoed"))
+	vetoed, err := heldBack(s, like, c.StringSlice("vetoed"))
 	if err != nil {
 		return nil, err
 	}
-	rows, live, left := [][]string(nil), s.byDay(like, stands), []string(nil)
-	for n := 1; n <= s.times; n++ {
-		part, state := s.part(b, n, epochFrom(s.day(n), now, g.EpochBlocks)), "to be proposed"
+	rows, live, left := [][]string(nil), s.ByDay(like, series.Stands), []string(nil)
+	for n := 1; n <= s.Times; n++ {
+		part, state := s.Part(b, n, epochFrom(s.Day(n), now, g.EpochBlocks)), "to be proposed"
 		if _, refusal := part.Content(); refusal != nil {
 			return nil, shell.Usage("the cluster would refuse payment %d, whose title gets its number and whose memo gets its day: %v", n, refusal)
 		}
 		if part.ScheduledEpoch > uint64(now.Epoch)+treasury.MaxAhead {
 			return nil, shell.Usage("payment %d is too far ahead: this cluster schedules for at most %s", n, words.Duration(words.Length(&g.Genesis, treasury.MaxAhead, "epoch")))
 		}
-		if d, has := live[s.day(n)]; has {
+		if d, has := live[s.Day(n)]; has {
 			state = fmt.Sprintf("%s as %s, by %s", d.Status, d.ID, d.Proposer)
-			delete(live, s.day(n))
-		} else if d, has := vetoed[s.day(n)]; has {
-			state, left = "vetoed as "+d.ID, append(left, s.day(n).Format(time.DateOnly))
+		} else if d, has := vetoed[s.Day(n)]; has {
+			state, left = "vetoed as "+d.ID, append(left, s.Day(n).Format(time.DateOnly))
 		} else {
 			steps = append(steps, func(h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: part} })
 		}
-		rows = append(rows, []string{strconv.Itoa(n), s.day(n).Format(time.DateOnly), state})
+		rows = append(rows, []string{strconv.Itoa(n), s.Day(n).Format(time.DateOnly), state})
 	}
 	each := shell.Describer(c, g)
 	payments := words.Table{Header: []string{"PAYMENT", "NOT BEFORE", "NOW"}, Rows: rows, IDs: []string{"NOW"}, Prose: "NOW"}
 	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
-		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), payments.Fit(terminal.WidthOf(c.App.ErrWriter)))
-	s.warnOfOthers(c, live, "the same")
-	s.warnOfOthers(c, s.byDay(all, func(d api.Disbursement) bool { return stands(d) && d.Amount != b.Amount.String() }), "another amount")
+		s.Times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.Times))), payments.Fit(terminal.WidthOf(c.App.ErrWriter)))
 	if len(left) > 0 {
 		shell.PrintMessage(c, "NOT proposed again after a veto: %s. To propose a day on purpose, add --vetoed %s, or --vetoed all for each of them.\n", phrase.List(left, "and"), left[0])
 	} else if len(steps) == 0 {
@@ -221,43 +150,33 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	return steps, nil
 }
 
-// warnOfOthers names the payments of other series that fall into the time of this one.
-func (s series) warnOfOthers(c *cli.Context, others map[time.Time]api.Disbursement, amount string) {
-	for _, day := range slices.SortedFunc(maps.Keys(others), time.Time.Compare) {
-		if d := others[day]; !day.Before(s.first) && day.Before(s.day(s.times+1)) {
-			shell.PrintMessage(c, "CAUTION: is this paid twice? %s (%s) pays %s on %s: %s.\n",
-				quoted.Text(d.Title), d.Status, amount, day.Format(time.DateOnly), shell.KnownMoney(c).Amount(d.Amount))
-		}
-	}
-}
-
 // typedSeries returns the series that the flags describe. Without --first it continues the newest standing one like it,
 // since a repetition on the next day, or with more --times, must not begin another. Nor must it begin a vetoed series
 // anew on other days, as long as a vetoed day is still to come.
-func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series, error) {
+func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series.Series, error) {
 	const day = 24 * time.Hour
-	s := series{title, c.String("every"), c.Int("times"), now.Truncate(day)}
+	s := series.Series{Title: title, Every: c.String("every"), Times: c.Int("times"), First: now.Truncate(day)}
 	if c.IsSet("first") {
 		ms, err := (&entered.Calendar{Now: now}).Begin(c.String("first"))
 		if err != nil {
 			return s, shell.Usage("--first: %v", err)
 		}
-		s.first = time.UnixMilli(ms).UTC().Truncate(day)
+		s.First = time.UnixMilli(ms).UTC().Truncate(day)
 	}
 	vetoedAhead := func(d api.Disbursement) bool {
-		old, n := seriesOf(d.Title)
-		return isVetoed(d) && !old.day(n).Before(now.Truncate(day))
+		old, n := series.Of(d.Title)
+		return isVetoed(d) && !old.Day(n).Before(now.Truncate(day))
 	}
-	for _, continues := range []func(api.Disbursement) bool{stands, vetoedAhead} {
+	for _, continues := range []func(api.Disbursement) bool{series.Stands, vetoedAhead} {
 		for _, d := range like {
-			if old, _ := seriesOf(d.Title); s.isCalled(old.title) && old.every == s.every && continues(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
-				s.first = old.first
+			if old, _ := series.Of(d.Title); s.IsCalled(old.Title) && old.Every == s.Every && continues(d) && (!c.IsSet("first") || old.First.Equal(s.First)) {
+				s.First = old.First
 				return s, nil
 			}
 		}
 	}
-	if s.first.Before(now.Truncate(day)) {
-		return s, shell.Usage("--first %s has passed: want today or a later day, and propose earlier payments singly", s.first.Format(time.DateOnly))
+	if s.First.Before(now.Truncate(day)) {
+		return s, shell.Usage("--first %s has passed: want today or a later day, and propose earlier payments singly", s.First.Format(time.DateOnly))
 	}
 	return s, nil
 }
@@ -285,13 +204,13 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		if err != nil {
 			return err
 		}
-		s, n := seriesOf(one.Title)
+		s, n := series.Of(one.Title)
 		if n == 0 {
 			return shell.WithAdvice(fmt.Errorf("%s is no recurring payment", quoted.Text(one.Title)), "Omit --series.")
 		}
 		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
 		for _, d := range slices.Backward(like) {
-			if other, _ := seriesOf(d.Title); !s.isCalled(other.title) || other.every != s.every || !other.first.Equal(s.first) {
+			if other, _ := series.Of(d.Title); !s.IsCalled(other.Title) || other.Every != s.Every || !other.First.Equal(s.First) {
 				continue // an extension differs only in its number of payments
 			}
 			is, wrong := false, error(nil)

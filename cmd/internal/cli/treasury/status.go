@@ -55,7 +55,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 		lines = append(lines, fmt.Sprintf("  %s (%s), %s since %s, the last one at %s; %s must act: %s", f.Code, f.Detail,
 			phrase.Count(uint64(f.Attempts), "attempt"), words.Time(f.First), words.Time(f.Last), f.Who, f.Recovery))
 	}
-	for _, line := range append(posted.Lines, sameInvoice(d.SameInvoice)...) {
+	for _, line := range append(posted.Lines, words.Each(d.SameInvoice, review.SameInvoice)...) {
 		lines = append(lines, "  "+line)
 	}
 	chain, err := dependencyLines(ctx, lookup, d.Disbursement)
@@ -106,7 +106,7 @@ const actorNobody = "nobody"
 
 func statusSentence(d api.Disbursement, posted review.Found) string {
 	if d.Transfer != nil {
-		return d.Status + ": It " + transferClause(*d.Transfer) + "."
+		return d.Status + ": It " + payouts.TransferClause(*d.Transfer) + "."
 	}
 	if d.Waits == nil {
 		return fmt.Sprintf("%s: %s. This is final.", d.Status, d.Result)
@@ -176,28 +176,6 @@ func dependencyLines(ctx context.Context, lookup review.Lookup, d api.Disburseme
 		}
 	}
 	return lines, nil
-}
-
-// transferClause describes the bank transfer to a recipient outside the cluster. It begins with a verb.
-func transferClause(t api.BankTransfer) string {
-	at, reference := words.Time(t.At), quoted.Text(t.Reference)
-	if t.Returned != nil {
-		return "was returned: the bank transfer with the reference " + reference + " came back"
-	}
-	if t.Reference == "" && t.State == treasury.Unknown.String() {
-		return "was open at a recovery, so the record of its bank transfer may be lost"
-	}
-	if t.Reference == "" && t.State == treasury.Failed.String() {
-		return "is not paid: it was open at a recovery, and was not sent (tallyvault treasury payouts --retry --post)"
-	}
-	return map[string]string{
-		treasury.Recalled.String():  "is not paid: the admins have recalled it, and the money is back in the treasury",
-		treasury.Requested.String(): "is not paid yet: the bank transfer is still to be made (tallyvault treasury payouts)",
-		treasury.Sent.String():      "is not paid yet: its bank transfer is recorded since " + at + ", with the reference " + reference + ", and has no result",
-		treasury.Unknown.String():   "has a bank transfer with the reference " + reference + ", and nobody knows whether it arrived",
-		treasury.Failed.String():    "is not paid: the bank transfer with the reference " + reference + " failed on " + at + ". It must be made again",
-		treasury.Paid.String():      "was paid on " + at + " by bank transfer, with the reference " + reference,
-	}[t.State]
 }
 
 // transferWaits are the entries of a list for the states of a bank transfer.

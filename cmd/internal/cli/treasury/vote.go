@@ -96,6 +96,5 @@ func voteOn(ctx context.Context, c *cli.Context, node *client.Client, name strin
 		return nil, err
 	}
 	shell.PrintVerbatim(c, shell.Describer(c, g).Disbursement(b, now)+"\n")
-	printSameInvoice(c, d.SameInvoice)
 	return vote, nil
 }

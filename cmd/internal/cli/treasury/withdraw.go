@@ -10,10 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -55,30 +53,7 @@ func withdraw(c *cli.Context) error {
 			payee, err := withdrawalAddress(ctx, c, node, amount)
 			return fsm.Withdraw{Header: h, Amount: amount, Payee: payee}, err
 		},
-		Built: func(ctx context.Context, node *client.Client, id envelope.Identity) error {
-			warnOfSameWithdrawal(ctx, c, node, amount, id)
-			return nil
-		},
 	}.Run(c)
-}
-
-// warnOfSameWithdrawal names another open withdrawal of the same amount.
-func warnOfSameWithdrawal(ctx context.Context, c *cli.Context, node *client.Client, amount strict.Amount, id envelope.Identity) {
-	owner, err := shell.KeyOwner(ctx, c, node)
-	if err != nil {
-		return // the cluster's response to the command says more
-	}
-	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
-	if err != nil && !shell.IsNotForKey(err) {
-		shell.PrintMessage(c, "NOT COMPARED with your open withdrawals: %s.\n", words.Reason(err))
-	}
-	for _, w := range list {
-		if w.Account == owner.Role+"/"+owner.Principal && w.Amount == amount.String() && w.ID != id.String() {
-			shell.PrintCaution(c, "warning: is this requested twice? Your withdrawal %s of %s has the same amount, and is still open.%s\n",
-				w.ID, words.Time(w.Requested.At), words.AtStake(shell.KnownMoney(c), amount.Big()))
-			return
-		}
-	}
 }
 
 // withdrawalAddress returns --payee, or the registered account of the signer. It refuses another one, and with --check
@@ -99,17 +74,7 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 			"Nothing was signed. Omit --payee, or ask the admins to register the other one: tallyvault account set %s ADDRESS --post", phrase.Quote(owner.Principal))
 	}
 	address := cmp.Or(c.String("payee"), a.PayoutAddress)
-	WarnOfAddress(c, address)
-	if a.Account == "" {
-		return address, nil
-	}
-	if name, err := review.PayableClaim(ctx, node, owner.Principal); err != nil {
-		shell.PrintMessage(c, "NOT COMPARED with the claims that wait for their payment: %s.\n", words.Reason(err))
-	} else if name != "" {
-		shell.PrintCaution(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.%s\n",
-			name, words.AtStake(shell.KnownMoney(c), amount.Big()))
-	}
-	if !signing.ModeOf(c).Check { // the cluster answers at once
+	if a.Account == "" || !signing.ModeOf(c).Check { // the cluster answers at once
 		return address, nil
 	}
 	books := payouts.Books{Money: shell.KnownMoney(c), Accounts: map[string]api.Account{a.Account: a}}
@@ -200,13 +165,7 @@ func requestedPayout(c *cli.Context) (id [32]byte, terms fsm.PaymentTerms, err e
 		if e.Withdrawal == nil {
 			return fmt.Errorf("withdrawal %s was cancelled by its owner, or recalled", shell.ArgumentID(c))
 		}
-		if terms, err = payouts.Terms(*e.Withdrawal); err != nil {
-			return err
-		}
-		problem, err := problemOf(ctx, c, node, func(payouts.Bank) api.Withdrawal { return *e.Withdrawal })
-		if problem != "" { // This verb is the way to record such a withdrawal on purpose.
-			shell.PrintMessage(c, "CAUTION: no list would have this transfer: %s (%s)\n", problem, shell.KnownMoney(c).Amount(terms.Amount.String()))
-		}
+		terms, err = payouts.Terms(*e.Withdrawal)
 		return err
 	})(c)
 	return id, terms, err
@@ -233,30 +192,12 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 		case a.PayoutAddress == "":
 			return shell.WithAdvice(fmt.Errorf("%s has no registered account, so only its owner can request a payout", a.Account), "Register one: tallyvault account set --help")
 		}
-		problem, err := problemOf(ctx, c, node, func(bank payouts.Bank) api.Withdrawal { return bank.Unrequested(fsm.PayoutRow{PaymentTerms: terms}) })
-		if problem != "" {
-			return shell.WithAdvice(errors.New(problem), "Nothing was signed.")
+		if problem := payouts.ProblemByHand(api.Withdrawal{Payee: terms.Payee}); problem != "" && !signing.ModeOf(c).ToFile() {
+			return shell.WithAdvice(errors.New(problem+"."), "Nothing was signed.")
 		}
-		return err
+		return nil
 	})(c)
 	return none, terms, err
-}
-
-// problemOf returns why the planner sets a lone transfer apart, or "". It leaves a hold to the review, which every signer
-// gets. candidate returns the withdrawal.
-func problemOf(ctx context.Context, c *cli.Context, node *client.Client, candidate func(payouts.Bank) api.Withdrawal) (string, error) {
-	if signing.ModeOf(c).ToFile() {
-		return "", nil
-	}
-	bank, err := ReadBank(ctx, c, node)
-	if err != nil {
-		return "", err
-	}
-	bank.ByHand, bank.Retry = true, true
-	if _, apart := payouts.Plan([]api.Withdrawal{candidate(bank)}, bank); len(apart) > 0 && !apart[0].Held() {
-		return apart[0].Why(), nil
-	}
-	return "", nil
 }
 
 func treasuryRecallCommand() *cli.Command {

@@ -133,20 +133,11 @@ func (w Writer) vote(b *fsm.Vote) item {
 	it := w.proposal(action, body)
 	it.lead = lead
 	it.facts = append(it.facts, facts("Payment", short(b.Disbursement))...)
-	it.warnings = words.Each(d.SameInvoice, w.sameInvoice)
 	tallies := words.Each(d.Tallies, func(t api.HouseTally) string {
 		return fmt.Sprintf("%d of %d needed in house %s", t.Approve, t.Required, name(t.House))
 	})
 	it.reported = append(it.reported, facts("Proposed by", name(d.Proposer), "Votes", strings.Join(tallies, "; "))...)
 	return it
-}
-
-func (w Writer) sameInvoice(other api.Disbursement) screen.Warning {
-	payment := fmt.Sprintf("Payment %s has the same recipient, amount and text", name(fmt.Sprintf("%.12s", other.ID)))
-	if other.Returned() != nil {
-		return screen.Warning{Text: payment + ", and its transfer came back."}
-	}
-	return screen.Warning{Serious: true, Text: fmt.Sprintf("%s may be paid twice. %s, and its status is %s.", w.reportedMoney(other.Amount), payment, name(other.Status))}
 }
 
 // veto describes the end of a disbursement, or of a command that waits for the admins' delay.

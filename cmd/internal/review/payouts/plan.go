@@ -36,6 +36,8 @@ type Bank struct {
 	NoAddress bool // the postal address of the committee is not known
 }
 
+const correctsDeposit = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
+
 // Plan returns the candidates that can be transferred, the oldest first, and apart from them those that need somebody.
 // A bank accepts all that are ready, so one recipient never blocks the others. A candidate is an open withdrawal, or
 // one from [Books.Unrequested].
@@ -51,7 +53,7 @@ func Plan(candidates []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 		t := bank.newTransfer(w)
 		switch {
 		case IsCorrection(w.Payee):
-			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
+			t.Problem = correctsDeposit
 		case held[i].Holds:
 			t.Problem, t.held = held[i].inList, held[i]
 		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:
@@ -117,6 +119,14 @@ func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 // SEPAProblem returns the reason why SEPA cannot make a transfer of euros, or "". It ignores local settings.
 func SEPAProblem(w api.Withdrawal) string {
 	return Bank{Books: Books{Money: phrase.Money{Symbol: "EUR", Decimals: 2}}}.newTransfer(w).Problem
+}
+
+// ProblemByHand returns the reason why not even a person should make a transfer to a withdrawal's address, or "".
+func ProblemByHand(w api.Withdrawal) string {
+	if IsCorrection(w.Payee) {
+		return correctsDeposit
+	}
+	return Bank{ByHand: true}.newTransfer(w).Problem
 }
 
 // IsMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
