@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
@@ -151,7 +152,7 @@ func TestAnInterruptedRunIsCompletedOnce(t *testing.T) {
 	for _, row := range table {
 		p.interruptEverywhere(row)
 	}
-	for _, check := range []func(){p.otherRunsOnlyMention, p.submitClears, p.concurrentRuns, p.endedCommands, p.brokenStore} {
+	for _, check := range []func(){p.otherRunsOnlyMention, p.submitClears, p.concurrentRuns, p.closedPipes, p.endedCommands, p.brokenStore} {
 		p.must(os.RemoveAll(p.path("settings/sent")))
 		check()
 	}
@@ -266,6 +267,42 @@ func (p *interrupter) endedCommands() {
 	p.run("treasury unpause" + desk)
 	p.expect(0, "treasury pause --reason test"+asAnn, "does not send pause", "accepted")
 	p.wantStored(0)
+}
+
+// intoClosedPipe runs a line whose results nobody reads, and checks that it ends as other programs do.
+func (p *interrupter) intoClosedPipe(line string) {
+	p.Helper()
+	reader, writer, err := os.Pipe()
+	p.must(err)
+	defer writer.Close()
+	p.must(reader.Close())
+	var messages strings.Builder
+	cmd := p.command(p.Context(), line)
+	cmd.Stdout, cmd.Stderr = writer, &messages
+	p.must(cmd.Start())
+	err = cmd.Wait()
+	if cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGPIPE {
+		p.Errorf("%s ends with %v:\n%s", line, err, &messages)
+	}
+}
+
+// closedPipes checks that a closed pipe ends a run, unless that has commands left to send.
+func (p *interrupter) closedPipes() {
+	const deposit = "deposit --account treasury --amount 8.00 --reference "
+	for _, line := range []string{withdrawing(18), withdrawing(18) + " --json --wait-final", deposit + "p-1" + desk, deposit + "p-2 --json --post" + asAnn} {
+		p.intoClosedPipe(line)
+		p.wantStored(0)
+	}
+	p.wantWithdrawals(18, 2)
+
+	const submit = "treasury submit --to sola --amount 6.00 --title Gate --open" + asAnn
+	p.takeCount()
+	p.intoClosedPipe(submit)
+	p.expect(0, submit, "Continuing with propose")
+	p.wantStored(0)
+	if got := p.takeCount(); got != 2 {
+		p.Errorf("%d different commands were sent, want 2", got)
+	}
 }
 
 func (p *interrupter) brokenStore() {

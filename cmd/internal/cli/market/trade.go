@@ -270,10 +270,7 @@ func waitForReading(ctx context.Context, c *cli.Context, node *client.Client, nu
 		}
 		select {
 		case <-ctx.Done():
-			if err := printReading(c, r, true); err != nil {
-				return err
-			}
-			return shell.ExitStatus(shell.ExitUnknown)
+			return &shell.SentError{Status: shell.ExitUnknown, Cause: printReading(c, r, true)}
 		case <-time.After(betweenLooks):
 		}
 	}

@@ -36,6 +36,7 @@ type invocation struct {
 	id          string                       // the whole id of the first argument
 	noted       map[any]bool
 	preface     screen.Review
+	closedPipe  atomic.Pointer[output]
 	sent        string // the advice for a failure, once a command of this run counts
 	// connections serve all clients of the command, and of the commands that it runs.
 	connections  *client.Connections

@@ -32,7 +32,7 @@ func PrintMessage(c *cli.Context, format string, args ...any) {
 func PrintVerbatim(c *cli.Context, text string) { writeMessage(c, text) }
 
 func writeMessage(c *cli.Context, text string) {
-	_, _ = io.WriteString(c.App.ErrWriter, prose(c.App.ErrWriter, text))
+	_, _ = io.WriteString(output{c, c.App.ErrWriter}, prose(c.App.ErrWriter, text))
 }
 
 // prose escapes the control characters of a text, and folds it if the stream is a terminal.
@@ -64,7 +64,7 @@ func Prosef(c *cli.Context, format string, args ...any) error {
 
 // WriteResult writes a result that may contain escape sequences for the terminal.
 func WriteResult(c *cli.Context, text string) error {
-	_, err := io.WriteString(c.App.Writer, text)
+	_, err := io.WriteString(output{c, c.App.Writer}, text)
 	return notWritten(err)
 }
 
@@ -76,6 +76,32 @@ func CatchClosedPipe() (restore func()) {
 	return func() { signal.Stop(caught) }
 }
 
+// DelayClosedPipe is [CatchClosedPipe] for a command that must first clean up. If it has met a closed pipe, end writes
+// to that once more, and so ends the program by SIGPIPE after all. Go ignores that signal from any other source.
+func DelayClosedPipe(c *cli.Context) (end func()) {
+	restore := CatchClosedPipe()
+	return func() {
+		restore()
+		if closed := stateOf(c).closedPipe.Load(); closed != nil {
+			_, _ = io.WriteString(closed.stream, "\n")
+		}
+	}
+}
+
+// An output is a standard stream of a command. It notes a closed pipe.
+type output struct {
+	c      *cli.Context
+	stream io.Writer
+}
+
+func (o output) Write(p []byte) (int, error) {
+	n, err := o.stream.Write(p)
+	if errors.Is(err, syscall.EPIPE) {
+		stateOf(o.c).closedPipe.Store(&o)
+	}
+	return n, err
+}
+
 // notWritten names the operation in an error of writing a result, and returns nil for none.
 func notWritten(err error) error {
 	if err != nil {
@@ -85,7 +111,9 @@ func notWritten(err error) error {
 }
 
 // PrintJSON writes a result as indented JSON.
-func PrintJSON(c *cli.Context, v any) error { return notWritten(EncodeJSON(c.App.Writer, v)) }
+func PrintJSON(c *cli.Context, v any) error {
+	return notWritten(EncodeJSON(output{c, c.App.Writer}, v))
+}
 
 // EncodeJSON writes a value in the form of all results in JSON.
 func EncodeJSON(out io.Writer, v any) error {

@@ -52,6 +52,15 @@ func afterSending(c *cli.Context, err error) error {
 	return err
 }
 
+// IsCutShort reports whether a failure may have ended a run before its time: status 3, a timeout, an outage or Ctrl-C.
+// Ctrl-C also ends the reader of a pipe, so it can appear as a failure to write.
+func IsCutShort(c *cli.Context, err error) bool {
+	if err == nil {
+		return false
+	}
+	return errors.Is(err, ExitStatus(ExitUnknown)) || isOutage(err) || c.Context.Err() != nil
+}
+
 // isOutage reports whether the time has ended, or the nodes were out of reach.
 func isOutage(err error) bool {
 	for _, cause := range []error{context.DeadlineExceeded, context.Canceled, client.ErrUnavailable, client.ErrUnknown} {

@@ -78,7 +78,7 @@ func (a *adoption) adopt(e envelope.Envelope) envelope.Envelope {
 		if l.content != content || !l.own || l.isOver() || !l.Claim() {
 			continue
 		}
-		a.stored = append(a.stored, &storedCommand{Record: l.Record, done: l.fate == tookEffect})
+		a.stored = append(a.stored, &storedCommand{Record: l.Record, done: l.fate == tookEffect, inDoubt: l.fate == undecided})
 		a.adopted = append(a.adopted, l)
 		a.left = slices.Delete(a.left, i, i+1)
 		return envelope.Envelope{PayloadType: l.Signed.PayloadType, Payload: l.Signed.Payload}

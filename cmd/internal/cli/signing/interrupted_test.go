@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -23,7 +24,8 @@ import (
 
 // inVerb returns the error of an action that runs with some arguments.
 func inVerb(action cli.ActionFunc, arguments ...string) error {
-	app := &cli.App{Writer: io.Discard, ErrWriter: io.Discard, Flags: []cli.Flag{&cli.BoolFlag{Name: "complete"}}}
+	flags := []cli.Flag{&cli.BoolFlag{Name: "complete"}, &cli.DurationFlag{Name: "timeout", Value: time.Minute}, WaitFinalFlag()}
+	app := &cli.App{Writer: io.Discard, ErrWriter: io.Discard, Flags: flags, ExitErrHandler: func(*cli.Context, error) {}}
 	app.Action = func(c *cli.Context) error {
 		shell.Begin(c)
 		return action(c)

@@ -54,8 +54,8 @@ func newJob(c *cli.Context, list ...envelope.Envelope) (*job, error) {
 }
 
 // run takes the commands as far as the flags say.
-func (j *job) run() (_ Results, err error) {
-	defer func() { j.closeStore(err == nil) }()
+func (j *job) run() (Results, error) {
+	defer j.releaseAll()
 	if err := j.adoptMultisig(); err != nil {
 		return nil, err
 	}
@@ -64,6 +64,7 @@ func (j *job) run() (_ Results, err error) {
 		return nil, err
 	}
 	if record != "" {
+		j.forget(j.list[0])
 		return nil, j.reportRecorded(record)
 	}
 	if j.mode.Previews() || !j.c.IsSet("key") {

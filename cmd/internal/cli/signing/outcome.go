@@ -48,6 +48,12 @@ func submitResultOf(e envelope.Envelope, outcome api.Outcome, answer error) (sub
 	return s, nil
 }
 
+// isKnown reports whether the answer to a submission is an outcome, or a refusal that counts.
+func isKnown(answer error) bool {
+	s, err := submitResultOf(envelope.Envelope{}, api.Outcome{}, answer)
+	return err == nil && !s.Unknown
+}
+
 // printOutcome prints the outcome of a command as text or as one line of JSON.
 func printOutcome(c *cli.Context, s submitResult) error {
 	if c.Bool("json") {

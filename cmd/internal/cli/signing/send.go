@@ -70,13 +70,21 @@ func (j *job) sendSigned() (Results, error) {
 		return nil, err
 	}
 	j.claimStored()
-	results, err := j.sendAll()
-	j.closeStore(err == nil)
-	return results, err
+	defer j.releaseAll()
+	return j.sendAll()
 }
 
-// sendAll posts or submits the signed commands in order. It stops at one whose end is not known.
-func (j *job) sendAll() (results Results, err error) {
+// sendAll sends the signed commands, and removes their records if that ends the run.
+func (j *job) sendAll() (results Results, failure error) {
+	failure = j.sendAndClose(func() (err error) {
+		results, err = j.sendInOrder()
+		return err
+	})
+	return results, failure
+}
+
+// sendInOrder posts or submits the signed commands. It stops at one whose end is not known.
+func (j *job) sendInOrder() (results Results, err error) {
 	defer shell.ForgetReads(j.c)
 	nodes, done, err := j.connect()
 	if err != nil {
@@ -176,6 +184,7 @@ func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
 	case errors.Is(err, client.ErrUnknown):
 		return Result{}, j.unresolved(e, postAgain, err)
 	case isRefused:
+		j.noteEnd(e, true)
 		return Result{Command: e, Failed: true, Reason: refused.Cause + " " + refused.Recovery, unposted: refused}, nil
 	case err != nil:
 		return Result{}, err
@@ -188,6 +197,7 @@ func (j *job) send(nodes *client.Client, e envelope.Envelope) (Result, error) {
 // concludePosted prints that a command waits for more signatures.
 func (j *job) concludePosted(e envelope.Envelope, posted client.Posted) (Result, error) {
 	j.noteSent(e, "is posted")
+	j.noteEnd(e, true)
 	ReportFailed(j.c, posted.Failed)
 	return Result{Command: e, Waits: true}, j.printWaiting(e, posted)
 }
@@ -203,6 +213,7 @@ func (j *job) conclude(ctx context.Context, node *client.Client, e envelope.Enve
 		outcome, unfinished = node.AwaitCheckpoint(ctx, outcome)
 	}
 	shell.NoteOutcome(j.c, outcome)
+	j.noteEnd(e, isKnown(answer) && unfinished == nil)
 	s, err := submitResultOf(e, outcome, answer)
 	if err != nil {
 		return Result{}, err

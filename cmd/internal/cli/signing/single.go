@@ -123,7 +123,7 @@ func (s Sequence) Run(c *cli.Context) error {
 		r.onward = repeatRun
 	}
 	err = r.attemptAll()
-	r.closeStore(r.isComplete(err))
+	r.releaseAll()
 	if err != nil && r.confirmed && len(s.Commands) > 1 {
 		r.reportProgress(err)
 	}
@@ -145,16 +145,10 @@ type sequenceRun struct {
 	key keyfile.Signer
 
 	confirmed bool
-	refused   bool         // the cluster has refused a command, or some of its rows
 	accepted  map[int]bool // by place in Commands
 	places    []int        // in Commands, of the commands that were built last
 	unknown   int          // commands that were sent, and have no known outcome
 	written   bool         // the file of --out has a command of this run
-}
-
-// isComplete reports whether a run has seen its end, so that an equal one is a new request.
-func (r *sequenceRun) isComplete(failure error) bool {
-	return failure == nil || r.refused && !errors.Is(failure, shell.ExitStatus(shell.ExitUnknown))
 }
 
 // attemptAll repeats the attempt while its commands must be made anew.
@@ -189,7 +183,7 @@ func (r *sequenceRun) attempt() error {
 	if err := r.checkRest(r.ask); err != nil {
 		return err
 	}
-	return r.sendList(node)
+	return r.sendAndClose(func() error { return r.sendList(node) })
 }
 
 // sendList signs and sends the commands in groups, until one has a failure.

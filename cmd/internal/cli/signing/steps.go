@@ -85,7 +85,7 @@ func (j *job) eachStep(do func(n int, step *job) (Results, error)) (all Results,
 	for n, s := range j.steps {
 		step := j.takeStep(n, first)
 		results, err := do(n, step)
-		step.closeStore(err == nil)
+		step.releaseAll()
 		all = append(all, results...)
 		if err != nil {
 			return all, err
@@ -94,7 +94,6 @@ func (j *job) eachStep(do func(n int, step *job) (Results, error)) (all Results,
 		if rest := len(j.list) - first; rest > 0 && slices.ContainsFunc(results, func(r Result) bool { return r.Failed }) {
 			shell.PrintMessage(j.c, "NOT sent: %s after step %d of %d, which has failed. When that is resolved, %s\n",
 				phrase.Count(uint64(rest), "command"), n+1, len(j.steps), j.onward)
-			j.closeStore(false)
 			break
 		}
 	}

@@ -19,7 +19,9 @@ import (
 // A storedCommand is a command in the store that belongs to this run.
 type storedCommand struct {
 	*commandstore.Record
-	done bool // it took effect before this run
+	done    bool // it took effect before this run
+	inDoubt bool // this run or an earlier one may have sent it, and nobody has seen its end
+	ended   bool // this run has its outcome, or has posted it
 }
 
 func storeDir() commandstore.Dir { return commandstore.Dir(settings.StatePath("sent")) }
@@ -55,7 +57,7 @@ func (j *job) store(signed ...envelope.Envelope) {
 func (j *job) claimStored() {
 	for _, e := range j.list {
 		if record := storeDir().Record(e); record.Claim() {
-			j.stored = append(j.stored, &storedCommand{Record: record})
+			j.stored = append(j.stored, &storedCommand{Record: record, inDoubt: true})
 		}
 	}
 }
@@ -126,15 +128,45 @@ func (j *job) remove(r *commandstore.Record) {
 	}
 }
 
-// closeStore removes the records of a complete run, and leaves those of any other to its repetition. The first one
-// goes last, since the others may refer to it.
-func (j *job) closeStore(complete bool) {
-	for _, s := range slices.Backward(j.stored) {
-		if complete {
+// noteEnd records whether the end of a command that was sent is known.
+func (j *job) noteEnd(e envelope.Envelope, known bool) {
+	if s := j.storedAs(e); s != nil {
+		s.ended, s.inDoubt = known, !known
+	}
+}
+
+// isOver reports whether a run has seen its end, so that an equal one is a new request. A refusal ends a run, and so
+// drops the commands after it. Any other failure leaves those to a repetition, which must then know the earlier ones.
+func (j *job) isOver(failure error) bool {
+	if shell.IsCutShort(j.c, failure) || slices.ContainsFunc(j.stored, func(s *storedCommand) bool { return s.inDoubt }) {
+		return false
+	}
+	if failure == nil || errors.Is(failure, shell.ExitStatus(shell.ExitRefused)) {
+		return true
+	}
+	return j.later == 0 && !slices.ContainsFunc(j.list, func(e envelope.Envelope) bool {
+		s := j.storedAs(e)
+		return s == nil || !s.ended
+	})
+}
+
+// sendAndClose calls send, and removes the records if the run is then over. A panic leaves them.
+func (j *job) sendAndClose(send func() error) error {
+	defer shell.DelayClosedPipe(j.c)()
+	failure := send()
+	if j.isOver(failure) {
+		for _, s := range slices.Backward(j.stored) { // the others may refer to the first one
 			j.remove(s.Record)
-		} else {
-			s.Release()
 		}
+		j.stored = nil
+	}
+	return failure
+}
+
+// releaseAll leaves the remaining records to a repetition of the run.
+func (j *job) releaseAll() {
+	for _, s := range j.stored {
+		s.Release()
 	}
 	j.stored = nil
 }

@@ -84,6 +84,7 @@ func (r *sequenceRun) sendGroup(node *client.Client, group []member) error {
 		if r.renewal(m) != nil {
 			r.forget(m.signed)
 		}
+		r.noteEnd(m.signed, isKnown(m.Err))
 		if m.Outcome.Accepted {
 			if err := r.record(ctx, node, m); failure == nil {
 				failure = err
@@ -144,7 +145,6 @@ func (r *sequenceRun) record(ctx context.Context, node *client.Client, m member)
 	if err != nil {
 		return err
 	}
-	r.refused = r.refused || result.Failed
 	if !m.Outcome.Accepted || result.Failed && !r.Quiet {
 		return Results{result}.Err(r.c)
 	}
@@ -169,6 +169,7 @@ func (j *job) submitTogether(nodes *client.Client) (results Results, failure err
 	defer cancel()
 	for i, answer := range nodes.SubmitBatch(ctx, j.list) {
 		if failure != nil && !answer.Outcome.Accepted {
+			j.noteEnd(j.list[i], isKnown(answer.Err))
 			continue
 		}
 		result, err := j.conclude(ctx, nodes, j.list[i], answer.Outcome, answer.Err)

@@ -59,54 +59,61 @@ func (n *refusingNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// sendDisputes sends a command for each note METER/MONTH, and returns the output and the error.
-func sendDisputes(t *testing.T, node *client.Client, notes ...string) (string, error) {
+// disputeRun returns a run with a command for each note METER/MONTH.
+func disputeRun(t *testing.T, c *cli.Context, notes ...string) *sequenceRun {
 	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var said bytes.Buffer
-	var failure error
-	action := func(c *cli.Context) error {
-		shell.Begin(c)
-		r := sequenceRun{key: keyfile.SignerOf(key), accepted: map[int]bool{}, job: &job{c: c, quiet: true}}
-		r.Commands = make([]Single, len(notes))
-		r.Subjects = func(i int) []string { return strings.Split(notes[i], "/")[:1] }
-		r.Resume = func(int) string { return "Run it again." }
-		signer := envelope.KeyID(r.key.ID())
-		for i, note := range notes {
-			h := command.Headers{Now: time.Now(), Life: time.Hour}.Single(ownLane, uint64(i+1), &signer)
-			disputes := []fsm.DisputedSettlement{{Settlement: uint64(i + 1)}}
-			e, err := Unsigned("dispute", &fsm.Dispute{Header: h, Market: "mwh", Disputes: disputes, Reason: oracle.WronglyExcluded, Note: note})
-			if err != nil {
-				return err
-			}
-			r.list = append(r.list, e)
-			r.places = append(r.places, i)
+	r := &sequenceRun{key: keyfile.SignerOf(key), accepted: map[int]bool{}, job: &job{c: c}}
+	r.Commands = make([]Single, len(notes))
+	r.Subjects = func(i int) []string { return strings.Split(notes[i], "/")[:1] }
+	signer := envelope.KeyID(r.key.ID())
+	for i, note := range notes {
+		h := command.Headers{Now: time.Now(), Life: time.Hour}.Single(ownLane, uint64(i+1), &signer)
+		disputes := []fsm.DisputedSettlement{{Settlement: uint64(i + 1)}}
+		e, err := Unsigned("dispute", &fsm.Dispute{Header: h, Market: "mwh", Disputes: disputes, Reason: oracle.WronglyExcluded, Note: note})
+		if err != nil {
+			t.Fatal(err)
 		}
-		failure = r.sendList(node)
-		r.reportProgress(failure)
-		return nil
+		r.list = append(r.list, e)
+		r.places = append(r.places, i)
 	}
-	flags := []cli.Flag{&cli.DurationFlag{Name: "timeout", Value: time.Minute}}
-	app := &cli.App{Writer: &said, ErrWriter: &said, Flags: flags, Action: action}
-	if err := app.Run([]string{"tallyvault"}); err != nil {
-		t.Fatal(err)
-	}
-	return said.String(), failure
+	return r
 }
 
-func TestARefusalHoldsBackTheLaterMonthOfItsMeter(t *testing.T) {
-	refusing := &refusingNode{}
-	server := httptest.NewTLSServer(refusing)
-	defer server.Close()
+// sendDisputes sends a [disputeRun], and returns the output and the error.
+func sendDisputes(t *testing.T, node *client.Client, notes ...string) (string, error) {
+	var said bytes.Buffer
+	err := inVerb(func(c *cli.Context) error {
+		c.App.Writer, c.App.ErrWriter = &said, &said
+		r := disputeRun(t, c, notes...)
+		r.quiet = true
+		r.Resume = func(int) string { return "Run it again." }
+		failure := r.sendList(node)
+		r.reportProgress(failure)
+		return failure
+	})
+	return said.String(), err
+}
+
+// dialHandler returns the client of a node that the handler plays.
+func dialHandler(t *testing.T, handler http.Handler) *client.Client {
+	server := httptest.NewTLSServer(handler)
+	t.Cleanup(server.Close)
 	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool()}
 	config.CA.AddCert(server.Certificate())
 	node, err := client.Dial(config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer node.Close()
+	t.Cleanup(func() { node.Close() })
+	return node
+}
+
+func TestARefusalHoldsBackTheLaterMonthOfItsMeter(t *testing.T) {
+	refusing := &refusingNode{}
+	node := dialHandler(t, refusing)
 
 	said, err := sendDisputes(t, node, "roof/1", "barn/1", "roof/2")
 	if sent, ok := errors.AsType[*shell.SentError](err); !ok || sent.Status != shell.ExitRefused {
