@@ -1,12 +1,18 @@
 package review
 
 import (
+	"context"
+	"fmt"
+	"slices"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // addressIn returns the doubts about the payment address that each payload has.
@@ -45,4 +51,51 @@ func (r *reviewer) unpayableRows() {
 			}
 		}
 	}
+}
+
+// changedAccount returns the caution for a payload that replaces a bank account by another, or "". In a long batch, the
+// table of changes alone is easily overlooked.
+func changedAccount(before, after any) string {
+	old, wasSet := before.(*fsm.SetAccount)
+	next, isSet := after.(*fsm.SetAccount)
+	if !wasSet || !isSet || next.Address == "" || next.Address == old.Address {
+		return ""
+	}
+	return fmt.Sprintf("the bank account of %s CHANGES from %s to %s. All its payouts then go there.",
+		quoted.Name(old.Principal), quoted.Text(old.Address), quoted.Text(next.Address))
+}
+
+// waitingAccounts warns of the keys that can withdraw to any account while a first one waits for the admins' delay.
+func (r *reviewer) waitingAccounts(ctx context.Context) error {
+	if r.admins.DelayEpochs == 0 {
+		return nil
+	}
+	registered, err := r.accounts(ctx)
+	if err != nil {
+		return err
+	}
+	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, nil)
+	withdraws := map[string]bool{}
+	for _, k := range keys {
+		if k.Live && slices.Contains(k.Scopes, scopeWithdraw) {
+			withdraws[k.Principal] = true
+		}
+	}
+	for _, b := range earlierBodies[fsm.RegisterPrincipal](r) {
+		withdraws[b.Principal] = len(b.Scopes) == 0 || slices.Contains(b.Scopes, scopeWithdraw)
+	}
+	for _, b := range registered {
+		delete(withdraws, b.(*fsm.SetAccount).Principal)
+	}
+	var open []string
+	for _, b := range bodies[fsm.SetAccount](r) {
+		if withdraws[b.Principal] {
+			open = append(open, b.Principal)
+		}
+	}
+	if len(open) > 0 {
+		r.add(Warning, "the keys of %s can withdraw to any account while this waits for the admins' delay. A key that is registered with --gateway can only submit readings.",
+			words.Line(phrase.List(words.FirstOf(open, words.ShownProblems), "and")))
+	}
+	return err
 }

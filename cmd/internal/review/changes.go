@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -88,12 +89,14 @@ func (r *reviewer) table(ctx context.Context) (string, error) {
 			continue
 		}
 		known = true
-		if r.OnScreen {
-			for _, text := range lostTerms(before[r.keyOf(one.Body())], one.Body()) {
-				r.remark("CAUTION: %s", text)
-			}
+		if text := changedAccount(before[r.keyOf(one.Body())], one.Body()); text != "" && r.OnScreen {
+			r.remark("CAUTION: %s", text)
 		}
-		for _, row := range words.Changes(old, r.Words.Values(one.Body())) {
+		next := r.Words.Values(one.Body())
+		if _, isStated := r.stated[one.Body()]; !isStated && len(old) > 0 && len(next) > 0 {
+			r.stated[one.Body()] = brief.Changes{List: words.Each(words.Changes(old, next), statedChange)}
+		}
+		for _, row := range words.Changes(old, next) {
 			if b, is := one.Body().(*fsm.SetAgreement); is && len(r.list) > 1 {
 				row[0] = b.Payer + "/" + b.Provider + ": " + row[0]
 			}
@@ -115,6 +118,12 @@ func (r *reviewer) table(ctx context.Context) (string, error) {
 // changeOf converts a name with its values before and after.
 func changeOf(row []string) screen.Fact {
 	return screen.Fact{Label: strings.TrimSpace(row[0]), Before: quoted.Readable(row[1]), Value: quoted.Readable(row[2])}
+}
+
+// statedChange converts such a row for a headline.
+func statedChange(row []string) brief.Change {
+	f := changeOf(row)
+	return brief.Change{Verb: "Change", Subject: f.Label, Before: f.Before, After: f.Value}
 }
 
 // changeLine writes such a row for a screen. A table would be too wide for the column of a page.

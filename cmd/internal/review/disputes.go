@@ -240,18 +240,12 @@ func (r *reviewer) opened(ctx context.Context) (all []upholding, err error) {
 
 // decisionsOf returns the disputes of a command as if they were upheld. Each has the number of its settlement.
 func (r *reviewer) decisionsOf(ctx context.Context, b *fsm.Dispute) (list []claimcheck.Decision, err error) {
-	owed := map[uint64]uint64{}
-	for _, d := range b.Disputes {
-		owed[d.Settlement] = d.Owed
-	}
-	spans := spansOf(b.Disputes, func(d fsm.DisputedSettlement) uint64 { return d.Settlement })
-	query := url.Values{"market": {b.Market}}
-	settlements, err := narrow.Spans(ctx, r.Node, api.GetSettlements, query, spans, func(s api.Settlement) uint64 { return uint64(s.Number) })
-	for _, s := range settlements {
-		if units, named := owed[uint64(s.Number)]; named && s.Delta != nil {
+	settlements, err := r.readDisputedSettlements(ctx, b)
+	for _, one := range b.Disputes {
+		if s := settlements[one.Settlement]; s.Delta != nil {
 			credited := uint64(*s.Delta)
 			d := api.Dispute{Market: b.Market, Number: s.Number, Meter: s.Meter}
-			list = append(list, claimcheck.Decision{Dispute: d, Upheld: max(units, credited) - min(units, credited), Reason: b.Reason})
+			list = append(list, claimcheck.Decision{Dispute: d, Upheld: max(one.Owed, credited) - min(one.Owed, credited), Reason: b.Reason})
 		}
 	}
 	return list, err

@@ -11,8 +11,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -21,6 +23,7 @@ type keyView struct {
 	payload       any
 	signer        envelope.KeyID // the principal's own key that signs, or zeros
 	before, after Keyring
+	paper         map[envelope.KeyID]string // the marks of the keys on paper
 }
 
 func newKeyView(before Keyring, payload any, signer envelope.KeyID) keyView {
@@ -46,6 +49,12 @@ func (r *reviewer) keyChanges(ctx context.Context) error {
 			return err
 		}
 		view := newKeyView(before, one.Body(), r.ownSigner(one, before))
+		if id, names := endedKey(one.Body()); names {
+			view.paper = r.paperKeys(ctx, before)
+			if mark := view.paper[id]; mark != "" && !r.OnScreen {
+				r.add(Note, "Key %s: %s of %s.", id, mark, before.Owner.Name)
+			}
+		}
 		if r.OnScreen {
 			r.reported = append(r.reported, view.section())
 		} else {
@@ -57,6 +66,9 @@ func (r *reviewer) keyChanges(ctx context.Context) error {
 			r.findings = append(r.findings, view.relatives(key, before.Successors(ctx, r.Node, key))...)
 			r.findings = append(r.findings, view.lastKey(r.OnScreen)...)
 			r.findings = append(r.findings, view.selfRevocation(key)...)
+		}
+		if one.Type == fsm.TypeRotateKey && before.Owner.Role == genesis.RoleOracle {
+			r.add(Warning, "only your present key can draw a sample that it requested. Draw open ones first.")
 		}
 		r.openWithdrawals(ctx, view)
 		r.endedCommands(ctx, view)
@@ -187,7 +199,7 @@ func (v keyView) section() screen.Section {
 	scopes := func(key keyChange) string { return RightsText(words.Each(key.Scopes, quoted.Name)) }
 	for _, group := range words.GroupBy(v.changes(), scopes) {
 		for _, key := range group {
-			s.Facts = append(s.Facts, screen.Fact{Label: key.ID.String()[:12], Before: key.before, Value: key.after})
+			s.Facts = append(s.Facts, screen.Fact{Label: key.ID.String()[:12], Before: key.before, Value: key.after + unit.Beside(v.paper[key.ID])})
 		}
 		s.Facts = append(s.Facts, screen.Fact{Label: "with scopes", Value: scopes(group[0])})
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
+const scopeWithdraw = "withdraw"
+
 // endedCommands names the posted and the waiting commands that a change of keys ends, or that lose a signature.
 func (r *reviewer) endedCommands(ctx context.Context, v keyView) {
 	ofAdmin := v.before.Owner.Role == genesis.RoleAdmin
@@ -72,7 +74,7 @@ func (r *reviewer) openWithdrawals(ctx context.Context, v keyView) {
 // endsKeyThatWithdraws reports whether the change ends a key at once that may request withdrawals.
 func (v keyView) endsKeyThatWithdraws() bool {
 	return slices.ContainsFunc(v.after.Keys, func(key fsm.Key) bool {
-		return v.shortens(key.ID) && !v.after.IsValid(key) && key.Has("withdraw")
+		return v.shortens(key.ID) && !v.after.IsValid(key) && key.Has(scopeWithdraw)
 	})
 }
 

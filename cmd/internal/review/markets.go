@@ -4,8 +4,13 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
 // marketChanges lists the parameters that change. A command has all of them, and a changed one is hard to find.
@@ -16,15 +21,42 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 			return err
 		}
 		if !m.Exists {
+			r.add(Note, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post",
+				phrase.Quote(b.Market.Market))
 			continue
 		}
-		r.changed = append(r.changed, words.Each(r.Words.MarketChanges(m.RowAt(b.ActivationEpoch), b.Market), changeOf)...)
+		before := m.RowAt(b.ActivationEpoch)
+		r.stated[b] = r.changesOfMarket(m, before, b.Market)
+		r.cautionPrice(before, b.Market)
 		r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
 		if err := r.marketCut(ctx, m, b.Market, b.ActivationEpoch); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// changesOfMarket returns the changes for a headline, the price first.
+func (r *reviewer) changesOfMarket(m MarketState, before, after genesis.Market) (changes brief.Changes) {
+	if before.Unit == after.Unit && before.UnitPrice != after.UnitPrice {
+		changes.List = append(changes.List, r.priceChange(after.Market, after.Unit, before.UnitPrice, after.UnitPrice))
+		before.UnitPrice = after.UnitPrice
+	}
+	changes.List = append(changes.List, words.Each(r.Words.MarketChanges(before, after), statedChange)...)
+	if was, is := SilentOracles(before, m.Oracles), SilentOracles(after, m.Oracles); was != is {
+		r.reported = append(r.reported, screen.Section{Facts: []screen.Fact{{Label: silentOracles, Before: was, Value: is}}})
+	}
+	if len(changes.List) > 0 && changes.List[0].Verb == "Change" {
+		changes.List[0].Subject += " in market " + quoted.Name(after.Market)
+	}
+	return changes
+}
+
+// cautionPrice cautions of a market's price that jumps. Another unit has a caution of its own.
+func (r *reviewer) cautionPrice(before, after genesis.Market) {
+	if factor := priceJump(before.UnitPrice, after.UnitPrice); factor != "" && before.Unit == after.Unit {
+		r.add(Caution, "the new price is %s the present one. %s.", factor, checkUnit)
+	}
 }
 
 func (r *reviewer) marketRollbacks(ctx context.Context) error {
@@ -39,6 +71,7 @@ func (r *reviewer) marketRollbacks(ctx context.Context) error {
 		if m.Previous == nil || b.ActivationEpoch != uint64(m.Previous.ChangedEpoch) {
 			continue
 		}
+		r.cautionPrice(m.MarketRow.Parameters(), m.Previous.MarketRow.Parameters())
 		if err := r.marketCut(ctx, m, m.Previous.MarketRow.Parameters(), uint64(m.Cluster.Epoch)+1); err != nil {
 			return err
 		}
@@ -59,6 +92,7 @@ func (r *reviewer) newMeters(ctx context.Context) error {
 		return err
 	}
 	r.note(k.Text(list))
+	r.warnOfNewMeters(k, list)
 	return nil
 }
 
@@ -72,9 +106,13 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.agreed.apply(r.Earlier)
+	k.agreed.apply(earlierBodies[fsm.SetAgreement](r))
 	r.Words.Units = k.Units
 	r.note(k.Text(list))
+	r.warnOfNewMeters(k, list)
+	if len(list) == 1 {
+		r.stated[r.list[0].Body()] = k.changesOf(list[0])
+	}
 	return r.revertedMeters(ctx, k, list)
 }
 

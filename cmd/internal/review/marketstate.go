@@ -81,10 +81,15 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString(m.difference(row, epoch))
+	if !m.Words.Terminal { // the headline and the report of a screen have the changes
+		b.WriteString(m.difference(row, epoch))
+	}
 	switch {
 	case epoch > 0:
 		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.EpochStart(epoch))
+		if m.Uncredited {
+			b.WriteString("No reading is credited yet, so --from-start could change it for all readings.\n")
+		}
 	case m.Uncredited:
 		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +
 			"A new quorum holds only for readings that arrive from the next epoch on. Open readings keep their electorate.\n")
@@ -111,12 +116,14 @@ func (m MarketState) difference(row genesis.Market, epoch uint64) string {
 	if epoch == 0 {
 		from = "from the start"
 	}
-	rows := append(m.Words.MarketChanges(before, row), []string{"oracles that may be silent", SilentOracles(before, m.Oracles), SilentOracles(row, m.Oracles)})
+	rows := append(m.Words.MarketChanges(before, row), []string{silentOracles, SilentOracles(before, m.Oracles), SilentOracles(row, m.Oracles)})
 	if m.Words.Terminal {
 		return strings.Join(words.Each(rows, changeLine), "")
 	}
 	return words.Columns(append([][]string{{"parameter", "before", from}}, rows...))
 }
+
+const silentOracles = "oracles that may be silent"
 
 // SilentOracles shows how many oracles of a market may be silent: "1 of 3".
 func SilentOracles(row genesis.Market, oracles []api.OracleWeight) string {

@@ -12,22 +12,21 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // MeterComparison compares changes with the meters and markets of the cluster.
 type MeterComparison struct {
-	meters map[string]api.Meter
-	Units  map[string]string // of the markets
-	prices map[string]uint64 // likewise
-	agreed AgreedSince
-	money  phrase.Money
-	reader words.Describer
+	meters     map[string]api.Meter
+	Units      map[string]string // of the markets
+	prices     map[string]uint64 // likewise
+	unattended map[string]bool   // the markets without an oracle
+	agreed     AgreedSince
+	money      phrase.Money
+	reader     words.Describer
 }
 
 // CompareMeters reads the meters of some changes, and the markets.
@@ -39,9 +38,10 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return client.ReadAll(ctx, node, api.GetMarkets, nil) }),
 		narrow.Into(&k.agreed, func(ctx context.Context) (AgreedSince, error) { return AgreedMarkets(ctx, node) }),
 		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return narrow.Meters(ctx, node, ids) }))
-	k.Units, k.prices = map[string]string{}, map[string]uint64{}
+	k.Units, k.prices, k.unattended = map[string]string{}, map[string]uint64{}, map[string]bool{}
 	for _, m := range markets {
 		k.Units[m.Market], k.prices[m.Market] = m.Unit, uint64(m.UnitPrice)
+		k.unattended[m.Market] = len(m.Oracles) == 0
 	}
 	return k, err
 }
@@ -64,14 +64,9 @@ func AgreedMarkets(ctx context.Context, node *client.Client) (AgreedSince, error
 	return agreed, nil
 }
 
-// apply replaces the agreements that some commands set.
-func (a AgreedSince) apply(commands []envelope.Envelope) {
-	for _, e := range commands {
-		parsed, err := command.Parse(e)
-		if err != nil || parsed.Type != fsm.TypeSetAgreement {
-			continue
-		}
-		b := parsed.Body().(*fsm.SetAgreement)
+// apply replaces some agreements.
+func (a AgreedSince) apply(agreements []*fsm.SetAgreement) {
+	for _, b := range agreements {
 		maps.DeleteFunc(a, func(deal [3]string, _ int64) bool { return deal[0] == b.Payer && deal[1] == b.Provider })
 		for _, line := range b.Lines {
 			a.add([3]string{b.Payer, b.Provider, line.Market}, line.From)
@@ -113,7 +108,7 @@ func (k MeterComparison) Text(rows []fsm.MeterChange) string {
 	added := map[string][]fsm.MeterChange{}
 	for i, ch := range rows {
 		m, known := k.meters[ch.Meter]
-		if m.Base != nil && ch.Until != nil && *ch.Until == MovedEnd(m) && i+1 < len(rows) { // the next row is its successor
+		if handsOver(ch, m) && i+1 < len(rows) { // the next row is its successor
 			if gap := HandoverGap(m, rows[i+1], m.Until); gap != "" {
 				cautions = append(cautions, "CAUTION: "+gap+".\n")
 			}
@@ -182,6 +177,9 @@ func (k MeterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 	next := [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
 	if k.agreed.Leaves(m, next) {
 		add("meter %s leaves its agreement. %s/%s has none for market %s, so it is paid at the market's price, without a ceiling", m.Meter, next[0], next[1], next[2])
+	}
+	if factor := jump(k.capacities(ch, m)); factor != "" {
+		add("the new capacity of meter %s is %s the present one. %s", m.Meter, factor, checkUnit)
 	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
 		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, QuantityOf(m, m.Base.Register))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -93,10 +94,10 @@ type reviewer struct {
 	inboxErr error
 	misnamed map[int]bool // the commands whose refusal a finding about a name explains
 	findings []Finding
-	remarks  string           // on the values in force
-	deadline Deadline         // of the object, if it comes before the expiry
-	changed  []screen.Fact    // the parameters that differ, of a command that states all of them
-	reported []screen.Section // only for a terminal or a browser
+	remarks  string                // on the values in force
+	deadline Deadline              // of the object, if it comes before the expiry
+	stated   map[any]brief.Changes // for the headlines, by payload
+	reported []screen.Section      // only for a terminal or a browser
 }
 
 var (
@@ -106,7 +107,7 @@ var (
 
 // newReviewer parses the commands.
 func newReviewer(q Request) (*reviewer, error) {
-	r := &reviewer{Request: q, unasked: errNotAsked}
+	r := &reviewer{Request: q, unasked: errNotAsked, stated: map[any]brief.Changes{}}
 	for _, e := range q.Commands {
 		one, err := command.Parse(e)
 		if err != nil {
@@ -222,6 +223,16 @@ func Guard(ctx context.Context, q Request) (Report, error) {
 	return r.report()
 }
 
+// Advise returns only the cautions, for commands that are sent without a question.
+func Advise(ctx context.Context, q Request) (Report, error) {
+	r, err := newReviewer(q)
+	if err != nil {
+		return Report{}, err
+	}
+	r.compare(ctx)
+	return r.report()
+}
+
 // guard runs the guard of the row.
 func (r *reviewer) guard(ctx context.Context) error {
 	if r.row.guard == nil || r.Planned {
@@ -295,6 +306,20 @@ func (r *reviewer) report() (Report, error) {
 // bodies returns the payloads of the commands, which have the type B.
 func bodies[B any](r *reviewer) []*B {
 	return words.Each(r.list, func(one *fsm.Command) *B { return one.Body().(*B) })
+}
+
+// earlierBodies returns those payloads of the run's earlier commands that have the type B.
+func earlierBodies[B any](r *reviewer) (list []*B) {
+	for _, e := range r.Earlier {
+		parsed, err := command.Parse(e)
+		if err != nil {
+			continue // its own review refuses it
+		}
+		if b, is := parsed.Body().(*B); is {
+			list = append(list, b)
+		}
+	}
+	return list
 }
 
 // money returns how the cluster writes amounts.

@@ -59,10 +59,11 @@ var byID = row{describedByNode: true}
 // rows has a row for each command. An empty one states that the form and the trial are all there is to check.
 var rows = map[fsm.Type]row{
 	// Readings, votes and disputes.
-	fsm.TypeSubmitReading: {}, fsm.TypeSubmitReadings: {}, fsm.TypeSettle: {},
-	fsm.TypeAttest:  {guard: (*reviewer).guardVotes, guardsClaims: true},
-	fsm.TypeDispute: {guard: guardDisputes((*reviewer).opened), guardsClaims: true},
-	fsm.TypeAgree:   {guard: guardDisputes((*reviewer).agreed), guardsClaims: true},
+	fsm.TypeSubmitReadings: {}, fsm.TypeSettle: {},
+	fsm.TypeSubmitReading: {cautions: checks{(*reviewer).claimedHistory}},
+	fsm.TypeAttest:        {guard: (*reviewer).guardVotes, guardsClaims: true},
+	fsm.TypeDispute:       {guard: guardDisputes((*reviewer).opened), guardsClaims: true, cautions: checks{(*reviewer).claimedExclusions}},
+	fsm.TypeAgree:         {guard: guardDisputes((*reviewer).agreed), guardsClaims: true},
 	fsm.TypeResolve: {
 		names: of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
 		guard: guardDisputes((*reviewer).resolved), guardsClaims: true,
@@ -82,8 +83,11 @@ var rows = map[fsm.Type]row{
 		names:    of(func(b *fsm.RollbackMarket) []mention { return needs(kindMarket, b.Market) }),
 		cautions: checks{(*reviewer).marketRollbacks}, unread: unreadParameters,
 	},
-	fsm.TypeSetOracleWeight: {names: of(namesOfWeight), replaces: of(objectsOfWeight), inForce: (*reviewer).weights},
-	fsm.TypeRegisterMeters:  {names: of(namesOfNewMeters), cautions: checks{(*reviewer).newMeters}, record: (*reviewer).recordOfMeters},
+	fsm.TypeSetOracleWeight: {
+		names: of(namesOfWeight), replaces: of(objectsOfWeight), inForce: (*reviewer).weights,
+		cautions: checks{(*reviewer).lastWeights},
+	},
+	fsm.TypeRegisterMeters: {names: of(namesOfNewMeters), cautions: checks{(*reviewer).newMeters}, record: (*reviewer).recordOfMeters},
 	fsm.TypeSetMeters: {
 		names: of(namesOfMeterChanges), replaces: of(objectsOfMeters),
 		cautions: checks{(*reviewer).meterChanges}, unread: unreadParameters,
@@ -93,7 +97,7 @@ var rows = map[fsm.Type]row{
 		cautions: checks{(*reviewer).rebases}, unread: unreadParameters,
 	},
 	fsm.TypeSetAgreement: {
-		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: checks{(*reviewer).agreementCautions},
+		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: checks{(*reviewer).amendments, (*reviewer).agreementCautions},
 		replaces: of(func(b *fsm.SetAgreement) []object { return named("agreement", b.Payer+"/"+b.Provider) }),
 	},
 
@@ -130,7 +134,7 @@ var rows = map[fsm.Type]row{
 	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) }), cautions: ofPayments},
 	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
 	fsm.TypeSetHouse: {
-		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: checks{(*reviewer).keylessMembers},
+		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: checks{(*reviewer).keylessMembers, (*reviewer).leavingVoters},
 		replaces: of(func(b *fsm.SetHouse) []object { return named("house", b.House.House) }),
 	},
 	fsm.TypeSetBudget: {
@@ -167,7 +171,7 @@ var rows = map[fsm.Type]row{
 		names:    of(func(b *fsm.SetAccount) []mention { return needs(kindPrincipal, b.Principal) }),
 		replaces: of(objectsOfAccount), inForce: (*reviewer).accounts,
 		doubts:   addressIn(func(b *fsm.SetAccount) string { return b.Address }),
-		cautions: checks{(*reviewer).accountCautions},
+		cautions: checks{(*reviewer).accountCautions, (*reviewer).waitingAccounts},
 	},
 
 	// The committee.

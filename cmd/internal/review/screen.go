@@ -28,7 +28,7 @@ func Brief(ctx context.Context, q Request) ([]screen.Review, error) {
 
 // brief writes the review, and again after it has read the objects that were missing.
 func (r *reviewer) brief(ctx context.Context) []screen.Review {
-	w := brief.Writer{Words: r.Words, Objects: &brief.Objects{Proposed: map[envelope.Identity]bool{}}}
+	w := brief.Writer{Words: r.Words, Objects: &brief.Objects{Changes: r.stated, Proposed: map[envelope.Identity]bool{}}}
 	for _, e := range r.Earlier {
 		if e.PayloadType == fsm.TypePropose.PayloadType() {
 			w.Objects.Proposed[e.Identity()] = true
@@ -52,9 +52,6 @@ func (r *reviewer) screenOf(ctx context.Context, report Report) []screen.Review 
 	if d := r.deadline; d.Cause != "" {
 		deadline := screen.Fact{Label: "Deadline", Value: d.Cause + " " + span.Deadline(d.At, r.Words.Now) + screen.UnprovenMark}
 		first.Signers = slices.Insert(first.Signers, len(first.Signers)-1, deadline) // above the expiry, which is later
-	}
-	if len(r.changed) > 0 {
-		first.Lead = "Changes" + screen.UnprovenMark + ": " + strings.Join(words.Each(r.changed, screen.Fact.String), "; ") + "."
 	}
 	var notes []string
 	for _, f := range report.Findings {

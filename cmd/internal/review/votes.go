@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -14,8 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/claimcheck"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -24,6 +21,7 @@ import (
 // marketVotes has the votes on one market, and the result of reading their facts.
 type marketVotes struct {
 	votes []*fsm.Attest
+	voted []api.Reading
 	state claimcheck.State
 	ended []api.Dispute
 	err   error
@@ -41,7 +39,9 @@ func (r *reviewer) guardVotes(ctx context.Context) error {
 	})
 	for _, votes := range words.GroupBy(all, func(b *fsm.Attest) string { return b.Market }) {
 		m := &marketVotes{votes: votes}
-		m.state, m.ended, m.err = r.readVotedWithDisputes(ctx, votes)
+		if m.voted, m.err = r.readVoted(ctx, votes); m.err == nil {
+			m.state, m.ended, m.err = r.readStatedWithDisputes(ctx, votes, m.voted)
+		}
 		markets = append(markets, m)
 	}
 	if err := reads.Wait(); err != nil {
@@ -59,6 +59,7 @@ func (r *reviewer) guardVotes(ctx context.Context) error {
 		}
 		agreed, others := splitByAgreement(m.state, agreements)
 		for _, b := range m.votes {
+			r.creditedExclusions(ctx, b, m.voted)
 			r.object(ctx, slices.Index(all, b), voteObjections(agreed, b, m.ended))
 			for _, o := range voteObjections(others, b, m.ended) {
 				r.add(Caution, "%s. This holds if the meter has an agreement: it has none that your key may read.", o.Text)
@@ -87,12 +88,11 @@ func splitByAgreement(s claimcheck.State, agreements map[string]api.Agreement) (
 	return agreed, others
 }
 
-// readVotedWithDisputes reads the meters for which the votes of one market cover a reading with stated units, and the
+// readStatedWithDisputes reads the meters for which the votes of one market cover a reading with stated units, and the
 // disputes that can have made their excluded totals stale.
-func (r *reviewer) readVotedWithDisputes(ctx context.Context, votes []*fsm.Attest) (s claimcheck.State, ended []api.Dispute, err error) {
-	voted, err := r.readVoted(ctx, votes)
-	if err != nil || !slices.ContainsFunc(voted, claimcheck.IsStated) {
-		return s, nil, err
+func (r *reviewer) readStatedWithDisputes(ctx context.Context, votes []*fsm.Attest, voted []api.Reading) (s claimcheck.State, ended []api.Dispute, err error) {
+	if !slices.ContainsFunc(voted, claimcheck.IsStated) {
+		return s, nil, nil
 	}
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.Go(func() (err error) {
@@ -165,64 +165,4 @@ func (r *reviewer) readEndedSince(ctx context.Context, votes []*fsm.Attest) ([]a
 	}
 	query := url.Values{"market": {votes[0].Market}, "ended": {"true"}}
 	return narrow.List(ctx, r.Node, api.GetDisputes, query, url.Values{"since": {strconv.FormatInt(slices.Min(issued), 10)}})
-}
-
-// removals has the cautions for the end of a principal's keys.
-func (r *reviewer) removals(ctx context.Context) error {
-	if slices.Contains(r.admins.Admins, bodies[fsm.RevokePrincipal](r)[0].Principal) {
-		if err := r.allAdminsNeeded(ctx); err != nil {
-			return err
-		}
-	}
-	for _, b := range bodies[fsm.RevokePrincipal](r) {
-		keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, url.Values{"principal": {b.Principal}})
-		if err == nil && len(keys) > 0 && keys[0].Role == genesis.RoleOracle {
-			err = r.removedOracle(ctx, b.Principal)
-		}
-		if err != nil {
-			r.add(Note, "NOT COMPARED with the open claims: %s.", words.Reason(err))
-		}
-	}
-	return r.keyChanges(ctx)
-}
-
-// removedOracle names the claims that cannot be decided without an oracle.
-func (r *reviewer) removedOracle(ctx context.Context, oracle string) error {
-	markets, err := r.readMarkets(ctx)
-	if err != nil {
-		return err
-	}
-	claims, err := client.ReadAll(ctx, r.Node, api.GetClaims, nil)
-	if err != nil && !client.IsCode(err, string(fsm.NotFound)) { // a node with only rules 1 has none
-		return err
-	}
-	if stranded := words.Each(strandedClaims(claims, markets, oracle), r.strandedText); len(stranded) > 0 {
-		r.add(Caution, "open readings keep their oracles, so this STRANDS %s. Let %s sign first. Or give a successor the weight, "+
-			"and have each company send its file again once that weight applies, from the next epoch:\n  %s",
-			phrase.Count(uint64(len(stranded)), "claim"), oracle, strings.Join(words.FirstOf(stranded, words.ShownProblems), "\n  "))
-	}
-	return nil
-}
-
-func (r *reviewer) strandedText(c api.Claim) string {
-	return r.money().Amount(c.Amounts.Open) + " of " + c.Name() + ": tallyvault claim submit FILE --month " + phrase.Quote(c.Month)
-}
-
-// strandedClaims returns the claims that need the vote of an oracle. A node of an older release does not state whose
-// votes those are, so each oracle of their markets counts.
-func strandedClaims(claims []api.Claim, markets []api.Market, oracle string) (stranded []api.Claim) {
-	votes := map[string]bool{} // by market
-	for _, m := range markets {
-		votes[m.Market] = slices.ContainsFunc(m.Oracles, func(o api.OracleWeight) bool { return o.Oracle == oracle })
-	}
-	for _, c := range claims {
-		needed := slices.Contains(c.Needs, oracle)
-		if c.Needs == nil && c.Stage == api.ClaimVerifying {
-			needed = slices.ContainsFunc(c.Results, func(results api.ClaimResults) bool { return votes[results.Market] })
-		}
-		if needed {
-			stranded = append(stranded, c)
-		}
-	}
-	return stranded
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
@@ -13,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func endOf(l fsm.AgreementLine) int64 { return cmp.Or(l.Until, math.MaxInt64) }
@@ -128,19 +126,6 @@ func (p *plan) checkLines(d *draft, first row) {
 			p.warn("%s has no price%s, so it pays that of market %s%s.", d.name(), l.row.where(), l.Market, p.priceNow(l.Market))
 		}
 	}
-	for _, l := range d.old.Lines {
-		if !slices.ContainsFunc(d.lines, func(kept line) bool { return kept.Market == l.Market }) {
-			p.warn("%s", review.Uncovered(d.name(), l.Market))
-		} else if start := d.start(l.Market); d.inUse && start > l.From {
-			p.warn("In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price%s, WITHOUT THE CEILING.",
-				l.Market, d.name(), words.Time(start), p.priceNow(l.Market))
-		}
-	}
-}
-
-// start returns the beginning of the first line of a market, which the sorted lines must have.
-func (d *draft) start(market string) int64 {
-	return d.lines[slices.IndexFunc(d.lines, func(l line) bool { return l.Market == market })].From
 }
 
 func (p *plan) priceNow(market string) string {
@@ -151,39 +136,22 @@ func (p *plan) priceNow(market string) string {
 	return ", now " + unit.Price(p.money, uint64(m.UnitPrice), m.Unit)
 }
 
-// checkPast refuses a draft that lowers a price of the past, and warns if that can happen while admins sign.
-// Nodes do not show when a market had which price. So it refuses only what is lower at each of them.
+// checkPast refuses a draft that lowers a price of the past. Nodes do not show when a market had which price. So it refuses
+// only what is lower at each of them, and leaves the rest to the review's trial.
 func (p *plan) checkPast(ctx context.Context, d *draft, first row) {
-	now, starts := p.calendar.Now, []fsm.AgreementLine{}
-	expires := now.Add(cmp.Or(p.c.Duration("valid-for"), command.ThresholdLife))
-	for _, l := range slices.Concat(d.old.Lines, d.Lines) {
-		starts = append(starts, l, fsm.AgreementLine{Market: l.Market, From: endOf(l)})
-	}
-	slices.SortStableFunc(starts, func(a, b fsm.AgreementLine) int { return cmp.Compare(a.From, b.From) })
-	for _, s := range starts {
-		if s.From == math.MaxInt64 { // the end of a line without one
+	for _, s := range review.Periods(d.old.Agreement().Lines, d.Agreement().Lines) {
+		m := p.markets[s.Market]
+		if s.From >= p.calendar.Now.UnixMilli() || !s.Lowers(uint64(m.UnitPrice)) {
 			continue
 		}
-		before, _ := oracle.LineAt(d.old.Agreement().Lines, s.Market, s.From+1)
-		after, _ := oracle.LineAt(d.Agreement().Lines, s.Market, s.From+1)
-		prices := func(ofMarket uint64) (was, is uint64) {
-			return before.Price(ofMarket), after.Price(ofMarket)
+		if slices.ContainsFunc(p.pastPrices(ctx, s.Market), func(ofMarket uint64) bool { return !s.Lowers(ofMarket) }) {
+			continue
 		}
-		isFine := func(ofMarket uint64) bool { was, is := prices(ofMarket); return is >= was }
-		m := p.markets[s.Market]
-		was, is := prices(uint64(m.UnitPrice))
-		switch r, cell := d.blame(s.Market, s.From, first); {
-		case is >= was || s.From >= expires.Truncate(time.Second).UnixMilli():
-		case s.From >= now.UnixMilli():
-			p.warn("%s gets a lower price from %s on. The cluster refuses that if the last admin signs later.", d.name(), words.Time(s.From))
-			return
-		case slices.ContainsFunc(p.pastPrices(ctx, s.Market), isFine):
-			p.warn("The cluster refuses %s if market %s had a higher price than the agreement after %s.", d.name(), s.Market, words.Time(s.From))
-		default:
-			p.problem(r, cell, "this is backdated: after %s, market %s would pay %s instead of %s. The agreement is in use, so a lower price or an end can only hold from now on",
-				words.Time(s.From), s.Market, unit.Price(p.money, is, m.Unit), unit.Price(p.money, was, m.Unit))
-			return
-		}
+		r, cell := d.blame(s.Market, s.From, first)
+		was, is := s.Before.Price(uint64(m.UnitPrice)), s.After.Price(uint64(m.UnitPrice))
+		p.problem(r, cell, "this is backdated: after %s, market %s would pay %s instead of %s. The agreement is in use, so a lower price or an end can only hold from now on",
+			words.Time(s.From), s.Market, unit.Price(p.money, is, m.Unit), unit.Price(p.money, was, m.Unit))
+		return
 	}
 }
 

@@ -57,9 +57,6 @@ func (p *plan) register(r row, rows []row) error {
 	if s.HasPaperKey() {
 		p.warn("The key on paper of %s works only after a further step: tallyvault key register %s --post", s.Principal, phrase.Quote(p.path(r, keyCell)))
 	}
-	if p.delayed && !p.c.Bool("gateway") && slices.ContainsFunc(rows, func(r row) bool { return r.has(accountCell) }) {
-		p.warn("The new keys can withdraw to any account while the accounts wait for the admins' delay. With --gateway they can only submit readings.")
-	}
 	return s.For(p.cluster)
 }
 
@@ -108,7 +105,8 @@ func (p *plan) addMeters() error {
 	return err
 }
 
-// checkMeter checks the parties that a row of meters names, and warns of a new meter that no line covers.
+// checkMeter checks the parties that a row of meters names, and warns of a new meter whose parties have no agreement.
+// Only the sheets say that they should have one.
 func (p *plan) checkMeter(path string, m fsm.MeterChange) {
 	for i, name := range []*string{payerCell: m.Payer, providerCell: m.Provider} {
 		if name == nil {
@@ -122,7 +120,7 @@ func (p *plan) checkMeter(path string, m fsm.MeterChange) {
 		return
 	}
 	pair := *m.Payer + "/" + *m.Provider
-	if !slices.ContainsFunc(p.agreements[pair].Lines, func(l fsm.AgreementLine) bool { return l.Market == *m.Market }) {
+	if len(p.agreements[pair].Lines) == 0 {
 		p.warn("%s", review.Uncovered(pair, *m.Market))
 	}
 }

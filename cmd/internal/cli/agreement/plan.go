@@ -84,7 +84,7 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 			if signing.ModeOf(c).Addressed() {
 				return fmt.Errorf("requesting the present state: %w", err)
 			}
-			shell.PrintMessage(c, "warning: the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.\n", words.Reason(err))
+			shell.WarnOfInput(c, "the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.", words.Reason(err))
 		} else if comparesPosted {
 			p.addPosted(signing.Posted(ctx, c, node, plannedKinds...))
 		}
@@ -136,15 +136,16 @@ func (p *plan) problem(r row, cell int, format string, args ...any) {
 	p.problems = append(p.problems, problem{r.line, place + fmt.Sprintf(format, args...)})
 }
 
+// warn notes a doubt about a flag or a cell.
 func (p *plan) warn(format string, args ...any) {
-	p.warnings = append(p.warnings, "warning: "+fmt.Sprintf(format, args...))
+	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
 }
 
-// firstOf writes the first different texts of a list, each on a line.
-func firstOf(texts []string) string {
+// firstOf returns the first different texts of a list.
+func firstOf(texts []string) []string {
 	seen := map[string]bool{}
 	texts = slices.DeleteFunc(texts, func(text string) bool { twice := seen[text]; seen[text] = true; return twice })
-	return strings.Join(words.FirstOf(texts, words.ShownProblems), "\n")
+	return words.FirstOf(texts, words.ShownProblems)
 }
 
 func (p *plan) refusal() error {
@@ -161,7 +162,7 @@ func (p *plan) refusal() error {
 		}
 		texts = append(texts, one.text)
 	}
-	return shell.WithRows(errors.New(firstOf(texts)), p.sheet, rows)
+	return shell.WithRows(errors.New(strings.Join(firstOf(texts), "\n")), p.sheet, rows)
 }
 
 // encode returns a payload in a form that can be compared.
@@ -186,8 +187,8 @@ func (p *plan) sign() error {
 			}})
 		}
 	}
-	if len(p.warnings) > 0 {
-		shell.PrintMessage(p.c, "%s\n", firstOf(p.warnings))
+	for _, text := range firstOf(p.warnings) {
+		shell.WarnOfInput(p.c, "%s", text)
 	}
 	if len(remaining) == 0 {
 		shell.PrintMessage(p.c, "There is nothing to sign.\n")

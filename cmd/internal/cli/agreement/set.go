@@ -150,9 +150,6 @@ func (p *plan) addAgreement(ctx context.Context, rows []row) {
 		p.unchanged[agreementStep]++
 		return
 	}
-	if used := p.used[d.name()]; d.Ceiling != nil && d.Ceiling.Cmp(used) <= 0 {
-		p.warn("%s has used %s, which leaves no room below its ceiling: all further units wait.", d.name(), p.money.Amount(used.String()))
-	}
 	p.payloads[agreementStep] = append(p.payloads[agreementStep], &d.SetAgreement)
 }
 

@@ -23,7 +23,6 @@ import (
 type state struct {
 	node    *client.Client // nil if only the genesis is known
 	cluster [16]byte
-	delayed bool // the admins have a delay
 
 	roles      map[string]string // by principal
 	coming     map[string]string // the roles that planned or posted commands give
@@ -56,18 +55,15 @@ func (s *state) read(ctx context.Context, node *client.Client) error {
 		markets    []api.Market
 		accounts   []account
 		agreements []api.Agreement
-		rules      api.AdminRules
 	)
 	err := narrow.All(ctx,
 		narrow.Into(&keys, func(ctx context.Context) ([]api.Key, error) { return fetchAllKeys(ctx, node) }),
 		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return shell.FetchMarkets(ctx, node) }),
 		narrow.Into(&accounts, func(ctx context.Context) ([]account, error) { return fetchAccounts(ctx, nil, node) }),
-		narrow.Into(&agreements, func(ctx context.Context) ([]api.Agreement, error) { return fetchAgreements(ctx, node, nil) }),
-		narrow.Into(&rules, func(ctx context.Context) (api.AdminRules, error) { return review.ReadAdminRules(ctx, node) }))
+		narrow.Into(&agreements, func(ctx context.Context) ([]api.Agreement, error) { return fetchAgreements(ctx, node, nil) }))
 	if err != nil {
 		return err
 	}
-	s.delayed = rules.DelayEpochs > 0
 	for _, k := range keys {
 		s.roles[k.Principal], s.owners[k.Key] = k.Role, k.Principal
 	}

@@ -66,7 +66,7 @@ func (r *run) readCompanyFile(provider string, request claimfile.Request) (claim
 	}
 	for _, note := range file.Notes {
 		if text, warns := strings.CutPrefix(note, "warning: "); warns { // energy is omitted, or may be misread
-			shell.PrintCaution(r.c, "warning: %s\n", text)
+			shell.CautionOfInput(r.c, "%s", text)
 		} else {
 			r.say("%s\n", note)
 		}

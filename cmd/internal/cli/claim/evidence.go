@@ -95,7 +95,7 @@ func (r *run) seal(c api.Claim, f *claimproof.File, at sealable, keys func() (co
 	}
 	agreed := sealers.Agreed(seals)
 	if len(agreed) < len(seals) {
-		r.say("warning: only %d of the %d seals of %s are valid and equal. Report that to the operators.\n", len(agreed), len(seals), c.Name())
+		shell.WarnOfInput(r.c, "only %d of the %d seals of %s are valid and equal. Report that to the operators.", len(agreed), len(seals), c.Name())
 	}
 	if len(agreed) < sealers.Needed() {
 		return r.tooFewSeals(len(agreed), sealers.Needed(), failed)

@@ -96,18 +96,18 @@ func writeProof(r *run) error {
 
 func (r *run) warnOf(p proven) {
 	if p.unsealed != nil {
-		r.say("warning: the proof of %s is not sealed, so its readers see %q: %v.\n", p.stated.Name(), p.report.Extent(), p.unsealed)
+		shell.WarnOfInput(r.c, "the proof of %s is not sealed, so its readers see %q: %v.", p.stated.Name(), p.report.Extent(), p.unsealed)
 	}
 	if p.lostSample || p.report.LacksSample() {
-		r.say("warning: the proof of %s lacks a sample, to judge by its deduction or by the file that it replaced. Write it again with --sample.\n", p.stated.Name())
+		shell.WarnOfInput(r.c, "the proof of %s lacks a sample, to judge by its deduction or by the file that it replaced. Write it again with --sample.", p.stated.Name())
 	} else if r.c.IsSet("sample") && len(p.report.Samples) == 0 {
-		r.say("warning: no --sample is of %s. If one was drawn, add its folder.\n", p.stated.Name())
+		shell.WarnOfInput(r.c, "no --sample is of %s. If one was drawn, add its folder.", p.stated.Name())
 	}
 	for _, warning := range p.report.Warnings {
 		r.say("%s\n", warning)
 	}
 	if p.stated.Stage != api.ClaimPaid && p.stated.Stage != api.ClaimClosed {
-		r.say("warning: the claim is not complete, so write the proof again later. %s\n", p.stated.Sentence)
+		shell.WarnOfInput(r.c, "the claim is not complete, so write the proof again later. %s", p.stated.Sentence)
 	}
 }
 

@@ -120,7 +120,7 @@ func (r *run) draftOfClaim(n claim.Name, rows sampling.Rows) ([]draft, error) {
 	case size > len(rows):
 		return nil, shell.Usage("--count %d: claim %s has %s%s", size, n, count(len(rows), "open row"), r.inMarket())
 	case len(rows.AboveZero()) == 0:
-		r.say("warning: all open rows of %s%s are zero, so no visit can fail.\n", n, r.inMarket())
+		shell.WarnOfInput(r.c, "all open rows of %s%s are zero, so no visit can fail.", n, r.inMarket())
 	case !r.c.Bool("all-rows"):
 		rows = rows.AboveZero()
 	}
@@ -190,10 +190,10 @@ func (r *run) addRequest(folder string, present []sampling.File, d draft) error 
 		case f.Number == "":
 			path = f.Path
 		case f.ReadingsHash() == d.sample.ReadingsHash():
-			r.say("warning: %s stays as it is, with a count of %d: the payer answers once for the same readings.\n", f.Path, f.Count)
+			shell.WarnOfInput(r.c, "%s stays as it is, with a count of %d: the payer answers once for the same readings.", f.Path, f.Count)
 			return nil
 		case !r.c.Bool("redraw"):
-			r.say("warning: %s has its answer, and stays, although its rows have changed. --redraw adds a second draw.\n", f.Path)
+			shell.WarnOfInput(r.c, "%s has its answer, and stays, although its rows have changed. --redraw adds a second draw.", f.Path)
 			return nil
 		}
 	}

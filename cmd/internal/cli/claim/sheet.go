@@ -60,7 +60,7 @@ func writeSheet(r *run) error {
 		}
 	}
 	if doubts := fund.Doubts(a, names); len(doubts) > 0 {
-		r.say("warning: ask the company for its figure of %s:\n%s\n", count(len(doubts), "row"), listed(doubts))
+		shell.WarnOfInput(r.c, "ask the company for its figure of %s:\n%s", count(len(doubts), "row"), listed(doubts))
 	}
 	s := fund.SheetOf(a, names, drawn, r.money)
 	if len(samples) > 0 {

@@ -182,7 +182,7 @@ func (r *run) writeNewHouses(houses table.Sheet) {
 	input := r.c.Args().First()
 	path, err := createBeside(r.files(), strings.TrimSuffix(input, filepath.Ext(input))+"-new-houses", houses)
 	if err != nil {
-		r.say("warning: the sheet of %s was not written: %v\n", unknown, err)
+		shell.WarnOfInput(r.c, "the sheet of %s was not written: %v", unknown, err)
 		return
 	}
 	next := fmt.Sprintf(":\n  tallyvault meter set --file %s --post", phrase.Quote(path))

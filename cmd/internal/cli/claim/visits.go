@@ -57,7 +57,7 @@ func (r *run) readList(path string, claimed map[string]bool) (customers.List, er
 	}
 	list, err := customers.Read(file, claimed)
 	if errors.Is(err, customers.ErrNoMeter) { // its company may claim nothing in this month or market
-		r.say("warning: %s: %v.\n", path, err)
+		shell.WarnOfInput(r.c, "%s: %v.", path, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -144,11 +144,11 @@ func (r *run) keepRequests(drafts []draft, list customers.List) error {
 		case err != nil && list != nil:
 			return fmt.Errorf("keeping the list of customers: %w", err)
 		case err != nil:
-			r.say("warning: the units of %s are not recorded for a deduction: %v.\n", d.claim, err)
+			shell.WarnOfInput(r.c, "the units of %s are not recorded for a deduction: %v.", d.claim, err)
 		case list == nil && store.LacksList(d.sample):
-			r.say("warning: the request for %s has no list of customers, unlike an earlier one. Add --visits before the draw.\n", d)
+			shell.WarnOfInput(r.c, "the request for %s has no list of customers, unlike an earlier one. Add --visits before the draw.", d)
 		case len(changed) > 0:
-			r.say("warning: an earlier list for %s has other cells for %s.\n", d.claim, someOf(changed))
+			shell.WarnOfInput(r.c, "an earlier list for %s has other cells for %s.", d.claim, someOf(changed))
 		}
 	}
 	if list != nil {
@@ -190,7 +190,7 @@ func (r *run) withVisits(s table.Sheet, samples []*claim.Sample) (table.Sheet, e
 	}
 	s, marked := fund.WithVisits(s, draws, customers.Alike(houses))
 	if marked > 0 {
-		r.say("warning: the column \"Looks like\" marks %s with the cells of another.\n", count(marked, "house"))
+		shell.WarnOfInput(r.c, "the column \"Looks like\" marks %s with the cells of another.", count(marked, "house"))
 	}
 	return s, nil
 }
@@ -201,7 +201,7 @@ func (r *run) sampled(names []claim.Name) (fund.Sampled, error) {
 	s := fund.Sampled{Draws: draws, Deduct: r.c.Bool("deduct")}
 	switch {
 	case err != nil && !s.Deduct:
-		shell.PrintCaution(r.c, "warning: the sheet is not compared with its samples: %v.\n", err)
+		shell.CautionOfInput(r.c, "the sheet is not compared with its samples: %v.", err)
 		return s, nil
 	case err == nil && s.Deduct && len(draws) == 0:
 		err = errors.New("--deduct needs a sample, and this computer keeps none for the claims of the sheet")

@@ -127,7 +127,7 @@ func importFile(c *cli.Context) error {
 			m.Warnings = append(m.gapWarnings(), m.Warnings...)
 		}
 		for _, text := range m.Warnings {
-			shell.PrintMessage(c, "warning: %s\n", text)
+			shell.WarnOfInput(c, "%s", text)
 		}
 	}
 	if c.Bool("dry-run") {

@@ -29,7 +29,7 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	}
 	if counted == "" {
 		if counted = unit.KWh; c.String("market") != "energy" {
-			shell.PrintMessage(c, "warning: the unit of market %s is unknown, so the decimals are for kWh. For another unit, pass --genesis and --key.\n", c.String("market"))
+			shell.WarnOfInput(c, "the unit of market %s is unknown, so the decimals are for kWh. For another unit, pass --genesis and --key.", c.String("market"))
 		}
 	}
 	size, isEnergy := unit.Power(unit.KWh, counted)

@@ -34,7 +34,7 @@ func probe(c *cli.Context, key keyfile.Signer, work []review.Work, unchanged str
 	limit, err := sshkey.Measure(key.Signer, needed, fsm.MaxCommandBytes)
 	switch {
 	case err != nil && limit.Signs >= needed && c.Context.Err() == nil:
-		shell.PrintMessage(c, "warning: the token signs the commands of your daily work, but its limit is not known: %v\n", err)
+		shell.WarnOfInput(c, "the token signs the commands of your daily work, but its limit is not known: %v", err)
 	case err != nil:
 		return shell.WithAdvice(err, "%s", unchanged)
 	case limit.Signs < needed:
@@ -42,7 +42,7 @@ func probe(c *cli.Context, key keyfile.Signer, work []review.Work, unchanged str
 		return shell.WithAdvice(err, "With the longest names, these commands do not fit:%s\n  %s Use a key file, or a token and an agent that take longer messages.",
 			tooLong(work, limit.Signs), unchanged)
 	case limit.Refuses > 0:
-		shell.PrintMessage(c, "warning: the token signs %s bytes, but not %s. That is enough for your daily work. With the longest names, these do not fit:%s\n",
+		shell.WarnOfInput(c, "the token signs %s bytes, but not %s. That is enough for your daily work. With the longest names, these do not fit:%s",
 			phrase.Number(uint64(limit.Signs)), phrase.Number(uint64(limit.Refuses)), tooLong(work, limit.Signs))
 		printLosses(c, work, limit.Signs)
 	}
@@ -53,7 +53,7 @@ func probe(c *cli.Context, key keyfile.Signer, work []review.Work, unchanged str
 func printLosses(c *cli.Context, work []review.Work, bytes int) {
 	for _, w := range work {
 		if w.Loss != "" && w.Bytes() > bytes {
-			shell.PrintMessage(c, "CAUTION: %s may be too long for this token. %s\n", w.Name, w.Loss)
+			shell.CautionOfInput(c, "%s may be too long for this token. %s", w.Name, w.Loss)
 		}
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -86,16 +85,14 @@ func (r *removal) plan(ctx context.Context, c *cli.Context, node *client.Client)
 	}
 	switch r.role {
 	case genesis.RoleAdmin:
-		return r.planHouses(ctx, c, node)
+		return r.planHouses(ctx, node)
 	case genesis.RoleOracle:
-		return errors.Join(r.planHouses(ctx, c, node), r.planWeights(ctx, c, node))
-	case genesis.RoleProvider, genesis.RolePayer:
-		return r.describeMoney(ctx, c, node)
+		return errors.Join(r.planHouses(ctx, node), r.planWeights(ctx, node))
 	}
 	return nil
 }
 
-func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.Client) error {
+func (r *removal) planHouses(ctx context.Context, node *client.Client) error {
 	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
 	for _, h := range rules.Houses {
 		house := h.Parameters()
@@ -111,8 +108,6 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1 --post. To revoke a key immediately: tallyvault key revoke KEY --post.", phrase.Quote(h.House))
 		}
 		r.houses = append(r.houses, house)
-		shell.PrintMessage(c, "%s leaves the house %s. Open votes keep the old house, and the votes that %[1]s has already cast still count. "+
-			"To stop such a payment: tallyvault treasury veto ID --reason TEXT\n", r.name, h.House)
 	}
 	return cmp.Or(err, r.checkPosted(ctx, node))
 }
@@ -148,45 +143,14 @@ func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 	return nil
 }
 
-func (r *removal) planWeights(ctx context.Context, c *cli.Context, node *client.Client) error {
+func (r *removal) planWeights(ctx context.Context, node *client.Client) error {
 	markets, err := shell.FetchMarkets(ctx, node)
 	for _, m := range markets {
-		if !slices.ContainsFunc(m.Oracles, func(o api.OracleWeight) bool { return o.Oracle == r.name }) {
-			continue
+		if slices.ContainsFunc(m.Oracles, func(o api.OracleWeight) bool { return o.Oracle == r.name }) {
+			r.weights = append(r.weights, genesis.OracleWeight{Market: m.Market, Oracle: r.name})
 		}
-		if r.weights = append(r.weights, genesis.OracleWeight{Market: m.Market, Oracle: r.name}); len(m.Oracles) == 1 {
-			shell.PrintMessage(c, "warning: market %s has no other oracle, and takes no readings until it gets one\n", m.Market)
-		}
-	}
-	if len(r.weights) > 0 {
-		shell.PrintMessage(c, "Until the next epoch, %s counts as an oracle that is not voting. Readings that expire as a result lose no units.\n", r.name)
 	}
 	return err
-}
-
-// describeMoney describes the money and the meters that a provider or a payer leaves behind.
-func (r *removal) describeMoney(ctx context.Context, c *cli.Context, node *client.Client) error {
-	accounts, err := shell.FetchAccounts(ctx, node)
-	meters, failed := client.ReadAll(ctx, node, api.GetMeters, nil)
-	money, unknown := shell.ClusterMoney(ctx, c, node)
-	if err = cmp.Or(err, failed, unknown); err != nil {
-		return err
-	}
-	id, byID := r.role+"/"+r.name, map[string]api.Account{}
-	for _, a := range accounts {
-		byID[a.Account] = a
-	}
-	pay := "It has no registered account. The admins can pay it out once it has one: tallyvault account set NAME ADDRESS --post"
-	if address := byID[id].PayoutAddress; address != "" {
-		pay = fmt.Sprintf("The admins can pay it to %s without a request: tallyvault treasury payout --to NAME --amount AMOUNT --reference TEXT --post", quoted.Text(address))
-	}
-	shell.PrintMessage(c, "The money of %s stays its own: %s available, %s held.\n%s\nIts open withdrawals can still be paid, or cancelled: tallyvault treasury recall ID --post\n",
-		r.name, money.Amount(cmp.Or(byID[id].Balance, "0")), money.Amount(cmp.Or(byID[id+"/held"].Balance, "0")), pay)
-	meters = slices.DeleteFunc(meters, func(m api.Meter) bool { return m.Until != 0 || m.Provider != r.name && m.Payer != r.name })
-	if len(meters) > 0 {
-		shell.PrintMessage(c, "It has %s without an end, whose accepted readings are still paid: tallyvault meter retire METER --post\n", phrase.Count(uint64(len(meters)), "meter"))
-	}
-	return nil
 }
 
 // run signs the commands. The revocation is the first, since the cluster may refuse it.

@@ -140,9 +140,6 @@ func (r *rotation) build(ctx context.Context, node *client.Client, h fsm.Header)
 	if shell.NewPassphraseInPage(r.c) != "" {
 		shell.PrintMessage(r.c, "The new key gets your new passphrase.\n")
 	}
-	if old.Role == genesis.RoleOracle {
-		shell.PrintMessage(r.c, "warning: only your present key can draw a sample that it requested. Draw open ones first.\n")
-	}
 	switch {
 	case !signing.ModeOf(r.c).Check && r.public.Principal == "":
 		err = r.prove(old)
@@ -173,7 +170,7 @@ func (r *rotation) writeFiles() error {
 	path, exists := publicPathFor(r.path, r.public)
 	if !exists {
 		if err := shell.CreateFile(path, r.public.Format()); err != nil {
-			shell.PrintMessage(r.c, "warning: the new key has no public key file, so name it by its id %s: %s\n", r.public.KeyID(), words.Reason(err))
+			shell.WarnOfInput(r.c, "the new key has no public key file, so name it by its id %s: %s", r.public.KeyID(), words.Reason(err))
 			return nil
 		}
 		r.written = append(r.written, path)

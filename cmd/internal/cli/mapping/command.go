@@ -96,7 +96,7 @@ func list(c *cli.Context) error {
 	for _, id := range ids {
 		m, err := settings.ReadMapping(id)
 		if err != nil {
-			shell.PrintMessage(c, "warning: %v\n", err)
+			shell.WarnOfInput(c, "%v", err)
 			continue
 		}
 		all = append(all, listed{id, m})

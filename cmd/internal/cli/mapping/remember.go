@@ -40,7 +40,7 @@ func (s session[T]) remember(a attempt[T], confirmed []string) error {
 			continue
 		}
 		if err := s.save(l); err != nil { // this file is confirmed all the same
-			shell.PrintMessage(s.c, "warning: %v\n", err)
+			shell.WarnOfInput(s.c, "%v", err)
 		}
 	}
 	return nil
@@ -72,7 +72,7 @@ func (s session[T]) warnOfOmitted(a attempt[T]) {
 		if len(m.SavedAs) < 2 {
 			flags = append(flags, "--"+requireFlag)
 		}
-		shell.PrintCaution(s.c, "warning: the mapping %s has these headers and is left out, because it was saved with a format. To use it, pass %s.\n",
+		shell.CautionOfInput(s.c, "the mapping %s has these headers and is left out, because it was saved with a format. To use it, pass %s.",
 			m.ID(), phrase.List(flags, "or"))
 	}
 }
@@ -82,7 +82,7 @@ func (s session[T]) warnOfOtherZone(a attempt[T]) {
 	for _, key := range slices.Sorted(maps.Keys(a.found)) {
 		old := doubt.ValueOf(linesOf(a.found[key].Mapping), "tz")
 		if zone := doubt.ValueOf(a.flags, "tz"); old != "" && zone != "" && zone != old {
-			shell.PrintMessage(s.c, "warning: the mapping has the time zone %s. If earlier files were sent in it, the hours between the zones count twice or not at all.\n", old)
+			shell.WarnOfInput(s.c, "the mapping has the time zone %s. If earlier files were sent in it, the hours between the zones count twice or not at all.", old)
 		}
 	}
 }

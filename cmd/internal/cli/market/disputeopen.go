@@ -110,13 +110,6 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 			shell.PrintMessage(c, "It has the price of an agreement, so this dispute needs no bond.\n")
 		}
 	}
-	if owed > uint64(*set.Delta) && !c.IsSet("owed") && !set.Agreed && !shell.InPage(c) { // the form says so
-		shell.WarnSigner(c, "This claims all excluded units. If the admins uphold less than half, a bond is lost. "+
-			"To claim only the delivered ones, add them to the credited units and pass the sum as --owed.")
-	}
-	if set.Cut != nil {
-		shell.WarnSigner(c, fmt.Sprintf("Settlement %s/%d is %s. No dispute brings these units back.", market, number, cutText(set.Cut, meter.Unit)))
-	}
 	return owed, nil
 }
 

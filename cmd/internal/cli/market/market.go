@@ -106,9 +106,6 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 		if row, err = NewRow(c, m.Words.Genesis.Profile, c.String("market")); err == nil {
 			err = ApplyRowFlags(c, m.Words.Money, &row, &m.Words.Genesis.Genesis)
 		}
-		if err == nil {
-			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n\n", phrase.Quote(row.Market))
-		}
 		return row, 0, err
 	}
 	if epoch, err = m.activation(c); err != nil {
@@ -125,9 +122,6 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 	}
 	if m.Changes(row, epoch) == "" {
 		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
-	}
-	if epoch > 0 && m.Uncredited {
-		shell.PrintMessage(c, "Market %s has credited no reading yet. This change holds only from epoch %d on; to set it for all readings, pass --from-start.\n\n", row.Market, epoch)
 	}
 	return row, epoch, nil
 }

@@ -35,7 +35,7 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm
 	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
 		registered, warnings := review.RegisteredMeters(ctx, node, c.String("market"), meters)
 		for _, warning := range warnings {
-			shell.PrintMessage(c, "%s\n", warning)
+			shell.WarnOfInput(c, "%s", warning.Text)
 		}
 		rest = leaveOut(c, rest, source+"registered already", func(m fsm.MeterRow) bool { return same(m, registered[m.Meter]) })
 		rows, commands := postedMeters(ctx, c, node)

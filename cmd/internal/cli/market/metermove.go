@@ -127,7 +127,8 @@ func awaitClosed(c *cli.Context, node *client.Client, l meterList, moves []move)
 	}
 }
 
-// checkSuccessors finds out before the retirement whether the parties exist. It warns of what would stop or change payments.
+// checkSuccessors finds out before the retirement whether the parties exist. That command does not have the successors,
+// so it warns here of flags and cells that would stop or change their payments.
 func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 	ctx, cancel := shell.TimeLimit(c.Context, c)
 	defer cancel()
@@ -151,19 +152,22 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 				return shell.WithAdvice(fmt.Errorf("%s %q is not registered: check the spelling, or register it first", role, id), "Nothing was signed.")
 			}
 		}
+		if m.old.Until == m.until { // the review of the second step has the rest
+			continue
+		}
 		if agreed.Leaves(m.old, [3]string{payer, provider, market}) {
-			warnings = append(warnings, fmt.Sprintf("%s/%s has no agreement for market %s, so successors are paid at the market's price, without a ceiling", payer, provider, market))
+			warnings = append(warnings, review.NoAgreement(payer, provider, market))
 		}
 		if m.old.Until > m.until {
 			warnings = append(warnings, fmt.Sprintf("the end at %s is not carried over: set it on the successor with tallyvault meter retire", words.Time(m.old.Until)))
 		}
 		if m.unattended {
-			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s --oracle ORACLE --weight 1 --post", market))
+			warnings = append(warnings, review.NoOracle(market))
 		}
 	}
 	slices.Sort(warnings)
 	for _, text := range slices.Compact(warnings) {
-		shell.PrintMessage(c, "warning: %s\n", text)
+		shell.WarnOfInput(c, "%s", text)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -113,7 +113,7 @@ func settlementStatus(money phrase.Money, s api.Settlement, counted string) stri
 	}
 	switch {
 	case s.Cut != nil:
-		status += ", " + cutText(s.Cut, counted)
+		status += ", " + review.CutText(s.Cut, counted)
 	case s.Agreed:
 		status += ", under an agreement"
 	}
@@ -121,17 +121,6 @@ func settlementStatus(money phrase.Money, s api.Settlement, counted string) stri
 		status += fmt.Sprintf(", %d register units excluded", s.ExcludedAfter-s.ExcludedBefore)
 	}
 	return status
-}
-
-// cutText names the units that an agreement took out of a settlement.
-func cutText(cut *api.Cut, counted string) string {
-	var parts []string
-	for i, n := range []api.Uint64{cut.Outside, cut.Waiting, cut.Lost} {
-		if n > 0 {
-			parts = append(parts, unit.Fixed(uint64(n), cut.Decimals, counted)+[]string{" outside its dates", " above its ceiling, which wait", " lost after a rebase"}[i])
-		}
-	}
-	return "cut by the agreement: " + strings.Join(parts, "; ")
 }
 
 // A formatter writes register units with their unit.

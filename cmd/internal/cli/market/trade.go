@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -25,7 +24,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/readonce"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
@@ -191,15 +189,12 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	}
 	text := c.String("register")
 	n, err := typedQuantity(ctx, node, "--register", text, meter.Market, meter.Decimals)
-	if err == nil {
-		warnOfHistory(ctx, c, node, meter, n)
-	}
 	asKWh, unfit := entered.ParseQuantity(text+" "+unit.KWh, meter.Unit, meter.Decimals) // this fails if the text has a unit
 	if err != nil || unfit != nil || asKWh >= n || !isWithinCapacity(meter, asKWh, at, math.MaxInt64) {
 		return n, err
 	}
 	if m, _, err := narrow.Market(ctx, node, meter.Market); err == nil && !isWithinCapacity(meter, n, at, m.MaxGapMs) {
-		shell.PrintMessage(c, "warning: --register %s is sent as %s, which is far over the capacity of meter %s. If you meant kWh, send it again as %[1]skWh.\n",
+		shell.WarnOfInput(c, "--register %s is sent as %s, which is far over the capacity of meter %s. If you meant kWh, send it again as %[1]skWh.",
 			text, review.QuantityOf(meter, api.Uint64(n)), meter.Meter)
 	}
 	return n, nil
@@ -208,26 +203,6 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 // marketsAhead returns a step for [readonce.Ahead] that makes the reads of [narrow.Market].
 func marketsAhead(node *client.Client) func(context.Context) {
 	return func(ctx context.Context) { _, _, _ = narrow.Market(ctx, node, "") }
-}
-
-// warnOfHistory says how much a reading claims if the meter has an agreement, and stands at 0 or at the end of a month.
-// With a start of 0, the register of such a meter is the sum of its claims, and not the device's counter.
-func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m api.Meter, register uint64) {
-	mark := narrow.MarkOf(m)
-	if mark == nil || register <= mark.Register {
-		return
-	}
-	startsAtZero := m.Fresh && mark.Register == 0
-	if !startsAtZero && mark.MeasuredAt != claim.MonthOf(mark.MeasuredAt).End() {
-		return
-	}
-	_, err := client.Read(ctx, node, api.GetAgreement.Of(m.Payer, m.Provider), nil)
-	if err != nil && !errors.Is(err, client.ErrUnavailable) { // without an answer, it may have one
-		return
-	}
-	shell.PrintMessage(c, "warning: this claims %s since %s. If meter %s is claimed with Delivered, its register is not the device's counter, "+
-		"and this claims the device's history: see runbooks/register.md#exchange-a-meter.\n",
-		review.QuantityOf(m, api.Uint64(register-mark.Register)), words.Time(mark.MeasuredAt), m.Meter)
 }
 
 // isWithinCapacity reports whether a meter can have counted from its newest register to another one by some time.
@@ -287,7 +262,7 @@ func printCut(ctx context.Context, c *cli.Context, node *client.Client, r api.Re
 		return err
 	}
 	units, err := marketUnits(ctx, node)
-	return cmp.Or(err, shell.Prosef(c, "Its settlement %s/%d is %s.\n", r.Market, set.Number, cutText(set.Cut, units[r.Market])))
+	return cmp.Or(err, shell.Prosef(c, "Its settlement %s/%d is %s.\n", r.Market, set.Number, review.CutText(set.Cut, units[r.Market])))
 }
 
 func printReading(c *cli.Context, r api.OneReading, open bool) error {

@@ -126,7 +126,7 @@ func nodeInit(c *cli.Context) error {
 func warnOfIPAddress(c *cli.Context, n genesis.Node, dir string) {
 	for _, address := range []string{n.PeerAddress, n.APIAddress} {
 		if ip := nodedir.RemoteIP(address); ip != "" {
-			shell.PrintMessage(c, "\nWARNING: %s is an IP address. If this machine gets another one, the other nodes and the clients lose it.\nTo use a host name instead, delete %s and run this command again with --peer-address and --api-address.\n\n", ip, dir)
+			shell.WarnOfInput(c, "%s is an IP address. If this machine gets another one, the other nodes and the clients lose it.\nTo use a host name instead, delete %s and run this command again with --peer-address and --api-address.\n", ip, dir)
 			break
 		}
 	}

@@ -84,7 +84,6 @@ func oracleAttest(c *cli.Context) error {
 	if err := cmp.Or(checkFindings(ctx, node, b.Exclusions), checkOwnVotes(ctx, node, key, b, list)); err != nil {
 		return err
 	}
-	warnOfCredited(c, b, list, meters)
 	parts, err := claimcheck.SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
 	if err != nil {
 		return err

@@ -6,10 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -37,18 +34,5 @@ func TestSummaryShowsTheOddMeterFirst(t *testing.T) {
 	}
 	if narrow := meterTable(list, nil, 80); !strings.Contains(narrow, "Widen it") || strings.Contains(narrow, "| cat") {
 		t.Errorf("a pipe does not redirect the review:\n%s", narrow)
-	}
-}
-
-func TestWarningOfCreditedUnits(t *testing.T) {
-	register := api.Uint64(20_500)
-	list := []api.Reading{{Number: 7, Meter: "a", Register: &register, Base: &api.Base{Register: 20_000, Excluded: 100}}}
-	for total, want := range map[uint64]string{600: "", 19_000: "warning: reading 7 can exclude at most 0.600 in all."} {
-		var said strings.Builder
-		c := cli.NewContext(&cli.App{ErrWriter: &said}, nil, nil)
-		warnOfCredited(c, fsm.Attest{Exclusions: []fsm.Exclusion{{Number: 7, Total: total}}}, list, map[string]api.Meter{"a": {Decimals: 3}})
-		if !strings.HasPrefix(said.String(), want) || want == "" && said.Len() > 0 {
-			t.Errorf("%d: %q", total, &said)
-		}
 	}
 }

@@ -50,7 +50,7 @@ func disputeDifferences(c *cli.Context, report *checkReport) error {
 		return err
 	}
 	if room := max(0, oracle.MaxOpenDisputes-report.openByReader); len(list) > room {
-		shell.PrintMessage(c, "warning: you can have %d open disputes, so the %d smallest are omitted. Run the check again when the admins have decided some, or as another oracle.\n",
+		shell.WarnOfInput(c, "you can have %d open disputes, so the %d smallest are omitted. Run the check again when the admins have decided some, or as another oracle.",
 			oracle.MaxOpenDisputes, len(list)-room)
 		slices.SortStableFunc(list, func(a, b *checkedDifference) int { return b.gross.Cmp(a.gross) })
 		list = list[:room]

@@ -49,7 +49,7 @@ func oracleDryRun(c *cli.Context, policy agent.Policy) error {
 		shell.PrintMessage(c, "Some references cannot be read: %v\n", err)
 	}
 	for _, warning := range policy.Warnings() {
-		shell.PrintMessage(c, "Warning: %s.\n", warning)
+		shell.WarnOfInput(c, "%s.", warning)
 	}
 	run := agent.NewDryRun(policy, library.Current())
 	if c.IsSet("input") {
@@ -131,7 +131,7 @@ func useCapacity(c *cli.Context, policy agent.Policy, past []agent.PastReading, 
 			continue
 		}
 		if warning, _ := evaluator.RateWarning(r.Market, r.Meter, r.Facts); warning != "" {
-			shell.PrintMessage(c, "Warning: %s.\n", warning)
+			shell.WarnOfInput(c, "%s.", warning)
 		}
 	}
 	return nil

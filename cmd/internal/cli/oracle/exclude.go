@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -63,18 +61,4 @@ func checkFindings(ctx context.Context, node *client.Client, list []fsm.Exclusio
 	}
 	return shell.WithAdvice(fmt.Errorf("--exclude: the reason %s needs protocol version 2, and the committee runs version 1", list[at].Reason),
 		"Use rate, step, night or dark, or ask the admins to activate the latest version: tallyvault rules raise --newest --post. Nothing was signed.")
-}
-
-// warnOfCredited says if a total has more new units than its reading adds. No total takes back units that were credited.
-func warnOfCredited(c *cli.Context, b fsm.Attest, list []api.Reading, meters map[string]api.Meter) {
-	for _, x := range b.Exclusions {
-		r := list[slices.IndexFunc(list, func(r api.Reading) bool { return uint64(r.Number) == x.Number })]
-		if r.Base == nil || r.Register == nil || *r.Register < r.Base.Register {
-			continue
-		}
-		if most := r.Base.Excluded + *r.Register - r.Base.Register; x.Total > uint64(most) {
-			shell.PrintCaution(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute reverses it.\n",
-				x.Number, shown(meters[r.Meter], most))
-		}
-	}
 }

@@ -111,7 +111,7 @@ func oraclePolicyCheck(c *cli.Context) error {
 	report.Warnings = append(report.Warnings, rates...)
 	report.References = append(report.References, slices.Sorted(maps.Keys(p.References))...)
 	if report.Series = summarizeReferences(c.Context, p); len(report.Series) > 0 {
-		shell.PrintMessage(c, "Warning: a reference must be a measurement. An estimate or a forecast excludes honest energy wherever it is too low.\n")
+		shell.WarnOfInput(c, "a reference must be a measurement. An estimate or a forecast excludes honest energy wherever it is too low.")
 	}
 	if meter := c.String("meter"); meter != "" {
 		_, rule := p.RuleFor(c.String("market"), meter)

@@ -86,7 +86,7 @@ func warnOfIgnoredProxy(c *cli.Context, config client.Config) {
 	})
 	if ignored {
 		stateOf(c).proxyWarning.Do(func() {
-			PrintMessage(c, "Warning: HTTPS_PROXY is not a valid URL, so this command connects directly. Percent-encode special characters in its name and password.\n")
+			WarnOfInput(c, "HTTPS_PROXY is not a valid URL, so this command connects directly. Percent-encode special characters in its name and password.")
 		})
 	}
 }

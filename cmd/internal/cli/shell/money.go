@@ -116,7 +116,7 @@ func AmountText(c *cli.Context, money phrase.Money, name string) string {
 	if err != nil || isNew || words.CheckThousands(text, money) == nil {
 		return text
 	}
-	PrintMessage(c, "warning: --%s %s is read as %s. Write thousands without a point.\n", name, text, money.Amount(minor))
+	WarnOfInput(c, "--%s %s is read as %s. Write thousands without a point.", name, text, money.Amount(minor))
 	return text + "0"
 }
 

@@ -1,8 +1,8 @@
 package shell
 
 import (
+	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,21 +17,15 @@ func ShowsReviews(c *cli.Context) bool { return InPage(c) || OnTerminal(c.App.Er
 // headline, the rows of the commands are folded below it.
 func Preface(c *cli.Context) *screen.Review { return &stateOf(c).preface }
 
-// PrintCaution prints a message about a possible loss. A person gets it as a serious warning, and a pipe as it is.
-func PrintCaution(c *cli.Context, format string, args ...any) {
-	if ShowsReviews(c) {
-		format = screen.Warning{Text: strings.TrimPrefix(format, screen.Warning{}.String()), Serious: true}.String()
-	}
-	PrintMessage(c, format, args...)
+// WarnOfInput prints a warning about the user's own flags or files, or about a file that the run writes. All that follows
+// from a payload and the cluster's state is a finding of package review instead, so that every signer gets it.
+func WarnOfInput(c *cli.Context, format string, args ...any) {
+	PrintMessage(c, "%s\n", screen.Warning{Text: fmt.Sprintf(format, args...)})
 }
 
-// WarnSigner adds a warning to the next review. A pipe gets the text as a message.
-func WarnSigner(c *cli.Context, text string) {
-	if ShowsReviews(c) {
-		Preface(c).Warn(screen.Warning{Text: text})
-	} else {
-		PrintMessage(c, "%s\n", text)
-	}
+// CautionOfInput is [WarnOfInput] for a possible loss, which a person gets as a serious warning.
+func CautionOfInput(c *cli.Context, format string, args ...any) {
+	PrintMessage(c, "%s\n", screen.Warning{Text: fmt.Sprintf(format, args...), Serious: ShowsReviews(c)})
 }
 
 // ShowReview shows a review with its [Preface].

@@ -90,6 +90,17 @@ func (j *job) recheck() (news bool, err error) {
 	return news, nil
 }
 
+// advise prints the cautions of commands that are sent without a question, each once in a run.
+func (j *job) advise(node *client.Client) {
+	ctx, cancel := Checking(j.c)
+	defer cancel()
+	q := review.Request{Commands: j.list, Goal: j.goal(), Author: true, Node: node, Words: words.Describer{Genesis: j.g}}
+	report, _ := review.Advise(ctx, q) // the cluster refuses a malformed command, with the reason
+	unseen := slices.DeleteFunc(report.Findings, func(f review.Finding) bool { return j.shown[f.Text] })
+	j.print(unseen)
+	j.noteShown(unseen)
+}
+
 // guard makes the checks that also hold for commands that are signed already.
 func (j *job) guard() error {
 	j.signed = true

@@ -58,7 +58,7 @@ type Sequence struct {
 	// Node, if set, is the verb's own client. Its later reads then see the commands.
 	Node *client.Client
 
-	// Unasked means that the commands are sent without a description and a question.
+	// Unasked means that the commands are sent without a description and a question. Their cautions are read through Node.
 	Unasked bool
 	// Summary means that the verb has shown the commands in its own form, so a pipe gets only the first lines of their description.
 	Summary bool
@@ -267,7 +267,9 @@ func NonceAhead(c *cli.Context, node *client.Client, key envelope.KeyID, lane st
 
 // ask shows the commands, and returns an error unless the person confirms them.
 func (r *sequenceRun) ask() error {
-	if !r.Unasked {
+	if r.Unasked {
+		r.advise(r.Node)
+	} else {
 		said, err := r.explain()
 		if err != nil {
 			return err

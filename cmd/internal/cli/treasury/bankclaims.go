@@ -44,7 +44,7 @@ func WriteClaims(c *cli.Context, references []string, named []claim.Name, put fu
 			return w.writeNewest(ctx, files, all)
 		}
 		for _, file := range files[1:] {
-			shell.PrintMessage(c, "WARNING: an earlier command has recorded %s. If an earlier list has that, do not make it again.\n", namesOf(file))
+			shell.WarnOfInput(c, "an earlier command has recorded %s. If an earlier list has that, do not make it again.", namesOf(file))
 		}
 		return w.writeList(ctx, "", waiting, func(ready []payouts.Transfer) error {
 			return put(w.sheet(ready, payouts.OfClaims))

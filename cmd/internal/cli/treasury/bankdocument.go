@@ -40,7 +40,7 @@ func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorde
 	}
 	for _, t := range ready {
 		if sepa.CutsText(t.Text) {
-			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %s. Tell the recipient if that part names the invoice.\n", quoted.Text(t.Text))
+			shell.WarnOfInput(w.c, "a bank takes 140 characters, so the recipient does not get the end of %s. Tell the recipient if that part names the invoice.", quoted.Text(t.Text))
 		}
 	}
 	if w.c.IsSet("again") { // another person than the signers may give it to the bank
@@ -75,7 +75,7 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 	}
 	fact := "this computer has written " + strings.Join(places, "; ")
 	if w.c.Bool(notAtBank) {
-		shell.PrintMessage(w.c, "WARNING: %s. Delete that, and pay nothing from it.\n", fact)
+		shell.WarnOfInput(w.c, "%s. Delete that, and pay nothing from it.", fact)
 		return nil
 	}
 	next := "Use the earlier one. If the bank never got any of its transfers, delete it and add --" + notAtBank + "."
@@ -123,10 +123,10 @@ func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorde
 	}
 	manual := slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !r.IsManual() })
 	if payouts.Euros(w.bank.Money) && len(manual) > 0 && len(manual) < len(list) {
-		shell.PrintMessage(w.c, "WARNING: this list also has transfers that SEPA can make. If anybody writes their file, use only this list: %s\n", payCommand(manual))
+		shell.WarnOfInput(w.c, "this list also has transfers that SEPA can make. If anybody writes their file, use only this list: %s", payCommand(manual))
 	}
 	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != payouts.AnyList }); len(listed) > 0 {
-		shell.PrintMessage(w.c, "WARNING: an earlier list has %s too. Check which of them you have made.\n", namesOf(listed))
+		shell.WarnOfInput(w.c, "an earlier list has %s too. Check which of them you have made.", namesOf(listed))
 	}
 	if err := w.memory.remember(w.c, payouts.AnyList, ready, func() error { return put(ready) }); err != nil {
 		return err
@@ -149,7 +149,7 @@ func (w *writer) withoutFiled(list []payouts.Recorded) ([]payouts.Recorded, erro
 }
 
 func (w *writer) report(name string, ready []payouts.Transfer, advice string) {
-	shell.PrintMessage(w.c, "WARNING: this computer cannot see the files and lists of other computers or earlier releases. Check that none has these transfers.\n")
+	shell.WarnOfInput(w.c, "this computer cannot see the files and lists of other computers or earlier releases. Check that none has these transfers.")
 	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
 }
 

@@ -201,7 +201,7 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 		ready[i].SetText(texts[position[t.Withdrawal.ID]])
 	}
 	for _, f := range w.bank.Cautions(ready) {
-		shell.PrintMessage(w.c, "WARNING: %s\n", f)
+		shell.WarnOfInput(w.c, "%s", f)
 	}
 	return ready, nil
 }

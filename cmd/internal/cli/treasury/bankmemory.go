@@ -89,7 +89,7 @@ func (m *memory) save(documents payouts.Documents) error {
 // remember saves a document before write makes it, so that a crash leaves none that is unknown.
 func (m *memory) remember(c *cli.Context, id string, list []payouts.Transfer, write func() error) error {
 	if err := m.save(m.With(id, list)); err != nil {
-		shell.PrintMessage(c, "WARNING: this computer cannot remember these transfers, so a later file or list may repeat them: %v\n", err)
+		shell.WarnOfInput(c, "this computer cannot remember these transfers, so a later file or list may repeat them: %v", err)
 		return write()
 	}
 	if err := write(); err != nil {

@@ -90,7 +90,7 @@ func treasuryPayouts(c *cli.Context) error {
 	}
 	for _, f := range p.bank.Cautions(p.Ready) {
 		if !f.New {
-			shell.PrintMessage(c, "WARNING: %s\n", f)
+			shell.WarnOfInput(c, "%s", f)
 		}
 	}
 	if format == formatCSV {

@@ -93,7 +93,7 @@ func printRepaired(c *cli.Context, files []string) {
 	if len(files) == 0 {
 		return
 	}
-	shell.PrintMessage(c, "warning: repaired %s of the mirror that were corrupt or missing. Check its disk, and who can write there.\n  %s\n",
+	shell.WarnOfInput(c, "repaired %s of the mirror that were corrupt or missing. Check its disk, and who can write there.\n  %s",
 		phrase.Count(uint64(len(files)), "file"), strings.Join(words.FirstOf(files, words.ShownProblems), "\n  "))
 }
 

@@ -61,7 +61,7 @@ func (w Writer) itemsOfAll(bodies []any) []item {
 	case *fsm.RegisterMeters:
 		return one(w.newMeters(typed[fsm.RegisterMeters](bodies)))
 	case *fsm.SetMeters:
-		return one(w.changedMeters(typed[fsm.SetMeters](bodies)))
+		return one(w.restated(w.changedMeters(typed[fsm.SetMeters](bodies)), bodies[0]))
 	}
 	return slices.Concat(words.Each(bodies, w.itemsOf)...)
 }
@@ -69,6 +69,7 @@ func (w Writer) itemsOfAll(bodies []any) []item {
 func (w Writer) itemsOf(body any) []item {
 	for _, subject := range []func(any) []item{w.disbursements, w.money, w.terms, w.people, w.metering, w.disputes, w.committee} {
 		if items := subject(body); len(items) > 0 {
+			items[0] = w.restated(items[0], body)
 			return items
 		}
 	}

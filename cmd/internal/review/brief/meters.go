@@ -17,8 +17,7 @@ import (
 func (w Writer) metering(body any) []item {
 	switch b := body.(type) {
 	case *fsm.SetMarket:
-		price := w.Words.AmountOf(b.Asset, fsm.Amount{Lo: b.UnitPrice})
-		return one(item{headline: fmt.Sprintf("Set market %s, at %s per %s", name(b.Market.Market), price, name(b.Unit)), facts: w.sentences(b)})
+		return one(w.market(b))
 	case *fsm.RollbackMarket:
 		headline := fmt.Sprintf("Roll back the change of market %s in epoch %s", name(b.Market), phrase.Number(b.ActivationEpoch))
 		return one(item{headline: headline, facts: w.sentences(b)[1:]})

@@ -23,6 +23,8 @@ type Objects struct {
 	Disputes      Table[Numbered, api.Dispute]
 	// Clock is a node's status, which gives an epoch its date.
 	Clock Table[struct{}, api.Status]
+	// Changes has what some payloads change, by their pointers.
+	Changes map[any]Changes
 	// Proposed has the proposals that are signed in the same run.
 	Proposed map[envelope.Identity]bool
 }

@@ -44,7 +44,11 @@ func (w Writer) people(body any) []item {
 			lead: "Check that the name is really theirs.", facts: facts("Name", cmp.Or(text(b.DisplayName), "none")),
 		})
 	case *fsm.SetAdminRules:
-		return one(item{headline: "Require " + phrase.Count(uint64(b.Threshold), "admin") + " for each decision", facts: w.sentences(b)[1:]})
+		it := item{headline: "Require " + phrase.Count(uint64(b.Threshold), "admin") + " for each decision", facts: w.sentences(b)}
+		if len(w.Objects.Changes[b].List) == 0 { // the headline has the first sentence
+			it.facts = it.facts[1:]
+		}
+		return one(it)
 	case *fsm.SetOracleWeight:
 		return one(oracleWeight(b.OracleWeight))
 	}
@@ -90,6 +94,9 @@ func (w Writer) newKey(b *fsm.RegisterKey) item {
 
 func (w Writer) revocation(id envelope.KeyID) item {
 	it := item{headline: "Revoke a key", plural: "Revoke %s keys", lead: "It stops working immediately. " + irreversible, facts: facts("Key", id.String())}
+	if p, _ := w.Words.Owner(id); envelope.KeyIDOf(p.PaperKey.PublicKey[:]) == id {
+		it.headline = "Revoke the PAPER key"
+	}
 	if owner := w.ownerOf(id); owner.name != "" {
 		it.headline += " of " + owner.name
 		it.unproven = owner.reported

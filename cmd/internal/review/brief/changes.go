@@ -1,0 +1,59 @@
+package brief
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// A Change is one value that a payload replaces. Only a node knows the value before.
+type Change struct {
+	Verb, Subject string
+	Before, After string
+}
+
+// Changes are those of one payload, the most important first.
+type Changes struct {
+	List []Change
+	// Object ends the headline if the subjects do not name the object, such as " for city/sunny".
+	Object string
+}
+
+func (c Change) String() string {
+	separator := when(strings.Contains(c.Subject, " from "), ",") // such as "timelock from 100.00 EUR"
+	return c.Verb + " the " + c.Subject + separator + " from " + c.Before + " to " + c.After
+}
+
+// restated makes the headline of a payload's item state its first change, if a node has shown what it replaces.
+func (w Writer) restated(it item, body any) item {
+	changes := w.Objects.Changes[body]
+	if len(changes.List) == 0 {
+		return it
+	}
+	it.headline, it.unproven = changes.List[0].String()+changes.Object, true
+	if more := len(changes.List) - 1; more > 0 {
+		it.headline += ", with " + phrase.Count(uint64(more), "more change")
+	}
+	return it
+}
+
+// market describes a payload that has all parameters of a market. If its changes are known, it folds the parameters.
+func (w Writer) market(b *fsm.SetMarket) item {
+	price := w.Words.AmountOf(b.Asset, fsm.Amount{Lo: b.UnitPrice})
+	it := item{headline: "Set market " + name(b.Market.Market) + ", at " + price + " per " + name(b.Unit), facts: w.sentences(b)}
+	changes := w.Objects.Changes[b].List
+	if len(changes) == 0 {
+		return it
+	}
+	// A node that hides a change must not hide the price.
+	it.folded, it.facts = it.facts, facts(
+		"Price", when(!strings.HasPrefix(changes[0].After, price), price+" per "+name(b.Unit)),
+		"From", cmp.Or(when(b.ActivationEpoch == 0, "the start"), "epoch "+phrase.Number(b.ActivationEpoch)),
+	)
+	it.reported = words.Each(changes[1:], func(c Change) screen.Fact { return screen.Fact{Label: c.Subject, Before: c.Before, Value: c.After} })
+	return it
+}
