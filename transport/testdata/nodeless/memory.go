@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sort"
 	"sync"
 
@@ -132,9 +133,9 @@ func (m *Memory) Leaf(i uint64) ([]byte, error) {
 	return m.Leaves[i], nil
 }
 
-// Refs implements [Node].
+// Refs implements [Node]. Its callers may change the list.
 func (m *Memory) Refs(kind byte, key string) ([]uint64, error) {
-	return m.refs[fsm.Ref{Kind: kind, Key: key}], nil
+	return slices.Clone(m.refs[fsm.Ref{Kind: kind, Key: key}]), nil
 }
 
 // Outcome implements [Node].

@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -23,13 +26,18 @@ import (
 var admin = rights.Reader{Principal: "admin", Role: genesis.RoleAdmin, All: true}
 
 // Server answers the requests of a signer's review with the real reads. Setting it up takes long, so a test may
-// change its Node between two requests.
+// replace its Node, in [Server.Change].
 type Server struct {
 	Node *Memory
+	// Down names the members that the status reports as unreachable.
+	Down []string
+	// Refusals has the answer to all requests whose path begins with a key.
+	Refusals map[string]fsm.Code
 	// Unknown is called for a request that the server has no route for.
 	Unknown func(*http.Request)
 
-	mux *http.ServeMux
+	mux     *http.ServeMux
+	serving sync.RWMutex
 }
 
 // NewServer returns a server without a node.
@@ -38,7 +46,7 @@ func NewServer() *Server {
 	routes := reads.Server{
 		API: humago.New(srv.mux, huma.Config{
 			OpenAPI:       &huma.OpenAPI{OpenAPI: "3.1.0", Info: &huma.Info{}},
-			Formats:       map[string]huma.Format{"application/json": huma.DefaultJSONFormat},
+			Formats:       map[string]huma.Format{"application/json": huma.DefaultJSONFormat, "json": huma.DefaultJSONFormat},
 			DefaultFormat: "application/json", RejectUnknownQueryParameters: true,
 		}),
 		Declare: func(_ rights.Access, op huma.Operation) huma.Operation { return op },
@@ -51,6 +59,7 @@ func NewServer() *Server {
 	reads.Read(routes.Hidden(), "readings", api.GetReadings, readings, rights.OfMeters, "")
 	srv.handle("GET "+string(api.GetAsset), func(*http.Request) (any, error) { return query.Asset(State(srv.Node)), nil })
 	srv.handle("GET "+string(api.GetStatus), srv.status)
+	srv.handle("GET "+string(api.GetNodes), srv.nodes)
 	srv.handle("GET "+string(api.GetPending), srv.pending)
 	srv.handle("GET "+string(api.GetOutcome), srv.outcome)
 	srv.handle("GET "+string(api.GetReceipt), srv.receipt)
@@ -62,18 +71,40 @@ func NewServer() *Server {
 	return srv
 }
 
-func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { srv.mux.ServeHTTP(w, r) }
+// Change runs a change of the server or its node while no request is served. A request that its client has
+// cancelled can outlast the call that made it.
+func (srv *Server) Change(change func()) {
+	srv.serving.Lock()
+	defer srv.serving.Unlock()
+	change()
+}
+
+func (srv *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	srv.serving.RLock()
+	defer srv.serving.RUnlock()
+	for prefix, code := range srv.Refusals {
+		if strings.HasPrefix(r.URL.Path, prefix) {
+			respond(w, nil, query.Problem(code))
+			return
+		}
+	}
+	srv.mux.ServeHTTP(w, r)
+}
 
 func (srv *Server) handle(pattern string, answer func(*http.Request) (any, error)) {
 	srv.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		body, err := answer(r)
-		if err != nil {
-			problem := problemOf(err)
-			w.WriteHeader(problem.Status)
-			body = problem
-		}
-		_ = json.NewEncoder(w).Encode(body) // the client reports a broken answer
+		respond(w, body, err)
 	})
+}
+
+func respond(w http.ResponseWriter, body any, err error) {
+	if err != nil {
+		problem := problemOf(err)
+		w.WriteHeader(problem.Status)
+		body = problem
+	}
+	_ = json.NewEncoder(w).Encode(body) // the client reports a broken answer
 }
 
 func problemOf(err error) *api.Problem {
@@ -92,10 +123,28 @@ func readings(s query.State, r rights.Reader, in *query.ReadingsInput) (api.Read
 	return page, err
 }
 
-// status has only the cluster's time.
+// status is that of the first member, which leads. All members have this release.
 func (srv *Server) status(*http.Request) (any, error) {
-	v := srv.Node.View()
-	return api.Status{Now: v.Now(), Height: api.Uint64(v.Height()), Epoch: api.Uint64(v.Epoch()), BlockMs: int64(v.Genesis().BlockMs)}, nil
+	v, known := srv.Node.View(), fsm.NewestRules().Number
+	leader := v.Members()[0].Name
+	s := api.Status{
+		Node: leader, Leader: leader, Ready: true, Rules: api.Rules{Active: v.Rules(), Known: known}, CosignersNeeded: v.K(),
+		Now: v.Now(), Height: api.Uint64(v.Height()), Epoch: api.Uint64(v.Epoch()), BlockMs: int64(v.Genesis().BlockMs),
+	}
+	for _, m := range v.Members()[1:] {
+		s.Peers = append(s.Peers, api.Peer{Node: m.Name, Leader: leader, Seen: true, Reached: !slices.Contains(srv.Down, m.Name), KnownRules: known})
+	}
+	return s, nil
+}
+
+// nodes has no keys and no addresses.
+func (srv *Server) nodes(*http.Request) (any, error) {
+	s := State(srv.Node)
+	committee := api.Nodes{Facts: s.Facts(), Cosigners: uint32(s.K()), Faulty: uint32(s.Faulty())}
+	for _, m := range s.Members() {
+		committee.Nodes = append(committee.Nodes, api.Node{Node: m.Name, Seat: m.Seat, Standing: m.Standing()})
+	}
+	return committee, nil
 }
 
 func (srv *Server) pending(*http.Request) (any, error) {
