@@ -38,9 +38,18 @@ const dashes = "----"
 //	wait SPAN                moves the clock in one tick
 //	epochs N                 lets so many epochs begin
 //	do WHO COMMAND ARGS      the rules must accept it; "admins" are ann and ben
+//	draft WHO COMMAND ARGS   only builds it, for a later line
 //	post WHO COMMAND ARGS    puts it into the inbox
 //	review WHO COMMAND ARGS  adds it to the scene's run, which is reviewed at the dashes, and never applied
+//	pipe WHO COMMAND ARGS    likewise, and the scene also has the remarks and the values in force
 //	screen WHO COMMAND ARGS  likewise, and the scene has the whole review of a terminal
+//	goals WHO COMMAND ARGS   likewise, for findings that depend on the goal of a run; see [stage.reviewForAllGoals]
+//
+// These faults last until the dashes:
+//
+//	answer CODE PATH...      the node refuses all requests whose paths begin so
+//	down NODE...             it reports other nodes as unreachable
+//	offline                  the signers ask no node
 //
 // [stage.payloadOf] describes the arguments, and [found] the committee. Each run is reviewed as its author, as a later
 // signer and from a file, for a pipe and for a screen. The test fails if their findings differ.
@@ -59,6 +68,25 @@ func TestScenes(t *testing.T) {
 				t.Errorf("the findings have changed: run this test with -update, and read the diff\n%s", diff.Diff(path, []byte(script), "now", []byte(got)))
 			}
 		})
+	}
+}
+
+// A check without a scene could differ between the signers, or be lost, and no test would notice.
+func TestEachCheckHasAScene(t *testing.T) {
+	scene := regexp.MustCompile(`(?m)((?:^(?:review|pipe|screen) .*\n)+)` + dashes + `\n((?:.+\n)+)`)
+	shown := map[string]bool{}
+	for _, script := range scripts(t) {
+		for _, parts := range scene.FindAllStringSubmatch(script, -1) {
+			names := words.Each(slices.Collect(strings.Lines(parts[1])), func(line string) string { return strings.Fields(line)[2] })
+			if len(slices.Compact(names)) == 1 && parts[2] != noFindings && !strings.Contains(parts[2], "NOT COMPARED") {
+				shown[names[0]] = true
+			}
+		}
+	}
+	for kind, row := range rows {
+		if (row.cautions != nil || row.guard != nil) && !shown[kind.String()] {
+			t.Errorf("no scene in testdata shows a finding for %s", kind)
+		}
 	}
 }
 
@@ -106,6 +134,7 @@ type route struct {
 	name     string
 	request  Request
 	inInbox  bool
+	signed   bool // by all, so that only the guard runs
 	commands []envelope.Envelope
 }
 
@@ -132,14 +161,28 @@ func (s *stage) routesOf() []route {
 type seen struct {
 	findings []Finding
 	screens  []screen.Review
+	inForce  string // without its cautions, which are among the findings
 }
 
-// reviewRun reviews the run on all routes. It returns the author's findings, or the last signer's screen.
+// reviewRun ends a scene, and returns its findings.
 func (s *stage) reviewRun() string {
 	s.t.Helper()
 	if len(s.run) == 0 {
 		s.t.Fatalf("the scene of %q reviews nothing", s.line)
 	}
+	review := s.reviewOnAllRoutes
+	if s.verb == "goals" {
+		review = s.reviewForAllGoals
+	}
+	text := review()
+	s.run = nil
+	s.repair()
+	return s.withNames(regexp.MustCompile(`\s*\n\n+`).ReplaceAllString(text, "\n"))
+}
+
+// reviewOnAllRoutes compares the findings of all routes. It returns the author's, or the last signer's screen.
+func (s *stage) reviewOnAllRoutes() string {
+	s.t.Helper()
 	routes := s.routesOf()
 	piped := words.Each(routes, func(r route) seen { return s.review(r, false) })
 	shown := words.Each(routes, func(r route) seen { return s.review(r, true) })
@@ -151,11 +194,22 @@ func (s *stage) reviewRun() string {
 		}
 	}
 	text := piped[0].String()
-	if s.onScreen {
+	switch s.verb {
+	case "pipe":
+		text += piped[0].inForce
+	case "screen":
 		text = screen.Join(shown[len(shown)-1].screens).Terminal(false)
 	}
-	s.run, s.onScreen = nil, false
-	return s.withNames(regexp.MustCompile(`\s*\n\n+`).ReplaceAllString(text, "\n"))
+	return text
+}
+
+// onStage gives a request the node, the genesis and the time of the stage.
+func (s *stage) onStage(q Request) Request {
+	q.VerifyBundle, q.Words = s.verifyBundle, words.Describer{Genesis: s.genesis, Now: s.now}
+	if !s.offline {
+		q.Node = s.client
+	}
+	return q
 }
 
 // review checks the commands of each kind, as package signing does.
@@ -164,19 +218,23 @@ func (s *stage) review(r route, onScreen bool) (all seen) {
 	if r.inInbox {
 		defer s.withPosted(r.commands)()
 	}
-	q := r.request
-	q.Node, q.VerifyBundle, q.OnScreen = s.client, s.verifyBundle, onScreen
-	q.Words = words.Describer{Genesis: s.genesis, Now: s.now, Terminal: onScreen}
+	q := s.onStage(r.request)
+	q.OnScreen, q.Words.Terminal = onScreen, onScreen
+	check := Check
+	if r.signed {
+		check = Guard
+	}
 	for _, kind := range words.GroupBy(r.commands, func(e envelope.Envelope) string { return e.PayloadType }) {
 		q.Commands = kind
-		report, err := Check(s.t.Context(), q)
+		report, err := check(s.t.Context(), q)
 		all.findings = append(all.findings, report.Findings...)
 		if doomed, is := errors.AsType[*Doomed](err); is {
 			all.findings = append(all.findings, doomed.Reasons...)
 		} else if err != nil {
-			s.t.Fatalf("%s: %v", s.line, err)
+			all.findings = append(all.findings, Finding{Text: "it fails: " + strings.ReplaceAll(err.Error(), s.url, "node-a")})
 		}
-		cautions, _ := screen.SplitWarnings(report.InForce)
+		cautions, rest := screen.SplitWarnings(report.InForce)
+		all.inForce += rest
 		for _, w := range cautions {
 			all.findings = append(all.findings, Finding{Level: Caution, Text: w.Text})
 		}
@@ -186,17 +244,20 @@ func (s *stage) review(r route, onScreen bool) (all seen) {
 	return all
 }
 
-// consequence matches the words with which a refusal of the trial says what it means on a route.
-var consequence = regexp.MustCompile(`^the cluster would refuse this now(\. With your signature [^:]*)?: `)
+// consequence matches the words with which a refusal says what it means on a route.
+var consequence = regexp.MustCompile(`^the cluster would refuse this now(\. With your signature [^:]*)?: ` +
+	`|^the posted commands must take effect first .*? Until then: ` +
+	`| (first|before the last admin approves this command)$`)
 
-// gist returns the findings in order, without what depends on the route: a refusal or a hold stops only some signers.
+// gist returns the findings in order, without what depends on the route: a refusal or a hold stops only some signers,
+// and warns the others.
 func (s seen) gist() []string {
 	gist := words.Each(s.findings, func(f Finding) string {
-		text := consequence.ReplaceAllString(f.Text, "")
-		switch {
-		case f.Level == Stop, text != f.Text:
-			return "refusal: " + text
-		case f.Level == Hold:
+		f.Text = consequence.ReplaceAllString(f.Text, "")
+		switch f.Level {
+		case Stop:
+			f.Level = Warning
+		case Hold:
 			f.Level = Caution
 		}
 		return f.String()
@@ -240,10 +301,20 @@ func (s *stage) act(line string) {
 		s.passEpochs(s.number(rest))
 	case "do":
 		s.do(who, s.unsigned(who, text))
+	case "draft":
+		s.unsigned(who, text)
 	case "post":
 		s.post(who, s.unsigned(who, text))
-	case "review", "screen":
-		s.author, s.onScreen = who, verb == "screen"
+	case "answer":
+		for path := range strings.FieldsSeq(text) {
+			s.server.Change(func() { s.server.Refusals[path] = fsm.Code(who) })
+		}
+	case "down":
+		s.server.Change(func() { s.server.Down = strings.Fields(rest) })
+	case "offline":
+		s.offline = true
+	case "review", "pipe", "screen", "goals":
+		s.author, s.verb = who, verb
 		s.run = append(s.run, s.unsigned(who, text))
 	default:
 		s.t.Fatalf("%s: unknown verb", line)

@@ -2,6 +2,7 @@ package review
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"net/url"
 	"reflect"
 	"regexp"
@@ -19,14 +20,21 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// unsigned builds the command of a line. A last argument as=NAME names its ID.
+// unsigned builds the command of a line. A last argument as=NAME names it. From then on <NAME> stands for the command
+// itself, and among arguments for its ID.
 func (s *stage) unsigned(who, text string) envelope.Envelope {
 	s.t.Helper()
+	if e, known := s.named[text]; known {
+		return e
+	}
 	text, id, named := strings.Cut(text, " as=")
+	for mark, e := range s.named {
+		text = strings.ReplaceAll(text, mark, e.Identity().String())
+	}
 	name, arguments, _ := strings.Cut(text, " ")
 	e := s.withHeader(who, name, s.payloadOf(who, name, arguments))
 	if named {
-		s.ids[id] = e.Identity().String()
+		s.ids[id], s.named["<"+id+">"] = e.Identity().String(), e
 	}
 	return e
 }
@@ -52,10 +60,10 @@ func (s *stage) withHeader(who, name string, payload any) envelope.Envelope {
 //
 //	amount=1200 reference="bank 7"     amounts are in cents
 //	until=+2d from=-1h from=2027-03-01 times; a span without a sign is a length
-//	deps=[rent roof] key=ann           IDs of commands and of keys, by their names
+//	deps=[rent roof] key=ann           IDs of commands and keys by their names, and of debts by their references
 //	lines=[market=energy; market=ad]   a list of objects; a single object has no semicolon
 //
-// What is left out has its usual value, and a market keeps its present parameters.
+// What is left out has its usual value, and a market keeps its present parameters. The nodes that join are node-d and node-e.
 func (s *stage) payloadOf(who, name, arguments string) any {
 	s.t.Helper()
 	payload, _, known := fsm.NewPayload(name)
@@ -91,22 +99,43 @@ func (s *stage) complete(who string, payload any) {
 	case *fsm.Deposit:
 		b.Asset = treasury.Asset
 	case *fsm.SubmitReading:
-		b.Quality, b.MeasuredAt = quality, cmp.Or(b.MeasuredAt, s.now.UnixMilli())
+		b.Quality, b.MeasuredAt = cmp.Or(b.Quality, quality), cmp.Or(b.MeasuredAt, s.now.UnixMilli())
 	case *fsm.SubmitReadings:
 		b.Quality = cmp.Or(b.Quality, quality)
+	case *fsm.Attest:
+		for i, span := range b.Ranges {
+			b.Ranges[i].Hash = s.hashOfReadings(b.Market, span)
+		}
+	case *fsm.ReplaceNode:
+		joins := newcomer("node-d")
+		b.Node, b.SealedLogKey = joins.Node, joins.SealedLogKey
+	case *fsm.AddNodes:
+		b.Nodes = []fsm.Newcomer{newcomer("node-d"), newcomer("node-e")}
 	case *fsm.Vote:
 		d := must(client.Read(s.t.Context(), s.client, api.GetDisbursement.Of(fsm.Identity(b.Disbursement).String()), nil))
 		b.Content, b.Verdict = must(envelope.ParseIdentity(d.Content)), cmp.Or(b.Verdict, fsm.VerdictApprove)
 	case *fsm.RegisterPrincipal:
 		b.PublicKey = cmp.Or(b.PublicKey, s.keyNamed(b.Principal))
-		b.Proof = s.proofOf(b.Principal, b.Role, b.PublicKey)
+		b.Proof, s.roles[b.Principal] = s.proofOf(b.Principal, b.Role, b.PublicKey), b.Role
 	case *fsm.RegisterKey:
-		owner := must(ReadKeyring(s.t.Context(), s.client, nil, b.Principal)).Owner
-		b.Proof = s.proofOf(owner.Name, owner.Role, b.PublicKey)
+		b.Proof = s.proofOf(b.Principal, s.roles[b.Principal], b.PublicKey)
 	case *fsm.RotateKey:
 		owner := must(client.ReadAll(s.t.Context(), s.client, api.GetKeys, url.Values{"key": {idOf(who).String()}}))[0]
 		b.Proof = s.proofOf(owner.Principal, owner.Role, b.PublicKey)
 	}
+}
+
+// hashOfReadings returns the hash with which a vote names a range of open readings.
+func (s *stage) hashOfReadings(market string, span fsm.AttestedRange) [32]byte {
+	open, _ := client.ReadAll(s.t.Context(), s.client, api.GetReadings, url.Values{"market": {market}}) // an unknown market has none
+	var ids []byte
+	for _, one := range open {
+		if n := uint64(one.Number); span.From <= n && n <= span.To {
+			id := must(envelope.ParseIdentity(one.Identity))
+			ids = append(ids, id[:]...)
+		}
+	}
+	return sha256.Sum256(ids)
 }
 
 // keyNamed returns a public key, and remembers its name.
@@ -221,10 +250,21 @@ func (p *parser) scalar(name string, kind reflect.Type) any {
 		return p.keyNamed(text)
 	case kind.Len() == len(envelope.KeyID{}):
 		return idOf(text)
-	case p.ids[text] == "":
+	case p.ids[text] == "" && !p.namesDebt(text):
 		return publicOf(text) // the ID of nothing
 	}
 	return must(envelope.ParseIdentity(p.ids[text]))
+}
+
+// namesDebt reports whether money is owed under a reference, and then makes that the name of the debt's ID.
+func (s *stage) namesDebt(reference string) bool {
+	owed, _ := client.ReadAll(s.t.Context(), s.client, api.GetOwedPayouts, nil) // a scene may have this read refused
+	for _, w := range owed {
+		if w.Reference == reference {
+			s.ids[reference] = w.ID
+		}
+	}
+	return s.ids[reference] != ""
 }
 
 func (s *stage) number(text string) uint64 {

@@ -83,15 +83,19 @@ type stage struct {
 	ticks    uint64
 	commands uint64            // that were built
 	ids      map[string]string // of commands and keys, by the names that the script has for them
+	roles    map[string]string // of the principals, also of those whose registration was only built
+	named    map[string]envelope.Envelope
 	posted   []envelope.Envelope
 
-	run      []envelope.Envelope // the unsigned commands of the present scene
-	author   string
-	onScreen bool
+	run     []envelope.Envelope // the unsigned commands of the present scene
+	author  string
+	verb    string // of the last of them
+	offline bool
 }
 
 func (th theatre) begin(t *testing.T) *stage {
-	return &stage{theatre: th, t: t, now: time.Date(2027, 3, 10, 9, 0, 0, 0, time.UTC), ids: map[string]string{}}
+	start := time.Date(2027, 3, 10, 9, 0, 0, 0, time.UTC)
+	return &stage{theatre: th, t: t, now: start, ids: map[string]string{}, roles: map[string]string{}, named: map[string]envelope.Envelope{}}
 }
 
 // found returns a committee of three nodes in the profile trial, whose epochs take a minute. Two of the admins ann, ben and
@@ -130,21 +134,33 @@ func nodeNamed(name string) genesis.Node {
 	}
 }
 
+// newcomer returns the file of a new node. Nobody opens its log key.
+func newcomer(name string) fsm.Newcomer {
+	e := must(genesis.SignNode(nodeNamed(name), keyOf(name), keyOf(name+" cosigner")))
+	return fsm.Newcomer{
+		Node:         genesis.SignedNode{Payload: e.Payload, NodeSignature: e.Signatures[0].Sig, CosignerSignature: e.Signatures[1].Sig},
+		SealedLogKey: genesis.SealedKey{Node: name, Enc: make([]byte, 32), Ciphertext: make([]byte, 48)},
+	}
+}
+
 // found starts the committee with a protocol version.
 func (s *stage) found(rules uint32) {
 	s.genesis = found(s.now)
 	s.node = must(nodeless.Open(s.genesis, testrun.FastDir(s.t)))
-	s.server.Node, s.node.Checkpoint = s.node, s.checkpoint
+	s.node.Checkpoint = s.checkpoint
+	s.server.Change(func() { s.server.Node = s.node })
+	s.repair()
 	s.client = must(client.Dial(client.Config{
 		URLs: []string{s.url}, CA: s.authority, Key: keyOf("ann"), Cluster: s.genesis.ClusterID(),
 		NoRetry: true, Patience: time.Hour, Timeout: time.Hour, Clock: func() time.Time { return s.now },
 	}))
 	s.t.Cleanup(func() {
 		s.client.Close()
-		s.node.Close()
+		s.server.Change(func() { s.node.Close() })
 	})
 	for _, p := range s.genesis.Principals {
 		s.keyNamed(p.Principal)
+		s.roles[p.Principal] = p.Role
 	}
 	s.keyNamed("ann-paper")
 	s.tick(time.Second)
@@ -155,9 +171,16 @@ func (s *stage) found(rules uint32) {
 	}
 }
 
-func (s *stage) apply(e *fsm.Entry) *fsm.Result {
+// repair ends the faults of a scene.
+func (s *stage) repair() {
+	s.offline = false
+	s.server.Change(func() { s.server.Down, s.server.Refusals = nil, map[string]fsm.Code{} })
+}
+
+func (s *stage) apply(e *fsm.Entry) (result *fsm.Result) {
 	e.At = s.now.UnixMilli()
-	return must(s.node.Apply(e))
+	s.server.Change(func() { result = must(s.node.Apply(e)) })
+	return result
 }
 
 // tick moves the clock. However far that is, the height grows by at most 15.
@@ -201,11 +224,12 @@ func (s *stage) post(who string, e envelope.Envelope) {
 // withPosted gives the node an inbox that also has some commands, until undo is called.
 func (s *stage) withPosted(list []envelope.Envelope) (undo func()) {
 	own := s.node.Inbox
-	s.node.Inbox = must(inbox.Open(testrun.FastDir(s.t), slog.New(slog.DiscardHandler)))
+	other := must(inbox.Open(testrun.FastDir(s.t), slog.New(slog.DiscardHandler)))
 	for _, e := range slices.Concat(s.posted, list) {
-		_, _ = s.node.Inbox.Post(s.node.View(), s.author, e, nil) // it refuses those that have ended, or are malformed
+		_, _ = other.Post(s.node.View(), s.author, e, nil) // it refuses those that have ended, or are malformed
 	}
-	return func() { s.node.Inbox = own }
+	s.server.Change(func() { s.node.Inbox = other })
+	return func() { s.server.Change(func() { s.node.Inbox = own }) }
 }
 
 // checkpoint returns the cosigned note of the whole journal.
