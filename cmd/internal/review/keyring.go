@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -192,17 +193,20 @@ func (k Keyring) foundingKeys() (ids []envelope.KeyID) {
 	return ids
 }
 
-// registeredKeys returns keys that the admins have registered from a height on. It reads only the newest receipts,
-// and ends at a failure: a key that it misses counts as a possible successor.
+// registeredKeys returns keys that the admins have registered from a height on, the newest first. It reads only the newest
+// receipts, and ends at a failure: a key that it misses counts as a possible successor.
 func registeredKeys(ctx context.Context, node *client.Client, from uint64) (ids []envelope.KeyID) {
 	query := url.Values{"kind": {fsm.KindThreshold}, "about": {"command " + fsm.TypeRegisterKey.String()}, "limit": {"50"}}
 	page, err := client.Read(ctx, node, api.GetReceiptList, query)
 	if err != nil {
 		return nil
 	}
-	for _, listed := range page.Receipts {
-		b, err := readThresholdReceipt(ctx, node, listed)
-		if err != nil || b.Height < from {
+	receipts, _ := narrow.Each(ctx, page.Receipts, func(ctx context.Context, listed api.ListedReceipt) (*fsm.ThresholdReceipt, error) {
+		b, _ := readThresholdReceipt(ctx, node, listed)
+		return b, nil
+	})
+	for _, b := range receipts {
+		if b == nil || b.Height < from {
 			break
 		}
 		for _, fact := range b.Facts {

@@ -86,9 +86,13 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 	}
 	switch {
 	case epoch > 0:
-		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.EpochStart(epoch))
+		signBefore := " All admins must have signed before."
+		if m.Words.Terminal { // the deadline says so
+			signBefore = ""
+		}
+		fmt.Fprintf(&b, "Epoch %d begins at about %s.%s\n", epoch, m.EpochStart(epoch), signBefore)
 		if m.Uncredited {
-			b.WriteString("No reading is credited yet, so --from-start could change it for all readings.\n")
+			b.WriteString("With --from-start, this would hold for all readings.\n")
 		}
 	case m.Uncredited:
 		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +

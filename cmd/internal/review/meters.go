@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -91,7 +90,7 @@ func (k MeterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string
 	}
 	early := slices.DeleteFunc(slices.Clone(rows), func(ch fsm.MeterChange) bool {
 		deal, from := dealOf(ch), *cmp.Or(ch.CountsFrom, new(k.meters[ch.Meter].CountsFrom))
-		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.prices[deal[2]] == 0 || cmp.Or(from, time.Now().UnixMilli()) >= k.agreed[deal]
+		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.prices[deal[2]] == 0 || cmp.Or(from, k.reader.Now.UnixMilli()) >= k.agreed[deal]
 	})
 	for _, group := range words.GroupBy(early, dealOf) {
 		deal := dealOf(group[0])

@@ -29,8 +29,10 @@ func jump(before, after *big.Rat) string {
 	switch {
 	case rise.Cmp(usual) > 0:
 		return factorText(rise) + " times"
-	case fall.Cmp(usual) > 0:
+	case fall.Cmp(big.NewRat(10, 1)) >= 0:
 		return "1/" + factorText(fall) + " of"
+	case fall.Cmp(usual) > 0:
+		return factorText(rise.Mul(rise, big.NewRat(100, 1))) + " % of"
 	}
 	return ""
 }

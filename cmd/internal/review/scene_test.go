@@ -43,6 +43,7 @@ const dashes = "----"
 //	review WHO COMMAND ARGS  adds it to the scene's run, which is reviewed at the dashes, and never applied
 //	pipe WHO COMMAND ARGS    likewise, and the scene also has the remarks and the values in force
 //	screen WHO COMMAND ARGS  likewise, and the scene has the whole review of a terminal
+//	headline WHO COMMAND ARGS  likewise, and the scene has only the headline of that review
 //	goals WHO COMMAND ARGS   likewise, for findings that depend on the goal of a run; see [stage.reviewForAllGoals]
 //
 // These faults last until the dashes:
@@ -199,8 +200,20 @@ func (s *stage) reviewOnAllRoutes() string {
 		text += piped[0].inForce
 	case "screen":
 		text = screen.Join(shown[len(shown)-1].screens).Terminal(false)
+		s.checkLength(text)
+	case "headline":
+		text = screen.Join(shown[len(shown)-1].screens).Headline + "\n"
 	}
 	return text
+}
+
+// checkLength bounds the reviews that have many facts to choose from.
+func (s *stage) checkLength(review string) {
+	const mostWords = 120
+	bounded := []fsm.Type{fsm.TypeSetMarket, fsm.TypeRevokeKey, fsm.TypeRevokePrincipalKey}
+	if n := len(strings.Fields(review)); n > mostWords && slices.Contains(bounded, must(command.Parse(s.run[0])).Type) {
+		s.t.Errorf("%s: the review has %d words, want at most %d", s.line, n, mostWords)
+	}
 }
 
 // onStage gives a request the node, the genesis and the time of the stage.
@@ -313,7 +326,7 @@ func (s *stage) act(line string) {
 		s.server.Change(func() { s.server.Down = strings.Fields(rest) })
 	case "offline":
 		s.offline = true
-	case "review", "pipe", "screen", "goals":
+	case "review", "pipe", "screen", "headline", "goals":
 		s.author, s.verb = who, verb
 		s.run = append(s.run, s.unsigned(who, text))
 	default:

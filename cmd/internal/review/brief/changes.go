@@ -2,6 +2,7 @@ package brief
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
@@ -50,8 +51,9 @@ func (w Writer) market(b *fsm.SetMarket) item {
 		return it
 	}
 	// A node that hides a change must not hide the price.
+	statesPrice := slices.ContainsFunc(changes, func(c Change) bool { return strings.HasPrefix(c.Subject, "price of") })
 	it.folded, it.facts = it.facts, facts(
-		"Price", when(!strings.HasPrefix(changes[0].After, price), price+" per "+name(b.Unit)),
+		"Price", when(!statesPrice, price+" per "+name(b.Unit)),
 		"From", cmp.Or(when(b.ActivationEpoch == 0, "the start"), "epoch "+phrase.Number(b.ActivationEpoch)),
 	)
 	it.reported = words.Each(changes[1:], func(c Change) screen.Fact { return screen.Fact{Label: c.Subject, Before: c.Before, Value: c.After} })
