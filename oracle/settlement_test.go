@@ -120,3 +120,17 @@ func anyU64() *rapid.Generator[uint64] {
 }
 
 func wide(v uint64) *big.Int { return new(big.Int).SetUint64(v) }
+
+// Each condition alone keeps a snapshot from disputing more of a settlement than it has.
+func TestPartContains(t *testing.T) {
+	part := func(units, gross, fee uint64) Part { return Part{units, Amount{Lo: gross}, Amount{Lo: fee}} }
+	whole := part(10, 100, 10)
+	for inner, want := range map[Part]bool{
+		whole: true, {}: true, part(1, 10, 10): true, part(1, 90, 0): true,
+		part(11, 100, 10): false, part(10, 101, 10): false, part(10, 100, 11): false, part(1, 5, 6): false, part(1, 91, 0): false,
+	} {
+		if whole.contains(inner) != want {
+			t.Errorf("%+v: want %v", inner, want)
+		}
+	}
+}

@@ -402,3 +402,13 @@ func TestLoadSpan(t *testing.T) {
 
 // raw returns the bytes of an identity.
 func (id Identity) raw() string { return string(id[:]) }
+
+func TestSettledReadingsLeaveTheirSpan(t *testing.T) {
+	s := world(t, batchMarket(), 3, "roof")
+	accept(t, s, at(0), "roof", 0)
+	accept(t, s, at(quarter), "roof", 1_000)
+	s.SettleDue(at(quarter+hourMs), "roof")
+	if _, _, found := s.CreditedReading("energy", 2); found || s.book("energy").credited.Len() != 0 {
+		t.Error("the settled reading is still in a span")
+	}
+}
