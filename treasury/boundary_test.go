@@ -203,3 +203,40 @@ func TestGraceOfDependents(t *testing.T) {
 	m.is("on an executed", Timelocked)
 	m.checkInvariants()
 }
+
+// A proposal may state exactly the terms of its bracket, and nothing weaker.
+func TestTermsAtTheBracket(t *testing.T) {
+	m := found(t, 100, func(p *Params) {
+		p.Brackets = []Bracket{{Terms: Terms{Quorums: []Quorum{{"operators", 600_000}}, VoteEpochs: 2, TimelockEpochs: 2, RollbackEpochs: 2}}}
+	})
+	for want, terms := range map[string]Terms{
+		"accepted":                             {Quorums: []Quorum{{"operators", 600_000}}, VoteEpochs: 2, TimelockEpochs: 2, RollbackEpochs: 2},
+		"LimitExceeded quorum_ppm":             {Quorums: []Quorum{{"operators", 599_999}}},
+		"LimitExceeded vote_window_epochs":     {VoteEpochs: 1},
+		"LimitExceeded timelock_epochs":        {TimelockEpochs: 1},
+		"LimitExceeded rollback_window_epochs": {RollbackEpochs: 1},
+	} {
+		body := pay(10)
+		body.Terms = terms
+		m.gives(want, func() *Refusal { return refusalOf(m.b.Propose(m.c, "ann", idOf(want), body, 0)) })
+	}
+}
+
+func TestListsEndWhenTheReaderHasEnough(t *testing.T) {
+	m := busy(t)
+	m.decide("also queued", pay(41, "timelocked"))
+	for name, list := range map[string]func(more func() bool){
+		"dependents":    func(more func() bool) { m.b.Dependents(idOf("timelocked"), func(*Disbursement) bool { return more() }) },
+		"unfinished":    func(more func() bool) { m.b.Unfinished(func(*Disbursement) bool { return more() }) },
+		"disbursements": func(more func() bool) { m.b.Disbursements(func(*Disbursement) bool { return more() }) },
+		"withdrawals":   func(more func() bool) { m.b.Withdrawals(ID{}, func(*Withdrawal) bool { return more() }) },
+	} {
+		for enough := 1; enough <= 2; enough++ {
+			seen := 0
+			list(func() bool { seen++; return seen < enough })
+			if seen != enough {
+				t.Errorf("%s: %d were yielded, want %d", name, seen, enough)
+			}
+		}
+	}
+}
