@@ -47,6 +47,8 @@ func TestSystemWhoMayRead(t *testing.T) {
 	t.Run("open readings", func(t *testing.T) { s.openReadingsByRole(t, open) })
 	t.Run("payouts", func(t *testing.T) { s.payoutsByRole(t, withdrawal) })
 	t.Run("votes", func(t *testing.T) { s.votesByRole(t, paid) })
+	t.Run("figures of markets", s.figuresByRole)
+	t.Run("objects", s.objectsByRole)
 	t.Run("routes", func(t *testing.T) { s.routesByRole(t, commands, paid) })
 	t.Run("leaves", s.leavesByRole)
 	t.Run("events", s.eventsByRole)
@@ -160,4 +162,59 @@ func (s *story) votesByRole(t *testing.T, paid string) {
 		return bytes.Contains(body, []byte("WHY-PAUSED"))
 	})
 	s.shownOnlyTo(t, []string{voter}, "WHY-PAUSED", "/v1/conditions")
+}
+
+// figuresByRole reads the totals of each market. They name no household, so checkAnswer cannot notice their leak.
+func (s *story) figuresByRole(t *testing.T) {
+	for market, oracle := range map[string]string{energy: "oracle-a", "heat": "oracle-h"} {
+		s.shownOnlyTo(t, []string{oracle}, `"market":"`+market+`"`,
+			"/v1/governor", "/v1/governor?market="+market, "/v1/energy/summary", "/v1/markets/"+market+"/days")
+	}
+	s.shownOnlyTo(t, nil, `"economy"`, "/v1/governor")
+	if one := readAs[api.Governor](t, s, "ada", "/v1/governor?market=heat"); len(one.Markets) != 1 || one.Economy != nil {
+		t.Errorf("the governor of one market: %+v", one)
+	}
+}
+
+// objectsByRole states exactly who reads each other object of windy's household.
+func (s *story) objectsByRole(t *testing.T) {
+	provider, payer, deal := []string{"windy"}, []string{"town"}, []string{"windy", "town", "oracle-a"}
+	key, claim := s.Signer("windy").KeyID().String(), s.claims("")[1]
+	debit := fsm.DebitID("fee 1").String()
+	delayed := s.Nodes[0].Cluster.View().Delayed()[0].Command.Identity().String()
+	s.shownOnlyTo(t, deal, meterB, "/v1/meters", "/v1/meters?meter="+meterB, "/v1/names?text=meter", "/v1/explain/"+meterB, "/v1/explain/meter/"+meterB,
+		"/v1/meters/"+meterB+"/readings", "/v1/meters/"+meterB+"/days", "/v1/meters/"+meterB+"/settlements",
+		"/v1/settlements?market=energy", "/v1/disputes?market=energy", "/v1/disputes?market=energy&ended=true", "/v1/disputes/energy/2", claim+"/rows")
+	s.shownOnlyTo(t, deal, "windy", "/v1/providers/windy/reputation", "/v1/agreements", "/v1/agreements/town/windy", "/v1/explain/town/windy",
+		"/v1/explain/agreement/town/windy", "/v1/claims", claim)
+	s.shownOnlyTo(t, deal, `"commands":[{`, claim+"/evidence")
+	s.shownOnlyTo(t, provider, "windy", "/v1/providers", "/v1/provider-service", "/v1/providers/windy/position", "/v1/statements/windy",
+		"/v1/explain/provider/windy", "/v1/explain/provider/windy/held", "/v1/names?text=wind")
+	s.shownOnlyTo(t, []string{"sunny"}, "sunny", "/v1/explain/sunny") // for windy, a voter gets the disbursement
+	s.shownOnlyTo(t, provider, key, "/v1/keys", "/v1/keys?key="+key, "/v1/explain/key/"+key, "/v1/explain/"+key[:12])
+	s.shownOnlyTo(t, provider, "m/"+meterB, "/v1/lanes?key="+key)
+	s.shownOnlyTo(t, provider, debit, "/v1/treasury/owed", "/v1/explain/fee%201", "/v1/explain/"+debit[:12], "/v1/explain/withdrawal/"+debit)
+	s.shownOnlyTo(t, provider, delayed, "/v1/admin-rules", "/v1/explain/"+delayed, "/v1/explain/"+delayed[:12])
+	s.shownOnlyTo(t, payer, "town", "/v1/payers", "/v1/payers?soonest=true", "/v1/payers/town/position", "/v1/statements/town",
+		"/v1/explain/town", "/v1/explain/payer/town", "/v1/explain/bank-town", "/v1/accounts")
+}
+
+// An oracle reads a market as soon as it has weight, and for as long as it still votes there.
+func TestSystemOraclesReadWithTheirWeight(t *testing.T) {
+	c := startWith(t, nil, func(g *genesis.Genesis) {
+		g.EpochBlocks = 3_600 // the electorate stays the same during the test
+		g.OracleWeights = g.OracleWeights[:2]
+	})
+	s := &story{threeNodes: c, web: insecure(t)}
+	expect := func(oracle string, status int) {
+		t.Helper()
+		if response, body := s.as(t, oracle, "/v1/markets/energy/days"); response.StatusCode != status {
+			t.Errorf("%s: %d %s", oracle, response.StatusCode, body)
+		}
+	}
+	expect("oracle-c", http.StatusForbidden)
+	c.Threshold(&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-c", Weight: 10}})
+	c.Threshold(&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-a"}})
+	expect("oracle-c", http.StatusOK)
+	expect("oracle-a", http.StatusOK)
 }
