@@ -17,10 +17,12 @@
 //
 // All of this is the word of nodes, and stays apart from what packages brief and words decode from the bytes.
 //
-// Below it, brief writes the short review, payouts plans and checks bank transfers, and claimcheck checks the units of claims. Of cmd/internal,
-// the folder may import only base, so that no reader of sheets or statements decides what a signer sees.
+// Below it, brief writes the short review, payouts plans and checks bank transfers, claimcheck checks the units of claims,
+// and series reads recurring payments. Of cmd/internal, the folder may import only base, so that no reader of sheets or
+// statements decides what a signer sees.
 //
-// rows.go has one row for each command, and a test fails for a command without one. The other files, in reading order:
+// rows.go has one row for each command, and a test fails for a command without one. Each row with checks has scenes in
+// testdata. The other files, in reading order:
 //
 //	reviewer.go, findings.go   the steps, and their results
 //	screen.go, resolve.go      the short review with the findings, and the objects that it refers to
@@ -28,23 +30,29 @@
 //	trial.go                   the form and the trial
 //	mentions.go, names.go      the things that a command names
 //	changes.go, inforce.go     the values before and after
-//	replaced.go                bank accounts and ceilings that a command takes away
+//	prices.go                  prices and capacities that jump
+//	agreements.go              an agreement against its version in force
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	subjects.go, lookup.go     the objects of a multisig command, and the posted commands of an object
 //	rivals.go, deadline.go     posted commands with the same effect or subject; the time left for signatures
-//	keys.go                    a principal's keys before and after, with keyring.go and keysigners.go
+//	keys.go                    a principal's keys before and after, with keyring.go, keysigners.go and paperkeys.go
+//	removals.go                what an oracle, a party or a voter leaves behind
 //	worksizes.go               the lengths that a hardware token must sign
 //	money.go                   payouts, debits, recalls and budgets
 //	stopped.go                 transfers against which a command is posted
-//	payees.go, dependencies.go proposals, and the open payments of a changed payee
-//	returns.go                 deposits that bring a transfer back
+//	proposals.go               payments for their proposers and voters, with invoices.go and dependencies.go
+//	payees.go                  payments that came back, and the open payments of a changed payee
+//	withdrawals.go             requests that may pay twice
+//	addresses.go               bank accounts that change, wait, or cannot be paid to
+//	deposits.go, returns.go    deposits that may be recorded already, or that bring a transfer back
 //	corrections.go             corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
 //	members.go                 the nodes that may be down after a change of the committee
 //	raise.go                   the nodes that new rules stop, and the wait for their activation
-//	markets.go                 markets and meters, with marketstate.go, meters.go, meterfacts.go and exchange.go
+//	markets.go                 markets and meters, with marketstate.go, meters.go, meterterms.go, meterfacts.go and exchange.go
 //	pricecuts.go, behind.go    lower prices and rehearsals, and the meters whose backlog they reach
-//	votes.go, disputes.go      votes, decisions and the removal of an oracle, with the reads in claimstate.go
+//	readings.go                a reading that claims a history, and excluded units
+//	votes.go, disputes.go      votes and decisions, with the reads in claimstate.go
 package review

@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -102,7 +101,7 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 		{"", false, "--market energy --from now", "~pays that of market energy, now 0.25 USD per kWh.\nenergy 2026-12-27 11:00:00 UTC..no end market"},
 		{"", false, "--market energy --price 0.12", "~--from: it is required"},
 		{"", false, "--ceiling 5", "~--market: it is required"},
-		{one, true, "--ceiling 0", "~has used 48.00 USD, which leaves no room below its ceiling: all further units wait.\nenergy 2026-11-01..2027-10-31 12, ceiling 0"},
+		{one, true, "--ceiling 0", "energy 2026-11-01..2027-10-31 12, ceiling 0"},
 		{one, true, "--ceiling 1,500", "~--ceiling: "},
 		{one, true, "--ceiling 5EUR", "~want an amount of USD"},
 		{one, true, "--ceiling 99999999999999999999999999", "~more than an agreement can hold"},
@@ -114,14 +113,14 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 		{one, true, "--price 0.11", `~--price: "0.11": this is backdated`},
 		{one, true, "--until none", "energy 2026-11-01..no end 12"},
 		{one, true, "--until 2026-12-26", `~--until: "2026-12-26": this is backdated: after 2026-12-27 00:00:00 UTC`},
-		{one, true, "--until 2026-12-27", "~if the last admin signs later.\nenergy 2026-11-01..2026-12-27 12"},
+		{one, true, "--until 2026-12-27", "energy 2026-11-01..2026-12-27 12"},
 		{one, true, "--until now", "~\nenergy 2026-11-01..2026-12-27 12:00:01 UTC 12"},
 		{one, true, "--until now --submit", "~\nenergy 2026-11-01..2026-12-27 11:10:01 UTC 12"},
 		{one, false, "--until now", "energy 2026-11-01..2026-12-27 11:00:00 UTC 12"},
 		{strings.Replace(one, "2027-10-31", "2026-11-30", 1), false, "--until now", "energy 2026-11-01..2026-11-30 12, unchanged"},
 		{one, false, "--until 2026-10-31", "~the line would end at 2026-11-01 00:00:00 UTC, but it begins at"},
 		{one, false, "--from 2026-11-15", "energy 2026-11-15..2027-10-31 12"},
-		{one, true, "--from 2026-11-15", "~get the market's price, now 0.25 USD per kWh, WITHOUT THE CEILING.\nenergy 2026-11-15..2027-10-31 12"},
+		{one, true, "--from 2026-11-15", "energy 2026-11-15..2027-10-31 12"},
 		{one, true, "--from 2026-10-15", `~--from: "2026-10-15": this is backdated: after 2026-10-15 00:00:00 UTC, market energy would pay 0.12 USD per kWh instead of 0.25`},
 		{one, true, "--from 2027-03 --price 0.10", "energy 2026-11-01..2027-02-28 12, energy 2027-03-01..2027-10-31 10"},
 		{one, true, "--from 2027-03 --until 2027-03 --price 0", "energy 2026-11-01..2027-02-28 12, energy 2027-03-01..2027-03-31 0, energy 2027-04-01..2027-10-31 12"},
@@ -199,7 +198,7 @@ func TestSheetsWithMistakes(t *testing.T) {
 		head + "sola,energy,2026-11-01,,12%,,\n":                                                 "~line 2, column price: ",
 		head + "sola,energy,2026-11-01,,0.12,TRUE,\n":                                            "~line 2, column ceiling: ",
 		head + "sola,energy,2026-11-01,,1,\"50,000\",\n":                                         "~with --decimal point: the prices add up to 1; the ceilings add up to 50000\n",
-		head + "sola,energy,2026-11-01,,0.12,5,\nTotal,,,,,7,\n":                                 `~warning: -: line 3 has the total "7"`,
+		head + "sola,energy,2026-11-01,,0.12,5,\nTotal,,,,,7,\n":                                 `~-: line 3 has the total "7"`,
 		head: "~it has 0 rows",
 		"provider,market,from,price,expiry\nsola,energy,2026-11-01,0.12,31.10.2027\n":                      `~the column "expiry" is not read, and none is called "until"`,
 		"provider,market,from,price,budget\nsola,energy,2026-11-01,0.12,\"$50,000\"\n":                     `~the column "budget" is not read, and none is called "ceiling"`,
@@ -239,7 +238,7 @@ func TestUnknownNamesTakeLinearWork(t *testing.T) {
 func TestASheetReplacesLinesAndKeepsTheCeiling(t *testing.T) {
 	f := newFund(t)
 	f.set("--ceiling 5 --from 2026-11", "provider,market,price\nsola,energy,0.12\nsola,mwh,80\n")
-	want := "warning: " + review.Uncovered("grant/sola", "mwh") + "\nenergy 2026-11-01..no end 12, ceiling 500"
+	want := "energy 2026-11-01..no end 12, ceiling 500"
 	if got := f.set("", "provider,market,from,price,ceiling\nsola,energy,2026-11,0.12,\n"); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
