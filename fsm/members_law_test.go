@@ -296,3 +296,13 @@ func TestForgedMembersAreRefused(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A pending change was decided behind the change before it, and within the journal.
+func TestLeafOfAPendingChange(t *testing.T) {
+	for decided, valid := range map[uint64]bool{5: false, 6: true, 9: true, 10: false} {
+		err := eraRecord{size: 10}.checkChange(Change{Standing: proof.PolicyPending, Decided: decided}, 5, true)
+		if (err == nil) != valid {
+			t.Errorf("decided at leaf %d: %v", decided, err)
+		}
+	}
+}
