@@ -16,6 +16,19 @@ var ibanLengths = map[string]int{
 // ErrMistypedIBAN is the fault of a number of a SEPA country with the wrong length or wrong check digits.
 var ErrMistypedIBAN = errors.New("its IBAN has a typing error")
 
+// An ibanFault is a value, so that the results for equal numbers compare as equal.
+type ibanFault struct {
+	text string
+	kind error // may be nil
+}
+
+func (f ibanFault) Error() string { return f.text }
+func (f ibanFault) Unwrap() error { return f.kind }
+
+func mistyped(format string, args ...any) error {
+	return ibanFault{ErrMistypedIBAN.Error() + ": " + fmt.Sprintf(format, args...), ErrMistypedIBAN}
+}
+
 // IBAN is a part of a payment address that looks like the number of a bank account.
 type IBAN struct {
 	Number   string // without spaces, in upper case
@@ -53,13 +66,13 @@ func cutIBAN(text string, from int) IBAN {
 	n := IBAN{Number: strings.ToUpper(string(number)), From: from, To: end}
 	switch {
 	case length == 0:
-		n.Err = errors.New(country + " is no country of SEPA: make this transfer by hand")
+		n.Err = ibanFault{text: country + " is no country of SEPA: make this transfer by hand"}
 	case len(number) < length:
-		n.Err = fmt.Errorf("%w: it has %d characters, and one of %s has %d", ErrMistypedIBAN, len(number), country, length)
+		n.Err = mistyped("it has %d characters, and one of %s has %d", len(number), country, length)
 	case end < len(text) && isAlphanumeric(text[end]):
-		n.Err = fmt.Errorf("%w: it is too long, and one of %s has %d characters", ErrMistypedIBAN, country, length)
+		n.Err = mistyped("it is too long, and one of %s has %d characters", country, length)
 	case !checksMatch(n.Number):
-		n.Err = fmt.Errorf("%w: the check digits do not match", ErrMistypedIBAN)
+		n.Err = mistyped("the check digits do not match")
 	}
 	if n.Err != nil {
 		n.Problem = n.Err.Error()
