@@ -60,10 +60,14 @@ func (r *reviewer) creditedExclusions(ctx context.Context, b *fsm.Attest, voted 
 	}
 }
 
+// namedByHand bounds the settlements that a person disputes by their numbers. A longer list comes from a claim's sheet or
+// an oracle's check, which have weighed each of them, and reading it again would take a request for every few rows.
+const namedByHand = 10
+
 // claimedExclusions warns a signer who disputes excluded units of what she risks, and of the units that she cannot get.
 func (r *reviewer) claimedExclusions(ctx context.Context) error {
 	for _, b := range bodies[fsm.Dispute](r) {
-		if b.Reason != oracle.WronglyExcluded {
+		if b.Reason != oracle.WronglyExcluded || len(b.Disputes) > namedByHand {
 			continue
 		}
 		settlements, err := r.readDisputedSettlements(ctx, b)
@@ -71,24 +75,23 @@ func (r *reviewer) claimedExclusions(ctx context.Context) error {
 			return err
 		}
 		for _, d := range b.Disputes {
-			s := settlements[d.Settlement]
-			if s.Delta == nil {
-				continue
+			if s := settlements[d.Settlement]; s.Delta != nil {
+				r.warnOfClaim(ctx, b.Market, s, d.Owed)
 			}
-			if all := *s.Delta + s.ExcludedAfter - s.ExcludedBefore; d.Owed == uint64(all) && all > *s.Delta && !s.Agreed {
-				r.add(Warning, "This claims all excluded units of %s/%d. If the admins uphold less than half, a bond is lost. "+
-					"To claim only the delivered ones, add them to the credited units and state the sum as owed (--owed).", b.Market, d.Settlement)
-			}
-			if s.Cut != nil {
-				_, err = r.readMarkets(ctx)
-				r.add(Warning, "Settlement %s/%d is %s. No dispute brings these units back.", b.Market, d.Settlement, CutText(s.Cut, r.Words.Units[b.Market]))
-			}
-		}
-		if err != nil {
-			return err
 		}
 	}
 	return nil
+}
+
+func (r *reviewer) warnOfClaim(ctx context.Context, market string, s api.Settlement, owed uint64) {
+	if all := *s.Delta + s.ExcludedAfter - s.ExcludedBefore; owed == uint64(all) && all > *s.Delta && !s.Agreed {
+		r.add(Warning, "This claims all excluded units of %s/%d. If the admins uphold less than half, a bond is lost. "+
+			"To claim only the delivered ones, add them to the credited units and state the sum as owed (--owed).", market, s.Number)
+	}
+	if s.Cut != nil {
+		_, _ = r.readMarkets(ctx) // without them, the text lacks only the unit
+		r.add(Warning, "Settlement %s/%d is %s. No dispute brings these units back.", market, s.Number, CutText(s.Cut, r.Words.Units[market]))
+	}
 }
 
 // readDisputedSettlements returns the settlements that a command disputes, and perhaps some between them, by number.
