@@ -90,7 +90,9 @@ func TestAnObjectListsItsPostedCommands(t *testing.T) {
 	for i := range shownPending + 2 {
 		s.act(fmt.Sprintf("post cleo set_budget amount=%d epochs=10", i+1))
 	}
-	on := func(objects ...string) Found { return Lookup{Node: s.client, Genesis: s.genesis}.On(t.Context(), objects...) }
+	on := func(objects ...string) Found {
+		return Lookup{Node: s.client, Genesis: s.genesis}.On(t.Context(), objects...)
+	}
 	for object, want := range map[string]string{"payer/city": "deposit <deposit>", "meter/m1": "set_meters <meters>"} {
 		found := on(object)
 		text := s.withNames(strings.Join(found.Lines, "\n"))
@@ -178,6 +180,31 @@ func TestAHandoverNeedsARecentReadingOnlyForOtherParties(t *testing.T) {
 	} {
 		if got := HandoverGap(old, c.successor, c.until); (got != "") != c.gap {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+// A node of an older release does not state whose votes a claim needs.
+func TestEachOracleOfItsMarketsMayStrandAClaim(t *testing.T) {
+	markets := []api.Market{{Oracles: []api.OracleWeight{{Oracle: "olga"}}}, {Oracles: []api.OracleWeight{{Oracle: "otto"}}}}
+	markets[0].Market, markets[1].Market = "energy", "ad"
+	energy, ad := []api.ClaimResults{{Market: "energy"}}, []api.ClaimResults{{Market: "ad"}}
+	stranded := strandedClaims([]api.Claim{
+		{Provider: "open", Stage: api.ClaimVerifying, Results: energy},
+		{Provider: "decided", Results: energy},
+		{Provider: "of another market", Stage: api.ClaimVerifying, Results: ad},
+		{Provider: "stated", Stage: api.ClaimVerifying, Results: energy, Needs: []string{"otto"}},
+	}, markets, "olga")
+	if len(stranded) != 1 || stranded[0].Provider != "open" {
+		t.Errorf("got %+v", stranded)
+	}
+}
+
+func TestOverviewsSkipOnlyListsOfMeters(t *testing.T) {
+	for name, want := range map[string]bool{"register_meters": true, "set_meters": true, "rebase_meter": false} {
+		var one client.Listed
+		if one.Name = name; ListsMeters(one) != want {
+			t.Errorf("%s: want %t", name, want)
 		}
 	}
 }
