@@ -267,11 +267,8 @@ var consequence = regexp.MustCompile(`^the cluster would refuse this now(\. With
 func (s seen) gist() []string {
 	gist := words.Each(s.findings, func(f Finding) string {
 		f.Text = consequence.ReplaceAllString(f.Text, "")
-		switch f.Level {
-		case Stop:
-			f.Level = Warning
-		case Hold:
-			f.Level = Caution
+		if milder, stops := map[Level]Level{Stop: Warning, Hold: Caution}[f.Level]; stops {
+			f.Level = milder
 		}
 		return f.String()
 	})
