@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -111,6 +112,15 @@ func TestAnObjectListsItsPostedCommands(t *testing.T) {
 		s.act("answer " + code + " /v1/pending")
 		if found := on("payer/city"); found.None || found.Waits || len(found.Lines) != lines {
 			t.Errorf("%s: %+v", code, found)
+		}
+	}
+}
+
+func TestCommandsAboutKeysBelongToAKeyring(t *testing.T) {
+	s := stageAfter(t, "wait 1s")
+	for _, text := range []string{"register_principal principal=city role=payer", "register_key principal=city public_key=city-2", "revoke_principal principal=city"} {
+		if got := ObjectsOf(must(command.Parse(s.unsigned("ann", text)))); !slices.Equal(got, []string{"keyring/city", "principal/city"}) {
+			t.Errorf("%s: %q", text, got)
 		}
 	}
 }

@@ -272,6 +272,11 @@ func (s seen) gist() []string {
 		}
 		return f.String()
 	})
+	for line := range strings.Lines(s.inForce) {
+		if strings.Contains(line, "NOT COMPARED") {
+			gist = append(gist, line)
+		}
+	}
 	slices.Sort(gist)
 	return gist
 }
