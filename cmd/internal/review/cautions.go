@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -24,7 +25,8 @@ func (r *reviewer) keylessMembers(ctx context.Context) error {
 	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, nil)
 	for _, b := range bodies[fsm.SetHouse](r) {
 		if text := keylessVoters(b.House, keys, t.Brackets); text != "" {
-			r.remark("CAUTION: %s", text)
+			// On a screen, only a line that is indented further belongs to the caution.
+			r.remark("CAUTION: %s", r.wording(strings.ReplaceAll(text, "\n", "\n  "), text))
 		}
 	}
 	return err

@@ -186,6 +186,9 @@ func (r *reviewer) describeCover(accounts []api.Account, open map[string]api.Wit
 		r.add(Note, "%s has %s, which covers the %s.", account, r.money().Amount(free.String()), r.money().Amount(sum.String()))
 		return
 	}
+	if free.Sign() < 0 { // it owes money already
+		free.SetInt64(0)
+	}
 	r.add(Note, "%s lacks %s of the %s. It OWES each row until its balance covers that row, and is paid nothing meanwhile.",
 		account, r.money().Amount(new(big.Int).Sub(sum, free).String()), r.money().Amount(sum.String()))
 	for _, id := range slices.Sorted(maps.Keys(open)) {

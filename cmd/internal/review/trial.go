@@ -109,13 +109,17 @@ func (r *reviewer) judgeTrial(ctx context.Context) {
 	}
 }
 
-// judgeWithoutTrial stops an author for the causes that ordinary reads prove. Older nodes have no trial.
+// judgeWithoutTrial names the causes that ordinary reads prove, and stops an author for them. Older nodes have no trial.
 func (r *reviewer) judgeWithoutTrial(ctx context.Context) {
-	if r.Node == nil || r.row.cause == nil || !r.Author || r.Goal < ToCheck || r.lenient() {
+	if r.Node == nil || r.row.cause == nil {
 		return
 	}
-	if cause := r.row.cause(r, ctx, r.list[0]); cause != "" {
+	switch cause := r.row.cause(r, ctx, r.list[0]); {
+	case cause == "" || r.isLogged(ctx, 0):
+	case r.Author && r.Goal >= ToCheck && !r.lenient():
 		r.add(Stop, "%s", cause)
+	default:
+		r.add(Warning, "the cluster would refuse this now: %s", cause)
 	}
 }
 
