@@ -422,7 +422,7 @@ func (s *story) receiptsByRole(t *testing.T, settlements [3]api.OneSettlement) {
 		fsm.KindEvidence:     {&fsm.EvidenceReceipt{Market: energy, Oracle: "oracle-b"}, []string{"oracle-a"}},
 		fsm.KindDispute:      {&fsm.DisputeReceipt{Market: energy, Meter: meterB, Provider: "windy", Payer: "town"}, market},
 		fsm.KindFine:         {&fsm.FineReceipt{Provider: "windy"}, []string{"windy"}},
-		fsm.KindThreshold:    {&fsm.ThresholdReceipt{Command: "deposit", Facts: []fsm.Field{{Name: "account", Value: "payer/town"}}}, []string{"town"}},
+		fsm.KindThreshold:    {&fsm.ThresholdReceipt{Command: "deposit", Facts: []fsm.Field{{Name: "account", Value: "payer/town"}, {Name: "meter", Value: meterB}}}, []string{"town"}},
 		fsm.KindNotice:       {&fsm.NoticeReceipt{Event: fsm.NoticeCut, Facts: []fsm.Field{{Name: "agreement", Value: "town/gone"}, {Name: "meter", Value: meterB}}}, market},
 		fsm.KindWithdrawal:   {&fsm.WithdrawalReceipt{Account: "provider/windy"}, []string{"windy"}},
 		fsm.KindDisbursement: {&fsm.DisbursementReceipt{Destination: "provider/windy"}, []string{voter}},

@@ -42,11 +42,12 @@ func TestSystemWhoMayRead(t *testing.T) {
 	}
 	open := map[string]api.Outcome{"sunny": s.openReading(t, "sunny", meterA, 1_333_555), "windy": s.openReading(t, "windy", meterB, 2_444_666)}
 	s.accepted(t, "alice", "1", &fsm.Pause{Scope: "treasury", Reason: "WHY-PAUSED"})
+	budget := s.Threshold(&fsm.SetBudget{Amount: fsm.Amount{Lo: 300}, Epochs: 24}).ID // it waits for the delay
 	last := s.Threshold(&fsm.SetProvider{Provider: "windy", Reason: "SEAL-OF-WINDY"})
 	s.Until("the last command being final", func() bool { return s.Nodes[0].Cluster.FinalSize() > uint64(last.Leaf) })
 	t.Run("open readings", func(t *testing.T) { s.openReadingsByRole(t, open) })
 	t.Run("payouts", func(t *testing.T) { s.payoutsByRole(t, withdrawal) })
-	t.Run("votes", func(t *testing.T) { s.votesByRole(t, paid) })
+	t.Run("votes", func(t *testing.T) { s.votesByRole(t, paid, budget) })
 	t.Run("figures of markets", s.figuresByRole)
 	t.Run("objects", s.objectsByRole)
 	t.Run("routes", func(t *testing.T) { s.routesByRole(t, commands, paid) })
@@ -152,7 +153,8 @@ func (s *story) payoutsByRole(t *testing.T, withdrawal string) {
 }
 
 // votesByRole reads what a member of a house needs for a vote.
-func (s *story) votesByRole(t *testing.T, paid string) {
+func (s *story) votesByRole(t *testing.T, paid, budget string) {
+	s.shownOnlyTo(t, []string{voter}, budget, "/v1/admin-rules", "/v1/explain/"+budget, "/v1/explain/"+budget[:12])
 	s.shownOnlyTo(t, []string{voter}, "inverter", "/v1/treasury/disbursements", "/v1/explain/inverter", "/payments", "/payments/"+paid)
 	s.shownOnlyTo(t, []string{voter}, paid, "/v1/explain/disbursement/"+paid, "/v1/explain/"+paid[:16])
 	s.shownOnlyTo(t, []string{voter}, "WHY-PAUSED", "/v1/receipts?kind=pause", "/v1/treasury/summary", "/treasury")
@@ -181,13 +183,14 @@ func (s *story) objectsByRole(t *testing.T) {
 	provider, payer, deal := []string{"windy"}, []string{"town"}, []string{"windy", "town", "oracle-a"}
 	key, claim := s.Signer("windy").KeyID().String(), s.claims("")[1]
 	debit := fsm.DebitID("fee 1").String()
-	delayed := s.Nodes[0].Cluster.View().Delayed()[0].Command.Identity().String()
+	delayed := readAs[api.AdminRules](t, s, "windy", "/v1/admin-rules").Waiting[0].ID // the change of its address
 	s.shownOnlyTo(t, deal, meterB, "/v1/meters", "/v1/meters?meter="+meterB, "/v1/names?text=meter", "/v1/explain/"+meterB, "/v1/explain/meter/"+meterB,
 		"/v1/meters/"+meterB+"/readings", "/v1/meters/"+meterB+"/days", "/v1/meters/"+meterB+"/settlements",
 		"/v1/settlements?market=energy", "/v1/disputes?market=energy", "/v1/disputes?market=energy&ended=true", "/v1/disputes/energy/2", claim+"/rows")
 	s.shownOnlyTo(t, deal, "windy", "/v1/providers/windy/reputation", "/v1/agreements", "/v1/agreements/town/windy", "/v1/explain/town/windy",
 		"/v1/explain/agreement/town/windy", "/v1/claims", claim)
 	s.shownOnlyTo(t, deal, `"commands":[{`, claim+"/evidence")
+	s.shownOnlyTo(t, deal, `"readings":[]`, claim+"/evidence") // no command has readings of others
 	s.shownOnlyTo(t, provider, "windy", "/v1/providers", "/v1/provider-service", "/v1/providers/windy/position", "/v1/statements/windy",
 		"/v1/explain/provider/windy", "/v1/explain/provider/windy/held", "/v1/names?text=wind")
 	s.shownOnlyTo(t, []string{"sunny"}, "sunny", "/v1/explain/sunny") // for windy, a voter gets the disbursement

@@ -318,7 +318,7 @@ func TestSystemPagesWithoutMajority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for token, want := range map[string]int{s.token(t, "ada"): http.StatusOK, newcomer: http.StatusServiceUnavailable} {
+	for token, want := range map[string]int{s.token(t, "ada"): http.StatusOK, newcomer: http.StatusServiceUnavailable, "malformed": http.StatusUnauthorized} {
 		if answer, body := s.do(t, http.MethodGet, s.Nodes[0].URL+"/v1/status", token, nil); answer.StatusCode != want {
 			t.Errorf("status %d, want %d: %s", answer.StatusCode, want, body)
 		}
