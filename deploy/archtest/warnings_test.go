@@ -15,6 +15,8 @@ var warnsInItsResult = map[string]string{
 	"agreement/agreement.go": "the result of agreement show",
 	"oracle/policy.go":       "the result of oracle policy check",
 	"oracle/references.go":   "the result of oracle policy check",
+	"keys/probe.go":          "the result of testing the user's own token",
+	"keys/revoke.go":         "the result of a run that has only written a revocation",
 	"claim/sampleanswer.go":  "the question before an answer to a sample, which this computer alone remembers",
 }
 

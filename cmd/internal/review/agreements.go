@@ -91,10 +91,15 @@ func (r *reviewer) amendments(ctx context.Context) error {
 			r.add(Warning, "%s has used %s, which leaves no room below its ceiling: all further units wait.", a.pair(), r.money().Amount(used.String()))
 		}
 		if len(a.before) > 0 {
-			r.stated[b] = brief.Changes{List: slices.Concat(prices, r.ceilingChange(a), a.dateChanges()), Object: " for " + quoted.Name(a.pair())}
+			r.stated[b] = brief.Changes{List: slices.Concat(prices, a.dateChanges(), r.ceilingChange(a)), Object: " for " + quoted.Name(a.pair())}
 		}
 	}
 	return nil
+}
+
+// isHole reports whether the period was agreed, and now lies between two lines, where nothing is paid.
+func (p Period) isHole() bool {
+	return p.WasAgreed && !p.IsAgreed && p.After.Priced && p.After.Until != 0
 }
 
 // agreedPrices returns the new prices, and cautions of those that jump. The measure of a price is the one that it replaces,
@@ -104,9 +109,10 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 	for _, l := range slices.Backward(a.before) {
 		beside[l.Market] = l
 	}
+	seen := map[brief.Change]bool{}
 	for _, p := range Periods(a.before, a.after) {
 		m, known := a.markets[p.Market]
-		if !known || !p.IsAgreed {
+		if !known || (!p.IsAgreed && !p.isHole()) {
 			continue
 		}
 		measure, isOwn := beside[p.Market]
@@ -116,21 +122,31 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		beside[p.Market] = p.After
 		before, after := measure.Price(uint64(m.UnitPrice)), p.After.Price(uint64(m.UnitPrice))
 		change := r.priceChange(p.Market, m.Unit, before, after)
-		if before == after || slices.Contains(changes, change) {
+		if measure.Priced && !p.After.Priced {
+			change.Verb, change.After = "Change", "the market's, now "+change.After
+		} else if before == after {
 			continue
 		}
-		changes = append(changes, change)
-		whose := "the market's"
-		if isOwn {
-			whose = "the earlier"
+		if seen[change] {
+			continue
 		}
+		seen[change] = true
+		since := ""
+		if start, _ := startIn(a.after, p.Market); p.From > start {
+			since = " after " + words.Time(p.From)
+		}
+		change.After += since
+		changes = append(changes, change)
 		if factor := priceJump(before, after); factor != "" {
-			r.add(Caution, "%s pays %s in market %s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
-				p.Market, factor, whose, r.money().Amount(fmt.Sprint(before)), checkUnit)
+			r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
+				p.Market, since, factor, whosePrice[isOwn], r.money().Amount(fmt.Sprint(before)), checkUnit)
 		}
 	}
 	return changes
 }
+
+// whosePrice names a measure, by whether the agreement has it.
+var whosePrice = map[bool]string{true: "the earlier", false: "the market's"}
 
 // startIn returns the beginning of the first line for a market, and endIn the end of the last one.
 func startIn(lines []oracle.Line, market string) (from int64, has bool) {
@@ -145,7 +161,7 @@ func endIn(lines []oracle.Line, market string) (until string) {
 		switch {
 		case l.Market != market:
 		case l.Until == 0:
-			until = "none"
+			until = "never"
 		default:
 			until = words.Time(l.Until)
 		}
@@ -200,16 +216,20 @@ func (r *reviewer) ceilingChange(a amendment) []brief.Change {
 	return []brief.Change{change}
 }
 
-// dateChanges returns the other starts and ends in the markets that both versions have.
+// dateChanges returns the other starts and ends in the markets of the old version.
 func (a amendment) dateChanges() (changes []brief.Change) {
 	for _, old := range a.oldMarkets() {
 		market := old[0].Market
 		start, kept := startIn(a.after, market)
+		if !kept {
+			changes = append(changes, brief.Change{Verb: "Change", Subject: "terms of " + quoted.Name(market), Before: "the agreement's", After: "the market's"})
+			continue
+		}
 		for _, c := range []brief.Change{
 			{Verb: "Move", Subject: "start of " + quoted.Name(market), Before: words.Time(old[0].From), After: words.Time(start)},
 			{Verb: "Move", Subject: "end of " + quoted.Name(market), Before: endIn(old, market), After: endIn(a.after, market)},
 		} {
-			if kept && c.Before != c.After {
+			if c.Before != c.After {
 				changes = append(changes, c)
 			}
 		}

@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"math/big"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -43,16 +45,26 @@ func (r *reviewer) cautionBehind(ctx context.Context, c priceCut, query url.Valu
 	if err != nil {
 		return err
 	}
-	n := uint64(len(behind))
-	lines := []string{fmt.Sprintf("%s %s BEHIND. %s", phrase.Count(n, "meter"), phrase.Verb(n, "is", "are"), c.deadline())}
-	for _, m := range shown {
-		lines = append(lines, c.backlogText(m, failed[m.Meter], r.Node.Now().UnixMilli(), r.money()))
+	lines, total := []string{c.deadline()}, new(big.Int)
+	for i, m := range behind {
+		text, loss := c.backlog(m, failed[m.Meter], r.Node.Now().UnixMilli(), r.money())
+		total.Add(total, loss)
+		if i < len(shown) {
+			lines = append(lines, text)
+		}
 	}
 	if more := len(behind) - len(shown); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more; --verbose lists all", more))
 	}
 	lines = append(lines, "Let them catch up first, or begin the change later. To see who must act: tallyvault explain meter/"+phrase.Quote(shown[0].Meter))
-	r.add(Caution, "%s", strings.Join(lines, "\n  "))
+	n := uint64(len(behind))
+	who := phrase.Count(n, "meter") + " " + phrase.Verb(n, "is", "are") + " BEHIND."
+	if !r.OnScreen {
+		r.add(Caution, "%s %s", who, strings.Join(lines, "\n  "))
+		return nil
+	}
+	r.add(Caution, "%s %s%s", who, c.effect(), words.AtStake(r.money(), total))
+	r.reported = append(r.reported, screen.Section{More: words.Each(lines, func(line string) screen.Fact { return screen.Fact{Value: line} })})
 	return nil
 }
 
@@ -95,8 +107,8 @@ func (c priceCut) behind(meters []api.Meter, now int64) (list []api.Meter) {
 	return list
 }
 
-// backlogText states the units of a meter that are not credited, their loss and the cause. failed may be empty.
-func (c priceCut) backlogText(m api.Meter, failed api.Reading, now int64, money phrase.Money) string {
+// backlog states the units of a meter that are not credited, their loss and the cause. failed may be empty.
+func (c priceCut) backlog(m api.Meter, failed api.Reading, now int64, money phrase.Money) (text string, loss *big.Int) {
 	cause, register := "it has sent nothing since", failed.Register
 	switch {
 	case m.Newest != nil && m.Newest.MeasuredAt >= failed.MeasuredAt:
@@ -107,7 +119,7 @@ func (c priceCut) backlogText(m api.Meter, failed api.Reading, now int64, money 
 		cause = "its last reading was rejected as " + phrase.Escape(failed.Reason)
 	}
 	if m.Base == nil {
-		return fmt.Sprintf("%s of %s has no baseline yet: %s.", m.Meter, m.Provider, cause)
+		return fmt.Sprintf("%s of %s has no baseline yet: %s.", m.Meter, m.Provider, cause), new(big.Int)
 	}
 	source := "Its capacity allows"
 	units := oracle.MostUnits(uint64(m.Capacity), min(now, c.at)-m.Base.MeasuredAt, c.market.MaxGapMs)
@@ -115,7 +127,8 @@ func (c priceCut) backlogText(m api.Meter, failed api.Reading, now int64, money 
 	if from := m.Base.Register + m.Waiting; register != nil && *register >= from {
 		source, units = "It has reported", uint64(*register-from)
 	}
+	loss = oracle.PriceOf(units, c.loss(m), m.Decimals).Big()
 	return fmt.Sprintf("%s of %s is credited up to %s: %s. %s %s more, which would lose up to %s.",
 		m.Meter, m.Provider, words.Time(m.Base.MeasuredAt), cause,
-		source, QuantityOf(m, api.Uint64(units)), money.Amount(oracle.PriceOf(units, c.loss(m), m.Decimals).String()))
+		source, QuantityOf(m, api.Uint64(units)), money.Amount(loss.String())), loss
 }

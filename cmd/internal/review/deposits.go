@@ -26,15 +26,33 @@ type Migration struct {
 	Opening string
 }
 
-// sameDeposit names the recent deposits with the account and the amount of a lone deposit. The same money may have been
-// recorded under another reference. Several deposits come from a bank statement, whose rows the matcher has compared.
-func (r *reviewer) sameDeposit(ctx context.Context) error {
-	if len(r.list) > 1 {
-		return nil
+// sameDeposits names the recorded deposits with the account and the amount of a new one. The same money may have been
+// recorded under another reference.
+func (r *reviewer) sameDeposits(ctx context.Context) error {
+	list := bodies[fsm.Deposit](r)
+	own := map[string]bool{}
+	for _, b := range list {
+		own[payouts.Normal(b.Reference)] = true
 	}
-	b := bodies[fsm.Deposit](r)[0]
-	since := b.IssuedAt - recentDeposits.Milliseconds()
-	recorded, err := narrow.List(ctx, r.Node, api.GetDeposits, nil, url.Values{"amount": {b.Amount.String()}})
+	recorded, err := r.comparableDeposits(ctx, list)
+	for _, d := range recorded {
+		isAlike := func(b *fsm.Deposit) bool { return d.Account == b.Account && d.Amount == b.Amount.String() }
+		if at := slices.IndexFunc(list, isAlike); at >= 0 && !own[payouts.Normal(d.Reference)] {
+			r.add(Caution, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %s.%s",
+				d.Account, words.Time(d.At), quoted.Text(d.Reference), words.AtStake(r.money(), list[at].Amount.Big()))
+		}
+	}
+	return err
+}
+
+// comparableDeposits returns the deposits that new ones may repeat. Several come from a bank statement, whose rows the
+// matcher has compared with all that was recorded before.
+func (r *reviewer) comparableDeposits(ctx context.Context, list []*fsm.Deposit) ([]api.Deposit, error) {
+	if len(list) > 1 {
+		return r.depositsInReceipts(ctx, list[0].IssuedAt)
+	}
+	since := list[0].IssuedAt - recentDeposits.Milliseconds()
+	recorded, err := narrow.List(ctx, r.Node, api.GetDeposits, nil, url.Values{"amount": {list[0].Amount.String()}})
 	if narrow.IsRefusedFilter(err) { // a node of v1.0.0 has no list of deposits
 		recorded, err = r.depositsInReceipts(ctx, since)
 	}
@@ -42,14 +60,7 @@ func (r *reviewer) sameDeposit(ctx context.Context) error {
 		isOpening := func(d api.Deposit) bool { return strings.HasPrefix(d.Reference, m.Opening) }
 		recorded = slices.Concat(m.Deposits, slices.DeleteFunc(recorded, isOpening))
 	}
-	for _, d := range recorded {
-		isAlike := d.Account == b.Account && d.Amount == b.Amount.String() && d.At > since
-		if isAlike && payouts.Normal(d.Reference) != payouts.Normal(b.Reference) {
-			r.add(Caution, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %s.%s",
-				b.Account, words.Time(d.At), quoted.Text(d.Reference), words.AtStake(r.money(), b.Amount.Big()))
-		}
-	}
-	return err
+	return slices.DeleteFunc(recorded, func(d api.Deposit) bool { return d.At <= since }), err
 }
 
 // depositsInReceipts finds the deposits after some time among the receipts of the admins' commands.

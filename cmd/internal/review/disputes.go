@@ -240,7 +240,7 @@ func (r *reviewer) opened(ctx context.Context) (all []upholding, err error) {
 
 // decisionsOf returns the disputes of a command as if they were upheld. Each has the number of its settlement.
 func (r *reviewer) decisionsOf(ctx context.Context, b *fsm.Dispute) (list []claimcheck.Decision, err error) {
-	settlements, err := r.readDisputedSettlements(ctx, b)
+	settlements, err := r.readDisputedSettlements(ctx, b.Market, b.Disputes)
 	for _, one := range b.Disputes {
 		if s := settlements[one.Settlement]; s.Delta != nil {
 			credited := uint64(*s.Delta)

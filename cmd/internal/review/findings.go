@@ -88,6 +88,13 @@ func (r *reviewer) add(level Level, format string, args ...any) {
 	r.findings = append(r.findings, Finding{Level: level, Text: fmt.Sprintf(format, args...)})
 }
 
+// noteOnce records a note, unless it is empty or recorded already.
+func (r *reviewer) noteOnce(text string) {
+	if text != "" && !slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Text == text }) {
+		r.add(Note, "%s", text)
+	}
+}
+
 // remark records a line that belongs below the description, since it is about the objects that are named there.
 func (r *reviewer) remark(format string, args ...any) {
 	r.remarks += "  " + fmt.Sprintf(format, args...) + "\n"

@@ -23,7 +23,16 @@ import (
 
 // sameInvoices names the other payments of each invoice, apart from one that came back and that the payment repeats.
 func (r *reviewer) sameInvoices(ctx context.Context) error {
-	payments, err := r.advanced(ctx)
+	payments, err := narrow.Each(ctx, r.list, func(ctx context.Context, c *fsm.Command) (api.OneDisbursement, error) {
+		d, err := r.advancedBy(ctx, c)
+		switch b := c.Body().(type) {
+		case *fsm.Propose:
+			d.SameInvoice, err = r.paymentsOfInvoice(ctx, b.DisbursementBody)
+		case *fsm.Amend:
+			d.SameInvoice, err = r.paymentsOfInvoice(ctx, b.DisbursementBody)
+		}
+		return d, err
+	})
 	for _, d := range payments {
 		for _, other := range d.SameInvoice {
 			if other.ID != d.ID && other.ID != claim.Repeated(d.Summary) {

@@ -55,7 +55,7 @@ func (r *reviewer) changesOfMarket(m MarketState, before, after genesis.Market) 
 // cautionPrice cautions of a market's price that jumps. Another unit has a caution of its own.
 func (r *reviewer) cautionPrice(before, after genesis.Market) {
 	if factor := priceJump(before.UnitPrice, after.UnitPrice); factor != "" && before.Unit == after.Unit {
-		r.add(Caution, "the new price is %s the present one. %s.", factor, checkUnit)
+		r.add(Caution, "this price is %s the present one. Check its unit.", factor)
 	}
 }
 

@@ -86,13 +86,13 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 	}
 	switch {
 	case epoch > 0:
-		signBefore := " All admins must have signed before."
-		if m.Words.Terminal { // the deadline says so
-			signBefore = ""
+		format := "Epoch %d begins at about %s. All admins must have signed before.\n"
+		if m.Words.Terminal { // the deadline says the rest
+			format = "Epoch %d: about %s.\n"
 		}
-		fmt.Fprintf(&b, "Epoch %d begins at about %s.%s\n", epoch, m.EpochStart(epoch), signBefore)
+		fmt.Fprintf(&b, format, epoch, m.EpochStart(epoch))
 		if m.Uncredited {
-			b.WriteString("With --from-start, this would hold for all readings.\n")
+			b.WriteString("Only --from-start would reach earlier readings.\n")
 		}
 	case m.Uncredited:
 		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +

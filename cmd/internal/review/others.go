@@ -97,12 +97,8 @@ func (r *reviewer) otherPosted(ctx context.Context, kinds ...fsm.Type) iter.Seq2
 
 // noteUnreadInbox says once that the posted commands are unknown, if they are.
 func (r *reviewer) noteUnreadInbox() {
-	if r.inboxErr == nil {
-		return
-	}
-	note := PostedUnknown(r.inboxErr)
-	if !slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Text == note }) {
-		r.add(Note, "%s", note)
+	if r.inboxErr != nil {
+		r.noteOnce(PostedUnknown(r.inboxErr))
 	}
 }
 

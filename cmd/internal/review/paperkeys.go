@@ -51,7 +51,9 @@ func (r *reviewer) paperKeys(ctx context.Context, ring Keyring) map[envelope.Key
 }
 
 // mayShareFile reports whether a key was added right after another one, with its scopes, and without replacing it.
+// The keys of gateways come in such pairs too, and none of them is on paper.
 func mayShareFile(first, second fsm.Key) bool {
 	follows := first.From <= second.From && second.From <= first.From+sameBatch
-	return first.ID != second.ID && follows && second.From < first.Until && slices.Equal(first.Scopes, second.Scopes)
+	isGateway := slices.Equal(second.Scopes, []string{"submit_reading"})
+	return first.ID != second.ID && follows && !isGateway && second.From < first.Until && slices.Equal(first.Scopes, second.Scopes)
 }

@@ -47,6 +47,14 @@ func (c priceCut) deadline() string {
 	return fmt.Sprintf("Earlier units get the LOWER PRICE too, unless a reading that is measured before about %s credits them.", words.Time(c.at))
 }
 
+// effect is the deadline without its time, for a short review.
+func (c priceCut) effect() string {
+	if c.rehearsal {
+		return "Late units are NEVER PAID."
+	}
+	return "Late units get the LOWER PRICE."
+}
+
 // marketCut cautions of the meters that are behind, if a row lowers the price or begins a rehearsal.
 func (r *reviewer) marketCut(ctx context.Context, m MarketState, row genesis.Market, epoch uint64) error {
 	at, known := m.epochTime(epoch)
@@ -111,7 +119,9 @@ func agreedCuts(m api.Market, old []oracle.Line, b *fsm.SetAgreement) (cuts []pr
 			continue
 		}
 		c := priceCut{market: m, at: l.From, before: price, after: price, lines: byPair}
-		if c.loss(api.Meter{Payer: b.Payer, Provider: b.Provider}) > 0 {
+		inForce := c
+		inForce.lines = map[string][]oracle.Line{b.Payer + "/" + b.Provider: old}
+		if meter := (api.Meter{Payer: b.Payer, Provider: b.Provider}); c.loss(meter) > inForce.loss(meter) {
 			cuts = append(cuts, c)
 		}
 	}

@@ -27,15 +27,18 @@ var ofPayments = checks{
 // node has yet, unless a command has their content.
 func (r *reviewer) advanced(ctx context.Context) ([]api.OneDisbursement, error) {
 	list, err := narrow.Each(ctx, r.list, r.advancedBy)
-	return slices.DeleteFunc(list, func(d api.OneDisbursement) bool { return d.ID == "" }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(list, func(d api.OneDisbursement) bool { return d.ID == "" }), nil
 }
 
 func (r *reviewer) advancedBy(ctx context.Context, c *fsm.Command) (api.OneDisbursement, error) {
 	switch b := c.Body().(type) {
 	case *fsm.Propose:
-		return r.draftOf(ctx, c.Identity(), b.DisbursementBody)
+		return draftOf(c.Identity(), b.DisbursementBody), nil
 	case *fsm.Amend:
-		return r.draftOf(ctx, b.Disbursement, b.DisbursementBody)
+		return draftOf(b.Disbursement, b.DisbursementBody), nil
 	case *fsm.Open:
 		return r.disbursementIfProposed(ctx, treasury.ID(b.Disbursement).String())
 	case *fsm.Vote:
@@ -47,14 +50,12 @@ func (r *reviewer) advancedBy(ctx context.Context, c *fsm.Command) (api.OneDisbu
 }
 
 // draftOf returns what a node would state about a draft with some content.
-func (r *reviewer) draftOf(ctx context.Context, id fsm.Identity, b fsm.DisbursementBody) (d api.OneDisbursement, err error) {
-	d.Disbursement = api.Disbursement{
+func draftOf(id fsm.Identity, b fsm.DisbursementBody) api.OneDisbursement {
+	return api.OneDisbursement{Disbursement: api.Disbursement{
 		ID: id.String(), Status: treasury.Draft.String(), Title: b.Title, Summary: b.Summary,
 		Destination: b.Destination, Payee: b.Payee, Amount: b.Amount.String(),
 		Deps: words.Each(b.Deps, func(dependency [32]byte) string { return treasury.ID(dependency).String() }),
-	}
-	d.SameInvoice, err = r.paymentsOfInvoice(ctx, b)
-	return d, err
+	}}
 }
 
 // disbursementIfProposed returns the zero value for an unknown id, which a dependency may have.

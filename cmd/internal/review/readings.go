@@ -60,21 +60,19 @@ func (r *reviewer) creditedExclusions(ctx context.Context, b *fsm.Attest, voted 
 	}
 }
 
-// namedByHand bounds the settlements that a person disputes by their numbers. A longer list comes from a claim's sheet or
-// an oracle's check, which have weighed each of them, and reading it again would take a request for every few rows.
-const namedByHand = 10
-
 // claimedExclusions warns a signer who disputes excluded units of what she risks, and of the units that she cannot get.
+// Of a long list, such as a claim's contest, it reads only the first settlements: the warnings would repeat themselves.
 func (r *reviewer) claimedExclusions(ctx context.Context) error {
 	for _, b := range bodies[fsm.Dispute](r) {
-		if b.Reason != oracle.WronglyExcluded || len(b.Disputes) > namedByHand {
+		if b.Reason != oracle.WronglyExcluded {
 			continue
 		}
-		settlements, err := r.readDisputedSettlements(ctx, b)
+		first := b.Disputes[:min(len(b.Disputes), words.ShownProblems)]
+		settlements, err := r.readDisputedSettlements(ctx, b.Market, first)
 		if err != nil {
 			return err
 		}
-		for _, d := range b.Disputes {
+		for _, d := range first {
 			if s := settlements[d.Settlement]; s.Delta != nil {
 				r.warnOfClaim(ctx, b.Market, s, d.Owed)
 			}
@@ -94,11 +92,11 @@ func (r *reviewer) warnOfClaim(ctx context.Context, market string, s api.Settlem
 	}
 }
 
-// readDisputedSettlements returns the settlements that a command disputes, and perhaps some between them, by number.
-func (r *reviewer) readDisputedSettlements(ctx context.Context, b *fsm.Dispute) (map[uint64]api.Settlement, error) {
+// readDisputedSettlements returns some disputed settlements, and perhaps some between them, by number.
+func (r *reviewer) readDisputedSettlements(ctx context.Context, market string, disputes []fsm.DisputedSettlement) (map[uint64]api.Settlement, error) {
 	number := func(s api.Settlement) uint64 { return uint64(s.Number) }
-	spans := spansOf(b.Disputes, func(d fsm.DisputedSettlement) uint64 { return d.Settlement })
-	list, err := narrow.Spans(ctx, r.Node, api.GetSettlements, url.Values{"market": {b.Market}}, spans, number)
+	spans := spansOf(disputes, func(d fsm.DisputedSettlement) uint64 { return d.Settlement })
+	list, err := narrow.Spans(ctx, r.Node, api.GetSettlements, url.Values{"market": {market}}, spans, number)
 	settlements := map[uint64]api.Settlement{}
 	for _, s := range list {
 		settlements[number(s)] = s

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
@@ -268,24 +270,27 @@ func (r *reviewer) compare(ctx context.Context) {
 	if r.row.doubts != nil {
 		r.row.doubts(r)
 	}
-	if r.row.cautions == nil {
+	if r.Node == nil {
+		r.noteOnce(r.row.unread)
 		return
 	}
-	before := len(r.findings)
-	err := r.unasked
-	if err == nil {
-		for _, check := range r.row.cautions {
-			err = cmp.Or(err, check(r, ctx))
+	for _, check := range r.row.cautions {
+		before := len(r.findings)
+		err := check(r, ctx)
+		hasSaidSo := slices.ContainsFunc(r.findings[before:], func(f Finding) bool { return strings.Contains(f.Text, "NOT COMPARED") })
+		switch {
+		case err == nil:
+		case r.row.unread != "":
+			r.noteOnce(r.row.unread)
+		case !hasSaidSo && !isNotForReader(err):
+			r.noteOnce(fmt.Sprintf("NOT COMPARED in full with the state of the cluster: %s.", strings.TrimSuffix(words.Reason(err), ".")))
 		}
 	}
-	noted := slices.ContainsFunc(r.findings[before:], func(f Finding) bool { return f.Level == Note })
-	switch {
-	case err == nil:
-	case r.row.unread != "":
-		r.add(Note, "%s", r.row.unread)
-	case errors.Is(err, client.ErrUnavailable) && !noted:
-		r.add(Note, "NOT COMPARED in full with the state of the cluster: %s.", words.Reason(err))
-	}
+}
+
+// isNotForReader reports whether a read has failed because the key may not make it, or because an older node lacks it.
+func isNotForReader(err error) bool {
+	return client.IsCode(err, string(fsm.Unauthorized)) || client.IsCode(err, string(fsm.NotFound)) || narrow.IsRefusedFilter(err)
 }
 
 func (r *reviewer) report() (Report, error) {

@@ -161,7 +161,7 @@ var rows = map[fsm.Type]row{
 	fsm.TypeRecall: {cautions: checks{(*reviewer).recalls}, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
 	fsm.TypeDeposit: {
 		names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit,
-		cautions: checks{(*reviewer).returnedTransfers, (*reviewer).sameDeposit},
+		cautions: checks{(*reviewer).returnedTransfers, (*reviewer).sameDeposits},
 	},
 	fsm.TypeDebit: {
 		names:    of(func(b *fsm.Debit) []mention { return owner(b.Account) }),

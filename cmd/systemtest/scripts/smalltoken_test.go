@@ -68,9 +68,9 @@ func smallTokens(t *testing.T, f *fund) {
 	}
 
 	token.limit.Store(461)
-	owner.expect(0, "key new --principal uma --role auditor --ssh card.pub", "warning: the rotation to another key")
+	owner.expect(0, "key new --principal uma --role auditor --ssh card.pub", "CAUTION: the rotation to another key")
 	token.limit.Store(1000)
-	owner.expect(0, "key new --principal wim --role admin --ssh card.pub", "warning: the replacement of a node", "no node's key rotated")
+	owner.expect(0, "key new --principal wim --role admin --ssh card.pub", "CAUTION: the replacement of a node", "no node's key rotated")
 	owner.expect(0, "key rotate --key tess.key --ssh card.pub --yes", `a dispute with more than \d+ rows`, "card.json is the public key file")
 	token.limit.Store(461)
 	owner.expect(1, "key prove card.json --key card.pub", "signs at most 461 bytes")

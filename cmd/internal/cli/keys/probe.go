@@ -53,7 +53,7 @@ func probe(c *cli.Context, key keyfile.Signer, work []review.Work, unchanged str
 func printLosses(c *cli.Context, work []review.Work, bytes int) {
 	for _, w := range work {
 		if w.Loss != "" && w.Bytes() > bytes {
-			shell.CautionOfInput(c, "%s may be too long for this token. %s", w.Name, w.Loss)
+			shell.PrintMessage(c, "CAUTION: %s may be too long for this token. %s\n", w.Name, w.Loss)
 		}
 	}
 }

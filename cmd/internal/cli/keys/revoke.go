@@ -98,7 +98,7 @@ func printStillValid(c *cli.Context, id envelope.KeyID) {
 	if c.IsSet("key") {
 		undone = "sent"
 	}
-	shell.CautionOfInput(c, "key %s is STILL VALID. The command was only written: nothing was %s.", id, undone)
+	shell.PrintMessage(c, "CAUTION: key %s is STILL VALID. The command was only written: nothing was %s.\n", id, undone)
 }
 
 // endedAlready returns the error for the revocation of a key that has ended. It names the keys that are left, since
