@@ -37,6 +37,7 @@ type job struct {
 	summary, quiet bool // as in [Sequence]
 
 	planned, advisory bool // likewise; planned ends with the first review
+	replans           bool // it is Repeatable
 
 	shown  map[string]bool   // the texts of the findings that the person has seen
 	files  map[string]string // the file that has a signed command, by its text

@@ -120,7 +120,7 @@ func (s Sequence) Run(c *cli.Context) error {
 	r.summary, r.quiet = s.Summary, s.Quiet
 	r.planned, r.advisory = s.Planned, s.Advisory
 	if s.Repeatable {
-		r.onward = repeatRun
+		r.onward, r.replans = repeatRun, true
 	}
 	err = r.attemptAll()
 	r.releaseAll()

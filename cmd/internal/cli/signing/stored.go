@@ -136,12 +136,13 @@ func (j *job) noteEnd(e envelope.Envelope, known bool) {
 }
 
 // isOver reports whether a run has seen its end, so that an equal one is a new request. A refusal ends a run, and so
-// drops the commands after it. Any other failure leaves those to a repetition, which must then know the earlier ones.
+// drops the commands after it. Any other failure leaves those to a repetition, which must then know the earlier ones,
+// unless it plans anew from what the cluster has.
 func (j *job) isOver(failure error) bool {
 	if shell.IsCutShort(j.c, failure) || slices.ContainsFunc(j.stored, func(s *storedCommand) bool { return s.inDoubt }) {
 		return false
 	}
-	if failure == nil || errors.Is(failure, shell.ExitStatus(shell.ExitRefused)) {
+	if failure == nil || j.replans || errors.Is(failure, shell.ExitStatus(shell.ExitRefused)) {
 		return true
 	}
 	return j.later == 0 && !slices.ContainsFunc(j.list, func(e envelope.Envelope) bool {

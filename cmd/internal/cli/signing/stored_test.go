@@ -44,6 +44,7 @@ type ending struct {
 	waitFinal  bool   // no checkpoint ever comes
 	ctrlCAt    string // a request whose path has this text gets Ctrl-C instead of an answer
 	ctrlCAfter bool   // Ctrl-C comes in the wait after an accepted command
+	replans    bool   // the verb is Repeatable
 	adopted    bool   // an earlier run has sent the last command, with an unknown outcome
 }
 
@@ -79,6 +80,7 @@ func (e ending) run(t *testing.T, c *cli.Context) error {
 		}
 		return e.wait
 	}
+	r.replans = e.replans
 	if e.adopted {
 		leaveBehind(t, r)
 	}
@@ -120,23 +122,25 @@ func TestCommandsStayStoredUntilTheirRunIsOver(t *testing.T) {
 		ending
 		stored int
 	}{
-		"a refusal":                          {ending{refusal: true}, 0},
-		"a refusal into a closed pipe":       {ending{refusal: true, stdout: closedAfter(0)}, 0},
-		"a refusal that drops the rest":      {ending{notes: inTurn, refusal: true}, 0},
-		"an expired reading":                 {ending{wait: shell.ExitStatus(shell.ExitRefused)}, 0},
-		"a failure of the verb":              {ending{wait: errors.New("the node has no such reading")}, 0},
-		"a full disk":                        {ending{stdout: &failingWriter{err: syscall.ENOSPC}}, 0},
-		"a closed pipe":                      {ending{stdout: closedAfter(0)}, 0},
-		"a closed pipe at the last command":  {ending{notes: inTurn, stdout: closedAfter(1)}, 0},
-		"a closed pipe after one request":    {ending{notes: together, stdout: closedAfter(0)}, 0},
-		"a closed pipe that hides a refusal": {ending{notes: together, refusal: true, stdout: closedAfter(0)}, 0},
-		"an adopted command that was sent":   {ending{adopted: true, stdout: closedAfter(0)}, 0},
+		"a refusal":                               {ending{refusal: true}, 0},
+		"a refusal into a closed pipe":            {ending{refusal: true, stdout: closedAfter(0)}, 0},
+		"a refusal that drops the rest":           {ending{notes: inTurn, refusal: true}, 0},
+		"an expired reading":                      {ending{wait: shell.ExitStatus(shell.ExitRefused)}, 0},
+		"a failure of the verb":                   {ending{wait: errors.New("the node has no such reading")}, 0},
+		"a full disk":                             {ending{stdout: &failingWriter{err: syscall.ENOSPC}}, 0},
+		"a closed pipe":                           {ending{stdout: closedAfter(0)}, 0},
+		"a closed pipe at the last command":       {ending{notes: inTurn, stdout: closedAfter(1)}, 0},
+		"a closed pipe after one request":         {ending{notes: together, stdout: closedAfter(0)}, 0},
+		"a closed pipe that hides a refusal":      {ending{notes: together, refusal: true, stdout: closedAfter(0)}, 0},
+		"a closed pipe of a verb that plans anew": {ending{notes: inTurn, replans: true, stdout: closedAfter(0)}, 0},
+		"an adopted command that was sent":        {ending{adopted: true, stdout: closedAfter(0)}, 0},
 
 		"a closed pipe before the last command": {ending{notes: inTurn, stdout: closedAfter(0)}, 1},
 		"a refusal before an adopted command":   {ending{notes: inTurn, refusal: true, adopted: true}, 2},
 		"status 3 of a wait":                    {ending{wait: shell.ExitStatus(shell.ExitUnknown)}, 1},
 		"status 3 that cannot be written":       {ending{wait: &shell.SentError{Status: shell.ExitUnknown, Cause: syscall.EPIPE}}, 1},
 		"a timeout of a wait":                   {ending{wait: fmt.Errorf("reading: %w", context.DeadlineExceeded)}, 1},
+		"Ctrl-C of a verb that plans anew":      {ending{replans: true, ctrlCAt: "commands"}, 1},
 		"an outage in a wait":                   {ending{wait: client.ErrUnavailable}, 1},
 		"Ctrl-C before the outcome":             {ending{ctrlCAt: "commands"}, 1},
 		"Ctrl-C before the checkpoint":          {ending{waitFinal: true, ctrlCAt: "checkpoint", stdout: closedAfter(0)}, 1},
@@ -167,6 +171,19 @@ func TestAFailedWriteLeavesAStepToItsLaterOnes(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+func TestACommandCountsAsAcceptedIfOnlyItsReportFails(t *testing.T) {
+	useEmptyStore(t)
+	_ = inVerb(func(c *cli.Context) error {
+		c.App.Writer = &failingWriter{err: syscall.ENOSPC}
+		r := disputeRun(t, c, "roof/1", "roof/2")
+		defer r.releaseAll()
+		if err := r.sendList(dialHandler(t, ending{}.node(nil))); err == nil || len(r.accepted) != 1 {
+			t.Errorf("%d commands count as accepted after %v, want 1", len(r.accepted), err)
+		}
+		return nil
+	})
 }
 
 func TestAPanicLeavesTheCommandsStored(t *testing.T) {

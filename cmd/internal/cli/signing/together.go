@@ -143,6 +143,9 @@ func (r *sequenceRun) record(ctx context.Context, node *client.Client, m member)
 	}
 	result, err := r.conclude(ctx, node, m.signed, m.Outcome, m.Err)
 	if err != nil {
+		if m.Outcome.Accepted && !errors.Is(err, shell.ExitStatus(shell.ExitUnknown)) { // only its report has failed
+			r.accepted[m.place] = true
+		}
 		return err
 	}
 	if !m.Outcome.Accepted || result.Failed && !r.Quiet {

@@ -93,7 +93,7 @@ func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
 		return err
 	})(c)
 	if err == nil {
-		err = runSteps(c, "propose", steps)
+		err = signing.Sequence{Commands: singlesOf("propose", steps), Ignore: clearSchedule, Repeatable: true}.Run(c)
 	}
 	if err == nil && len(steps) > 0 && !signing.ModeOf(c).Previews() {
 		shell.PrintMessage(c, "Start all votes with the id of any of them: tallyvault treasury open ID --series\n")
@@ -236,8 +236,11 @@ type step func(fsm.Header) any
 
 // runSteps signs and sends commands of one kind after one question.
 func runSteps(c *cli.Context, name string, steps []step) error {
-	commands := signing.Singles(name, len(steps), func(i int, h fsm.Header) any { return steps[i](h) })
-	return signing.Sequence{Commands: commands, Ignore: clearSchedule}.Run(c)
+	return signing.Sequence{Commands: singlesOf(name, steps)}.Run(c)
+}
+
+func singlesOf(name string, steps []step) []signing.Single {
+	return signing.Singles(name, len(steps), func(i int, h fsm.Header) any { return steps[i](h) })
 }
 
 // clearSchedule removes the epoch from a proposal of a series. Each run estimates it anew, and the title has the day.
