@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/big"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -58,6 +59,7 @@ type amendment struct {
 	old           api.Agreement
 	before, after []oracle.Line
 	markets       map[string]api.Market
+	agreed        map[string][]uint64 // the prices above zero of all agreements, by market
 }
 
 func (a amendment) pair() string { return a.Payer + "/" + a.Provider }
@@ -76,8 +78,16 @@ func (r *reviewer) amendments(ctx context.Context) error {
 	for _, m := range markets {
 		byID[m.Market] = m
 	}
+	agreed := map[string][]uint64{}
+	for _, other := range agreements {
+		for _, l := range words.LinesOf(other) {
+			if l.UnitPrice > 0 {
+				agreed[l.Market] = append(agreed[l.Market], l.UnitPrice)
+			}
+		}
+	}
 	for _, b := range bodies[fsm.SetAgreement](r) {
-		a := amendment{SetAgreement: b, after: b.Agreement().Lines, markets: byID}
+		a := amendment{SetAgreement: b, after: b.Agreement().Lines, markets: byID, agreed: agreed}
 		a.old = agreements[a.pair()]
 		a.before = words.LinesOf(a.old)
 		used, err := decimal.Amount(cmp.Or(a.old.Used, "0"))
@@ -137,16 +147,27 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		}
 		change.After += since
 		changes = append(changes, change)
-		if factor := priceJump(before, after); factor != "" {
+		if usual, whose := a.measureOf(p.Market, before, after, isOwn); priceJump(usual, after) != "" {
 			r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
-				p.Market, since, factor, whosePrice[isOwn], r.money().Amount(fmt.Sprint(before)), checkUnit)
+				p.Market, since, priceJump(usual, after), whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
 		}
 	}
 	return changes
 }
 
-// whosePrice names a measure, by whether the agreement has it.
-var whosePrice = map[bool]string{true: "the earlier", false: "the market's"}
+// measureOf returns the price with which a new one is compared. A fund's markets have none, so the nearest one of any
+// agreement takes its place.
+func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (price uint64, whose string) {
+	others := a.agreed[market]
+	switch {
+	case before == 0 && after > 0 && len(others) > 0:
+		off := func(price uint64) *big.Rat { return distance(scaled(price, 0), scaled(after, 0)) }
+		return slices.MinFunc(others, func(x, y uint64) int { return cmp.Or(off(x).Cmp(off(y)), cmp.Compare(x, y)) }), "the nearest agreed"
+	case isOwn:
+		return before, "the earlier"
+	}
+	return before, "the market's"
+}
 
 // startIn returns the beginning of the first line for a market, and endIn the end of the last one.
 func startIn(lines []oracle.Line, market string) (from int64, has bool) {

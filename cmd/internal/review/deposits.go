@@ -37,7 +37,12 @@ func (r *reviewer) sameDeposits(ctx context.Context) error {
 	recorded, err := r.comparableDeposits(ctx, list)
 	for _, d := range recorded {
 		isAlike := func(b *fsm.Deposit) bool { return d.Account == b.Account && d.Amount == b.Amount.String() }
-		if at := slices.IndexFunc(list, isAlike); at >= 0 && !own[payouts.Normal(d.Reference)] {
+		at := slices.IndexFunc(list, isAlike)
+		if at < 0 || own[payouts.Normal(d.Reference)] {
+			continue
+		}
+		// Without an answer, the caution stands.
+		if back, _, _ := r.payoutUnder(ctx, payouts.ReturnOf+d.Reference); back.Account != d.Account || back.Amount != d.Amount {
 			r.add(Caution, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %s.%s",
 				d.Account, words.Time(d.At), quoted.Text(d.Reference), words.AtStake(r.money(), list[at].Amount.Big()))
 		}

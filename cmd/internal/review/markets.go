@@ -21,6 +21,7 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 			return err
 		}
 		if !m.Exists {
+			r.stated[b] = brief.Changes{IsNew: true}
 			r.add(Note, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post",
 				phrase.Quote(b.Market.Market))
 			continue
@@ -52,10 +53,11 @@ func (r *reviewer) changesOfMarket(m MarketState, before, after genesis.Market) 
 	return changes
 }
 
-// cautionPrice cautions of a market's price that jumps. Another unit has a caution of its own.
+// cautionPrice cautions of a market's price that jumps, also by a change of its unit.
 func (r *reviewer) cautionPrice(before, after genesis.Market) {
-	if factor := priceJump(before.UnitPrice, after.UnitPrice); factor != "" && before.Unit == after.Unit {
-		r.add(Caution, "this price is %s the present one. Check its unit.", factor)
+	size, isAlike := sizeOf(after.Unit, before.Unit)
+	if factor := jump(size.Mul(size, scaled(before.UnitPrice, 0)), scaled(after.UnitPrice, 0)); factor != "" && isAlike {
+		r.add(Caution, "this price is %s the old one. Check its unit.", factor)
 	}
 }
 
@@ -110,6 +112,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	r.Words.Units = k.Units
 	r.note(k.Text(list))
 	r.warnOfNewMeters(k, list)
+	r.cautionCapacities(k, list)
 	if len(list) == 1 {
 		r.stated[r.list[0].Body()] = k.changesOf(list[0])
 	}

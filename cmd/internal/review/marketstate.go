@@ -95,8 +95,10 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 			b.WriteString("Only --from-start would reach earlier readings.\n")
 		}
 	case m.Uncredited:
-		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +
-			"A new quorum holds only for readings that arrive from the next epoch on. Open readings keep their electorate.\n")
+		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n")
+		if before.QuorumThresholdPpm != row.QuorumThresholdPpm || !m.Words.Terminal {
+			b.WriteString("A new quorum holds only for readings that arrive from the next epoch on. Open readings keep their electorate.\n")
+		}
 	default:
 		b.WriteString("The cluster will refuse this command: the market exists, and can no longer be set from the start.\n")
 	}
@@ -108,8 +110,12 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 		if uint64(next.ActivationEpoch) <= epoch {
 			continue
 		}
-		fmt.Fprintf(&b, "CAUTION: parameters for epoch %d were decided before, and replace these then:\n%s", uint64(next.ActivationEpoch),
-			words.Columns(append([][]string{{"parameter", "before", "then"}}, m.Words.MarketChanges(row, next.MarketRow.Parameters())...)))
+		later := m.Words.MarketChanges(row, next.MarketRow.Parameters())
+		table := words.Columns(append([][]string{{"parameter", "before", "then"}}, later...))
+		if m.Words.Terminal { // only indented lines belong to the caution
+			table = strings.Join(words.Each(later, func(row []string) string { return "  " + changeLine(row) }), "")
+		}
+		fmt.Fprintf(&b, "CAUTION: parameters for epoch %d were decided before, and replace these then:\n%s", uint64(next.ActivationEpoch), table)
 	}
 	return b.String()
 }

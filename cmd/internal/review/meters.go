@@ -177,9 +177,6 @@ func (k MeterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 	if k.agreed.Leaves(m, next) {
 		add("meter %s leaves its agreement. %s/%s has none for market %s, so it is paid at the market's price, without a ceiling", m.Meter, next[0], next[1], next[2])
 	}
-	if factor := jump(k.capacities(ch, m)); factor != "" {
-		add("the new capacity of meter %s is %s the present one. %s", m.Meter, factor, checkUnit)
-	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
 		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, QuantityOf(m, m.Base.Register))
 	}

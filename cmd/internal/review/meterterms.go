@@ -9,8 +9,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -61,13 +61,36 @@ func handsOver(ch fsm.MeterChange, m api.Meter) bool {
 // capacities returns the capacity of a meter before and after a change, in the unit of its present market. Both are zero
 // if the next market has a unit of another kind.
 func (k MeterComparison) capacities(ch fsm.MeterChange, m api.Meter) (before, after *big.Rat) {
-	power, isAlike := unit.Power(k.Units[*cmp.Or(ch.Market, &m.Market)], m.Unit)
+	size, isAlike := sizeOf(k.Units[*cmp.Or(ch.Market, &m.Market)], m.Unit)
 	if !isAlike {
 		return new(big.Rat), new(big.Rat)
 	}
 	after = scaled(*cmp.Or(ch.Capacity, new(uint64(m.Capacity))), *cmp.Or(ch.Decimals, &m.Decimals))
-	size, _ := new(big.Rat).SetString(fmt.Sprint("1e", power))
 	return scaled(uint64(m.Capacity), m.Decimals), after.Mul(after, size)
+}
+
+// cautionCapacities names the capacity that jumps most, and counts the others.
+func (r *reviewer) cautionCapacities(k MeterComparison, rows []fsm.MeterChange) {
+	var worst string
+	var jumps uint64
+	var farthest *big.Rat
+	for _, ch := range rows {
+		before, after := k.capacities(ch, k.meters[ch.Meter])
+		factor := jump(before, after)
+		if factor == "" || after.Sign() == 0 { // the cluster refuses that
+			continue
+		}
+		jumps++
+		if d := distance(before, after); farthest == nil || d.Cmp(farthest) > 0 {
+			farthest, worst = d, fmt.Sprintf("the new capacity of meter %s is %s the old one. %s.", ch.Meter, factor, checkUnit)
+		}
+	}
+	if jumps > 1 {
+		worst += fmt.Sprintf(" In all, the capacities of %s change by over a factor of %d.", phrase.Count(jumps, "meter"), usualFactor)
+	}
+	if jumps > 0 {
+		r.add(Caution, "%s", worst)
+	}
 }
 
 // subjectsOfTerms has the terms of a meter whose names do not fit a sentence.

@@ -2,6 +2,7 @@ package review
 
 import (
 	"cmp"
+	"fmt"
 	"math/big"
 	"strconv"
 	"strings"
@@ -27,6 +28,8 @@ func jump(before, after *big.Rat) string {
 	}
 	usual, rise, fall := big.NewRat(usualFactor, 1), new(big.Rat).Quo(after, before), new(big.Rat).Quo(before, after)
 	switch {
+	case rise.Cmp(usual) > 0 && factorText(rise) == factorText(usual):
+		return "over " + factorText(usual) + " times"
 	case rise.Cmp(usual) > 0:
 		return factorText(rise) + " times"
 	case fall.Cmp(big.NewRat(10, 1)) >= 0:
@@ -47,6 +50,21 @@ func factorText(factor *big.Rat) string {
 // scaled returns a number of steps with some decimals.
 func scaled(steps uint64, decimals uint8) *big.Rat {
 	return new(big.Rat).SetFrac(new(big.Int).SetUint64(steps), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil))
+}
+
+// distance returns the greater of two positive values, divided by the other.
+func distance(a, b *big.Rat) *big.Rat {
+	if a.Cmp(b) < 0 {
+		a, b = b, a
+	}
+	return new(big.Rat).Quo(a, b)
+}
+
+// sizeOf returns how many of an old unit make a new one, unless they measure different things.
+func sizeOf(next, old string) (size *big.Rat, isAlike bool) {
+	power, isAlike := unit.Power(next, old)
+	size, _ = new(big.Rat).SetString(fmt.Sprint("1e", power))
+	return size, isAlike
 }
 
 func priceJump(before, after uint64) string { return jump(scaled(before, 0), scaled(after, 0)) }

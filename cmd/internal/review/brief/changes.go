@@ -22,6 +22,8 @@ type Changes struct {
 	List []Change
 	// Object ends the headline if the subjects do not name the object, such as " for city/sunny".
 	Object string
+	// IsNew means that a node does not have the object.
+	IsNew bool
 }
 
 func (c Change) String() string {
@@ -42,10 +44,18 @@ func (w Writer) restated(it item, body any) item {
 	return it
 }
 
-// market describes a payload that has all parameters of a market. If its changes are known, it folds the parameters.
+// market describes a payload that has all parameters of a market. If a node has shown what is news, it folds the rest.
 func (w Writer) market(b *fsm.SetMarket) item {
 	price := w.Words.AmountOf(b.Asset, fsm.Amount{Lo: b.UnitPrice})
 	it := item{headline: "Set market " + name(b.Market.Market) + ", at " + price + " per " + name(b.Unit), facts: w.sentences(b)}
+	if w.Objects.Changes[b].IsNew {
+		it.headline, it.unproven = "Add"+strings.TrimPrefix(it.headline, "Set"), true
+		it.folded, it.facts = it.facts, facts(
+			"Fee", phrase.Percent(uint64(b.FeeBps)*100), "Quorum", phrase.Percent(uint64(b.QuorumThresholdPpm)),
+			"Dispute window", w.Words.Count(b.DisputeWindowBlocks, "block"), "Stage", name(b.Stage),
+		)
+		return it
+	}
 	changes := w.Objects.Changes[b].List
 	if len(changes) == 0 {
 		return it
