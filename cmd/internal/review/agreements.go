@@ -94,22 +94,17 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		prices := r.agreedPrices(a)
+		prices := slices.Concat(r.agreedPrices(a), r.holes(a))
 		r.lostTime(a, used)
 		r.lateSignatures(a, used)
 		if b.Ceiling != nil && b.Ceiling.Cmp(used) <= 0 {
 			r.add(Warning, "%s has used %s, which leaves no room below its ceiling: all further units wait.", a.pair(), r.money().Amount(used.String()))
 		}
 		if len(a.before) > 0 {
-			r.stated[b] = brief.Changes{List: slices.Concat(prices, a.dateChanges(), r.ceilingChange(a)), Object: " for " + quoted.Name(a.pair())}
+			r.stated[b] = brief.Changes{List: slices.Concat(prices, r.ceilingChange(a), a.dateChanges()), Object: " for " + quoted.Name(a.pair())}
 		}
 	}
 	return nil
-}
-
-// isHole reports whether the period was agreed, and now lies between two lines, where nothing is paid.
-func (p Period) isHole() bool {
-	return p.WasAgreed && !p.IsAgreed && p.After.Priced && p.After.Until != 0
 }
 
 // agreedPrices returns the new prices, and cautions of those that jump. The measure of a price is the one that it replaces,
@@ -122,7 +117,7 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 	seen := map[brief.Change]bool{}
 	for _, p := range Periods(a.before, a.after) {
 		m, known := a.markets[p.Market]
-		if !known || (!p.IsAgreed && !p.isHole()) {
+		if !known || !p.IsAgreed {
 			continue
 		}
 		measure, isOwn := beside[p.Market]
@@ -132,9 +127,13 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		beside[p.Market] = p.After
 		before, after := measure.Price(uint64(m.UnitPrice)), p.After.Price(uint64(m.UnitPrice))
 		change := r.priceChange(p.Market, m.Unit, before, after)
-		if measure.Priced && !p.After.Priced {
+		switch {
+		case measure.Priced && !p.After.Priced:
 			change.Verb, change.After = "Change", "the market's, now "+change.After
-		} else if before == after {
+		case before != after:
+		case isOwn && !measure.Priced && p.After.Priced:
+			change.Verb, change.Before = "Change", "the market's"
+		default:
 			continue
 		}
 		if seen[change] {
@@ -151,6 +150,24 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 			r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
 				p.Market, since, priceJump(usual, after), whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
 		}
+	}
+	return changes
+}
+
+// holes returns the agreed times that now lie between two lines, and cautions of them: nothing is paid there.
+func (r *reviewer) holes(a amendment) (changes []brief.Change) {
+	seen := map[oracle.Line]bool{}
+	for _, p := range Periods(a.before, a.after) {
+		isBetweenLines := !p.IsAgreed && p.After.Priced && p.After.Until != 0
+		if !p.WasAgreed || !isBetweenLines || seen[p.After] {
+			continue
+		}
+		seen[p.After] = true
+		m, span := a.markets[p.Market], fmt.Sprintf(" after %s, until %s", words.Time(p.After.From), words.Time(p.After.Until))
+		change := r.priceChange(p.Market, m.Unit, p.Before.Price(uint64(m.UnitPrice)), 0)
+		change.After += span
+		changes = append(changes, change)
+		r.add(Caution, "%s pays NOTHING in market %s%s. Check the dates.", quoted.Name(a.pair()), quoted.Name(p.Market), span)
 	}
 	return changes
 }

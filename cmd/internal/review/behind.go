@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -59,7 +60,7 @@ func (r *reviewer) cautionBehind(ctx context.Context, c priceCut, query url.Valu
 	lines = append(lines, "Let them catch up first, or begin the change later. To see who must act: tallyvault explain meter/"+phrase.Quote(shown[0].Meter))
 	n := uint64(len(behind))
 	who := phrase.Count(n, "meter") + " " + phrase.Verb(n, "is", "are") + " BEHIND."
-	if !r.OnScreen {
+	if !r.OnScreen || r.list[0].Type != fsm.TypeSetMarket { // only that review must stay short
 		r.add(Caution, "%s %s", who, strings.Join(lines, "\n  "))
 		return nil
 	}

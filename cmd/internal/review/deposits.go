@@ -54,7 +54,7 @@ func (r *reviewer) sameDeposits(ctx context.Context) error {
 // matcher has compared with all that was recorded before.
 func (r *reviewer) comparableDeposits(ctx context.Context, list []*fsm.Deposit) ([]api.Deposit, error) {
 	if len(list) > 1 {
-		return r.depositsInReceipts(ctx, list[0].IssuedAt)
+		return r.depositsInReceipts(ctx, slices.Min(words.Each(list, func(b *fsm.Deposit) int64 { return b.IssuedAt })))
 	}
 	since := list[0].IssuedAt - recentDeposits.Milliseconds()
 	recorded, err := narrow.List(ctx, r.Node, api.GetDeposits, nil, url.Values{"amount": {list[0].Amount.String()}})

@@ -92,7 +92,7 @@ func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
 		}
 		fmt.Fprintf(&b, format, epoch, m.EpochStart(epoch))
 		if m.Uncredited {
-			b.WriteString("Only --from-start would reach earlier readings.\n")
+			b.WriteString("With --from-start it would apply immediately.\n")
 		}
 	case m.Uncredited:
 		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n")

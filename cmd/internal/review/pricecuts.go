@@ -121,7 +121,9 @@ func agreedCuts(m api.Market, old []oracle.Line, b *fsm.SetAgreement) (cuts []pr
 		c := priceCut{market: m, at: l.From, before: price, after: price, lines: byPair}
 		inForce := c
 		inForce.lines = map[string][]oracle.Line{b.Payer + "/" + b.Provider: old}
-		if meter := (api.Meter{Payer: b.Payer, Provider: b.Provider}); c.loss(meter) > inForce.loss(meter) {
+		meter := api.Meter{Payer: b.Payer, Provider: b.Provider}
+		isWorse := l.Price(price) < was.Price(price) || c.loss(meter) > inForce.loss(meter)
+		if c.loss(meter) > 0 && isWorse {
 			cuts = append(cuts, c)
 		}
 	}

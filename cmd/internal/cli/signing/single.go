@@ -316,7 +316,7 @@ func (r *sequenceRun) save(e envelope.Envelope) error {
 func (r *sequenceRun) reportProgress(failure error) {
 	shell.PrintMessage(r.c, "%d of %d commands took effect.\n", len(r.accepted), len(r.Commands))
 	switch {
-	case r.Resume == nil:
+	case r.Resume == nil, len(r.accepted) == len(r.Commands):
 	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)) && r.unknown > 1:
 		shell.PrintMessage(r.c, "%d more may count too, so find out the outcome of the first before you continue with the others.\n", r.unknown)
 	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)):

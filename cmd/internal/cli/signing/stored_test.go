@@ -186,6 +186,19 @@ func TestACommandCountsAsAcceptedIfOnlyItsReportFails(t *testing.T) {
 	})
 }
 
+func TestACompleteRunAdvisesNoFurtherCommand(t *testing.T) {
+	_ = inVerb(func(c *cli.Context) error {
+		r := disputeRun(t, c, "roof/1", "roof/2")
+		r.accepted = map[int]bool{0: true, 1: true}
+		r.Resume = func(done int) string {
+			t.Errorf("it advises a command after all %d", done)
+			return ""
+		}
+		r.reportProgress(syscall.ENOSPC)
+		return nil
+	})
+}
+
 func TestAPanicLeavesTheCommandsStored(t *testing.T) {
 	useEmptyStore(t)
 	defer func() {
