@@ -63,11 +63,13 @@ func (r *reviewer) creditedExclusions(ctx context.Context, b *fsm.Attest, voted 
 // claimedExclusions warns a signer who disputes excluded units of what she risks, and of the units that she cannot get.
 // Of a long list, such as a claim's contest, it reads only the first settlements: the warnings would repeat themselves.
 func (r *reviewer) claimedExclusions(ctx context.Context) error {
+	room := words.ShownProblems
 	for _, b := range bodies[fsm.Dispute](r) {
-		if b.Reason != oracle.WronglyExcluded {
+		if b.Reason != oracle.WronglyExcluded || room == 0 {
 			continue
 		}
-		first := b.Disputes[:min(len(b.Disputes), words.ShownProblems)]
+		first := b.Disputes[:min(len(b.Disputes), room)]
+		room -= len(first)
 		settlements, err := r.readDisputedSettlements(ctx, b.Market, first)
 		if err != nil {
 			return err
