@@ -48,6 +48,16 @@ func (p Period) Lowers(ofMarket uint64) bool {
 	return p.After.Price(ofMarket) < p.Before.Price(ofMarket)
 }
 
+// until returns the last instant of the period.
+func (p Period) until() int64 { return min(endOf(p.Before), endOf(p.After)) }
+
+// wasHole and isHole report whether the period lies between two lines of its market, where nothing is paid.
+func (p Period) wasHole() bool { return !p.WasAgreed && isBetweenLines(p.Before) }
+func (p Period) isHole() bool  { return !p.IsAgreed && isBetweenLines(p.After) }
+
+// isBetweenLines tells a hole from the two other gaps that oracle.LineAt returns: before the first line, and after the last.
+func isBetweenLines(gap oracle.Line) bool { return gap.Priced && gap.Until != 0 }
+
 // Uncovered describes an agreement without a line for a market.
 func Uncovered(pair, market string) string {
 	return fmt.Sprintf("%s has no line for market %s, so its meters there get the market's price, without an end or a ceiling.", quoted.Name(pair), quoted.Name(market))
@@ -101,7 +111,8 @@ func (r *reviewer) amendments(ctx context.Context) error {
 			r.add(Warning, "%s has used %s, which leaves no room below its ceiling: all further units wait.", a.pair(), r.money().Amount(used.String()))
 		}
 		if len(a.before) > 0 {
-			r.stated[b] = brief.Changes{List: slices.Concat(prices, r.ceilingChange(a), a.dateChanges()), Object: " for " + quoted.Name(a.pair())}
+			lost, gained := a.timeChanges()
+			r.stated[b] = brief.Changes{List: slices.Concat(prices, lost, r.ceilingChange(a), gained), Object: " for " + quoted.Name(a.pair())}
 		}
 	}
 	return nil
@@ -128,6 +139,10 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		before, after := measure.Price(uint64(m.UnitPrice)), p.After.Price(uint64(m.UnitPrice))
 		change := r.priceChange(p.Market, m.Unit, before, after)
 		switch {
+		case p.wasHole() && after == 0:
+			continue
+		case p.wasHole():
+			change = r.priceChange(p.Market, m.Unit, 0, after)
 		case measure.Priced && !p.After.Priced:
 			change.Verb, change.After = "Change", "the market's, now "+change.After
 		case before != after:
@@ -141,7 +156,10 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		}
 		seen[change] = true
 		since := ""
-		if start, _ := startIn(a.after, p.Market); p.From > start {
+		switch start, _ := startIn(a.after, p.Market); {
+		case p.wasHole():
+			since = spanText(p.From, p.until())
+		case p.From > start:
 			since = " after " + words.Time(p.From)
 		}
 		change.After += since
@@ -150,24 +168,6 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 			r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
 				p.Market, since, priceJump(usual, after), whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
 		}
-	}
-	return changes
-}
-
-// holes returns the agreed times that now lie between two lines, and cautions of them: nothing is paid there.
-func (r *reviewer) holes(a amendment) (changes []brief.Change) {
-	seen := map[oracle.Line]bool{}
-	for _, p := range Periods(a.before, a.after) {
-		isBetweenLines := !p.IsAgreed && p.After.Priced && p.After.Until != 0
-		if !p.WasAgreed || !isBetweenLines || seen[p.After] {
-			continue
-		}
-		seen[p.After] = true
-		m, span := a.markets[p.Market], fmt.Sprintf(" after %s, until %s", words.Time(p.After.From), words.Time(p.After.Until))
-		change := r.priceChange(p.Market, m.Unit, p.Before.Price(uint64(m.UnitPrice)), 0)
-		change.After += span
-		changes = append(changes, change)
-		r.add(Caution, "%s pays NOTHING in market %s%s. Check the dates.", quoted.Name(a.pair()), quoted.Name(p.Market), span)
 	}
 	return changes
 }
@@ -186,56 +186,6 @@ func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (p
 	return before, "the market's"
 }
 
-// startIn returns the beginning of the first line for a market, and endIn the end of the last one.
-func startIn(lines []oracle.Line, market string) (from int64, has bool) {
-	if i := slices.IndexFunc(lines, func(l oracle.Line) bool { return l.Market == market }); i >= 0 {
-		return lines[i].From, true
-	}
-	return 0, false
-}
-
-func endIn(lines []oracle.Line, market string) (until string) {
-	for _, l := range lines {
-		switch {
-		case l.Market != market:
-		case l.Until == 0:
-			until = "never"
-		default:
-			until = words.Time(l.Until)
-		}
-	}
-	return until
-}
-
-func (a amendment) oldMarkets() [][]oracle.Line {
-	return words.GroupBy(a.before, func(l oracle.Line) string { return l.Market })
-}
-
-// lostTime cautions of the markets and the times that leave the agreement, since they get the market's price without a ceiling.
-func (r *reviewer) lostTime(a amendment, used fsm.Amount) {
-	for _, old := range a.oldMarkets() {
-		m := a.markets[old[0].Market]
-		switch start, kept := startIn(a.after, old[0].Market); {
-		case !kept:
-			r.add(Caution, "%s", Uncovered(a.pair(), old[0].Market))
-		case start > old[0].From && !used.IsZero():
-			r.add(Caution, "In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price, now %s, WITHOUT THE CEILING.",
-				m.Market, a.pair(), words.Time(start), unit.Price(r.money(), uint64(m.UnitPrice), m.Unit))
-		}
-	}
-}
-
-// lateSignatures warns of a lower price that begins while the admins can still sign. An agreement in use cannot be backdated.
-func (r *reviewer) lateSignatures(a amendment, used fsm.Amount) {
-	for _, p := range Periods(a.before, a.after) {
-		isSoon := p.From >= a.IssuedAt-a.IssuedAt%1000 && p.From < a.ExpiresAt-a.ExpiresAt%1000
-		if isSoon && !used.IsZero() && p.Lowers(uint64(a.markets[p.Market].UnitPrice)) {
-			r.add(Warning, "%s gets a lower price from %s on. The cluster refuses that if the last admin signs later.", a.pair(), words.Time(p.From))
-			return
-		}
-	}
-}
-
 func (r *reviewer) ceilingChange(a amendment) []brief.Change {
 	change := brief.Change{Verb: "Change", Subject: "ceiling", Before: "none", After: "none"}
 	old, err := decimal.Amount(a.old.Ceiling)
@@ -252,25 +202,4 @@ func (r *reviewer) ceilingChange(a amendment) []brief.Change {
 		change.Verb = verbOf(a.Ceiling.Cmp(old))
 	}
 	return []brief.Change{change}
-}
-
-// dateChanges returns the other starts and ends in the markets of the old version.
-func (a amendment) dateChanges() (changes []brief.Change) {
-	for _, old := range a.oldMarkets() {
-		market := old[0].Market
-		start, kept := startIn(a.after, market)
-		if !kept {
-			changes = append(changes, brief.Change{Verb: "Change", Subject: "terms of " + quoted.Name(market), Before: "the agreement's", After: "the market's"})
-			continue
-		}
-		for _, c := range []brief.Change{
-			{Verb: "Move", Subject: "start of " + quoted.Name(market), Before: words.Time(old[0].From), After: words.Time(start)},
-			{Verb: "Move", Subject: "end of " + quoted.Name(market), Before: endIn(old, market), After: endIn(a.after, market)},
-		} {
-			if c.Before != c.After {
-				changes = append(changes, c)
-			}
-		}
-	}
-	return changes
 }

@@ -28,9 +28,8 @@ type priceCut struct {
 // loss returns by how much the cut lowers the unit price of a meter's earlier units.
 func (c priceCut) loss(m api.Meter) uint64 {
 	lines := c.lines[m.Payer+"/"+m.Provider]
-	earlier, _ := oracle.LineAt(lines, c.market.Market, c.at)
 	later, agreed := oracle.LineAt(lines, c.market.Market, c.at+1)
-	was, is := earlier.Price(c.before), later.Price(c.after)
+	was, is := c.lastPaid(lines, creditedUntil(m)), later.Price(c.after)
 	if c.rehearsal {
 		return was
 	}
@@ -38,6 +37,18 @@ func (c priceCut) loss(m api.Meter) uint64 {
 		return 0 // Under an agreement, a time without a price leaves the price of other times alone.
 	}
 	return was - min(was, is)
+}
+
+// lastPaid returns the last price above zero between an instant and the cut. An unpaid time does not shield earlier units.
+func (c priceCut) lastPaid(lines []oracle.Line, since int64) uint64 {
+	for at := c.at; at > max(since, 0); {
+		line, _ := oracle.LineAt(lines, c.market.Market, at)
+		if price := line.Price(c.before); price > 0 {
+			return price
+		}
+		at = line.From
+	}
+	return 0
 }
 
 func (c priceCut) deadline() string {

@@ -1,0 +1,155 @@
+package review
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/quoted"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// startIn returns the beginning of the first line for a market.
+func startIn(lines []oracle.Line, market string) (from int64, has bool) {
+	if i := slices.IndexFunc(lines, func(l oracle.Line) bool { return l.Market == market }); i >= 0 {
+		return lines[i].From, true
+	}
+	return 0, false
+}
+
+// noEnd is the end of a line that has none.
+const noEnd = math.MaxInt64
+
+func endOf(l oracle.Line) int64 { return cmp.Or(l.Until, noEnd) }
+
+// endIn returns the end of the last line for a market.
+func endIn(lines []oracle.Line, market string) (until int64) {
+	for _, l := range lines {
+		if l.Market == market {
+			until = endOf(l)
+		}
+	}
+	return until
+}
+
+func byMarket(lines []oracle.Line) [][]oracle.Line {
+	return words.GroupBy(lines, func(l oracle.Line) string { return l.Market })
+}
+
+// lostTime cautions of the markets and the times that leave the agreement, since they get the market's price without a ceiling.
+func (r *reviewer) lostTime(a amendment, used fsm.Amount) {
+	for _, old := range byMarket(a.before) {
+		m := a.markets[old[0].Market]
+		switch start, kept := startIn(a.after, old[0].Market); {
+		case !kept:
+			r.add(Caution, "%s", Uncovered(a.pair(), old[0].Market))
+		case start > old[0].From && !used.IsZero():
+			r.add(Caution, "In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price, now %s, WITHOUT THE CEILING.",
+				m.Market, a.pair(), words.Time(start), unit.Price(r.money(), uint64(m.UnitPrice), m.Unit))
+		}
+	}
+}
+
+// lateSignatures warns of a lower price that begins while the admins can still sign. An agreement in use cannot be backdated.
+func (r *reviewer) lateSignatures(a amendment, used fsm.Amount) {
+	for _, p := range Periods(a.before, a.after) {
+		isSoon := p.From >= a.IssuedAt-a.IssuedAt%1000 && p.From < a.ExpiresAt-a.ExpiresAt%1000
+		if isSoon && !used.IsZero() && p.Lowers(uint64(a.markets[p.Market].UnitPrice)) {
+			r.add(Warning, "%s gets a lower price from %s on. The cluster refuses that if the last admin signs later.", a.pair(), words.Time(p.From))
+			return
+		}
+	}
+}
+
+// A hole is a time between two lines of a market.
+type hole struct {
+	market      string
+	from, until int64
+	priceBefore uint64 // the highest one in the version in force
+}
+
+// newHoles returns the holes, or their parts, where the version in force has neither a hole nor an agreed price of zero.
+func (a amendment) newHoles() (holes []hole) {
+	for _, p := range Periods(a.before, a.after) {
+		wasFree := p.WasAgreed && p.Before.Priced && p.Before.UnitPrice == 0
+		if !p.isHole() || p.wasHole() || wasFree {
+			continue
+		}
+		price := p.Before.Price(uint64(a.markets[p.Market].UnitPrice))
+		if i := slices.IndexFunc(holes, func(h hole) bool { return h.market == p.Market && h.until == p.From }); i >= 0 {
+			holes[i].until, holes[i].priceBefore = p.until(), max(holes[i].priceBefore, price)
+			continue
+		}
+		holes = append(holes, hole{market: p.Market, from: p.From, until: p.until(), priceBefore: price})
+	}
+	return holes
+}
+
+// holes cautions of the new holes, and returns those that take a price away.
+func (r *reviewer) holes(a amendment) (changes []brief.Change) {
+	for _, h := range a.newHoles() {
+		span := spanText(h.from, h.until)
+		r.add(Caution, "%s pays NOTHING in market %s%s. Check the dates.", quoted.Name(a.pair()), quoted.Name(h.market), span)
+		if h.priceBefore > 0 {
+			change := r.priceChange(h.market, a.markets[h.market].Unit, h.priceBefore, 0)
+			change.After += span
+			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+func spanText(from, until int64) string {
+	return fmt.Sprintf(" after %s, until %s", words.Time(from), words.Time(until))
+}
+
+// timeChanges returns the markets, starts and ends that change: those by which the agreement covers less, and the others.
+func (a amendment) timeChanges() (lost, gained []brief.Change) {
+	for _, old := range byMarket(a.before) {
+		market := old[0].Market
+		start, kept := startIn(a.after, market)
+		if !kept {
+			lost = append(lost, termsChange(market, "the agreement's", "the market's"))
+			continue
+		}
+		switch change := moved("start", market, old[0].From, start); {
+		case start > old[0].From:
+			lost = append(lost, change)
+		case start < old[0].From:
+			gained = append(gained, change)
+		}
+		oldEnd, end := endIn(old, market), endIn(a.after, market)
+		switch change := moved("end", market, oldEnd, end); {
+		case end < oldEnd:
+			lost = append(lost, change)
+		case end > oldEnd:
+			gained = append(gained, change)
+		}
+	}
+	for _, lines := range byMarket(a.after) {
+		if _, had := startIn(a.before, lines[0].Market); !had {
+			gained = append(gained, termsChange(lines[0].Market, "the market's", "the agreement's"))
+		}
+	}
+	return lost, gained
+}
+
+func termsChange(market, before, after string) brief.Change {
+	return brief.Change{Verb: "Change", Subject: "terms of " + quoted.Name(market), Before: before, After: after}
+}
+
+func moved(edge, market string, before, after int64) brief.Change {
+	return brief.Change{Verb: "Move", Subject: edge + " of " + quoted.Name(market), Before: edgeText(before), After: edgeText(after)}
+}
+
+func edgeText(at int64) string {
+	if at == noEnd {
+		return "never"
+	}
+	return words.Time(at)
+}
