@@ -95,7 +95,10 @@ func (r *reviewer) overBudget(ctx context.Context) error {
 // freeMoney returns the money of the treasury that a payment can reserve.
 func (r *reviewer) freeMoney(ctx context.Context) (*big.Int, error) {
 	balance, err := client.Read(ctx, r.Node, api.GetTreasuryBalance, nil)
-	if err := cmp.Or(err, decimal.Check(balance.Free, balance.SetAside)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := decimal.Check(balance.Free, balance.SetAside); err != nil {
 		return nil, err
 	}
 	return new(big.Int).Sub(decimal.MustSum(balance.Free), decimal.MustSum(balance.SetAside)), nil

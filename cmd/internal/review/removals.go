@@ -155,7 +155,7 @@ func (r *reviewer) leavingParty(ctx context.Context, role, name string) error {
 	return err
 }
 
-// leavingVoters names the members whom a house loses.
+// leavingVoters names the voters who are removed from a house.
 func (r *reviewer) leavingVoters(ctx context.Context) error {
 	rules, err := client.Read(ctx, r.Node, api.GetTreasuryRules, nil)
 	for _, b := range bodies[fsm.SetHouse](r) {
