@@ -66,6 +66,8 @@ func (r *reviewer) lateSignatures(a amendment, used fsm.Amount) {
 	}
 }
 
+func isFree(l oracle.Line) bool { return l.Priced && l.UnitPrice == 0 }
+
 // A hole is a time between two lines of a market.
 type hole struct {
 	market      string
@@ -76,7 +78,7 @@ type hole struct {
 // newHoles returns the holes, or their parts, where the version in force has neither a hole nor an agreed price of zero.
 func (a amendment) newHoles() (holes []hole) {
 	for _, p := range Periods(a.before, a.after) {
-		wasFree := p.WasAgreed && p.Before.Priced && p.Before.UnitPrice == 0
+		wasFree := p.WasAgreed && isFree(p.Before)
 		if !p.isHole() || p.wasHole() || wasFree {
 			continue
 		}
@@ -100,6 +102,23 @@ func (r *reviewer) holes(a amendment) (changes []brief.Change) {
 			change.After += span
 			changes = append(changes, change)
 		}
+	}
+	return changes
+}
+
+// filledHoles returns the times between two lines that get a price.
+func (r *reviewer) filledHoles(a amendment) (changes []brief.Change) {
+	for _, p := range Periods(a.before, a.after) {
+		if !p.wasHole() || !p.IsAgreed || isFree(p.After) {
+			continue
+		}
+		m := a.markets[p.Market]
+		change := r.priceChange(p.Market, m.Unit, 0, p.After.Price(uint64(m.UnitPrice)))
+		if !p.After.Priced {
+			change.Verb, change.After = "Change", theMarkets+change.After
+		}
+		change.After += spanText(p.From, p.until())
+		changes = append(changes, change)
 	}
 	return changes
 }
@@ -132,9 +151,14 @@ func (a amendment) timeChanges() (lost, gained []brief.Change) {
 		}
 	}
 	for _, lines := range byMarket(a.after) {
-		if _, had := startIn(a.before, lines[0].Market); !had {
-			gained = append(gained, termsChange(lines[0].Market, "the market's", "the agreement's"))
+		market, terms := lines[0].Market, "the agreement's"
+		if _, had := startIn(a.before, market); had {
+			continue
 		}
+		if end := endIn(lines, market); end != noEnd {
+			terms += ", which end at " + words.Time(end) + ","
+		}
+		gained = append(gained, termsChange(market, "the market's", terms))
 	}
 	return lost, gained
 }

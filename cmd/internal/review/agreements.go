@@ -48,7 +48,7 @@ func (p Period) Lowers(ofMarket uint64) bool {
 	return p.After.Price(ofMarket) < p.Before.Price(ofMarket)
 }
 
-// until returns the last instant of the period.
+// until returns the last instant of the period. A gap has an end too: the start of the next line.
 func (p Period) until() int64 { return min(endOf(p.Before), endOf(p.After)) }
 
 // wasHole and isHole report whether the period lies between two lines of its market, where nothing is paid.
@@ -112,11 +112,15 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		}
 		if len(a.before) > 0 {
 			lost, gained := a.timeChanges()
-			r.stated[b] = brief.Changes{List: slices.Concat(prices, lost, r.ceilingChange(a), gained), Object: " for " + quoted.Name(a.pair())}
+			changes := slices.Concat(prices, lost, r.ceilingChange(a), gained, r.filledHoles(a))
+			r.stated[b] = brief.Changes{List: changes, Object: " for " + quoted.Name(a.pair())}
 		}
 	}
 	return nil
 }
+
+// theMarkets precedes the price of a line that follows its market.
+const theMarkets = "the market's, now "
 
 // agreedPrices returns the new prices, and cautions of those that jump. The measure of a price is the one that it replaces,
 // or else the agreement's price beside it. A first price has only its market's.
@@ -128,7 +132,8 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 	seen := map[brief.Change]bool{}
 	for _, p := range Periods(a.before, a.after) {
 		m, known := a.markets[p.Market]
-		if !known || !p.IsAgreed {
+		staysUnpaid := p.wasHole() && isFree(p.After)
+		if !known || !p.IsAgreed || staysUnpaid {
 			continue
 		}
 		measure, isOwn := beside[p.Market]
@@ -139,12 +144,8 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		before, after := measure.Price(uint64(m.UnitPrice)), p.After.Price(uint64(m.UnitPrice))
 		change := r.priceChange(p.Market, m.Unit, before, after)
 		switch {
-		case p.wasHole() && after == 0:
-			continue
-		case p.wasHole():
-			change = r.priceChange(p.Market, m.Unit, 0, after)
 		case measure.Priced && !p.After.Priced:
-			change.Verb, change.After = "Change", "the market's, now "+change.After
+			change.Verb, change.After = "Change", theMarkets+change.After
 		case before != after:
 		case isOwn && !measure.Priced && p.After.Priced:
 			change.Verb, change.Before = "Change", "the market's"
@@ -156,10 +157,7 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		}
 		seen[change] = true
 		since := ""
-		switch start, _ := startIn(a.after, p.Market); {
-		case p.wasHole():
-			since = spanText(p.From, p.until())
-		case p.From > start:
+		if start, _ := startIn(a.after, p.Market); p.From > start {
 			since = " after " + words.Time(p.From)
 		}
 		change.After += since

@@ -123,7 +123,8 @@ func (c priceCut) backlog(m api.Meter, failed api.Reading, now int64, money phra
 		return fmt.Sprintf("%s of %s has no baseline yet: %s.", m.Meter, m.Provider, cause), new(big.Int)
 	}
 	source := "Its capacity allows"
-	units := oracle.MostUnits(uint64(m.Capacity), min(now, c.at)-m.Base.MeasuredAt, c.market.MaxGapMs)
+	_, paidUntil := c.lastPaid(m)
+	units := oracle.MostUnits(uint64(m.Capacity), min(now, paidUntil)-m.Base.MeasuredAt, c.market.MaxGapMs)
 	// Units that wait below a ceiling keep their price.
 	if from := m.Base.Register + m.Waiting; register != nil && *register >= from {
 		source, units = "It has reported", uint64(*register-from)

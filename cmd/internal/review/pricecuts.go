@@ -25,11 +25,13 @@ type priceCut struct {
 	lines         map[string][]oracle.Line // of the agreements, by pair
 }
 
+func (c priceCut) linesOf(m api.Meter) []oracle.Line { return c.lines[m.Payer+"/"+m.Provider] }
+
 // loss returns by how much the cut lowers the unit price of a meter's earlier units.
 func (c priceCut) loss(m api.Meter) uint64 {
-	lines := c.lines[m.Payer+"/"+m.Provider]
-	later, agreed := oracle.LineAt(lines, c.market.Market, c.at+1)
-	was, is := c.lastPaid(lines, creditedUntil(m)), later.Price(c.after)
+	later, agreed := oracle.LineAt(c.linesOf(m), c.market.Market, c.at+1)
+	was, _ := c.lastPaid(m)
+	is := later.Price(c.after)
 	if c.rehearsal {
 		return was
 	}
@@ -39,16 +41,17 @@ func (c priceCut) loss(m api.Meter) uint64 {
 	return was - min(was, is)
 }
 
-// lastPaid returns the last price above zero between an instant and the cut. An unpaid time does not shield earlier units.
-func (c priceCut) lastPaid(lines []oracle.Line, since int64) uint64 {
-	for at := c.at; at > max(since, 0); {
-		line, _ := oracle.LineAt(lines, c.market.Market, at)
-		if price := line.Price(c.before); price > 0 {
-			return price
+// lastPaid returns the last price above zero between a meter's base and the cut, and its last instant. An unpaid time
+// before the cut does not shield earlier units.
+func (c priceCut) lastPaid(m api.Meter) (price uint64, until int64) {
+	for until = c.at; until > max(creditedUntil(m), 0); {
+		line, _ := oracle.LineAt(c.linesOf(m), c.market.Market, until)
+		if price = line.Price(c.before); price > 0 {
+			break
 		}
-		at = line.From
+		until = line.From
 	}
-	return 0
+	return price, until
 }
 
 func (c priceCut) deadline() string {
