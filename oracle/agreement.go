@@ -141,7 +141,7 @@ func (a Agreement) Validate() *Refusal {
 	case len(a.Ceilings) == 0 || slices.ContainsFunc(a.Ceilings, Ceiling.outOfRange):
 		return malformed("ceiling", ReasonOutOfRange)
 	}
-	lines := sortedLines(a.Lines)
+	lines := SortedLines(a.Lines)
 	for i, l := range lines {
 		switch {
 		case !ValidID(l.Market):
@@ -159,7 +159,8 @@ func (a Agreement) Validate() *Refusal {
 	return nil
 }
 
-func sortedLines(lines []Line) []Line {
+// SortedLines returns a copy of lines in the order that [LineAt] needs. A command may list them in any order.
+func SortedLines(lines []Line) []Line {
 	return slices.SortedStableFunc(slices.Values(lines), func(a, b Line) int {
 		return cmp.Or(strings.Compare(a.Market, b.Market), cmp.Compare(a.From, b.From))
 	})
@@ -181,7 +182,7 @@ func (s *State) SetAgreement(c Clock, next Agreement) *Refusal {
 	}
 	ceiling := next.Ceiling()
 	ceiling.Since = 0
-	next.Lines = sortedLines(next.Lines)
+	next.Lines = SortedLines(next.Lines)
 	next.Ceilings = []Ceiling{ceiling}
 	next.Used, next.Corrections, next.Corrected = old.Used, old.Corrections, old.Corrected
 	if !old.Used.IsZero() {

@@ -271,7 +271,7 @@ func loadAgreement(s *State, r *coder) error {
 			return errors.New("its ceilings are out of order")
 		}
 	}
-	if !slices.Equal(a.Lines, sortedLines(a.Lines)) || s.agreements.Len() == MaxAgreementRows {
+	if !slices.Equal(a.Lines, SortedLines(a.Lines)) || s.agreements.Len() == MaxAgreementRows {
 		return errors.New("its lines are out of order, or there are too many agreements")
 	}
 	if a.Corrections == 0 && !a.Corrected.IsZero() {

@@ -106,21 +106,39 @@ func (r *reviewer) holes(a amendment) (changes []brief.Change) {
 	return changes
 }
 
-// filledHoles returns the times between two lines that get a price.
+// filledHoles returns the times between two lines that get a price, and cautions if that is far from the prices around them.
 func (r *reviewer) filledHoles(a amendment) (changes []brief.Change) {
 	for _, p := range Periods(a.before, a.after) {
 		if !p.wasHole() || !p.IsAgreed || isFree(p.After) {
 			continue
 		}
-		m := a.markets[p.Market]
-		change := r.priceChange(p.Market, m.Unit, 0, p.After.Price(uint64(m.UnitPrice)))
+		m, span := a.markets[p.Market], spanText(p.From, p.until())
+		price := p.After.Price(uint64(m.UnitPrice))
+		change := r.priceChange(p.Market, m.Unit, 0, price)
 		if !p.After.Priced {
 			change.Verb, change.After = "Change", theMarkets+change.After
 		}
-		change.After += spanText(p.From, p.until())
+		change.After += span
 		changes = append(changes, change)
+		usual, whose := a.measureOf(p.Market, a.priceAround(p.Before, price), price, true)
+		r.cautionOfJump(a, p, span, usual, whose)
 	}
 	return changes
+}
+
+// priceAround returns the price before or after an old hole, whichever is nearer to a new one. It is zero if there is none.
+func (a amendment) priceAround(gap oracle.Line, price uint64) uint64 {
+	var around []uint64
+	for _, at := range []int64{gap.From, gap.Until + 1} {
+		line, _ := oracle.LineAt(a.before, gap.Market, at)
+		if old := line.Price(uint64(a.markets[gap.Market].UnitPrice)); old > 0 {
+			around = append(around, old)
+		}
+	}
+	if len(around) == 0 || price == 0 {
+		return 0
+	}
+	return nearest(around, price)
 }
 
 func spanText(from, until int64) string {

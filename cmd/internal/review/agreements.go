@@ -97,14 +97,14 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		}
 	}
 	for _, b := range bodies[fsm.SetAgreement](r) {
-		a := amendment{SetAgreement: b, after: b.Agreement().Lines, markets: byID, agreed: agreed}
+		a := amendment{SetAgreement: b, after: oracle.SortedLines(b.Agreement().Lines), markets: byID, agreed: agreed}
 		a.old = agreements[a.pair()]
 		a.before = words.LinesOf(a.old)
 		used, err := decimal.Amount(cmp.Or(a.old.Used, "0"))
 		if err != nil {
 			return err
 		}
-		prices := slices.Concat(r.agreedPrices(a), r.holes(a))
+		prices, holes, filled := r.agreedPrices(a), r.holes(a), r.filledHoles(a)
 		r.lostTime(a, used)
 		r.lateSignatures(a, used)
 		if b.Ceiling != nil && b.Ceiling.Cmp(used) <= 0 {
@@ -112,7 +112,11 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		}
 		if len(a.before) > 0 {
 			lost, gained := a.timeChanges()
-			changes := slices.Concat(prices, lost, r.ceilingChange(a), gained, r.filledHoles(a))
+			ceiling, isGreat := r.ceilingChange(a)
+			changes := slices.Concat(prices, holes, lost, ceiling, gained, filled)
+			if isGreat {
+				changes = slices.Concat(prices, ceiling, holes, lost, gained, filled)
+			}
 			r.stated[b] = brief.Changes{List: changes, Object: " for " + quoted.Name(a.pair())}
 		}
 	}
@@ -132,8 +136,7 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 	seen := map[brief.Change]bool{}
 	for _, p := range Periods(a.before, a.after) {
 		m, known := a.markets[p.Market]
-		staysUnpaid := p.wasHole() && isFree(p.After)
-		if !known || !p.IsAgreed || staysUnpaid {
+		if !known || !p.IsAgreed || p.wasHole() {
 			continue
 		}
 		measure, isOwn := beside[p.Market]
@@ -162,12 +165,20 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		}
 		change.After += since
 		changes = append(changes, change)
-		if usual, whose := a.measureOf(p.Market, before, after, isOwn); priceJump(usual, after) != "" {
-			r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), after, m.Unit),
-				p.Market, since, priceJump(usual, after), whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
-		}
+		usual, whose := a.measureOf(p.Market, before, after, isOwn)
+		r.cautionOfJump(a, p, since, usual, whose)
 	}
 	return changes
+}
+
+// cautionOfJump compares the new price of a period with a usual one. when places the period in time.
+func (r *reviewer) cautionOfJump(a amendment, p Period, when string, usual uint64, whose string) {
+	m := a.markets[p.Market]
+	price := p.After.Price(uint64(m.UnitPrice))
+	if factor := priceJump(usual, price); factor != "" {
+		r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), price, m.Unit),
+			p.Market, when, factor, whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
+	}
 }
 
 // measureOf returns the price with which a new one is compared. A fund's markets have none, so the nearest one of any
@@ -176,28 +187,31 @@ func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (p
 	others := a.agreed[market]
 	switch {
 	case before == 0 && after > 0 && len(others) > 0:
-		off := func(price uint64) *big.Rat { return distance(scaled(price, 0), scaled(after, 0)) }
-		return slices.MinFunc(others, func(x, y uint64) int { return cmp.Or(off(x).Cmp(off(y)), cmp.Compare(x, y)) }), "the nearest agreed"
+		return nearest(others, after), "the nearest agreed"
 	case isOwn:
 		return before, "the earlier"
 	}
 	return before, "the market's"
 }
 
-func (r *reviewer) ceilingChange(a amendment) []brief.Change {
+// ceilingChange returns the new ceiling, if any. A change is great if it removes the ceiling, or goes beyond [usualFactor].
+func (r *reviewer) ceilingChange(a amendment) (changes []brief.Change, isGreat bool) {
 	change := brief.Change{Verb: "Change", Subject: "ceiling", Before: "none", After: "none"}
 	old, err := decimal.Amount(a.old.Ceiling)
-	if err == nil {
+	hadCeiling := err == nil
+	if hadCeiling {
 		change.Before = r.money().Amount(old.String())
 	}
 	if a.Ceiling != nil {
 		change.After = r.money().Amount(a.Ceiling.String())
 	}
 	if change.Before == change.After {
-		return nil
+		return nil, false
 	}
-	if err == nil && a.Ceiling != nil {
+	isGreat = a.Ceiling == nil
+	if hadCeiling && a.Ceiling != nil {
 		change.Verb = verbOf(a.Ceiling.Cmp(old))
+		isGreat = jump(new(big.Rat).SetInt(old.Big()), new(big.Rat).SetInt(a.Ceiling.Big())) != ""
 	}
-	return []brief.Change{change}
+	return []brief.Change{change}, isGreat
 }

@@ -1,11 +1,9 @@
 package review
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -123,8 +121,7 @@ func (r *reviewer) agreementCautions(ctx context.Context) error {
 
 // agreedCuts returns the cuts in one market that an agreement adds to its old lines.
 func agreedCuts(m api.Market, old []oracle.Line, b *fsm.SetAgreement) (cuts []priceCut) {
-	lines := b.Agreement().Lines
-	slices.SortFunc(lines, func(x, y oracle.Line) int { return cmp.Compare(x.From, y.From) })
+	lines := oracle.SortedLines(b.Agreement().Lines)
 	price := uint64(m.UnitPrice)
 	byPair := map[string][]oracle.Line{b.Payer + "/" + b.Provider: lines}
 	for _, l := range lines {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -58,6 +59,12 @@ func distance(a, b *big.Rat) *big.Rat {
 		a, b = b, a
 	}
 	return new(big.Rat).Quo(a, b)
+}
+
+// nearest returns the one of some prices that differs from another by the smallest factor. All are above zero.
+func nearest(prices []uint64, to uint64) uint64 {
+	off := func(price uint64) *big.Rat { return distance(scaled(price, 0), scaled(to, 0)) }
+	return slices.MinFunc(prices, func(x, y uint64) int { return cmp.Or(off(x).Cmp(off(y)), cmp.Compare(x, y)) })
 }
 
 // sizeOf returns how many of an old unit make a new one, unless they measure different things.
