@@ -106,8 +106,9 @@ func (r *reviewer) holes(a amendment) (changes []brief.Change) {
 	return changes
 }
 
-// filledHoles returns the times between two lines that get a price, and cautions if that is far from the prices around them.
-func (r *reviewer) filledHoles(a amendment) (changes []brief.Change) {
+// filledHoles returns the times between two lines that get a price. It cautions of the odd ones, whose price is far from
+// those around them.
+func (r *reviewer) filledHoles(a amendment) (odd, ordinary []brief.Change) {
 	for _, p := range Periods(a.before, a.after) {
 		if !p.wasHole() || !p.IsAgreed || isFree(p.After) {
 			continue
@@ -119,26 +120,29 @@ func (r *reviewer) filledHoles(a amendment) (changes []brief.Change) {
 			change.Verb, change.After = "Change", theMarkets+change.After
 		}
 		change.After += span
-		changes = append(changes, change)
-		usual, whose := a.measureOf(p.Market, a.priceAround(p.Before, price), price, true)
-		r.cautionOfJump(a, p, span, usual, whose)
-	}
-	return changes
-}
-
-// priceAround returns the price before or after an old hole, whichever is nearer to a new one. It is zero if there is none.
-func (a amendment) priceAround(gap oracle.Line, price uint64) uint64 {
-	var around []uint64
-	for _, at := range []int64{gap.From, gap.Until + 1} {
-		line, _ := oracle.LineAt(a.before, gap.Market, at)
-		if old := line.Price(uint64(a.markets[gap.Market].UnitPrice)); old > 0 {
-			around = append(around, old)
+		if usual, whose := a.measureOfHole(p.Before, price); r.cautionOfJump(a, p, span, usual, whose) {
+			odd = append(odd, change)
+		} else {
+			ordinary = append(ordinary, change)
 		}
 	}
-	if len(around) == 0 || price == 0 {
-		return 0
+	return odd, ordinary
+}
+
+// measureOfHole returns the price before or after an old hole, whichever is nearer to a new one. Between two unpaid
+// lines, it returns the measure of a first price.
+func (a amendment) measureOfHole(gap oracle.Line, price uint64) (usual uint64, whose string) {
+	ofMarket := uint64(a.markets[gap.Market].UnitPrice)
+	var around []uint64
+	for _, at := range []int64{gap.From, gap.Until + 1} {
+		if line, _ := oracle.LineAt(a.before, gap.Market, at); line.Price(ofMarket) > 0 {
+			around = append(around, line.Price(ofMarket))
+		}
 	}
-	return nearest(around, price)
+	if len(around) == 0 {
+		return a.measureOf(gap.Market, ofMarket, price, false)
+	}
+	return nearest(around, max(price, 1)), "the neighbouring" // a price of zero is nearest to the lower one
 }
 
 func spanText(from, until int64) string {

@@ -104,7 +104,8 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		prices, holes, filled := r.agreedPrices(a), r.holes(a), r.filledHoles(a)
+		prices, holes := r.agreedPrices(a), r.holes(a)
+		oddFills, fills := r.filledHoles(a)
 		r.lostTime(a, used)
 		r.lateSignatures(a, used)
 		if b.Ceiling != nil && b.Ceiling.Cmp(used) <= 0 {
@@ -113,9 +114,10 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		if len(a.before) > 0 {
 			lost, gained := a.timeChanges()
 			ceiling, isGreat := r.ceilingChange(a)
-			changes := slices.Concat(prices, holes, lost, ceiling, gained, filled)
+			// The headline states the first change, so the likeliest costly mistakes come first.
+			changes := slices.Concat(prices, oddFills, holes, lost, ceiling, gained, fills)
 			if isGreat {
-				changes = slices.Concat(prices, ceiling, holes, lost, gained, filled)
+				changes = slices.Concat(prices, oddFills, ceiling, holes, lost, gained, fills)
 			}
 			r.stated[b] = brief.Changes{List: changes, Object: " for " + quoted.Name(a.pair())}
 		}
@@ -171,14 +173,17 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 	return changes
 }
 
-// cautionOfJump compares the new price of a period with a usual one. when places the period in time.
-func (r *reviewer) cautionOfJump(a amendment, p Period, when string, usual uint64, whose string) {
+// cautionOfJump compares the new price of a period with a usual one, and reports whether it is far from it.
+// when places the period in time.
+func (r *reviewer) cautionOfJump(a amendment, p Period, when string, usual uint64, whose string) bool {
 	m := a.markets[p.Market]
 	price := p.After.Price(uint64(m.UnitPrice))
-	if factor := priceJump(usual, price); factor != "" {
+	factor := priceJump(usual, price)
+	if factor != "" {
 		r.add(Caution, "%s pays %s in market %s%s: %s %s price of %s. %s.", quoted.Name(a.pair()), unit.Price(r.money(), price, m.Unit),
 			p.Market, when, factor, whose, r.money().Amount(fmt.Sprint(usual)), checkUnit)
 	}
+	return factor != ""
 }
 
 // measureOf returns the price with which a new one is compared. A fund's markets have none, so the nearest one of any
@@ -194,7 +199,8 @@ func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (p
 	return before, "the market's"
 }
 
-// ceilingChange returns the new ceiling, if any. A change is great if it removes the ceiling, or goes beyond [usualFactor].
+// ceilingChange returns the new ceiling, if any. A change is great if it removes the ceiling, lifts one of zero,
+// or goes beyond [usualFactor].
 func (r *reviewer) ceilingChange(a amendment) (changes []brief.Change, isGreat bool) {
 	change := brief.Change{Verb: "Change", Subject: "ceiling", Before: "none", After: "none"}
 	old, err := decimal.Amount(a.old.Ceiling)
@@ -211,7 +217,7 @@ func (r *reviewer) ceilingChange(a amendment) (changes []brief.Change, isGreat b
 	isGreat = a.Ceiling == nil
 	if hadCeiling && a.Ceiling != nil {
 		change.Verb = verbOf(a.Ceiling.Cmp(old))
-		isGreat = jump(new(big.Rat).SetInt(old.Big()), new(big.Rat).SetInt(a.Ceiling.Big())) != ""
+		isGreat = old.IsZero() || jump(new(big.Rat).SetInt(old.Big()), new(big.Rat).SetInt(a.Ceiling.Big())) != ""
 	}
 	return []brief.Change{change}, isGreat
 }
