@@ -165,6 +165,11 @@ func (l *simLoad) single(lane string, nonce uint64) fsm.Header {
 	}
 }
 
+// signerOf returns the key that a header names. Without it, equal payloads of two people have one identity.
+func (l *simLoad) signerOf(who string) *[16]byte {
+	return new([16]byte(envelope.KeyIDOf(l.w.people[who].Public().(ed25519.PublicKey))))
+}
+
 func (l *simLoad) threshold() fsm.ThresholdHeader {
 	l.salt++
 	now := time.Now()
@@ -268,8 +273,7 @@ func (l *simLoad) reading(random *rand.Rand, m *simMeter, now time.Time) *fsm.Co
 			Header: header, Market: "energy", Meter: m.name, Register: m.register, MeasuredAt: now.UnixMilli(), Quality: quality,
 		}, "submit_reading", "sunny")
 	}
-	signer := [16]byte(envelope.KeyIDOf(l.w.people["sunny"].Public().(ed25519.PublicKey)))
-	header.Signer = &signer
+	header.Signer = l.signerOf("sunny")
 	return l.command(fsm.SubmitReadings{Header: header, Market: "energy", Quality: quality, Readings: []fsm.ReadingRow{
 		{Meter: m.name, Register: m.register, MeasuredAt: now.UnixMilli() - 1}, {Meter: m.name, Register: m.register, MeasuredAt: now.UnixMilli()},
 	}}, "submit_readings", "sunny")
@@ -324,7 +328,9 @@ func (l *simLoad) attest(random *rand.Rand, a *simAgent) {
 		return
 	}
 	a.nonce++
-	cmd := l.command(fsm.Attest{Header: l.single("0", a.nonce), Market: "energy", Ranges: ranges}, "attest", a.name)
+	header := l.single("0", a.nonce)
+	header.Signer = l.signerOf(a.name)
+	cmd := l.command(fsm.Attest{Header: header, Market: "energy", Ranges: ranges}, "attest", a.name)
 	outcome, refusal := l.deliver(random, cmd)
 	if outcome != nil {
 		refusal = outcome.Refusal
