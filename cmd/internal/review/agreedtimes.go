@@ -130,19 +130,27 @@ func (r *reviewer) filledHoles(a amendment) (odd, ordinary []brief.Change) {
 }
 
 // measureOfHole returns the price before or after an old hole, whichever is nearer to a new one. Between two unpaid
-// lines, it returns the measure of a first price.
+// lines the agreement's other prices count, and without any it is a first price.
 func (a amendment) measureOfHole(gap oracle.Line, price uint64) (usual uint64, whose string) {
 	ofMarket := uint64(a.markets[gap.Market].UnitPrice)
-	var around []uint64
-	for _, at := range []int64{gap.From, gap.Until + 1} {
-		if line, _ := oracle.LineAt(a.before, gap.Market, at); line.Price(ofMarket) > 0 {
-			around = append(around, line.Price(ofMarket))
+	var around, all []uint64
+	for _, l := range a.before {
+		if l.Market != gap.Market || l.Price(ofMarket) == 0 {
+			continue
+		}
+		all = append(all, l.Price(ofMarket))
+		if l.Until == gap.From || l.From == gap.Until {
+			around = append(around, l.Price(ofMarket))
 		}
 	}
-	if len(around) == 0 {
-		return a.measureOf(gap.Market, ofMarket, price, false)
+	positive := max(price, 1) // a price of zero is nearest to the lowest one
+	switch {
+	case len(around) > 0:
+		return nearest(around, positive), "the neighbouring"
+	case len(all) > 0:
+		return nearest(all, positive), "the nearest agreed"
 	}
-	return nearest(around, max(price, 1)), "the neighbouring" // a price of zero is nearest to the lower one
+	return a.measureOf(gap.Market, ofMarket, price, false)
 }
 
 func spanText(from, until int64) string {

@@ -114,7 +114,7 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		if len(a.before) > 0 {
 			lost, gained := a.timeChanges()
 			ceiling, isGreat := r.ceilingChange(a)
-			// The headline states the first change, so the likeliest costly mistakes come first.
+			// The headline states the first change, so prices and losses come before gains.
 			changes := slices.Concat(prices, oddFills, holes, lost, ceiling, gained, fills)
 			if isGreat {
 				changes = slices.Concat(prices, oddFills, ceiling, holes, lost, gained, fills)
