@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -24,20 +25,27 @@ func addressIn[B any](address func(*B) string) func(*reviewer) {
 	}
 }
 
-// checkAddress says why no file for the bank can pay to an address, while its owner can still correct it.
+// checkAddress says why no file for the bank can pay to an address, or how a file changes its name, while its owner
+// can still correct it.
 func (r *reviewer) checkAddress(address string) {
 	isPaidByHand := r.money().Symbol != "" && !payouts.Euros(r.money())
-	if address == "" || payouts.IsCorrection(address) || (isPaidByHand && !payouts.IsMistyped(address)) {
+	if address == "" || payouts.IsCorrection(address) || (isPaidByHand && !claim.IsMistyped(address)) {
 		return
 	}
 	to, err := sepa.FindRecipient(address)
 	if err == nil && to.Name != "" {
-		err = sepa.Transfer{Reference: "1", To: to, Cents: 1}.Check()
+		err = to.Check()
 	}
 	switch {
 	case err != nil:
 		r.add(Caution, "CHECK THE ACCOUNT %s: %v. No SEPA file can pay to it.", quoted.Text(address), err)
-	case to.LacksAddress(""):
+		return
+	case to.Name == "":
+		r.add(Note, "%s has no name, so the bank gets its owner's name in the cluster. Banks compare that with the account's holder.", quoted.Text(address))
+	case to.BankName() != to.Name:
+		r.add(Note, "For %s, the bank gets the name %s.", quoted.Text(address), quoted.Text(to.BankName()))
+	}
+	if to.LacksAddress("") {
 		r.add(Note, `Some banks want a postal address for a transfer to %s. Write it behind the name: "Alpen AG, Bahnhofstr. 1, 8001 Zuerich, IBAN".`, to.IBAN[:2])
 	}
 }

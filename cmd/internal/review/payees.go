@@ -59,7 +59,9 @@ func (r *reviewer) cautionNewAccounts(found []payouts.Finding) (others []payouts
 
 // effectOfAddress says what becomes of an open payment once its payee has an address, which may be empty.
 func effectOfAddress(w api.Withdrawal, address string) string {
-	switch {
+	switch w.Registered = address; {
+	case payouts.Address(w) != w.Payee:
+		return "it can be paid to this account, and files and lists have the new name from now on"
 	case treasury.SameAddress(w.Payee, address):
 		return "it can be paid to this account"
 	case w.State == treasury.Sent.String() || w.State == treasury.Unknown.String():

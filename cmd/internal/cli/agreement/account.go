@@ -13,10 +13,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -105,7 +105,7 @@ func (p *plan) addAccount(r row) {
 	switch flaw, old := fsm.CheckForm(&fsm.SetAccount{Principal: "p", Address: b.Address}, nil), p.accounts[b.Principal]; {
 	case flaw != nil:
 		p.problem(row{r.line, nil}, accountCell, "%s", words.Flaw(flaw))
-	case payouts.IsMistyped(b.Address):
+	case claim.IsMistyped(b.Address):
 		p.problem(r, accountCell, "the IBAN has a typing error: compare it with a letter of the bank")
 	case old.Waiting != nil && b.Address == old.Address && b.Address != old.Waiting.Address:
 		p.problem(r, accountCell, "this is in force, but the account of %s becomes: %s. One admin can stop that: tallyvault command veto %s --reason TEXT",

@@ -278,9 +278,9 @@ func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.
 
 // sameTransfer compares all that goes into a file. Nodes of different releases state different further members.
 func sameTransfer(a, b api.Payout) bool {
-	terms := func(p api.Payout) [8]string {
+	terms := func(p api.Payout) [9]string {
 		w := p.Withdrawal
-		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, w.Reference}
+		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, payouts.Address(w), w.Reference}
 	}
 	return terms(a) == terms(b) && a.Withdrawal.Requested == b.Withdrawal.Requested
 }
@@ -321,7 +321,7 @@ func (w *writer) printList(list []payouts.Transfer) error {
 	}
 	transfers := words.Table{Header: []string{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}, Prose: "TEXT"}
 	for _, t := range list {
-		transfers.Rows = append(transfers.Rows, []string{t.Withdrawal.Reference, w.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", t.Withdrawal.Payee), fmt.Sprintf("%q", t.Text)})
+		transfers.Rows = append(transfers.Rows, []string{t.Withdrawal.Reference, w.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", payouts.Address(t.Withdrawal)), fmt.Sprintf("%q", t.Text)})
 	}
 	return shell.WriteOutput(w.c, []byte(phrase.Escape(transfers.Fit(resultWidth(w.c)))))
 }

@@ -126,7 +126,7 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 	}
 	for _, t := range p.Ready {
 		if !p.bank.ByHand && t.To.LacksAddress(p.bank.Own) {
-			shell.PrintMessage(c, "%s has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", quoted.Text(t.Withdrawal.Payee))
+			shell.PrintMessage(c, "%s has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", quoted.Text(payouts.Address(t.Withdrawal)))
 		}
 	}
 	rows, err := payouts.Rows(id, shell.FirstRows(c, p.Ready))

@@ -105,7 +105,7 @@ func (p pendingPayouts) rows() [][]string {
 		w := t.Withdrawal
 		rows = append(rows, []string{
 			words.Time(w.Requested.At)[:len("2006-01-02")], t.To.Name, t.To.IBAN, p.bank.Money.Plain(w.Amount), p.bank.Money.Symbol,
-			w.Account, w.ID, t.Problem, w.Payee, shell.YesNo(w.NewAddress),
+			w.Account, w.ID, t.Problem, payouts.Address(w), shell.YesNo(w.NewAddress),
 		})
 	}
 	return rows
@@ -160,7 +160,7 @@ func (p pendingPayouts) table(width terminal.Width) string {
 	for _, t := range p.Ready {
 		to := t.To.Name
 		if p.bank.ByHand {
-			to = t.Withdrawal.Payee
+			to = payouts.Address(t.Withdrawal)
 		}
 		w := t.Withdrawal
 		marks := slices.DeleteFunc([]string{payouts.NewMark(w), p.bank.ClaimMark(w)}, func(mark string) bool { return mark == "" })

@@ -179,6 +179,9 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 	if slices.Contains(b.Suspended, w.Account) {
 		found = append(found, Finding{Cause: transfer + ": its owner is SUSPENDED", Next: "Read why before you pay: tallyvault explain " + phrase.Quote(w.Account)})
 	}
+	if name := correctedName(w); name != "" {
+		found = append(found, Finding{Cause: transfer + ": " + name})
+	}
 	if mark := NewMark(w); mark != "" {
 		found = append(found, Finding{Cause: transfer + ": " + mark, New: true, Transfer: &w})
 	}

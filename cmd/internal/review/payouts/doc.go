@@ -31,6 +31,7 @@
 //	open.go        the payments without a result
 //	check.go       the guards
 //	plan.go        the transfers that are ready
+//	names.go       the name that the bank gets
 //	terms.go       the rows of their command
 //	references.go  the grammar
 //	files.go       the file of each recorded transfer

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -76,7 +77,7 @@ func TestIsMistyped(t *testing.T) {
 		"Acme, DE89 3704 0044":               "", // too short to be meant as an IBAN
 		"Acme, TR33 0006 1005 1978 6457 84":  "", // outside SEPA
 	} {
-		if got := IsMistyped(address); got != (want != "") {
+		if got := claim.IsMistyped(address); got != (want != "") {
 			t.Errorf("%s is mistyped: %v", address, got)
 		}
 		if got := treasury.IBANs(address)[0].Problem; want != "" && got != want {

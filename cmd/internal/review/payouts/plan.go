@@ -2,7 +2,6 @@ package payouts
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -91,8 +91,8 @@ func NotSent(w api.Withdrawal) bool { return w.State == treasury.Failed.String()
 // newTransfer reads the recipient of a withdrawal.
 func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 	t := Transfer{Withdrawal: w, Claims: b.Taken[w.ID]}
-	to, err := sepa.FindRecipient(w.Payee)
-	if err != nil && (!b.ByHand || IsMistyped(w.Payee)) {
+	to, err := sepa.FindRecipient(Address(w))
+	if err != nil && (!b.ByHand || claim.IsMistyped(w.Payee)) {
 		t.Problem = err.Error()
 		return t
 	}
@@ -118,6 +118,7 @@ func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 
 // SEPAProblem returns the reason why SEPA cannot make a transfer of euros, or "". It ignores local settings.
 func SEPAProblem(w api.Withdrawal) string {
+	w.Registered = "" // a corrected name must not move a recorded transfer from a list into a file
 	return Bank{Books: Books{Money: phrase.Money{Symbol: "EUR", Decimals: 2}}}.newTransfer(w).Problem
 }
 
@@ -127,14 +128,6 @@ func ProblemByHand(w api.Withdrawal) string {
 		return correctsDeposit
 	}
 	return Bank{ByHand: true}.newTransfer(w).Problem
-}
-
-// IsMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
-func IsMistyped(address string) bool {
-	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {
-		const shortest = 13 // of a part that is meant as an IBAN
-		return errors.Is(n.Err, treasury.ErrMistypedIBAN) && len(n.Number) >= shortest
-	})
 }
 
 // order returns the transfer as it is in a file for the bank.

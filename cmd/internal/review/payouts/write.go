@@ -45,7 +45,7 @@ func List(list []Transfer, money phrase.Money, columns Columns) [][]string {
 	rows := [][]string{[]string{"Reference", AmountTitle, "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}[:columns]}
 	for _, t := range list {
 		w := t.Withdrawal
-		rows = append(rows, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID}[:columns])
+		rows = append(rows, []string{w.Reference, money.Plain(w.Amount), money.Symbol, Address(w), t.To.IBAN, t.Text, w.Account, w.ID}[:columns])
 	}
 	return rows
 }

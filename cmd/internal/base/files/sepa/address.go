@@ -92,6 +92,9 @@ func (r Recipient) party(withAddress bool) party {
 	return p
 }
 
+// BankName returns the name as a file has it: in the characters that banks accept, and without a postal address.
+func (r Recipient) BankName() string { return r.party(false).Name }
+
 // LacksAddress reports whether some banks want a postal address of the recipient that is not known.
 func (r Recipient) LacksAddress(from string) bool {
 	return NeedsAddress(from, r.IBAN) && r.party(true).Address == nil

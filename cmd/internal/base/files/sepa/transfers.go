@@ -54,6 +54,19 @@ func NewAccount(holder, iban, bic, address string) (Account, error) {
 	return a, err
 }
 
+// Check returns why no bank accepts a transfer to the recipient.
+func (r Recipient) Check() error {
+	switch {
+	case r.IBAN == "":
+		return errors.New("it has no IBAN")
+	case latin(r.Name, maxName) == "" || isForeign(r.Name):
+		return fmt.Errorf("banks need the name %q in Latin letters", r.Name)
+	case len(r.BankName()) > maxName:
+		return fmt.Errorf("the name has more than the %d characters that banks take", maxName)
+	}
+	return nil
+}
+
 // Transfer is one credit transfer.
 type Transfer struct {
 	Reference string
@@ -64,13 +77,9 @@ type Transfer struct {
 
 // Check returns why no bank accepts the transfer.
 func (t Transfer) Check() error {
-	switch {
-	case t.To.IBAN == "":
-		return errors.New("it has no IBAN")
-	case latin(t.To.Name, maxName) == "" || isForeign(t.To.Name):
-		return fmt.Errorf("banks need the name %q in Latin letters", t.To.Name)
-	case len(t.To.party(false).Name) > maxName:
-		return fmt.Errorf("the name has more than the %d characters that banks take", maxName)
+	switch err := t.To.Check(); {
+	case err != nil:
+		return err
 	case t.Cents == 0 || t.Cents > MaxCents:
 		return errors.New("one SEPA transfer has at least 0.01 and at most 999,999,999.99 EUR")
 	case t.Reference == "" || len(t.Reference) > MaxReference || latin(t.Reference, MaxReference) != t.Reference:
