@@ -49,5 +49,5 @@ func correctedName(w api.Withdrawal) string {
 		return ""
 	}
 	to, _ := sepa.FindRecipient(address) // Address has checked it
-	return fmt.Sprintf("the bank gets the REGISTERED NAME %+q instead, with the same IBAN", to.BankName())
+	return fmt.Sprintf("the bank gets the REGISTERED NAME %+q with this IBAN, not the name in the payout command", to.BankName())
 }
