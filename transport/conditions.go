@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // conditionsInput contains an optional token.
@@ -86,6 +87,10 @@ func (srv *Server) sight() *conditions.Sight {
 		Mistakes: func() []api.Dispute {
 			found, _ := query.Mistakes(context.Background(), s) // an index that is being made again has none yet
 			return found
+		},
+		Returned: func(w *treasury.Withdrawal) *api.Return {
+			back, _ := query.ReturnWithRepeat(s, w) // a node that lacks a part of its journal may not know the repeat
+			return back
 		},
 	}
 	full := query.Pauses(s, rights.Reader{All: true})

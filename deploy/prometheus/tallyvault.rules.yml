@@ -362,6 +362,24 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault treasury payouts"
           runbook: "runbooks/alarms.md#a-withdrawal-was-not-sent"
+      - alert: PayeeUnpaid
+        expr: "max by (condition) (tallyvault_condition{condition=\"payee_unpaid\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Will each payee get its money? An approved payment to a payee has failed, come back or expired, cannot go to its account, or has had no transfer for 35 days."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/treasury.md#a-payee-is-not-paid"
+      - alert: WithdrawalsNearLimit
+        expr: "max by (condition) (tallyvault_condition{condition=\"withdrawals_near_limit\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Is there room for more withdrawals? The ledger has half of the 1,048,576 withdrawals that it can store."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#withdrawals-near-their-limit"
       - alert: PayoutOwed
         expr: "max by (condition) (tallyvault_condition{condition=\"payout_owed\"}) > 0"
         keep_firing_for: 1m

@@ -147,6 +147,8 @@ type Sight struct {
 	Rejected func(meter string) (r api.Reading, known bool)
 	// Mistakes returns the corrections that contradict their settlements.
 	Mistakes func() []api.Dispute
+	// Returned returns the deposit that has brought a paid transfer to a payee back, with its repeat, or nil.
+	Returned func(*treasury.Withdrawal) *api.Return
 
 	memory *memory
 }

@@ -6,7 +6,6 @@ import (
 	"math/big"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -165,7 +164,7 @@ func (s *Sight) unrecordedPayouts() []Finding {
 	count, since := uint64(0), int64(0)
 	s.Book().Withdrawals(treasury.ID{}, func(w *treasury.Withdrawal) bool {
 		sent := w.State == treasury.Sent || w.State == treasury.Unknown
-		if sent && time.Duration(s.Now()-w.Changed.At)*time.Millisecond > payoutWait {
+		if sent && s.isOlder(w.Changed.At, payoutWait) {
 			if count++; since == 0 || w.Changed.At < since {
 				since = w.Changed.At
 			}
@@ -189,6 +188,17 @@ func (s *Sight) unsentWithdrawals() (found []Finding) {
 		return len(found) < maxListed
 	})
 	return found
+}
+
+// manyWithdrawals warns long before the ledger is full, because nothing makes room.
+func (s *Sight) manyWithdrawals() []Finding { return nearWithdrawalLimit(s.Book().CountWithdrawals()) }
+
+func nearWithdrawalLimit(stored int) []Finding {
+	if stored < treasury.MaxWithdrawals/2 {
+		return nil
+	}
+	return []Finding{{Object: treasuryObject, Sentence: fmt.Sprintf(
+		"The ledger has used %d %% of its room for withdrawals. When it is full, no new payment can leave the cluster.", stored*100/treasury.MaxWithdrawals)}}
 }
 
 // owedPayouts finds the lost payouts and debits that wait for money. Everybody reads how many there are. The voters read those

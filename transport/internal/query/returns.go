@@ -41,6 +41,15 @@ func isReversed(s State, deposit string) (reversed bool) {
 	return reversed
 }
 
+// ReturnWithRepeat is [ReturnOf] for a transfer to a payee. It also names the disbursement that pays it again.
+func ReturnWithRepeat(s State, w *treasury.Withdrawal) (*api.Return, error) {
+	transfer := &api.BankTransfer{At: w.Changed.At, Returned: ReturnOf(s, w)}
+	if err := addRepeat(s, &api.Disbursement{ID: w.ID.String(), Destination: string(w.Account), Transfer: transfer}); err != nil {
+		return nil, err
+	}
+	return transfer.Returned, nil
+}
+
 // addRepeat names the disbursement that pays a returned one again, unless that has ended without a payment.
 func addRepeat(s State, returned *api.Disbursement) error {
 	if returned.Returned() == nil {
