@@ -92,6 +92,7 @@ func (srv *Server) sight() *conditions.Sight {
 			back, _ := query.ReturnWithRepeat(s, w) // a node that lacks a part of its journal may not know the repeat
 			return back
 		},
+		PaidBefore: query.NewInvoices(s).PaidBefore,
 	}
 	full := query.Pauses(s, rights.Reader{All: true})
 	for i, p := range query.Pauses(s, rights.Reader{}) {

@@ -128,7 +128,7 @@ func (b Body) validateExpected() *Refusal {
 	return nil
 }
 
-// Invoice identifies what a payment is for, so that people notice when one invoice is paid twice.
+// Invoice identifies what a payment is for. The API's list of disbursements has a filter for it.
 // It is a hash of the destination, the amount and the text, separated by line feeds. The text is
 // the memo, or the title of a payment without one. Only its letters and digits count, without upper
 // and lower case. No rule uses it: the same invoice may be right.

@@ -352,7 +352,7 @@
 // be found again. Queries are [Book.Get], [Book.List], [Book.Waits],
 // [Book.Earliest], [Book.Ballots], [Book.Dependents], [Book.Balance],
 // [Book.History], [Book.Health], [Book.Count], [Book.Withdrawals], [Book.References] and
-// [Book.Payees]. Payments of one invoice share a [Body.Invoice].
+// [Book.Payees]. Payments with one recipient, amount and text share a [Body.Invoice].
 //
 // # Image
 //

@@ -340,7 +340,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Is an invoice paid twice? Two payments under way have the same recipient, amount and text."
+          summary: "Is an invoice paid twice? A payment under way has the recipient and the invoice number or text of an earlier one."
           who_can_act: "the voters, and the admins"
           next_step: "tallyvault status"
           runbook: "runbooks/treasury.md#an-invoice-may-be-paid-twice"

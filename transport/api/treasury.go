@@ -92,6 +92,8 @@ type Disbursement struct {
 	Deps             []string          `json:"deps,omitempty" doc:"disbursements that must be finalized first"`
 	ScheduledEpoch   Uint64            `json:"scheduled_epoch,omitempty"`
 	ExpectedReceipts []ExpectedReceipt `json:"expected_receipts,omitempty"`
+	Invoices         []Invoice         `json:"invoices,omitempty" doc:"the expected receipts whose account is invoice:NUMBER"`
+	SameNumber       string            `json:"same_number,omitempty" doc:"only in same_invoice: the invoice number that both payments have; absent if only their texts are equal"`
 	Content          string            `json:"content" doc:"hash of the body; votes refer to it"`
 	Source           *Uint64           `json:"source,omitempty" doc:"once the disbursement has ended: the journal leaf of the command that supplied the text in this response"`
 	Asked            Terms             `json:"asked" doc:"terms requested in the body; for windows of zero and for houses that are not listed, the terms of the bracket apply"`
@@ -127,7 +129,7 @@ type OneDisbursement struct {
 	Disbursement
 	Ballots     []Ballot       `json:"ballots,omitempty"`
 	Dependents  []string       `json:"dependents,omitempty" doc:"at most 100 disbursements that depend on this one"`
-	SameInvoice []Disbursement `json:"same_invoice,omitempty" doc:"other payments with the same recipient, amount and text that are under way or were made; at most 100 are compared"`
+	SameInvoice []Disbursement `json:"same_invoice,omitempty" doc:"at most 100 other payments to the recipient, under way or made, with the same invoice number or else the same text. The amount may differ. The newest 500 are compared"`
 	Earliest    *Dates         `json:"earliest,omitempty" doc:"earliest dates, if everybody acts immediately and nothing fails; absent once the disbursement has ended, and while a dependency is missing or cannot finish"`
 }
 
@@ -302,6 +304,7 @@ type Withdrawal struct {
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
 
+	Purpose    *Purpose    `json:"purpose,omitempty" doc:"the withdrawal is open, and its disbursement has invoice numbers or may pay an invoice twice"`
 	Returned   *Return     `json:"returned,omitempty" doc:"it came back after it was recorded as paid"`
 	Correction *Correction `json:"correction,omitempty" doc:"the row is owed to a payer inside the cluster, and has nothing to do with the bank"`
 }

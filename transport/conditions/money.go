@@ -11,6 +11,9 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/invoice"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -233,27 +236,26 @@ func (s *Sight) owedPayouts() (found []Finding) {
 	return append([]Finding{total}, sorted(found)...)
 }
 
-// invoicesTwice finds payments under way with the same recipient, amount and text as an earlier one that
-// is under way too. Drafts do not count: they lapse by themselves.
-func (s *Sight) invoicesTwice() []Finding {
-	var all []*treasury.Disbursement
+// invoicesTwice finds payments under way whose invoice an earlier payment has, unless their voters were told that both
+// are owed. Drafts do not count: they lapse by themselves.
+func (s *Sight) invoicesTwice() (found []Finding) {
 	for _, status := range []treasury.Status{treasury.Voting, treasury.Queued, treasury.Timelocked, treasury.Executed} {
-		all = append(all, s.listed(status)...)
-	}
-	return sameInvoices(all)
-}
-
-func sameInvoices(all []*treasury.Disbursement) []Finding {
-	slices.SortFunc(all, func(a, b *treasury.Disbursement) int { return cmp.Compare(a.Sequence, b.Sequence) })
-	first, found := map[[32]byte]*treasury.Disbursement{}, []Finding(nil)
-	for _, d := range all {
-		earlier, twice := first[d.Body.Invoice()]
-		if !twice {
-			first[d.Body.Invoice()] = d
-			continue
+		for _, d := range s.listed(status) {
+			if f, is := paidTwice(d, s.PaidBefore(d)); is {
+				found = append(found, f)
+			}
 		}
-		found = append(found, Finding{Object: d.ID.String(), Since: d.Opened.At, Sentence: "Two payments under way may be for the same invoice.", Detail: fmt.Sprintf(
-			"The payment %+q has the same recipient, amount and text as %s, which is %s.", d.Body.Title, earlier.ID, earlier.Status)})
 	}
 	return found
+}
+
+func paidTwice(d *treasury.Disbursement, before []api.Disbursement) (f Finding, is bool) {
+	for _, other := range slices.Backward(before) {
+		if !invoice.IsBesides(d.Body.Summary, other.ID) && claim.Repeated(d.Body.Summary) != other.ID {
+			shared := invoice.Shared(other.SameNumber, other.Amount == d.Body.Amount.String())
+			return Finding{Object: d.ID.String(), Since: d.Opened.At, Sentence: "Two payments may be for the same invoice.", Detail: fmt.Sprintf(
+				"The payment %+q has %s as %s, which is %s.", d.Body.Title, shared, other.ID, other.Status)}, true
+		}
+	}
+	return f, false
 }

@@ -7,7 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -40,17 +43,20 @@ func TestMoneyLasts(t *testing.T) {
 	}
 }
 
-// The later one of two payments of an invoice is found, and names the earlier one.
-func TestSameInvoices(t *testing.T) {
-	payment := func(sequence uint64, memo string) *treasury.Disbursement {
-		return &treasury.Disbursement{
-			ID: treasury.ID{byte(sequence)}, Sequence: sequence, Status: treasury.Voting, Opened: treasury.Moment{At: int64(sequence)},
-			Body: treasury.Body{Title: "Roof", Destination: "payee/acme", Memo: memo},
+// A payment names the first one of its invoice, apart from those that its voters were told of.
+func TestPaidTwice(t *testing.T) {
+	before := []api.Disbursement{{ID: "bb", Status: "voting", Amount: "0"}, {ID: "aa", Status: "finalized", Amount: "7", SameNumber: "RE-14"}}
+	for summary, want := range map[string]string{
+		"":                        `invoice number ("RE-14") as aa, which is finalized`,
+		invoice.Besides("aa"):     "amount and text as bb, which is voting",
+		claim.RepeatSummary("aa"): "as bb",
+		invoice.Besides("aa") + " " + invoice.Besides("bb"): "",
+	} {
+		d := &treasury.Disbursement{ID: treasury.ID{3}, Opened: treasury.Moment{At: 3}, Body: treasury.Body{Title: "Roof", Summary: summary}}
+		f, is := paidTwice(d, before)
+		if is != (want != "") || !strings.Contains(f.Detail, want) || (is && (f.Object != d.ID.String() || f.Since != 3)) {
+			t.Errorf("with the summary %q: %+v", summary, f)
 		}
-	}
-	found := sameInvoices([]*treasury.Disbursement{payment(3, "INVOICE 77"), payment(1, "invoice  77"), payment(2, "invoice 78")})
-	if len(found) != 1 || found[0].Object != (treasury.ID{3}).String() || found[0].Since != 3 || !strings.Contains(found[0].Detail, (treasury.ID{1}).String()+", which is voting") {
-		t.Errorf("%+v", found)
 	}
 }
 

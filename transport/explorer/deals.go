@@ -60,11 +60,11 @@ func (f frame) Owner(w api.Withdrawal) string {
 	return cmp.Or(w.DisplayName, id, "the "+w.Account)
 }
 
-// Doubt is a sentence about an address that an admin must check before a transfer, or "". Only those who read
+// Doubt is a sentence about an address or an invoice that an admin must check before a transfer, or "". Only those who read
 // everything get it.
 func (f frame) Doubt(w api.Withdrawal) string {
 	if !f.Reader.Everything {
 		return ""
 	}
-	return sentence.Of(waiting.AddressWarning(w))
+	return sentence.Of(strings.Join(waiting.TransferWarnings(w), "; "))
 }

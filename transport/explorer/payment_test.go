@@ -43,7 +43,8 @@ func paymentAnswers() answers {
 		Deps: []string{strings.Repeat("cd", 32)}, Tallies: []api.HouseTally{{House: "operators", Weight: 3, Approve: 2, Required: 2}},
 		Waits: &api.DisbursementWait{For: "timelock", Sentence: "Its waiting period is running; any admin can still stop it.", Until: &api.Due{At: 1_760_000_900_000}},
 	}}
-	d.SameInvoice = []api.Disbursement{{ID: strings.Repeat("ef", 32), Title: "the other one", Status: "finalized"}}
+	d.SameInvoice = []api.Disbursement{{ID: strings.Repeat("ef", 32), Title: "the other one", Status: "finalized", SameNumber: "<i>7"}}
+	d.Invoices = []api.Invoice{{Number: "<i>7", Amount: "1500000"}}
 	return answers{
 		"/v1/asset": api.Asset{Symbol: "EUR", Decimals: 2}, "/v1/reader": api.Reader{}, "/v1/conditions": api.Conditions{},
 		"/v1/treasury/disbursements/" + paymentID: d,
@@ -76,7 +77,7 @@ func TestPaymentFile(t *testing.T) {
 	for _, want := range []string{
 		"&lt;script&gt;alert(1)", "<b>15,000.00 EUR</b> to acme. Its waiting period is running", "<h3>Proposed as a draft by Ann Berg</h3>", "Cleo Martin", "did not vote",
 		"<h3>Approved, with its money reserved</h3><p>Votes counted.</p><p>2 for it and 1 against it; 2 needed.</p><p>Waiting period begun.</p>",
-		`<a href="https://node.example/proofs/5"`, "tallyvault treasury veto " + paymentID, "The same invoice may be paid twice", "the other one", "payment cdcdcdcdcdcd", "Not proposed yet",
+		`<a href="https://node.example/proofs/5"`, "tallyvault treasury veto " + paymentID, "The same invoice may be paid twice", "the other one", "invoice number (&#34;&lt;i&gt;7&#34;)", "<dt>Invoice</dt><dd>&lt;i&gt;7", "payment cdcdcdcdcdcd", "Not proposed yet",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)

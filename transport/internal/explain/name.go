@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -364,7 +365,8 @@ func disbursementsAbout(s state, text string) ([]object, error) {
 			return nil, err
 		}
 		recipient := strings.ReplaceAll(shown.Destination, "/", " ") + ", " + shown.DestinationName
-		if mentions(shown.Memo, text) || mentions(shown.Title, text) || mentions(recipient, text) {
+		hasNumber := slices.ContainsFunc(shown.Invoices, func(i api.Invoice) bool { return invoice.SameNumber(i.Number, text) })
+		if hasNumber || mentions(shown.Memo, text) || mentions(shown.Title, text) || mentions(recipient, text) {
 			found = append(found, object{api.KindDisbursement, shown.ID})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -116,15 +117,16 @@ func addVotes(w *api.Wait, tallies []treasury.Tally) {
 
 // addSameInvoice warns in the explanation of a live disbursement that its invoice may be paid twice.
 func addSameInvoice(s state, out *api.Explanation, d *treasury.Disbursement) error {
-	same, err := query.SameInvoice(s.State, d)
+	same, err := query.NewInvoices(s.State).Same(d)
 	for _, other := range same {
-		out.Related = append(out.Related, api.KindDisbursement+"/"+other.ID.String())
-		out.Sentence += fmt.Sprintf(". Disbursement %s has the same recipient, amount and text; it is %s since %s", other.ID, other.Status, query.TimeText(since(other).At))
+		out.Related = append(out.Related, api.KindDisbursement+"/"+other.ID)
+		shared := invoice.Shared(other.SameNumber, other.Amount == d.Body.Amount.String())
+		out.Sentence += fmt.Sprintf(". Disbursement %s has %s; it is %s since %s", other.ID, shared, other.Status, query.TimeText(since(other).At))
 	}
 	return err
 }
 
 // since returns when a disbursement reached its status. It never returns to an earlier one.
-func since(d *treasury.Disbursement) treasury.Moment {
+func since(d api.Disbursement) *api.Moment {
 	return cmp.Or(d.Ended, d.Executed, d.Timelocked, d.Queued, d.Opened, d.Proposed)
 }

@@ -98,7 +98,7 @@ func shownWithdrawal(s state, row *treasury.Withdrawal) *api.Withdrawal {
 
 // transferWarnings continues a sentence with what an admin must know before she transfers the money.
 func transferWarnings(s state, w *api.Withdrawal) (text string) {
-	if warning := waiting.AddressWarning(*w); warning != "" {
+	for _, warning := range waiting.TransferWarnings(*w) {
 		text += "; " + warning
 	}
 	if w.AccountOwes != "" {

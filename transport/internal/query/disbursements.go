@@ -22,6 +22,7 @@ type disbursementsInput struct {
 	MinAmount   string `query:"min_amount" maxLength:"40" doc:"minor units"`
 	MaxAmount   string `query:"max_amount" maxLength:"40" doc:"minor units; 0 means no limit"`
 	Invoice     string `query:"invoice" pattern:"^([0-9a-f]{64})?$" doc:"only payments of one invoice; needs destination. SHA-256 of the destination, the amount, and the letters and digits of the memo in lower case, separated by line feeds. A disbursement without a memo counts with its title"`
+	Text        bool   `query:"text" doc:"also state the text of finished disbursements"`
 	FromEpoch   uint64 `query:"from_epoch" doc:"executed in this epoch or later"`
 	ToEpoch     uint64 `query:"to_epoch" doc:"executed in this epoch or earlier; 0 means no limit"`
 	Since       int64  `query:"since" doc:"proposed at this time or later, unix ms"`
@@ -83,7 +84,14 @@ func Disbursements(s State, _ rights.Reader, in *disbursementsInput) (api.Disbur
 		}
 	}
 	for _, d := range page {
-		out.Disbursements = append(out.Disbursements, disbursementOf(s, d))
+		shown := disbursementOf(s, d)
+		if in.Text && !d.Status.Live() {
+			s.OweRows(RowsPerText)
+			if err := addText(s, &shown, d.Source, d.Content); err != nil {
+				return out, err
+			}
+		}
+		out.Disbursements = append(out.Disbursements, shown)
 	}
 	if next > 0 {
 		out.Next = Decimal(next)
@@ -118,13 +126,13 @@ func Disbursement(s State, _ rights.Reader, in *idInput) (api.OneDisbursement, e
 	}
 	if d, err := s.Disbursement(in.ID); err == nil { // otherwise only the journal still has it
 		s.addLiveParts(&out, d)
-		same, err := SameInvoice(s, d)
+		same, err := NewInvoices(s).Same(d)
 		if err != nil {
 			return out, err
 		}
 		for _, other := range same {
-			if back := out.Returned(); back == nil || back.PaidAgainBy != other.ID.String() {
-				out.SameInvoice = append(out.SameInvoice, disbursementOf(s, other))
+			if back := out.Returned(); back == nil || back.PaidAgainBy != other.ID {
+				out.SameInvoice = append(out.SameInvoice, other)
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -49,25 +48,14 @@ func ofInvoice(s State, invoice [sha256.Size]byte, list []*treasury.Disbursement
 	return same, nil
 }
 
-// maxSameInvoice bounds the payments to one recipient over one amount that are compared.
-const maxSameInvoice = 100
-
-// SameInvoice returns the other payments for the invoice of a disbursement, the newest proposal first.
-// There are none for a disbursement that ended without a payment. Transfers that came back in full do not count.
-func SameInvoice(s State, d *treasury.Disbursement) ([]*treasury.Disbursement, error) {
-	if !d.Status.Live() && d.Status != treasury.Finalized {
-		return nil, nil
+// withText describes a disbursement whose body is from [bodyOf].
+func withText(s State, d *treasury.Disbursement, body treasury.Body) api.Disbursement {
+	out := disbursementOf(s, d)
+	if !d.Status.Live() {
+		addBody(&out, body)
+		out.Source = new(api.Uint64(d.Source))
 	}
-	page, _ := s.Book().List(d.Body.InvoiceFilter(), maxSameInvoice)
-	page = slices.DeleteFunc(page, func(other *treasury.Disbursement) bool { return other.ID == d.ID || isReturnedInFull(s, other) })
-	if len(page) == 0 {
-		return nil, nil
-	}
-	invoice, err := InvoiceOf(s, d)
-	if err != nil {
-		return nil, err
-	}
-	return ofInvoice(s, invoice, page)
+	return out
 }
 
 // WholeDisbursement returns a disbursement with its text. The state has no text of a
@@ -157,6 +145,7 @@ func addBody(out *api.Disbursement, b treasury.Body) {
 	out.Title, out.Summary, out.Memo = b.Title, b.Summary, b.Memo
 	out.Destination, out.Payee, out.Amount = string(b.Destination), b.Payee, b.Amount.String()
 	out.ScheduledEpoch, out.Asked = api.Uint64(b.ScheduledEpoch), termsOf(b.Terms)
+	out.Invoices = invoicesIn(b)
 	for _, dep := range b.Deps {
 		out.Deps = append(out.Deps, dep.String())
 	}

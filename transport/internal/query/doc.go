@@ -26,7 +26,8 @@
 //	position.go, payers.go           where the money of a provider or payer is now
 //	statement.go                     how that money changed in a period
 //	treasury.go, treasurycourse.go, treasuryexport.go, pause.go   the treasury's balance, history, rules, export and pauses
-//	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
+//	disbursements.go, disbursementtext.go   disbursements and their texts
+//	invoices.go                             payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
 //	returns.go                       transfers that came back after they were paid
 //	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence

@@ -82,8 +82,7 @@ func isReturnedInFull(s State, d *treasury.Disbursement) bool {
 }
 
 func isRecalled(s State, d *treasury.Disbursement) bool {
-	t := disbursementOf(s, d).Transfer
-	return t != nil && t.State == treasury.Recalled.String()
+	return hasTransfer(disbursementOf(s, d), treasury.Recalled)
 }
 
 // returnEvents returns the receipt of the deposit that has brought the transfer of a disbursement back.

@@ -126,9 +126,10 @@ func MarkOpen(s State, list []api.Withdrawal) {
 		return len(open) > 0
 	})
 	s.OweRows(examined)
+	invoices := NewInvoices(s)
 	for _, w := range open {
 		w.MarkAddress(slices.Concat(history[treasury.AccountID(w.Account)], recalled))
-		w.DuplicateOf = duplicateOf(s, w.ID)
+		w.DuplicateOf, w.Purpose = duplicateOf(s, w.ID), invoices.purposeOf(w.ID)
 	}
 }
 

@@ -117,7 +117,7 @@ func treasuryReads(g Group) {
 		"Each reference counts once. So this shows whether money that came in at the bank is recorded: for an unknown reference, the list is empty.")
 	Read(g, "disbursements", api.GetDisbursements, query.Disbursements, rights.OfVotes,
 		"Disbursements, newest proposal first",
-		"Of the finished ones, the list has those that ended last: 16,384 finalized ones and 4,096 others. It omits their text; the route of a single disbursement has it.")
+		"Of the finished ones, the list has those that ended last: 16,384 finalized ones and 4,096 others. It omits their text, unless the parameter text is set.")
 	Read(g, "disbursement", api.GetDisbursement, query.Disbursement, rights.OfVotes, "One disbursement: its status, what it is waiting for, and who can act")
 	Read(g, "treasury-history", api.GetTreasuryHistory, query.TreasuryHistory, rights.OfVotes, "Money moved in each epoch, newest first")
 	readWaiting(g, "opening", api.GetOpening, query.Opening, rights.Restricted,

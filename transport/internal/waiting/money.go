@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -60,6 +61,18 @@ func PayerDebt(v *fsm.View, payer string) Debt {
 // IsNotSent reports whether a withdrawal failed in a recovery without a payment. Its owner may have cancelled it in
 // the lost part.
 func IsNotSent(w *treasury.Withdrawal) bool { return w.State == treasury.Failed && w.Payouts == 0 }
+
+// TransferWarnings returns clauses about all that an admin should doubt before she pays an open withdrawal.
+func TransferWarnings(w api.Withdrawal) (clauses []string) {
+	if warning := AddressWarning(w); warning != "" {
+		clauses = append(clauses, warning)
+	}
+	if w.Purpose != nil && len(w.Purpose.SameInvoice) > 0 {
+		other := w.Purpose.SameInvoice[0]
+		clauses = append(clauses, fmt.Sprintf("its invoice may be paid twice: the payment %.12s has %s", other.ID, invoice.Shared(other.SameNumber, other.Amount == w.Amount)))
+	}
+	return clauses
+}
 
 // AddressWarning returns a clause about the address of an open withdrawal that an admin should doubt, or "".
 func AddressWarning(w api.Withdrawal) string {
