@@ -2,19 +2,20 @@ package review
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/series"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -27,42 +28,98 @@ func (r *reviewer) sameInvoices(ctx context.Context) error {
 		d, err := r.advancedBy(ctx, c)
 		switch b := c.Body().(type) {
 		case *fsm.Propose:
-			d.SameInvoice, err = r.paymentsOfInvoice(ctx, b.DisbursementBody)
+			d.SameInvoice, err = paymentsOfInvoice(ctx, r.Node, b.DisbursementBody)
 		case *fsm.Amend:
-			d.SameInvoice, err = r.paymentsOfInvoice(ctx, b.DisbursementBody)
+			d.SameInvoice, err = paymentsOfInvoice(ctx, r.Node, b.DisbursementBody)
 		}
 		return d, err
 	})
 	for _, d := range payments {
-		for _, other := range d.SameInvoice {
-			if other.ID != d.ID && other.ID != claim.Repeated(d.Summary) {
-				r.add(Caution, "%s Its amount is %s.", quoted.Readable(SameInvoice(other)), r.money().Amount(other.Amount))
-			}
+		d.SameInvoice = slices.DeleteFunc(slices.Clone(d.SameInvoice), func(other api.Disbursement) bool {
+			return other.ID == d.ID || other.ID == claim.Repeated(d.Summary)
+		})
+		for _, line := range SameInvoices(d, r.money()) {
+			r.add(Caution, "%s", quoted.Readable(line))
 		}
 	}
 	return err
 }
 
-// paymentsOfInvoice returns the payments with the recipient, the amount and the text of a proposal.
-func (r *reviewer) paymentsOfInvoice(ctx context.Context, b fsm.DisbursementBody) ([]api.Disbursement, error) {
+// CheckInvoices holds a proposal back if another payment has one of its invoice numbers, and its summary does not name
+// that payment. It is no step of [Check], since proposals in files could always have such numbers.
+func CheckInvoices(ctx context.Context, node *client.Client, money phrase.Money, b fsm.DisbursementBody) error {
+	same, err := paymentsOfInvoice(ctx, node, b)
+	if err != nil {
+		return fmt.Errorf("comparing the invoice with earlier payments: %w", err)
+	}
+	repeated, held := claim.Repeated(b.Summary), &Doomed{Name: "the proposal"}
+	for _, other := range same {
+		isNamed := invoice.IsBesides(b.Summary, other.ID) || other.ID == repeated
+		cameBack := other.Returned() != nil
+		if other.SameNumber == "" || !series.Stands(other) || isNamed || (cameBack && repeated != "") {
+			continue
+		}
+		next := "If both are owed, as with an instalment or last year's number, add --besides"
+		if cameBack {
+			next = "To pay it again, replace --to by --repeats"
+		}
+		text := fmt.Sprintf("the invoice %s is in the disbursement %.12s, %s, of %s. That %s. %s %.12s",
+			quoted.Text(other.SameNumber), other.ID, quoted.Text(other.Title), money.Amount(other.Amount), howFar(other), next, other.ID)
+		held.Reasons = append(held.Reasons, Finding{Level: Hold, Text: text})
+	}
+	if len(held.Reasons) > 0 {
+		return held
+	}
+	return nil
+}
+
+// paymentsOfInvoice returns the payments, under way or made, that may be for the invoice of a proposal.
+func paymentsOfInvoice(ctx context.Context, node *client.Client, b fsm.DisbursementBody) (same []api.Disbursement, err error) {
 	body, refusal := b.Body()
 	if refusal != nil {
 		return nil, nil //nolint:nilerr // The cluster refuses it.
 	}
-	invoice, like := body.Invoice(), body.InvoiceFilter()
-	page, err := client.Read(ctx, r.Node, api.GetDisbursements, url.Values{
-		"destination": {string(like.Destination)}, "min_amount": {like.MinAmount.String()}, "max_amount": {like.MaxAmount.String()},
-		"invoice": {hex.EncodeToString(invoice[:])}, "status": {strings.Join(words.Each(like.Statuses, treasury.Status.String), ",")}, "limit": {"200"},
-	})
-	return page.Disbursements, err
+	statuses := words.Each(body.InvoiceFilter().Statuses, treasury.Status.String)
+	list, err := narrow.DisbursementsWithText(ctx, node, url.Values{"destination": {b.Destination}, "status": {strings.Join(statuses, ",")}})
+	if err != nil {
+		return nil, err
+	}
+	own := invoice.Of(body)
+	for _, d := range list {
+		other := treasury.Body{Title: d.Title, Memo: d.Memo}
+		if other.Amount, err = strict.ParseAmount(d.Amount); err != nil {
+			return nil, err
+		}
+		other.Expected = words.Each(d.ExpectedReceipts, func(e api.ExpectedReceipt) treasury.ExpectedReceipt {
+			return treasury.ExpectedReceipt{Account: e.Account}
+		})
+		if number, matches := own.Match(invoice.Of(other)); matches {
+			d.SameNumber = number
+			same = append(same, d)
+		}
+	}
+	return same, nil
 }
 
-// SameInvoice describes another payment of the same invoice.
-func SameInvoice(d api.Disbursement) string {
-	if d.Returned() != nil {
-		return fmt.Sprintf("Disbursement %s, %+q, is for the same invoice, and its transfer came back. A proposal with --repeats refers to it.", d.ID, d.Title)
+// SameInvoices describes the other payments of a payment's invoice. Of those that share only the text it names the
+// newest, since monthly payments can have one memo for years.
+func SameInvoices(d api.OneDisbursement, money phrase.Money) (lines []string) {
+	sharedWith := func(other api.Disbursement) string { return invoice.Shared(other.SameNumber, other.Amount == d.Amount) }
+	for _, group := range words.GroupBy(d.SameInvoice, sharedWith) {
+		for _, other := range group {
+			line := fmt.Sprintf("Is this invoice paid twice? Disbursement %s, %+q, has %s. It %s.", other.ID, other.Title, sharedWith(other), howFar(other))
+			if other.Returned() != nil {
+				line = fmt.Sprintf("Disbursement %s, %+q, is for the same invoice, and its transfer came back. A proposal with --repeats refers to it.", other.ID, other.Title)
+			}
+			line += " Its amount is " + money.Amount(other.Amount) + "."
+			if other.SameNumber == "" && len(group) > 1 {
+				lines = append(lines, line+" The text is also in "+phrase.Count(uint64(len(group)-1), "earlier payment")+".")
+				break
+			}
+			lines = append(lines, line)
+		}
 	}
-	return fmt.Sprintf("Is this invoice paid twice? Disbursement %s, %+q, has the same recipient, amount and text. It %s.", d.ID, d.Title, howFar(d))
+	return lines
 }
 
 // howFar describes how far a payment has come, and since when.
@@ -85,59 +142,4 @@ func howFar(d api.Disbursement) string {
 		}
 	}
 	return "is " + d.Status
-}
-
-// A recurring is the payments of one series that a run advances.
-type recurring struct {
-	series.Series
-	destination, amount string
-}
-
-// overlappingSeries names the payments of other series with the same title that fall into the time of a series.
-func (r *reviewer) overlappingSeries(ctx context.Context) error {
-	payments, err := r.advanced(ctx)
-	seriesOf := func(d api.OneDisbursement) recurring {
-		s, _ := series.Of(d.Title)
-		return recurring{s, d.Destination, d.Amount}
-	}
-	for _, own := range words.GroupBy(payments, seriesOf) {
-		s := seriesOf(own[0])
-		if !series.IsInterval(s.Every) {
-			continue
-		}
-		others, err := narrow.Disbursements(ctx, r.Node, url.Values{"destination": {s.destination}})
-		if err != nil {
-			return err
-		}
-		for _, other := range slices.Backward(others) {
-			if day, overlaps := s.overlaps(other, own); overlaps {
-				amount := "the same"
-				if other.Amount != s.amount {
-					amount = "another amount"
-				}
-				r.add(Caution, "is this paid twice? %s (%s) pays %s on %s: %s.",
-					quoted.Text(other.Title), other.Status, amount, day.Format(time.DateOnly), r.money().Amount(other.Amount))
-			}
-		}
-	}
-	return err
-}
-
-// overlaps reports whether another payment pays for the time of the series as well, and returns its day. One with the
-// amount and a day of the series counts as a part of it, unless one of the own payments has that day.
-func (s recurring) overlaps(other api.Disbursement, own []api.OneDisbursement) (day time.Time, overlaps bool) {
-	its, place := series.Of(other.Title)
-	day = its.Day(place)
-	isWithin := !day.Before(s.First) && day.Before(s.Day(s.Times+1))
-	if place == 0 || !s.IsCalled(its.Title) || !series.Stands(other) || !isWithin {
-		return day, false
-	}
-	if slices.ContainsFunc(own, func(d api.OneDisbursement) bool { return d.ID == other.ID }) {
-		return day, false
-	}
-	isOwnDay := slices.ContainsFunc(own, func(d api.OneDisbursement) bool {
-		_, n := series.Of(d.Title)
-		return s.Day(n).Equal(day)
-	})
-	return day, isOwnDay || other.Amount != s.amount || !s.Has(day)
 }

@@ -21,8 +21,8 @@ func ConfigFlag() cli.Flag {
 }
 
 // CommandLineOnly are flags that neither a file nor a variable may set. Consent to sign,
-// to overrule a veto or to open a vote, must be given for each command.
-var CommandLineOnly = []string{"yes", "vetoed", "discard-second-history", "open", "act", "config", "help"}
+// to overrule a veto or to open a vote, must be given for each command. So must the number of an invoice.
+var CommandLineOnly = []string{"yes", "vetoed", "invoice", "besides", "discard-second-history", "open", "act", "config", "help"}
 
 // IsCommandLineOnly reports whether neither a variable nor a file may set a flag.
 func IsCommandLineOnly(f cli.Flag) bool {

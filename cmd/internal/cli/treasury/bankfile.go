@@ -188,6 +188,7 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 	for i, r := range list {
 		marked := w.bank.Open[r.Withdrawal.ID]
 		r.Withdrawal.NewAddress, r.Withdrawal.CameBack, r.Withdrawal.DuplicateOf = marked.NewAddress, marked.CameBack, marked.DuplicateOf
+		r.Withdrawal.Purpose = marked.Purpose
 		candidates, position[r.Withdrawal.ID] = append(candidates, r.Withdrawal), i
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)
@@ -302,10 +303,7 @@ func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, 
 	if d.Source == nil {
 		return "", shell.WithAdvice(fmt.Errorf("the node does not have the text of payment %s", w.ID), "Use another node: --api URL.")
 	}
-	if d.Memo != "" {
-		return d.Memo, nil
-	}
-	return d.Title, nil
+	return payouts.TextOf(d.Disbursement), nil
 }
 
 func (w *writer) sheet(list []payouts.Transfer, columns payouts.Columns) table.Sheet {

@@ -163,7 +163,7 @@ func (p pendingPayouts) table(width terminal.Width) string {
 			to = payouts.Address(t.Withdrawal)
 		}
 		w := t.Withdrawal
-		marks := slices.DeleteFunc([]string{payouts.NewMark(w), p.bank.ClaimMark(w)}, func(mark string) bool { return mark == "" })
+		marks := slices.DeleteFunc([]string{payouts.InvoiceMark(w), payouts.NewMark(w), p.bank.ClaimMark(w)}, func(mark string) bool { return mark == "" })
 		ready.Rows = append(ready.Rows, []string{p.bank.Money.Amount(w.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), w.Account, strings.Join(marks, "; ")})
 	}
 	return ready.Fit(width)

@@ -30,6 +30,12 @@ that the treasury's rules allow for the amount. --open also starts the vote.
 
    tallyvault treasury submit --to sunny --amount 25.00 --title "New inverter" --open --key ann.key
 
+--invoice states the number of an invoice. The proposal is refused if another payment to the
+recipient has that number, with any amount. If both are owed, name the other with --besides. For
+several invoices, write NUMBER=AMOUNT for each. Subtract a credit note from its invoice.
+
+   tallyvault treasury submit --to acme --amount 700.00 --title Panels --invoice RE-14 --key ann.key
+
 If the bank returned a transfer, --repeats proposes the same payment to the payee's current
 account.
 
@@ -52,11 +58,11 @@ shows the disbursement ID. "tallyvault treasury example" prints complete proposa
    tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
 
 --every proposes a series of disbursements, each scheduled for its day. A shorter month uses its
-last day. Days that already have an open or paid disbursement with this title, recipient and
-amount are skipped. So you can run the command again after an interruption, or with a higher
---times to extend the series. A vetoed day is reported and skipped, unless you pass it with
---vetoed. The subcommands open, vote, cancel and veto take --series to act on all payments
-together.
+last day. Days that already have an open or paid disbursement with this title and recipient are
+skipped. So you can run the command again after an interruption, or with a higher --times to
+extend the series. A vetoed day is reported and skipped, unless you pass it with --vetoed. To
+change the amount, veto the series first. A second series with the same title needs --besides.
+The subcommands open, vote, cancel and veto take --series to act on all payments together.
 
    tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
 		Flags:  slices.Concat(proposalFlags(), seriesFlags(), signing.SingleFlags()),
@@ -70,7 +76,9 @@ func proposalFlags() []cli.Flag {
 		&cli.StringFlag{Name: "to", Usage: "`NAME` of a provider, payer or registered payee, such as sunny or provider/sunny"},
 		shell.AmountToType("amount", "money to pay"),
 		&cli.StringFlag{Name: "title", Usage: "purpose of the payment, one line of `TEXT`"},
-		&cli.StringFlag{Name: "memo", Usage: "additional `TEXT`, such as an invoice number"},
+		&cli.StringFlag{Name: "memo", Usage: "additional `TEXT`, which the recipient's bank statement shows"},
+		&cli.StringSliceFlag{Name: "invoice", Usage: "`NUMBER` of the invoice, or NUMBER=AMOUNT for each of several; repeatable"},
+		&cli.StringSliceFlag{Name: "besides", Usage: "`ID` of a payment with the same invoice number, or of a series with the same title, that is owed too; repeatable"},
 		&cli.StringSliceFlag{Name: "after", Usage: "`ID` of a disbursement that must be finalized first; repeat it for several"},
 		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, because the bank returned its transfer"},
 		&cli.BoolFlag{Name: "open", Usage: "also start the vote, after which the proposal cannot be amended"},
@@ -80,6 +88,9 @@ func proposalFlags() []cli.Flag {
 // checkProposal checks that the command line has one proposal, in flags or in a file.
 func checkProposal(c *cli.Context) error {
 	if err := checkSeries(c); err != nil {
+		return err
+	}
+	if err := checkInvoiceFlags(c); err != nil {
 		return err
 	}
 	if c.Bool("open") {
@@ -114,6 +125,9 @@ func submitProposal(c *cli.Context) error {
 	}
 	if c.IsSet("times") {
 		return submitSeries(c, b)
+	}
+	if err := addInvoices(c, &b); err != nil {
+		return err
 	}
 	var id envelope.Identity
 	commands := signing.Singles("propose", 1, func(_ int, h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: b} })

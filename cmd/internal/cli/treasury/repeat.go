@@ -41,7 +41,7 @@ func repeatOf(c *cli.Context) (b fsm.DisbursementBody, err error) {
 			return err
 		}
 		b.Title, b.Memo = cmp.Or(c.String("title"), d.Title), cmp.Or(c.String("memo"), d.Memo)
-		b.Summary = claim.RepeatSummary(id)
+		b.Summary, b.ExpectedReceipts = claim.RepeatSummary(id), repeatedInvoices(c, d.Disbursement, b.Amount)
 		b.Destination, b.Payee, err = findRecipient(ctx, node, d.Destination)
 		return err
 	})(c)

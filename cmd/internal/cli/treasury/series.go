@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/series"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -29,27 +27,6 @@ import (
 
 // maxTimes bounds the payments of a series.
 const maxTimes = 120
-
-// isVetoed reports whether an admin has stopped a payment.
-func isVetoed(d api.Disbursement) bool { return d.Ending == treasury.EndVeto }
-
-// heldBack returns the vetoed payments by their days, without those that --vetoed names.
-func heldBack(s series.Series, like []api.Disbursement, named []string) (map[time.Time]api.Disbursement, error) {
-	vetoed := s.ByDay(like, isVetoed)
-	for _, text := range named {
-		found := false
-		for n := 1; n <= s.Times; n++ {
-			if text == "all" || text == s.Day(n).Format(time.DateOnly) {
-				delete(vetoed, s.Day(n))
-				found = true
-			}
-		}
-		if !found {
-			return nil, shell.Usage("--vetoed %q: want all, or a day of this series such as %s", text, s.First.Format(time.DateOnly))
-		}
-	}
-	return vetoed, nil
-}
 
 // epochFrom returns the first epoch that begins at a time or later, or 0 if the time has come.
 func epochFrom(at time.Time, now api.Status, epochBlocks uint64) uint64 {
@@ -107,20 +84,24 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	like, err := paymentsLike(ctx, node, b.Destination, b.Amount.String())
-	now, err2 := node.Status(ctx)
-	if err := cmp.Or(err, err2); err != nil {
-		return nil, err
-	}
-	s, err := typedSeries(c, b.Title, like, time.UnixMilli(now.Now).UTC())
+	now, err := node.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	vetoed, err := heldBack(s, like, c.StringSlice("vetoed"))
+	at := time.UnixMilli(now.Now).UTC()
+	past, err := readHistory(ctx, c, node, b, at)
 	if err != nil {
 		return nil, err
 	}
-	rows, live, left := [][]string(nil), s.ByDay(like, series.Stands), []string(nil)
+	s, err := typedSeries(c, b.Title, past, at)
+	if err != nil {
+		return nil, err
+	}
+	live, vetoed, err := takenDays(c, s, past)
+	if err != nil {
+		return nil, err
+	}
+	each, rows, left := shell.Describer(c, g), [][]string(nil), []string(nil)
 	for n := 1; n <= s.Times; n++ {
 		part, state := s.Part(b, n, epochFrom(s.Day(n), now, g.EpochBlocks)), "to be proposed"
 		if _, refusal := part.Content(); refusal != nil {
@@ -131,6 +112,9 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		}
 		if d, has := live[s.Day(n)]; has {
 			state = fmt.Sprintf("%s as %s, by %s", d.Status, d.ID, d.Proposer)
+			if d.Amount != past.Amount {
+				state += ", with " + each.ClusterMoney().Amount(d.Amount)
+			}
 		} else if d, has := vetoed[s.Day(n)]; has {
 			state, left = "vetoed as "+d.ID, append(left, s.Day(n).Format(time.DateOnly))
 		} else {
@@ -138,7 +122,6 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		}
 		rows = append(rows, []string{strconv.Itoa(n), s.Day(n).Format(time.DateOnly), state})
 	}
-	each := shell.Describer(c, g)
 	payments := words.Table{Header: []string{"PAYMENT", "NOT BEFORE", "NOW"}, Rows: rows, IDs: []string{"NOW"}, Prose: "NOW"}
 	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
 		s.Times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.Times))), payments.Fit(terminal.WidthOf(c.App.ErrWriter)))
@@ -148,42 +131,6 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		shell.PrintMessage(c, "All of them were proposed before. To extend the series, raise --times. To correct it, first cancel or veto it with --series.\n")
 	}
 	return steps, nil
-}
-
-// typedSeries returns the series that the flags describe. Without --first it continues the newest standing one like it,
-// since a repetition on the next day, or with more --times, must not begin another. Nor must it begin a vetoed series
-// anew on other days, as long as a vetoed day is still to come.
-func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series.Series, error) {
-	const day = 24 * time.Hour
-	s := series.Series{Title: title, Every: c.String("every"), Times: c.Int("times"), First: now.Truncate(day)}
-	if c.IsSet("first") {
-		ms, err := (&entered.Calendar{Now: now}).Begin(c.String("first"))
-		if err != nil {
-			return s, shell.Usage("--first: %v", err)
-		}
-		s.First = time.UnixMilli(ms).UTC().Truncate(day)
-	}
-	vetoedAhead := func(d api.Disbursement) bool {
-		old, n := series.Of(d.Title)
-		return isVetoed(d) && !old.Day(n).Before(now.Truncate(day))
-	}
-	for _, continues := range []func(api.Disbursement) bool{series.Stands, vetoedAhead} {
-		for _, d := range like {
-			if old, _ := series.Of(d.Title); s.IsCalled(old.Title) && old.Every == s.Every && continues(d) && (!c.IsSet("first") || old.First.Equal(s.First)) {
-				s.First = old.First
-				return s, nil
-			}
-		}
-	}
-	if s.First.Before(now.Truncate(day)) {
-		return s, shell.Usage("--first %s has passed: want today or a later day, and propose earlier payments singly", s.First.Format(time.DateOnly))
-	}
-	return s, nil
-}
-
-// paymentsLike returns the disbursements of an amount to a destination, the newest first.
-func paymentsLike(ctx context.Context, node *client.Client, destination, amount string) ([]api.Disbursement, error) {
-	return narrow.Disbursements(ctx, node, url.Values{"destination": {destination}, "min_amount": {amount}, "max_amount": {amount}})
 }
 
 func seriesFlag() cli.Flag {
@@ -208,13 +155,18 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		if n == 0 {
 			return shell.WithAdvice(fmt.Errorf("%s is no recurring payment", quoted.Text(one.Title)), "Omit --series.")
 		}
-		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
-		for _, d := range slices.Backward(like) {
-			if other, _ := series.Of(d.Title); !s.IsCalled(other.Title) || other.Every != s.Every || !other.First.Equal(s.First) {
-				continue // an extension differs only in its number of payments
+		all, err := narrow.Disbursements(ctx, node, url.Values{"destination": {one.Destination}})
+		parts := s.Parts(all)
+		stops := c.Command.Name == "veto" // the other steps must not advance a payment that somebody else has slipped in
+		if i := slices.IndexFunc(parts, func(d api.Disbursement) bool { return d.Amount != one.Amount && series.IsOpen(d) }); stops && i >= 0 {
+			shell.WarnOfInput(c, "payments with this title and another amount go on. To stop them too: tallyvault treasury veto %.12s --series --reason TEXT", parts[i].ID)
+		}
+		for _, d := range slices.Backward(parts) {
+			if d.Amount != one.Amount {
+				continue
 			}
 			is, wrong := false, error(nil)
-			if d.Proposer == one.Proposer {
+			if stops || d.Proposer == one.Proposer {
 				is, wrong = takes(ctx, node, d)
 			}
 			if err = errors.Join(err, wrong); is {

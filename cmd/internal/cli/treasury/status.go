@@ -44,6 +44,9 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	posted := lookup.On(ctx, review.ObjectsOfPayment(d.Disbursement)...)
 	lines := []string{statusSentence(d.Disbursement, posted) + datesAhead(d)}
 	lines = append(lines, fmt.Sprintf("  %s to %s: %s, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), quoted.Text(d.Title), d.Proposer))
+	for _, i := range d.Invoices {
+		lines = append(lines, fmt.Sprintf("  invoice %s: %s", quoted.Text(i.Number), money.Amount(i.Amount)))
+	}
 	if d.Returned() != nil {
 		lines = append(lines, "  "+returnLine(d.Disbursement, money))
 	}
@@ -55,7 +58,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 		lines = append(lines, fmt.Sprintf("  %s (%s), %s since %s, the last one at %s; %s must act: %s", f.Code, f.Detail,
 			phrase.Count(uint64(f.Attempts), "attempt"), words.Time(f.First), words.Time(f.Last), f.Who, f.Recovery))
 	}
-	for _, line := range append(posted.Lines, words.Each(d.SameInvoice, review.SameInvoice)...) {
+	for _, line := range append(posted.Lines, review.SameInvoices(d, money)...) {
 		lines = append(lines, "  "+line)
 	}
 	chain, err := dependencyLines(ctx, lookup, d.Disbursement)

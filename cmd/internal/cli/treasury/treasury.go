@@ -99,7 +99,7 @@ func treasuryVetoCommand() *cli.Command {
 		return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}
 	}, treasury.Draft, treasury.Voting, treasury.Queued, treasury.Timelocked)
 	command.Description = `ID identifies a disbursement, or a command that "tallyvault admin rules" lists as waiting. Its
-first digits are enough. --series stops all remaining payments of a series.
+first digits are enough. --series stops all remaining payments of a series, whoever proposed them.
 
    tallyvault treasury veto ID --reason TEXT --key ann.key --genesis genesis.json`
 	command.Flags, command.Before = append([]cli.Flag{shell.ReasonFlag()}, command.Flags...), shell.Needs("reason")

@@ -138,7 +138,12 @@ func treasuryForms() []Form {
 			{Name: "to", Label: "Recipient", Hint: "The name of a provider, a payer or a registered payee.", Suggests: "party"},
 			amount,
 			{Name: "title", Label: "Purpose"},
-			{Name: "memo", Label: "Memo", Hint: "Such as the number of an invoice.", Optional: true},
+			{Name: "invoice", Label: "Invoice number", Hint: "For several, write NUMBER=AMOUNT for each, with commas between them.", Optional: true},
+			{Name: "memo", Label: "Memo", Hint: "The recipient's bank statement shows it.", Optional: true},
+			{
+				Name: "besides", Label: "Owed besides", Seldom: true, Suggests: "disbursement",
+				Hint: "An earlier payment with the same invoice number, such as the first instalment.",
+			},
 			{
 				Name: "after", Label: "Comes after", Optional: true, Suggests: "disbursement",
 				Hint: "A payment that must be final first. Pick it from the list that appears as you type its title, or enter IDs with commas between them.",

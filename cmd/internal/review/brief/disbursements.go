@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/internal/values"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -63,7 +64,11 @@ func (w Writer) proposal(action string, b fsm.DisbursementBody) item {
 		it.reported = append(it.reported, facts("Not before", w.dateOf(b.ScheduledEpoch))...)
 	}
 	for _, e := range b.ExpectedReceipts {
-		it.facts = append(it.facts, facts("Expected receipt", w.Words.Amount(e.Amount)+" for "+text(e.Account))...)
+		if number, is := invoice.Number(e.Account); is {
+			it.facts = append(it.facts, facts("Invoice", text(number)+", "+w.Words.Amount(e.Amount))...)
+		} else {
+			it.facts = append(it.facts, facts("Expected receipt", w.Words.Amount(e.Amount)+" for "+text(e.Account))...)
+		}
 	}
 	window := func(epochs uint64) string { return when(epochs > 0, w.Words.Count(epochs, "epoch")) }
 	it.facts = append(it.facts, facts(

@@ -185,6 +185,7 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 	if mark := NewMark(w); mark != "" {
 		found = append(found, Finding{Cause: transfer + ": " + mark, New: true, Transfer: &w})
 	}
+	found = append(found, b.invoiceFindings(w)...)
 	if b.mayTakeClaims(w) {
 		found = append(found, Finding{Cause: transfer + ": " + claimsUnknown, Informs: true})
 	} else if mark := b.ClaimMark(w); mark != "" {

@@ -30,6 +30,7 @@
 //	books.go       the facts that the guards need
 //	open.go        the payments without a result
 //	check.go       the guards
+//	invoices.go    the invoices that a transfer pays
 //	plan.go        the transfers that are ready
 //	names.go       the name that the bank gets
 //	terms.go       the rows of their command

@@ -4,7 +4,6 @@ package series
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -32,11 +32,9 @@ func IsInterval(word string) bool {
 	return known
 }
 
-var titleOfPart = regexp.MustCompile(`^(.*) \((\d+) of (\d+), every (\w+) from (\d{4}-\d\d-\d\d)\)$`)
-
 // Of returns the series of a disbursement with a title and its place in it, from 1. The place is 0 if it has none.
 func Of(title string) (s Series, n int) {
-	part := titleOfPart.FindStringSubmatch(title)
+	part := invoice.SeriesTitle.FindStringSubmatch(title)
 	if part == nil {
 		return s, 0
 	}
@@ -50,6 +48,11 @@ func Of(title string) (s Series, n int) {
 // IsCalled reports whether the series has a title, apart from letter case and spaces.
 func (s Series) IsCalled(title string) bool {
 	return slices.EqualFunc(strings.Fields(s.Title), strings.Fields(title), strings.EqualFold)
+}
+
+// IsSame reports whether two series differ at most in their number of payments, as an extension does.
+func (s Series) IsSame(other Series) bool {
+	return s.IsCalled(other.Title) && s.Every == other.Every && s.First.Equal(other.First)
 }
 
 // Day returns the day of a payment, counted from 1. In a month that is too short, it is the last one.
