@@ -149,7 +149,8 @@ type Sight struct {
 	Mistakes func() []api.Dispute
 	// Returned returns the deposit that has brought a paid transfer to a payee back, with its repeat, or nil.
 	Returned func(*treasury.Withdrawal) *api.Return
-	// PaidBefore returns the payments that may have paid the invoice of a disbursement, the newest first.
+	// PaidBefore returns the payments that may have paid the invoice of a disbursement, the newest first. If it is nil,
+	// only equal payments under way are found, since the journal has the texts of the others.
 	PaidBefore func(*treasury.Disbursement) []api.Disbursement
 
 	memory *memory

@@ -236,17 +236,34 @@ func (s *Sight) owedPayouts() (found []Finding) {
 	return append([]Finding{total}, sorted(found)...)
 }
 
+var underWay = []treasury.Status{treasury.Voting, treasury.Queued, treasury.Timelocked, treasury.Executed}
+
 // invoicesTwice finds payments under way whose invoice an earlier payment has, unless their voters were told that both
 // are owed. Drafts do not count: they lapse by themselves.
 func (s *Sight) invoicesTwice() (found []Finding) {
-	for _, status := range []treasury.Status{treasury.Voting, treasury.Queued, treasury.Timelocked, treasury.Executed} {
+	for _, status := range underWay {
 		for _, d := range s.listed(status) {
-			if f, is := paidTwice(d, s.PaidBefore(d)); is {
+			if f, is := paidTwice(d, s.paidBefore(d)); is {
 				found = append(found, f)
 			}
 		}
 	}
 	return found
+}
+
+func (s *Sight) paidBefore(d *treasury.Disbursement) (before []api.Disbursement) {
+	if s.PaidBefore != nil {
+		return s.PaidBefore(d)
+	}
+	like := d.Body.InvoiceFilter()
+	like.Statuses, like.Before = underWay, d.Sequence
+	page, _ := s.Book().List(like, maxListed)
+	for _, other := range page {
+		if other.Body.Invoice() == d.Body.Invoice() {
+			before = append(before, api.Disbursement{ID: other.ID.String(), Status: other.Status.String(), Amount: other.Body.Amount.String()})
+		}
+	}
+	return before
 }
 
 func paidTwice(d *treasury.Disbursement, before []api.Disbursement) (f Finding, is bool) {

@@ -27,7 +27,7 @@ func TextOf(d api.Disbursement) string {
 	return strings.Join(append(numbers, text), ", ")
 }
 
-// InvoiceMark names the invoices of a transfer and a payment that may have paid them, or returns "".
+// InvoiceMark names the invoices of a transfer and another payment with one of their numbers, or returns "".
 func InvoiceMark(w api.Withdrawal) string {
 	if w.Purpose == nil {
 		return ""
@@ -36,7 +36,7 @@ func InvoiceMark(w api.Withdrawal) string {
 	if len(w.Purpose.Invoices) > 0 {
 		marks = append(marks, invoiceNames(w.Purpose.Invoices))
 	}
-	if same := w.Purpose.SameInvoice; len(same) > 0 {
+	if same := w.Purpose.SameInvoice; len(same) > 0 && same[0].SameNumber != "" {
 		marks = append(marks, fmt.Sprintf("PAID TWICE? Compare it with the disbursement %.12s", same[0].ID))
 	}
 	return strings.Join(marks, "; ")

@@ -21,7 +21,7 @@ func TestTextOf(t *testing.T) {
 }
 
 func TestInvoiceMark(t *testing.T) {
-	w := api.Withdrawal{Purpose: &api.Purpose{Invoices: []api.Invoice{{Number: "RE-7"}}, SameInvoice: []api.Disbursement{{ID: "abc"}}}}
+	w := api.Withdrawal{Purpose: &api.Purpose{Invoices: []api.Invoice{{Number: "RE-7"}}, SameInvoice: []api.Disbursement{{ID: "abc", SameNumber: "RE-7"}}}}
 	if got, want := InvoiceMark(w), `invoice "RE-7"; PAID TWICE? Compare it with the disbursement abc`; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
