@@ -159,7 +159,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		parts := s.Parts(all)
 		stops := c.Command.Name == "veto" // the other steps must not advance a payment that somebody else has slipped in
 		if i := slices.IndexFunc(parts, func(d api.Disbursement) bool { return d.Amount != one.Amount && series.IsOpen(d) }); stops && i >= 0 {
-			shell.WarnOfInput(c, "payments with this title and another amount go on. To stop them too: tallyvault treasury veto %.12s --series --reason TEXT", parts[i].ID)
+			shell.WarnOfInput(c, "payments with this title and another amount go on. To stop them too: tallyvault treasury veto %s --series --reason TEXT", phrase.Quote(parts[i].ID))
 		}
 		for _, d := range slices.Backward(parts) {
 			if d.Amount != one.Amount {

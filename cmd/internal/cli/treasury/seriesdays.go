@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/series"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -91,7 +92,7 @@ func checkOtherAmounts(s series.Series, amount string, standing, vetoed map[time
 	if i := slices.IndexFunc(others, series.IsOpen); i >= 0 {
 		d := others[i]
 		return shell.WithAdvice(fmt.Errorf("%s (%.12s) is still open with another amount", quoted.Text(d.Title), d.ID),
-			second+" To change the amount, first stop the open payments: tallyvault treasury veto %.12s --series --reason TEXT", d.ID, d.ID)
+			second+" To change the amount, first stop the open payments: tallyvault treasury veto %s --series --reason TEXT", d.ID, phrase.Quote(d.ID))
 	}
 	if len(others) == s.Times {
 		return shell.WithAdvice(fmt.Errorf("all %d days of the series from %s were paid or vetoed with another amount", s.Times, s.First.Format(time.DateOnly)),
