@@ -20,13 +20,15 @@ type simNote struct {
 }
 
 // simNoteRules is the number of the rules of the tag nextrules.
-const simNoteRules = 4
+const simNoteRules = 5
 
 // simNeeds returns the number of the rules that a command needs.
 func simNeeds(c *fsm.Command) uint32 {
 	switch {
 	case c.Name() == "note":
 		return simNoteRules
+	case c.Type == fsm.TypeTakeTransfers || c.Type == fsm.TypeRecordStatement:
+		return 4
 	case c.Type == fsm.TypeCorrect:
 		return 3
 	case c.Type >= fsm.TypeSetAgreement && c.Type <= fsm.TypeSetBudget:

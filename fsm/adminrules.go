@@ -109,13 +109,23 @@ func (c *Command) delayedObject() string {
 	return ""
 }
 
+// delayedObjects names the objects of a command and of its bookings that wait for the delay.
+func (c *Command) delayedObjects() []string {
+	if c.Type == TypeRecordStatement {
+		return mapped(c.DebitReferences(), func(reference string) string { return Subject("reference", reference) })
+	}
+	return []string{c.delayedObject()}
+}
+
 // IsDelayed reports whether the command waits for the admins' delay, if they have one.
 func (c *Command) IsDelayed() bool { return c.delayedObject() != "" }
 
+// onCopy returns an apply that changes only a copy of the state.
+func (a *apply) onCopy() *apply { return &apply{m: a.m, s: a.s.copy(), result: new(Result)} }
+
 // delay checks a command on a copy of the state, and lets it wait. Its outcome has the terms from that trial.
 func (a *apply) delay(c *Command, signers []string, object string) ([]Field, *Refusal) {
-	trial := &apply{m: a.m, s: a.s.copy(), result: new(Result)}
-	facts, refusal := c.body.(thresholdRule).apply(trial, signers)
+	facts, refusal := c.body.(thresholdRule).apply(a.onCopy(), signers)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -125,6 +135,7 @@ func (a *apply) delay(c *Command, signers []string, object string) ([]Field, *Re
 	a.replaceDelayed(object, c)
 	// The payload is copied, because it is a part of the whole entry.
 	d := &Delayed{unsigned(c.Type, slices.Clone(c.Payload)), signers, a.s.clock.height + a.s.admin.DelayEpochs*a.s.genesis.EpochBlocks}
+	d.Command.origin = c.origin
 	a.s.delayed.Set(object, d)
 	a.s.schedule(d.Due, dueItem{kind: dueDelayed, id: object})
 	facts = append(slices.DeleteFunc(facts, func(f Field) bool { return f.Name == "state" }), number("waits_until", d.Due))
@@ -161,6 +172,11 @@ func (a *apply) endDelayed(d *Delayed, event string, facts ...Field) {
 		named = append(named, pairFacts(b.Payer, b.Provider)...)
 	}
 	a.notice(event, append(named, facts...)...)
+	if b, is := d.Command.body.(*Debit); is && (event == NoticeVetoed || event == NoticeLapsed) {
+		if n, hasLine := a.s.book.DropDebit(b.Reference); hasLine {
+			a.lineNotice(n)
+		}
+	}
 }
 
 // executeDelayed ends the delay of the command about an object if it is due.
@@ -216,6 +232,7 @@ func (c *coder) delayed(d *Delayed) {
 	if c.U64(&d.Due); c.Reading() {
 		d.Command = unsigned(Type(tag), d.Command.Payload)
 	}
+	c.Tail(func() { c.Bytes(d.Command.origin[:]) })
 }
 
 func (s *state) loadDelayed(c *coder) bool {

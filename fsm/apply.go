@@ -83,6 +83,7 @@ type apply struct {
 	touched []treasury.AccountID
 	caused  []uint64 // receipt leaves of the command in progress
 	source  uint64   // leaf of the command in progress
+	signed  Identity // of the threshold command in progress
 
 	refusedRows []RefusedRow // only a trial reads them
 }

@@ -65,6 +65,8 @@ var authorized = map[string][]string{
 	"recall":               {"admin"},
 	"set_budget":           {"admin"},
 	"correct":              {"admin"},
+	"take_transfers":       {"admin"},
+	"record_statement":     {"admin"},
 	"note":                 {"admin"}, // only with the tag nextrules
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/signature"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // Short names for types of package envelope.
@@ -31,6 +32,7 @@ type Command struct {
 	Payload []byte
 
 	id      Identity
+	origin  Identity   // of the record_statement that it is a booking of, or zero
 	pae     []byte     // the signed bytes
 	body    any        // a pointer to the payload's type, nil if the payload is malformed
 	refused *Refusal   // set if the payload is malformed
@@ -155,6 +157,9 @@ const settleWork = 64
 // entry.
 const endWork = 62
 
+// bookingWork is the cost of a booking of a statement, which may be tried first, in work units.
+const bookingWork = 4
+
 // keyWork is the cost of checking a new key, in work units.
 const keyWork = 16
 
@@ -186,6 +191,10 @@ func (c *Command) Work() int {
 		return 1 + len(b.Payouts)
 	case *RecordPayout:
 		return 1 + len(b.Results)
+	case *TakeTransfers:
+		return 1 + min(len(b.References), MaxPayouts)
+	case *RecordStatement:
+		return 1 + min(len(b.Lines), MaxLines) + bookingWork*min(b.bookings(), treasury.MaxBookings)
 	case *RotateKey, *RegisterPrincipal, *RegisterKey:
 		return keyWork
 	case *ReplaceNode:

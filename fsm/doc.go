@@ -68,6 +68,7 @@
 //	 17  submit_readings       one         submit_reading  provider
 //	 18  dispute               one         dispute         parties of a settlement, its market's oracles, admins
 //	 19  agree                 one         dispute         provider or payer of the settlement
+//	 20  take_transfers        one         queue           admin, from rules 4 on
 //	100  register_principal    threshold   threshold       admins
 //	101  register_key          threshold   threshold       admins
 //	102  revoke_principal_key  threshold   threshold       admins
@@ -103,10 +104,12 @@
 //	132  recall                threshold   threshold       admins, from rules 2 on
 //	133  set_budget            threshold   threshold       admins, from rules 2 on
 //	134  correct               threshold   threshold       admins, from rules 3 on
+//	135  record_statement      threshold   threshold       admins, from rules 4 on
 //
 // The table is append-only. A threshold command needs the signatures of several admins; genesis or
 // set_admin_rules says how many. The payload type of a command is application/vnd.tallyvault.<name>.v1+json.
 // The payload is one strict JSON object (package strict): the members of the header, then those of the body.
+// The comment of [SubmitReadings] specifies many readings under one signature.
 //
 // # Rules and releases
 //
@@ -148,6 +151,11 @@
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
 //
+// # Rules 4
+//
+// Rules 4 add [TakeTransfers] and [RecordStatement], whose comments specify them, and change nothing until one of
+// them is used. Package treasury has the rules of takes and lines.
+//
 // # Order of checks
 //
 // A command is checked in this order, and the first check that fails decides the
@@ -181,27 +189,6 @@
 // Two signers who send equal payloads on the same lane in the same millisecond would
 // share one identity. A header may therefore name its signer, and then no other key's
 // signature is valid. Programs should always name it.
-//
-// # Many readings under one signature
-//
-// submit_readings carries 1 to 512 readings of one provider and one market, as far as they
-// fit the 60 KiB of every command. The payload names its signer and contains 16 random
-// bytes. Its readings ascend by meter and time, so a later reading never overtakes an
-// earlier one of its meter that was refused only for now. The command has one nonce, on a
-// numbered lane or on the lane of its first meter. Gateways that share a key use the latter.
-//
-// Apart from the checks of steps 1 to 3, only a wrong time of signing refuses the whole
-// command. Otherwise it is accepted, and each reading is accepted or refused by itself, as
-// if it were a submit_reading. The outcome has a field "first" with the first accepted
-// reading, "energy/17"; the others have the next numbers. For each kind of refusal it has a
-// field that is named by code and reason and lists positions, from 0: "SettlementConflict
-// duplicate" is "0-3,7". It has no other fields, because the journal takes no record above
-// 65,535 bytes. So "accepted" does not mean that every reading was: clients must look.
-//
-//	identity of a reading = SHA-256(identity of the command | position u16 | text)
-//
-// The text is the reading's JSON object exactly as the payload has it. So a reading can be
-// shown and verified without its neighbours, which may belong to other payers.
 //
 // # Keys
 //
@@ -431,6 +418,7 @@
 //	assetrules, displayname    how people write the money, and the names of members for people
 //	rules, nextrules*          rules by number, and how the committee activates the next ones
 //	treasuryrules              commands of the treasury, with accountrules, payoutrules and treasuryeffects
+//	statement, statementrules  the bank's lines and their bookings, with day; takerules has who takes a transfer to the bank
 //	outcome, receipt           results of commands and effects, with treasuryreceipt, notice and facts
 //	seed                       the secret from which receipts get their salts
 //	state, view, trial         the state, the state for reading, and a copy on which commands are tried

@@ -1,5 +1,7 @@
 package fsm
 
+import "cmp"
+
 // The rule of a command is the method apply of its payload. Each rule makes all checks first and
 // then changes state without an early return. It returns the facts of the outcome.
 type (
@@ -36,10 +38,16 @@ func (a *apply) execute(c *Command) (result []Field, refusal *Refusal, consumed 
 	return result, refusal, true
 }
 
-// applyThreshold spends the identity of a threshold command. It then applies the rule and writes the receipt, unless
-// the command must wait for the admins' delay.
+// applyThreshold spends the identity of a threshold command, and applies it.
 func (a *apply) applyThreshold(c *Command, signers []string) ([]Field, *Refusal) {
 	a.s.rememberSpent(c)
+	a.signed = c.id
+	return a.executeOrDelay(c, signers)
+}
+
+// executeOrDelay applies the rule of a threshold command and writes the receipt, unless the command must wait for the
+// admins' delay.
+func (a *apply) executeOrDelay(c *Command, signers []string) ([]Field, *Refusal) {
 	object := c.delayedObject()
 	if object != "" && a.s.admin.DelayEpochs > 0 {
 		return a.delay(c, signers, object)
@@ -58,7 +66,7 @@ func (a *apply) executeThreshold(c *Command, signers []string) ([]Field, *Refusa
 		return nil, refusal
 	}
 	a.receipt(KindThreshold, &ThresholdReceipt{
-		ReceiptHead: a.head(KindThreshold), Command: c.Name(), Identity: c.id, Signers: signers, Facts: facts,
+		ReceiptHead: a.head(KindThreshold), Command: c.Name(), Identity: cmp.Or(c.origin, c.id), Signers: signers, Facts: facts,
 	})
 	return facts, nil
 }

@@ -156,6 +156,10 @@ func checkRows(payload any) (int, *Refusal) {
 		return each(len(b.Meters), b.checkRow)
 	case *Correct:
 		return b.checkForm()
+	case *RecordStatement:
+		return b.checkForm()
+	case *TakeTransfers:
+		return 0, b.checkForm()
 	case *Recall:
 		return 0, fromTreasury(treasury.ValidateRecalls(treasuryIDs(b.Withdrawals)))
 	case *Payout:

@@ -17,6 +17,25 @@ const MaxReadings = 512
 
 // SubmitReadings holds many register values of one provider and one market under one
 // signature. Each reading is accepted or refused by itself.
+//
+// submit_readings carries 1 to 512 readings of one provider and one market, as far as they
+// fit the 60 KiB of every command. The payload names its signer and contains 16 random
+// bytes. Its readings ascend by meter and time, so a later reading never overtakes an
+// earlier one of its meter that was refused only for now. The command has one nonce, on a
+// numbered lane or on the lane of its first meter. Gateways that share a key use the latter.
+//
+// Apart from the checks of steps 1 to 3, only a wrong time of signing refuses the whole
+// command. Otherwise it is accepted, and each reading is accepted or refused by itself, as
+// if it were a submit_reading. The outcome has a field "first" with the first accepted
+// reading, "energy/17"; the others have the next numbers. For each kind of refusal it has a
+// field that is named by code and reason and lists positions, from 0: "SettlementConflict
+// duplicate" is "0-3,7". It has no other fields, because the journal takes no record above
+// 65,535 bytes. So "accepted" does not mean that every reading was: clients must look.
+//
+//	identity of a reading = SHA-256(identity of the command | position u16 | text)
+//
+// The text is the reading's JSON object exactly as the payload has it. So a reading can be
+// shown and verified without its neighbours, which may belong to other payers.
 type SubmitReadings struct {
 	Header   `doc:"Many register values of one provider and one market under one signature. Each reading is accepted or refused separately."`
 	Salt     [16]byte     `json:"salt" doc:"random, so that nobody who may read one of the readings can guess the others"`

@@ -5,7 +5,7 @@ package fsm
 // The tag nextrules builds a program of the next release, for tests of upgrades: it knows one
 // more set of rules, and a command that belongs to it.
 var (
-	nextRules    = []RulesVersion{{Number: 4, Release: "v1.99.0", commands: []Type{typeNote}}}
+	nextRules    = []RulesVersion{{Number: 5, Release: "v1.99.0", commands: []Type{typeNote}}}
 	nextCommands = []commandRow{newRow[Note](typeNote, "note", scopeThreshold, textPayload)}
 )
 

@@ -4,8 +4,8 @@ import "github.com/tallyvault/tallyvault/treasury"
 
 // NoticeReceipt states an event that moves no money. Its facts are an open list, so it never needs another member.
 type NoticeReceipt struct {
-	ReceiptHead `doc:"An event of protocol version 2 that moves no money. Later versions may add events and facts."`
-	Event       string  `json:"event" doc:"cut, waiting, vetoed, replaced, lapsed, executed, owed or dropped"`
+	ReceiptHead `doc:"An event that moves no money, from protocol version 2 on. Later versions may add events and facts."`
+	Event       string  `json:"event" doc:"cut, waiting, vetoed, replaced, lapsed, executed, owed, dropped, taken or line"`
 	Facts       []Field `json:"facts"`
 }
 
@@ -21,6 +21,9 @@ const (
 
 	NoticeOwed    = "owed" // an account owes a lost payout, a debit or a row of a correction
 	NoticeDropped = "dropped"
+
+	NoticeTaken = "taken" // an admin takes a transfer to the bank
+	NoticeLine  = "line"  // a line of the bank has a new revision
 )
 
 // Fact returns a detail of the event by its name, or "".

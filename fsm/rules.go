@@ -18,13 +18,14 @@ type RulesVersion struct {
 // rulesTable lists all rules that this program knows, with consecutive numbers. Nothing else
 // defines the content of a number: new commands are in its row, and each changed behaviour is a
 // constant beside the table, which the changed code compares with state.rules. Everything else
-// belongs to the first row. A released row is frozen, and all three are released: see deploy/journals.
+// belongs to the first row. A released row is frozen, and the first three are released: see deploy/journals.
 var rulesTable = append([]RulesVersion{
 	{Number: 1, Release: "v1.0.0"},
 	{Number: rules2, Release: "v1.1.0", commands: []Type{
 		TypeSetAgreement, TypeSetMeters, TypeSetAdminRules, TypeRevokePrincipal, TypeSetAccount, TypeDebit, TypeRecall, TypeSetBudget,
 	}},
 	{Number: rules3, Release: "v1.2.0", commands: []Type{TypeCorrect}},
+	{Number: rules4, Release: "v1.4.0", commands: []Type{TypeTakeTransfers, TypeRecordStatement}},
 }, nextRules...)
 
 // rules2 also bring payouts without a request, notices of owed payouts, dispute windows that wait for a recovery,
@@ -33,6 +34,9 @@ const rules2 = 2
 
 // rules3 change nothing that rules 2 accept.
 const rules3 = 3
+
+// rules4 change nothing until one of their commands is used.
+const rules4 = 4
 
 // OldestRules returns the oldest rules that this program knows.
 func OldestRules() RulesVersion { return rulesTable[0] }

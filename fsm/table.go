@@ -30,6 +30,7 @@ const (
 	TypeSubmitReadings   Type = 17
 	TypeDispute          Type = 18
 	TypeAgree            Type = 19
+	TypeTakeTransfers    Type = 20
 
 	TypeRegisterPrincipal  Type = 100
 	TypeRegisterKey        Type = 101
@@ -68,6 +69,8 @@ const (
 	TypeSetBudget       Type = 133
 
 	TypeCorrect Type = 134
+
+	TypeRecordStatement Type = 135
 )
 
 const (
@@ -171,6 +174,8 @@ var commandTable = append([]commandRow{
 	newRow[Recall](TypeRecall, "recall", scopeThreshold, longPayload),
 	newRow[SetBudget](TypeSetBudget, "set_budget", scopeThreshold, shortPayload),
 	newRow[Correct](TypeCorrect, "correct", scopeThreshold, longPayload),
+	newRow[TakeTransfers](TypeTakeTransfers, "take_transfers", "queue", longPayload),
+	newRow[RecordStatement](TypeRecordStatement, "record_statement", scopeThreshold, longPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

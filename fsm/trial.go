@@ -95,7 +95,9 @@ func (t *Trial) AfterDelay(next []*Command) *Trial {
 	later := &Trial{state: t.state.copy(), skipsDelay: true}
 	replaced := make(map[string]bool, len(next))
 	for _, c := range next {
-		replaced[c.delayedObject()] = true
+		for _, object := range c.delayedObjects() {
+			replaced[object] = true
+		}
 	}
 	for _, d := range t.View().Delayed() {
 		if !replaced[d.Command.delayedObject()] {
@@ -105,11 +107,13 @@ func (t *Trial) AfterDelay(next []*Command) *Trial {
 	return later
 }
 
-// endDelay carries out the command that waits for the object of c, if there is one.
+// endDelay carries out the commands that wait for the objects of c.
 func (t *Trial) endDelay(c *Command) {
-	if d, waits := t.state.delayed.Get(c.delayedObject()); waits {
-		a := t.begin()
-		a.carryOut(d)
-		a.processDue()
+	for _, object := range c.delayedObjects() {
+		if d, waits := t.state.delayed.Get(object); waits {
+			a := t.begin()
+			a.carryOut(d)
+			a.processDue()
+		}
 	}
 }

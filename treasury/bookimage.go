@@ -24,6 +24,8 @@ const (
 	tagOwed
 	tagPayoutAddress
 	tagBudget
+	tagLine
+	tagUndecided
 )
 
 // Image emits the whole book as rows: by table, and within a table by key. Two
@@ -74,6 +76,8 @@ func (b *Book) Image(emit func(row []byte)) {
 	b.budgets.Scan(func(_ AccountID, g Budget) bool {
 		return row(tagBudget, func(c *coder) { c.budget(&g) })
 	})
+	b.lines.Scan(func(_ string, n Line) bool { return row(tagLine, func(c *coder) { c.line(&n) }) })
+	b.undecided.Scan(func(_ string, n Line) bool { return row(tagUndecided, func(c *coder) { c.line(&n) }) })
 }
 
 func (c *coder) houses(list *[]House) {
@@ -174,6 +178,8 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		c.Require(slices.IsSortedFunc(g.sums, func(a, b epochSum) int { return cmp.Or(cmp.Compare(a.epoch, b.epoch), -1) }), "its epochs are out of order")
 		b.budgets.Set(g.Destination, g)
 		key = string(g.Destination)
+	case tagLine, tagUndecided:
+		key = b.loadLine(c, tag == tagUndecided)
 	default:
 		return "", errors.New("unknown tag")
 	}

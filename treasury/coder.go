@@ -88,6 +88,7 @@ func (c *coder) withdrawal(w *Withdrawal) {
 	c.U32(&w.Payouts)
 	c.U64(&w.Steps)
 	c.moment(&w.Requested, &w.Changed)
+	c.Tail(func() { c.Text(&w.Taken.By, &w.Taken.Document) })
 }
 
 func (c *coder) lostPayout(p *LostPayout) {

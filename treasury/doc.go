@@ -329,6 +329,23 @@
 // stop their provider's withdrawals and payouts like the others, and can be dropped like them. [Book.Collect] moves
 // the money to the payer in one leg ([CorrectionPaid]). That makes no withdrawal, so the reference is free again.
 //
+// # Rules 4
+//
+// [Book.Take] records which admin has a sent transfer for the bank, and in which document. Another take of it is
+// refused (InvalidTransition, taken), unless it names the one that it replaces. Each new payout clears the take.
+//
+// A [Line] is an entry of a bank account, and is identified without the bank's references, which differ between
+// formats. Its bookings add up to its amount if it is decided, and to zero if it is void or undecided. The caller
+// makes the bookings; [Book.PayByLine] is the only one that no older operation has.
+//
+//   - A revision replaces the one before it, and no other (other_revision). That frees the references of the
+//     old bookings, and moves no money back.
+//   - A reference belongs to one line in each direction (has_line), so one payout explains one debit.
+//   - An undecided debit refuses payouts and takes (held_back): of the account that it names, or else of its amount.
+//   - [Book.DropDebit] makes a line undecided again if its debit is vetoed or lapses.
+//   - The book has room for 1,024 undecided lines. Of the others it keeps the 262,144 with the latest days, without
+//     their text. From half of that on, it refuses a new line before the oldest, which it may have forgotten.
+//
 // # Example: a disbursement
 //
 // Epochs have 10 heights and all windows last one epoch. The treasury holds 1,000.
@@ -362,7 +379,7 @@
 //
 // [Book.Image] writes the scalars, rolls (houses as they were at one time),
 // disbursements, votes, follow-ups, spent caps, withdrawals, references, flows, payees,
-// owed payouts, payout addresses and budgets. Debited sums are written only if they are not zero.
+// owed payouts, payout addresses, budgets and the bank's lines. Debited sums are written only if they are not zero.
 //
 // A content is SHA-256 over the line "tallyvault disbursement v1" and the body in
 // the encoding of a row. Texts follow two bytes with their length, lists two bytes

@@ -233,6 +233,7 @@ func (r *operation) markPaid(w *Withdrawal, p LostPayout) {
 	r.b.references.Set(normal, w.ID)
 	sent := *w
 	sent.State, sent.Reference, sent.Payouts = Sent, p.Reference, w.Payouts+1
+	sent.Taken = Take{}
 	r.recordWithdrawal(&sent, ActPayout, p.By, nil, Field{"reference", p.Reference})
 	paid, left := sent, p.legs()[1:]
 	paid.State = Paid

@@ -36,6 +36,10 @@ const (
 	ReasonNotFromZero      = "not_from_zero"
 	ReasonUnsupported      = "unsupported"
 	ReasonTwice            = "twice"
+	ReasonTaken            = "taken"
+	ReasonHeldBack         = "held_back"
+	ReasonHasLine          = "has_line"
+	ReasonOtherRevision    = "other_revision"
 	ReasonSum              = "other_sum"
 	ReasonPayee            = "payee_account" // a payee account needs a payee, and no other account may have one
 	ReasonNotProposer      = "not_the_proposer"
@@ -75,6 +79,9 @@ const (
 	LimitBudgets         = "budgets"
 	LimitBudgetEpochs    = "budget_epochs"
 	LimitRecalls         = "recalls"
+	LimitLines           = "lines"
+	LimitBookings        = "bookings"
+	LimitUndecided       = "undecided_lines"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.
@@ -83,6 +90,7 @@ const (
 	KindDisbursement  = "disbursement"
 	KindWithdrawal    = "withdrawal"
 	KindPayee         = "payee"
+	KindPayout        = "payout"
 	KindOwedPayout    = "owed_payout"
 	KindBudget        = "budget"
 	KindPayoutAddress = "payout_address"

@@ -48,6 +48,7 @@ type Withdrawal struct {
 	Payouts            uint32
 	Steps              uint64
 	Requested, Changed Moment
+	Taken              Take // of the latest payout, from rules 4 on
 }
 
 // Withdraw requests a payout of an account's money and moves it to the account
@@ -233,7 +234,7 @@ func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *R
 	if b.paused.all {
 		return nil, b.refusePaused()
 	}
-	if refused := cmp.Or(b.checkNotOwing(w.Account), b.checkPayoutAddress(w.Account, w.Payee)); refused != nil {
+	if refused := cmp.Or(b.checkNotOwing(w.Account), b.checkPayoutAddress(w.Account, w.Payee), b.checkHeldBack(w.Account, w.Amount)); refused != nil {
 		return nil, refused
 	}
 	normal, refused := b.newReference(reference)
@@ -245,6 +246,7 @@ func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *R
 	b.references.Set(normal, id)
 	next := *w
 	next.State, next.Reference, next.Payouts = Sent, reference, w.Payouts+1
+	next.Taken = Take{}
 	r.recordWithdrawal(&next, ActPayout, by, nil, Field{"reference", reference})
 	return r.effects, nil
 }
@@ -254,7 +256,8 @@ func (b *Book) PayOutAtOnce(l *Ledger, c Clock, by string, id ID, account Accoun
 	if _, has := b.payoutAddresses.Get(account); !has {
 		return nil, refuse(InvalidTarget, Field{"reason", ReasonNoAddress}, Field{"account", string(account)})
 	}
-	if _, refused := b.newReference(reference); refused != nil {
+	_, used := b.newReference(reference)
+	if refused := cmp.Or(used, b.checkHeldBack(account, amount)); refused != nil {
 		return nil, refused
 	}
 	requested, refused := b.Withdraw(l, c, by, id, account, amount, payee)

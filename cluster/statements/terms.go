@@ -109,20 +109,21 @@ func changesOfMeters(c *fsm.Command) (changes []fsm.MeterChange) {
 // addCommand keeps the facts of a command that its receipts will lack.
 func (w *Writer) addCommand(frame []byte) error {
 	kind := fsm.FrameType(frame)
-	if kind != fsm.TypeRegisterMeters && kind != fsm.TypeSetMeters && kind != fsm.TypeDebit {
+	changesMeters := kind == fsm.TypeRegisterMeters || kind == fsm.TypeSetMeters
+	if !changesMeters && kind != fsm.TypeDebit && kind != fsm.TypeRecordStatement {
 		return nil
 	}
 	c, err := fsm.ParseFrame(frame)
 	if err != nil {
 		return err
 	}
-	if kind != fsm.TypeDebit {
+	if changesMeters {
 		w.commands.list = append(w.commands.list, c)
 		return nil
 	}
 	// Only this debit can make a withdrawal with that id, so it does not matter whether or when it is executed.
-	if debit, wellFormed := c.Body().(*fsm.Debit); wellFormed {
-		id := fsm.DebitID(debit.Reference)
+	for _, reference := range c.DebitReferences() {
+		id := fsm.DebitID(reference)
 		w.debits[id] = true
 		w.put(bucketDebits, id[:], nil)
 	}
