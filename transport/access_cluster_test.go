@@ -148,7 +148,7 @@ func checkAnswer(t *testing.T, who, request string, body []byte) {
 var limitedRoutes = map[string][]string{
 	"disbursements": {voter}, "disbursement": {voter}, "treasury-timeline": {voter}, "treasury-balance": {voter},
 	"treasury-history": {voter}, "treasury-course": {voter}, "treasury-summary": {voter}, "treasury-rules": {voter},
-	"treasury-export": nil, "payouts": nil, "payees": nil, "deposits": nil, "opening": nil, "payment-receipts": nil,
+	"treasury-export": nil, "payouts": nil, "payees": nil, "deposits": nil, "bank-lines": nil, "bank-statements": nil, "opening": nil, "payment-receipts": nil,
 	"pending": nil, "node-report": nil, "feed": {"oracle-a"}, "market-days": {"oracle-a"},
 }
 
@@ -209,6 +209,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"treasury-timeline": {"/v1/treasury/timeline?disbursement=" + paid}, "treasury-balance": {"/v1/treasury/balance"},
 		"treasury-history": {"/v1/treasury/history"}, "treasury-course": {"/v1/treasury/course"}, "treasury-summary": {"/v1/treasury/summary"}, "treasury-rules": {"/v1/treasury/rules"},
 		"withdrawals": {"/v1/treasury/withdrawals", "/v1/treasury/withdrawals?limit=1", "/v1/treasury/withdrawals?account=provider/windy"}, "treasury-export": {"/v1/treasury/export"}, "payees": {"/v1/treasury/payees"},
+		"bank-lines": {"/v1/treasury/bank/lines", "/v1/treasury/bank/lines?state=undecided"}, "bank-statements": {"/v1/treasury/bank/statements"},
 		"payouts": {"/v1/treasury/payouts", "/v1/treasury/payouts?reference=wire", "/v1/treasury/payouts?reference=wire&limit=1"}, "deposits": both("/v1/treasury/deposits?reference=%s", "bank-city", "bank-town"),
 	}
 	public := []string{"nodes", "conditions", "checkpoint", "final-checkpoint", "witnesses", "policy", "genesis", "asset", "receipt-list", "reader"}

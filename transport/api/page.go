@@ -24,6 +24,8 @@ func (p MarketHistory) Items() ([]MarketChange, string)       { return p.Changes
 func (p Markets) Items() ([]Market, string)                   { return p.Markets, p.Next }
 func (p Meters) Items() ([]Meter, string)                     { return p.Meters, p.Next }
 func (p Payees) Items() ([]Payee, string)                     { return p.Payees, p.Next }
+func (p BankLines) Items() ([]BankLine, string)               { return p.Lines, p.Next }
+func (p BankStatements) Items() ([]BankStatement, string)     { return p.Statements, p.Next }
 func (p Deposits) Items() ([]Deposit, string)                 { return p.Deposits, p.Next }
 func (p Payouts) Items() ([]Payout, string)                   { return p.Payouts, p.Next }
 func (p Providers) Items() ([]Provider, string)               { return p.Providers, p.Next }

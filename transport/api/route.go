@@ -78,6 +78,8 @@ const (
 
 	GetAsset            Route[Asset]           = "/v1/asset"
 	GetTreasuryBalance  Route[TreasuryBalance] = "/v1/treasury/balance"
+	GetBankLines        Route[BankLines]       = "/v1/treasury/bank/lines"
+	GetBankStatements   Route[BankStatements]  = "/v1/treasury/bank/statements"
 	GetTreasuryCourse   Route[TreasuryCourse]  = "/v1/treasury/course"
 	GetDeposits         Route[Deposits]        = "/v1/treasury/deposits"
 	GetDisbursements    Route[Disbursements]   = "/v1/treasury/disbursements"

@@ -301,6 +301,9 @@ type Withdrawal struct {
 	CameBack    string `json:"came_back,omitempty" doc:"the withdrawal is open, and the last transfer to this address, which had this reference, came back or failed"`
 	DuplicateOf string `json:"duplicate_of,omitempty" doc:"the withdrawal is open and repeats this disbursement, for which no return counts any more"`
 	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes, or the treasury for a payee; until they are debited, an open withdrawal cannot be paid"`
+	TakenBy     string `json:"taken_by,omitempty" doc:"the admin who has taken its latest transfer to the bank; absent if nobody has stated that, as before protocol version 4"`
+	Document    string `json:"document,omitempty" doc:"ID of that admin's file or list"`
+	HeldBack    bool   `json:"held_back,omitempty" doc:"the withdrawal is open, and an undecided debit of the bank may have paid it; until that is decided, it gets no reference and no take"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
 

@@ -29,6 +29,7 @@
 //	disbursements.go, disbursementtext.go   disbursements and their texts
 //	invoices.go                             payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
+//	banklines.go                     the recorded lines and statements of the bank
 //	returns.go                       transfers that came back after they were paid
 //	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
 //	keys.go                          keys, lanes and the admins' rules

@@ -238,6 +238,7 @@ var decisions = map[fsm.Type]string{
 	fsm.TypeDebit:              "recorded a debit|of {account} with reference {reference}: {note}",
 	fsm.TypeRecall:             "recalled withdrawals|for their owners",
 	fsm.TypeCorrect:            "corrected settlements|of {payer} and {provider} by {amount}: {note}",
+	fsm.TypeRecordStatement:    "recorded a bank statement|of {bank_account}; lines: {recorded}",
 	fsm.TypeSetBudget:          "set the budget|for payments to {destination}: {amount} in {epochs} epochs",
 }
 
@@ -314,6 +315,11 @@ func (s State) noticed(b *fsm.NoticeReceipt) api.Happening {
 		return api.Happening{Headline: command + " took effect", Detail: "after the admins' delay"}
 	case fsm.NoticeOwed:
 		return api.Happening{Headline: owner + " owes money", Amount: b.Fact("amount"), Detail: "that is gone from the bank, with reference " + b.Fact("reference")}
+	case fsm.NoticeTaken:
+		return api.Happening{Headline: s.name(b.Fact("by")) + " took a transfer to the bank", Detail: "with reference " + b.Fact("reference") + ", in " + b.Fact("document")}
+	case fsm.NoticeLine:
+		headline := map[string]string{"true": "A credit", "false": "A debit"}[b.Fact("credit")] + " of the bank is " + b.Fact("state")
+		return api.Happening{Headline: headline, Amount: b.Fact("amount"), Detail: "of " + b.Fact("day") + ", on " + b.Fact("bank_account")}
 	case fsm.NoticeDropped:
 		return api.Happening{Headline: owner + " no longer owes money", Amount: b.Fact("amount"), Detail: "with reference " + b.Fact("reference")}
 	}

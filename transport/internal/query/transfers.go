@@ -186,9 +186,10 @@ func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
 		ID: w.ID.String(), State: cmp.Or(w.State.String(), api.StateOwed), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
-		Debit: isDebit(w), NotSent: waiting.IsNotSent(w), Returned: ReturnOf(s, w),
+		Debit: isDebit(w), NotSent: waiting.IsNotSent(w), Returned: ReturnOf(s, w), TakenBy: w.Taken.By, Document: w.Taken.Document,
 	}
 	if w.State.Open() {
+		_, out.HeldBack = s.Book().HeldBackBy(w.Account, w.Amount)
 		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account.Holder())), s.Book().PayoutAddress(w.Account)
 	}
 	return out

@@ -112,6 +112,10 @@ func treasuryReads(g Group) {
 	Read(g, "treasury-course", api.GetTreasuryCourse, query.TreasuryCourse, rights.OfVotes,
 		"Where the treasury's money was over time: free, reserved, held or leaving",
 		"It begins with the first movement, or with the oldest that the state still knows. Withdrawals that their owner cancelled are omitted.")
+	Read(g, "bank-lines", api.GetBankLines, query.BankLines, rights.Restricted,
+		"The recorded lines of the committee's bank accounts, by day",
+		"The list has all undecided lines, and the 262,144 others with the latest days. It is empty before protocol version 4.")
+	Read(g, "bank-statements", api.GetBankStatements, query.BankStatements, rights.Restricted, "The recorded statements of the bank with their balances, the oldest record first")
 	Read(g, "deposits", api.GetDeposits, query.Deposits, rights.Restricted,
 		"Deposits, by reference",
 		"Each reference counts once. So this shows whether money that came in at the bank is recorded: for an unknown reference, the list is empty.")
