@@ -17,8 +17,8 @@
 //
 // All of this is the word of nodes, and stays apart from what packages brief and words decode from the bytes.
 //
-// Below it, brief writes the short review, payouts plans and checks bank transfers, claimcheck checks the units of claims,
-// and series reads recurring payments. Of cmd/internal, the folder may import only base, so that no reader of sheets or
+// Below it, brief writes the short review, payouts plans and checks bank transfers, banklines follows the bank's balances,
+// claimcheck checks the units of claims, and series reads recurring payments. Of cmd/internal, the folder may import only base, so that no reader of sheets or
 // statements decides what a signer sees.
 //
 // rows.go has one row for each command, and a test fails for a command without one. Each row with checks has scenes in

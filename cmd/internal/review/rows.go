@@ -153,6 +153,8 @@ var rows = map[fsm.Type]row{
 		cautions: checks{(*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
 	},
 	fsm.TypeCancelWithdrawal: byID,
+	fsm.TypeTakeTransfers:    {},
+	fsm.TypeRecordStatement:  {},
 	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections}},
 	fsm.TypePayout: {
 		guard: (*reviewer).guardPayouts, cause: (*reviewer).usedReference,

@@ -113,7 +113,10 @@ func (d Describer) Delay(o api.Outcome) string {
 
 // RulesNeeded returns the number of the first rules that can accept a payload.
 func RulesNeeded(body any) uint32 {
-	if _, is := body.(*fsm.Correct); is {
+	switch body.(type) {
+	case *fsm.TakeTransfers, *fsm.RecordStatement:
+		return 4
+	case *fsm.Correct:
 		return 3
 	}
 	if cameWithRules2(body) {
@@ -203,6 +206,10 @@ func forOlderPrograms(body any) string {
 		return "Older programs ignore ML-DSA-44 witnesses, and call this command not valid."
 	case *fsm.Correct:
 		return "Older programs show each row as a dispute, and then as a refund."
+	case *fsm.RecordStatement:
+		return "Older programs do not list this command: its approver needs v1.4.0 or later."
+	case *fsm.TakeTransfers:
+		return "Older programs write files and lists without looking at takes."
 	case *fsm.SetAgreement:
 		return "Older programs can see a settlement with fewer units than its reading shows."
 	case *fsm.SetAdminRules:

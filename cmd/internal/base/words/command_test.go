@@ -94,6 +94,17 @@ var examples = map[string]example{
 		fsm.SetAccount{ThresholdHeader: threshold, Principal: "sola", Address: "Sola, AT61 1904 3002 3457 3201"},
 		[]string{"the only payment address of sola", "AT611904300234573201"},
 	},
+	"take_transfers": {
+		fsm.TakeTransfers{Header: single, Document: "TV-2", References: []string{"TV-1-0001"}, Replaces: &fsm.Take{By: "ann", Document: "TV-1"}},
+		[]string{`takes 1 transfer to the bank, in the document "TV-2"`, `"TV-1-0001"`, `TAKES THEM OVER from ann and the document "TV-1"`},
+	},
+	"record_statement": {
+		fsm.RecordStatement{ThresholdHeader: threshold, BankAccount: "giro 1", Closing: &fsm.BankBalance{Day: "2027-01-31", Amount: "-5"}, Lines: []fsm.StatementLine{
+			{Day: "2027-01-04", Amount: fsm.Amount{Lo: 490}, Text: "Fee", Bookings: []fsm.Booking{{Kind: "noted_out", Amount: fsm.Amount{Lo: 490}}}},
+			{Day: "2027-01-05", Amount: fsm.Amount{Lo: 700}, Seen: 2, Account: "payee/acme"},
+		}},
+		[]string{`"giro 1"`, `"Fee"`, "WITHOUT a record", "in place of its revision 2", "holds back all transfers of payee/acme", "on 2027-01-31"},
+	},
 	"correct": {
 		fsm.Correct{ThresholdHeader: threshold, Payer: "grant", Provider: "sola", Number: 2, Note: "no such house", Rows: []fsm.CorrectionRow{
 			{Meter: "house-1", Settlement: 7, Units: 1, Amount: fsm.Amount{Lo: 35_000}},

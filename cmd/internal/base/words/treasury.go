@@ -43,6 +43,8 @@ func (d Describer) describeTreasury(body any) []string {
 		return []string{scopeWords("Stops", b.Scope), fmt.Sprintf("Reason: %+q. Resuming takes the signatures of several admins.", b.Reason)}
 	case *fsm.Withdraw:
 		return []string{fmt.Sprintf("Requests a payout of %s from the signer's account to %+q. They are reserved from now on.", d.Amount(b.Amount), b.Payee), paidTo(b.Payee)}
+	case *fsm.TakeTransfers:
+		return take(b)
 	case *fsm.CancelWithdrawal:
 		return []string{fmt.Sprintf("Cancels withdrawal %x, unless its payout has started.", b.Withdrawal)}
 	}
@@ -82,6 +84,8 @@ func (d Describer) describeTreasuryThreshold(body any) []string {
 			"This books money that is gone from the bank or never came. Nobody is paid, and the owner does not sign.",
 			"An account that lacks the money owes it. The reference can be used once only.",
 		}
+	case *fsm.RecordStatement:
+		return d.statement(b)
 	case *fsm.Recall:
 		return recall(b)
 	case *fsm.SetBudget:

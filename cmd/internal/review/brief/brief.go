@@ -58,6 +58,9 @@ func (w Writer) itemsOfAll(bodies []any) []item {
 	case *fsm.Attest:
 		byMarket := words.GroupBy(typed[fsm.Attest](bodies), func(b *fsm.Attest) string { return b.Market })
 		return words.Each(byMarket, w.attest)
+	case *fsm.RecordStatement:
+		byAccount := words.GroupBy(typed[fsm.RecordStatement](bodies), func(b *fsm.RecordStatement) string { return b.BankAccount })
+		return words.Each(byAccount, w.statement)
 	case *fsm.RegisterMeters:
 		return one(w.newMeters(typed[fsm.RegisterMeters](bodies)))
 	case *fsm.SetMeters:

@@ -112,6 +112,23 @@ func treasuryExamples() []any {
 			{Withdrawal: roof, Reference: "wire 2", Result: "paid", PaymentTerms: toWindy},
 			{Withdrawal: wire, Reference: "wire 1", Result: "failed", PaymentTerms: toSunny},
 		}},
+		&fsm.TakeTransfers{Document: "TV-1", References: []string{"wire 1", "wire 2"}},
+		&fsm.TakeTransfers{Document: "TV-1", References: []string{"wire 1"}, Replaces: &fsm.Take{By: "ben", Document: "TV-1"}},
+		&fsm.RecordStatement{
+			BankAccount: "DE89370400440532013000",
+			Opening:     &fsm.BankBalance{Day: "2027-01-04", Amount: "-100"}, Closing: &fsm.BankBalance{Day: "2027-01-31", Amount: "27410"},
+			Lines: []fsm.StatementLine{
+				{Day: "2027-01-04", Credit: true, Amount: fsm.Amount{Lo: 100_000}, ID: "B1", Text: "Gift", Bookings: []fsm.Booking{
+					{Kind: "deposit", Amount: fsm.Amount{Lo: 100_000}, Reference: "B1", Account: "treasury"},
+				}},
+				{Day: "2027-01-05", Amount: fsm.Amount{Lo: 71_500}, Text: "Panels", Bookings: []fsm.Booking{
+					{Kind: "paid", Amount: fsm.Amount{Lo: 70_000}, Reference: "wire 1", Account: "payee/acme", Withdrawal: wire},
+					{Kind: "debit", Amount: fsm.Amount{Lo: 1_500}, Reference: "debit 2027-01-05 15.00", Account: "treasury"},
+				}},
+				{Day: "2027-01-06", Amount: fsm.Amount{Lo: 990}, Number: 1, Account: "payee/acme"},
+				{Day: "2027-01-07", Amount: fsm.Amount{Lo: 500}, Seen: 1, Void: true},
+			},
+		},
 		&fsm.SetAccount{Principal: "sunny", Address: address},
 		&fsm.SetPayee{Payee: "lumiere", Address: address},
 		&fsm.SetBudget{Destination: "payee/lumiere", Amount: cents(500_000), Epochs: 720},

@@ -22,6 +22,8 @@ var exempt = map[string]string{
 	"SealedLogKey.Enc":        "it is encrypted for the new node",
 	"SealedLogKey.Ciphertext": "it is encrypted for the new node",
 	"Ranges.Hash":             "the cluster refuses a hash that is not that of the numbered readings",
+	"Lines.Format":            "it only tells programs whether two references of the bank can be compared",
+	"Bookings.Withdrawal":     "the cluster refuses a withdrawal without the signed amount and owner",
 	".Supersedes":             "the review says that a reading is replaced, and the cluster accepts only a pending one of the same meter",
 }
 

@@ -37,6 +37,8 @@ func (w Writer) money(body any) []item {
 		return one(w.endedWithdrawal("Cancel", b.Withdrawal))
 	case *fsm.Recall:
 		return words.Each(b.Withdrawals, func(id [32]byte) item { return w.endedWithdrawal("Recall", id) })
+	case *fsm.TakeTransfers:
+		return one(take(b))
 	case *fsm.Payout:
 		return words.Each(words.PayoutRows(b), w.payout)
 	case *fsm.RecordPayout:
