@@ -21,7 +21,26 @@ const (
 	ReturnOf = claim.ReturnOf
 	// CorrectionOf begins the reference of the record that replaces a wrong one.
 	CorrectionOf = claim.CorrectionOf
+	// RefundFrom begins the reference of a deposit to the treasury with which a payee pays money back. The payee's
+	// account, a space and the usual reference follow: "refund from payee/acme B4".
+	RefundFrom = "refund from "
 )
+
+// RefundedBy returns the account of the payee in a reference that begins with [RefundFrom], or in its correction.
+// It returns "" for any other reference.
+func RefundedBy(reference string) string {
+	reference = Normal(reference)
+	for strings.HasPrefix(reference, CorrectionOf) {
+		reference = reference[len(CorrectionOf):]
+	}
+	rest, isRefund := strings.CutPrefix(reference, RefundFrom)
+	account, _, _ := strings.Cut(rest, " ")
+	_, name, _ := strings.Cut(account, "/")
+	if !isRefund || !treasury.AccountID(account).IsPayee() || !treasury.ValidID(name) {
+		return ""
+	}
+	return account
+}
 
 // IsCorrection reports whether an address is that of a withdrawal that corrects a deposit.
 func IsCorrection(address string) bool { return strings.HasPrefix(strings.ToLower(address), ReturnOf) }

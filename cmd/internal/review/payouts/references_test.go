@@ -54,3 +54,21 @@ func TestWithdrawalsThatWereNotSentNeedRetry(t *testing.T) {
 		t.Errorf("with retry: ready %v, apart %v", ready, apart)
 	}
 }
+
+func TestRefundNamesItsPayee(t *testing.T) {
+	for reference, want := range map[string]string{
+		RefundFrom + "payee/acme B4":                           "payee/acme",
+		"Refund  FROM payee/Acme.2 2027-01-31 4.90":            "payee/acme.2",
+		CorrectionOf + RefundFrom + "payee/acme B4":            "payee/acme",
+		RefundFrom + "payee/acme " + strings.Repeat("é€", 100): "payee/acme",
+		ReturnOf + RefundFrom + "payee/acme B4":                "",
+		RefundFrom + "payer/city B4":                           "",
+		RefundFrom + "payee/ B4":                               "",
+		RefundFrom + "payee/acme/held B4":                      "",
+		"payee/acme B4":                                        "",
+	} {
+		if got := RefundedBy(reference); got != want {
+			t.Errorf("RefundedBy(%q) = %q, want %q", reference, got, want)
+		}
+	}
+}
