@@ -23,7 +23,7 @@ import (
 func newFund(t *testing.T, people, flags string) *site {
 	s := foundFund(t, people, flags)
 	s.typed(t, "rules raise --newest --key ann.key --key ben.key --submit --yes")
-	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
+	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 4")
 	s.checkGenesis(t)
 	return s
 }
@@ -33,10 +33,10 @@ func TestButtonActivatesTheRules(t *testing.T) {
 	ann, ben := arrive(t, s, "ann"), arrive(t, s, "ben")
 	ann.sees("/", "Activate the latest protocol version")
 	ann.begin("rules")
-	ann.signs("rules", "rules 3", postedForAll)
+	ann.signs("rules", "rules 4", postedForAll)
 	ben.sees("/", "Approve or decline")
-	ben.signs("approve", "rules 3", accepted)
-	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 3")
+	ben.signs("approve", "rules 4", accepted)
+	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 4")
 }
 
 // foundFund is newFund, but the committee still follows its first rules.

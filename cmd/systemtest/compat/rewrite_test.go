@@ -21,6 +21,12 @@ var (
 		"dbe36273 three_nodes:47": "",
 		// Today's nodes know rules 3, and the script goes on under rules 2.
 		"65fe5e51 three_nodes:52": "",
+		// Today's nodes know rules 4, and the script goes on under rules 3.
+		"b7c60890 three_nodes:57": "",
+		"90ae8178 three_nodes:57": "",
+		// The newest rules are later ones today.
+		"b7c60890 rules_newest:32": awaitNewestRules,
+		"90ae8178 rules_newest:32": awaitNewestRules,
 		// These meters can be posted today, but the script posts them later and needs that id.
 		"65fe5e51 lists:50": "",
 	}
@@ -37,6 +43,8 @@ var (
 		"90ae8178 treasury:63": `await '"final": true' tallyvault explain $A --json` + "\n",
 	}
 )
+
+const awaitNewestRules = `await 'follows rules \d+, the newest' tallyvault rules raise --newest --check`
 
 // awaitMovedVote waits until Raft has moved the vote of node-c to node-d. The deposit shows that both changes are committed.
 const awaitMovedVote = `await 'command=AddVoter \S*server-id=node-d' cat node-a.log node-b.log

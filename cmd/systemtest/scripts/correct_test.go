@@ -54,7 +54,7 @@ func (f *fund) claimHouses(month string, rows ...string) (name string) {
 
 func (f *fund) activateCorrections() {
 	f.run("rules raise --newest --wait-final" + desk)
-	f.await("follows rules 3", "rules show --key ann.key")
+	f.await("follows rules 4", "rules show --key ann.key")
 }
 
 // approve signs the command that an output has posted.

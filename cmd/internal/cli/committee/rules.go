@@ -242,5 +242,8 @@ func (r committeeRules) text(width terminal.Width) string {
 	default:
 		return text
 	}
+	if adds := words.AddedBy(r.Active + 1); adds != "" && width != terminal.None {
+		text += fmt.Sprintf("\nVersion %d adds %s.", r.Active+1, adds)
+	}
 	return text + "\n" + next + "\n"
 }

@@ -1,8 +1,10 @@
 package committee
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -23,5 +25,16 @@ func TestOnlyNodesWithTheNextRulesNameTheirRelease(t *testing.T) {
 		if got := rulesIn(c.status).release; got != c.want {
 			t.Errorf("%s: the release is %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestOnlyATerminalShowsWhatTheNextVersionAdds(t *testing.T) {
+	r := rulesIn(api.Status{Node: "ash", CosignersNeeded: 1, Rules: api.Rules{Active: 3, Known: 4}})
+	const adds = "Version 4 adds whole bank statements"
+	if text := r.text(80); !strings.Contains(text, adds) {
+		t.Errorf("on a terminal:\n%s", text)
+	}
+	if text := r.text(terminal.None); strings.Contains(text, adds) {
+		t.Errorf("in a pipe:\n%s", text)
 	}
 }

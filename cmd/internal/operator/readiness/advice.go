@@ -5,23 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // shownProviders bounds a list of names in an advice.
 const shownProviders = 10
-
-// lackedBy returns the sentence about the main things that the rules after a number bring, or "".
-func lackedBy(rules uint32) string {
-	switch rules {
-	case 1:
-		return "Agreements, registered accounts, budgets and the delay need rules 2. "
-	case 2:
-		return "The correction of a paid claim needs rules 3. "
-	}
-	return ""
-}
 
 // unknownAdvice says which advice may be missing, because no node has answered its read.
 func unknownAdvice(s *Snapshot) (list []string) {
@@ -60,7 +50,11 @@ func advice(s *Snapshot) (list []string) {
 		}
 	}
 	if oldRules > 0 {
-		list = append(list, "The committee follows old rules. "+lackedBy(oldRules)+"Next: tallyvault rules show (runbooks/upgrade.md)")
+		old := "The committee follows old rules."
+		if adds := words.AddedBy(oldRules + 1); adds != "" {
+			old += fmt.Sprintf(" Version %d adds %s.", oldRules+1, adds)
+		}
+		list = append(list, old+" Next: tallyvault rules show (runbooks/upgrade.md)")
 	}
 	if noDelay {
 		list = append(list, "The admins have no delay, so a change of the treasury's rules or of an account takes effect before anybody can veto it. "+

@@ -340,4 +340,10 @@ func TestAdviceChangesNoRow(t *testing.T) {
 	if r := Judge(s); len(r.Advice) > 0 {
 		t.Errorf("%q", r.Advice)
 	}
+	for i := range s.Nodes {
+		s.Nodes[i].Status.Rules = api.Rules{Active: 3, Known: 4}
+	}
+	if r := Judge(s); !r.Ready || len(r.Advice) != 1 || !strings.Contains(r.Advice[0], "Version 4 adds whole bank statements") {
+		t.Errorf("%s %q", r.Summary, r.Advice)
+	}
 }

@@ -43,6 +43,7 @@ func activation(b *fsm.RaiseRules) item {
 		headline: fmt.Sprintf("Activate protocol version %d", b.Rules), plural: "Activate %s protocol versions",
 		lead: irreversible + " " + words.AfterActivation,
 		facts: facts(
+			"Adds", words.AddedBy(b.Rules),
 			"When", "enough nodes run release "+name(b.Release)+" or a newer one",
 			"Not before", when(b.FromHeight > 0, "height "+phrase.Number(b.FromHeight)),
 		),
