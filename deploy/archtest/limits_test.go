@@ -50,7 +50,7 @@ var internalLimits = []internalGroup{
 		outbox.maxNumbered peer.maxSharedCalls peer.maxSharedPerMember readahead.maxRunning
 		status.listLife`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
-		cli.maxHelpWidth cli.maxNamesWidth cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
+		accounting.maxDetails cli.maxHelpWidth cli.maxNamesWidth cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
 		review.maxResolvedMeters cell.maxMoment query.maxEvenMoments query.maxSameInvoice query.maxSteps open.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `

@@ -27,6 +27,7 @@ type treasuryView struct {
 	Admins       api.AdminRules // without a threshold if the node is of an older release
 	Owed, Debits []api.Withdrawal
 	Months       []flowMonth // the newest first
+	BankDays     bool        // the protocol version records the bank's lines
 }
 
 // waitingGroup is the payments that wait for the same thing.
@@ -81,6 +82,7 @@ func treasuryPage(v *visit) any {
 	out.readWaiting(v)
 	open := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200"))
 	out.Withdrawals, out.Transfers = open.Withdrawals, open.Next != ""
+	out.BankDays = allowed(v, api.GetStatus, nil).Rules.Active >= 4
 	out.Admins = newer(v, api.GetAdminRules, stale())
 	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals
 	if out.Frame.Some(out.Balance.Debited) {

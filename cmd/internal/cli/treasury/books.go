@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -19,6 +20,32 @@ import (
 
 // readBooks reads the ledger and what leads to it. Without whole, the books are right only about the bank accounts.
 func readBooks(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period, whole bool) (*accounting.Books, error) {
+	r, err := openBooks(ctx, c, node, period)
+	if err != nil {
+		return nil, err
+	}
+	return r.books, r.finish(ctx, period, whole)
+}
+
+// readBankBooks reads whole books that follow the bank's lines. It reads the lines after the ledger, so the books
+// report the bookings of a statement that is recorded in between as missing.
+func readBankBooks(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period) (*accounting.Books, error) {
+	r, err := openBooks(ctx, c, node, period)
+	if err != nil {
+		return nil, err
+	}
+	lines, err := banklines.Read(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.books.FollowBank(lines); err != nil {
+		return nil, err
+	}
+	return r.books, r.finish(ctx, period, true)
+}
+
+// openBooks reads the ledger, and returns a reader whose books have no receipts yet.
+func openBooks(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period) (*bookReader, error) {
 	export, err := OpenExport(ctx, node, nil)
 	if err != nil {
 		return nil, err
@@ -32,17 +59,11 @@ func readBooks(ctx context.Context, c *cli.Context, node *client.Client, period 
 	if err != nil {
 		return nil, err
 	}
-	r := bookReader{node: node, export: e, progress: shell.NewProgress(c)}
-	defer r.progress.End()
-	if r.books, err = accounting.New(e, money, period); err != nil {
+	books, err := accounting.New(e, money, period)
+	if err != nil {
 		return nil, err
 	}
-	if !r.books.Complete() { // otherwise no money has moved, and there may be no checkpoint to wait for
-		if err := r.read(ctx, period, whole); err != nil {
-			return nil, err
-		}
-	}
-	return r.books, r.books.Finish()
+	return &bookReader{node: node, export: e, books: books, progress: shell.NewProgress(c)}, nil
 }
 
 // A bookReader adds receipts to books, in the order of the journal.
@@ -53,6 +74,17 @@ type bookReader struct {
 	payments []api.Receipt // from the index; those that are not added yet
 	after    uint64        // the receipts up to this leaf are added
 	progress *shell.Progress
+}
+
+// finish adds all receipts, and finishes the books.
+func (r *bookReader) finish(ctx context.Context, period accounting.Period, whole bool) error {
+	defer r.progress.End()
+	if !r.books.Complete() { // otherwise no money has moved, and there may be no checkpoint to wait for
+		if err := r.read(ctx, period, whole); err != nil {
+			return err
+		}
+	}
+	return r.books.Finish()
 }
 
 // read takes all deposits, disbursements and withdrawals from the index. Of the other receipts, it reads those of the

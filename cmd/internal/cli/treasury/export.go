@@ -2,14 +2,18 @@ package treasury
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"net/url"
 	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -25,10 +29,15 @@ A month begins with its opening balances, which equal the closing balances of th
 before. Days begin at midnight UTC. The command fails if the receipts do not add up to the
 balances in the cluster's ledger.
 
-   tallyvault treasury export --month 2026-11 --format hledger --out 2026-11.journal
-   tallyvault treasury export --month 2026-11 --format csv --out 2026-11.csv
-   tallyvault treasury export --month 2026-11 --format csv --balances --out balances.csv
-   tallyvault treasury export --from 2026-01-01 --until 2027-01-01 --format beancount --out 2026.beancount
+With --bank-days the books follow the statements that the admins have recorded, and close with
+the bank's balances. A payment is an expense from its execution. If a statement is missing, or a
+line is undecided or not booked yet, the file says so and the exit status is 1. Without the flag,
+a transfer has the day of its record, and a payment is an expense from its approval.
+
+   tallyvault treasury export --month 2026-11 --bank-days --format hledger --out 2026-11.journal
+   tallyvault treasury export --month 2026-11 --bank-days --format csv --out 2026-11.csv
+   tallyvault treasury export --month 2026-11 --bank-days --format csv --balances --out balances.csv
+   tallyvault treasury export --from 2026-01-01 --until 2027-01-01 --bank-days --format beancount --out 2026.beancount
 
 JSON is the exact response of /v1/treasury/export, the same from every node at the same log
 entry. /v1/schemas/TreasuryExport documents the fields.
@@ -37,6 +46,7 @@ entry. /v1/schemas/TreasuryExport documents the fields.
 		Flags: slices.Concat([]cli.Flag{
 			formatFlag(formatJSON, formatHledger, formatBeancount, formatCSV),
 			&cli.BoolFlag{Name: "balances", Usage: "with --format csv: one row for each account"},
+			&cli.BoolFlag{Name: "bank-days", Usage: "follow the bank's recorded statements: their days and their balances"},
 		}, PeriodFlags(), shell.ReadFlags(shell.OutFlag("the export"))),
 		Action: treasuryExport,
 	}
@@ -54,6 +64,9 @@ func treasuryExport(c *cli.Context) error {
 	if write == nil && period != (accounting.Period{}) {
 		return shell.Usage("the JSON export has no period: choose --format hledger, beancount or csv")
 	}
+	if write == nil && c.Bool("bank-days") {
+		return shell.Usage("--bank-days is for the books: choose --format hledger, beancount or csv")
+	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return err
@@ -67,11 +80,57 @@ func treasuryExport(c *cli.Context) error {
 		defer export.Close()
 		return shell.WriteOutputFrom(c, export)
 	}
+	writeBooks := func(books *accounting.Books) error {
+		return writeWhole(c, func(out io.Writer) error { return write(books, out) })
+	}
+	if c.Bool("bank-days") {
+		return exportBankDays(ctx, c, node, period, writeBooks)
+	}
 	books, err := readBooks(ctx, c, node, period, true)
 	if err != nil {
 		return err
 	}
-	return writeWhole(c, func(out io.Writer) error { return write(books, out) })
+	if err := writeBooks(books); err != nil {
+		return err
+	}
+	if status, err := node.Status(ctx); err == nil && hasBankLines(status) { // the file is whole without this hint
+		shell.PrintMessage(c, "These books have the days of the records. For books that close with the bank's statements, add --bank-days.\n")
+	}
+	return nil
+}
+
+func hasBankLines(s api.Status) bool {
+	return s.Rules.Active >= words.RulesNeeded(&fsm.RecordStatement{})
+}
+
+// exportBankDays writes books that follow the bank. It also writes incomplete ones, since they show where the money is missing.
+func exportBankDays(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period, write func(*accounting.Books) error) error {
+	status, err := node.Status(ctx)
+	if err != nil {
+		return fmt.Errorf("requesting the protocol version: %w", err)
+	}
+	books, err := readBankBooks(ctx, c, node, period)
+	if err != nil {
+		return err
+	}
+	if err := write(books); err != nil {
+		return err
+	}
+	if !hasBankLines(status) {
+		shell.WarnOfInput(c, "the committee runs protocol version %d, which cannot record the bank's statements. record-statement offers the activation of version 4.", status.Rules.Active)
+	}
+	findings := books.Findings()
+	for _, f := range findings {
+		shell.WarnOfInput(c, "%s", f.Text)
+		for _, detail := range f.Details {
+			shell.PrintVerbatim(c, "  "+detail+"\n") // a payer's text may look like a command
+		}
+		shell.PrintMessage(c, "  %s\n", f.Next)
+	}
+	if slices.ContainsFunc(findings, func(f accounting.Finding) bool { return f.Incomplete }) {
+		return shell.WithAdvice(errors.New("the books are written, but they are incomplete"), "Take the steps above, and export again under a new file name.")
+	}
+	return nil
 }
 
 // OpenExport returns the exact answer of the API. The caller must close it.

@@ -169,6 +169,8 @@ func bookForms() []Form {
 	}, {
 		ID: "books", Title: "Download the books", Group: groupReports, Roles: readers,
 		About: "All postings of a month, for a spreadsheet.",
-		Words: "treasury export --format=csv", Out: "books-{month}.csv", OnlyReads: true, Fields: []Field{moved},
+		Words: "treasury export --format=csv", Out: "books-{month}.csv", OnlyReads: true, Fields: []Field{
+			moved, {Name: "bank-days", Label: "Follow the bank's recorded statements (--bank-days)", Kind: Switch},
+		},
 	}}
 }

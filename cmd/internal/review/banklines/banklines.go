@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -155,6 +156,12 @@ func (b Book) Of(bankAccount string) Book {
 		Lines:      slices.DeleteFunc(slices.Clone(b.Lines), func(n treasury.Line) bool { return isOther(n.BankAccount) }),
 		Statements: slices.DeleteFunc(slices.Clone(b.Statements), func(s Statement) bool { return isOther(s.BankAccount) }),
 	}
+}
+
+// Name returns the bank account of a book that has exactly one, as the keys of lines spell it.
+func (b Book) Name() string {
+	n := treasury.Line{Day: "day", BankAccount: b.BankAccounts()[0]}
+	return strings.Fields(n.Key())[1]
 }
 
 // ByKey returns the lines by their keys.

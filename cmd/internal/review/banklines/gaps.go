@@ -78,6 +78,20 @@ func (b Book) Runs() (runs []Run) {
 	return runs
 }
 
+// Opening returns the first day in the book of one bank account, and the bank's balance before it. The balance is nil
+// if no statement has one.
+func (b Book) Opening() (day string, balance *big.Int) {
+	runs, sum := b.Runs(), b.sums()
+	if len(runs) == 0 {
+		return "", nil
+	}
+	day = runs[0].From
+	if len(sum.days) > 0 {
+		day = min(day, sum.days[0]) // of a file without balances
+	}
+	return day, new(big.Int).Sub(runs[0].Opening, sum.before(runs[0].From))
+}
+
 // takeEnds chooses among the balances of the first and the last day. It prefers two between which the lines lead,
 // then the opening balance that is expected, and then balances at which no other statement continues.
 func (r *Run) takeEnds(statements []Statement, expected, change *big.Int) {

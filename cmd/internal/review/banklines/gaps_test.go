@@ -72,6 +72,18 @@ func TestGaps(t *testing.T) {
 	}
 }
 
+func TestOpeningIsBeforeLinesWithoutBalances(t *testing.T) {
+	bare := statement("0: 1+50 2-20")
+	bare.Opening, bare.Closing = nil, nil
+	if _, balance := (Book{}).After(bare).Opening(); balance != nil {
+		t.Errorf("lines without balances begin with %v", balance)
+	}
+	book := Book{}.After(bare, statement("130: 4-30"))
+	if day, balance := book.Opening(); day != "2027-01-01" || balance.String() != "100" || book.Name() != "giro1" {
+		t.Errorf("%s begins on %s with %v", book.Name(), day, balance)
+	}
+}
+
 func TestBankAccountsAreComparedLikeAddresses(t *testing.T) {
 	first, second, other := statement("0: 1+5"), statement("5: 2+5"), statement("70: 1+5")
 	second.BankAccount, other.BankAccount = "GIRO-1", "savings"

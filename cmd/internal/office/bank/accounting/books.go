@@ -28,6 +28,7 @@ type Books struct {
 	export api.TreasuryExport
 	money  phrase.Money
 	period Period
+	days   *bankDays // nil unless the books follow the bank
 
 	ledger    *audit.Books     // nil once receipts are left out
 	transfers []transfer       // of the receipt that Add is converting
@@ -39,12 +40,13 @@ type Books struct {
 	opening, closing map[string]*big.Int
 	turnover         map[string]*sums
 	transactions     []transaction
-	owed             []transaction // without postings, if the period has not ended
+	notes            []transaction // without postings: owed money if the period has not ended, and money that the books lack
 
 	references map[string]matching.Record // bank transfers by reference
 	names      map[string]string          // display names by account of the ledger
 	reasons    map[fsm.Identity]string    // accounts of the books, by the withdrawal that would take an amount out again
 	paidTo     map[string]string          // accounts of payees, by the normal reference of a paid transfer
+	debited    map[string]string          // accounts of the books, by the normal reference of a debit of the treasury
 
 	unknown string // describes the first receipt that this program does not fully understand
 }
@@ -58,7 +60,7 @@ type transfer struct {
 type sums struct{ debits, credits big.Int }
 
 type transaction struct {
-	receipt  string // number of its journal leaf; empty for the opening balances
+	receipt  string // number of its journal leaf; empty for the opening balances and the bank's side
 	at       time.Time
 	about    description
 	postings []posting
@@ -76,7 +78,7 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 	b := &Books{
 		export: e, money: money, period: period, ledger: audit.NewBooks(), sums: map[string]*sums{}, moved: new(big.Int), total: new(big.Int),
 		opening: map[string]*big.Int{}, closing: map[string]*big.Int{}, turnover: map[string]*sums{}, references: map[string]matching.Record{}, names: map[string]string{},
-		reasons: map[fsm.Identity]string{}, paidTo: map[string]string{},
+		reasons: map[fsm.Identity]string{}, paidTo: map[string]string{}, debited: map[string]string{},
 	}
 	b.ledger.OnTransfer = func(from, to string, amount *big.Int) { b.transfers = append(b.transfers, transfer{from, to, amount}) }
 	if err := period.CheckBegun(timeOf(e.Now)); err != nil {
@@ -100,6 +102,8 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 	}
 	return b, nil
 }
+
+func (b *Books) followsBank() bool { return b.days != nil }
 
 // Complete reports whether the books have all transfers of the export.
 func (b *Books) Complete() bool { return b.moved.Cmp(b.total) >= 0 }
@@ -130,7 +134,10 @@ func (b *Books) Add(leaf uint64, text []byte) error {
 		return nil
 	}
 	t := transaction{receipt: number, at: at, about: b.describe(body), postings: b.postings(body)}
-	if w, is := body.(*fsm.WithdrawalReceipt); is && isDebit(w) && len(b.transactions) > 0 && !b.period.ended(at) {
+	if b.followsBank() {
+		t.at = b.days.place(t, body)
+	}
+	if w, is := body.(*fsm.WithdrawalReceipt); is && isDebit(w) && len(b.transactions) > 0 && b.period.has(t.at) {
 		b.transactions[len(b.transactions)-1].about = t.about // the first step of a debit lacks the reference that shows what it is
 	}
 	b.post(t)
@@ -230,8 +237,10 @@ func (b *Books) postings(body any) []posting {
 		b.moved.Add(b.moved, t.amount)
 		sumsOf(b.sums, t.from).post(t.amount)
 		sumsOf(b.sums, t.to).post(new(big.Int).Neg(t.amount))
-		change(b.accountOf(t.from, t.to, body), t.amount)
-		change(b.accountOf(t.to, t.from, body), new(big.Int).Neg(t.amount))
+		for _, step := range b.steps(t) {
+			change(b.accountOf(step.from, step.to, body), step.amount)
+			change(b.accountOf(step.to, step.from, body), new(big.Int).Neg(step.amount))
+		}
 	}
 	return slices.DeleteFunc(list, func(p posting) bool { return p.amount.Sign() == 0 })
 }
@@ -268,6 +277,10 @@ func (b *Books) Finish() error {
 	maps.DeleteFunc(b.closing, func(account string, balance *big.Int) bool {
 		return balance.Sign() == 0 && b.opening[account] == nil && b.turnover[account] == nil
 	})
+	if b.followsBank() {
+		b.sortByDay()
+		b.noteIncomplete()
+	}
 	return nil
 }
 

@@ -134,13 +134,13 @@ func TestPageExplainsAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range groups {
-		if !strings.Contains(string(page), "| `"+g.name+"` |") {
+	for _, g := range slices.Concat(groups, (&Books{days: &bankDays{}}).groups()) {
+		if !strings.Contains(string(page), "`"+g.name+"` ") {
 			t.Errorf("runbooks/accounting.md does not explain %s", g.name)
 		}
 	}
 	for account := range booksOf(t, "").closing {
-		if !slices.ContainsFunc(groups, func(g struct{ name, meaning string }) bool { return strings.HasPrefix(account, g.name) }) {
+		if !slices.ContainsFunc(groups, func(g group) bool { return strings.HasPrefix(account, g.name) }) {
 			t.Errorf("%s belongs to no group", account)
 		}
 	}

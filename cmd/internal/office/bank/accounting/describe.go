@@ -19,8 +19,12 @@ type description struct {
 // describe describes a receipt that moved money, with the name of the party.
 func (b *Books) describe(receipt any) description {
 	about := describe(receipt)
-	if deposit, is := receipt.(*fsm.ThresholdReceipt); is && b.returnedBy(deposit) != "" {
-		about.party, about.text = b.returnedBy(deposit), "the transfer came back"
+	if deposit, is := receipt.(*fsm.ThresholdReceipt); is {
+		if payee := b.returnedBy(deposit); payee != "" {
+			about.party, about.text = payee, "the transfer came back"
+		} else if payee := b.refundedBy(deposit); payee != "" {
+			about.party, about.text = payee, "refund"
+		}
 	}
 	about.party = phrase.Called(b.names[about.party], ownerOf(about.party))
 	return about

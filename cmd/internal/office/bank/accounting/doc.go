@@ -42,4 +42,20 @@
 //
 // The file of a month begins with the balances at its start. They equal those at the end of the
 // month before. A month that is over has the same file at any later time, from any node.
+//
+// # Books that follow the bank
+//
+// After [Books.FollowBank], the accounts of the bank come from its recorded lines, and some accounts change:
+//
+//	assets:bank:NAME        the opening balance of one bank account, and its lines that are not void
+//	assets:suspense         the other side of those, and of each deposit, debit and paid transfer
+//	equity:reserved         replaces liabilities:approved; equity:appropriations is its other side
+//	expenses                payments from the day of their execution, less refunds of payees
+//
+// A record has the day of the line that has its reference in its direction, also if that line only notes it or is
+// void. Any other record keeps its own day. So the suspense account is zero if bank and ledger agree, and a month
+// changes when a late statement is recorded. A deposit that takes a debit of the treasury back lowers that expense.
+//
+// A gap between the bank's balances is posted against the suspense account on its last day, so that later months still
+// have the bank's balances. [Books.Findings] reports gaps, lines that the ledger lacks, and the rest of the suspense account.
 package accounting

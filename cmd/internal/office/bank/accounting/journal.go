@@ -28,17 +28,21 @@ func (b *Books) WriteJournal(out io.Writer) error {
 		}
 	}
 	if len(b.closing) > 0 {
-		fmt.Fprintf(&text, "\n%s * committee | closing balances, as in the cluster's ledger\n", day(b.period.last(timeOf(b.export.Now))))
+		source := "the cluster's ledger"
+		if b.followsBank() {
+			source = "the bank's recorded statements and " + source
+		}
+		fmt.Fprintf(&text, "\n%s * committee | closing balances, as in %s\n", day(b.lastDay()), source)
 		for _, account := range slices.Sorted(maps.Keys(b.closing)) {
 			fmt.Fprintf(&text, "    %s  %s = %s\n", account, b.amount(new(big.Int)), b.amount(b.closing[account]))
 		}
 	}
-	return b.writeWithOwed(out, &text)
+	return b.writeWithNotes(out, &text)
 }
 
-// writeWithOwed ends a journal with a comment for each payout or debit that is owed.
-func (b *Books) writeWithOwed(out io.Writer, text *bytes.Buffer) error {
-	for _, t := range b.owed {
+// writeWithNotes ends a journal with a comment for each note.
+func (b *Books) writeWithNotes(out io.Writer, text *bytes.Buffer) error {
+	for _, t := range b.notes {
 		fmt.Fprintf(text, "\n; %s %s\n", day(t.at), t.about.line())
 	}
 	_, err := out.Write(text.Bytes())
@@ -49,7 +53,7 @@ func (b *Books) writeWithOwed(out io.Writer, text *bytes.Buffer) error {
 func (b *Books) writeHead(text *bytes.Buffer) {
 	fmt.Fprintf(text, "; The books of cluster %s %s. Days begin at midnight UTC.\n", b.export.Cluster, b.span())
 	text.WriteString("; The number in brackets is that of the receipt: tallyvault receipt get 41 downloads the proof of (41).\n;\n")
-	for _, g := range groups {
+	for _, g := range b.groups() {
 		fmt.Fprintf(text, "; %-21s  %s\n", g.name, g.meaning)
 	}
 	text.WriteString("; The treasury has the rest, assets minus liabilities.\n\n")
@@ -61,7 +65,7 @@ func (b *Books) writeHead(text *bytes.Buffer) {
 
 // span describes the period.
 func (b *Books) span() string {
-	last := "to " + day(b.period.last(timeOf(b.export.Now)))
+	last := "to " + day(b.lastDay())
 	if !b.period.From.IsZero() {
 		last = "from " + day(b.period.From) + " " + last
 	}
@@ -123,11 +127,11 @@ func (b *Books) WriteBeancount(out io.Writer) error {
 		}
 	}
 	text.WriteString("\n")
-	next := day(b.period.last(timeOf(b.export.Now)).AddDate(0, 0, 1)) // balances are those at the beginning of a day
+	next := day(b.lastDay().AddDate(0, 0, 1)) // balances are those at the beginning of a day
 	for _, account := range accounts {
 		fmt.Fprintf(&text, "%s balance %s  %s %s\n", next, beancountName(account), b.number(b.closing[account]), currency)
 	}
-	return b.writeWithOwed(out, &text)
+	return b.writeWithNotes(out, &text)
 }
 
 // beancountName returns the name of an account in Beancount. Its parts begin with a capital letter

@@ -53,6 +53,9 @@ func (p Period) CheckBegun(now time.Time) error {
 // ended reports whether a time is after the period.
 func (p Period) ended(at time.Time) bool { return !p.Until.IsZero() && !at.Before(p.Until) }
 
+// has reports whether a time is in the period.
+func (p Period) has(at time.Time) bool { return !at.Before(p.From) && !p.ended(at) }
+
 // last returns the last day of the period, as far as it has begun now.
 func (p Period) last(now time.Time) time.Time {
 	if p.ended(now) {
@@ -62,5 +65,7 @@ func (p Period) last(now time.Time) time.Time {
 }
 
 func timeOf(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
+
+func midnight(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
 
 func day(t time.Time) string { return t.Format(time.DateOnly) }

@@ -68,6 +68,24 @@ func TestSystemBeancountReadsLedger(t *testing.T) {
 	}
 }
 
+func TestSystemReadersAcceptBooksThatFollowTheBank(t *testing.T) {
+	hledger, beancheck := installed(t, "hledger"), installed(t, "bean-check")
+	h := troubled()
+	for _, month := range []string{"", "2026-10", "2026-12"} {
+		b := h.books(t, month)
+		if output, err := run(t, journalOf(t, b), hledger, "check", "--strict", "ordereddates", "-f"); err != nil {
+			t.Errorf("month %q: %v\n%s", month, err, output)
+		}
+		var text strings.Builder
+		if err := b.WriteBeancount(&text); err != nil {
+			t.Fatal(err)
+		}
+		if output, err := run(t, text.String(), beancheck); err != nil {
+			t.Errorf("month %q: %v\n%s\n%s", month, err, output, text.String())
+		}
+	}
+}
+
 func TestSystemHledgerReadsHostileTexts(t *testing.T) {
 	b := hostileBooks(t)
 	want := len(b.entries()) + 1 // and the closing balances

@@ -18,7 +18,7 @@ func (b *Books) WriteTable(out io.Writer) error {
 			rows = append(rows, []string{day(t.at), t.receipt, t.about.party, t.about.text, t.about.reference, p.account, debit, credit, b.money.Symbol})
 		}
 	}
-	for _, t := range b.owed {
+	for _, t := range b.notes {
 		rows = append(rows, []string{day(t.at), "", t.about.party, t.about.text, t.about.reference, "", "", "", b.money.Symbol})
 	}
 	return table.Sheet{Rows: rows, Numbers: []string{"Debit", "Credit"}}.CSV(out)
@@ -40,8 +40,12 @@ func (b *Books) WriteBalances(out io.Writer) error {
 		row[6], row[7] = b.sides(b.closing[account])
 		rows = append(rows, row)
 	}
-	for _, t := range b.owed {
-		rows = append(rows, []string{t.about.text + ", reference " + t.about.reference, "Note", "", "", "", "", "", "", b.money.Symbol})
+	for _, t := range b.notes {
+		text := t.about.text
+		if t.about.reference != "" {
+			text += ", reference " + t.about.reference
+		}
+		rows = append(rows, []string{text, "Note", "", "", "", "", "", "", b.money.Symbol})
 	}
 	return table.Sheet{Rows: rows, Numbers: rows[0][2:8]}.CSV(out)
 }

@@ -55,7 +55,7 @@ func (b *Books) noteOwed(w api.Withdrawal) error {
 		b.keep(*t)
 	}
 	if !b.period.ended(timeOf(b.export.Now)) {
-		b.owed = append(b.owed, transaction{at: t.At, about: description{t.Party, text, w.Reference}})
+		b.notes = append(b.notes, transaction{at: t.At, about: description{t.Party, text, w.Reference}})
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (b *Books) Continue(old []*matching.Record, prefix string) {
 
 // has reports whether the books of the period contain a transfer.
 func (b *Books) has(r *matching.Record) bool {
-	return r.Booked() && !r.At.Before(b.period.From) && !b.period.ended(r.At)
+	return r.Booked() && b.period.has(r.At)
 }
 
 // Records returns copies of all transfers for the matcher, in the order of their receipts.
