@@ -28,11 +28,11 @@ func Facts(money phrase.Money, fields []Field) string {
 // isAmount reports whether a fact is an amount of money. What is owed is money beside a balance or for a lost
 // payout, and units of a meter elsewhere.
 func isAmount(f Field, fields []Field) bool {
-	if f.Value == "" || strings.Trim(f.Value, "0123456789") != "" {
+	if digits := strings.TrimPrefix(f.Value, "-"); digits == "" || strings.Trim(digits, "0123456789") != "" {
 		return false
 	}
 	switch f.Name {
-	case "amount", "balance", "needed", "sum", "used", "ceiling", "corrected":
+	case "amount", "balance", "needed", "sum", "used", "ceiling", "corrected", "opening", "closing":
 		return true
 	case "owed":
 		return slices.ContainsFunc(fields, func(other Field) bool { return other.Name == "balance" || other.Value == treasury.ReasonLostPayout })

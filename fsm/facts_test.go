@@ -23,6 +23,7 @@ func TestFactsForPeople(t *testing.T) {
 		{euro, []Field{{"reason", "lost_payout"}, {"owed", "50"}}, "reason lost_payout, owed 0.50 EUR"},
 		{euro, []Field{{"asset", "GOLD"}, {"sum", "x"}}, "asset GOLD, sum x"},
 		{phrase.Money{}, []Field{{"balance", "4100"}}, "balance 4,100 minor units"},
+		{euro, []Field{{"opening", "-50"}, {"closing", "850"}, {"balance", "-"}}, "opening -0.50 EUR, closing 8.50 EUR, balance -"},
 		{euro, nil, ""},
 	} {
 		if got := Facts(c.money, c.fields); got != c.want {

@@ -24,7 +24,7 @@ var journalFilters = []filter{
 	{"Readings that earned nothing", "reading"},
 	{"Decisions of the admins", "threshold,policy"},
 	{"Disputes", "dispute,evidence"},
-	{"Cuts, delays and owed money", fsm.KindNotice},
+	{"Cuts, delays, debts and the bank", fsm.KindNotice},
 }
 
 func journalPage(v *visit) any {

@@ -80,6 +80,8 @@ const showReceipt = (() => {
       f.dispute ? `The admins corrected meter ${f.meter}, so the money is due to ${f.payer}.` : `The money is gone from the bank, with reference ${f.reference}.`,
     ],
     dropped: (f) => [`${f.account} no longer owes ${f.amount}`, `The admins deleted the debt with reference ${f.reference}.`],
+    taken: (f) => [`${f.by} took a transfer to the bank`, `It has the reference ${f.reference}, and is in ${f.document}.`],
+    line: (f) => [`A ${f.credit === 'true' ? 'credit' : 'debit'} of ${f.amount} is ${f.state}`, `The bank booked it on ${f.day}, in the account ${f.bank_account}.`],
   };
 
   // The steps of a correction, whose receipts are those of a dispute.
@@ -100,7 +102,7 @@ const showReceipt = (() => {
     threshold: (b) => [`Decision of the admins: ${words(b.command)}`, `Signed by ${b.signers.join(' and ')}.`],
     notice: (b, _, stated) => notices[b.event]?.(Object.fromEntries(stated)),
   };
-  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed', 'used', 'ceiling', 'corrected']);
+  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed', 'used', 'ceiling', 'corrected', 'opening', 'closing']);
   const internal = new Set(['kind', 'salt', 'entry', 'height', 'treasury_height', 'step', 'asset', 'facts']);
   const readable = (name, value, money) => {
     if (amounts.has(name)) return money(value);
@@ -114,7 +116,9 @@ const showReceipt = (() => {
       return [name, `${market} at ${price === 'market' ? "the market's price" : `${money(price)} per unit`}, from ${time(from)}${until === '0' ? '' : ` until ${time(until)}`}`];
     }
     if (b.event === 'cut' && ['outside', 'waiting', 'lost'].includes(name)) return [name, quantity(value, Number(b.facts.find((f) => f.name === 'decimals').value), known.unit)];
-    return [name, amounts.has(name) && /^\d+$/.test(value) ? money(value) : value];
+    const [, sign, digits] = /^(-?)(\d+)$/.exec(value) ?? [];
+    const isReference = b.event === 'line' && name === 'paid';
+    return [name, digits && amounts.has(name) && !isReference ? sign + money(digits) : value];
   });
   const describe = (r, money, known) => {
     const called = (id) => (known.names?.[id] ? `${known.names[id]} (${id})` : id);

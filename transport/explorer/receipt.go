@@ -204,7 +204,7 @@ func (f frame) fact(name, value string) fact {
 		out.Link = f.object(name, value)
 	case "account", "destination":
 		out.Link = f.Account(value)
-	case "amount", "used", "ceiling", "corrected":
+	case "amount", "used", "ceiling", "corrected", "opening", "closing":
 		out.Value = f.Amount(value)
 	case "line":
 		out.Value = f.line(value)

@@ -130,6 +130,9 @@ func TestNoticesInWords(t *testing.T) {
 		{fsm.NoticeLapsed, "command=debit cause=a\x1bb", `cause "a\x1bb"`},
 		{fsm.NoticeOwed, "account=treasury amount=1250 reference=fee", `Account treasury owes 12.50 EUR under the reference "fee".`},
 		{fsm.NoticeDropped, "account=payer/city amount=5 reference=fee", "Account payer/city no longer owes 0.05 EUR"},
+		{fsm.NoticeTaken, "reference=w1 by=ben document=f1 replaces_by=ann replaces=f0", `Admin ben takes the transfer "w1" to the bank, in the document "f1". It is taken over from ann and the document "f0".`},
+		{fsm.NoticeLine, "bank_account=giro day=2027-01-31 credit=false amount=490 state=void", `The bank's debit of 4.90 EUR on 2027-01-31, in the account "giro", is void.`},
+		{fsm.NoticeLine, "credit=true amount=5 state=decided paid=17", "credit true, amount 0.05 EUR, state decided, paid 17."},
 		{"gift", "colour=red", "NOT UNDERSTOOD by this program: install a newer release to have it explained.\n  Facts: colour red."},
 	} {
 		b := fsm.NoticeReceipt{ReceiptHead: head(fsm.KindNotice), Event: test.event}

@@ -26,6 +26,8 @@ func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 		fsm.NoticeExecuted: command + " has waited for the delay and taken effect.",
 		fsm.NoticeOwed:     fmt.Sprintf("Account %s owes %s. It is debited as soon as it has the money.", name(b.Fact("account")), debt),
 		fsm.NoticeDropped:  fmt.Sprintf("Account %s no longer owes %s.", name(b.Fact("account")), debt),
+		fsm.NoticeTaken:    takenTransfer(b),
+		fsm.NoticeLine:     d.revisedLine(b),
 	}[b.Event]
 	if _, is := b.Correction(); is {
 		text = d.owedCorrection(b)
@@ -34,6 +36,23 @@ func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 		text = fmt.Sprintf("The event %s is NOT UNDERSTOOD by this program: install a newer release to have it explained.", name(b.Event))
 	}
 	return []string{text, "Facts: " + d.quotedFacts(b.Facts) + "."}
+}
+
+func takenTransfer(b *fsm.NoticeReceipt) string {
+	text := fmt.Sprintf("Admin %s takes the transfer %s to the bank, in the document %s.", name(b.Fact("by")), quoted.Text(b.Fact("reference")), quoted.Text(b.Fact("document")))
+	if before := b.Fact("replaces_by"); before != "" {
+		text += fmt.Sprintf(" It is taken over from %s and the document %s.", name(before), quoted.Text(b.Fact("replaces")))
+	}
+	return text
+}
+
+func (d Describer) revisedLine(b *fsm.NoticeReceipt) string {
+	direction := "debit"
+	if b.Fact("credit") == "true" {
+		direction = "credit"
+	}
+	return fmt.Sprintf("The bank's %s of %s on %s, in the account %s, is %s.",
+		direction, d.factAmount(b.Fact("amount")), name(b.Fact("day")), quoted.Text(b.Fact("bank_account")), name(b.Fact("state")))
 }
 
 // cutUnits describes the units that an agreement keeps out of a settlement.

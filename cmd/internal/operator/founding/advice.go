@@ -26,7 +26,7 @@ func LastSteps(s *genesis.Signed) string {
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
 	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins complete the bootstrap. One posts each command, the others approve it:
   tallyvault rules raise --newest --genesis FILE --key FILE --post
-    activates the latest protocol version: agreements, registered accounts, budgets and corrections.
+    activates the latest protocol version: agreements, registered accounts, budgets, corrections and bank statements.
   tallyvault admin rules --delay %s --genesis FILE --key FILE --post
     is optional: changes of rules, accounts and budgets, debits and corrections then wait so long, and any admin can veto them.
 `, phrase.Quote(words.Duration(delay)))
