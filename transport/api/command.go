@@ -54,7 +54,7 @@ type Outcome struct {
 	Recovery string            `json:"recovery,omitempty"`
 	Fields   map[string]string `json:"fields,omitempty" doc:"the values behind the cause"`
 	Result   map[string]string `json:"result,omitempty" doc:"values that the command created, for example the number of a reading"`
-	Refused  []RefusedReadings `json:"refused,omitempty" doc:"the elements of a list, such as the readings of a submit_readings or the payments of a payout, that were refused although the command was accepted"`
+	Refused  []RefusedReadings `json:"refused,omitempty" doc:"the elements of a list, such as the readings of a submit_readings, the payments of a payout or the lines of a record_statement, that were refused although the command was accepted"`
 	Entry    Uint64            `json:"entry" doc:"number of the log entry that contains the command"`
 	Height   Uint64            `json:"height" doc:"replicated height at which the command was applied"`
 	At       int64             `json:"at" doc:"replicated time at which the command was applied, unix ms"`
@@ -64,7 +64,7 @@ type Outcome struct {
 	Final    bool              `json:"final" doc:"whether a checkpoint cosigned by the committee covers the outcome"`
 }
 
-// RefusedReadings are the readings or payments of a list that were refused for one reason.
+// RefusedReadings are the readings, payments or lines of a list that were refused for one reason.
 type RefusedReadings struct {
 	Code      string `json:"code"`
 	Reason    string `json:"reason,omitempty" doc:"distinguishes refusals with the same code, for example duplicate"`

@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -35,8 +36,8 @@ func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
 		out.Refused = refusedOf(o.Type, o.RefusedReadings())
 		return out
 	}
-	if refused := o.RefusedPayments(); len(refused) > 0 {
-		out.Result, out.Refused = fieldsOf(o.Result[:1]), refusedOf(o.Type, refused)
+	if refused := slices.Concat(o.RefusedPayments(), o.RefusedLines()); len(refused) > 0 { // each is one of the last facts
+		out.Result, out.Refused = fieldsOf(o.Result[:len(o.Result)-len(refused)]), refusedOf(o.Type, refused)
 		return out
 	}
 	if o.Refusal == nil {
@@ -62,6 +63,9 @@ func refusalInList(command fsm.Type, r fsm.RefusedElements) *fsm.Refusal {
 	fields := []fsm.Field{{Name: "reason", Value: r.Reason}}
 	if command == fsm.TypeSubmitReadings && r.Code == fsm.InvalidTransition { // only one check of a reading has this code
 		fields = append(fields, fsm.Field{Name: "current", Value: noElectorate})
+	}
+	if command == fsm.TypeRecordStatement { // its bookings have the rules of deposits and debits, which name a state
+		fields = append(fields, fsm.Field{Name: "current", Value: r.Reason})
 	}
 	return &fsm.Refusal{Code: r.Code, Fields: fields}
 }

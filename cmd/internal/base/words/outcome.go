@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -100,12 +101,9 @@ func Outcome(money phrase.Money, o api.Outcome) string {
 // maxPositions limits how many refused readings are listed for one reason.
 const maxPositions = 10
 
-// refusedPositions names readings or payments of a command by their place in it, from 1.
+// refusedPositions names readings, payments or lines of a command by their place in it, from 1.
 func refusedPositions(command string, positions []int) string {
-	noun := "payment"
-	if command == "submit_readings" {
-		noun = "reading"
-	}
+	noun := cmp.Or(map[string]string{"submit_readings": "reading", "record_statement": "line"}[command], "payment")
 	list := Each(positions[:min(len(positions), maxPositions)], func(i int) string { return strconv.Itoa(i + 1) })
 	text := strings.Join(list, ", ")
 	if more := len(positions) - len(list); more > 0 {
@@ -115,6 +113,16 @@ func refusedPositions(command string, positions []int) string {
 		return noun + " " + text + " was"
 	}
 	return noun + "s " + text + " were"
+}
+
+// RefusedLines names the lines of a statement that the cluster has refused, in their order.
+func RefusedLines(money phrase.Money, b *fsm.RecordStatement, refused []api.RefusedReadings) (text string) {
+	for i, n := range StatementLines(b) {
+		if slices.ContainsFunc(refused, func(r api.RefusedReadings) bool { return slices.Contains(r.Positions, i) }) {
+			text += fmt.Sprintf("REFUSED: line %d, %s\n", i+1, BankLine(money, n))
+		}
+	}
+	return text + "Nothing of a refused line is booked. A known one stays as it was, and a new one is normally kept as undecided.\n"
 }
 
 // Refusal describes a refusal: its code, cause and next step.

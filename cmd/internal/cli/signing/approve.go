@@ -174,6 +174,7 @@ func withNamed(c *cli.Context, f func(context.Context, *client.Client, client.In
 		ReportFailed(c, in.Failed)
 		shell.PrintMessage(c, "%s", mayWaitElsewhere)
 	}
+	sortStatements(named)
 	return f(ctx, nodes, in, named)
 }
 

@@ -9,10 +9,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // A batch is threshold commands that were issued in the same millisecond, such as those of one sheet. Admins read and
@@ -81,8 +79,8 @@ func batchesOf(list []client.Pending) [][]client.Pending {
 	})
 }
 
-// stepsOf groups waiting commands by step, in the order of the first of each group. Activations of rules and corrections
-// are in the order in which the cluster accepts them.
+// stepsOf groups waiting commands by step, in the order of the first of each group. Activations of rules, corrections
+// and the parts of a statement are in their turn.
 func stepsOf(list []client.Pending) [][]client.Pending {
 	groups := words.GroupBy(list, func(p client.Pending) string { return stepKey(CommandName(p.Command), p) })
 	for _, group := range groups {
@@ -91,16 +89,6 @@ func stepsOf(list []client.Pending) [][]client.Pending {
 		}
 	}
 	return groups
-}
-
-// turnOf returns the number of a command that the cluster accepts only after those with lower ones, or 0.
-func turnOf(e envelope.Envelope) uint64 {
-	if parsed, err := command.Parse(e); err == nil {
-		if b, corrects := parsed.Body().(*fsm.Correct); corrects {
-			return b.Number
-		}
-	}
-	return uint64(raisedBy(e))
 }
 
 func batchOf(group []client.Pending) batch {

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -79,6 +80,17 @@ func printOutcome(c *cli.Context, s submitResult) error {
 		return shell.Prosef(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome)+waits)
 	}
 	return shell.Prosef(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome)+waits)
+}
+
+// nameRefusedLines lists the refused lines of a statement, of which its outcome has only the positions.
+func nameRefusedLines(c *cli.Context, e envelope.Envelope, o api.Outcome) {
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return // commands are parsed before they are sent
+	}
+	if b, is := parsed.Body().(*fsm.RecordStatement); is {
+		shell.PrintMessage(c, "%s", words.RefusedLines(shell.KnownMoney(c), b, o.Refused))
+	}
 }
 
 func CommandName(e envelope.Envelope) string {

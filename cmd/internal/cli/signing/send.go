@@ -222,8 +222,14 @@ func (j *job) conclude(ctx context.Context, node *client.Client, e envelope.Enve
 	if answer != nil || len(outcome.Refused) > 0 {
 		r.Failed, r.Reason = true, "the cluster has refused it"
 	}
+	if answer == nil && r.Failed && outcome.Command == fsm.TypeRecordStatement.String() {
+		r.Reason = "the cluster has refused some of its lines; the others count"
+	}
 	if !j.quiet || answer != nil {
 		err = printOutcome(j.c, s)
+	}
+	if len(outcome.Refused) > 0 {
+		nameRefusedLines(j.c, e, outcome)
 	}
 	switch {
 	case s.Unknown:

@@ -50,12 +50,12 @@ func (m Multisig) job(c *cli.Context) (*job, error) {
 }
 
 func (m Multisig) unsigned(headers command.Headers) (batch, error) {
+	ascending, err := ascendingHeaders(headers, m.N)
+	if err != nil {
+		return nil, err
+	}
 	list := make(batch, m.N)
-	for i := range list {
-		h, err := headers.Threshold()
-		if err != nil {
-			return nil, err
-		}
+	for i, h := range ascending {
 		payload, err := m.Build(i, h)
 		if err != nil {
 			return nil, err
