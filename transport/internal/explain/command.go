@@ -45,6 +45,10 @@ func explainCommand(s state, name string) (*api.Explanation, error) {
 	if o.Type == fsm.TypeSubmitReadings {
 		return explainReadings(s, out, o)
 	}
+	if o.Type == fsm.TypeRecordStatement {
+		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
+		return out, addStatement(s, out, o)
+	}
 	if shown.Result["waits_until"] != "" {
 		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
 		return out, addDelay(s, out, name)
@@ -95,13 +99,18 @@ func explainReadings(s state, out *api.Explanation, o *fsm.Outcome) (*api.Explan
 	} else {
 		out.Status, out.Sentence = "refused", out.Sentence+", but none of its readings was"
 	}
-	for _, r := range out.Outcome.Refused {
-		n := uint64(len(r.Positions))
-		out.Sentence += fmt.Sprintf("; %s %s refused with %s", phrase.Count(n, "reading"), phrase.Verb(n, "was", "were"), strings.TrimSpace(r.Code+" "+r.Reason))
-		out.Runbook = query.RunbookOf(fsm.Code(r.Code))
-	}
+	addRefused(out, "reading")
 	awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
 	return out, nil
+}
+
+// addRefused counts the refused elements of an accepted command.
+func addRefused(out *api.Explanation, noun string) {
+	for _, r := range out.Outcome.Refused {
+		n := uint64(len(r.Positions))
+		out.Sentence += fmt.Sprintf("; %s %s refused with %s", phrase.Count(n, noun), phrase.Verb(n, "was", "were"), strings.TrimSpace(r.Code+" "+r.Reason))
+		out.Runbook = query.RunbookOf(fsm.Code(r.Code))
+	}
 }
 
 // explainCreated explains the reading, disbursement, withdrawal or debit that a command created. It

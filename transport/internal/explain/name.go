@@ -275,10 +275,14 @@ func commandsWithPrefix(s state, digits string) ([]string, error) {
 	journal := s.node.Journal()
 	to := journal.OutcomeCount()
 	var ids []envelope.Identity
+	var statements []*fsm.Outcome
 	err := journal.Outcomes(to-min(to, query.SearchedCommands), to, func(_ uint64, record []byte) error {
 		o, err := fsm.ParseOutcome(record)
 		if err == nil && strings.HasPrefix(o.ID.String(), digits) {
 			ids = append(ids, o.ID)
+		}
+		if err == nil && o.Type == fsm.TypeRecordStatement && s.reader.All {
+			statements = append(statements, o)
 		}
 		return err
 	})
@@ -295,7 +299,10 @@ func commandsWithPrefix(s state, digits string) ([]string, error) {
 			found = append(found, id.String())
 		}
 	}
-	return found, nil
+	if len(found) > 0 {
+		return found, nil
+	}
+	return debitsWithPrefix(s, statements, digits)
 }
 
 // withReference returns the deposits and payouts with the reference of a bank transfer, and

@@ -208,6 +208,12 @@ func leafOfCommand(ctx context.Context, c *cli.Context, node *client.Client) (ui
 		return 0, err
 	}
 	o, err := client.Read(ctx, node, api.GetOutcome.Of(id), nil)
+	if client.IsCode(err, string(fsm.NotFound)) { // a debit of a statement waits under an ID that no logged command has
+		about := url.Values{"about": {fsm.Subject("identity", id)}, "kind": {fsm.KindNotice}, "limit": {"1"}}
+		if page, unlisted := client.Read(ctx, node, api.GetReceiptList, about); unlisted == nil && len(page.Notices) > 0 {
+			return uint64(page.Notices[0].Leaf), nil
+		}
+	}
 	if err != nil {
 		return 0, fmt.Errorf("requesting command %.12s: %w", id, err)
 	}
