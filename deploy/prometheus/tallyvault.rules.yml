@@ -353,6 +353,15 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault treasury payouts"
           runbook: "runbooks/treasury.md#a-payout-has-no-result"
+      - alert: LineUndecided
+        expr: "max by (condition) (tallyvault_condition{condition=\"line_undecided\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Is every line of the bank booked? A recorded line of a bank statement is undecided; a debit holds back the transfers that it may be."
+          who_can_act: "the admins"
+          next_step: "tallyvault treasury record-statement --post"
+          runbook: "runbooks/treasury.md#a-line-is-undecided"
       - alert: PayoutNotSent
         expr: "max by (condition) (tallyvault_condition{condition=\"payout_not_sent\"}) > 0"
         keep_firing_for: 1m

@@ -120,11 +120,11 @@ func privateKey(name string) ed25519.PrivateKey {
 func (v *village) tick(quarters int) {
 	for range quarters {
 		v.now += quarterMs
-		e, view := &fsm.Entry{}, v.View()
-		message := fsm.ClockStatementMessage(view.Cluster(), view.Era(), view.Tick()+1, v.now, 2)
+		e, view, rules := &fsm.Entry{}, v.View(), fsm.NewestRules().Number
+		message := fsm.ClockStatementMessage(view.Cluster(), view.Era(), view.Tick()+1, v.now, rules)
 		for i, node := range []string{"node-a", "node-b", "node-c"} {
 			e.ClockStatements = append(e.ClockStatements, fsm.ClockStatement{
-				Node: uint8(i), At: v.now, Rules: 2, Sig: [64]byte(ed25519.Sign(privateKey(node), message)),
+				Node: uint8(i), At: v.now, Rules: rules, Sig: [64]byte(ed25519.Sign(privateKey(node), message)),
 			})
 		}
 		v.apply(e)
