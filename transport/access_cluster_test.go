@@ -52,6 +52,9 @@ var secrets = map[string][]string{
 	"2444666":       {"windy", "town", "oracle-a"}, // the register of an open reading
 	"inverter":      {voter},                       // the title of the disbursement
 	"WHY-PAUSED":    {voter},
+
+	// A statement and its lines are for admins and auditors. The owner of an account reads its own bookings.
+	"GIRO-OF-THE-COMMITTEE": nil, "6500700": nil, "ID-OF-A-LINE": nil, "TEXT-OF-A-LINE": nil, "CHARGE-OF-CITY": {"city"},
 }
 
 // readers are one principal of each role, and nobody. Alice is an admin and ada an auditor;

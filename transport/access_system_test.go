@@ -41,6 +41,7 @@ func TestSystemWhoMayRead(t *testing.T) {
 		return
 	}
 	open := map[string]api.Outcome{"sunny": s.openReading(t, "sunny", meterA, 1_333_555), "windy": s.openReading(t, "windy", meterB, 2_444_666)}
+	s.privateLines(t)
 	s.accepted(t, "alice", "1", &fsm.Pause{Scope: "treasury", Reason: "WHY-PAUSED"})
 	budget := s.Threshold(&fsm.SetBudget{Amount: fsm.Amount{Lo: 300}, Epochs: 24}).ID // it waits for the delay
 	last := s.Threshold(&fsm.SetProvider{Provider: "windy", Reason: "SEAL-OF-WINDY"})
@@ -53,6 +54,7 @@ func TestSystemWhoMayRead(t *testing.T) {
 	t.Run("routes", func(t *testing.T) { s.routesByRole(t, commands, paid) })
 	t.Run("leaves", s.leavesByRole)
 	t.Run("events", s.eventsByRole)
+	t.Run("notices of the bank", s.noticesOfTheBankByRole)
 	t.Run("receipts", func(t *testing.T) { s.receiptsByRole(t, settlements) })
 	t.Run("guessed commands", s.guessedCommand)
 	t.Run("hidden ids", func(t *testing.T) { s.hiddenIDs(t, withdrawal, commands["windy"]) })

@@ -48,6 +48,7 @@ func TestSystemThreeNodes(t *testing.T) {
 	t.Run("disputes", s.disputes)
 	t.Run("pages", s.pages)
 	t.Run("rules 2", s.rules2)
+	t.Run("lines of the bank", s.bankLines)
 	t.Run("metrics", s.metrics)
 	t.Run("troubles", s.troubles)
 	t.Run("log", s.commandLog)
