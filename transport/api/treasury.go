@@ -1,5 +1,7 @@
 package api
 
+import "fmt"
+
 // Moment is the replicated time and height of an event.
 type Moment struct {
 	At     int64  `json:"at" doc:"unix ms"`
@@ -303,6 +305,7 @@ type Withdrawal struct {
 	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes, or the treasury for a payee; until they are debited, an open withdrawal cannot be paid"`
 	TakenBy     string `json:"taken_by,omitempty" doc:"the admin who has taken its latest transfer to the bank; absent if nobody has stated that, as before protocol version 4"`
 	Document    string `json:"document,omitempty" doc:"ID of that admin's file or list"`
+	NotTaken    bool   `json:"not_taken,omitempty" doc:"the withdrawal is sent, and no admin has taken its transfer although the protocol version has takes; the bank may have it all the same"`
 	HeldBack    bool   `json:"held_back,omitempty" doc:"the withdrawal is open, and an undecided debit of the bank may have paid it; until that is decided, it gets no reference and no take"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
@@ -310,6 +313,17 @@ type Withdrawal struct {
 	Purpose    *Purpose    `json:"purpose,omitempty" doc:"the withdrawal is open, and its disbursement has invoice numbers or may pay an invoice twice"`
 	Returned   *Return     `json:"returned,omitempty" doc:"it came back after it was recorded as paid"`
 	Correction *Correction `json:"correction,omitempty" doc:"the row is owed to a payer inside the cluster, and has nothing to do with the bank"`
+}
+
+// TakeClause says who has a transfer that waits for the bank. It is "" for other withdrawals, and before protocol version 4.
+func (w Withdrawal) TakeClause() string {
+	switch {
+	case w.NotTaken:
+		return "not taken"
+	case w.TakenBy == "" || w.State != "sent":
+		return ""
+	}
+	return fmt.Sprintf("taken by %s in %+q", w.TakenBy, w.Document)
 }
 
 // StateOwed is the state of a lost payout that has no withdrawal yet.

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // fundFrame is the frame of a page that only a fund has in its menu. Elsewhere it belongs to the providers.
@@ -166,16 +167,31 @@ type claimView struct {
 	selection  string // of the struck rows
 	MoreStruck string // address of the page with the next ones
 	OlderNode  bool   // it states no ended contests
+
+	Takes map[string]string // who has each transfer that waits for the bank, by withdrawal
 }
 
 func claimPage(v *visit) any {
 	out, path := claimView{Frame: v.fundFrame("Claims", "")}, v.request.PathValue
 	out.Claim = read(v, api.GetClaim.Of(path(api.KindPayer), path(api.KindProvider), path("month")), stale()).Claim
 	out.Frame.Title = cmp.Or(out.Claim.ProviderDisplayName, out.Claim.Provider) + ", " + out.Claim.Month
+	out.readTakes(v)
 	if out.HasStruck() {
 		out.readStruck(v, api.GetClaimRows.Of(path(api.KindPayer), path(api.KindProvider), path("month")))
 	}
 	return out
+}
+
+func (c *claimView) readTakes(v *visit) {
+	isSent := func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() }
+	if !c.Frame.Reader.Everything || !slices.ContainsFunc(c.Claim.Payments, isSent) {
+		return
+	}
+	c.Takes = map[string]string{}
+	sent := stale("state", treasury.Sent.String(), "account", string(treasury.Provider(c.Claim.Provider)))
+	for _, w := range allowed(v, api.GetWithdrawals, sent).Withdrawals {
+		c.Takes[w.ID] = w.TakeClause()
+	}
 }
 
 // struckShown is the number of struck rows on one page.

@@ -19,7 +19,7 @@ type paymentView struct {
 	Before  []api.Disbursement // payments that wait for this one
 	Repeat  []api.Disbursement // the payment that repeats it, after its transfer came back
 
-	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons
+	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons or shows its take
 }
 
 // maxNamed bounds the related payments whose titles a page reads.
@@ -42,7 +42,7 @@ func paymentPage(v *visit) any {
 	if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
 		out.Repeat = v.named([]string{back.PaidAgainBy})
 	}
-	if out.Frame.HasButtons() && out.Transfer() != nil {
+	if (out.Frame.HasButtons() || out.Frame.Reader.Everything) && out.Transfer() != nil {
 		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
 			out.Withdrawal = transfer.Withdrawal
 		}

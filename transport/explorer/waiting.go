@@ -79,6 +79,9 @@ func (n *nowView) readTransfers(v *visit) {
 		switch {
 		case w.State == "sent" || w.State == "unknown":
 			c.Sentence = "Record whether " + amount + " arrived at " + to
+			if take := w.TakeClause(); take != "" {
+				c.Sentence += " (" + take + ")"
+			}
 			if steps := n.Frame.TransferButtons(&w); len(steps) > 0 {
 				c.Command = steps[0].Text
 			}

@@ -153,9 +153,9 @@ var rows = map[fsm.Type]row{
 		cautions: checks{(*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
 	},
 	fsm.TypeCancelWithdrawal: byID,
-	fsm.TypeTakeTransfers:    {},
+	fsm.TypeTakeTransfers:    {guard: (*reviewer).guardTakes, cautions: checks{(*reviewer).takeOvers}, cautionsSender: true},
 	fsm.TypeRecordStatement:  {},
-	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections}},
+	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections, (*reviewer).failedResults}},
 	fsm.TypePayout: {
 		guard: (*reviewer).guardPayouts, cause: (*reviewer).usedReference,
 		doubts: (*reviewer).unpayableRows, cautions: checks{(*reviewer).payoutCautions},

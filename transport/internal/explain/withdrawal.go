@@ -67,8 +67,14 @@ func addTransfer(s state, out *api.Explanation, row *treasury.Withdrawal) {
 		out.Sentence += w.Sentence
 		return
 	}
+	shown := shownWithdrawal(s, row)
 	if row.State == treasury.Requested || row.State == treasury.Failed {
-		w.Sentence += transferWarnings(s, shownWithdrawal(s, row))
+		w.Sentence += transferWarnings(s, shown)
+	} else if shown.HeldBack {
+		w.Sentence += "; " + waiting.HeldBack
+	}
+	if shown.HeldBack {
+		w.Do = waiting.DecideLine
 	}
 	if s.Book().Paused() {
 		w.Sentence += "; " + query.PausesClause(query.Pauses(s.State, s.reader))

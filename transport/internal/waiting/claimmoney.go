@@ -78,7 +78,7 @@ func (s claimStage) failed(p claim.Payment) {
 		s.add("%s has another account now, so recall the transfer, and then pay part %d.", provider, s.c.NextPart)
 	case !s.v.Book().Owed(s.account()).IsZero() || !s.money.Overpaid().IsZero():
 		s.add("%s owes money, so recall the transfer, and then pay what is left.", provider)
-	case s.isHeldBack(fsm.Amount{}, w.Payee):
+	case s.isHeldBack(w.Amount, fsm.Amount{}, w.Payee):
 	default:
 		s.c.Command = "tallyvault treasury payouts --retry --post"
 		if len(treasury.IBANs(w.Payee)) == 0 {
@@ -93,7 +93,7 @@ func (s claimStage) payable() {
 	c := s.c
 	address := s.v.Book().PayoutAddress(s.account())
 	s.set(api.ClaimHeld, Admins, "", "The payment of %s must wait.", s.amount(c.Payable))
-	if s.isHeldBack(s.money.Payable, address) {
+	if s.isHeldBack(s.money.Payable, s.money.Payable, address) {
 		return
 	}
 	pay := advice.Command("claim pay", c.Name()).With("post")
@@ -114,9 +114,9 @@ func (s claimStage) payable() {
 	}
 }
 
-// isHeldBack reports whether signers would stop a transfer that takes an amount from the provider's balance. It then
-// adds the cause and the next step.
-func (s claimStage) isHeldBack(needed fsm.Amount, address string) bool {
+// isHeldBack reports whether signers would stop the transfer of an amount, which needs some of the provider's balance. It
+// then adds the cause and the next step.
+func (s claimStage) isHeldBack(amount, needed fsm.Amount, address string) bool {
 	var delayed []*fsm.Command
 	for _, d := range s.v.Delayed() {
 		delayed = append(delayed, d.Command)
@@ -124,7 +124,10 @@ func (s claimStage) isHeldBack(needed fsm.Amount, address string) bool {
 	provider := s.v.Called(s.name.Provider)
 	owes := s.v.Book().Owed(s.account())
 	left, taker := claim.AfterDebits(string(s.account()), Balance(s.v, s.account()).Big(), delayed)
-	switch {
+	switch _, undecided := s.v.Book().HeldBackBy(s.account(), amount); {
+	case undecided:
+		s.c.Command = DecideLine
+		s.add("An undecided debit of the bank may have paid it.")
 	case !owes.IsZero():
 		s.c.Command = advice.Command("explain", string(s.account())).String()
 		s.add("%s owes money, and is paid nothing until its balance has covered that.", provider) // a payer may not read how much

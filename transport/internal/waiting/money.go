@@ -62,8 +62,17 @@ func PayerDebt(v *fsm.View, payer string) Debt {
 // the lost part.
 func IsNotSent(w *treasury.Withdrawal) bool { return w.State == treasury.Failed && w.Payouts == 0 }
 
+// The cause and the next step for a transfer that an undecided line of the bank holds back.
+const (
+	HeldBack   = "it is held back, since an undecided debit of the bank may have paid it"
+	DecideLine = "tallyvault treasury record-statement --post"
+)
+
 // TransferWarnings returns clauses about all that an admin should doubt before she pays an open withdrawal.
 func TransferWarnings(w api.Withdrawal) (clauses []string) {
+	if w.HeldBack {
+		clauses = append(clauses, HeldBack)
+	}
 	if warning := AddressWarning(w); warning != "" {
 		clauses = append(clauses, warning)
 	}

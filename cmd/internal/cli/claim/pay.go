@@ -21,7 +21,7 @@ import (
 )
 
 func payCommand() *cli.Command {
-	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(), clitreasury.NotAtBankFlag(),
+	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(), clitreasury.NotAtBankFlag(), clitreasury.TakeFromFlag(),
 		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest once 1 is recorded"},
 		&cli.StringFlag{Name: "share", Usage: "pay only this `PERCENT` of the payable money, such as 90, and retain the rest for the next --part"},
 		shell.ChoiceFlag(cli.StringFlag{Name: "format", Usage: "`FORMAT` of a payment file for the bank", DefaultText: "a list, as xlsx or CSV according to --out"}, "sepa"))...)
@@ -45,7 +45,8 @@ or if its account is being replaced.
 
 Each transfer appears in only one document. In euros, write the SEPA file first: the list then has only the
 other transfers. The file has the claims that you name. With --month it has those of the newest
-command, and the other files are listed. This computer remembers its own files and lists only.`,
+command, and the other files are listed. From protocol version 4 on, the cluster records who has
+each transfer. Before that, this computer remembers its own files and lists only.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(checkPayFlags, "genesis"),
 		Action: connectedToAll(pay),
@@ -54,6 +55,9 @@ command, and the other files are listed. This computer remembers its own files a
 
 func checkPayFlags(c *cli.Context) error {
 	if _, err := orderOf(c); err != nil {
+		return err
+	}
+	if err := clitreasury.CheckTakeFrom(c); err != nil {
 		return err
 	}
 	switch mode := signing.ModeOf(c); {

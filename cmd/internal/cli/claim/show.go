@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 func showCommand() *cli.Command {
@@ -24,9 +25,23 @@ func showCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			defer r.printTakes(list[0])
 			return shell.PrintProse(r.c, list[0], r.describe(list[0]))
 		}),
 	}
+}
+
+// printTakes says who has the claim's transfers that wait for the bank.
+func (r *run) printTakes(c api.Claim) {
+	var sent []string
+	for _, p := range c.Payments {
+		if p.State == treasury.Sent.String() {
+			sent = append(sent, p.Withdrawal)
+		}
+	}
+	ctx, cancel := r.step()
+	defer cancel()
+	shell.PrintTakesOf(ctx, r.c, r.node, string(treasury.Provider(c.Provider)), sent...)
 }
 
 func (r *run) describe(c api.Claim) string {

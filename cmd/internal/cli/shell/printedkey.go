@@ -44,8 +44,8 @@ var signedBy = map[string]string{
 // anyMultisig stands for all multisig commands, which share one scope.
 const anyMultisig = "deposit"
 
-// scopeOf returns the scope that a signed command needs, or "" for an unknown name.
-func scopeOf(name string) string {
+// ScopeOf returns the scope that a signed command needs, or "" for an unknown name.
+func ScopeOf(name string) string {
 	for _, spec := range fsm.CommandSpecs() {
 		if spec.Name == name {
 			return spec.Scope
@@ -68,7 +68,7 @@ func (p Printed) needsOtherKey(c *cli.Context) bool {
 	if _, refused := errors.AsType[*client.Refused](err); refused {
 		return client.IsCode(err, string(fsm.UnknownKey)) || client.IsCode(err, string(fsm.KeyRevoked))
 	}
-	return err == nil && !slices.Contains(scopes, scopeOf(name))
+	return err == nil && !slices.Contains(scopes, ScopeOf(name))
 }
 
 // noteUnknownKey keeps a refusal of the reader's key for the advice. A second request might get no answer in time.

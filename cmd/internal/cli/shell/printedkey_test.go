@@ -11,7 +11,7 @@ import (
 
 func TestAdvisedSubcommandsSignKnownCommands(t *testing.T) {
 	for subcommand, name := range signedBy {
-		if scopeOf(name) == "" {
+		if ScopeOf(name) == "" {
 			t.Errorf("%s: there is no signed command %q", subcommand, name)
 		}
 	}

@@ -84,7 +84,17 @@ func explain(c *cli.Context) error {
 	if running.Wait(); moneyErr != nil {
 		return moneyErr
 	}
+	defer printTake(ctx, c, node, e)
 	return shell.Prosef(c, "%s", explanationWithPosted(ctx, c, node, money, e))
+}
+
+// printTake says who has the bank transfer of a withdrawal or a disbursement.
+func printTake(ctx context.Context, c *cli.Context, node *client.Client, e api.Explanation) {
+	if e.Withdrawal != nil {
+		shell.PrintTakes(c, *e.Withdrawal)
+	} else if e.Disbursement != nil {
+		shell.PrintTakeOfPayment(ctx, c, node, *e.Disbursement)
+	}
 }
 
 // explainEither explains an id. The books have a reference of another alphabet in an encoded form, so it tries that too.

@@ -22,17 +22,20 @@ import (
 // writeSEPA writes those of some transfers that wait for the bank. id stands for all of them, and is "" for a
 // selection of claims. Any other content gets an ID of its own.
 func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorded) error {
+	if err := w.chooseTaker(ctx, waitingOf(all)); err != nil {
+		return err
+	}
+	if err := w.checkWithheld(waitingOf(all)); err != nil {
+		return err
+	}
 	ready, err := w.plan(ctx, id, all)
 	if err != nil || len(ready) == 0 {
 		return err
 	}
-	if same, ordered := w.memory.SameFile(ready); same != "" {
+	if same, ordered := w.memory.sameFile(ready); same != "" {
 		id, ready = same, ordered
-	} else if err := w.checkUnwritten(all); err != nil {
+	} else if id, err = w.idOfFile(id, all, ready); err != nil {
 		return err
-	} else if id == "" || len(ready) < len(all) {
-		id = payouts.FileID(words.Each(ready, func(t payouts.Transfer) string { return t.Withdrawal.Reference }))
-		shell.PrintMessage(w.c, "These transfers get a file with its own ID. The bank will not notice if another file has them too.\n")
 	}
 	text, err := payouts.SEPA(id, w.from, ready, time.Now())
 	if err != nil {
@@ -46,11 +49,35 @@ func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorde
 	if w.c.IsSet("again") { // another person than the signers may give it to the bank
 		shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table(terminal.WidthOf(w.c.App.ErrWriter)))
 	}
-	if err := w.memory.remember(w.c, id, ready, func() error { return shell.WriteOutput(w.c, text) }); err != nil {
+	if err := w.handOut(id, ready, func() error { return shell.WriteOutput(w.c, text) }); err != nil {
 		return err
 	}
 	w.report(id, ready, "Send the file to your bank only once: it may pay a duplicate too.")
 	return nil
+}
+
+// idOfFile returns the ID of a file that this computer has not written. It refuses transfers that are in another document.
+func (w *writer) idOfFile(id string, all []payouts.Recorded, ready []payouts.Transfer) (string, error) {
+	hasOwnID := id == "" || len(ready) < len(all)
+	if hasOwnID {
+		id = payouts.FileID(words.Each(ready, func(t payouts.Transfer) string { return t.Withdrawal.Reference }))
+	}
+	isInIt := func(r payouts.Recorded) bool { return w.takes.Of(r.Reference).Document == id }
+	if err := w.checkUnwritten(slices.DeleteFunc(slices.Clone(all), isInIt)); err != nil {
+		return "", err
+	}
+	if hasOwnID && !slices.ContainsFunc(all, isInIt) {
+		shell.PrintMessage(w.c, "These transfers get a file with its own ID. The bank will not notice if another file has them too.\n")
+	}
+	return id, nil
+}
+
+// handOut writes a document, after the cluster and this computer have recorded its transfers.
+func (w *writer) handOut(document string, list []payouts.Transfer, write func() error) error {
+	if err := w.take(document, list); err != nil {
+		return err
+	}
+	return w.memory.remember(w.c, payouts.Kind(document), list, write)
 }
 
 // checkUnwritten refuses a new document with transfers that are in another one, unless the bank never got that.
@@ -58,22 +85,24 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 	var places []string
 	var others []payouts.Recorded
 	for _, group := range words.GroupBy(waitingOf(list), func(r payouts.Recorded) string { return w.memory.Of(r.Reference) }) {
-		switch id := w.memory.Of(group[0].Reference); id {
-		case "":
+		id := w.memory.Of(group[0].Reference)
+		if id == "" {
 			others = group
-		case payouts.AnyList:
-			places = append(places, namesOf(group)+" into a list of manual transfers")
-		default:
-			if err := w.checkUnanswered(id); err != nil {
-				return err
-			}
-			places = append(places, namesOf(group)+" into the SEPA file "+id)
+			continue
 		}
+		if err := w.checkUnanswered(id); err != nil {
+			return err
+		}
+		writer := "this computer has written "
+		if admin := w.takes.Of(group[0].Reference).By; admin != "" {
+			writer = admin + " has taken "
+		}
+		places = append(places, writer+namesOf(group)+" into "+documentWords(id))
 	}
 	if len(places) == 0 {
 		return nil
 	}
-	fact := "this computer has written " + strings.Join(places, "; ")
+	fact := strings.Join(places, "; ")
 	if w.c.Bool(notAtBank) {
 		shell.WarnOfInput(w.c, "%s. Delete that, and pay nothing from it.", fact)
 		return nil
@@ -85,7 +114,7 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 	return shell.WithAdvice(errors.New(fact+", and a second document could pay that twice"), "%s", next)
 }
 
-// checkUnanswered returns an error if the books show that the bank has a file of this computer.
+// checkUnanswered returns an error if the books show that the bank has a file.
 func (w *writer) checkUnanswered(id string) error {
 	for _, p := range w.stated {
 		isPaid := p.Withdrawal.State == treasury.Paid.String() && payouts.Normal(p.Withdrawal.Reference) == p.Reference
@@ -113,9 +142,19 @@ func (w *writer) nameManual(list []payouts.Recorded) {
 
 // writeList writes the transfers that people make. It omits those of SEPA files, so it can be empty.
 func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorded, put func([]payouts.Transfer) error) error {
+	if err := w.chooseTaker(ctx, waitingOf(all)); err != nil {
+		return err
+	}
 	list, err := w.withoutFiled(waitingOf(all))
 	if err != nil {
 		return err
+	}
+	withheld := w.checkWithheld(list)
+	if list = slices.DeleteFunc(list, w.isWithheld); withheld != nil {
+		if len(list) == 0 || w.c.Bool(notAtBank) {
+			return withheld
+		}
+		w.leaveOut("%v. %s", withheld, shell.NextStep(withheld))
 	}
 	ready, err := w.plan(ctx, id, list)
 	if err != nil || len(ready) == 0 && len(list) > 0 {
@@ -128,7 +167,11 @@ func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorde
 	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != payouts.AnyList }); len(listed) > 0 {
 		shell.WarnOfInput(w.c, "an earlier list has %s too. Check which of them you have made.", namesOf(listed))
 	}
-	if err := w.memory.remember(w.c, payouts.AnyList, ready, func() error { return put(ready) }); err != nil {
+	document := payouts.AnyList
+	if payouts.IsList(id) {
+		document = id
+	}
+	if err := w.handOut(document, ready, func() error { return put(ready) }); err != nil {
 		return err
 	}
 	w.report(cmp.Or(id, "The list"), ready, "Make each once, and begin its text with its reference: the statement confirms it by that.")
@@ -140,6 +183,9 @@ func (w *writer) withoutFiled(list []payouts.Recorded) ([]payouts.Recorded, erro
 	isFiled := func(r payouts.Recorded) bool { return w.memory.File(r.Reference) != "" }
 	filed := slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !isFiled(r) })
 	if w.c.Bool(notAtBank) {
+		if err := w.checkWithheld(filed); err != nil {
+			return nil, err
+		}
 		return list, w.checkUnwritten(filed)
 	}
 	for _, r := range filed {
@@ -149,7 +195,7 @@ func (w *writer) withoutFiled(list []payouts.Recorded) ([]payouts.Recorded, erro
 }
 
 func (w *writer) report(name string, ready []payouts.Transfer, advice string) {
-	shell.WarnOfInput(w.c, "this computer cannot see the files and lists of other computers or earlier releases. Check that none has these transfers.")
+	w.reportTake()
 	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
 }
 

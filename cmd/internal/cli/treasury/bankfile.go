@@ -45,12 +45,16 @@ type writer struct {
 	stated []api.Payout // all that it has read
 	from   sepa.Account // only for a file
 	left   error        // errLeftOut, once it has named a transfer that waits and is not written
+
+	takes        payouts.Takes // of the transfers that it has read
+	recordsTakes bool          // the cluster's protocol version has takes
+	taker        taker
 }
 
 // withWriter does the work of a writer. Its result is errLeftOut if all went well but for some transfers.
 func withWriter(c *cli.Context, work func(context.Context, *writer) error) error {
 	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
-		w := &writer{c: c, node: node, memory: memoryOf(c)}
+		w := &writer{c: c, node: node, memory: memoryOf(c), takes: payouts.Takes{}}
 		if w.bank, err = ReadBank(ctx, c, node); err != nil {
 			return err
 		}
@@ -85,25 +89,39 @@ func writeAgain(c *cli.Context, id string) error {
 }
 
 func (w *writer) writeID(ctx context.Context, id string) error {
-	prefix, references := id+"-", w.memory.References(id)
-	if payouts.IsClaimFile(id) {
-		prefix = payouts.ClaimPrefix
-	}
-	if len(references) > 0 && !payouts.IsClaim(references[0]) { // it may be the rest of a file of withdrawals
-		prefix = payouts.FileOf(references[0]) + "-"
-	}
-	all, err := w.recorded(ctx, prefix)
+	all, err := w.recorded(ctx, w.prefixOf(id))
 	if err != nil {
 		return err
 	}
 	if list := ofFile(all, id); len(list) > 0 {
 		return w.writeFile(ctx, id, list)
 	}
+	references := w.memory.own.References(id)
+	if len(references) == 0 {
+		references = w.takes.File(id, all)
+	}
 	list := withReferences(all, references)
 	if len(list) == 0 || len(list) < len(references) {
 		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet, or another computer wrote it for some claims: tallyvault command pending")
 	}
 	return w.writeFile(ctx, id, list)
+}
+
+// prefixOf returns the beginning of the references in a file or list.
+func (w *writer) prefixOf(id string) string {
+	references := w.memory.References(id)
+	for _, open := range w.bank.Open {
+		if open.Document == id {
+			references = append(references, open.Reference)
+		}
+	}
+	switch {
+	case len(references) > 0 && !payouts.IsClaim(references[0]): // it may be the rest of a file of withdrawals
+		return payouts.FileOf(references[0]) + "-"
+	case payouts.IsClaimFile(id):
+		return payouts.ClaimPrefix
+	}
+	return id + "-"
 }
 
 func ofFile(all []payouts.Recorded, id string) []payouts.Recorded {
@@ -209,7 +227,13 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 
 // leaveApart names the transfers that are not ready. One that is held stops the others too.
 func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
+	wait := "Wait until the hold is lifted, or record that transfer as failed."
 	for _, t := range apart {
+		if t.Withdrawal.HeldBack { // the bank may have paid it, so it must not be recorded as failed
+			w.leaveOut("%s: %s", payouts.Describe(t.Withdrawal, w.bank.Money), t.Why())
+			wait = "Decide the bank's line."
+			continue
+		}
 		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
 			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
 	}
@@ -218,8 +242,7 @@ func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 		if id != "" {
 			next = "Then: " + againCommand(id)
 		}
-		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"),
-			"Wait until the hold is lifted, or record that transfer as failed. %s", next)
+		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"), "%s %s", wait, next)
 	}
 	return nil
 }
@@ -231,7 +254,7 @@ func (w *writer) leaveOut(format string, args ...any) {
 
 // recorded returns the transfers whose references have a prefix, as two nodes state them: a single one could put
 // other bank accounts or amounts into the file. A person who names only one node with --api trusts it.
-func (w *writer) recorded(ctx context.Context, prefix string) ([]payouts.Recorded, error) {
+func (w *writer) recorded(ctx context.Context, prefix string) (inFiles []payouts.Recorded, err error) {
 	var all []api.Payout
 	for query := (url.Values{"reference": {prefix}, "limit": {"1000"}}); ; {
 		page, err := w.confirmedPage(ctx, query)
@@ -245,11 +268,18 @@ func (w *writer) recorded(ctx context.Context, prefix string) ([]payouts.Recorde
 		query.Set("after", next)
 	}
 	w.stated = append(w.stated, all...)
-	if prefix != payouts.ClaimPrefix {
-		return payouts.InFiles(all, nil), nil
+	var agreements []api.Agreement
+	if prefix == payouts.ClaimPrefix {
+		if agreements, err = fetchNewer(ctx, w.node, api.GetAgreements, nil); err != nil {
+			return nil, err
+		}
 	}
-	agreements, err := fetchNewer(ctx, w.node, api.GetAgreements, nil)
-	return payouts.InFiles(all, payouts.PairsOf(agreements)), err
+	for _, p := range all {
+		w.takes.Add(p.Withdrawal)
+	}
+	inFiles = payouts.InFiles(all, payouts.PairsOf(agreements))
+	w.memory.addTakes(w.takes, inFiles)
+	return inFiles, nil
 }
 
 func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.Payouts, err error) {
@@ -279,9 +309,9 @@ func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.
 
 // sameTransfer compares all that goes into a file. Nodes of different releases state different further members.
 func sameTransfer(a, b api.Payout) bool {
-	terms := func(p api.Payout) [9]string {
+	terms := func(p api.Payout) [11]string {
 		w := p.Withdrawal
-		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, payouts.Address(w), w.Reference}
+		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, payouts.Address(w), w.Reference, w.TakenBy, w.Document}
 	}
 	return terms(a) == terms(b) && a.Withdrawal.Requested == b.Withdrawal.Requested
 }

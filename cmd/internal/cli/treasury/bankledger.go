@@ -218,6 +218,8 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client) (list
 		}
 		if payouts.Normal(w.Reference) != p.Reference {
 			r.Reference, r.State, r.Repeated = strings.ToUpper(p.Reference), treasury.Failed.String(), w.Reference
+		} else {
+			r.File = payouts.TakenFile(w)
 		}
 		list = append(list, r)
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -28,8 +29,9 @@ const maxMemory = 256 << 20
 
 // memory is the file in the state directory that has the document of each transfer of one cluster.
 type memory struct {
-	payouts.Documents `json:"transfers"`
+	payouts.Documents `json:"transfers"` // with the cluster's takes, once they are added
 
+	own      payouts.Documents // as in the file
 	path     string
 	unusable error // why the file is not written; a corrupt or newer one stays as it is
 }
@@ -70,9 +72,24 @@ func (m *memory) read() {
 	if err == nil {
 		err = json.Unmarshal(text, m)
 	}
+	m.own = m.Documents
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		m.unusable = fmt.Errorf("reading %s: %w", m.path, err)
 	}
+}
+
+// addTakes adds the documents of all admins. They never go into the file.
+func (m *memory) addTakes(takes payouts.Takes, recorded []payouts.Recorded) {
+	m.Documents = m.own.WithTakes(takes, recorded)
+}
+
+// sameFile returns the file of this computer that has exactly these transfers, unless one has gone to another document.
+func (m *memory) sameFile(list []payouts.Transfer) (id string, ordered []payouts.Transfer) {
+	id, ordered = m.own.SameFile(list)
+	if slices.ContainsFunc(list, func(t payouts.Transfer) bool { return m.Of(t.Withdrawal.Reference) != id }) {
+		return "", nil
+	}
+	return id, ordered
 }
 
 func (m *memory) save(documents payouts.Documents) error {
@@ -88,12 +105,12 @@ func (m *memory) save(documents payouts.Documents) error {
 
 // remember saves a document before write makes it, so that a crash leaves none that is unknown.
 func (m *memory) remember(c *cli.Context, id string, list []payouts.Transfer, write func() error) error {
-	if err := m.save(m.With(id, list)); err != nil {
+	if err := m.save(m.own.With(id, list)); err != nil {
 		shell.WarnOfInput(c, "this computer cannot remember these transfers, so a later file or list may repeat them: %v", err)
 		return write()
 	}
 	if err := write(); err != nil {
-		return errors.Join(err, m.save(m.Documents))
+		return errors.Join(err, m.save(m.own))
 	}
 	return nil
 }

@@ -28,7 +28,8 @@ type pendingPayouts struct {
 	Apart []payouts.Transfer `json:"apart"`
 	Files []payoutFile       `json:"files"` // without an answer of the bank
 
-	bank payouts.Bank
+	bank     payouts.Bank
+	recorded []api.Withdrawal // the transfers of the files
 }
 
 // payoutFile has the recorded transfers of one file for the bank, or those that were made by hand.
@@ -78,6 +79,7 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 		ofClaims = withWrittenFiles(c, ofClaims)
 	}
 	p.addFiles(recorded, ofClaims)
+	p.recorded = recorded
 	if client.IsCode(err, string(fsm.Unauthorized)) { // an owner sees her transfers without their files
 		return p, nil
 	}
@@ -87,7 +89,7 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 // addFiles groups recorded transfers by their file, the newest first.
 func (p *pendingPayouts) addFiles(list []api.Withdrawal, ofClaims map[string]string) {
 	for _, w := range list {
-		id := cmp.Or(payouts.FileOf(w.Reference), ofClaims[payouts.Normal(w.Reference)])
+		id := cmp.Or(payouts.FileOf(w.Reference), payouts.TakenFile(w), ofClaims[payouts.Normal(w.Reference)])
 		i := slices.IndexFunc(p.Files, func(f payoutFile) bool { return f.ID == id })
 		if i < 0 {
 			i = len(p.Files)

@@ -18,7 +18,7 @@ func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
 		formatFlag(formatText, formatCSV, formatSEPA),
 		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
-		NotAtBankFlag(),
+		NotAtBankFlag(), TakeFromFlag(),
 		&cli.BoolFlag{Name: "retry", Usage: "also retry failed transfers, and include those that a recovery left as not sent"},
 		&cli.BoolFlag{Name: "by-hand", Usage: "prepare manual transfers to any kind of account instead of a SEPA file (implied unless the currency is EUR)"},
 		shell.RowsFlag(),
@@ -51,7 +51,10 @@ Outside SEPA, the same steps produce a list of transfers that you make manually,
 reference.
 
    tallyvault treasury payouts --by-hand --key ann.key --post
-   tallyvault treasury payouts --format csv --again TV2612233F9A --out 2026-12-24.csv`,
+   tallyvault treasury payouts --format csv --again TV2612233F9A --out 2026-12-24.csv
+
+From protocol version 4 on, the cluster records who writes a file or list, and no other admin gets
+its transfers. If the bank never got them, another admin adds --not-at-bank --take-from ADMIN.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }), shell.OutFlag("the list, or the file for the bank,")),
 		Action: treasuryPayouts,
 	}
@@ -70,6 +73,9 @@ func AccountFlags() []cli.Flag {
 func treasuryPayouts(c *cli.Context) error {
 	format, err := shell.Choice(c, "format")
 	if err != nil {
+		return err
+	}
+	if err := CheckTakeFrom(c); err != nil {
 		return err
 	}
 	switch mode, bank := signing.ModeOf(c), format == formatSEPA; {
@@ -100,6 +106,7 @@ func treasuryPayouts(c *cli.Context) error {
 		return shell.PrintJSON(c, p)
 	}
 	width := resultWidth(c)
+	defer shell.PrintTakes(c, p.recorded...)
 	return shell.WriteOutput(c, []byte(width.Fold(phrase.Escape(p.text(width)))))
 }
 

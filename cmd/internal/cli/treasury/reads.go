@@ -55,15 +55,7 @@ func treasuryReads() []*cli.Command {
 				}
 				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), quoted.Text(d.Title), waits}
 			}),
-		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
-			words.Table{
-				Header: []string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
-				IDs:    []string{"WITHDRAWAL"}, Prose: "TO", Optional: []string{"REFERENCE", "FROM"},
-				Empty: "No withdrawals to list.",
-			},
-			func(money phrase.Money, w api.Withdrawal) []string {
-				return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, quoted.Text(w.Payee), quoted.Text(w.Reference)}
-			}),
+		withdrawalsCommand(),
 		shell.ListCommand("payees", "recipients outside the cluster", "tallyvault treasury payees", nil,
 			func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Payee, error) {
 				return fetchPayees(ctx, node)
@@ -141,6 +133,28 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 		query.Set(strings.ReplaceAll(name, "-", "_"), value)
 	}
 	return narrow.Disbursements(ctx, node, query)
+}
+
+func withdrawalsCommand() *cli.Command {
+	var list []api.Withdrawal
+	fetch := func(ctx context.Context, c *cli.Context, node *client.Client) (_ []api.Withdrawal, err error) {
+		list, err = listWithdrawals(ctx, c, node)
+		return list, err
+	}
+	command := shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, fetch,
+		words.Table{
+			Header: []string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
+			IDs:    []string{"WITHDRAWAL"}, Prose: "TO", Optional: []string{"REFERENCE", "FROM"},
+			Empty: "No withdrawals to list.",
+		},
+		func(money phrase.Money, w api.Withdrawal) []string {
+			return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, quoted.Text(w.Payee), quoted.Text(w.Reference)}
+		})
+	command.After = func(c *cli.Context) error {
+		shell.PrintTakes(c, list...)
+		return nil
+	}
+	return command
 }
 
 func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Withdrawal, error) {

@@ -65,6 +65,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	if err != nil {
 		return err
 	}
+	defer shell.PrintTakeOfPayment(ctx, c, node, d.Disbursement)
 	return shell.Prosef(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
 }
 

@@ -31,7 +31,7 @@ type Form struct {
 	// In both, {name} stands for the value of a field.
 	Words, Out string
 	Fields     []Field
-	OnlyReads  bool // it signs nothing
+	OnlyReads  bool // it asks no question, and signs at most the take of the transfers that it writes
 }
 
 // Kind is the type of a field.

@@ -22,13 +22,13 @@ func payingForms() []Form {
 		About: "It has each approved transfer that the bank has not confirmed yet, except those of your SEPA files. Check which of them you have made.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay", Out: "transfers-{object}{month}.{ending}", OnlyReads: true,
-		Fields: slices.Concat(claims, []Field{sheetFormat, notAtBank()}),
+		Fields: slices.Concat(claims, []Field{sheetFormat}, replacement()),
 	}, {
 		ID: "sepa", Title: "Download a SEPA file", Group: groupPaying, Roles: admins,
 		About: "In euros, the bank takes the transfers as a file. Download it before any list, and upload it only once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay --format=sepa", Out: "transfers-{object}{month}.xml", OnlyReads: true,
-		Fields: slices.Concat(claims, payingAccount(), []Field{notAtBank()}),
+		Fields: slices.Concat(claims, payingAccount(), replacement()),
 	}, {
 		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Then: approval,
 		About: "This finds the transfers that were paid, failed or came back. You can upload a statement twice.",
@@ -45,21 +45,25 @@ func payingForms() []Form {
 		ID: "payouts-list", Title: "Download a list by its ID", Group: groupPaying, Roles: admins,
 		About: "For withdrawals and repeated transfers. Make each transfer once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
-		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: []Field{fileID("TV2612233F9A")},
+		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: append([]Field{fileID("TV2612233F9A")}, replacement()...),
 	}, {
 		ID: "payouts-sepa", Title: "Download a SEPA file by its ID", Group: groupPaying, Roles: admins,
 		About: "The same in euros, as a file for the bank. Upload it only once.",
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
-		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), []Field{notAtBank()}),
+		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), replacement()),
 	}}
 }
 
-func notAtBank() Field {
-	return Field{
+// replacement returns the fields with which a download replaces an earlier one.
+func replacement() []Field {
+	return []Field{{
 		Name: "not-at-bank", Label: "The bank never got the earlier file or list (--not-at-bank)", Kind: Switch, Seldom: true,
 		Hint: "This download replaces it, without the transfers that were recorded as failed. If the bank did get it, the others can be paid twice.",
-	}
+	}, {
+		Name: "take-from", Label: "The admin whose transfers you take over (--take-from)", Seldom: true,
+		Hint: "Only if another admin has taken them. Ask the bank first, and tick the box above.",
+	}}
 }
 
 func fileID(example string) Field {

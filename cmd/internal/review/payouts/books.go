@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -31,6 +32,7 @@ type Books struct {
 	Waiting   []*fsm.Command                   // for the admins' delay
 	Suspended []string                         // accounts of providers
 	Taken     map[string][]api.ClaimWithdrawal // by id: the money of claims in open withdrawals; nodes of v1.1.1 state none
+	Undecided []treasury.Line                  // of the bank
 	Paused    bool                             // all payments
 	// TakenUnknown means that no node has stated Taken in time.
 	TakenUnknown bool
@@ -48,6 +50,7 @@ func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, row
 		requesting("the accounts", func(ctx context.Context) error { return b.readSuspended(ctx, node) }),
 		requesting("the payouts", func(ctx context.Context) error { return b.readOpen(ctx, node) }),
 		requesting("the payouts", func(ctx context.Context) error { return b.readPaid(ctx, node, rows) }),
+		func(ctx context.Context) error { return b.readUndecided(ctx, node) },
 		requesting("the pauses", func(ctx context.Context) error { return b.readPause(ctx, node) }))
 	if err != nil {
 		return b, err
@@ -94,6 +97,14 @@ func (b *Books) readPause(ctx context.Context, node *client.Client) error {
 		return nil
 	}
 	b.Paused = slices.Contains(summary.Paused, treasury.ScopeAll)
+	return err
+}
+
+func (b *Books) readUndecided(ctx context.Context, node *client.Client) (err error) {
+	b.Undecided, err = banklines.ReadUndecided(ctx, node)
+	if client.IsCode(err, string(fsm.Unauthorized)) { // an owner has the mark on her withdrawals
+		return nil
+	}
 	return err
 }
 

@@ -121,7 +121,9 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	}
 	free := new(big.Int).Sub(decimal.MustSum(a.Balance), decimal.MustSum(a.Owed))
 	debit, change := b.uncoveredDebit(w, needed), claim.Replacement(w.Account, w.Payee, b.Waiting)
-	switch {
+	switch line := b.undecidedDebit(w); {
+	case line != "":
+		return "may have been paid already: " + line + " is undecided", "Decide that line first: tallyvault treasury record-statement --post"
 	case slices.Contains(b.Removed, w.Account):
 		return "is no longer registered", "Register the payee again, or take the payment back: tallyvault treasury recall --help"
 	case w.DuplicateOf != "":
@@ -141,6 +143,20 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 			"Take the withdrawal back, and pay to the registered account: tallyvault treasury recall --help"
 	}
 	return "", ""
+}
+
+// undecidedDebit describes the bank's line that holds a transfer back, or returns "".
+func (b Books) undecidedDebit(w api.Withdrawal) string {
+	amount, _ := decimal.Amount(w.Amount) // its reader has checked it
+	for _, n := range b.Undecided {
+		if n.HoldsBack(treasury.AccountID(w.Account), amount) {
+			return "the bank's debit of " + b.Money.Amount(n.Amount.String()) + " on " + n.Day
+		}
+	}
+	if w.HeldBack {
+		return "a debit of the bank"
+	}
+	return ""
 }
 
 func holderOf(w api.Withdrawal) string { return string(treasury.AccountID(w.Account).Holder()) }

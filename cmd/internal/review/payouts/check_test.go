@@ -52,6 +52,7 @@ type facts struct {
 	removed           bool
 	neverPaid         bool
 	cameBack          bool
+	undecided         []treasury.Line
 }
 
 // A way is a way to pay. Without a state it has no request.
@@ -62,7 +63,7 @@ func (f facts) candidate(t *testing.T, on way) (Books, api.Withdrawal) {
 	t.Helper()
 	holder := string(treasury.AccountID(on.account).Holder())
 	account := api.Account{Account: holder, Balance: "15000", OwedPayouts: f.owes, PayoutAddress: cmp.Or(f.registered, sunnysOld)}
-	b := Books{Money: euro, Accounts: map[string]api.Account{holder: account}, Waiting: f.waiting, Paused: f.paused}
+	b := Books{Money: euro, Accounts: map[string]api.Account{holder: account}, Waiting: f.waiting, Paused: f.paused, Undecided: f.undecided}
 	for _, amount := range f.debits {
 		b.Waiting = append(b.Waiting, debit(t, holder, amount))
 	}
@@ -102,6 +103,9 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 	change := func(principal, address string) []*fsm.Command {
 		return []*fsm.Command{delayed(t, "set_account", fsm.SetAccount{ThresholdHeader: header, Principal: principal, Address: address})}
 	}
+	line := func(account treasury.AccountID, amount uint64, credit bool) facts {
+		return facts{undecided: []treasury.Line{{Day: "2027-01-04", State: treasury.LineUndecided, Account: account, Amount: uint128.From64(amount), Credit: credit}}}
+	}
 	for title, obstacle := range map[string]struct {
 		facts
 		holds bool
@@ -113,6 +117,12 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 		"two debits":                 {facts{debits: []uint64{3000, 3000}}, true, "cannot cover the debit", ""},
 		"a debit of other money":     {facts{debits: []uint64{5000}}, false, "waits for the admins' delay", ""},
 		"a debit of another account": {facts: facts{waiting: []*fsm.Command{debit(t, "provider/kivu", 90000)}}},
+		"an undecided debit":         {line("", 10000, false), true, "debit of 100.00 EUR on 2027-01-04 is undecided", ""},
+		"one that names the account": {line(sunny, 7, false), true, "may have been paid already", sunny},
+		"one that names the payee":   {line(acme, 7, false), true, "may have been paid already", acme},
+		"one of another amount":      {facts: line("", 10001, false)},
+		"one of another account":     {facts: line(treasury.Treasury, 10000, false)},
+		"an undecided credit":        {facts: line("", 10000, true)},
 		"an owed debit":              {facts{owes: "20000"}, true, "owes 200.00 EUR", ""},
 		"a new account that waits":   {facts{waiting: change("sunny", sunnysNew)}, true, "loses this bank account", sunny},
 		"a removal that waits":       {facts{waiting: change("sunny", "")}, true, "loses this bank account", sunny},

@@ -21,7 +21,8 @@
 // neither. Only while the cluster's time stands still can two commands share a moment, and then they share a file.
 //
 // An ID never gets other transfers. A file for named claims, or for the rest of a file, has the [FileID] of its own
-// references. The cluster has no record of such a selection, so each computer keeps the [Documents] that it has written.
+// references. Each computer keeps the [Documents] that it has written. From protocol version 4 on, the cluster also has
+// the [Takes] of all admins: a transfer is taken before it is written, and goes to another document only by a [Handover].
 //
 // The text of each transfer begins with its reference, since some statements keep nothing else.
 //
@@ -37,5 +38,6 @@
 //	references.go  the grammar
 //	files.go       the file of each recorded transfer
 //	documents.go   the files and lists that are written
+//	takes.go       the admins who have them
 //	write.go       SEPA files and lists
 package payouts

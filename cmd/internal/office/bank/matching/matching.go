@@ -33,6 +33,7 @@ type Record struct {
 	Waits    string // ID of the command, if the deposit still waits for signatures
 
 	Withdrawal, Payee string     // of a payout
+	File              string     // the SEPA file into which an admin has taken it
 	Repeated          string     // the reference under which it was paid again after it failed
 	Proposals         []Proposal // for its result
 
@@ -304,7 +305,7 @@ func newMatcher(l Ledger) *matcher {
 
 // fileOf returns the ID of the file or list of a payout, or "".
 func (m *matcher) fileOf(p *Record) string {
-	return cmp.Or(m.Files[normal(p.Reference)], payouts.FileOf(p.Reference))
+	return cmp.Or(p.File, m.Files[normal(p.Reference)], payouts.FileOf(p.Reference))
 }
 
 // The signs of movements.
