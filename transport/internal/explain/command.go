@@ -46,8 +46,9 @@ func explainCommand(s state, name string) (*api.Explanation, error) {
 		return explainReadings(s, out, o)
 	}
 	if o.Type == fsm.TypeRecordStatement {
+		err := addStatement(s, out, o)
 		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
-		return out, addStatement(s, out, o)
+		return out, err
 	}
 	if shown.Result["waits_until"] != "" {
 		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)

@@ -27,7 +27,7 @@ func addStatement(s state, out *api.Explanation, o *fsm.Outcome) error {
 		}
 	}
 	if waiting > 0 {
-		out.Sentence += fmt.Sprintf(". %s of it %s for the admins' delay: tallyvault admin rules", phrase.Count(waiting, "debit"), phrase.Verb(waiting, "waits", "wait"))
+		out.Sentence += fmt.Sprintf(". %s of it %s for the admins' delay", phrase.Count(waiting, "debit"), phrase.Verb(waiting, "waits", "wait"))
 	}
 	return err
 }

@@ -319,7 +319,7 @@ func (s State) noticed(b *fsm.NoticeReceipt) api.Happening {
 		return api.Happening{Headline: s.name(b.Fact("by")) + " took a transfer to the bank", Detail: "with reference " + b.Fact("reference") + ", in " + b.Fact("document")}
 	case fsm.NoticeLine:
 		headline := map[string]string{"true": "A credit", "false": "A debit"}[b.Fact("credit")] + " of the bank is " + b.Fact("state")
-		return api.Happening{Headline: headline, Amount: b.Fact("amount"), Detail: "of " + b.Fact("day") + ", on " + b.Fact("bank_account")}
+		return api.Happening{Headline: headline, Amount: b.Fact("amount"), Detail: "(" + b.Fact("day") + ", account " + b.Fact("bank_account") + ")"}
 	case fsm.NoticeDropped:
 		return api.Happening{Headline: owner + " no longer owes money", Amount: b.Fact("amount"), Detail: "with reference " + b.Fact("reference")}
 	}
