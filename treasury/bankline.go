@@ -172,9 +172,7 @@ func (b *Book) CheckLine(n Line) *Refusal {
 	if n.Revision != old.Revision+1 {
 		return refuse(InvalidTransition, Field{"reason", ReasonOtherRevision}, Field{"line", n.Key()})
 	}
-	// The book may have forgotten such a line. Lines leave this table when they are undecided again, so it may have
-	// done so although the table is not full.
-	if oldest, _, _ := b.lines.Min(); !known && b.lines.Len() >= KeptLines/2 && n.Key() < oldest {
+	if !known && n.Key() <= b.forgottenLine { // it may have been booked
 		return limitExceeded(LimitLines, KeptLines)
 	}
 	if n.State == LineUndecided && old.State != LineUndecided && b.undecided.Len() >= MaxUndecided {
@@ -215,6 +213,7 @@ func (b *Book) PutLine(n Line) {
 	if b.lines.Set(key, n); b.lines.Len() > KeptLines {
 		oldest, _, _ := b.lines.Min()
 		b.deleteLine(oldest)
+		b.forgottenLine = max(b.forgottenLine, oldest)
 	}
 }
 

@@ -26,6 +26,7 @@ const (
 	tagBudget
 	tagLine
 	tagUndecided
+	tagForgottenLine
 )
 
 // Image emits the whole book as rows: by table, and within a table by key. Two
@@ -78,6 +79,9 @@ func (b *Book) Image(emit func(row []byte)) {
 	})
 	b.lines.Scan(func(_ string, n Line) bool { return row(tagLine, func(c *coder) { c.line(&n) }) })
 	b.undecided.Scan(func(_ string, n Line) bool { return row(tagUndecided, func(c *coder) { c.line(&n) }) })
+	if b.forgottenLine != "" {
+		row(tagForgottenLine, func(c *coder) { c.Text(&b.forgottenLine) })
+	}
 }
 
 func (c *coder) houses(list *[]House) {
@@ -180,6 +184,9 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		key = string(g.Destination)
 	case tagLine, tagUndecided:
 		key = b.loadLine(c, tag == tagUndecided)
+	case tagForgottenLine:
+		c.Text(&b.forgottenLine)
+		c.Require(b.forgottenLine != "", "it names no line")
 	default:
 		return "", errors.New("unknown tag")
 	}

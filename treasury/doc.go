@@ -342,9 +342,10 @@
 //     old bookings, and moves no money back.
 //   - A reference belongs to one line in each direction (has_line), so one payout explains one debit.
 //   - An undecided debit refuses payouts and takes (held_back): of the account that it names, or else of its amount.
-//   - [Book.DropDebit] makes a line undecided again if its debit is vetoed or lapses.
+//   - [Book.DropDebit] makes a line undecided again if its debit is never booked: it is vetoed, lapses, is replaced
+//     by a debit with other terms, or is dropped while it is owed.
 //   - The book has room for 1,024 undecided lines. Of the others it keeps the 262,144 with the latest days, without
-//     their text. From half of that on, it refuses a new line before the oldest, which it may have forgotten.
+//     their text. It refuses a new line up to the latest that it has forgotten, since that may have been booked.
 //
 // # Example: a disbursement
 //
