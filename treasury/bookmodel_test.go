@@ -311,6 +311,10 @@ func FuzzBookLoad(f *testing.F) {
 	m.open("d")
 	m.vote("d", "ann", true)
 	m.pass(10)
+	m.send("wire 1", 10)
+	m.takes(1, annsFile, Take{}, "wire 1")
+	m.store(debitLine(10))
+	m.store(debitLine(15, booking(BookDebit, 20, "fee"), booking(BookNotedIn, 5, "")))
 	var seed []byte
 	m.b.Image(func(row []byte) { seed = append(append(seed, byte(len(row)>>8), byte(len(row))), row...) })
 	f.Add(seed)
@@ -328,6 +332,8 @@ func FuzzBookLoad(f *testing.F) {
 			return
 		}
 		c := m.c
+		b.DropDebit("fee")
+		restored(t, b)
 		for range 30 {
 			c.Height += 10
 			c.Now += 10_000

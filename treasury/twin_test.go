@@ -7,12 +7,14 @@ import (
 	"testing"
 )
 
-// twin is the slow twin of budgets, addresses, withdrawals, debits and owed payouts. It predicts whether each operation
-// is accepted, and computes all money with plain maps. It only follows the steps of disbursements, and checks each.
+// twin is the slow twin of budgets, addresses, withdrawals, debits, owed payouts, takes and lines. It predicts whether
+// each operation is accepted, and computes all money with plain maps. It only follows the steps of disbursements, and
+// checks each.
 type twin struct {
 	t      *testing.T
 	seen   map[string]int // situations that were reached
 	rules2 bool
+	rules4 bool
 	paused bool
 	height uint64 // the cluster's
 	blocks uint64 // the treasury's
@@ -26,6 +28,7 @@ type twin struct {
 	budgets                                map[AccountID]twinBudget
 	executions                             []twinExecution
 	disbursements                          map[ID]*twinDisbursement
+	lines                                  map[twinLineID]twinLine
 }
 
 type twinPayment struct {
@@ -35,6 +38,9 @@ type twinPayment struct {
 	payee   string
 	state   WithdrawalState
 	sent    bool
+
+	reference string // of the latest payout, in lower case
+	taken     Take
 }
 
 type twinBudget struct {
@@ -92,15 +98,19 @@ func (w *twin) setAside() (sum int64) {
 	return sum
 }
 
+func (w *twin) owes(account AccountID) bool {
+	_, owes := w.firstOwed(func(p twinPayment) bool { return p.account == account && !account.IsPayee() })
+	return owes
+}
+
 // mayLeave reports whether money of an account may go to an address.
 func (w *twin) mayLeave(account AccountID, payee string) bool {
-	_, owes := w.firstOwed(func(p twinPayment) bool { return p.account == account && !account.IsPayee() })
 	registered, has := w.addresses[account]
 	if has && recipients[registered] != recipients[payee] {
 		w.seen["another address is refused"]++
 		return false
 	}
-	return !owes && !w.paused
+	return !w.owes(account) && !w.paused
 }
 
 func (w *twin) withdraw(p twinPayment) bool {
@@ -120,15 +130,16 @@ func (w *twin) waits(id ID) bool {
 
 func (w *twin) payout(id ID, reference string) bool {
 	p := w.withdrawals[id]
-	if !w.waits(id) || !w.mayLeave(p.account, p.payee) || !w.isNew(reference) {
+	if !w.waits(id) || !w.mayLeave(p.account, p.payee) || !w.isNew(reference) || w.heldBack(p) {
 		return false
 	}
-	p.state, p.sent, w.used[strings.ToLower(reference)] = Sent, true, true
+	p.reference, p.taken = strings.ToLower(reference), Take{}
+	p.state, p.sent, w.used[p.reference] = Sent, true, true
 	return true
 }
 
 func (w *twin) payOutAtOnce(p twinPayment, reference string) bool {
-	return w.addresses[p.account] != "" && w.isNew(reference) && w.withdraw(p) && w.payout(p.id, reference)
+	return w.addresses[p.account] != "" && w.isNew(reference) && !w.heldBack(&p) && w.withdraw(p) && w.payout(p.id, reference)
 }
 
 func (w *twin) recall(ids ...ID) bool {
@@ -154,6 +165,9 @@ func (w *twin) recall(ids ...ID) bool {
 func (w *twin) paid(p *twinPayment, reference string) {
 	reference = strings.ToLower(reference)
 	delete(w.owed, reference)
+	if p.reference != reference { // it is a new payout
+		p.reference, p.taken = reference, Take{}
+	}
 	p.state, p.sent, w.used[reference], w.withdrawals[p.id] = Paid, true, true, p
 	w.move(Leaving, External(Asset), p.amount)
 }
@@ -370,7 +384,7 @@ func (w *twin) compare(b *Book, l *Ledger) {
 		w.t.Fatalf("%d withdrawals, %d owed payouts and %d budgets", b.withdrawals.Len(), b.owed.Len(), b.budgets.Len())
 	}
 	for id, want := range w.withdrawals {
-		if got, _ := b.Withdrawal(id); got == nil || got.State != want.state || got.Account != want.account || got.Payee != want.payee {
+		if got, _ := b.Withdrawal(id); got == nil || got.State != want.state || got.Account != want.account || got.Payee != want.payee || got.Taken != want.taken {
 			w.t.Fatalf("withdrawal %+v, want %+v", got, want)
 		}
 	}
@@ -379,4 +393,5 @@ func (w *twin) compare(b *Book, l *Ledger) {
 			w.t.Fatalf("owed payout %+v, want %+v", got, want)
 		}
 	}
+	w.compareLines(b)
 }

@@ -14,7 +14,7 @@ import (
 
 const fullHistories = 16
 
-var histories = flag.Int("histories", testrun.Size(4, fullHistories), "number of seeded histories beside the slow twin of rules 2")
+var histories = flag.Int("histories", testrun.Size(4, fullHistories), "number of seeded histories beside the slow twin")
 
 // Seeded histories with an activation of rules 2 in their middle agree with the slow twin after every operation.
 // Refusals change nothing, and the history goes on with a reloaded book.
@@ -55,6 +55,7 @@ func newHistory(t *testing.T, seed uint64, seen map[string]int) *history {
 	h := &history{committee: found(t, 0), Rand: rand.New(rand.NewPCG(seed, 2)), w: &twin{
 		t: t, seen: seen, money: map[AccountID]int64{}, withdrawals: map[ID]*twinPayment{}, owed: map[string]twinPayment{}, used: map[string]bool{},
 		addresses: map[AccountID]string{}, budgets: map[AccountID]twinBudget{}, disbursements: map[ID]*twinDisbursement{},
+		lines: map[twinLineID]twinLine{},
 	}}
 	h.refused(h.b.SetPayee(h.c, "acme", "AT 1"), "accepted")
 	return h
@@ -92,6 +93,9 @@ func (h *history) step() {
 	acts := []func() (bool, *Refusal){h.deposit, h.deposit, h.disburse, h.disburse, h.wait, h.wait, h.withdraw, h.payout, h.payout, h.result, h.result, h.lose, h.rare}
 	if h.w.rules2 {
 		acts = append(acts, h.setAddress, h.payOutAtOnce, h.recall, h.debit, h.setBudget)
+	}
+	if h.w.rules4 {
+		acts = append(acts, h.withdraw, h.payout, h.take, h.take, h.take, h.take, h.putLine, h.putLine, h.putLine, h.dropDebit, h.payByLine)
 	}
 	before := bookRows(h.b) + rows(h.l)
 	want, refused := oneOf(h, acts...)()
