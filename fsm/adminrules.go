@@ -154,8 +154,16 @@ func unsigned(t Type, payload []byte) *Command {
 
 // replaceDelayed ends the waiting command about an object, if there is one, in favour of a newer one.
 func (a *apply) replaceDelayed(object string, newer *Command) {
-	if old, waits := a.s.delayed.Get(object); waits {
-		a.endDelayed(old, NoticeReplaced, Field{"by", newer.id.String()})
+	old, waits := a.s.delayed.Get(object)
+	if !waits {
+		return
+	}
+	a.endDelayed(old, NoticeReplaced, Field{"by", newer.id.String()})
+	// A statement stores its line itself. The command debit would leave the line with a booking that is never made.
+	if b, is := newer.body.(*Debit); is && newer.origin == (Identity{}) {
+		if was := old.Command.body.(*Debit); was.Account != b.Account || was.Amount != b.Amount {
+			a.dropDebit(b.Reference)
+		}
 	}
 }
 
@@ -173,9 +181,7 @@ func (a *apply) endDelayed(d *Delayed, event string, facts ...Field) {
 	}
 	a.notice(event, append(named, facts...)...)
 	if b, is := d.Command.body.(*Debit); is && (event == NoticeVetoed || event == NoticeLapsed) {
-		if n, hasLine := a.s.book.DropDebit(b.Reference); hasLine {
-			a.lineNotice(n)
-		}
+		a.dropDebit(b.Reference)
 	}
 }
 

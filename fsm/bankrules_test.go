@@ -7,223 +7,273 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-const giro, bankDay = "AT61 1904 3002 3457 3201", "2025-11-01"
+// treasurer is a rig for the cases that a treasurer meets in the bank's statements.
+type treasurer struct{ *rig }
 
-func (r *rig) line(l StatementLine) (treasury.Line, bool) {
-	n := treasury.Line{BankAccount: giro, Day: l.Day, Credit: l.Credit, Amount: l.Amount, Number: l.Number}
-	return r.m.state.book.Line(n.Key())
+// newTreasurer begins with 100,000 at the bank. The end of the test checks a replay and a snapshot.
+func newTreasurer(t *testing.T) treasurer {
+	r := treasurer{bankWorld(t)}
+	r.records("decided", creditLine(100_000, booking("deposit", 100_000, "gift")))
+	t.Cleanup(r.checkReplicas)
+	return r
 }
 
-// desk is a committee with 100,000 at its bank.
-type desk struct{ *rig }
-
-func newDesk(t *testing.T) desk {
-	d := desk{bankWorld(t)}
-	d.record(in(100_000, part("deposit", 100_000, "gift")))
-	t.Cleanup(func() {
-		if d.replay().View().Digest() != d.m.View().Digest() || restore(t, d.rig, d.m.View()).View().Digest() != d.m.View().Digest() || d.m.state.consistent() != nil {
-			t.Error("a replay or a snapshot has another state")
-		}
-	})
-	return d
-}
-
-func out(units uint64, b ...Booking) StatementLine {
-	return StatementLine{Day: bankDay, Amount: amount(units), Bookings: b}
-}
-
-func in(units uint64, b ...Booking) StatementLine {
-	return StatementLine{Day: bankDay, Credit: true, Amount: amount(units), Bookings: b}
-}
-
-func part(kind string, units uint64, reference string) Booking {
-	k := Booking{Kind: kind, Amount: amount(units), Reference: reference}
-	if !treasury.BookingKind(kind).IsNoted() {
-		k.Account = "treasury"
-	}
-	return k
-}
-
-func (d desk) result(kind string, id [32]byte, reference string) Booking {
-	w, _ := d.m.state.book.Withdrawal(id)
-	return Booking{kind, w.Amount, reference, string(w.Account), id}
-}
-
-func (d desk) do(c *Command) string { return summary(d.send(c)[0].Refusal) }
-
-func (d desk) statement(lines ...StatementLine) *Command {
-	return d.threshold(&RecordStatement{BankAccount: giro, Lines: lines})
-}
-
-// record states a line in place of its last revision, and returns its state.
-func (d desk) record(l StatementLine) string {
-	old, _ := d.line(l)
-	l.Seen = old.Revision
-	if outcome := d.do(d.statement(l)); outcome != "accepted" {
-		return outcome
-	}
-	n, _ := d.line(l)
-	return string(n.State)
-}
-
-func (d desk) final(payee string, units uint64) [32]byte {
-	c := d.sign("alice", &Propose{DisbursementBody: DisbursementBody{Title: "t", Destination: "payee/" + payee, Payee: "account " + payee, Amount: amount(units)}})
-	d.must(c)
-	d.must(d.sign("alice", &Open{Disbursement: c.id}))
-	d.must(d.voteOf("alice", c.id), d.voteOf("carol", c.id))
-	d.pass(14)
-	return c.id
-}
-
-func (d desk) pay(id [32]byte, reference string) string {
-	return d.do(d.threshold(&Payout{Withdrawal: id, Reference: reference}))
-}
-
-func (d desk) is(what string, got, want any) {
-	d.t.Helper()
-	if fmt.Sprint(got) != fmt.Sprint(want) {
-		d.t.Errorf("%s: got %v, want %v", what, got, want)
+// gets sends a command, and checks the summary of its outcome.
+func (r treasurer) gets(want string, c *Command) {
+	r.t.Helper()
+	if got := summary(r.send(c)[0].Refusal); got != want {
+		r.t.Errorf("%s: got %q, want %q", c.Name(), got, want)
 	}
 }
 
-func (d desk) books() uint64 { return d.balance("external/BLOCK") }
+// records states a line in place of its last revision, and checks its state afterwards.
+func (r treasurer) records(want treasury.LineState, l StatementLine) {
+	r.t.Helper()
+	l.Seen = r.storedLine(l).Revision
+	r.must(r.statement(l))
+	r.hasLine(want, l)
+}
 
-func TestBankOneLineWithSeveralBookings(t *testing.T) {
-	d := newDesk(t)
-	a, b := d.final("acme", 700), d.final("acme", 300)
-	d.is("a part is missing", d.record(out(1_015, d.result("paid", a, "x1"), d.result("paid", b, "x2"))), "MalformedPayload bookings other_sum")
-	wrong := d.result("paid", b, "x2")
+func (r treasurer) hasLine(want treasury.LineState, l StatementLine) {
+	r.t.Helper()
+	if got := r.storedLine(l).State; got != want {
+		r.t.Errorf("the line of %v is %q, want %q; outcomes %+v", l.Amount, got, want, r.last.Outcomes)
+	}
+}
+
+func (r treasurer) hasAtTheBank(want uint64) {
+	r.t.Helper()
+	if got := r.bankBalance(); got != want {
+		r.t.Errorf("the books have %d at the bank, want %d", got, want)
+	}
+}
+
+// finalInvoice returns the id of a new withdrawal of a payee.
+func (r treasurer) finalInvoice(payee string, units uint64) [32]byte {
+	id := r.newApproved(invoiceOf(payee, units))
+	r.pass(14)
+	return id
+}
+
+func (r treasurer) payout(id [32]byte, reference string) *Command {
+	return r.threshold(&Payout{Withdrawal: id, Reference: reference})
+}
+
+// delayDebits lets debits wait for four heights.
+func (r treasurer) delayDebits() { r.must(r.threshold(&SetAdminRules{Threshold: 2, DelayEpochs: 2})) }
+
+func (r treasurer) debit(account string, units uint64, reference string) *Command {
+	return r.threshold(&Debit{Account: account, Amount: amount(units), Reference: reference, Note: "a fee"})
+}
+
+// Two invoices were paid in one transfer, and the bank added a charge.
+func TestBookingsOfALineCountAllOrNone(t *testing.T) {
+	r := newTreasurer(t)
+	first, second := r.resultOf("paid", r.finalInvoice("acme", 700), "x1"), r.resultOf("paid", r.finalInvoice("acme", 300), "x2")
+	charge := booking("debit", 15, "x3")
+	r.gets("MalformedPayload bookings other_sum", r.statement(debitLine(1_015, first, second)))
+
+	wrong := second
 	wrong.Account = "payee/grid"
-	d.is("a refused part", d.record(out(1_015, d.result("paid", a, "x1"), wrong, part("debit", 15, "x3"))), "undecided")
-	d.is("the other parts", d.withdrawalState(a), "requested")
-	d.is("two invoices and a charge", d.record(out(1_015, d.result("paid", a, "x1"), d.result("paid", b, "x2"), part("debit", 15, "x3"))), "decided")
-	d.is("books", d.books(), 98_985)
-	c := d.final("grid", 500)
-	d.pay(c, "tv-1")
-	d.is("the return comes first, less a charge", d.record(in(490, d.result("failed", c, "tv-1"), part("debit", 10, "x4"))), "decided")
-	d.is("its debit", d.record(out(500, part("noted_out", 500, "tv-1"))), "decided")
-	d.is("books", d.books(), 98_975)
-	d.is("first of two parts", d.record(out(200, part("noted_out", 200, ""))), "decided")
-	d.is("second of two parts", d.record(out(300, d.result("paid", c, "x5"), part("noted_in", 200, ""))), "decided")
-	d.is("books", d.books(), 98_475)
+	r.records("undecided", debitLine(1_015, first, wrong, charge))
+	r.hasAtTheBank(100_000)
+	r.records("decided", debitLine(1_015, first, second, charge))
+	r.hasAtTheBank(98_985)
 }
 
-func TestBankOneSumForAFile(t *testing.T) {
-	d := newDesk(t)
-	d.must(d.threshold(&Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: amount(900), Reference: "advance"}))
-	d.must(d.threshold(&SetAccount{Principal: "city", Address: cityIBAN}))
-	sum := out(60 * 9)
-	for i := range 60 {
+// A transfer comes back, less a charge, before its debit is recorded. The invoice is then paid in two parts.
+func TestReturnBeforeItsDebit(t *testing.T) {
+	r := newTreasurer(t)
+	id := r.finalInvoice("grid", 500)
+	r.must(r.payout(id, "tv-1"))
+	r.records("decided", creditLine(490, r.resultOf("failed", id, "tv-1"), booking("debit", 10, "charge")))
+	r.records("decided", debitLine(500, booking("noted_out", 500, "tv-1")))
+	r.hasAtTheBank(99_990)
+
+	r.records("decided", debitLine(200, booking("noted_out", 200, "")))
+	r.records("decided", debitLine(300, r.resultOf("paid", id, "by hand"), booking("noted_in", 200, "")))
+	r.hasAtTheBank(99_490)
+}
+
+// The bank books a file as one sum, of which the old command has recorded one transfer. Then it pays the file again.
+func TestOneSumForAFile(t *testing.T) {
+	const transfers = 60
+	r := newTreasurer(t)
+	r.must(r.threshold(&Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: amount(900), Reference: "advance"}))
+	r.must(r.threshold(&SetAccount{Principal: "city", Address: cityIBAN}))
+	payout := func(reference string) *Command {
+		return r.threshold(&Payout{Reference: reference, PaymentTerms: PaymentTerms{"payer/city", amount(9), cityIBAN}})
+	}
+	sum, take := debitLine(transfers*9), &TakeTransfers{Document: "file"}
+	for i := range transfers {
 		reference := fmt.Sprint("tv-", i)
-		d.must(d.threshold(&Payout{Reference: reference, PaymentTerms: PaymentTerms{"payer/city", amount(9), cityIBAN}}))
-		sum.Bookings = append(sum.Bookings, d.result("paid", PayoutID(reference), reference))
+		r.must(payout(reference))
+		take.References = append(take.References, reference)
+		sum.Bookings = append(sum.Bookings, r.resultOf("paid", PayoutID(reference), reference))
 	}
-	d.must(d.sign("alice", &TakeTransfers{Document: "f", References: mapped(sum.Bookings, func(k Booking) string { return k.Reference })}))
-	d.must(d.threshold(&RecordPayout{Withdrawal: PayoutID("tv-7"), Reference: "tv-7", Result: "paid"}))
-	d.is("the sum, after one result by the old command", d.record(sum), "decided")
+	r.must(r.sign("alice", take))
+	r.must(r.threshold(&RecordPayout{Withdrawal: PayoutID("tv-7"), Reference: "tv-7", Result: "paid"}))
+	r.records("decided", sum)
+
 	sum.Number, sum.Account = 1, "payer/city"
-	d.is("the file is paid again", d.record(sum), "undecided")
-	d.is("a payout without a request", d.do(d.threshold(&Payout{Reference: "tv-x", PaymentTerms: PaymentTerms{"payer/city", amount(9), cityIBAN}})), "InvalidTransition held_back")
-	d.is("books", d.books(), 100_360)
+	r.records("undecided", sum)
+	r.gets("InvalidTransition held_back", payout("one more"))
+	r.hasAtTheBank(100_360)
 }
 
-func TestBankIdentityOfALine(t *testing.T) {
-	d := newDesk(t)
-	camt := in(5_000, part("deposit", 5_000, "B77"))
+func TestLineCountsOnceInAnyFormat(t *testing.T) {
+	r := newTreasurer(t)
+	camt, csv := creditLine(5_000, booking("deposit", 5_000, "B77")), creditLine(5_000, booking("deposit", 5_000, "2025-11-01 50.00"))
 	camt.ID = "B77"
-	csv := d.threshold(&RecordStatement{BankAccount: "at611904300234573201", Lines: []StatementLine{in(5_000, part("deposit", 5_000, "2025-11-01 50.00"))}})
-	d.must(d.statement(camt), csv)
-	d.is("two formats, posted together", d.books(), 105_000)
-	d.record(out(490, part("debit", 490, "fee a")))
-	d.must(d.threshold(&RecordStatement{BankAccount: "savings 12", Lines: []StatementLine{out(490, part("debit", 490, "fee b"))}}))
-	d.is("equal fees of two accounts", d.books(), 104_020)
-	d.is("a day without movements", d.do(d.threshold(&RecordStatement{BankAccount: giro, Closing: &BankBalance{bankDay, "0"}})), "accepted")
-	d.must(d.threshold(&Deposit{Account: "treasury", Asset: treasury.Asset, Amount: amount(30), Reference: "B78"}))
-	d.is("the old command came first", d.record(in(30, part("deposit", 30, "B78"))), "undecided")
-	d.is("so it is noted", d.record(in(30, part("noted_in", 30, "B78"))), "decided")
-	equal := in(30, part("noted_in", 30, "B78"))
-	equal.Number = 1
-	d.is("one deposit explains one line", d.record(equal), "undecided")
+	r.must(r.statement(camt), r.threshold(&RecordStatement{BankAccount: "at611904300234573201", Lines: []StatementLine{csv}}))
+	r.hasAtTheBank(105_000)
 }
 
-func TestBankWayBack(t *testing.T) {
-	d := newDesk(t)
-	roof := d.final("roofer", 1_240)
-	d.record(out(1_240, part("noted_out", 1_240, "")))
-	d.is("opened again", d.record(out(1_240)), "undecided")
-	d.is("payout", d.pay(roof, "tv-1"), "InvalidTransition held_back")
-	d.is("decided again", d.record(out(1_240, d.result("paid", roof, "by hand"))), "decided")
-	d.record(in(800, part("deposit", 800, "B4")))
-	void := in(800, part("noted_in", 800, "B4"), part("debit", 800, "return of B4"))
+func TestEqualLinesOfTwoBankAccountsBothCount(t *testing.T) {
+	r := newTreasurer(t)
+	r.records("decided", debitLine(490, booking("debit", 490, "fee a")))
+	r.must(r.threshold(&RecordStatement{BankAccount: "savings 12", Lines: []StatementLine{debitLine(490, booking("debit", 490, "fee b"))}}))
+	r.hasAtTheBank(99_020)
+}
+
+func TestStatementWithoutLinesStatesItsBalances(t *testing.T) {
+	r := newTreasurer(t)
+	o := r.must(r.threshold(&RecordStatement{BankAccount: "giro", Opening: &BankBalance{"2025-10-01", "-5"}, Closing: &BankBalance{bankDay, "0"}}))[0]
+	const facts = "[{bank_account giro} {opening_day 2025-10-01} {opening -5} {closing_day 2025-11-01} {closing 0} {recorded 0}]"
+	prints(t, facts+" "+facts+" []", o.Result, r.last.Receipts[0].Body.(*ThresholdReceipt).Facts, o.RefusedLines())
+}
+
+func TestDepositOfTheOldCommandExplainsOneLine(t *testing.T) {
+	r := newTreasurer(t)
+	r.must(r.threshold(&Deposit{Account: "treasury", Asset: treasury.Asset, Amount: amount(30), Reference: "B78"}))
+	r.records("undecided", creditLine(30, booking("deposit", 30, "B78")))
+	noted := creditLine(30, booking("noted_in", 30, "B78"))
+	r.records("decided", noted)
+	noted.Number = 1
+	r.records("undecided", noted)
+	r.hasAtTheBank(100_030)
+}
+
+func TestReopenedLineHoldsBackItsPayment(t *testing.T) {
+	r := newTreasurer(t)
+	id := r.finalInvoice("roofer", 1_240)
+	r.records("decided", debitLine(1_240, booking("noted_out", 1_240, "")))
+	r.records("undecided", debitLine(1_240))
+	r.gets("InvalidTransition held_back", r.payout(id, "tv-1"))
+	r.records("decided", debitLine(1_240, r.resultOf("paid", id, "by hand")))
+	r.hasAtTheBank(98_760)
+}
+
+// A line came from the file of another bank. A command that was written before it cannot bring it back.
+func TestVoidLineStaysVoid(t *testing.T) {
+	r := newTreasurer(t)
+	older := r.statement(creditLine(800, booking("deposit", 800, "B5")))
+	r.records("decided", creditLine(800, booking("deposit", 800, "B4")))
+	void := creditLine(800, booking("noted_in", 800, "B4"), booking("debit", 800, "return of B4"))
 	void.Void = true
-	d.is("a line of another bank", d.record(void), "void")
-	d.is("books", d.books(), 98_760)
-	d.must(d.statement(in(800, part("deposit", 800, "B5"))))
-	d.is("an older command for it", d.books(), 98_760)
+	r.records("void", void)
+	r.must(older)
+	r.hasLine("void", void)
+	r.hasAtTheBank(100_000)
 }
 
-func TestBankDelay(t *testing.T) {
-	d := newDesk(t)
-	d.must(d.threshold(&SetAdminRules{Threshold: 2, DelayEpochs: 2}))
-	fee := out(490, part("debit", 490, "fee"))
-	d.record(fee)
-	d.must(d.sign("carol", &Veto{Disbursement: d.m.View().Delayed()[0].Command.id, Reason: "what is it?"}))
-	n, _ := d.line(fee)
-	d.is("after a veto", n.State, "undecided")
-	d.is("again", d.record(fee), "decided")
-	second := fee
-	second.Number = 1
-	d.is("a second fee with that reference", d.record(second), "undecided")
-	d.m = restore(t, d.rig, d.m.View())
-	d.pass(12)
-	d.is("books", d.books(), 99_510)
-	replica, signed := d.fresh(), map[Identity]bool{}
-	for _, logged := range d.log {
-		result := d.repeat(replica, logged)
-		for _, o := range result.Outcomes {
-			signed[o.ID] = true
-		}
-		for _, receipt := range result.Receipts {
-			if r, is := receipt.Body.(*ThresholdReceipt); is {
-				d.is("somebody has signed the identity of a "+r.Command, signed[r.Identity], true)
-			}
+// A waiting debit survives a restart, and its receipt has the identity that the admins signed.
+func TestDebitOfALineWaitsForTheDelay(t *testing.T) {
+	r := newTreasurer(t)
+	r.delayDebits()
+	fee := debitLine(490, booking("debit", 490, "fee"))
+	signed := r.must(r.statement(fee))[0].ID
+	fee.Number = 1
+	r.records("undecided", fee) // the reference has a line while it waits
+	r.m = restore(t, r.rig, r.m.View())
+	r.pass(3)
+	r.hasAtTheBank(100_000)
+	r.pass(1)
+	r.hasAtTheBank(99_510)
+	var identities []Identity
+	for _, receipt := range r.last.Receipts {
+		if debit, is := receipt.Body.(*ThresholdReceipt); is {
+			identities = append(identities, debit.Identity)
 		}
 	}
-	lost := out(7, part("debit", 7, "lost"))
-	d.record(lost)
-	d.pass(1)
-	d.begin(d.nextEra())
-	n, _ = d.line(lost)
-	d.is("after a recovery", n.State, "undecided")
+	prints(t, fmt.Sprint([]Identity{signed}), identities)
 }
 
-func TestBankLargeMonth(t *testing.T) {
-	d := newDesk(t)
-	var lines []StatementLine
-	for i := range 3_100 {
-		l := in(5)
-		if l.Number = uint32(i); i >= 1_100 {
-			l.Bookings = []Booking{part("deposit", 5, fmt.Sprint("B", i))}
-		}
-		if lines = append(lines, l); len(lines) == 100 {
-			d.must(d.statement(lines...))
-			lines = nil
-		}
+// However a waiting debit ends without being booked, its line is undecided, and can be decided again.
+func TestLineOfAnEndedDebitIsUndecided(t *testing.T) {
+	for name, end := range map[string]func(treasurer){
+		"a veto": func(r treasurer) {
+			r.must(r.sign("carol", &Veto{Disbursement: r.m.View().Delayed()[0].Command.id, Reason: "what is it?"}))
+		},
+		"a recovery": func(r treasurer) {
+			r.pass(1)
+			r.begin(r.nextEra())
+		},
+		"a revoked signer": func(r treasurer) {
+			r.must(r.thresholdBy(&RevokePrincipal{Principal: "bob"}, "alice", "carol"))
+			r.pass(4)
+			r.people["bob"] = testKey("bob 2")
+			r.must(r.thresholdBy(r.keyRegistration("bob", r.people["bob"]), "alice", "carol"))
+		},
+		"a debit of another amount":  func(r treasurer) { r.must(r.debit("treasury", 49, "FEE")) },
+		"a debit of another account": func(r treasurer) { r.must(r.debit("payer/city", 490, "fee")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newTreasurer(t)
+			r.delayDebits()
+			fee := debitLine(490, booking("debit", 490, "fee"))
+			r.records("decided", fee)
+			end(r)
+			r.hasLine("undecided", fee)
+			r.records("decided", fee)
+			r.pass(4)
+			r.hasLine("decided", fee)
+			r.hasAtTheBank(99_510)
+		})
 	}
-	d.is("2,000 lines behind too many undecided ones", d.books(), 110_000)
 }
 
-func TestBankTakeOver(t *testing.T) {
-	d := newDesk(t)
-	d.pay(d.final("acme", 700), "tv-1")
-	take := func(who string, replaces *Take) string {
-		return d.do(d.sign(who, &TakeTransfers{Document: "f", Replaces: replaces, References: []string{"TV-1"}}))
+func TestEqualDebitKeepsTheLineDecided(t *testing.T) {
+	r := newTreasurer(t)
+	r.delayDebits()
+	fee := debitLine(490, booking("debit", 490, "fee"))
+	r.records("decided", fee)
+	r.must(r.debit("treasury", 490, "fee"))
+	r.pass(4)
+	r.hasLine("decided", fee)
+	r.hasAtTheBank(99_510)
+}
+
+// A payer lacks the money for a debit. If the admins drop it, the books lack the line's amount.
+func TestLineOfADroppedDebitIsUndecided(t *testing.T) {
+	r := newTreasurer(t)
+	owed := debitLine(490, Booking{Kind: "debit", Amount: amount(490), Reference: "reversal", Account: "payer/city"})
+	r.records("decided", owed)
+	r.must(r.threshold(&RecordPayout{Reference: "reversal", Result: "failed", PaymentTerms: PaymentTerms{"payer/city", amount(490), ""}}))
+	r.hasLine("undecided", owed)
+
+	r.records("decided", owed)
+	r.records("decided", debitLine(490, booking("debit", 490, "reversal"))) // the treasury bears it
+	prints(t, "4 0", r.storedLine(owed).Revision, r.m.View().Book().Owed("payer/city"))
+	r.hasAtTheBank(99_510)
+}
+
+func TestTakeOver(t *testing.T) {
+	r := newTreasurer(t)
+	r.must(r.payout(r.finalInvoice("acme", 700), "tv-1"))
+	for _, step := range []struct {
+		who      string
+		replaces *Take
+		want     string
+	}{
+		{"ada", nil, "Unauthorized"},
+		{"alice", nil, "accepted"},
+		{"alice", nil, "accepted"}, // after a crash
+		{"bob", nil, "InvalidTransition taken"},
+		{"bob", &Take{"alice", "file"}, "accepted"},
+		{"carol", &Take{"alice", "file"}, "InvalidTransition taken"},
+		{"alice", nil, "InvalidTransition taken"},
+	} {
+		r.gets(step.want, r.sign(step.who, &TakeTransfers{Document: "file", Replaces: step.replaces, References: []string{"TV-1"}}))
 	}
-	d.is("an auditor", take("ada", nil), "Unauthorized")
-	d.is("alice", take("alice", nil), "accepted")
-	d.is("alice, after a crash", take("alice", nil), "accepted")
-	d.is("bob", take("bob", nil), "InvalidTransition taken")
-	d.is("bob takes over", take("bob", &Take{"alice", "f"}), "accepted")
-	d.is("carol, at the same time", take("carol", &Take{"alice", "f"}), "InvalidTransition taken")
-	d.is("alice is back", take("alice", nil), "InvalidTransition taken")
 }

@@ -112,6 +112,7 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 			return nil, fromTreasury(refused)
 		}
 		a.recordDropped(owed, signers)
+		a.dropDebit(owed.Reference)
 		return nil, nil
 	case a.s.heldUntil == 0:
 		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})

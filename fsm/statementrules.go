@@ -80,6 +80,13 @@ func (a *apply) recordLine(b *RecordStatement, signers []string, l StatementLine
 	return refusal
 }
 
+// dropDebit makes the line of a debit undecided again, if it has one, because the books will never have that debit.
+func (a *apply) dropDebit(reference string) {
+	if n, hasLine := a.s.book.DropDebit(reference); hasLine {
+		a.lineNotice(n)
+	}
+}
+
 func (a *apply) lineNotice(n treasury.Line) {
 	facts := []Field{
 		{"bank_account", n.BankAccount},
