@@ -52,8 +52,9 @@ func FuzzPayload(f *testing.F) {
 // busy returns a rig with objects of every kind in every state.
 func busy(t testing.TB) *rig {
 	r := world(t)
-	r.activate(rules2)
+	r.activate(rules4)
 	r.busyTreasury()
+	r.busyBank()
 	r.must(r.threshold(&SetAccount{Principal: "city", Address: cityIBAN}), r.threshold(&SetBudget{Amount: amount(1 << 50), Epochs: 3}))
 	r.must(r.sign("sunny", r.reading("m-1", 1_000, r.now-4*hour)), r.sign("windy", r.reading("m-2", 0, r.now-4*hour)))
 	r.must(r.sign("oracle-a", r.attestation(1, 2)), r.sign("oracle-b", r.attestation(1, 2)))
@@ -81,7 +82,7 @@ func (r *rig) oneOfEach() []*Command {
 	superseding.Supersedes = (*[32]byte)(&pending)
 	vote := r.attestation(3, 6, 5)
 	vote.Values = []ObservedValue{{6, 4_000}}
-	return slices.Concat(r.oneOfEachTreasury(), r.oneOfEachOfRules2(), []*Command{
+	return slices.Concat(r.oneOfEachTreasury(), r.oneOfEachOfRules2(), r.oneOfEachOfRules4(), []*Command{
 		r.sign("sunny", r.reading("m-1", 5_000, r.now)), r.sign("sunny", superseding),
 		r.sign("sunny", &SubmitReadings{Market: "energy", Readings: []ReadingRow{
 			{Meter: "m-1", Register: 3_100, MeasuredAt: r.now - 2*hour, Supersedes: (*[32]byte)(&pending)},
@@ -111,8 +112,8 @@ func TestOneOfEachIsAccepted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := m.Apply(raw, e).Outcomes[0]; o.Refusal != nil {
-			t.Errorf("%s: %v", c.Name(), o.Refusal)
+		if o := m.Apply(raw, e).Outcomes[0]; o.Refusal != nil || o.RefusedLines() != nil {
+			t.Errorf("%s: %v, %v", c.Name(), o.Refusal, o.RefusedLines())
 		}
 	}
 }

@@ -73,6 +73,10 @@ func FuzzApply(f *testing.F) {
 
 func FuzzReadSnapshot(f *testing.F) {
 	r := world(f)
+	r.activate(rules4)
+	r.busyTreasury()
+	r.must(r.threshold(&SetAdminRules{Threshold: 2, DelayEpochs: 1}))
+	r.busyBank()
 	r.pass(2)
 	var whole bytes.Buffer
 	if err := r.m.View().WriteSnapshot(&whole, r.m.View().Digest()); err != nil {
@@ -107,6 +111,11 @@ func FuzzParseReceipt(f *testing.F) {
 		f.Add(encodeReceipt(receipt.Body))
 	}
 	f.Add(encodeReceipt(r.tick().Receipts[0].Body))
+	r.activate(rules4)
+	r.must(r.statement(creditLine(5, booking("deposit", 5, "gift"))))
+	for _, receipt := range r.last.Receipts {
+		f.Add(encodeReceipt(receipt.Body))
+	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		_, body, err := ParseReceipt(data)
 		if err == nil && body == nil {

@@ -98,6 +98,7 @@ var (
 		"", "energy", "m-1", "m-2", "m/m-1", "m/m-2", "0", "3", "15", "16", "sunny", "windy", "city", "village", "oracle-a", "alice",
 		"treasury", "treasury/held", "payer/city", "provider/sunny", "provider/sunny/held", "external/BLOCK", "BLOCK", "read", "threshold",
 		"swap", "provider", "admin", "payer", "é\u0000\"", string(bytes.Repeat([]byte("long "), 3_000)),
+		bankDay, "9999-12-31", "-1", "deposit", "debit", "paid", "failed", "noted_in", "noted_out", "wire 1", "old fee",
 	}
 	counts = []uint64{0, 1, 2, 3, 4, 5, 6, 7, 1_000, 1 << 32, 1 << 63, math.MaxUint64 - 1, math.MaxUint64}
 	times  = []int64{math.MinInt64, -1, 0, 1, rigStart - 1, rigStart, rigStart + 1, rigStart + 300_000, rigStart + 301_000, maxStatedMs, math.MaxInt64}
@@ -127,6 +128,8 @@ func mutate(t *rapid.T, v reflect.Value) {
 		v.Set(list)
 	case reflect.Array:
 		v.Index(rapid.IntRange(0, v.Len()-1).Draw(t, "byte")).SetUint(rapid.Uint64Range(0, 255).Draw(t, "value"))
+	case reflect.Bool:
+		v.SetBool(!v.Bool())
 	case reflect.String:
 		v.SetString(rapid.SampledFrom(words).Draw(t, "word"))
 	case reflect.Uint64:

@@ -11,7 +11,7 @@ import (
 
 const (
 	maxLeaf    = 65_535
-	maxReceipt = 32 << 10
+	maxReceipt = 32 << 10 // only the notice of a line with hundreds of references is longer
 )
 
 // Commands may contain any signed strings. Leaves and receipts stay within the

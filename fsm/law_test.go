@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"testing"
@@ -19,8 +20,13 @@ import (
 func TestRandomHistories(t *testing.T) {
 	property.CheckCostly(t, 15, func(rt *rapid.T) {
 		r := world(t)
-		if rapid.Bool().Draw(rt, "begins with released settlements") {
+		switch rapid.SampledFrom([]string{"nothing", "released settlements", "takes and lines"}).Draw(rt, "begins with") {
+		case "released settlements":
 			r = correctable(t, 2)
+		case "takes and lines":
+			r.activate(rules4)
+			r.busyTreasury()
+			r.busyBank()
 		}
 		r.must(r.threshold(&SetPayee{Payee: "acme", Address: "IBAN"}))
 		var sent []*Command
@@ -65,6 +71,9 @@ func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 	if r.m.View().Rules() >= rules2 {
 		kinds = append(kinds, "rules 3", "rules 3", "rules 3")
 	}
+	if r.m.View().Rules() >= rules3 {
+		kinds = append(kinds, "rules 4", "rules 4", "rules 4", "rules 4", "rules 4")
+	}
 	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
 	case "reading":
 		meter := rapid.SampledFrom([]string{"m-1", "m-2"}).Draw(t, "meter")
@@ -102,6 +111,8 @@ func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 		return r.anyOfRules2(t)
 	case "rules 3":
 		return r.anyOfRules3(t)
+	case "rules 4":
+		return r.anyOfRules4(t)
 	case "weight":
 		weight := rapid.Uint64Range(1, 20).Draw(t, "weight")
 		return r.threshold(&SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: "energy", Oracle: "oracle-b", Weight: weight}})
@@ -142,6 +153,48 @@ func (r *rig) anyOfRules3(t *rapid.T) *Command {
 	b := r.correction(rapid.IntRange(1, 3).Draw(t, "rows"))
 	b.Rows[0].Amount = amount(rapid.SampledFrom([]uint64{1, 99, 199, 200}).Draw(t, "amount"))
 	return r.threshold(b)
+}
+
+// anyOfRules4 draws a take, a statement or the veto of a waiting command, or asks for the activation of rules 4.
+func (r *rig) anyOfRules4(t *rapid.T) *Command {
+	if r.m.View().Rules() < rules4 {
+		return r.threshold(&RaiseRules{Rules: rules4, Release: "v1.4.0"})
+	}
+	switch who := rapid.SampledFrom([]string{"alice", "bob"}).Draw(t, "admin"); rapid.IntRange(0, 3).Draw(t, "command") {
+	case 0:
+		b := &TakeTransfers{Document: "file 1", Replaces: rapid.SampledFrom([]*Take{nil, {"bob", "file 1"}}).Draw(t, "replaces")}
+		if w, known := r.m.state.book.Withdrawal(r.findWithdrawal(treasury.Sent)); known {
+			b.References = []string{w.Reference}
+		}
+		return r.sign(who, b)
+	case 1:
+		for _, d := range r.m.View().Delayed() {
+			return r.sign(who, &Veto{Disbursement: d.Command.Identity(), Reason: "no"})
+		}
+	}
+	return r.statement(r.anyLine(t), r.anyLine(t))
+}
+
+// anyLine draws a line with up to three bookings. It has one of few amounts, so that lines are stated again.
+func (r *rig) anyLine(t *rapid.T) StatementLine {
+	l := debitLine(rapid.SampledFrom([]uint64{33, 44, 100, 200}).Draw(t, "amount"))
+	l.Credit, l.Void = rapid.Bool().Draw(t, "credit"), rapid.IntRange(0, 7).Draw(t, "void") == 7
+	l.Seen = r.storedLine(l).Revision
+	for range rapid.IntRange(0, 2).Draw(t, "bookings") {
+		kind := rapid.SampledFrom([]string{"deposit", "debit", "paid", "failed"}).Draw(t, "booking")
+		k := booking(kind, l.Amount.Lo, fmt.Sprint("ref ", rapid.IntRange(0, 9).Draw(t, "reference")))
+		k.Account = rapid.SampledFrom([]string{"treasury", "payer/village", "provider/sunny"}).Draw(t, "account")
+		if treasury.BookingKind(kind).IsResult() {
+			state := rapid.SampledFrom([]treasury.WithdrawalState{treasury.Sent, treasury.Requested, treasury.Paid}).Draw(t, "state")
+			w, known := r.m.state.book.Withdrawal(r.findWithdrawal(state))
+			if !known {
+				continue
+			}
+			k = r.resultOf(kind, w.ID, cmp.Or(w.Reference, k.Reference))
+		}
+		l.Bookings = append(l.Bookings, k)
+	}
+	return withRest(l, !l.Void && len(l.Bookings) > 0)
 }
 
 // checkCredits adds up the settlements of every meter from the journal.

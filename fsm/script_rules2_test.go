@@ -54,7 +54,7 @@ func (s *script) rules2Threshold(c *call) any {
 	case "set-budget":
 		return &SetBudget{Destination: c.text("to", ""), Amount: amount(c.number("amount", 0)), Epochs: c.number("epochs", 0)}
 	}
-	return nil
+	return s.rules4Threshold(c)
 }
 
 // reference reads the argument ref, in which an underscore stands for a space.
@@ -106,7 +106,7 @@ func (s *script) recover(c *call) {
 	})))
 }
 
-// showRules2 prints the tables of rules 2.
+// showRules2 prints the tables of rules 2 and 4.
 func (s *script) showRules2(c *call) {
 	v := s.r.m.View()
 	for _, table := range []struct {
@@ -139,6 +139,7 @@ func (s *script) showRules2(c *call) {
 				s.printf("%s: %s by %s, due at %d", s.idName(d.Command.Identity().String()), d.Command.Name(), joinNames(d.Signers), d.Due)
 			}
 		}},
+		{"lines", func() { v.Book().Lines("", s.bankLine) }},
 		{"owed", func() {
 			v.Book().OwedPayouts(func(p treasury.LostPayout) bool {
 				s.printf("%s owes %v, reference %s", p.Account, p.Amount, p.Reference)

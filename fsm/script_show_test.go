@@ -32,6 +32,7 @@ func (s *script) result(r *Result) {
 	}
 	for _, receipt := range r.Receipts {
 		if n, is := receipt.Body.(*NoticeReceipt); is {
+			s.nameWaitingDebit(n)
 			s.printf("  notice %s", s.withFacts(n.Event, n.Facts))
 		} else {
 			s.printf("  receipt %s", receiptLine(receipt.Body))
@@ -71,7 +72,7 @@ func (s *script) named(f Field) string {
 			return name
 		}
 	}
-	if f.Name == "line" {
+	if f.Name == "line" && !strings.HasPrefix(f.Value, bankDay) { // of an agreement, not of the bank
 		var from, until int64
 		var market, price string
 		_, _ = fmt.Sscan(f.Value, &market, &from, &until, &price)

@@ -49,6 +49,8 @@ func (s *script) treasurySingle(c *call, by string) *Command {
 		command := r.sign(by, &Withdraw{Amount: amount(c.number("amount", 0)), Payee: c.text("payee", "IBAN")})
 		s.ids[name] = command.Identity()
 		return command
+	case "take":
+		return r.sign(who, takeOf(c))
 	case "cancel-withdrawal":
 		return r.sign(by, &CancelWithdrawal{Withdrawal: id("id")})
 	}
@@ -199,6 +201,10 @@ func (s *script) treasury() {
 }
 
 func (s *script) withdrawal(w *treasury.Withdrawal) bool {
-	s.printf("%s: %v of %s, %s %s", s.idName(w.ID.String()), w.Amount, w.Account, w.State, w.Reference)
+	taken := ""
+	if w.Taken != (treasury.Take{}) {
+		taken = fmt.Sprintf(", taken by %s in %s", w.Taken.By, w.Taken.Document)
+	}
+	s.printf("%s: %v of %s, %s %s%s", s.idName(w.ID.String()), w.Amount, w.Account, w.State, w.Reference, taken)
 	return true
 }

@@ -17,7 +17,7 @@ import (
 
 const fullHistories = 12
 
-var histories = flags.Int("histories", testrun.Size(2, fullHistories), "number of seeded histories beside the slow twins of rules 2")
+var histories = flags.Int("histories", testrun.Size(2, fullHistories), "number of seeded histories beside the slow twins")
 
 // The lengths of an epoch and of a dispute window in the histories, in heights.
 const historyEpoch, historyWindow = 3, 8
@@ -36,11 +36,7 @@ func TestRules2AgreeWithTwins(t *testing.T) {
 				}
 				h.step()
 			}
-			v := restore(t, h.rig, h.m.View()).View()
-			h.genesis = h.genesis.Founding()
-			if again := h.replay().View(); again.Digest() != v.Digest() || again.Root() != v.Root() {
-				t.Fatal("a replay gives another state")
-			}
+			h.checkReplay()
 		})
 	}
 	situations := []string{
@@ -71,6 +67,7 @@ type history struct {
 	t         *testing.T
 	admins    *adminTwin
 	receipts  *receiptTwin
+	bank      *bankTwin
 	drafts    []twinCommand
 	registers map[string]uint64
 	drawn     int
@@ -93,7 +90,17 @@ func newHistory(t *testing.T, seed uint64, seen map[string]int) *history {
 		seen: seen, agreements: map[string]uint64{}, used: map[string]uint64{}, agreedReadings: map[uint64]bool{},
 		settlements: map[uint64]*SettlementReceipt{}, counts: map[uint64]bool{}, owed: map[string]string{},
 	}
+	h.bank = newBankTwin(t, h.admins)
 	return h
+}
+
+// checkReplay ends a history: a replay without any snapshot must give its state.
+func (h *history) checkReplay() {
+	v := restore(h.t, h.rig, h.m.View()).View()
+	h.genesis = h.genesis.Founding()
+	if again := h.replay().View(); again.Digest() != v.Digest() || again.Root() != v.Root() {
+		h.t.Fatal("a replay gives another state")
+	}
 }
 
 func pick[T any](h *history, list ...T) (one T) {
@@ -114,6 +121,9 @@ func (h *history) step() {
 	if h.m.View().Rules() >= rules2 {
 		acts = append(acts, h.agree, h.changeMeter, h.delayed, h.delayed, h.delayed, h.delayed, h.veto, h.revoke, h.recall, h.payAtOnce)
 	}
+	if h.m.View().Rules() >= rules4 {
+		acts = append(acts, h.bankActs()...)
+	}
 	pick(h, acts...)()
 }
 
@@ -133,6 +143,8 @@ func (h *history) check() {
 	h.admins.compare(h.t, v, notices)
 	h.receipts.follow(h.t, h.last)
 	h.receipts.compare(h.t, v)
+	h.bank.follow(h.last)
+	h.bank.compare(v, h.last)
 	if len(v.Alarms()) > 0 {
 		h.t.Fatal(v.Alarms())
 	}
@@ -172,6 +184,7 @@ func (h *history) submit(c twinCommand, accepted func(Outcome)) {
 		h.t.Fatalf("%s by %v: %v, want %q", o.Type, c.signers, o.Refusal, refusal)
 	}
 	if refusal == "" {
+		h.bank.decide(c, o)
 		if want, known := h.admins.decide(c.Command, c.signers, o.Height, o.At); known && want != (o.Refusal == nil) {
 			h.t.Fatalf("%s: %v; the twin accepts it: %v", o.Type, o.Refusal, want)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// maxEventLine limits a line of a stream. The longest receipt has 32 KiB.
+// maxEventLine limits a line of a stream. The longest receipt has less than 64 KiB.
 const maxEventLine = 1 << 20
 
 // block is one block of a stream of server-sent events. A block without data is not an
