@@ -24,6 +24,7 @@ var unreachableRefusals = map[string]string{
 		"and came from the external one, so neither sum can pass the sum on the other side of its account",
 	`fsm.Withdraw.apply: account == ""`:         "only providers and payers can have the scope withdraw, and each of them has an account",
 	"fsm.state.verifySigners: c.refused != nil": "check, execute and Approvals refuse a malformed command before they call it",
+	"fsm.apply.bookAs: c.refused != nil":        "the form of a statement bounds the texts of a booking, so its deposit or debit is shorter than their limit",
 	"fsm.state.addMarket: refusal := s.ledger.CheckOpen(row.Asset, accounts...); refusal != nil": "it opens three fixed accounts of the one asset, " +
 		"and the first market of the genesis does so in an empty ledger",
 	"fsm.SetProvider.apply: refusal := a.s.oracle.SetProviderActive(p.ID, b.Active); refusal != nil": "only an unknown provider is refused, and the rule has just found it",
