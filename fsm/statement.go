@@ -55,7 +55,7 @@ type Booking struct {
 	Kind       string   `json:"kind" enum:"deposit,failed,noted_in,debit,paid,noted_out" doc:"the first three count as money that came in; a noted booking changes nothing"`
 	Amount     Amount   `json:"amount" doc:"minor units"`
 	Reference  string   `json:"reference,optional" doc:"of the deposit, the debit or the payout; only a noted booking may have none"`
-	Account    string   `json:"account,optional" doc:"a noted booking has none" form:"account"`
+	Account    string   `json:"account,optional" doc:"a noted booking needs none; it has one if an earlier revision of the line has made its record" form:"account"`
 	Withdrawal [32]byte `json:"withdrawal,optional" doc:"only for paid and failed"`
 }
 
@@ -145,10 +145,10 @@ func (k Booking) checkForm() *Refusal {
 	switch kind := treasury.BookingKind(k.Kind); {
 	case kind.IsResult() != (k.Withdrawal != [32]byte{}):
 		return malformedField("withdrawal", treasury.ReasonUnsupported)
-	case kind.IsNoted() != (k.Account == ""):
-		return malformedField("account", treasury.ReasonUnsupported)
-	case kind.IsNoted() && k.Reference == "":
+	case kind.IsNoted() && k.Reference == "" && k.Account == "":
 		return nil
+	case !kind.IsNoted() && k.Account == "":
+		return outOfRange("account")
 	}
 	return cmp.Or(checkReference(k.Reference), checkOptional("account", k.Account, maxReference))
 }

@@ -113,7 +113,11 @@ func (a *apply) lineNotice(n treasury.Line) {
 func (a *apply) bookWhole(h ThresholdHeader, signers []string, l StatementLine) *Refusal {
 	each := func(a *apply) *Refusal {
 		for _, k := range l.Bookings {
-			if refusal := a.book(h, signers, k, cmp.Or(l.Text, k.Reference)); refusal != nil {
+			note := k.Reference
+			if len(l.Bookings) == 1 { // the owner of a debit reads its note, and the text of a sum may name others
+				note = cmp.Or(l.Text, note)
+			}
+			if refusal := a.book(h, signers, k, note); refusal != nil {
 				return refusal
 			}
 		}

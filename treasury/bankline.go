@@ -56,7 +56,7 @@ type Booking struct {
 	Kind      BookingKind
 	Amount    Amount
 	Reference string    // only a noted booking may have none
-	Account   AccountID // "" for a noted booking
+	Account   AccountID // a noted booking has one only if an earlier revision of its line has made the record
 }
 
 // link returns the key under which the book finds the line of a booking. A reference has one line in each direction.

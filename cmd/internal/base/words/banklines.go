@@ -99,6 +99,9 @@ func Booking(money phrase.Money, k treasury.Booking) string {
 	if k.Reference == "" {
 		return fmt.Sprintf("%s %s, WITHOUT a record in the books", amount, direction)
 	}
+	if k.Account != "" {
+		return fmt.Sprintf("%s %s, booked before for %s as %s", amount, direction, account, reference)
+	}
 	return fmt.Sprintf("%s %s, noted for %s", amount, direction, reference)
 }
 
