@@ -37,6 +37,7 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		slices.SortStableFunc(p.Movements, byDay)
 		p.checkBalances(o.Money)
 		p.takeLayout()
+		s.takeDays(p)
 		s.Rejections, s.Unbooked, s.Unread = append(s.Rejections, p.Rejections...), append(s.Unbooked, p.Unbooked...), append(s.Unread, p.Unread...)
 		s.Notes = filled(append(s.Notes, p.Notes...)...)
 		if s.Answers == nil {
@@ -71,6 +72,7 @@ func merge(pages []page, o Options) (s Statement, err error) {
 	balanced := true
 	for _, one := range m.list {
 		if !one.dissolved {
+			one.OnlyNotified = !slices.ContainsFunc(one.pages, func(p *page) bool { return p.kind != notificationKind })
 			s.Movements, balanced = append(s.Movements, one.Movement), balanced && one.balanced
 		}
 	}
@@ -82,6 +84,23 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		s.takeBalances(pages, o.Money)
 	}
 	return s, nil
+}
+
+// takeDays adds the account and the days of a page.
+func (s *Statement) takeDays(p *page) {
+	s.Account = first(s.Account, p.account)
+	days := []time.Time{p.from, p.until}
+	if n := len(p.Movements); n > 0 {
+		days = append(days, p.Movements[0].Date, p.Movements[n-1].Date)
+	}
+	for _, day := range slices.DeleteFunc(days, time.Time.IsZero) {
+		if s.From.IsZero() || day.Before(s.From) {
+			s.From = day
+		}
+		if day.After(s.Until) {
+			s.Until = day
+		}
+	}
 }
 
 func byDay(a, b Movement) int { return a.Date.Compare(b.Date) }
@@ -105,7 +124,7 @@ func (s *Statement) ownPages(pages []page, o Options) (own []page, err error) {
 		if expected == "" {
 			expected = p.account
 		}
-		if p.account == "" || sameAccount(p.account, expected) || sameAccount(expected, p.account) {
+		if p.account == "" || SameAccount(p.account, expected) {
 			own = append(own, p)
 			continue
 		}
@@ -123,6 +142,9 @@ func (s *Statement) ownPages(pages []page, o Options) (own []page, err error) {
 	}
 	return own, nil
 }
+
+// SameAccount reports whether two numbers name one bank account. One of them may be the IBAN of the other.
+func SameAccount(a, b string) bool { return sameAccount(a, b) || sameAccount(b, a) }
 
 // sameAccount reports whether the number in a file is that of an IBAN, or equal to another number. An IBAN has
 // the code of the bank, and ends with the national number and up to two check digits.

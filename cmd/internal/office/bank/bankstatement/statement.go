@@ -32,6 +32,10 @@ type Statement struct {
 	// Opening and Closing are the balances before the first and after the last movement, in minor units.
 	// Both are nil if the file has none.
 	Opening, Closing *big.Int
+	// From and Until are the first and the last day of its balances and movements.
+	From, Until time.Time
+	// Account is the number of the bank account as the file has it, or "".
+	Account string
 }
 
 // Movement is money that came in or went out.
@@ -67,6 +71,8 @@ type Movement struct {
 	Plain    bool   // the file has no transactions of it, so it may be such a sum
 	Copies   int    // how often files of one kind repeat it
 	Problem  string // why its details cannot be used
+	// OnlyNotified is set if only a notification (camt.054) has it. The statement may book it as a part of a sum.
+	OnlyNotified bool
 
 	// Hold is set for a transfer in a report (pain.002) that the bank neither rejects nor makes.
 	Hold *Hold
@@ -80,6 +86,17 @@ type Sum struct {
 
 // Reference returns the first of the bank's references, or "".
 func (m Movement) Reference() string { return first(m.References...) }
+
+// Format names the kind of file that has the movement. The references in files of one kind can be compared.
+func (m Movement) Format() string {
+	if name, known := map[string]string{"Rpt": "camt.052", "Stmt": "camt.053", notificationKind: "camt.054", "MT940": "MT940"}[m.Layout]; known {
+		return name
+	}
+	return "table " + digest(nil, m.Layout)
+}
+
+// notificationKind is the kind of the pages of camt.054.
+const notificationKind = "Ntfctn"
 
 // SumReferences returns the references of the entry of which the movement is a part.
 func (m Movement) SumReferences() []string {

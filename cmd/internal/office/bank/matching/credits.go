@@ -50,6 +50,7 @@ func (m *matcher) decideDeposits() {
 		case r.account == "" && r.refunds != nil:
 			m.askAboutRefund(r)
 		case r.account == "":
+			r.isUnclaimed = true
 			r.settle(Open, "no deposit has its reference or amount, and "+r.why, command)
 		default:
 			r.settle(Now, "no deposit has its reference or amount", command)

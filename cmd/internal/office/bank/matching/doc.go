@@ -54,6 +54,12 @@
 //	refund of the fees of B4  came back together with the payout B4
 //	debit of the failed B4    cancels the deposit for the return of the payout B4
 //
+// # Lines
+//
+// From protocol version 4 on the cluster records the bank's lines, each with the references of its bookings. A record
+// that has a line stands for no other movement, so nothing has to be guessed about it. A [Comparison] turns each certain
+// result into bookings, with the references above: older verbs then find these movements recorded.
+//
 // # Files, in reading order
 //
 //	matching.go     the steps, and what they return
@@ -78,4 +84,7 @@
 //	guess.go        payouts that a debit without their reference may be
 //	parts.go        debits that add up to one
 //	unsent.go       payments that were made before they had a reference
+//	lines.go        the records that have a line
+//	bookings.go     the bookings that need no decision
+//	choices.go      what a person can decide, and the references for that
 package matching

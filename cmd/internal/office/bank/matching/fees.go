@@ -182,7 +182,7 @@ func (m *matcher) feeCommand(r *Result, amount *big.Int) string {
 		r.Reason += "; the treasury lacks the money, so the admins choose who bears it"
 	}
 	if m.covers(account, amount) { // the next fee finds less
-		m.Balances[account] = new(big.Int).Add(m.Balances[account], amount)
+		m.Balances[account], m.payers[r] = new(big.Int).Add(m.Balances[account], amount), account
 	}
 	return m.debitCommand(account, amount, r.feeReference, "fee of the bank")
 }

@@ -74,6 +74,7 @@ func (m *matcher) findLost() {
 		case others == 1 && back != nil:
 			r.settle(Foreign, "a payout without a record that came back on "+day(back.Date)+", so nothing is to be recorded", "")
 			back.settle(Foreign, "it brings back the payout of "+day(r.Date)+", which has no record", "")
+			r.cancel(back)
 		default:
 			m.proposeLost(r, others == 0)
 		}

@@ -37,6 +37,10 @@ type Record struct {
 	Repeated          string     // the reference under which it was paid again after it failed
 	Proposals         []Proposal // for its result
 
+	// Line is the name of the bank's line that has the record, and BackLine that of the one which brings a payout back.
+	// They are "" if there is none. See [Ledger.Link].
+	Line, BackLine string
+
 	corrects string                  // the reference of the reversed deposit that it replaces
 	identity *bankstatement.Identity // of its movement, if its reference has that
 }
@@ -191,7 +195,11 @@ type Result struct {
 	reversed     *Result                 // the one that takes it back
 	undone       []*inflow               // reversed deposits that it may take back, although nothing shows that
 	hasNoCredit  bool                    // it takes a credit back, and none has its amount
+	isUnclaimed  bool                    // it is a credit that names no account, and that nothing in the books may stand for
+	cancels      *Result                 // the opposite movement, if the books need neither
+	takesBack    *Record                 // the deposit that it takes back
 
+	about    []*Record  // the payouts in whose stories it is
 	made     []*Record  // the payouts whose references name this debit
 	openTo   *[]*Record // or nil, until it is needed
 	withRest *Record    // the payout from which its amount differs
@@ -232,15 +240,26 @@ type matcher struct {
 	names, fees       map[string]int             // how many references of each family are given out
 	derivedRecords    derivedRecords
 	stories           map[*Record]*story
-	unclear           []*Result            // debits that may take a credit back
-	unsent            map[string][]*Record // by amount
-	recipients        index                // of unsent payments and payouts under way
+	payers            map[*Result]string     // the account that has the money for a fee
+	filesBySum        map[string][][]*Record // or nil, until it is needed
+	unclear           []*Result              // debits that may take a credit back
+	unsent            map[string][]*Record   // by amount
+	recipients        index                  // of unsent payments and payouts under way
 	depositIndex      index
 	payoutIndex       index
 }
 
 // Match returns a result for each movement of a statement, in its order, and then one for each rejection.
-func Match(s bankstatement.Statement, l Ledger) []*Result {
+func Match(s bankstatement.Statement, l Ledger) []*Result { return Compare(s, l).Results() }
+
+// A Comparison has the results of [Match], and turns them into the bookings of the bank's lines.
+type Comparison struct{ m *matcher }
+
+// Results returns what [Match] returns.
+func (c Comparison) Results() []*Result { return c.m.results }
+
+// Compare compares a statement with the ledger.
+func Compare(s bankstatement.Statement, l Ledger) Comparison {
 	m := newMatcher(l)
 	for _, movement := range slices.Concat(s.Movements, s.Rejections) {
 		r := &Result{Movement: movement, place: len(m.results)}
@@ -262,7 +281,7 @@ func Match(s bankstatement.Statement, l Ledger) []*Result {
 	for _, r := range m.pending(debit) {
 		m.proposeDebit(r)
 	}
-	return m.results
+	return Comparison{m}
 }
 
 func newMatcher(l Ledger) *matcher {
@@ -270,7 +289,7 @@ func newMatcher(l Ledger) *matcher {
 		Ledger: l, accounts: accountsOf(l.Accounts), taken: map[*Record]bool{}, holders: map[*Record]*Result{},
 		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string][]*Record{},
 		named: map[int]map[string]*Record{credit: {}, debit: {}, 0: {}}, owners: map[string][]string{}, fees: map[string]int{},
-		names: map[string]int{}, stories: map[*Record]*story{}, derivedRecords: newDerivedRecords(),
+		names: map[string]int{}, stories: map[*Record]*story{}, payers: map[*Result]string{}, derivedRecords: newDerivedRecords(),
 	}
 	m.Balances = maps.Clone(l.Balances)
 	for account, address := range l.Addresses {
@@ -287,6 +306,7 @@ func newMatcher(l Ledger) *matcher {
 	for _, r := range m.withoutReplaced(all) {
 		m.byAmount[r.Amount.String()] = append(m.byAmount[r.Amount.String()], r)
 		m.derivedRecords.add(r)
+		m.setAsideLined(r)
 		if r.State != Deposited {
 			if m.payouts = append(m.payouts, r); !r.isDebit() && !payouts.IsCorrection(r.Payee) {
 				m.addOwner(r.Account, r.Payee)

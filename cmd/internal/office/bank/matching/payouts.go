@@ -42,6 +42,7 @@ func (m *matcher) storyOf(p *Record) *story {
 
 // add adds a debit or a return.
 func (s *story) add(r *Result) {
+	r.about = append(r.about, s.payout)
 	s.out -= r.Amount.Sign()
 	if r.Amount.Sign() == debit {
 		s.debit = r
@@ -122,6 +123,7 @@ func (m *matcher) conclude(s *story) {
 			}
 			if paid != nil {
 				paid.note(Foreign, "the bank took this debit back, and booked it again", "")
+				paid.cancel(back)
 			}
 			paid, back = r, nil
 		}

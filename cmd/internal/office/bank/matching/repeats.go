@@ -39,7 +39,7 @@ func (m *matcher) linkRepeat(r *Result, s *story) bool {
 	case !m.mayReach(r, p), hasRival && !p.underWay():
 		return false
 	case s.debit == nil && !r.Date.After(s.back.Date) && p.is(treasury.Failed):
-		s.debit = r
+		s.debit, r.about = r, append(r.about, p)
 		s.events = slices.Insert(s.events, 0, r)
 	case r.place < s.back.place || r.Date.After(s.back.Date.Add(nearby)):
 		return false

@@ -107,6 +107,7 @@ func (m *matcher) takeDebitBack(r *Result, debits []*Result) []*Result {
 	original := debits[len(debits)-1]
 	original.settle(Foreign, "the bank took it back on "+day(r.Date), "")
 	r.settle(Foreign, "it takes back the debit of "+day(original.Date), "")
+	r.cancel(original)
 	return debits[:len(debits)-1]
 }
 
@@ -194,7 +195,7 @@ func (m *matcher) handOver(c *Result) bool {
 func (m *matcher) depositTakenBack(r *Result, mentioned []*Record) (found *Record, best link) {
 	candidates, corrected := m.byAmount[new(big.Int).Neg(r.Amount).String()], false
 	for _, d := range slices.Concat(mentioned, candidates[max(0, len(candidates)-compared):]) {
-		if m.taken[d] || d.Amount.CmpAbs(r.Amount) != 0 || differ(r.account, d.Account) {
+		if !m.mayBeTakenBack(d) || d.Amount.CmpAbs(r.Amount) != 0 || differ(r.account, d.Account) {
 			continue
 		}
 		correction, l := append(m.corrected(d), nil)[0], byAmount
@@ -232,6 +233,7 @@ func (m *matcher) closePair(r *Result) {
 	case c.Outcome == 0:
 		c.settle(Foreign, "the bank took it back on "+day(r.Date), "")
 		r.settle(Foreign, "it takes back the credit of "+day(c.Date)+", which is not recorded", "")
+		r.cancel(c)
 	default:
 		r.settle(Open, "it takes back the credit of "+day(c.Date)+", which needs a decision", "if that is recorded, "+correctIt)
 	}
@@ -239,6 +241,7 @@ func (m *matcher) closePair(r *Result) {
 
 // depositReversed gives its outcome to the reversal of a deposit.
 func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
+	r.takesBack = d
 	done := m.corrected(d)
 	if sumOf(done).Cmp(r.Amount) == 0 {
 		for _, correction := range done {
