@@ -46,7 +46,8 @@
 //	withdrawals.go             requests that may pay twice
 //	addresses.go               bank accounts that change, wait, or cannot be paid to
 //	deposits.go, returns.go    deposits that may be recorded already, or that bring a transfer back
-//	corrections.go             corrections, with correctionfacts.go
+//	statements.go, bookings.go the lines of a bank statement, and their bookings
+//	corrections.go corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
 //	members.go                 the nodes that may be down after a change of the committee

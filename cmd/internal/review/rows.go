@@ -154,8 +154,13 @@ var rows = map[fsm.Type]row{
 	},
 	fsm.TypeCancelWithdrawal: byID,
 	fsm.TypeTakeTransfers:    {guard: (*reviewer).guardTakes, cautions: checks{(*reviewer).takeOvers}, cautionsSender: true},
-	fsm.TypeRecordStatement:  {},
 	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections, (*reviewer).failedResults}},
+	fsm.TypeRecordStatement: {
+		doubts: (*reviewer).unbookedLines, unread: unreadBooks,
+		cautions: checks{
+			(*reviewer).recordedLines, (*reviewer).doubtfulBookings, (*reviewer).releasedPayments, (*reviewer).failedBookings, (*reviewer).delayedDebits,
+		},
+	},
 	fsm.TypePayout: {
 		guard: (*reviewer).guardPayouts, cause: (*reviewer).usedReference,
 		doubts: (*reviewer).unpayableRows, cautions: checks{(*reviewer).payoutCautions},

@@ -32,6 +32,12 @@ type Statement struct {
 	Opening, Closing *big.Int
 }
 
+// Posted is a statement that waits for signatures.
+type Posted struct {
+	ID string
+	*fsm.RecordStatement
+}
+
 // Read reads all lines and statements. A cluster has none before protocol version 4.
 func Read(ctx context.Context, node *client.Client) (b Book, err error) {
 	err = narrow.All(ctx,
