@@ -67,7 +67,7 @@ var treasuryGroups = [][2]string{
 	{"TRACK DISBURSEMENTS", "list status show timeline"},
 	{"WITHDRAW", "withdraw cancel-withdrawal withdrawals"},
 	{"STOP PAYMENTS", "veto rollback pause unpause"},
-	{"BANK TRANSFERS", "payouts payout record-payout recall debit"},
+	{"BANK TRANSFERS", "payouts record-statement payout record-payout recall debit"},
 	{"RULES AND PAYEES", "rules set-rules set-house budget payees set-payee"},
 	{"ACCOUNTING", "balance summary export reconcile"},
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const usedReferencesName = "used-references"
@@ -69,6 +70,16 @@ func checkReferencesIn(c *cli.Context, list ...envelope.Envelope) error {
 			deposits = append(deposits, b.Reference)
 		case *fsm.Debit:
 			payouts = append(payouts, b.Reference)
+		case *fsm.RecordStatement:
+			for _, l := range b.Lines {
+				for _, k := range l.Bookings {
+					if kind := treasury.BookingKind(k.Kind); kind == treasury.BookDeposit {
+						deposits = append(deposits, k.Reference)
+					} else if kind == treasury.BookDebit || kind == treasury.BookPaid {
+						payouts = append(payouts, k.Reference)
+					}
+				}
+			}
 		case *fsm.Payout:
 			payouts = append(payouts, b.Reference)
 			for _, p := range b.Payouts {

@@ -28,15 +28,13 @@ import (
 // recording is the file of a bank, compared with the cluster.
 type recording struct {
 	bankstatement.Statement
-	money   phrase.Money
-	results []*matching.Result
+	money    phrase.Money
+	results  []*matching.Result
+	hasLines bool // the cluster's protocol version records the bank's lines
 }
 
-// matchStatement reads the file that --statement names. Its balances must add up, and every row must be understood.
-func matchStatement(c *cli.Context) (r recording, err error) {
-	if c.IsSet("statement") && c.IsSet("camt") {
-		return r, shell.Usage("pass --statement or --camt, not both: put several files into one zip archive")
-	}
+// readWholeStatement reads the file of a bank. Its balances must add up, and every row must be understood.
+func readWholeStatement(c *cli.Context, path string) (r recording, err error) {
 	ctx, nodes, done, err := shell.Connect(c)
 	if err != nil {
 		return r, err
@@ -45,7 +43,6 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	if r.money, err = shell.ClusterMoney(ctx, c, nodes); err != nil {
 		return r, err
 	}
-	path := c.String("statement") + c.String("camt")
 	if r.Statement, err = readStatement(c, path, r.money); err != nil {
 		return r, err
 	}
@@ -54,7 +51,18 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 			"Download the file again, whole and unchanged, or in another format. If a line is not a transaction, skip it with --ignore-line. "+
 				"If the bank wrote it so, ask the bank, and record single movements manually.")
 	}
-	ctx, nodes, done, err = shell.Connect(c) // with a new time limit, since the questions of the file may have taken long
+	return r, nil
+}
+
+// matchStatement compares the file that --statement names with the cluster.
+func matchStatement(c *cli.Context) (r recording, err error) {
+	if c.IsSet("statement") && c.IsSet("camt") {
+		return r, shell.Usage("pass --statement or --camt, not both: put several files into one zip archive")
+	}
+	if r, err = readWholeStatement(c, c.String("statement")+c.String("camt")); err != nil {
+		return r, err
+	}
+	ctx, nodes, done, err := shell.Connect(c) // with a new time limit, since the questions of the file may have taken long
 	if err != nil {
 		return r, err
 	}
@@ -63,6 +71,8 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	if err != nil {
 		return r, err
 	}
+	status, _ := nodes.Status(ctx) // it only decides about a hint
+	r.hasLines = status.Rules.Active >= words.RulesNeeded(new(fsm.RecordStatement))
 	ledger.RecordLost = c.Bool("all-lost")
 	r.results = matching.Match(r.Statement, ledger)
 	return r, nil
@@ -192,14 +202,22 @@ func (r recording) print(c *cli.Context) {
 	for _, note := range r.Notes {
 		shell.PrintMessage(c, "%s\n", note)
 	}
-	for _, section := range []words.Rows{
+	printSections(c, []words.Rows{
 		{Title: "Not booked, so no movements", List: words.Each(r.Unbooked, unreadRow)},
 		{Title: "Recorded before", List: words.Each(r.with(matching.Before), r.row)},
 		{Title: "Not ours", List: words.Each(r.with(matching.Foreign), r.row)},
 		{Title: "To record", List: words.Each(r.with(matching.Now), r.row)},
 		{Title: "NOT recorded: another currency or account", Open: true, List: words.Each(r.Unread, unreadRow)},
 		{Title: "NOT recorded: needs a decision", Open: true, List: words.Each(r.with(matching.Open), r.row)},
-	} {
+	}...)
+	if r.hasLines && len(r.Movements) > 0 {
+		shell.PrintMessage(c, "This records no line of the bank. \"treasury record-statement FILE\" records the whole file at once, "+
+			"and holds back the payments that were made by hand.\n")
+	}
+}
+
+func printSections(c *cli.Context, sections ...words.Rows) {
+	for _, section := range sections {
 		if len(section.List) > 0 && !shell.ListInPage(c, section) {
 			lines := strings.Join(words.Each(section.List, lineOf), "\n  ")
 			shell.PrintMessage(c, "%s (%s):\n  %s\n", section.Title, phrase.Number(uint64(len(section.List))), lines)

@@ -48,6 +48,7 @@ automatically.
 			}),
 			treasuryVetoCommand(), treasuryPauseCommand(), treasuryWithdrawCommand(), treasuryCancelWithdrawalCommand(),
 			treasuryRollbackCommand(), treasuryUnpauseCommand(), treasuryPayoutCommand(), recordPayoutCommand(), treasuryPayoutsCommand(),
+			recordStatementCommand(),
 			treasuryRecallCommand(), treasuryDebitCommand(), treasuryBudgetCommand(),
 		}, slices.Concat(treasuryRuleCommands(), treasuryReads())...),
 	}

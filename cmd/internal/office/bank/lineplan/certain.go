@@ -1,0 +1,113 @@
+package lineplan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// A proposal has the certain bookings of a line, and the movements of other lines on which they rest.
+type proposal struct {
+	bookings []fsm.Booking
+	needs    []*matching.Result
+}
+
+// decideCertain books the open lines that need no decision, and gives the others their reasons.
+func (p *planner) decideCertain() {
+	proposals, rowWith := map[*Row]proposal{}, map[*matching.Result]*Row{}
+	p.compare()
+	used := map[string]bool{}
+	for _, row := range p.Rows {
+		if !row.isOpen() {
+			continue
+		}
+		for _, r := range row.results {
+			rowWith[r] = row
+		}
+		if row.stored.Revision == 0 && !row.IsPutOff {
+			row.stated.Account = p.suspect(row)
+		}
+		if found, certain := p.propose(row, used); certain {
+			proposals[row] = found
+		}
+	}
+	for dropped := true; dropped; {
+		dropped = false
+		for row, found := range proposals {
+			if slices.ContainsFunc(found.needs, func(r *matching.Result) bool { return proposals[rowWith[r]].bookings == nil }) {
+				row.Reason, dropped = "it belongs to another line that needs a decision first", true
+				delete(proposals, row)
+			}
+		}
+	}
+	for row, found := range proposals {
+		row.stated.Bookings, row.Changes = found.bookings, true
+	}
+}
+
+// suspect returns the account whose transfers a debit holds back while it is undecided, if all its parts have the same.
+func (p *planner) suspect(row *Row) string {
+	account := p.compare().Suspect(row.results[0])
+	if slices.ContainsFunc(row.results[1:], func(r *matching.Result) bool { return p.compare().Suspect(r) != account }) {
+		return ""
+	}
+	return account
+}
+
+// propose returns the bookings of a line if those of all its parts are certain. used has the references of earlier proposals.
+func (p *planner) propose(row *Row, used map[string]bool) (found proposal, certain bool) {
+	own := map[string]bool{}
+	for _, r := range row.results {
+		f := p.compare().Find(r)
+		if f.Bookings == nil {
+			row.Reason = f.Reason
+			return found, false
+		}
+		for _, k := range f.Bookings {
+			if k.Reference == "" || !own[linkOf(k)] { // the parts of a sum can share one record
+				found.bookings, own[linkOf(k)] = append(found.bookings, k), true
+			}
+		}
+		found.needs = append(found.needs, f.Needs...)
+	}
+	stated := row.stated
+	stated.Bookings = found.bookings
+	onlyNotes := !slices.ContainsFunc(found.bookings, func(k fsm.Booking) bool { return !treasury.BookingKind(k.Kind).IsNoted() })
+	switch {
+	case row.IsPutOff, row.reopened, row.stored.Revision > 1: // somebody has disagreed, or waits
+		row.Reason = "an admin has left it for a decision"
+	case !row.InFile && slices.ContainsFunc(found.bookings, movesMoneyByText):
+		row.Reason = "only its file shows enough to book it without a decision"
+	case stated.Line(p.BankAccount).State != treasury.LineDecided && len(found.bookings) <= treasury.MaxBookings:
+		row.Reason = "its records have another amount"
+	case slices.ContainsFunc(found.bookings, func(k fsm.Booking) bool { return k.Reference != "" && used[linkOf(k)] }):
+		row.Reason = "another line has its record"
+	case !p.fits(stated) && onlyNotes:
+		found.bookings = []fsm.Booking{matching.Noted(row.rest(), "")}
+		return found, true
+	case !p.fits(stated):
+		row.Reason = tooLarge
+	default:
+		maps.Copy(used, own)
+		return found, true
+	}
+	return found, false
+}
+
+// movesMoneyByText reports whether a booking rests on more than a stored line keeps, such as the mark of a reversal.
+func movesMoneyByText(k fsm.Booking) bool {
+	kind := treasury.BookingKind(k.Kind)
+	return !kind.IsNoted() && kind != treasury.BookPaid
+}
+
+// linkOf returns a text that is equal for bookings that only one line can have.
+func linkOf(k fsm.Booking) string {
+	if treasury.BookingKind(k.Kind).IsCredit() {
+		return "+" + payouts.Normal(k.Reference)
+	}
+	return "-" + payouts.Normal(k.Reference)
+}

@@ -1,0 +1,102 @@
+package lineplan
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/quoted"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// mostChoices bounds the payments that are offered for one line, and also the accounts.
+const mostChoices = 5
+
+// explain gives an undecided line the decisions that are likely. They are about its first part that needs one.
+func (p *planner) explain(row *Row) {
+	c := p.compare()
+	r := row.results[max(0, slices.IndexFunc(row.results, func(r *matching.Result) bool { return c.Find(r).Bookings == nil }))]
+	if len(row.results) > 1 {
+		row.Reason = fmt.Sprintf("its part of %s from or to %s: %s", p.Ledger.Money.Amount(r.Amount.String()), quoted.Text(r.Party), row.Reason)
+	}
+	row.Advice = r.OtherVerb()
+	offer := func(items, meaning string) {
+		row.Choices = append(row.Choices, doubt.With(DecideFlag, p.nameOf(row)+"="+items).Means(meaning))
+	}
+	candidates := c.Candidates(r)
+	for _, payments := range candidates[:min(len(candidates), mostChoices)] {
+		if items, meaning := p.choiceOf(row, r, payments); items != "" {
+			offer(items, meaning)
+		}
+	}
+	for _, record := range c.Recorded(r) {
+		offer(itemNoted+":"+record.Reference, fmt.Sprintf("it is recorded already, for %s on %s", record.Account, record.At.UTC().Format("2006-01-02")))
+	}
+	accounts := c.Accounts(r)
+	if row.stated.Credit && len(p.Ledger.Accounts) <= mostChoices {
+		accounts = append(accounts, slices.DeleteFunc(slices.Sorted(slices.Values(p.Ledger.Accounts)), func(a string) bool { return slices.Contains(accounts, a) })...)
+	}
+	for _, account := range slices.Compact(accounts) {
+		offer(account, meaningOfAccount(row, account))
+	}
+	offer(itemNoted, "it is no money of the books, such as a move between your own accounts")
+}
+
+func meaningOfAccount(row *Row, account string) string {
+	switch id := treasury.AccountID(account); {
+	case id.IsPayee():
+		return "it is a refund of this supplier, for the treasury"
+	case row.stated.Credit:
+		return "it is a deposit for " + account
+	case id == treasury.Treasury:
+		return "it is a fee, or a payment that nobody will propose"
+	}
+	return account + " bears it"
+}
+
+// choiceOf returns the decision that a movement is the transfer of some payments, or their return. It is "" for one
+// that would change nothing.
+func (p *planner) choiceOf(row *Row, r *matching.Result, payments []*matching.Record) (items, meaning string) {
+	first, sum := payments[0], new(big.Int)
+	for _, payment := range payments {
+		sum.Sub(sum, payment.Amount)
+	}
+	items = strings.Join(words.Each(payments, func(payment *matching.Record) string {
+		if payment.Repeated != "" { // its ID stands for the later transfer
+			return payment.Reference
+		}
+		return payment.Withdrawal[:min(len(payment.Withdrawal), 12)]
+	}), ",")
+	meaning = fmt.Sprintf("%s to %s", p.Ledger.Money.Amount(sum.String()), first.Party)
+	if len(payments) > 1 {
+		meaning = fmt.Sprintf("%d transfers of %s in all", len(payments), p.Ledger.Money.Amount(sum.String()))
+	}
+	switch {
+	case !first.IsPayable():
+		row.Advice = cmp.Or(row.Advice, fmt.Sprintf("if it pays %s, decide it once the disbursement %s is final. Do not veto that", meaning, items))
+		if row.stated.Account == first.Account {
+			return "", ""
+		}
+		return items, "it pays " + meaning + ", which is not final yet: hold that back"
+	case row.stated.Credit:
+		meaning = "it brings back " + meaning
+	default:
+		meaning = "it pays " + meaning
+	}
+	rest := new(big.Int).Sub(new(big.Int).Abs(r.Amount), sum)
+	if isPartReturn := row.stated.Credit && first.Booked() && rest.Sign() < 0; rest.Sign() != 0 && !isPartReturn {
+		return items + "," + string(treasury.Treasury), meaning + ", and the difference of " + p.Ledger.Money.Amount(rest.Abs(rest).String()) + " is the treasury's"
+	}
+	return items, meaning
+}
+
+// Later returns the decision that leaves a line undecided.
+func (row *Row) Later(money phrase.Money) doubt.Answer {
+	return doubt.With(DecideFlag, words.LineName(money, row.Line)+"="+itemLater).Means("leave it undecided")
+}

@@ -1,0 +1,335 @@
+package lineplan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// DecideFlag is the flag of a decision. Its value is LINE=ITEM,ITEM.
+const DecideFlag = "decide"
+
+// The items of a decision that are neither accounts nor payments.
+const (
+	itemNoted = "noted" // the books need nothing, or with a colon and a reference: they have this record
+	itemLater = "later"
+)
+
+// A Decision says what a line is. Each item is a payment, an account with or without an amount, or one of the words above.
+type Decision struct {
+	Line  string
+	Items []string
+}
+
+// ParseDecisions reads the values of [DecideFlag], which are split at their commas already.
+func ParseDecisions(values []string) (list []Decision, err error) {
+	for _, value := range values {
+		line, item, begins := strings.Cut(value, "=")
+		if !begins && len(list) == 0 {
+			return nil, fmt.Errorf("%q is no decision: want LINE=ACCOUNT, LINE=ID or LINE=noted", value)
+		}
+		if begins {
+			list, value = append(list, Decision{Line: line}), item
+		}
+		last := &list[len(list)-1]
+		if last.Items = append(last.Items, strings.TrimSpace(value)); strings.TrimSpace(value) == "" {
+			return nil, fmt.Errorf("the decision on %s has an empty item: want LINE=ACCOUNT, LINE=ID or LINE=noted", last.Line)
+		}
+	}
+	return list, nil
+}
+
+// decideNamed books the person's decisions, in the order of the lines.
+func (p *planner) decideNamed() error {
+	for i, d := range p.Decisions {
+		row, err := p.named(d.Line)
+		if err != nil {
+			return err
+		}
+		if row.decision != nil {
+			return fmt.Errorf("the line %s has two decisions: join them with a comma", p.nameOf(row))
+		}
+		row.decision = &p.Decisions[i]
+	}
+	for _, row := range p.Rows {
+		if row.decision == nil {
+			continue
+		}
+		if err := p.decide(row); err != nil {
+			return fmt.Errorf("the decision on %s: %w", p.nameOf(row), err)
+		}
+	}
+	if len(p.Decisions) > 0 {
+		p.comparison = nil
+	}
+	return nil
+}
+
+// A deciding has the bookings of one decision while they are made.
+type deciding struct {
+	*planner
+	row  *Row
+	open []*matching.Result // the parts that the decision is about, and that have no booking yet
+	last *matching.Result   // one of them
+	// heir is the account or the word that takes what the other items leave.
+	heir       string
+	hasPayment bool
+}
+
+func (p *planner) decide(row *Row) error {
+	items := row.decision.Items
+	switch {
+	case !row.isOpen():
+		return p.checkDecided(row)
+	case slices.Equal(items, []string{itemLater}):
+		row.IsPutOff = true
+		return nil
+	}
+	p.compare()
+	before := slices.Clone(row.stated.Bookings)
+	d := &deciding{planner: p, row: row}
+	d.keepCertainParts()
+	for _, item := range items {
+		if err := d.add(item); err != nil {
+			return err
+		}
+		if row.IsPutOff {
+			row.stated.Bookings = before
+			return nil
+		}
+	}
+	if err := d.bookRest(); err != nil {
+		return err
+	}
+	if row.Changes = true; d.hasPayment { // its state is another one for the next decision
+		p.comparison = nil
+	}
+	if !p.fits(row.stated) {
+		return errors.New(tooLarge)
+	}
+	return nil
+}
+
+// checkDecided refuses a decision on a decided line, unless it is the one that the line has. So a run can be repeated.
+func (p *planner) checkDecided(row *Row) error {
+	has := func(item string) bool {
+		item = payouts.Normal(strings.TrimPrefix(item, itemNoted+":"))
+		account, _, _ := strings.Cut(item, ":")
+		return item == itemLater || slices.ContainsFunc(row.stored.Bookings, func(k treasury.Booking) bool {
+			payment := cmp.Or(p.record(k.Reference, false), new(matching.Record))
+			isOfPayment := strings.HasPrefix(payment.Withdrawal, item) || strings.HasPrefix(payouts.Normal(k.Reference), item)
+			isOfAccount := string(k.Account) == account || payouts.RefundedBy(k.Reference) == account
+			return isOfPayment || isOfAccount || (item == itemNoted && k.Kind.IsNoted())
+		})
+	}
+	if row.stated.Void {
+		return fmt.Errorf("the line is void. If the bank has it, add --reopen %s", p.nameOf(row))
+	}
+	if row.Waits == "" && slices.ContainsFunc(row.decision.Items, func(item string) bool { return !has(item) }) {
+		return fmt.Errorf("the line is decided otherwise. To change that, add --reopen %s", p.nameOf(row))
+	}
+	return nil
+}
+
+// keepCertainParts books the parts of a sum that need no decision. If none needs one, the decision replaces them all.
+func (d *deciding) keepCertainParts() {
+	var certain []fsm.Booking
+	for _, r := range d.row.results {
+		if f := d.compare().Find(r); f.Bookings != nil && f.Needs == nil {
+			certain = append(certain, f.Bookings...)
+		} else {
+			d.open = append(d.open, r)
+		}
+	}
+	if d.open == nil || len(d.row.stated.Bookings) > 0 {
+		d.open, certain = slices.Clone(d.row.results), nil
+	}
+	d.last = d.open[len(d.open)-1]
+	d.book(certain...)
+}
+
+func (d *deciding) book(bookings ...fsm.Booking) {
+	d.row.stated.Bookings = append(d.row.stated.Bookings, bookings...)
+}
+
+// partFor returns an open part with an amount of either sign, or else any.
+func (d *deciding) partFor(amount *big.Int) *matching.Result {
+	at := slices.IndexFunc(d.open, func(r *matching.Result) bool { return r.Amount.CmpAbs(amount) == 0 })
+	if at < 0 {
+		return d.last
+	}
+	part := d.open[at]
+	d.open = slices.Delete(d.open, at, at+1)
+	return part
+}
+
+func (d *deciding) add(item string) error {
+	account, amount, hasAmount := strings.Cut(item, ":")
+	kind, _, _ := strings.Cut(account, "/")
+	switch {
+	case item == itemLater:
+		return errors.New("later must stand alone")
+	case account == itemNoted && hasAmount:
+		return d.addRecord(amount)
+	case !slices.Contains([]string{itemNoted, "treasury", "payer", "provider", "payee"}, kind):
+		return d.addPayments(item)
+	case account != itemNoted && !d.isAccount(account):
+		return fmt.Errorf("there is no account %q (tallyvault accounts)", account)
+	case treasury.AccountID(account).IsPayee() && !d.row.stated.Credit:
+		d.holdBack(account)
+	case hasAmount:
+		return d.addShare(account, amount)
+	case d.heir != "":
+		return fmt.Errorf("only one of %s and %s can take the rest: give the other an amount, as in %s:12.50", d.heir, account, cmp.Or(strings.TrimPrefix(account, itemNoted), d.heir))
+	default:
+		d.heir = account
+	}
+	return nil
+}
+
+func (p *planner) isAccount(account string) bool {
+	_, isKnown := p.Ledger.Addresses[account]
+	isOwn := treasury.AccountID(account).Spendable() || treasury.AccountID(account).IsPayee()
+	return account == string(treasury.Treasury) || slices.Contains(p.Ledger.Accounts, account) || (isKnown && isOwn)
+}
+
+// holdBack leaves a debit undecided, and lets it hold back all transfers of an account.
+func (d *deciding) holdBack(account string) {
+	d.row.Changes = d.row.Changes || d.row.stated.Account != account
+	d.row.stated.Account, d.row.IsPutOff = account, true
+}
+
+// addRecord notes a record that an older verb has made.
+func (d *deciding) addRecord(reference string) error {
+	record := d.compare().Record(d.last.Amount, reference)
+	switch {
+	case record == nil || record.Waits != "":
+		return fmt.Errorf("no deposit, debit or payout is recorded with the reference %q", reference)
+	case record.Line != "":
+		return fmt.Errorf("the record %q has the line %s already", reference, record.Line)
+	case !record.Booked() && record.IsPayable():
+		return d.addPayments(reference)
+	}
+	d.partFor(record.Amount)
+	d.book(matching.Noted(record.Amount, record.Reference))
+	d.hasPayment = true
+	return nil
+}
+
+func (d *deciding) addPayments(name string) error {
+	payments, err := d.compare().Payments(name)
+	if err != nil {
+		return err
+	}
+	for _, payment := range payments {
+		isOwn := func(k fsm.Booking) bool { return payouts.Normal(k.Reference) == payouts.Normal(payment.Reference) }
+		if d.row.restore(func(k fsm.Booking) bool { return isReversal(k.Reference, payment.Reference) }) || (payment.Reference != "" && slices.ContainsFunc(d.row.stated.Bookings, isOwn)) {
+			continue
+		}
+		part := d.partFor(payment.Amount)
+		if err := d.compare().Obstacle(part, payment); err != nil {
+			return err
+		}
+		if !payment.IsPayable() { // it can still be stopped, so it has no withdrawal yet
+			d.holdBack(payment.Account)
+			return nil
+		}
+		k := d.compare().Transfer(part, payment)
+		if slices.ContainsFunc(d.row.stated.Bookings, func(other fsm.Booking) bool { return k.Withdrawal != [32]byte{} && other.Withdrawal == k.Withdrawal }) {
+			return fmt.Errorf("it names the payment %.12s twice", payment.Withdrawal)
+		}
+		d.book(k)
+		if !d.row.stated.Credit && len(payments) == 1 {
+			d.row.stated.Account = payment.Account
+		}
+	}
+	d.hasPayment = true
+	return nil
+}
+
+// addShare books an amount in the direction of the line.
+func (d *deciding) addShare(account, typed string) error {
+	minor, err := d.Ledger.Money.Parse(typed)
+	if err != nil {
+		return fmt.Errorf("the amount for %s: %w", account, err)
+	}
+	amount, _ := new(big.Int).SetString(minor, 10) // Parse returns digits
+	if !d.row.stated.Credit {
+		amount.Neg(amount)
+	}
+	return d.bookFor(account, amount)
+}
+
+// bookFor books a deposit or a debit. Money from a payee is a refund, which the treasury gets.
+func (d *deciding) bookFor(account string, amount *big.Int) error {
+	kind, holder := treasury.BookDebit, string(treasury.AccountID(account).Holder())
+	if amount.Sign() > 0 {
+		kind = treasury.BookDeposit
+	}
+	if holder != account && kind == treasury.BookDebit {
+		return fmt.Errorf("%s has no money for a debit: name the payment, or treasury", account)
+	}
+	isSame := func(k fsm.Booking) bool {
+		isOfAccount := k.Account == holder && cmp.Or(payouts.RefundedBy(k.Reference[len(payouts.ReturnOf):]), holder) == account
+		return isOfAccount && new(big.Int).Add(matching.Net([]fsm.Booking{k}), amount).Sign() == 0
+	}
+	if d.row.restore(isSame) {
+		return nil
+	}
+	reference := d.row.corrected(amount)
+	if reference == "" || payouts.RefundedBy(reference) != "" {
+		reference = d.compare().Reference(d.partFor(amount), amount, account)
+	}
+	if holder != account {
+		reference = payouts.RefundFrom + account + " " + reference
+	}
+	d.book(matching.Booking(kind, amount, d.unused(reference), holder))
+	return nil
+}
+
+// unused numbers a reference that the line has already, as the reader of statements numbers the parts of a sum.
+func (d *deciding) unused(reference string) string {
+	numbered := reference
+	isUsed := func(k fsm.Booking) bool { return payouts.Normal(k.Reference) == payouts.Normal(numbered) }
+	for n := 2; slices.ContainsFunc(d.row.stated.Bookings, isUsed); n++ {
+		numbered = fmt.Sprintf("%s/%d", reference, n)
+	}
+	return numbered
+}
+
+// isCharge reports whether the difference between a line and its payments is small enough for a fee or a discount.
+func isCharge(rest, whole *big.Int) bool {
+	return new(big.Int).Mul(rest, big.NewInt(10)).CmpAbs(whole) <= 0
+}
+
+// bookRest gives the heir what the other items leave. The treasury takes a charge or a discount without being named.
+func (d *deciding) bookRest() error {
+	rest := d.row.rest()
+	switch {
+	case rest.Sign() == 0:
+		return nil
+	case d.heir == itemNoted:
+		d.book(matching.Noted(rest, ""))
+		return nil
+	case d.heir == "" && !(d.hasPayment && isCharge(rest, d.row.stated.Amount.Big())):
+		return fmt.Errorf("it differs from the line by %s. Add the account that gets or bears this difference, such as ,treasury, or ,noted if another line has it",
+			d.Ledger.Money.Amount(rest.Abs(rest).String()))
+	}
+	heir := cmp.Or(d.heir, string(treasury.Treasury))
+	if parts := slices.Clone(d.open); len(parts) > 1 && (&entry{parts: words.Each(parts, movementIn)}).amount().Cmp(rest) == 0 {
+		return errors.Join(words.Each(parts, func(r *matching.Result) error { return d.bookFor(heir, r.Amount) })...)
+	}
+	return d.bookFor(heir, rest)
+}
+
+func movementIn(r *matching.Result) bankstatement.Movement { return r.Movement }

@@ -1,0 +1,162 @@
+package lineplan
+
+import (
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// reopenNamed takes back the decisions on the lines that a person reopens or voids.
+func (p *planner) reopenNamed() error {
+	for i, name := range slices.Concat(p.Reopen, p.Void) {
+		row, err := p.named(name)
+		if err != nil {
+			return err
+		}
+		if err := p.reopen(row, i >= len(p.Reopen)); err != nil {
+			return fmt.Errorf("the line %s: %w", p.nameOf(row), err)
+		}
+	}
+	return nil
+}
+
+// reopen gives a line bookings that add up to zero. A second run finds nothing to change.
+func (p *planner) reopen(row *Row, void bool) error {
+	switch state := row.stored.State; {
+	case row.reopened && row.stated.Void != void:
+		return errors.New("pass it to --reopen or to --void, not to both")
+	case row.Waits != "" && state != treasury.LineVoid:
+		return fmt.Errorf("it waits for signatures. If that is wrong, decline it: tallyvault command decline %s --reason TEXT", phrase.Quote(row.Waits))
+	case row.reopened, void && state == treasury.LineVoid:
+		return nil
+	case !void && state == treasury.LineUndecided && matching.Net(row.stated.Bookings).Sign() == 0:
+		row.reopened = true
+		return nil
+	}
+	row.stated.Bookings = nil
+	for _, k := range row.stored.Bookings {
+		kept, err := p.takeBack(row, k)
+		if err != nil {
+			return err
+		}
+		row.stated.Bookings = append(row.stated.Bookings, kept...)
+	}
+	row.stated.Void, row.reopened, row.Changes = void, true, true
+	return nil
+}
+
+// takeBack returns the bookings that stay of one: itself as noted, and its reversal. A record that the line has only
+// noted loses its line, and stays in the books.
+func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) {
+	noted, back := carried(k), payouts.ReturnOf+k.Reference
+	isPartner := func(other treasury.Booking) bool {
+		return areOpposite(k, other) && (isReversal(other.Reference, k.Reference) || isReversal(k.Reference, other.Reference))
+	}
+	switch {
+	case !k.Kind.IsCredit() && k.Account != "" && p.record(k.Reference, false) == nil:
+		return nil, fmt.Errorf("its debit %q waits for the admins' delay. A veto makes the line undecided again: tallyvault command pending", k.Reference)
+	case slices.ContainsFunc(row.stored.Bookings, isPartner):
+		return []fsm.Booking{noted}, nil
+	case k.Account == "":
+		return nil, nil
+	case k.Kind == treasury.BookFailed:
+		return nil, p.reopenDebitOf(k)
+	}
+	kind := treasury.BookDeposit
+	if k.Kind.IsCredit() {
+		kind = treasury.BookDebit
+	}
+	reversal := matching.Booking(kind, signed(k), back, string(k.Account.Holder()))
+	if other, has := p.lineWith(kind, back); has {
+		return nil, fmt.Errorf("the line %s takes %q back: reopen that one first", other, k.Reference)
+	}
+	if done := p.record(back, kind == treasury.BookDeposit); done != nil { // by an older verb
+		if done.Amount.CmpAbs(signed(k)) != 0 {
+			return nil, fmt.Errorf("a part of %q is taken back already: correct the rest with tallyvault deposit or tallyvault treasury debit", k.Reference)
+		}
+		reversal = matching.Noted(done.Amount, done.Reference)
+	}
+	return []fsm.Booking{noted, reversal}, nil
+}
+
+func areOpposite(a, b treasury.Booking) bool {
+	return new(big.Int).Add(signed(a), signed(b)).Sign() == 0
+}
+
+func isReversal(reference, of string) bool {
+	return payouts.Normal(reference) == payouts.Normal(payouts.ReturnOf+of)
+}
+
+// record returns a deposit of the ledger, or else a payout or a debit. It is nil if none has the reference.
+func (p *planner) record(reference string, isDeposit bool) *matching.Record {
+	for _, r := range p.Ledger.Records {
+		if (r.State == matching.Deposited) == isDeposit && payouts.Normal(r.Reference) == payouts.Normal(reference) {
+			return r
+		}
+	}
+	return nil
+}
+
+// lineWith returns the name of the line that has a reference in the direction of a kind of booking.
+func (p *planner) lineWith(kind treasury.BookingKind, reference string) (name string, has bool) {
+	for _, n := range p.book.Lines {
+		for _, k := range n.Bookings {
+			if k.Kind.IsCredit() == kind.IsCredit() && payouts.Normal(k.Reference) == payouts.Normal(reference) {
+				return words.LineName(p.Ledger.Money, n), true
+			}
+		}
+	}
+	return "", false
+}
+
+// reopenDebitOf reopens the debit of a transfer that has not come back after all. The transfer stays failed, so that
+// line must hold back its repetition until it is decided.
+func (p *planner) reopenDebitOf(failed treasury.Booking) error {
+	name, has := p.lineWith(treasury.BookPaid, failed.Reference)
+	if !has {
+		return nil
+	}
+	row, err := p.named(name)
+	if err != nil || row.reopened {
+		return err
+	}
+	if len(row.stored.Bookings) > 1 {
+		return fmt.Errorf("the debit of the transfer %q is in the line %s: reopen that one too, and name it first", failed.Reference, name)
+	}
+	row.stated.Account = string(failed.Account)
+	return p.reopen(row, false)
+}
+
+// restore drops the reversal that this run has added for a booking, and reports whether there is one. The person has
+// decided on that booking again.
+func (row *Row) restore(isIt func(reversal fsm.Booking) bool) bool {
+	at := slices.IndexFunc(row.stated.Bookings, func(k fsm.Booking) bool {
+		return !treasury.BookingKind(k.Kind).IsNoted() && payouts.IsCorrection(k.Reference) && row.reopened && isIt(k)
+	})
+	if at >= 0 {
+		row.stated.Bookings = slices.Delete(row.stated.Bookings, at, at+1)
+	}
+	return at >= 0
+}
+
+// corrected returns the reference of the right record, if the line has a reversed one in that direction, or "".
+func (row *Row) corrected(amount *big.Int) (reference string) {
+	has := map[string]bool{}
+	for _, k := range row.stated.Bookings {
+		has[payouts.Normal(k.Reference)] = true
+	}
+	for _, k := range row.stated.Bookings {
+		if has[payouts.Normal(payouts.ReturnOf+k.Reference)] && treasury.BookingKind(k.Kind).IsCredit() == (amount.Sign() > 0) {
+			reference = payouts.CorrectionOf + k.Reference
+		}
+	}
+	return reference
+}
