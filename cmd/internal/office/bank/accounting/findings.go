@@ -109,8 +109,7 @@ func (b *Books) unbookedLines() []Finding {
 			}
 		}
 	}
-	return incomplete(details, "pending booking",
-		"A debit reaches the ledger after the admins' delay. If it was owed and then dropped, book its line again with record-statement --reopen.")
+	return incomplete(details, "pending booking", "A debit reaches the ledger after the admins' delay. Wait for its end.")
 }
 
 func directed(credit bool, reference string) string {
