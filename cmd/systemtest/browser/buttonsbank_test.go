@@ -5,6 +5,8 @@ package browser
 import (
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 func TestButtonsForTheBank(t *testing.T) {
@@ -86,6 +88,8 @@ func reverseWrongDeposit(s scene) {
 }
 
 func recallFailedWithdrawal(s scene) {
+	s.byAdmins("rules raise --newest")
+	s.shows("rules show", "follows rules 4")
 	s.byAdmins("deposit --account payer/grant --amount 300.00 --reference spare")
 	grant, ann := s.arrives("grant"), s.arrives("ann")
 	grant.sees("payers/grant", "To get money back")
@@ -101,7 +105,17 @@ func recallFailedWithdrawal(s scene) {
 	ann.begin("payouts-list")
 	s.fileHas(ann.downloads("payouts-list"), `TV\w+-0001`, `90\.00`, "Grant, account 5")
 
+	ben, list := s.arrives("ben"), s.find(`(TV\w+)-0001`, s.shows("treasury withdrawals", "sent"))
+	ben.goesTo("/", "(taken by ann")
+	ben.task("payouts-list", "again", list)
+	ben.press("payouts-list", "ann has taken", "More options")
+	ben.task("payouts-list", "again", list)
+	ben.enter("main summary", kb.Enter)
+	ben.fill("not-at-bank", " ", "take-from", "ann")
+	s.fileHas(ben.downloads("payouts-list"), `TV\w+-0001`)
+
 	page := ann.goesTo("/", "Record whether 90.00 EUR arrived")
+	ann.sees(page, "The transfer is taken by ben")
 	ann.begin("record-result", "result", "Failed")
 	s.decides(ann, "record-result", "failed: 90.00 EUR from payer/grant")
 	ann.sees(page, "did not arrive")
@@ -116,6 +130,7 @@ func dropCorrection(s scene) {
 	s.verifies(claim)
 	s.shows("claim show "+claim, "The admins can pay")
 	s.byAdmins("claim pay " + claim + " --out transfers.csv")
+	s.arrives("ann").sees("claims/"+claim, `taken by ben in "list"`)
 	s.typed(s.t, "claim sheet "+claim+" --key ann.key --out rows.csv")
 	s.file("rows.csv", strings.Replace(string(awaitFile(s.t, s.dir+"/rows.csv")), "100,100,", "100,60,", 1))
 	s.byAdmins("claim correct rows.csv --note mistake")

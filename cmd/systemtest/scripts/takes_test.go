@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"os"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -32,6 +33,7 @@ func TestATransferIsWithOneAdmin(t *testing.T) {
 	f.run("claim pay grant/sola/%s grant/kivu/%[1]s --post --yes --key ann.key --key ben.key", month)
 	filesChangeHands(f, month)
 	listsChangeHands(f)
+	aDebitHoldsBack(f, month)
 }
 
 func filesChangeHands(f *fund, month string) {
@@ -108,4 +110,23 @@ func listsChangeHands(f *fund) {
 	f.computerOf("audrey").expect(1, list+" --key audrey.key --not-at-bank --take-from ann", "ann has taken", "scope queue")
 	ben.expect(1, list+" --key ben.key --out list.csv", "ann has taken")
 	f.lacksFile("list.csv")
+}
+
+// aDebitHoldsBack records a debit that names the account of a payable claim and of a sent withdrawal.
+func aDebitHoldsBack(f *fund, month string) {
+	draft, err := f.command(f.Context(), "command template unpause").Output()
+	f.must(err)
+	members := `"bank_account":"Giro 7","lines":[{"day":"2024-03-01","amount":"490","account":"provider/mwanga"}]`
+	statement := regexp.MustCompile(`"scope": *""`).ReplaceAllString(string(draft), members)
+	f.put("statement.json", strings.Replace(statement, `"unpause"`, `"record_statement"`, 1), 0o600)
+	f.run("sign statement.json" + desk)
+
+	const verb = "tallyvault treasury record-statement"
+	mwanga := " grant/mwanga/" + month
+	f.expect(1, "claim pay --part 1 --out held.csv"+mwanga+desk, "debit of 4.90 EUR on 2024-03-01 is undecided", verb)
+	f.expect(0, "claim show --key ann.key"+mwanga, "An undecided debit", verb)
+	reference := regexp.MustCompile(`(TV\w+)-0001 is held back`).FindStringSubmatch(f.expect(0, "treasury payouts --key ann.key", verb))
+	f.expect(0, "explain --key ann.key "+reference[1]+"-0001", "held back, since an undecided debit", "next: "+verb)
+	f.expect(1, "treasury payouts --key ann.key --format csv --out held.csv --again "+reference[1], "may have been paid already", "nothing was written")
+	f.lacksFile("held.csv")
 }

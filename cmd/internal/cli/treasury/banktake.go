@@ -130,7 +130,11 @@ func (w *writer) checkWithheld(list []payouts.Recorded) error {
 	if w.taker.name == "" {
 		return shell.WithAdvice(err, "Only an admin's key with the scope %s gets taken transfers: pass one with --key.", takeScope)
 	}
-	return shell.WithAdvice(err, "Ask that admin or the bank. Only if the bank never got them, add --%s %s", notAtBank, strings.Join(flags, " "))
+	step := "add --" + notAtBank + " " + strings.Join(flags, " ")
+	if shell.InPage(w.c) {
+		step = "take them over under More options."
+	}
+	return shell.WithAdvice(err, "Ask that admin or the bank. Only if the bank never got them, %s", step)
 }
 
 func documentWords(document string) string {

@@ -6,6 +6,9 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
+// takes ends the description of a download of transfers, whose signature has no question.
+const takes = " From protocol version 4 on, your key signs that you have taken them, so that no other admin gets them."
+
 func payingForms() []Form {
 	claims := []Field{
 		oneClaim, orMonth,
@@ -19,13 +22,13 @@ func payingForms() []Form {
 		Words: "claim pay --post", Fields: slices.Concat(claims, sepaChecks()),
 	}, {
 		ID: "transfers", Title: "Download the list of transfers", Group: groupPaying, Roles: admins,
-		About: "It has each approved transfer that the bank has not confirmed yet, except those of your SEPA files. Check which of them you have made.",
+		About: "It has each approved transfer that the bank has not confirmed yet, except those of your SEPA files. Check which of them you have made." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay", Out: "transfers-{object}{month}.{ending}", OnlyReads: true,
 		Fields: slices.Concat(claims, []Field{sheetFormat}, replacement()),
 	}, {
 		ID: "sepa", Title: "Download a SEPA file", Group: groupPaying, Roles: admins,
-		About: "In euros, the bank takes the transfers as a file. Download it before any list, and upload it only once.",
+		About: "In euros, the bank takes the transfers as a file. Download it before any list, and upload it only once." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "claim pay --format=sepa", Out: "transfers-{object}{month}.xml", OnlyReads: true,
 		Fields: slices.Concat(claims, payingAccount(), replacement()),
@@ -43,12 +46,12 @@ func payingForms() []Form {
 		},
 	}, {
 		ID: "payouts-list", Title: "Download a list by its ID", Group: groupPaying, Roles: admins,
-		About: "For withdrawals and repeated transfers. Make each transfer once.",
+		About: "For withdrawals and repeated transfers. Make each transfer once." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: append([]Field{fileID("TV2612233F9A")}, replacement()...),
 	}, {
 		ID: "payouts-sepa", Title: "Download a SEPA file by its ID", Group: groupPaying, Roles: admins,
-		About: "The same in euros, as a file for the bank. Upload it only once.",
+		About: "The same in euros, as a file for the bank. Upload it only once." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
 		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), replacement()),
