@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -93,6 +94,17 @@ func treasuryReconcile(c *cli.Context) error {
 		return err
 	}
 	markWaitingDebits(r.Statement, admins.Waiting)
+	lines, err := banklines.Read(ctx, node)
+	if err != nil {
+		return err
+	}
+	if statement.Account != "" {
+		lines = lines.Of(statement.Account)
+	}
+	if markRecordedDays(r.Statement, lines, c.Args().First()) {
+		shell.WarnOfInput(c, "record-statement has recorded lines of these days, and this comparison does not count lines. "+
+			"The books that close with the bank are those of treasury export --bank-days.")
+	}
 	err = shell.PrintProse(c, r, reconciliationWords(r, money, shell.OutputWidth(c)))
 	if err == nil && (len(r.Unread)+len(r.Gaps) > 0 || r.Missing != "0") {
 		return errUnread
@@ -110,6 +122,22 @@ func markWaitingDebits(list []accounting.Difference, waiting []api.WaitingComman
 			}
 		}
 	}
+}
+
+// markRecordedDays replaces the advice for differences on days that have recorded lines, and reports whether there are
+// any. Such a movement may be booked under another reference or noted, so an older command could book it twice.
+func markRecordedDays(list []accounting.Difference, book banklines.Book, file string) (found bool) {
+	recorded := map[string]bool{}
+	for _, n := range book.Lines {
+		recorded[n.Day] = true
+	}
+	for i, d := range list {
+		found = found || recorded[d.Date]
+		if recorded[d.Date] && d.Next != "" {
+			list[i].Next = "its day has recorded lines, and this adds only what they lack: tallyvault treasury record-statement " + phrase.Quote(file) + " --post"
+		}
+	}
+	return found
 }
 
 func reconciliationWords(r accounting.Reconciliation, money phrase.Money, width terminal.Width) string {
