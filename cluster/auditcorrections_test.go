@@ -146,8 +146,8 @@ func (h *busyHistory) checkpoint() []byte {
 	return proof.Assemble(cp, line, cosigned)
 }
 
-// contradictedRows indexes the journal, and counts the rows that contradict their settlements.
-func (h *busyHistory) contradictedRows() (n int) {
+// readIndex indexes the journal, and reads that index.
+func (h *busyHistory) readIndex(read func(*statements.Reader) error) {
 	index, _, err := statements.Open(filepath.Join(h.t.TempDir(), "statements.db"), "history")
 	h.must(err)
 	defer index.Close()
@@ -157,12 +157,17 @@ func (h *busyHistory) contradictedRows() (n int) {
 		}
 		return statements.Position{Leaves: h.view.TreeSize(), Entry: h.view.Number()}, nil
 	}))
-	h.must(index.Read(func(r *statements.Reader) error {
+	h.must(index.Read(read))
+}
+
+// contradictedRows counts the rows that contradict their settlements.
+func (h *busyHistory) contradictedRows() (n int) {
+	h.readIndex(func(r *statements.Reader) error {
 		return r.Contradicted(func(uint64) bool {
 			n++
 			return true
 		})
-	}))
+	})
 	return n
 }
 

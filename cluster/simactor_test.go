@@ -17,7 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// A simActor signs the commands of rules 2 and 3, and those that lead to them. It derives each from a state that may be
+// A simActor signs the commands of rules 2 to 4, and those that lead to them. It derives each from a state that may be
 // stale, and also signs them before the activation. So the rules refuse many.
 type simActor struct {
 	t      testing.TB

@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// simReached counts the events of rules 2 and 3 in receipts, by name.
+// simReached counts the events of rules 2 to 4 in receipts, by name.
 type simReached map[string]int
 
 // simGoals are the events that every simulation must reach.
@@ -22,6 +22,7 @@ var simGoals = []string{
 }
 
 func (s simReached) count(body any) {
+	s.countBank(body)
 	switch r := body.(type) {
 	case *fsm.ThresholdReceipt:
 		s[r.Command]++
@@ -80,10 +81,11 @@ type simJournal struct {
 	books   *audit.Books
 	delay   uint64            // in epochs
 	waiting map[string]uint64 // due heights, by identity
+	debits  map[string]string // the identity under which a debit last waited, by reference
 }
 
 func newSimJournal(g *genesis.Signed) *simJournal {
-	return &simJournal{books: audit.NewJournalBooks(g), waiting: map[string]uint64{}}
+	return &simJournal{books: audit.NewJournalBooks(g), waiting: map[string]uint64{}, debits: map[string]string{}}
 }
 
 func (j *simJournal) check(m *fsm.Machine, result *fsm.Result) error {
@@ -113,7 +115,11 @@ func (j *simJournal) checkDelay(body any, epochBlocks uint64) error {
 	switch r := body.(type) {
 	case *fsm.ThresholdReceipt:
 		delayed := slices.Contains([]string{"set_treasury", "set_admin_rules", "set_account", "debit", "set_budget", "correct"}, r.Command)
-		if due, waited := j.waiting[r.Identity.String()]; r.Height < due || !waited && delayed && j.delay > 0 {
+		due, waited := j.waiting[r.Identity.String()]
+		if !waited && r.Command == "debit" && j.delay > 0 { // the receipt has the identity of a statement
+			due, waited = j.waiting[j.debits[r.Fact("reference")]]
+		}
+		if r.Height < due || (!waited && delayed && j.delay > 0) {
 			return fmt.Errorf("%s takes effect at height %d, and is due at %d with a delay of %d epochs", r.Command, r.Height, due, j.delay)
 		}
 		if r.Command == "set_admin_rules" {
@@ -124,8 +130,11 @@ func (j *simJournal) checkDelay(body any, epochBlocks uint64) error {
 		if _, waits := j.waiting[id]; id != "" && waits == (r.Event == fsm.NoticeWaiting) {
 			return fmt.Errorf("%s has the notice %s out of turn", id, r.Event)
 		}
+		if r.Event == fsm.NoticeExecuted && r.Height < j.waiting[id] {
+			return fmt.Errorf("%s is executed at height %d, and is due at %d", id, r.Height, j.waiting[id])
+		}
 		if delete(j.waiting, id); r.Event == fsm.NoticeWaiting {
-			j.waiting[id] = r.Height + j.delay*epochBlocks
+			j.waiting[id], j.debits[r.Fact("reference")] = r.Height+j.delay*epochBlocks, id
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ var simRefusals = []fsm.Code{fsm.MalformedPayload, fsm.Unauthorized, fsm.Unknown
 // administer returns a client that takes the steps of an actor in turn, whether their rules are active or not.
 func (l *simLoad) administer() func(*rand.Rand) {
 	actor, steps, turn := &simActor{t: l.w.t, people: l.w.people, gapMs: l.w.pace.each.Milliseconds()}, slices.Clone(simSteps), 0
-	steps = append(steps, (*simActor).correct)
+	steps = append(append(steps, (*simActor).correct), simBankSteps...)
 	if fsm.NewestRules().Number >= simNoteRules {
 		steps = append(steps, func(a *simActor) *fsm.Command { return a.sign("note", &simNote{Text: "hello"}) })
 	}
@@ -175,7 +175,7 @@ func (w *simWorld) finishRules(l *simLoad) {
 		if cycle == simCycles {
 			w.errorf("the load does not reach %q", w.invariants.missing())
 		}
-		w.sleep(time.Duration(len(simSteps)) * w.pace.each / simStepsEach)
+		w.sleep(time.Duration(len(simSteps)+len(simBankSteps)) * w.pace.each / simStepsEach)
 	}
 }
 
@@ -214,7 +214,7 @@ func (s *simInvariants) reachedSoFar() simReached {
 
 // missing returns the goals that the entries so far have not reached.
 func (s *simInvariants) missing() []string {
-	goals := append([]string{"correct"}, simGoals...)
+	goals := slices.Concat(simGoals, []string{"correct"}, simBankGoals)
 	if fsm.NewestRules().Number >= simNoteRules {
 		goals = append(goals, "note")
 	}
