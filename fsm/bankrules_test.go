@@ -233,6 +233,18 @@ func TestLineOfAnEndedDebitIsUndecided(t *testing.T) {
 	}
 }
 
+// The owner of a debit reads its note, and the text of a sum may name others.
+func TestOnlyADebitOfAWholeLineHasItsText(t *testing.T) {
+	r := newTreasurer(t)
+	whole, sum := debitLine(5, booking("debit", 5, "whole")), debitLine(7, booking("debit", 5, "part"), booking("noted_out", 2, ""))
+	whole.Text, sum.Text = "a fee", "a fee and the rent"
+	r.must(r.statement(whole, sum))
+	for reference, want := range map[string]string{"whole": "a fee", "part": "part"} {
+		w, _ := r.m.View().Book().Withdrawal(treasury.ID(DebitID(reference)))
+		prints(t, want, w.Payee)
+	}
+}
+
 func TestEqualDebitKeepsTheLineDecided(t *testing.T) {
 	r := newTreasurer(t)
 	r.delayDebits()

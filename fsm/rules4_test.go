@@ -28,7 +28,7 @@ func (r *rig) oneOfEachOfRules4() []*Command {
 	byHand := debitLine(215, r.resultOf("paid", requested, "by hand"), booking("debit", 15, "charge"))
 	byHand.ID, byHand.Format, byHand.Balance, byHand.Text, byHand.Account = "B1", "camt.053", "-15", "Sunny", "provider/sunny"
 	void := debitLine(44, booking("noted_out", 44, "old fee"), booking("deposit", 44, "return of old fee"))
-	void.Seen, void.Void = 1, true
+	void.Seen, void.Void, void.Bookings[0].Account = 1, true, "treasury"
 	return []*Command{
 		r.sign("alice", &TakeTransfers{Document: "file 2", Replaces: &Take{"bob", "file 1"}, References: []string{"wire 1"}}),
 		r.threshold(&RecordStatement{
@@ -173,8 +173,8 @@ var statementFlaws = []struct {
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Amount = uint128.Max }, 2, "InvalidTarget " + treasury.ReasonAmount},
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Kind = "paid" }, 2, "MalformedPayload withdrawal unsupported"},
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Withdrawal[0] = 1 }, 2, "MalformedPayload withdrawal unsupported"},
-	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Kind = "noted_out" }, 2, "MalformedPayload account unsupported"},
-	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Account = "" }, 2, "MalformedPayload account unsupported"},
+	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Kind, k.Reference = "noted_out", "" }, 2, "MalformedPayload reference out_of_range"},
+	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Account = "" }, 2, "MalformedPayload account out_of_range"},
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Account = strings.Repeat("a", 50_000) }, 2, "MalformedPayload account out_of_range"},
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Reference = "" }, 2, "MalformedPayload reference out_of_range"},
 	{func(_ *RecordStatement, _ *StatementLine, k *Booking) { k.Reference = "Wpłata" }, 2, "MalformedPayload reference " + treasury.ReasonCharacters},

@@ -186,7 +186,11 @@ func (w *bankTwin) book(c twinCommand, l StatementLine, k Booking, o Outcome) {
 		w.deposited[reference] = true
 		w.booked = append(w.booked, fmt.Sprintln("deposit", k.Amount, k.Account))
 	case "debit":
-		payload := strict.Encode(&Debit{*c.ThresholdHeader(), k.Account, k.Amount, k.Reference, l.Text})
+		note := l.Text
+		if len(l.Bookings) > 1 { // the text may name others than the owner of this debit
+			note = k.Reference
+		}
+		payload := strict.Encode(&Debit{*c.ThresholdHeader(), k.Account, k.Amount, k.Reference, note})
 		w.admins.decide(unsigned(TypeDebit, payload), c.signers, o.Height, o.At)
 		if w.admins.delay == 0 {
 			w.booked = append(w.booked, fmt.Sprintln("debit", k.Amount, k.Account))

@@ -113,7 +113,7 @@ func (h *history) line(units uint64) StatementLine {
 // has, so no debit replaces an owed one. The payer owes hers for a long time.
 func (h *history) moneyBooking() Booking {
 	k := booking(pick(h, "deposit", "debit", "debit", "noted_in", "noted_out"), 3, h.reference())
-	if k.Kind == "debit" && h.IntN(3) == 0 {
+	if k.Kind != "deposit" && h.IntN(3) == 0 { // a noted booking may name an account too, and changes nothing there
 		k.Account, k.Amount = "payer/village", amount(505)
 	}
 	return k
