@@ -47,7 +47,7 @@ func (r lineReport) end() error {
 	var void, waiting []words.Row
 	for _, row := range r.Rows {
 		if row.Line.State == treasury.LineVoid && !row.Changes && row.InFile {
-			void = append(void, r.withStep(r.lineRow(row.Line), "if the bank has it:", r.command(row).With("reopen", words.LineName(r.Ledger.Money, row.Line))))
+			void = append(void, r.changeRow(row.Line, "reopen", "if the bank has it:"))
 		}
 		step := words.Step{Command: "tallyvault command approve " + phrase.Quote(row.Waits)}
 		if row.Waits != "" && !slices.ContainsFunc(waiting, func(known words.Row) bool { return known.Steps[0] == step }) {
@@ -79,25 +79,27 @@ func (r recording) reportRow(m *matching.Result) words.Row {
 	return words.Row{Subject: r.describe(m), Text: words.Line(m.Reason)}
 }
 
-// command begins the command that decides a line. Only the file has the parts of a sum.
-func (r lineReport) command(row *lineplan.Row) advice.Line {
-	command := advice.Command("treasury record-statement")
-	if row != nil && row.HasParts() && !shell.InPage(r.c) {
-		command = advice.Command("treasury record-statement", r.c.Args().First())
+// withStep adds the command that changes a line. Only the file has the parts of a sum.
+func (r lineReport) withStep(row words.Row, text string, change doubt.Flag, needsFile bool) words.Row {
+	command := advice.Command("treasury record-statement").With("post")
+	own := advice.Line{}.With(change.Name, change.Value)
+	if needsFile && !shell.InPage(r.c) {
+		own = slices.Insert(own, 0, r.c.Args().First())
 	}
 	if !shell.IsSaved(r.c, "iban") || r.c.IsSet("bank-account") {
-		command = command.With("bank-account", r.BankAccount)
+		own = own.With("bank-account", r.BankAccount)
 	}
-	return command
-}
-
-func (r lineReport) withStep(row words.Row, text string, command advice.Line) words.Row {
-	row.Steps = append(row.Steps, words.Step{Text: text, Command: command.With("post").String()})
+	row.Steps = append(row.Steps, words.Step{Text: text, Command: slices.Insert(command, len(command)-1, own...).String()})
 	return row
 }
 
+// changeRow returns a line with the command that reopens or voids it.
+func (r lineReport) changeRow(n treasury.Line, flag, text string) words.Row {
+	return r.withStep(r.lineRow(n), text, doubt.Flag{Name: flag, Value: words.LineName(r.Ledger.Money, n)}, false)
+}
+
 func (r lineReport) surplusRow(n treasury.Line) words.Row {
-	return r.withStep(r.lineRow(n), "if the bank has no such line, or has it under another day:", r.command(nil).With("void", words.LineName(r.Ledger.Money, n)))
+	return r.changeRow(n, "void", "if the bank has no such line, or has it under another day:")
 }
 
 func (r lineReport) gapRow(g banklines.Gap) words.Row {
@@ -116,7 +118,7 @@ func (r lineReport) undecidedRow(row *lineplan.Row) words.Row {
 	}
 	other := doubt.With(lineplan.DecideFlag, words.LineName(r.Ledger.Money, row.Line)+"=ITEM").Means("it is another payment or account")
 	for _, choice := range append(slices.Clone(row.Choices), other) {
-		shown = r.withStep(shown, "if "+choice.Meaning+":", r.command(row).With(choice.Flags[0].Name, choice.Flags[0].Value))
+		shown = r.withStep(shown, "if "+choice.Meaning+":", choice.Flags[0], row.HasParts())
 	}
 	return shown
 }

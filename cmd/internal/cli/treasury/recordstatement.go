@@ -24,34 +24,34 @@ import (
 func recordStatementCommand() *cli.Command {
 	return &cli.Command{
 		Name: "record-statement", Usage: "record a whole bank statement", ArgsUsage: "[FILE]",
-		Description: `Records each line of a statement with its bookings: deposits, fees, and paid or returned transfers.
-FILE is ` + bankFormats + `.
-A line counts once, so you can record a file again, also in another format.
+		Description: `Records each line of a statement with its bookings: deposits, fees, and paid or returned
+transfers. A line counts once, so you can record a file again, also in another format. FILE is
+` + bankFormats + `.
 
    tallyvault treasury record-statement statement.xml --key ann.key --post
 
 A line in doubt is recorded as undecided. Such a debit holds back the transfers that it may have
 paid. The exit status is 1 while a line is undecided, or if the balance does not follow from the
-recorded lines. On a terminal you are asked about each one. You can also decide it later, without FILE:
+recorded lines. On a terminal you are asked about each one. You can also decide it later:
 
    tallyvault treasury record-statement --decide 2027-01-29:+250.00=treasury --key ann.key --post
 
-LINE is the day and the amount as the list shows them, or the bank's reference. A decision has one or
-more of these items, separated by commas:
+LINE is the day and the amount as the list shows them, or the bank's reference. A decision has one
+or more of these items, separated by commas:
 
-   ID               the payment that it made or brings back; also a reference, or the ID of a file
-   ACCOUNT          a deposit or a debit of treasury, payer/NAME or provider/NAME, for the rest of the line
-   ACCOUNT:AMOUNT   the same, for a part of it
-   payee/NAME       a credit is a supplier's refund; a debit stays undecided, and holds back that payee
-   noted            the books need nothing, as for a move between your own accounts
+   ID               the payment that it made or brings back, or a whole file
+   ACCOUNT          a deposit or a debit of this account, for the rest
+   ACCOUNT:AMOUNT   the same, for a part of the line
+   payee/NAME       a supplier's refund, or for a debit: hold that payee back
+   noted            the books need nothing, as between your own accounts
    noted:REFERENCE  the books have it, under this reference
    later            leave it undecided
 
-To correct a line, reopen it. That reverses its deposits and debits, and books the return of its paid
-transfers. --void does the same for a line that the bank does not have.
+To correct a line, reopen it. That reverses its deposits and debits, and books the return of its
+paid transfers. --void does the same for a line that the bank does not have.
 
-   tallyvault treasury record-statement --reopen 2027-01-29:+250.00 --decide 2027-01-29:+250.00=payer/city \
-      --key ann.key --post` + signing.ThresholdHelp,
+   tallyvault treasury record-statement --reopen 2027-01-29:+250.00 \
+      --decide 2027-01-29:+250.00=payer/city --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringSliceFlag{Name: lineplan.DecideFlag, Usage: "what a line is, as `LINE=ITEM,ITEM`; repeatable"},
 			&cli.StringSliceFlag{Name: "reopen", Usage: "take back the decision on this `LINE`; repeatable"},
@@ -60,12 +60,6 @@ transfers. --void does the same for a line that the bank does not have.
 				Name: lineplan.EqualLinesFlag, Usage: "`WHICH` lines they are if the file has the day and the amount of recorded ones, and nothing tells them apart",
 			}, lineplan.EqualSame, lineplan.EqualNew),
 		}, readingFlags()...)...),
-		Before: func(c *cli.Context) error {
-			if _, err := lineplan.ParseDecisions(c.StringSlice(lineplan.DecideFlag)); err != nil {
-				return shell.Usage("--decide: %v", err)
-			}
-			return nil
-		},
 		Action: recordLines,
 	}
 }
@@ -93,6 +87,9 @@ func recordLines(c *cli.Context) error {
 
 // readRequest reads the file, if there is one, and all that the cluster knows of the bank.
 func readRequest(c *cli.Context) (r lineplan.Request, err error) {
+	if _, err := lineplan.ParseDecisions(c.StringSlice(lineplan.DecideFlag)); err != nil {
+		return r, shell.Usage("--decide: %v", err)
+	}
 	if c.IsSet(lineplan.EqualLinesFlag) {
 		if r.EqualLines, err = shell.Choice(c, lineplan.EqualLinesFlag); err != nil {
 			return r, err

@@ -13,8 +13,8 @@ import (
 // room is the part of a command that is for its lines. The rest is for the header, the balances and the signatures of many admins.
 const room = fsm.MaxCommandBytes - 4<<10
 
-const tooLarge = "it has more payments than one command can book. Record them with tallyvault deposit --statement or " +
-	"tallyvault treasury record-payout --statement, and then run this again"
+const tooLarge = "it has more payments than one command can book. Record them with deposit --statement or " +
+	"treasury record-payout --statement, and then run this again"
 
 func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(&l)) + len(",") }
 

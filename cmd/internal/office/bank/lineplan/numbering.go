@@ -184,12 +184,12 @@ func (x *numbering) follow(from *big.Int, lines map[string][]*treasury.Line, bac
 // entries of the file: a transfer that came back and was made again leaves the same balance twice.
 func (x *numbering) detour(from *big.Int, lines map[string][]*treasury.Line, backwards bool, seen map[string]bool) []*treasury.Line {
 	here := lines[from.String()]
-	if slices.ContainsFunc(here, func(n *treasury.Line) bool { return !x.paired[n] }) {
+	if slices.ContainsFunc(here, func(n *treasury.Line) bool { return !x.paired[n] && !x.outside[n] }) {
 		return []*treasury.Line{}
 	}
 	seen[from.String()] = true
 	for _, n := range here {
-		if _, far := ends(n, backwards); !seen[far.String()] {
+		if _, far := ends(n, backwards); x.paired[n] && !seen[far.String()] {
 			if rest := x.detour(far, lines, backwards, seen); rest != nil {
 				return append(rest, n)
 			}

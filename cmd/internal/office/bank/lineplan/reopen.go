@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
@@ -56,7 +57,7 @@ func (p *planner) reopen(row *Row, void bool) error {
 // takeBack returns the bookings that stay of one: itself as noted, and its reversal. A record that the line has only
 // noted loses its line, and stays in the books.
 func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) {
-	noted, back := carried(k), payouts.ReturnOf+k.Reference
+	noted := carried(k)
 	isPartner := func(other treasury.Booking) bool {
 		return areOpposite(k, other) && (isReversal(other.Reference, k.Reference) || isReversal(k.Reference, other.Reference))
 	}
@@ -74,6 +75,7 @@ func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) 
 	if k.Kind.IsCredit() {
 		kind = treasury.BookDebit
 	}
+	back := p.reversalOf(k)
 	reversal := matching.Booking(kind, signed(k), back, string(k.Account.Holder()))
 	if other, has := p.lineWith(kind, back); has {
 		return nil, fmt.Errorf("the line %s takes %q back: reopen that one first", other, k.Reference)
@@ -87,12 +89,25 @@ func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) 
 	return []fsm.Booking{noted, reversal}, nil
 }
 
+// reversalOf returns the reference of the record that takes a booking back. An earlier one may be reversed itself. Its
+// correction then counts, or else the next part.
+func (p *planner) reversalOf(k treasury.Booking) string {
+	isDeposit, back := !k.Kind.IsCredit(), payouts.ReturnOf+k.Reference
+	for part := 2; p.record(back, isDeposit) != nil && p.record(payouts.ReturnOf+back, !isDeposit) != nil; part++ {
+		if back = payouts.CorrectionOf + back; p.record(back, isDeposit) == nil {
+			back = fmt.Sprintf("%s%s, part %d", payouts.ReturnOf, k.Reference, part)
+		}
+	}
+	return back
+}
+
 func areOpposite(a, b treasury.Booking) bool {
 	return new(big.Int).Add(signed(a), signed(b)).Sign() == 0
 }
 
 func isReversal(reference, of string) bool {
-	return payouts.Normal(reference) == payouts.Normal(payouts.ReturnOf+of)
+	reference, whole := payouts.Normal(reference), payouts.Normal(payouts.ReturnOf+of)
+	return reference == whole || strings.HasPrefix(reference, whole+", part ")
 }
 
 // record returns a deposit of the ledger, or else a payout or a debit. It is nil if none has the reference.

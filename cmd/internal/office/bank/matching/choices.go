@@ -183,6 +183,9 @@ func (c Comparison) Transfer(r *Result, p *Record) fsm.Booking {
 	return Booking(treasury.BookDeposit, returned(r, p), returnOf+p.Reference, holderOf(p.Account))
 }
 
+// restOf begins the reference of the deposit for a debit that is smaller than its payments, as after a discount.
+const restOf = "rest of "
+
 // Reference gives out the reference for a deposit or a debit of an account, which books a movement or a part of it.
 func (c Comparison) Reference(r *Result, amount *big.Int, account string) string {
 	m, d := c.m, r.takesBack
@@ -193,8 +196,10 @@ func (c Comparison) Reference(r *Result, amount *big.Int, account string) string
 		return r.feeReference
 	case amount.Sign() == debit:
 		return m.newFeeReference(r, amount)
+	case r.Amount.Sign() == debit && r.feeReference != "":
+		return restOf + r.feeReference
 	case r.Amount.Sign() == debit:
-		return "rest of " + m.newFeeReference(r, r.Amount)
+		return restOf + m.newFeeReference(r, r.Amount)
 	}
 	return m.referenceOf(r)
 }

@@ -1,0 +1,109 @@
+package lineplan
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+func TestADepositIsCorrectedTwice(t *testing.T) {
+	c := funded(t)
+	month := camt("5000", "5 +45 B1 payer/city")
+	c.record(month)
+	c.decide("reopen B1")
+	c.record(month) // the file does not overrule the admins
+	c.wantLines(`
+		05:+45.00 undecided; noted_in 45.00 payer/city B1; debit 45.00 payer/city return of B1`)
+	c.decide("decide B1=payer/town")
+	c.decide("reopen B1", "decide B1=treasury")
+	if c.wantAgreement(); c.balance("payer/city") != "0.00" || c.balance("payer/town") != "0.00" || !strings.Contains(c.lines(), "treasury correction of correction of B1") {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestAReopenedLineKeepsWhatIsDecidedAgain(t *testing.T) {
+	c := funded(t)
+	id := c.final("acme", "700")
+	c.record(camt("5000", "4 +50 B0 payer/city", "15 -715 B1 [payee/acme] Invoice"), "decide B1="+id)
+	c.decide("reopen B1", "decide B1="+id+",payer/city")
+	if c.wantAgreement(); c.balance("payer/city") != "35.00" || c.balance("treasury") != "4300.00" || strings.Contains(c.lines(), "return of transfer") {
+		t.Errorf("the lines are%s", c.lines())
+	}
+	c.decide("void B1") // what it has kept is still its own
+	if c.balance("payer/city") != "50.00" || c.balance("treasury") != "5000.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestAWrongPaymentIsBookedAsReturned(t *testing.T) {
+	c := funded(t)
+	wrong, right := c.final("acme", "700"), c.final("roofer", "700")
+	c.record(camt("5000", "15 -700 B1 Invoice"), "decide B1="+wrong)
+	c.decide("reopen B1", "decide B1="+right)
+	if c.wantAgreement(); c.withdrawal(right).State != treasury.Paid || !strings.Contains(c.lines(), "deposit 700.00 treasury return of transfer") {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestAReturnThatWasNoneHoldsBackTheRetry(t *testing.T) {
+	c := funded(t)
+	id := c.sent("acme", "700", first)
+	c.record(camt("5000", "5 -700 B1 [payee/acme] "+first, "19 +700 B2 Gift"), "decide B2="+id)
+	c.decide("reopen B2", "decide B2=treasury")
+	c.wantLines(`
+		05:-700.00 undecided holds payee/acme
+		19:+700.00 decided; deposit 700.00 treasury B2`)
+	c.decide("decide B1=" + id)
+	if c.wantAgreement(); c.withdrawal(id).State != treasury.Paid {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestARecordOfAnOlderVerbOnlyLosesItsLine(t *testing.T) {
+	c := funded(t)
+	c.send("ann", "deposit", &fsm.Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: cents("45"), Reference: "B1"})
+	c.record(camt("5000", "19 +45 B1 payer/city"))
+	c.decide("reopen B1")
+	if c.lines() != "\n19:+45.00 undecided" || c.balance("payer/city") != "45.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestAVetoedDebitWaitsForADecision(t *testing.T) {
+	c := funded(t)
+	id := c.final("acme", "700")
+	c.send("ann", "set_admin_rules", &fsm.SetAdminRules{Threshold: 2, DelayEpochs: 2})
+	month := camt("5000", "15 -715 B1 [payee/acme] Invoice", "16 -4.90 B2 Account fee", "16 +20 B3 payer/city")
+	c.record(month, "decide B1="+id)
+	if _, err := Make(c.request(bankstatement.Statement{}, "reopen B2")); err == nil || !strings.Contains(err.Error(), "veto") {
+		t.Errorf("reopening a line whose debit waits: %v", err)
+	}
+	for _, d := range c.machine.View().Delayed() {
+		c.send("ben", "veto", &fsm.Veto{Disbursement: d.Command.Identity(), Reason: "what is it?"})
+	}
+	if open := c.record(month).Undecided(); len(open) != 2 {
+		t.Fatalf("the lines are%s", c.lines())
+	}
+	c.decide("decide B1=payer/city", "decide B2=treasury")
+	c.epochs(3)
+	if c.wantAgreement(); c.balance("payer/city") != "5.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestADepositThatTheBankTookBackIsNotReversedTwice(t *testing.T) {
+	c := funded(t)
+	c.record(camt("5000", "5 +45 B1 payer/city"))
+	c.record(camt("5045", "6 -45 B2 RETURN payer/city"), "decide B2=payer/city")
+	if _, err := Make(c.request(bankstatement.Statement{}, "void B1")); err == nil || !strings.Contains(err.Error(), "2027-01-06:-45.00") {
+		t.Fatalf("the error is %v", err)
+	}
+	c.decide("void B2")
+	c.decide("void B1")
+	if c.balance("payer/city") != "0.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
