@@ -76,7 +76,11 @@ func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) 
 		kind = treasury.BookDebit
 	}
 	back := p.reversalOf(k)
-	reversal := matching.Booking(kind, signed(k), back, string(k.Account.Holder()))
+	account := k.Account
+	if record := p.record(k.Reference, k.Kind.IsCredit()); record != nil { // the treasury may have taken over an owed debit
+		account = treasury.AccountID(record.Account)
+	}
+	reversal := matching.Booking(kind, signed(k), back, string(account.Holder()))
 	if other, has := p.lineWith(kind, back); has {
 		return nil, fmt.Errorf("the line %s takes %q back: reopen that one first", other, k.Reference)
 	}
