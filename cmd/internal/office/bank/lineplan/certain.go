@@ -16,8 +16,22 @@ type proposal struct {
 	needs    []*matching.Result
 }
 
-// decideCertain books the open lines that need no decision, and gives the others their reasons.
+// decideCertain books the open lines that need no decision, and gives the others their reasons. A booking can make
+// another line certain, as interest does for a fee that the treasury lacked. A second run must not find that left to do.
 func (p *planner) decideCertain() {
+	p.compare()
+	for _, row := range p.Rows {
+		if row.isOpen() && row.stored.Revision == 0 && !row.IsPutOff {
+			row.stated.Account = p.suspect(row)
+		}
+	}
+	for p.bookCertain() && slices.ContainsFunc(p.Rows, (*Row).isOpen) {
+		p.comparison = nil
+	}
+}
+
+// bookCertain books the lines that are certain by one comparison, and reports whether that has decided any.
+func (p *planner) bookCertain() (decided bool) {
 	proposals, rowWith := map[*Row]proposal{}, map[*matching.Result]*Row{}
 	p.compare()
 	used := map[string]bool{}
@@ -27,9 +41,6 @@ func (p *planner) decideCertain() {
 		}
 		for _, r := range row.results {
 			rowWith[r] = row
-		}
-		if row.stored.Revision == 0 && !row.IsPutOff {
-			row.stated.Account = p.suspect(row)
 		}
 		if found, certain := p.propose(row, used); certain {
 			proposals[row] = found
@@ -46,7 +57,9 @@ func (p *planner) decideCertain() {
 	}
 	for row, found := range proposals {
 		row.stated.Bookings, row.Changes = found.bookings, true
+		decided = decided || !row.isOpen()
 	}
+	return decided
 }
 
 // suspect returns the account whose transfers a debit holds back while it is undecided, if all its parts have the same.

@@ -102,6 +102,18 @@ func TestAFeeThatTheTreasuryLacksHoldsNothingBack(t *testing.T) {
 	c.wantAgreement()
 }
 
+func TestInterestPaysAFeeOfItsStatement(t *testing.T) {
+	c := newCommittee(t)
+	c.record(camt("0", "5 -0.60 B1 Account fee", "5 -9 B2 Card fee", "6 +2 B3 Interest"))
+	c.wantLines(`
+		05:-0.60 decided; debit 0.60 treasury debit 2027-01-05 0.60
+		05:-9.00 undecided holds treasury
+		06:+2.00 decided; deposit 2.00 treasury B3`)
+	if got := c.balance("treasury"); got != "1.40" {
+		t.Errorf("the treasury has %s", got)
+	}
+}
+
 func TestASecondDebitOfOnePayoutStaysUndecided(t *testing.T) {
 	c := funded(t)
 	c.sent("acme", "700", first)
