@@ -92,8 +92,13 @@ func (m Movement) Format() string {
 	if name, known := map[string]string{"Rpt": "camt.052", "Stmt": "camt.053", notificationKind: "camt.054", "MT940": "MT940"}[m.Layout]; known {
 		return name
 	}
-	return "table " + digest(nil, m.Layout)
+	return tableFormat + digest(nil, m.Layout)
 }
+
+const tableFormat = "table "
+
+// IsTable reports whether a result of [Movement.Format] names a kind of table.
+func IsTable(format string) bool { return strings.HasPrefix(format, tableFormat) }
 
 // notificationKind is the kind of the pages of camt.054.
 const notificationKind = "Ntfctn"

@@ -21,7 +21,7 @@ type proposal struct {
 func (p *planner) decideCertain() {
 	p.compare()
 	for _, row := range p.Rows {
-		if row.isOpen() && row.stored.Revision == 0 && !row.IsPutOff {
+		if row.isOpen() && row.stored.Revision == 0 && !row.IsPutOff && !row.isUnsure {
 			row.stated.Account = p.suspect(row)
 		}
 	}
@@ -73,6 +73,10 @@ func (p *planner) suspect(row *Row) string {
 
 // propose returns the bookings of a line if those of all its parts are certain. used has the references of earlier proposals.
 func (p *planner) propose(row *Row, used map[string]bool) (found proposal, certain bool) {
+	if row.isUnsure {
+		row.Reason = "the file has several lines with this day and amount, and does not show which of them are recorded"
+		return found, false
+	}
 	own := map[string]bool{}
 	for _, r := range row.results {
 		f := p.compare().Find(r)

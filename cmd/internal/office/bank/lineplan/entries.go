@@ -31,6 +31,8 @@ type entry struct {
 	line   treasury.Line // without a number, a revision and a state
 	parts  []bankstatement.Movement
 	stored *treasury.Line // or nil, if the cluster does not have it
+	// isUnsure is set if the entry is one of several equal ones that differ, and nothing shows which of them are stored.
+	isUnsure bool
 }
 
 // entriesOf returns the entries of a statement, in its order.

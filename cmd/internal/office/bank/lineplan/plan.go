@@ -61,6 +61,7 @@ type Row struct {
 	stored   treasury.Line // zero for a new line
 	parts    []bankstatement.Movement
 	reopened bool
+	isUnsure bool // the file does not show which of its equal entries the line is
 	decision *Decision
 	results  []*matching.Result // of its parts, in the latest comparison
 }
@@ -137,14 +138,15 @@ func (p *planner) addFile() error {
 		switch {
 		case e.stored != nil:
 			row = p.rowOf(*e.stored)
-			row.stated.Text = e.line.Evidence.Text
 		case e.isOnlyNotified():
 			p.Notified = append(p.Notified, e.line)
 			continue
 		default:
 			row = p.rowOf(e.line)
 		}
-		row.parts, row.InFile = e.parts, true
+		if row.InFile, row.isUnsure = true, e.isUnsure; !e.isUnsure {
+			row.parts, row.stated.Text = e.parts, e.line.Evidence.Text
+		}
 	}
 	first, last := p.Statement.From.Format(time.DateOnly), p.Statement.Until.Format(time.DateOnly)
 	for _, n := range stored {
