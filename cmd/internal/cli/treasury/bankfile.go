@@ -149,7 +149,7 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 		list = slices.DeleteFunc(slices.Clone(list), payouts.Recorded.IsManual)
 	}
 	for _, r := range list {
-		if err := w.checkResult(id, r); err != nil {
+		if err := w.checkResult(id, r, waiting); err != nil {
 			return err
 		}
 	}
@@ -165,10 +165,13 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 }
 
 // checkResult names a transfer that has ended, and refuses the rest of its file if the bank seems to have that.
-func (w *writer) checkResult(id string, r payouts.Recorded) error {
+func (w *writer) checkResult(id string, r payouts.Recorded, rest []payouts.Recorded) error {
 	reference, written := strings.ToUpper(r.Reference), w.memory.Of(r.Reference)
 	paid := r.Withdrawal.State == treasury.Paid.String() && payouts.Normal(r.Withdrawal.Reference) == r.Reference
 	answered := fmt.Errorf("the bank has reported a result for %s, so it has this file already", reference)
+	// A hand payment is recorded under the reference that its withdrawal has. Only takes show that no file has that.
+	isFree := func(other payouts.Recorded) bool { return other.Withdrawal.NotTaken }
+	mayBeByHand := paid && written == "" && r.Withdrawal.TakenBy == "" && slices.ContainsFunc(rest, isFree)
 	switch {
 	case r.Waits():
 	case w.bank.ByHand:
@@ -176,8 +179,14 @@ func (w *writer) checkResult(id string, r payouts.Recorded) error {
 	case r.Withdrawal.State == treasury.Unknown.String():
 		return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", reference),
 			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
-	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && !paid:
+	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && (!paid || mayBeByHand):
 		shell.PrintMessage(w.c, "Not in the file: %s, which is closed.\n", reference)
+	case mayBeByHand:
+		return shell.WithAdvice(fmt.Errorf("%s is paid, so the bank may have this file already", reference),
+			"Ask the bank. If that transfer was made by hand and the bank never got the file, add --%s.", notAtBank)
+	case paid && r.Withdrawal.TakenBy != "":
+		return shell.WithAdvice(answered, "If that transfer was made by hand and the bank never got the file, record the others as failed, and retry them. "+
+			"Otherwise record its statement: tallyvault treasury record-statement FILE --post")
 	case paid:
 		return shell.WithAdvice(answered, "Record its statement: tallyvault treasury record-payout --statement FILE --post")
 	default:

@@ -1,0 +1,39 @@
+package treasury
+
+import (
+	"flag"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+func TestTheRestOfAFileAfterAHandPayment(t *testing.T) {
+	const id = "TV-20270104-012553-3959"
+	for name, tt := range map[string]struct {
+		hasTakes, notAtBank bool
+		takenBy, want       string
+	}{
+		"nobody has taken the file":     {true, false, "", "add --not-at-bank"},
+		"and the bank does not have it": {true, true, "", ""},
+		"an admin has taken it":         {true, true, "ann", "record the others as failed"},
+		"the cluster has no takes":      {false, true, "", "record-payout --statement"},
+	} {
+		flags := flag.NewFlagSet("payouts", flag.ContinueOnError)
+		flags.Bool(notAtBank, tt.notAtBank, "")
+		w := &writer{c: cli.NewContext(&cli.App{ErrWriter: io.Discard}, flags, nil), memory: new(memory)}
+		paid := payouts.Recorded{Payout: api.Payout{
+			Reference: payouts.Normal(id + "-0001"), Withdrawal: api.Withdrawal{State: "paid", Reference: id + "-0001", TakenBy: tt.takenBy},
+		}}
+		rest := payouts.Recorded{Payout: api.Payout{Withdrawal: api.Withdrawal{State: "sent", TakenBy: tt.takenBy, NotTaken: tt.hasTakes && tt.takenBy == ""}}}
+		err := w.checkResult(id, paid, []payouts.Recorded{rest})
+		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(shell.NextStep(err), tt.want)) {
+			t.Errorf("%s: the error is %v, want the advice %q", name, err, tt.want)
+		}
+	}
+}
