@@ -49,7 +49,7 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	}
 	rows := words.Each(placed, func(p placedRow) fsm.PayoutRow { return p.PayoutRow })
 	defer readonce.Ahead(ctx, func(ctx context.Context) { _, _ = r.checkClaims(ctx, rows) })()
-	books, err := payouts.ReadBooks(ctx, r.Node, r.money(), rows)
+	books, err := ReadBooks(ctx, r.Node, r.money(), rows)
 	if err != nil {
 		return err
 	}

@@ -34,8 +34,13 @@ func (r *reviewer) withdrawalsToTake(ctx context.Context) ([]api.Withdrawal, err
 }
 
 // guardTakes holds back the take of a transfer for which a result is posted. If that is paid, the bank has the transfer
-// already. If it is failed, its approval would let the admins repeat a transfer that is then on its way.
+// already. If it is failed, its approval would let the admins repeat a transfer that is then on its way. An undecided
+// debit in a posted statement holds it back like a recorded one.
 func (r *reviewer) guardTakes(ctx context.Context) error {
+	posted, err := PostedStatements(ctx, r.Node)
+	if err != nil {
+		return err
+	}
 	own, err := r.withdrawalsToTake(ctx)
 	if err != nil {
 		return err
@@ -49,6 +54,13 @@ func (r *reviewer) guardTakes(ctx context.Context) error {
 		if at := slices.IndexFunc(own, func(w api.Withdrawal) bool { return ended[w.ID] }); at >= 0 && !p.DeclinedBy(r.inbox.Reader) {
 			r.add(level, "a posted %s (signed by %s) has a RESULT for the transfer %s. Approve or decline that first: tallyvault command show %s",
 				other.Name(), signersOf(p), quoted.Text(own[at].Reference), phrase.Quote(ShortID(p.Command)))
+			own = slices.DeleteFunc(own, func(w api.Withdrawal) bool { return ended[w.ID] })
+		}
+	}
+	books := payouts.Books{Money: r.money(), Posted: posted}
+	for _, w := range own {
+		if f, found := books.PostedDebit(w); found {
+			r.add(level, "the transfer %s: %s", quoted.Text(w.Reference), f)
 		}
 	}
 	if isRefusal(r.inboxErr) {

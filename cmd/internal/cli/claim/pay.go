@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	clitreasury "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -97,7 +98,7 @@ func pay(r *run) (err error) {
 	if p.order, err = orderOf(r.c); err != nil {
 		return err
 	}
-	books := r.early(func(ctx context.Context) { _, _ = payouts.ReadBooks(ctx, r.node, phrase.Money{}, nil) })
+	books := r.early(func(ctx context.Context) { _, _ = review.ReadBooks(ctx, r.node, phrase.Money{}, nil) })
 	if err := together(func() (err error) { p.claims, err = r.claims(); return err }, books); err != nil {
 		return err
 	}

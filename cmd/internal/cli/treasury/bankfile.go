@@ -238,9 +238,9 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 	wait := "Wait until the hold is lifted, or record that transfer as failed."
 	for _, t := range apart {
-		if t.Withdrawal.HeldBack { // the bank may have paid it, so it must not be recorded as failed
+		if t.MayBePaid() {
 			w.leaveOut("%s: %s", payouts.Describe(t.Withdrawal, w.bank.Money), t.Why())
-			wait = "Decide the bank's line."
+			wait = "Take the step above."
 			continue
 		}
 		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",

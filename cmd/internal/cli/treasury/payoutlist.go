@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -51,7 +52,7 @@ func ReadBank(ctx context.Context, c *cli.Context, node *client.Client) (bank pa
 	if bank.Own, err = ownIBAN(c); err != nil {
 		return bank, err
 	}
-	bank.Books, err = payouts.ReadBooks(ctx, node, money, nil)
+	bank.Books, err = review.ReadBooks(ctx, node, money, nil)
 	return bank, err
 }
 

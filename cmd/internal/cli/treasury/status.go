@@ -75,7 +75,7 @@ func holdLines(ctx context.Context, node *client.Client, d api.Disbursement, mon
 	if err != nil || d.Transfer == nil || d.Transfer.State != treasury.Requested.String() && d.Transfer.State != treasury.Failed.String() {
 		return nil
 	}
-	books, err := payouts.ReadBooks(ctx, node, money, nil)
+	books, err := review.ReadBooks(ctx, node, money, nil)
 	if err != nil && !shell.IsNotForKey(err) {
 		return []string{"  NOT COMPARED with the books: " + words.Reason(err) + "."}
 	}

@@ -33,6 +33,7 @@ type Books struct {
 	Suspended []string                         // accounts of providers
 	Taken     map[string][]api.ClaimWithdrawal // by id: the money of claims in open withdrawals; nodes of v1.1.1 state none
 	Undecided []treasury.Line                  // of the bank
+	Posted    []banklines.Posted               // statements that wait for signatures; package review reads them
 	Paused    bool                             // all payments
 	// TakenUnknown means that no node has stated Taken in time.
 	TakenUnknown bool

@@ -32,7 +32,8 @@ type Finding struct {
 	Transfer *api.Withdrawal // if New
 	Figures  []screen.Fact   // the cause as a table, if it informs of a claim
 
-	inList string // the cause in a line that has the account already
+	inList    string // the cause in a line that has the account already
+	mayBePaid bool   // the cause is a debit of the bank
 }
 
 // String returns the cause and the next step.
@@ -96,8 +97,9 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 				needed.Add(needed, earlier)
 			}
 		}
-		if fact, next := b.obstacle(w, needed); fact != "" {
-			found = append(found, Finding{Row: i, Holds: true, Cause: w.Account + " " + fact, Next: next, inList: "its account " + fact})
+		if f, held := b.holdOf(w, needed); held {
+			f.Row = i
+			found = append(found, f)
 		} else {
 			found = append(found, b.coveredDebit(i, w)...)
 			if w.ID == "" {
@@ -112,6 +114,19 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 	return found
 }
 
+// holdOf returns the first fact that holds a transfer back.
+func (b Books) holdOf(w api.Withdrawal, needed *big.Int) (Finding, bool) {
+	if f, found := b.BankDebit(w); found {
+		return f, true
+	}
+	fact, next := b.obstacle(w, needed)
+	return hold(w, fact, next), fact != ""
+}
+
+func hold(w api.Withdrawal, fact, next string) Finding {
+	return Finding{Holds: true, Cause: w.Account + " " + fact, Next: next, inList: "its account " + fact}
+}
+
 // obstacle returns the fact about its account that holds a transfer back, and the next step, or "".
 func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	a, explain := b.Accounts[holderOf(w)], "tallyvault explain "+phrase.Quote(holderOf(w))
@@ -121,9 +136,7 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	}
 	free := new(big.Int).Sub(decimal.MustSum(a.Balance), decimal.MustSum(a.Owed))
 	debit, change := b.uncoveredDebit(w, needed), claim.Replacement(w.Account, w.Payee, b.Waiting)
-	switch line := b.undecidedDebit(w); {
-	case line != "":
-		return "may have been paid already: " + line + " is undecided", "Decide that line first: tallyvault treasury record-statement --post"
+	switch {
 	case slices.Contains(b.Removed, w.Account):
 		return "is no longer registered", "Register the payee again, or take the payment back: tallyvault treasury recall --help"
 	case w.DuplicateOf != "":
@@ -143,20 +156,6 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 			"Take the withdrawal back, and pay to the registered account: tallyvault treasury recall --help"
 	}
 	return "", ""
-}
-
-// undecidedDebit describes the bank's line that holds a transfer back, or returns "".
-func (b Books) undecidedDebit(w api.Withdrawal) string {
-	amount, _ := decimal.Amount(w.Amount) // its reader has checked it
-	for _, n := range b.Undecided {
-		if n.HoldsBack(treasury.AccountID(w.Account), amount) {
-			return "the bank's debit of " + b.Money.Amount(n.Amount.String()) + " on " + n.Day
-		}
-	}
-	if w.HeldBack {
-		return "a debit of the bank"
-	}
-	return ""
 }
 
 func holderOf(w api.Withdrawal) string { return string(treasury.AccountID(w.Account).Holder()) }

@@ -8,6 +8,7 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -53,6 +54,7 @@ type facts struct {
 	neverPaid         bool
 	cameBack          bool
 	undecided         []treasury.Line
+	posted            []banklines.Posted
 }
 
 // A way is a way to pay. Without a state it has no request.
@@ -63,7 +65,7 @@ func (f facts) candidate(t *testing.T, on way) (Books, api.Withdrawal) {
 	t.Helper()
 	holder := string(treasury.AccountID(on.account).Holder())
 	account := api.Account{Account: holder, Balance: "15000", OwedPayouts: f.owes, PayoutAddress: cmp.Or(f.registered, sunnysOld)}
-	b := Books{Money: euro, Accounts: map[string]api.Account{holder: account}, Waiting: f.waiting, Paused: f.paused, Undecided: f.undecided}
+	b := Books{Money: euro, Accounts: map[string]api.Account{holder: account}, Waiting: f.waiting, Paused: f.paused, Undecided: f.undecided, Posted: f.posted}
 	for _, amount := range f.debits {
 		b.Waiting = append(b.Waiting, debit(t, holder, amount))
 	}
@@ -106,6 +108,11 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 	line := func(account treasury.AccountID, amount uint64, credit bool) facts {
 		return facts{undecided: []treasury.Line{{Day: "2027-01-04", State: treasury.LineUndecided, Account: account, Amount: uint128.From64(amount), Credit: credit}}}
 	}
+	posted := func(l fsm.StatementLine) facts {
+		l.Day, l.Amount = "2027-01-05", uint128.From64(10000)
+		return facts{posted: []banklines.Posted{{ID: "5e5e", RecordStatement: &fsm.RecordStatement{Lines: []fsm.StatementLine{l}}}}}
+	}
+	fee := []fsm.Booking{{Kind: "debit", Amount: uint128.From64(10000), Account: "treasury", Reference: "fee"}}
 	for title, obstacle := range map[string]struct {
 		facts
 		holds bool
@@ -123,6 +130,10 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 		"one of another amount":      {facts: line("", 10001, false)},
 		"one of another account":     {facts: line(treasury.Treasury, 10000, false)},
 		"an undecided credit":        {facts: line("", 10000, true)},
+		"a posted debit":             {posted(fsm.StatementLine{}), true, "on 2027-01-05 is in the posted statement 5e5e", ""},
+		"a posted credit":            {facts: posted(fsm.StatementLine{Credit: true})},
+		"a posted fee":               {facts: posted(fsm.StatementLine{Bookings: fee})},
+		"a posted void line":         {facts: posted(fsm.StatementLine{Void: true})},
 		"an owed debit":              {facts{owes: "20000"}, true, "owes 200.00 EUR", ""},
 		"a new account that waits":   {facts{waiting: change("sunny", sunnysNew)}, true, "loses this bank account", sunny},
 		"a removal that waits":       {facts{waiting: change("sunny", "")}, true, "loses this bank account", sunny},

@@ -31,6 +31,7 @@
 //	books.go       the facts that the guards need
 //	open.go        the payments without a result
 //	check.go       the guards
+//	debits.go      the bank's debits that may have paid a transfer
 //	invoices.go    the invoices that a transfer pays
 //	plan.go        the transfers that are ready
 //	names.go       the name that the bank gets

@@ -77,6 +77,9 @@ func (t *Transfer) SetText(text string) { t.Text = t.Withdrawal.Reference + " " 
 // Held reports whether a fact of the books holds the transfer back, which may end.
 func (t Transfer) Held() bool { return t.held.Holds }
 
+// MayBePaid reports whether a debit of the bank holds the transfer back. Nobody may then recall it, or record it as failed.
+func (t Transfer) MayBePaid() bool { return t.held.mayBePaid }
+
 // Why returns the reason for which a transfer is apart, with the next step.
 func (t Transfer) Why() string {
 	if t.held.Holds {
