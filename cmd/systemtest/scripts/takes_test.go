@@ -32,8 +32,41 @@ func TestATransferIsWithOneAdmin(t *testing.T) {
 	f.activateCorrections()
 	f.run("claim pay grant/sola/%s grant/kivu/%[1]s --post --yes --key ann.key --key ben.key", month)
 	filesChangeHands(f, month)
+	theRestOfAFileStaysPayable(f)
 	listsChangeHands(f)
 	aDebitHoldsBack(f, month)
+}
+
+// One transfer after another is paid by hand: before any file, after its file was taken, and after the next one.
+func theRestOfAFileStaysPayable(f *fund) {
+	ann, ben := f.computerOf("ann"), f.computerOf("ben")
+	for _, amount := range []string{"0.11", "0.12", "0.13", "0.14"} {
+		f.run("treasury withdraw --amount %s --key mwanga.key --yes", amount)
+	}
+	id := regexp.MustCompile(`--again (\S+)`).FindStringSubmatch(f.run("treasury payouts --post --yes --key ann.key --key ben.key"))[1]
+	payByHand := func(reference string) {
+		var transfer struct{ Withdrawal struct{ ID string } }
+		f.ask("explain --key ann.key "+reference, &transfer)
+		f.run("treasury record-payout %s --reference %s --result paid"+desk, transfer.Withdrawal.ID, reference)
+	}
+	write := "treasury payouts" + asFile + " --again "
+
+	payByHand(id + "-0001")
+	ann.expect(1, write+id+" --key ann.key --out rest.xml", "-0001 is recorded as paid", "add --not-at-bank")
+	ann.expect(0, write+id+" --key ann.key --out rest.xml --not-at-bank", "3 transfers, 0.39 EUR")
+	rest := sepa.ID(f.file("rest.xml"))
+
+	payByHand(id + "-0002")
+	ann.expect(1, write+rest+" --key ann.key --out last.xml", "-0002 is recorded as paid")
+	ben.expect(1, write+rest+" --key ben.key --out last.xml --not-at-bank", "ann has taken")
+	ben.expect(0, write+rest+" --key ben.key --out last.xml --not-at-bank --take-from ann", "paid twice", "2 transfers, 0.27 EUR")
+	ann.expect(1, write+id+" --key ann.key --not-at-bank", "ben has taken")
+
+	payByHand(id + "-0003")
+	list := "treasury payouts --key ben.key --format csv --again " + sepa.ID(f.file("last.xml"))
+	ben.expect(0, list, "0 transfers")
+	ben.expect(0, list+" --not-at-bank", "1 transfer, 0.14 EUR")
+	payByHand(id + "-0004")
 }
 
 func filesChangeHands(f *fund, month string) {

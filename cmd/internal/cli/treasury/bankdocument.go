@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,13 +15,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
-	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // writeSEPA writes those of some transfers that wait for the bank. id stands for all of them, and is "" for a
 // selection of claims. Any other content gets an ID of its own.
 func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorded) error {
-	if err := w.chooseTaker(ctx, waitingOf(all)); err != nil {
+	if err := w.chooseTaker(waitingOf(all)); err != nil {
 		return err
 	}
 	if err := w.checkWithheld(waitingOf(all)); err != nil {
@@ -114,18 +112,6 @@ func (w *writer) checkUnwritten(list []payouts.Recorded) error {
 	return shell.WithAdvice(errors.New(fact+", and a second document could pay that twice"), "%s", next)
 }
 
-// checkUnanswered returns an error if the books show that the bank has a file.
-func (w *writer) checkUnanswered(id string) error {
-	for _, p := range w.stated {
-		isPaid := p.Withdrawal.State == treasury.Paid.String() && payouts.Normal(p.Withdrawal.Reference) == p.Reference
-		if isPaid && w.memory.File(p.Reference) == id {
-			return shell.WithAdvice(fmt.Errorf("the bank has paid %s of the SEPA file %s, so it has this file already", p.Withdrawal.Reference, id),
-				"Record its statement: tallyvault treasury record-payout --statement FILE --post")
-		}
-	}
-	return nil
-}
-
 // nameManual names the transfers that no SEPA file can have, unless a list has them.
 func (w *writer) nameManual(list []payouts.Recorded) {
 	var unlisted []payouts.Recorded
@@ -142,7 +128,7 @@ func (w *writer) nameManual(list []payouts.Recorded) {
 
 // writeList writes the transfers that people make. It omits those of SEPA files, so it can be empty.
 func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorded, put func([]payouts.Transfer) error) error {
-	if err := w.chooseTaker(ctx, waitingOf(all)); err != nil {
+	if err := w.chooseTaker(waitingOf(all)); err != nil {
 		return err
 	}
 	list, err := w.withoutFiled(waitingOf(all))

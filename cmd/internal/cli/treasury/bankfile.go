@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -33,7 +34,7 @@ const notAtBank = "not-at-bank"
 
 // NotAtBankFlag lets a new file or list replace an earlier one.
 func NotAtBankFlag() cli.Flag {
-	return &cli.BoolFlag{Name: notAtBank, Usage: "write a new file or list without the failed transfers, because the bank never received the earlier one"}
+	return &cli.BoolFlag{Name: notAtBank, Usage: "write a new file or list without the closed transfers, because the bank never received the earlier one"}
 }
 
 // A writer writes recorded transfers to --out: as a file for the bank with --format sepa, and else as a list.
@@ -64,6 +65,11 @@ func withWriter(c *cli.Context, work func(context.Context, *writer) error) error
 				return err
 			}
 		}
+		status, err := node.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("requesting the protocol version: %w", err)
+		}
+		w.recordsTakes = status.Rules.Active >= words.RulesNeeded(&fsm.TakeTransfers{})
 		unlock, err := w.memory.lock(ctx)
 		if err != nil {
 			return err
@@ -149,50 +155,19 @@ func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Record
 		list = slices.DeleteFunc(slices.Clone(list), payouts.Recorded.IsManual)
 	}
 	for _, r := range list {
-		if err := w.checkResult(id, r, waiting); err != nil {
+		if err := w.checkResult(id, r); err != nil {
 			return err
 		}
 	}
 	switch {
 	case len(waiting) == 0:
-		return errors.New("the bank has reported a result for every transfer of " + id)
+		return errors.New("a result is recorded for every transfer of " + id)
 	case w.bank.ByHand:
 		return w.writeList(ctx, id, list, w.printList)
 	case len(list) == 0:
 		return errors.New("no SEPA file was written, since all these transfers are manual ones")
 	}
 	return w.writeSEPA(ctx, id, list)
-}
-
-// checkResult names a transfer that has ended, and refuses the rest of its file if the bank seems to have that.
-func (w *writer) checkResult(id string, r payouts.Recorded, rest []payouts.Recorded) error {
-	reference, written := strings.ToUpper(r.Reference), w.memory.Of(r.Reference)
-	paid := r.Withdrawal.State == treasury.Paid.String() && payouts.Normal(r.Withdrawal.Reference) == r.Reference
-	answered := fmt.Errorf("the bank has reported a result for %s, so it has this file already", reference)
-	// A hand payment is recorded under the reference that its withdrawal has. Only takes show that no file has that.
-	isFree := func(other payouts.Recorded) bool { return other.Withdrawal.NotTaken }
-	mayBeByHand := paid && written == "" && r.Withdrawal.TakenBy == "" && slices.ContainsFunc(rest, isFree)
-	switch {
-	case r.Waits():
-	case w.bank.ByHand:
-		shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", reference, r.Withdrawal.State)
-	case r.Withdrawal.State == treasury.Unknown.String():
-		return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", reference),
-			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
-	case written != "" && written != id && payouts.IsClaim(reference), w.c.Bool(notAtBank) && (!paid || mayBeByHand):
-		shell.PrintMessage(w.c, "Not in the file: %s, which is closed.\n", reference)
-	case mayBeByHand:
-		return shell.WithAdvice(fmt.Errorf("%s is paid, so the bank may have this file already", reference),
-			"Ask the bank. If that transfer was made by hand and the bank never got the file, add --%s.", notAtBank)
-	case paid && r.Withdrawal.TakenBy != "":
-		return shell.WithAdvice(answered, "If that transfer was made by hand and the bank never got the file, record the others as failed, and retry them. "+
-			"Otherwise record its statement: tallyvault treasury record-statement FILE --post")
-	case paid:
-		return shell.WithAdvice(answered, "Record its statement: tallyvault treasury record-payout --statement FILE --post")
-	default:
-		return shell.WithAdvice(answered, "If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
-	}
-	return nil
 }
 
 // plan plans the waiting transfers once more, since the books may have changed, and returns those that are ready.
@@ -285,6 +260,7 @@ func (w *writer) recorded(ctx context.Context, prefix string) (inFiles []payouts
 	}
 	for _, p := range all {
 		w.takes.Add(p.Withdrawal)
+		w.recordsTakes = w.recordsTakes || p.Withdrawal.NotTaken || p.Withdrawal.TakenBy != "" // the status is that of one node
 	}
 	inFiles = payouts.InFiles(all, payouts.PairsOf(agreements))
 	w.memory.addTakes(w.takes, inFiles)

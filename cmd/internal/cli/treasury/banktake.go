@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -42,14 +41,10 @@ type taker struct {
 	key  keyfile.Signer
 }
 
-// chooseTaker notes whether the cluster records takes, and finds the key for some transfers. Among several keys it
-// prefers one whose owner has one of them already, and then the first. It opens no more keys than that needs.
-func (w *writer) chooseTaker(ctx context.Context, list []payouts.Recorded) error {
-	status, err := w.node.Status(ctx)
-	if err != nil {
-		return fmt.Errorf("requesting the protocol version: %w", err)
-	}
-	if w.recordsTakes = status.Rules.Active >= words.RulesNeeded(&fsm.TakeTransfers{}) || len(w.takes) > 0; !w.recordsTakes {
+// chooseTaker finds the key for some transfers, if the cluster records takes. Among several keys it prefers one whose
+// owner has one of them already, and then the first. It opens no more keys than that needs.
+func (w *writer) chooseTaker(list []payouts.Recorded) error {
+	if !w.recordsTakes {
 		return nil
 	}
 	var holders []string

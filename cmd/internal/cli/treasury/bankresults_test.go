@@ -21,19 +21,23 @@ func TestTheRestOfAFileAfterAHandPayment(t *testing.T) {
 	}{
 		"nobody has taken the file":     {true, false, "", "add --not-at-bank"},
 		"and the bank does not have it": {true, true, "", ""},
-		"an admin has taken it":         {true, true, "ann", "record the others as failed"},
+		"an admin has taken it":         {true, false, "ann", "add --not-at-bank"},
+		"and has not uploaded it":       {true, true, "ann", ""},
 		"the cluster has no takes":      {false, true, "", "record-payout --statement"},
 	} {
 		flags := flag.NewFlagSet("payouts", flag.ContinueOnError)
 		flags.Bool(notAtBank, tt.notAtBank, "")
-		w := &writer{c: cli.NewContext(&cli.App{ErrWriter: io.Discard}, flags, nil), memory: new(memory)}
-		paid := payouts.Recorded{Payout: api.Payout{
+		paid := api.Payout{
 			Reference: payouts.Normal(id + "-0001"), Withdrawal: api.Withdrawal{State: "paid", Reference: id + "-0001", TakenBy: tt.takenBy},
-		}}
-		rest := payouts.Recorded{Payout: api.Payout{Withdrawal: api.Withdrawal{State: "sent", TakenBy: tt.takenBy, NotTaken: tt.hasTakes && tt.takenBy == ""}}}
-		err := w.checkResult(id, paid, []payouts.Recorded{rest})
-		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(shell.NextStep(err), tt.want)) {
-			t.Errorf("%s: the error is %v, want the advice %q", name, err, tt.want)
+		}
+		w := &writer{
+			c: cli.NewContext(&cli.App{ErrWriter: io.Discard}, flags, nil), recordsTakes: tt.hasTakes, stated: []api.Payout{paid},
+			memory: &memory{Documents: payouts.Documents{paid.Reference: {Document: id}}},
+		}
+		for way, err := range map[string]error{"its file": w.checkResult(id, payouts.Recorded{Payout: paid}), "another document": w.checkUnanswered(id)} {
+			if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(shell.NextStep(err), tt.want)) {
+				t.Errorf("%s, %s: the error is %v, want the advice %q", name, way, err, tt.want)
+			}
 		}
 	}
 }
