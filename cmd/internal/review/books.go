@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -20,4 +21,21 @@ func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, row
 	books, err := payouts.ReadBooks(ctx, node, money, rows)
 	books.Posted = posted
 	return books, err
+}
+
+// paidRecalls names the withdrawals of a recall that a debit of the bank may have paid.
+func (r *reviewer) paidRecalls(ctx context.Context) error {
+	books, err := ReadBooks(ctx, r.Node, r.money(), nil)
+	if err != nil {
+		return err
+	}
+	for _, b := range bodies[fsm.Recall](r) {
+		for _, id := range b.Withdrawals {
+			w, isOpen := books.Open[fsm.Identity(id).String()]
+			if f, found := books.BankDebit(w); isOpen && found {
+				r.add(Caution, "withdrawal %.12s: %s. After a recall, the same money can be PAID TWICE.%s %s", w.ID, f.Cause, r.atStakeIn([]api.Withdrawal{w}), f.Next)
+			}
+		}
+	}
+	return nil
 }

@@ -165,7 +165,7 @@ var rows = map[fsm.Type]row{
 		guard: (*reviewer).guardPayouts, cause: (*reviewer).usedReference,
 		doubts: (*reviewer).unpayableRows, cautions: checks{(*reviewer).payoutCautions},
 	},
-	fsm.TypeRecall: {cautions: checks{(*reviewer).recalls}, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
+	fsm.TypeRecall: {cautions: checks{(*reviewer).recalls, (*reviewer).paidRecalls}, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
 	fsm.TypeDeposit: {
 		names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit,
 		cautions: checks{(*reviewer).returnedTransfers, (*reviewer).sameDeposits},

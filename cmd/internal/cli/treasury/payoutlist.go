@@ -137,11 +137,7 @@ func (p pendingPayouts) text(width terminal.Width) string {
 			apart.Rows = append(apart.Rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
 		}
 		b.WriteString(apart.Fit(width))
-		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
-		b.WriteString("The admins can take it back for her: tallyvault treasury recall ID --post, or --not-sent for all that a recovery left\n")
-		if !p.bank.ByHand {
-			b.WriteString("Make other transfers by hand, under references that you record before: tallyvault treasury payouts --by-hand --post\n")
-		}
+		b.WriteString(strings.Join(p.advice(), "\n") + "\n")
 	}
 	if len(p.Files) > 0 {
 		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE --post):\n")

@@ -80,6 +80,9 @@ func (t Transfer) Held() bool { return t.held.Holds }
 // MayBePaid reports whether a debit of the bank holds the transfer back. Nobody may then recall it, or record it as failed.
 func (t Transfer) MayBePaid() bool { return t.held.mayBePaid }
 
+// Next returns the step that ends the hold of a transfer.
+func (t Transfer) Next() string { return t.held.Next }
+
 // Why returns the reason for which a transfer is apart, with the next step.
 func (t Transfer) Why() string {
 	if t.held.Holds {
