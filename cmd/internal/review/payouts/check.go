@@ -34,6 +34,7 @@ type Finding struct {
 
 	inList    string // the cause in a line that has the account already
 	mayBePaid bool   // the cause is a debit of the bank
+	ordinary  bool   // it only shows signers what the transfer is for
 }
 
 // String returns the cause and the next step.
@@ -62,9 +63,10 @@ func (b Books) Check(rows []fsm.PayoutRow) []Finding {
 	return found
 }
 
-// Cautions returns the findings on transfers that are ready.
+// Cautions returns the findings on transfers that are ready, without those that every ordinary one has.
 func (b Books) Cautions(ready []Transfer) []Finding {
-	return b.check(words.Each(ready, func(t Transfer) api.Withdrawal { return t.Withdrawal }))
+	found := b.check(words.Each(ready, func(t Transfer) api.Withdrawal { return t.Withdrawal }))
+	return slices.DeleteFunc(found, func(f Finding) bool { return f.ordinary })
 }
 
 // Unrequested returns the withdrawal that a payout without a request makes. It has neither an id nor a state yet.

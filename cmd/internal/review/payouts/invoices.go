@@ -53,7 +53,7 @@ func (b Books) invoiceFindings(w api.Withdrawal) (found []Finding) {
 	}
 	transfer := Describe(w, b.Money)
 	if len(w.Purpose.Invoices) > 0 {
-		found = append(found, Finding{Cause: transfer + ": it pays " + invoiceNames(w.Purpose.Invoices), Informs: true})
+		found = append(found, Finding{Cause: transfer + ": it pays " + invoiceNames(w.Purpose.Invoices), Informs: true, ordinary: true})
 	}
 	for _, other := range w.Purpose.SameInvoice {
 		cause := fmt.Sprintf("%s: is this invoice paid twice? The disbursement %.12s, %s, of %s has %s",

@@ -1,6 +1,7 @@
 package payouts
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -24,5 +25,17 @@ func TestInvoiceMark(t *testing.T) {
 	w := api.Withdrawal{Purpose: &api.Purpose{Invoices: []api.Invoice{{Number: "RE-7"}}, SameInvoice: []api.Disbursement{{ID: "abc", SameNumber: "RE-7"}}}}
 	if got, want := InvoiceMark(w), `invoice "RE-7"; PAID TWICE? Compare it with the disbursement abc`; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestOnlyASharedInvoiceIsACaution(t *testing.T) {
+	purpose := &api.Purpose{Invoices: []api.Invoice{{Number: "RE-7"}}}
+	books, ready := Books{Money: euro}, []Transfer{{Withdrawal: api.Withdrawal{ID: "5e", Account: acme, Amount: "700", Purpose: purpose}}}
+	if found := books.Cautions(ready); len(found) > 0 {
+		t.Errorf("an ordinary invoice has %v", found)
+	}
+	purpose.SameInvoice = []api.Disbursement{{ID: "abc", Amount: "700", SameNumber: "RE-7"}}
+	if found := books.Cautions(ready); len(found) != 1 || !strings.Contains(found[0].Cause, "paid twice?") {
+		t.Errorf("a duplicate has %v", found)
 	}
 }
