@@ -124,7 +124,7 @@ func (s *Statement) ownPages(pages []page, o Options) (own []page, err error) {
 		if expected == "" {
 			expected = p.account
 		}
-		if p.account == "" || SameAccount(p.account, expected) {
+		if p.account == "" || sameAccount(p.account, expected) || sameAccount(expected, p.account) {
 			own = append(own, p)
 			continue
 		}
@@ -143,8 +143,11 @@ func (s *Statement) ownPages(pages []page, o Options) (own []page, err error) {
 	return own, nil
 }
 
-// SameAccount reports whether two numbers name one bank account. One of them may be the IBAN of the other.
-func SameAccount(a, b string) bool { return sameAccount(a, b) || sameAccount(b, a) }
+// SameAccount reports whether one of two names of bank accounts is an IBAN, and the other a number for that account.
+// Other names can contain each other by chance, as "Giro" and "Giro 2" do.
+func SameAccount(a, b string) bool {
+	return (onlyIBAN(b) != "" && sameAccount(a, b)) || (onlyIBAN(a) != "" && sameAccount(b, a))
+}
 
 // sameAccount reports whether the number in a file is that of an IBAN, or equal to another number. An IBAN has
 // the code of the bank, and ends with the national number and up to two check digits.

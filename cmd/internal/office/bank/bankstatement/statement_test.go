@@ -217,12 +217,15 @@ func TestAccounts(t *testing.T) {
 		"de89 3704 0044 0532 0130 00": true, "37040044/0532013000": true, "37040044/532013000EUR": true, "COBADEFF/" + own: true, own + "EUR": true, "0532013000": true,
 		"5550001234": false, "10010010/0532013000": false, "3000": false, "37040044": false, "AT611904300234573201": false, "/": false,
 	} {
-		if sameAccount(number, own) != want {
+		if SameAccount(number, own) != want || SameAccount(own, number) != want {
 			t.Errorf("%s is the same as %s: %v", number, own, !want)
 		}
 	}
 	if !sameAccount("555-000-1234", "5550001234") || sameAccount("5550001234", "0001234") {
 		t.Error("national numbers must be equal")
+	}
+	if SameAccount("Giro 2", "Giro") || SameAccount("ACCOUNT1", "ACCOUNT12") {
+		t.Error("a name is taken for another one that contains it")
 	}
 }
 
