@@ -75,3 +75,14 @@ func (p *planner) addBalances() {
 	last := &p.Commands[len(p.Commands)-1]
 	last.Opening, last.Closing = ends.Opening, ends.Closing
 }
+
+// countExcess compares the undecided lines of all bank accounts with their limit.
+func (p *planner) countExcess() {
+	undecided := len(p.Undecided())
+	for _, n := range p.book.Lines {
+		if n.State == treasury.LineUndecided && p.byKey[n.Key()] == nil {
+			undecided++
+		}
+	}
+	p.Excess = max(0, undecided-treasury.MaxUndecided)
+}

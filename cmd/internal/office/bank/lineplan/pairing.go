@@ -21,6 +21,9 @@ func (g *group) free(lines []*treasury.Line) []*treasury.Line {
 // pair gives each entry without a line the first free one that fits.
 func (g *group) pair(lines []*treasury.Line, fits func(*entry, *treasury.Line) bool) {
 	for _, e := range g.freeEntries() {
+		for len(lines) > 0 && g.paired[lines[0]] { // so a file in the stored order takes linear time
+			lines = lines[1:]
+		}
 		if at := slices.IndexFunc(lines, func(n *treasury.Line) bool { return !g.paired[n] && fits(e, n) }); at >= 0 {
 			e.stored, g.paired[lines[at]] = lines[at], true
 		}

@@ -42,6 +42,8 @@ type Plan struct {
 	Notified []treasury.Line
 	// Reports are the transfers that the bank rejects or holds, and whose results are not recorded.
 	Reports []*matching.Result
+	// Excess is the number of undecided lines for which the cluster has no room.
+	Excess int
 }
 
 // A Row is a line with what becomes of it.
@@ -100,6 +102,7 @@ func Make(r Request) (Plan, error) {
 		p.finish(row)
 	}
 	p.addCommands()
+	p.countExcess()
 	return p.Plan, nil
 }
 

@@ -1,6 +1,7 @@
 package lineplan
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -111,6 +112,18 @@ func TestInterestPaysAFeeOfItsStatement(t *testing.T) {
 		06:+2.00 decided; deposit 2.00 treasury B3`)
 	if got := c.balance("treasury"); got != "1.40" {
 		t.Errorf("the treasury has %s", got)
+	}
+}
+
+func TestUndecidedLinesBeyondTheLimitAreCounted(t *testing.T) {
+	c := newCommittee(t)
+	if plan := c.record(camt("0", "4 +7 B1 Gift")); plan.Excess != 0 {
+		t.Errorf("the excess is %d", plan.Excess)
+	}
+	r := c.request(table("", slices.Repeat([]string{"5 +9 - Member"}, treasury.MaxUndecided+2)...))
+	r.BankAccount = "savings"
+	if plan := must(Make(r)); plan.Excess != 3 {
+		t.Errorf("the excess is %d, want 3", plan.Excess)
 	}
 }
 
