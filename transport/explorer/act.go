@@ -50,6 +50,8 @@ type Visitor struct {
 	Now    time.Time
 	// HasClaims reports whether the cluster is a fund, or has an agreement that she may read.
 	HasClaims func() bool
+	// Rules returns the active protocol version, or 0 if no node answers.
+	Rules func() uint32
 	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
 	Names func(kind string) []string
 	// Payments describes the newest disbursements that are under way, by their short IDs.
@@ -85,13 +87,16 @@ func (v *visit) draw(f frame, content Content) template.HTML {
 	}
 	hasClaims := func() bool { return f.IsFund() || len(newer(v, api.GetAgreements, stale("limit", "1")).Agreements) > 0 }
 	payments := func() map[string]string { return v.paymentTitles(f) }
-	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Names: v.names, Payments: payments})
+	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Rules: v.rules, Names: v.names, Payments: payments})
 	if err != nil {
 		v.lack("a part of itself", err)
 		return ""
 	}
 	return drawn
 }
+
+// rules is [Visitor.Rules].
+func (v *visit) rules() uint32 { return allowed(v, api.GetStatus, nil).Rules.Active }
 
 // names is [Visitor.Names]. The names only save typing, so a failed read is no gap.
 func (v *visit) names(kind string) (ids []string) {

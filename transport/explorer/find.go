@@ -22,6 +22,7 @@ type findView struct {
 	Why   string   // if there is none
 
 	Disputable *disputable
+	Buttons    []*suggestion // for a withdrawal, which has no page of its own
 }
 
 // maxFound bounds the names that contain the words of a reader.
@@ -46,6 +47,7 @@ func findPage(v *visit) any {
 	switch {
 	case err == nil:
 		out.Found, out.Frame.Title = &found, objectName(found.Object)
+		out.Buttons = out.Frame.transferButtons(found.Withdrawal)
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
@@ -99,12 +101,9 @@ func (f findView) Page() string {
 	return ""
 }
 
-// Buttons returns the reader's buttons for a withdrawal, which has no page of its own.
-func (f findView) Buttons() []*suggestion { return f.Frame.TransferButtons(f.Found.Withdrawal) }
-
 // hasButtonsFor reports whether buttons take the place of the command that ends a wait.
 func (f findView) hasButtonsFor(w api.Wait) bool {
-	return w.For == api.WaitPayout && len(f.Buttons()) > 0
+	return w.For == api.WaitPayout && len(f.Buttons) > 0
 }
 
 // Lead describes the object. A node's sentence about an open transfer has a command, so a reader with buttons gets another one.

@@ -20,6 +20,7 @@ type paymentView struct {
 	Repeat  []api.Disbursement // the payment that repeats it, after its transfer came back
 
 	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons or shows its take
+	Buttons    []*suggestion   // for that transfer
 }
 
 // maxNamed bounds the related payments whose titles a page reads.
@@ -44,7 +45,7 @@ func paymentPage(v *visit) any {
 	}
 	if (out.Frame.HasButtons() || out.Frame.Reader.Everything) && out.Transfer() != nil {
 		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
-			out.Withdrawal = transfer.Withdrawal
+			out.Withdrawal, out.Buttons = transfer.Withdrawal, out.Frame.transferButtons(transfer.Withdrawal)
 		}
 	}
 	return out

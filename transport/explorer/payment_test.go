@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -127,22 +128,25 @@ func TestReceiptsOfANewerRelease(t *testing.T) {
 
 func TestButtonsOfATransfer(t *testing.T) {
 	anyForm := func(command string, _ api.Reader) (Button, bool) { return Button{Title: command}, true }
-	f := frame{Token: "t", visit: &visit{pages: &Pages{config: Config{ButtonFor: anyForm}}}}
 	const iban = "Acme, AT611904300234573201"
 	for _, test := range []struct {
 		transfer api.Withdrawal
+		rules    uint32
 		first    string
 	}{
-		{api.Withdrawal{State: "requested", Payee: iban}, "payouts --post"},
-		{api.Withdrawal{State: "requested", Payee: "account 5"}, "payouts --by-hand --post"},
-		{api.Withdrawal{State: "failed", Payee: iban}, "payouts --retry --post"},
-		{api.Withdrawal{State: "failed", NotSent: true, ID: "1f"}, "recall 1f --post"},
-		{api.Withdrawal{State: "unknown", Reference: "r"}, "record-payout --statement FILE --post"},
-		{api.Withdrawal{State: "unknown"}, ""},
-		{api.Withdrawal{State: "paid", Reference: "r"}, ""},
+		{api.Withdrawal{State: "requested", Payee: iban}, 3, "payouts --post"},
+		{api.Withdrawal{State: "requested", Payee: "account 5"}, 3, "payouts --by-hand --post"},
+		{api.Withdrawal{State: "failed", Payee: iban}, 3, "payouts --retry --post"},
+		{api.Withdrawal{State: "failed", NotSent: true, ID: "1f"}, 3, "recall 1f --post"},
+		{api.Withdrawal{State: "unknown", Reference: "r"}, 3, "record-payout --statement FILE --post"},
+		{api.Withdrawal{State: "sent", Reference: "r"}, 4, "record-statement FILE --post"},
+		{api.Withdrawal{State: "unknown"}, 3, ""},
+		{api.Withdrawal{State: "paid", Reference: "r"}, 3, ""},
 	} {
+		node := answers{string(api.GetStatus): api.Status{Rules: api.Rules{Active: test.rules}}}
+		f := frame{Token: "t", visit: New(Config{ButtonFor: anyForm, Read: node.read}).visit(httptest.NewRequest(http.MethodGet, "/", nil))}
 		first := ""
-		if list := f.TransferButtons(&test.transfer); len(list) > 0 {
+		if list := f.transferButtons(&test.transfer); len(list) > 0 {
 			first = strings.TrimPrefix(list[0].Button, "tallyvault treasury ")
 		}
 		if first != test.first {

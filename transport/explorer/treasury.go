@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -82,7 +83,7 @@ func treasuryPage(v *visit) any {
 	out.readWaiting(v)
 	open := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200"))
 	out.Withdrawals, out.Transfers = open.Withdrawals, open.Next != ""
-	out.BankDays = allowed(v, api.GetStatus, nil).Rules.Active >= 4
+	out.BankDays = v.rules() >= waiting.RulesWithLines
 	out.Admins = newer(v, api.GetAdminRules, stale())
 	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals
 	if out.Frame.Some(out.Balance.Debited) {

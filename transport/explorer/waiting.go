@@ -82,7 +82,7 @@ func (n *nowView) readTransfers(v *visit) {
 			if take := w.TakeClause(); take != "" {
 				c.Sentence += " (" + take + ")"
 			}
-			if steps := n.Frame.TransferButtons(&w); len(steps) > 0 {
+			if steps := n.Frame.transferButtons(&w); len(steps) > 0 {
 				c.Command = steps[0].Text
 			}
 		case w.NotSent:
@@ -94,9 +94,9 @@ func (n *nowView) readTransfers(v *visit) {
 	}
 }
 
-// TransferButtons returns the reader's buttons for an open bank transfer, the usual one first.
-func (f frame) TransferButtons(w *api.Withdrawal) []*suggestion {
-	if w == nil {
+// transferButtons returns the reader's buttons for an open bank transfer, the usual one first.
+func (f frame) transferButtons(w *api.Withdrawal) []*suggestion {
+	if w == nil || !f.HasButtons() {
 		return nil
 	}
 	pay, repeat := f.Command("tallyvault treasury payouts --post"), f.Command("tallyvault treasury payouts --retry --post")
@@ -113,7 +113,7 @@ func (f frame) TransferButtons(w *api.Withdrawal) []*suggestion {
 	case w.State == treasury.Failed.String():
 		return buttons(repeat, recall)
 	case isSent && w.Reference != "": // without one, a recovery has lost the record, and its runbook applies
-		return buttons(f.Command("tallyvault treasury record-payout --statement FILE --post"),
+		return buttons(f.Command(waiting.RecordStatement(f.visit.rules())),
 			f.Command("tallyvault treasury record-payout %s --reference %s --result RESULT --post", w.ID, w.Reference))
 	}
 	return nil

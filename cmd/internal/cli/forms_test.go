@@ -17,6 +17,9 @@ func TestFormsHaveTheFlagsOfTheirVerbs(t *testing.T) {
 		if _, known := forms.Named(f.Next); ids[f.ID] || f.Next != "" && !known {
 			t.Errorf("%s: its id is used twice, or its next form is unknown", f.ID)
 		}
+		if _, known := forms.Named(f.Successor); f.Successor != "" && !known {
+			t.Errorf("%s: its successor is unknown", f.ID)
+		}
 		ids[f.ID] = true
 		verb := shell.ParsePrinted(commands, " "+strings.Join(f.Verb(nil), " "))
 		flags := append(verb.Flags, "genesis")

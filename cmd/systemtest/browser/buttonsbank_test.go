@@ -5,14 +5,21 @@ package browser
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp/kb"
 )
 
+// The first scenes use the forms that protocol version 4 replaces.
 func TestButtonsForTheBank(t *testing.T) {
-	fund := newFund(t, "--with-payer city --with-payer town", "--dispute-window 2s")
+	fund := foundFund(t, "--with-payer city --with-payer town", "--dispute-window 2s")
+	fund.raise(t, "", 2)
+	fund.raise(t, "", 3)
+	fund.checkGenesis(t)
 	fund.play(t, "an unread row", showUnreadRow)
 	fund.play(t, "open rows", decideOpenRows)
+	fund.play(t, "a paid withdrawal", recordPaidWithdrawal)
+	fund.raise(t, "", 4)
 	fund.play(t, "a wrong deposit", reverseWrongDeposit)
 	fund.play(t, "a failed withdrawal", recallFailedWithdrawal)
 	fund.play(t, "a wrong correction", dropCorrection)
@@ -103,9 +110,10 @@ func recallFailedWithdrawal(s scene) {
 	ann.begin("payouts")
 	s.decides(ann, "payouts", `90.00 EUR from payer/grant to "Grant, account 5"`)
 	ann.begin("payouts-list")
-	s.fileHas(ann.downloads("payouts-list"), `TV\w+-0001`, `90\.00`, "Grant, account 5")
+	file := ann.downloads("payouts-list")
+	s.fileHas(file, `TV\w+-0001`, `90\.00`, "Grant, account 5")
 
-	ben, list := s.arrives("ben"), s.find(`(TV\w+)-0001`, s.shows("treasury withdrawals", "sent"))
+	ben, list := s.arrives("ben"), s.find(`(TV\w+)-0001`, string(awaitFile(s.t, file)))
 	ben.goesTo("/", "(taken by ann")
 	ben.task("payouts-list", "again", list)
 	ben.press("payouts-list", "ann has taken", "More options")
@@ -124,6 +132,26 @@ func recallFailedWithdrawal(s scene) {
 	s.decides(ann, "recall", "Takes back 1 withdrawal")
 	s.shows("accounts", `payer/grant +300.00`)
 }
+
+// listedTransfer lets a payer withdraw 80.00 EUR, and an admin download the list. It returns the transfer's reference.
+func (s scene) listedTransfer(ann *person, payer string) string {
+	s.byAdmins("deposit --account payer/" + payer + " --amount 80.00 --reference unused")
+	s.by(payer, "treasury withdraw --amount 80.00 --payee Hall,~account~7")
+	ann.task("payouts", "by-hand", " ")
+	s.decides(ann, "payouts", "80.00 EUR from payer/"+payer)
+	ann.begin("payouts-list")
+	return s.find(`(TV\w+-0001)`, string(awaitFile(s.t, ann.downloads("payouts-list"))))
+}
+
+func recordPaidWithdrawal(s scene) {
+	ann := s.arrives("ann")
+	reference := s.listedTransfer(ann, "town")
+	ann.begin("record-statement", "statement", s.file("paid.csv", "Date,Reference,Amount\n"+today()+","+reference+",-80.00\n"))
+	s.decides(ann, "record-statement", "paid: 80.00 EUR from payer/town")
+	s.shows("treasury withdrawals", "paid.*Hall")
+}
+
+func today() string { return time.Now().UTC().Format(time.DateOnly) }
 
 func dropCorrection(s scene) {
 	claim := s.company("sola", 1)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 // treasuryRules give a vote an hour. A payment below 100.00 is final within seconds. A larger one needs two
@@ -24,6 +26,7 @@ func TestButtonsForTheTreasury(t *testing.T) {
 	fund.play(t, "a proposal", proposeAndReject)
 	fund.play(t, "a large payment", confirmAndTakeBack)
 	fund.play(t, "an invoice", payInvoiceBySEPA)
+	fund.play(t, "two instalments", proposeInstalments)
 }
 
 // approvedPayment returns the id of a payment that cleo has proposed, and that has its votes.
@@ -42,6 +45,17 @@ func proposeAndReject(s scene) {
 	ann.signsAlone("vote-against", "Votes AGAINST")
 	s.by("ben", "treasury vote --verdict reject "+filepath.Base(page))
 	s.shows("treasury list", "rejected.*Cake")
+}
+
+func proposeInstalments(s scene) {
+	first := s.approvedPayment("--to grant --amount 30.00 --title Mast --invoice RE-14")
+	ann := s.arrives("ann")
+	ann.task("propose", "to", "grant", "amount", "20.00", "title", "Rest of the mast", "invoice", "re 014")
+	ann.press("propose", "Nothing was signed.", first[:12])
+	ann.enter("main summary", kb.Enter)
+	ann.fill("besides", first[:12])
+	ann.signsAlone("propose", "re 014")
+	s.shows("treasury list", "draft.*Rest of the mast")
 }
 
 func confirmAndTakeBack(s scene) {

@@ -243,7 +243,7 @@ func (m *fundMonth) pay() {
 	m.ann.begin("pay")
 	reference := m.transfer()
 
-	m.ann.task("sepa", "month", m.month, "holder", "Minigrid Fund", "iban", "DE02120300000000202051")
+	m.ann.task("sepa", "month", m.month, "holder", "Minigrid Fund", "iban", fundIBAN)
 	m.ann.enter("main summary", kb.Enter)
 	m.ann.fill("not-at-bank", " ") // the list has this transfer
 	includes(m.t, textOfFile(m.t, m.ann.fetches("sepa")), `<InstdAmt Ccy="EUR">330.00<`, companyIBAN, reference)
@@ -262,7 +262,7 @@ func (m *fundMonth) transfer(cautions ...string) (reference string) {
 	m.ben.sends("pay", "Nothing was signed.", "Posted before: 1 transfer")
 
 	m.ben.approves(append(cautions, "330.00 EUR")...)
-	m.ben.sees("/", "Check at the bank whether transfer TVC", "Record transfers from a statement", "Download the list of transfers")
+	m.ben.sees("/", "Check at the bank whether transfer TVC", "Record a bank statement", "Download the list of transfers")
 	m.ann.begin("transfers")
 	list := textOfFile(m.t, m.ann.fetches("transfers"))
 	includes(m.t, list, "330.00", "Tana Power Ltd")
@@ -274,23 +274,20 @@ func (m *fundMonth) transfer(cautions ...string) (reference string) {
 
 // statementWith adds a movement to the bank's statement, and returns the path of the whole file.
 func (m *fundMonth) statementWith(text, amount string) string {
-	m.statement = append(m.statement, time.Now().UTC().Format(time.DateOnly)+","+text+","+amount)
+	m.statement = append(m.statement, today()+","+text+","+amount)
 	return fileOfLines(m.t, "bank.csv", m.statement...)
 }
 
 func (m *fundMonth) recordPaid(reference string) {
-	m.ann.begin("record-statement", "statement", m.statementWith(reference, "-330.00"))
-	m.ann.agrees("record-statement", reference, postedForAll)
+	m.ann.begin("record-lines", "statement", m.statementWith(reference, "-330.00"), "iban", fundIBAN)
+	m.ann.agrees("record-lines", reference, postedForAll)
 	m.ben.approves(reference)
 	m.tana.sees(m.claimPage, "The bank has paid 330.00 EUR")
 }
 
 func (m *fundMonth) recordReturn(reference string) {
-	m.ann.task("record-statement", "statement", m.statementWith("Return "+reference, "330.00"))
-	m.ann.sends("record-statement", "Your file needs attention.", "came back")
-	m.ann.look("month-open-rows")
-	m.ann.begin("deposit")
-	m.ann.agrees("deposit", "Credit 330.00 EUR", "return of "+reference, postedForAll)
+	m.ann.task("record-lines", "statement", m.statementWith("Return "+reference, "330.00"), "iban", fundIBAN)
+	m.ann.agrees("record-lines", "return of "+reference, postedForAll)
 	m.ben.approves("return of " + reference)
 }
 

@@ -22,10 +22,15 @@ import (
 // people are further flags for the first node, and flags those for the genesis.
 func newFund(t *testing.T, people, flags string) *site {
 	s := foundFund(t, people, flags)
-	s.typed(t, "rules raise --newest --key ann.key --key ben.key --submit --yes")
-	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 4")
+	s.raise(t, "--newest", 4)
 	s.checkGenesis(t)
 	return s
+}
+
+// raise activates a protocol version.
+func (s *site) raise(t *testing.T, flags string, rules int) {
+	s.typed(t, "rules raise --key ann.key --key ben.key --submit --yes "+flags)
+	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", fmt.Sprint("follows rules ", rules))
 }
 
 func TestButtonActivatesTheRules(t *testing.T) {

@@ -181,9 +181,6 @@ func withdrawalStates(list string) (states []treasury.WithdrawalState, err error
 	return states, nil
 }
 
-// rulesWithTakes is the first protocol version with take_transfers.
-const rulesWithTakes = 4
-
 // WithdrawalOf describes a withdrawal.
 func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
@@ -191,7 +188,7 @@ func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
 		Debit: isDebit(w), NotSent: waiting.IsNotSent(w), Returned: ReturnOf(s, w), TakenBy: w.Taken.By, Document: w.Taken.Document,
 	}
-	out.NotTaken = s.Rules() >= rulesWithTakes && w.State == treasury.Sent && w.Taken.By == ""
+	out.NotTaken = s.Rules() >= waiting.RulesWithLines && w.State == treasury.Sent && w.Taken.By == ""
 	if w.State.Open() {
 		_, out.HeldBack = s.Book().HeldBackBy(w.Account, w.Amount)
 		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account.Holder())), s.Book().PayoutAddress(w.Account)

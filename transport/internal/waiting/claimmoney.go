@@ -43,8 +43,7 @@ func (s claimStage) afterRelease() {
 			s.add("The bank has not confirmed the transfer %s yet.", sent.Reference)
 		}
 	case isSent:
-		record := "tallyvault treasury record-payout --statement FILE --post"
-		s.set(api.ClaimSent, Admins, record, "The bank has not confirmed the transfer %s yet.", sent.Reference)
+		s.set(api.ClaimSent, Admins, RecordStatement(s.v.Rules()), "The bank has not confirmed the transfer %s yet.", sent.Reference)
 	case c.Amounts.Paid != "0":
 		s.set(api.ClaimPaid, "", "", "The bank has paid %s.", s.amount(c.Amounts.Paid))
 	case c.Rehearsal:

@@ -68,6 +68,17 @@ const (
 	DecideLine = "tallyvault treasury record-statement --post"
 )
 
+// RulesWithLines is the first protocol version with take_transfers and record_statement.
+const RulesWithLines = 4
+
+// RecordStatement returns the command that records the bank's statement under a protocol version.
+func RecordStatement(rules uint32) string {
+	if rules < RulesWithLines {
+		return "tallyvault treasury record-payout --statement FILE --post"
+	}
+	return "tallyvault treasury record-statement FILE --post"
+}
+
 // TransferWarnings returns clauses about all that an admin should doubt before she pays an open withdrawal.
 func TransferWarnings(w api.Withdrawal) (clauses []string) {
 	if w.HeldBack {

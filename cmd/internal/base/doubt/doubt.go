@@ -83,6 +83,7 @@ func (a Answer) String() string {
 type Question struct {
 	Problem string
 	Answers []Answer
+	CanWait bool // without an answer the work goes on, and leaves this open
 }
 
 // Ask returns a question as an error.

@@ -34,6 +34,10 @@ func (r lineReport) printFile() {
 	for _, note := range r.Statement.Notes {
 		shell.PrintMessage(r.c, "%s\n", note)
 	}
+	if r.Excess > 0 {
+		shell.CautionOfInput(r.c, "the cluster keeps at most %s undecided lines, so it will NOT record %s. Decide some, and then record this file again.",
+			phrase.Number(treasury.MaxUndecided), phrase.Count(uint64(r.Excess), "line"))
+	}
 	printSections(r.c, words.Rows{Title: "Not booked, so no lines", List: words.Each(r.Statement.Unbooked, unreadRow)})
 }
 
@@ -43,7 +47,6 @@ func (r lineReport) lineRow(n treasury.Line) words.Row {
 
 // end lists all that is left to do, and returns an error if there is any.
 func (r lineReport) end() error {
-	file := recording{money: r.Ledger.Money}
 	var void, waiting []words.Row
 	for _, row := range r.Rows {
 		if row.Line.State == treasury.LineVoid && !row.Changes && row.InFile {
@@ -57,7 +60,7 @@ func (r lineReport) end() error {
 	open := []words.Rows{
 		{Title: "NOT recorded: another currency or account", Open: true, List: words.Each(r.Statement.Unread, unreadRow)},
 		{Title: "NOT recorded: only a notification has them, so record the statement of their day", Open: true, List: words.Each(r.Notified, r.lineRow)},
-		{Title: "NOT recorded: a status report has no lines, so pass it to treasury record-payout --statement", Open: true, List: words.Each(r.Reports, file.reportRow)},
+		{Title: "NOT recorded: a status report has no lines", Open: true, List: words.Each(r.Reports, r.reportRow)},
 		{Title: "Recorded, but NOT in this file", Open: true, List: words.Each(r.Surplus, r.surplusRow)},
 		{Title: "The balance does NOT follow", Open: true, List: words.Each(r.Gaps, r.gapRow)},
 		{Title: "UNDECIDED", Open: true, List: words.Each(r.Undecided(), r.undecidedRow)},
@@ -75,15 +78,16 @@ func (r lineReport) end() error {
 	return errors.New("not everything is decided: see the list above")
 }
 
-func (r recording) reportRow(m *matching.Result) words.Row {
-	return words.Row{Subject: r.describe(m), Text: words.Line(m.Reason)}
+func (r lineReport) reportRow(m *matching.Result) words.Row {
+	record := advice.Command("treasury record-payout").With("statement", r.c.Args().First()).With("post")
+	return words.Row{Subject: recording{money: r.Ledger.Money}.describe(m), Text: words.Line(m.Reason), Steps: []words.Step{{Command: record.String()}}}
 }
 
 // withStep adds the command that changes a line. Only the file has the parts of a sum.
 func (r lineReport) withStep(row words.Row, text string, change doubt.Flag, needsFile bool) words.Row {
 	command := advice.Command("treasury record-statement").With("post")
 	own := advice.Line{}.With(change.Name, change.Value)
-	if needsFile && !shell.InPage(r.c) {
+	if needsFile {
 		own = slices.Insert(own, 0, r.c.Args().First())
 	}
 	if !shell.IsSaved(r.c, "iban") || r.c.IsSet("bank-account") {

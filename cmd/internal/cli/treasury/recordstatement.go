@@ -178,7 +178,7 @@ func planAsking(c *cli.Context, r lineplan.Request) (lineplan.Plan, error) {
 		for _, row := range plan.Undecided() {
 			if asks && !row.IsPutOff && row.Waits == "" {
 				problem := fmt.Sprintf("what is the line %s? %s", words.BankLine(r.Ledger.Money, row.Line), words.Line(row.Reason))
-				return &plan, doubt.Ask(problem, append(row.Choices, row.Later(r.Ledger.Money))...)
+				return &plan, &doubt.Question{Problem: problem, Answers: append(row.Choices, row.Later(r.Ledger.Money)), CanWait: true}
 			}
 		}
 		return &plan, nil

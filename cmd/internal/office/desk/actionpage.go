@@ -82,13 +82,14 @@ type doubtPage struct {
 	explorer.Visitor
 	Action  explorer.Action
 	Problem string
+	CanWait bool
 	Choices []choice
 }
 
 type choice struct{ Words, Result string }
 
 func (v view) doubtPage(visitor explorer.Visitor) (template.HTML, error) {
-	page := doubtPage{Visitor: visitor, Action: v.Action, Problem: phrase.Escape(sentence.Of(v.doubt.Problem))}
+	page := doubtPage{Visitor: visitor, Action: v.Action, CanWait: v.doubt.CanWait, Problem: phrase.Escape(sentence.Of(v.doubt.Problem))}
 	for _, answer := range v.doubt.Choices() {
 		page.Choices = append(page.Choices, choice{phrase.Escape(answerWords(answer)), phrase.Escape(answer.Result)})
 	}
@@ -197,6 +198,7 @@ func (d details) stepsAfter(v view) []step {
 	case v.State == explorer.ActionDone && (v.agreed || len(v.downloads) > 0):
 		next := step{Text: v.form.Then}
 		if form, has := forms.Named(v.form.Next); has {
+			form = form.At(d.Rules())
 			next.Button, next.Link = form.Title, d.Prefix+buttonTo(forms.Prefilled{Form: form, Values: v.form.Values}).Path
 		}
 		if next != (step{}) {

@@ -33,6 +33,7 @@ type rig struct {
 	lines   chan forms.Line
 	verb    func(context.Context, *Action, forms.Line) int
 	role    string // of the reader; without one, no node answers
+	rules   uint32 // the active protocol version
 	refusal error  // of each read
 }
 
@@ -51,7 +52,7 @@ func (r *rig) read(context.Context, string, url.Values) ([]byte, error) {
 	if r.role == "" {
 		return nil, explorer.ErrNoAnswer
 	}
-	return fmt.Appendf(nil, `{"role":%q}`, r.role), nil
+	return fmt.Appendf(nil, `{"role":%q,"rules":{"active":%d}}`, r.role, r.rules), nil
 }
 
 func newRig(t *testing.T) *rig {

@@ -203,6 +203,14 @@ func TestEachRoleHasItsTasks(t *testing.T) {
 	}
 }
 
+func TestTasksFollowTheProtocolVersion(t *testing.T) {
+	r := newRig(t)
+	r.role, r.rules = "admin", 3
+	r.has(r.page(act), "new/record-statement", "new/deposit-statement", "!new/record-lines", "!new/void-line")
+	r.rules = 4
+	r.has(r.page(act), "!new/record-statement", "!new/deposit-statement", "new/record-lines", "new/void-line")
+}
+
 func TestAChangedLayoutIsShownBeforeItIsAccepted(t *testing.T) {
 	r := newRig(t)
 	r.verb = func(ctx context.Context, a *Action, _ forms.Line) int {

@@ -59,8 +59,9 @@ type tasksPage struct {
 // showTasks lists the forms for the reader's role.
 func (d *Desk) showTasks(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
 	pages.ShowContent(w, r, http.StatusOK, "Tasks", func(v explorer.Visitor) (template.HTML, error) {
+		rules := v.Rules()
 		own := slices.DeleteFunc(forms.All(), func(f forms.Form) bool {
-			return f.Group == "" || !f.IsFor(v.Reader.Role) || f.IsAboutClaims() && !v.HasClaims()
+			return f.Group == "" || !f.IsFor(v.Reader.Role) || !f.IsCurrent(rules) || (f.IsAboutClaims() && !v.HasClaims())
 		})
 		return render("tasks", tasksPage{v, words.GroupBy(own, func(f forms.Form) string { return f.Group })})
 	})

@@ -31,6 +31,7 @@ var (
 	amount        = Field{Name: "amount", Label: "Amount", Hint: "Such as 1500.00, without commas"}
 	account       = Field{Name: "account", Label: "Account", Hint: "payer/NAME, provider/NAME or treasury", Suggests: "account"}
 	bankReference = Field{Name: "reference", Label: "The bank's reference", Hint: "Each reference counts once."}
+	statementFile = Field{Name: "statement", Label: "The bank's statement", Hint: "CSV, xlsx, camt or MT940, also several in a zip archive.", Kind: File}
 	drawnSamples  = Field{Name: "sample", Label: "The drawn samples (--sample)", Hint: "The verifier's last file of each month, if they drew a sample.", Kind: Samples, Optional: true}
 	reviewMapping = Field{Name: "review-mapping", Label: "Check the columns again (--review-mapping)", Kind: Switch, Seldom: true}
 	sheetFormat   = Field{Name: "ending", Label: "Format", Kind: Choice, Use: Aside, Options: []Option{{"xlsx", "Excel (xlsx)"}, {"csv", "CSV"}}}
@@ -46,6 +47,11 @@ func optional(f Field) Field {
 	return f
 }
 
+func folded(f Field) Field {
+	f.Optional, f.Seldom = false, true
+	return f
+}
+
 // seldom returns a field for each of some flags. A refusal names the flag if a file needs it.
 func seldom(flags ...string) []Field {
 	return words.Each(flags, func(name string) Field { return Field{Name: name, Seldom: true} })
@@ -57,9 +63,13 @@ func companyFileOptions() []Field {
 }
 
 func statementFields() []Field {
-	file := Field{Name: "statement", Label: "The bank's statement", Hint: "CSV, xlsx, camt or MT940, also several in a zip archive.", Kind: File}
+	return append([]Field{statementFile}, readingOptions("iban", "bank-account")...)
+}
+
+// readingOptions returns the fields that say how the file of a bank is read, with those for some further flags.
+func readingOptions(flags ...string) []Field {
 	settings := words.Each(bankstatement.Settings(), func(s bankstatement.Setting) string { return s.Name })
-	return slices.Concat([]Field{file, reviewMapping}, seldom("save-bank-format", "bank-format", "iban", "bank-account"), seldom(settings...))
+	return slices.Concat([]Field{reviewMapping}, seldom("save-bank-format", "bank-format"), seldom(flags...), seldom(settings...))
 }
 
 // payingAccount returns the fields of a SEPA file. They are optional, since "tallyvault use" may have saved them.

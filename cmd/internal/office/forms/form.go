@@ -26,6 +26,9 @@ type Form struct {
 	Roles []string
 	// Group is its heading on the page Tasks. Without one, only the pages of objects lead to it.
 	Group string
+	// Rules is the protocol version that it needs. Once that of Successor is active, that form is offered in its place.
+	Rules     uint32
+	Successor string
 
 	// Words are the verb with the flags that never change, and Out is the file or folder that it writes.
 	// In both, {name} stands for the value of a field.
@@ -90,8 +93,8 @@ func (f Field) offers(value string) bool {
 
 // All returns all forms, in the order of the page Tasks.
 func All() []Form {
-	return slices.Concat(companyForms(), verifierForms(), decidingForms(), payingForms(), moneyForms(), bankRowForms(), treasuryForms(),
-		agreementForms(), peopleForms(), reportForms(), keyForms(), disputeForms(), decisionForms())
+	return slices.Concat(companyForms(), verifierForms(), decidingForms(), payingForms(), moneyForms(), lineForms(), bankRowForms(),
+		treasuryForms(), agreementForms(), peopleForms(), reportForms(), keyForms(), disputeForms(), decisionForms())
 }
 
 // Named returns the form with an id.
@@ -103,6 +106,17 @@ func Named(id string) (Form, bool) {
 	}
 	return Form{}, false
 }
+
+// At returns the form that does this one's work under a protocol version.
+func (f Form) At(rules uint32) Form {
+	if next, has := Named(f.Successor); has && next.Rules <= rules {
+		return next
+	}
+	return f
+}
+
+// IsCurrent reports whether the form is the one to offer under a protocol version.
+func (f Form) IsCurrent(rules uint32) bool { return f.Rules <= rules && f.At(rules).ID == f.ID }
 
 // IsFor reports whether a role gets a button for the form.
 func (f Form) IsFor(role string) bool { return slices.Contains(f.Roles, role) }

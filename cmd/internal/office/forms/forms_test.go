@@ -156,6 +156,14 @@ func TestCommandsFindTheirForms(t *testing.T) {
 
 		"dispute open mwh/7 --owed '40 kWh' --reason excluded": "dispute-excluded?object=mwh/7&owed=40 kWh",
 		"dispute open SETTLEMENT --reason excluded":            "dispute-excluded?",
+
+		"treasury record-statement FILE --post":                                                 "record-lines?",
+		"treasury record-statement may.xml --decide 2027-05-03:+9.00=treasury --post":           "record-lines?decide=2027-05-03:+9.00=treasury",
+		"treasury record-statement --post":                                                      "decide-line?",
+		"treasury record-statement --bank-account 'A 1' --decide 2027-05-03:-9.00=1f,2e --post": "decide-line?bank-account=A 1&decide=2027-05-03:-9.00=1f,2e",
+		"treasury record-statement --reopen 2027-05-03:-9.00:1 --post":                          "reopen-line?reopen=2027-05-03:-9.00:1",
+		"treasury record-statement --void 2027-05-03:-9.00 --post":                              "void-line?void=2027-05-03:-9.00",
+
 		"key rotate":               "rotate?",
 		"key revoke 1f --post":     "revoke-key?object=1f",
 		"key register FILE --post": "give-key?",

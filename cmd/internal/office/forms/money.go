@@ -33,7 +33,7 @@ func payingForms() []Form {
 		Words: "claim pay --format=sepa", Out: "transfers-{object}{month}.xml", OnlyReads: true,
 		Fields: slices.Concat(claims, payingAccount(), replacement()),
 	}, {
-		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Then: approval,
+		ID: "record-statement", Title: "Record transfers from a statement", Group: groupPaying, Roles: admins, Successor: wholeStatement, Then: approval,
 		About: "This finds the transfers that were paid, failed or came back. You can upload a statement twice.",
 		Words: "treasury record-payout --post", Fields: statementFields(),
 	}, {
@@ -91,7 +91,7 @@ func moneyForms() []Form {
 		About: "Money that has arrived on the committee's bank account.",
 		Words: "deposit --post", Fields: []Field{account, amount, bankReference},
 	}, {
-		ID: "deposit-statement", Title: "Record deposits from a statement", Group: groupMoney, Roles: admins, Then: approval,
+		ID: "deposit-statement", Title: "Record deposits from a statement", Group: groupMoney, Roles: admins, Successor: wholeStatement, Then: approval,
 		About: "This finds the payments whose text names an account, such as payer/grant. You decide the others.",
 		Words: "deposit --post", Fields: statementFields(),
 	}, {
