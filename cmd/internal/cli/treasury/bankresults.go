@@ -22,7 +22,7 @@ func (w *writer) checkResult(id string, r payouts.Recorded) error {
 		return nil
 	case r.Withdrawal.State == treasury.Unknown.String():
 		return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", reference),
-			"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
+			"Record its statement first: %s", statementCommand(w.recordsTakes))
 	case isInAnother:
 	case isPaid(r.Payout):
 		if err := w.checkPaid(reference); err != nil {
@@ -53,8 +53,7 @@ func (w *writer) checkUnanswered(id string) error {
 // a hand payment under the reference of its transfer, so the books cannot tell the two apart. Neither can a missing
 // take, since older releases write files without one.
 func (w *writer) checkPaid(transfer string) error {
-	const record = "tallyvault treasury record-payout --statement FILE --post"
-	err := seemsAtBank(transfer + " is recorded as paid")
+	err, record := seemsAtBank(transfer+" is recorded as paid"), statementCommand(w.recordsTakes)
 	switch {
 	case !w.recordsTakes:
 		return shell.WithAdvice(err, "Record its statement: %s", record)
@@ -63,6 +62,14 @@ func (w *writer) checkPaid(transfer string) error {
 	}
 	shell.CautionOfInput(w.c, "%s is recorded as paid. If the bank has paid it from a file, the others in that file will be paid twice.", transfer)
 	return nil
+}
+
+// statementCommand returns the command that records a statement. The bank's lines came with takes, in protocol version 4.
+func statementCommand(recordsLines bool) string {
+	if recordsLines {
+		return "tallyvault treasury record-statement FILE --post"
+	}
+	return "tallyvault treasury record-payout --statement FILE --post"
 }
 
 func seemsAtBank(fact string) error {

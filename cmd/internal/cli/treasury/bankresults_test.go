@@ -41,3 +41,15 @@ func TestTheRestOfAFileAfterAHandPayment(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceNamesTheVerbOfTheVersion(t *testing.T) {
+	for hasTakes, want := range map[bool]string{false: "record-payout --statement FILE", true: "record-statement FILE"} {
+		for _, state := range []string{"paid", "unknown"} {
+			w := &writer{c: cli.NewContext(new(cli.App), new(flag.FlagSet), nil), recordsTakes: hasTakes, memory: new(memory)}
+			ended := api.Payout{Reference: "wire 7", Withdrawal: api.Withdrawal{State: state, Reference: "wire 7"}}
+			if got := shell.NextStep(w.checkResult("", payouts.Recorded{Payout: ended})); !strings.Contains(got, want) {
+				t.Errorf("the advice for a transfer that is %s is %q, want %q", state, got, want)
+			}
+		}
+	}
+}
