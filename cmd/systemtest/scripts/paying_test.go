@@ -138,7 +138,8 @@ func TestDocumentsOfAMixedMonth(t *testing.T) {
 	f.expect(0, file+"sola.xml --not-at-bank "+sola, "1 transfer")
 	f.expect(1, file+"sola.xml --not-at-bank "+kivu+" "+sola, "exists already")
 	id := sepa.ID(f.file("sola.xml"))
-	f.expect(0, file+"same.xml "+sola, id+": 1 transfer")
+	f.expect(0, file+"same.xml "+sola, id+": 1 transfer", "has written the SEPA file "+id+" before")
+	f.expect(0, "claim pay --key ann.key --format sepa --holder Fund --iban NL91ABNA0417164300 --out elsewhere.xml "+sola, "may not notice a duplicate")
 	f.expect(1, file+"month.xml --month "+month, "into the SEPA file "+id)
 	f.expect(0, list+"rest.csv", "2 transfers", "which is in the SEPA file "+id)
 

@@ -53,8 +53,16 @@ func theRestOfAFileStaysPayable(f *fund) {
 
 	payByHand(id + "-0001")
 	ann.expect(1, write+id+" --key ann.key --out rest.xml", "-0001 is recorded as paid", "add --not-at-bank")
-	ann.expect(0, write+id+" --key ann.key --out rest.xml --not-at-bank", "3 transfers, 0.39 EUR")
+	if out := ann.expect(0, write+id+" --key ann.key --out rest.xml --not-at-bank", "3 transfers, 0.39 EUR"); strings.Contains(out, "only once, and") {
+		f.Errorf("a first file counts as a repeated one:\n%s", out)
+	}
 	rest := sepa.ID(f.file("rest.xml"))
+
+	elsewhere := "treasury payouts --format sepa --holder Fund --iban NL91ABNA0417164300 --key ann.key --again " + rest
+	ann.expect(1, elsewhere+" --out elsewhere.xml", "has written the SEPA file "+rest+" for the account", "add --not-at-bank")
+	f.lacksFile("elsewhere.xml")
+	ann.expect(0, elsewhere+" --not-at-bank", "Delete the earlier file", "was taken before")
+	ann.expect(0, elsewhere, "was taken before")
 
 	payByHand(id + "-0002")
 	ann.expect(1, write+rest+" --key ann.key --out last.xml", "-0002 is recorded as paid")
@@ -88,7 +96,7 @@ func filesChangeHands(f *fund, month string) {
 	}
 
 	// Ann has lost her computer, and her second key comes first in a script.
-	f.computerOf("new").expect(0, file+"same.xml --key ben.key --key ann.key"+sola+kivu, id+": 2 transfers", "ann has taken")
+	f.computerOf("new").expect(0, file+"same.xml --key ben.key --key ann.key"+sola+kivu, id+": 2 transfers", "ann has taken", "was taken before, by ann")
 	ben.expect(1, file+"ben.xml --key ben.key"+sola+kivu, "ann has taken .* "+id, "--not-at-bank --take-from ann")
 	ben.expect(1, file+"ben.xml --key ben.key --not-at-bank"+sola, "ann has taken")
 	ben.expect(2, file+"ben.xml --key ben.key --take-from ann"+sola, "needs --not-at-bank")

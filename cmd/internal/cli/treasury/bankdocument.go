@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -33,6 +34,9 @@ func (w *writer) writeSEPA(ctx context.Context, id string, all []payouts.Recorde
 	if same, ordered := w.memory.sameFile(ready); same != "" {
 		id, ready = same, ordered
 	} else if id, err = w.idOfFile(id, all, ready); err != nil {
+		return err
+	}
+	if err := w.checkRerun(id, ready); err != nil {
 		return err
 	}
 	text, err := payouts.SEPA(id, w.from, ready, time.Now())
@@ -70,12 +74,32 @@ func (w *writer) idOfFile(id string, all []payouts.Recorded, ready []payouts.Tra
 	return id, nil
 }
 
+// checkRerun warns of a file that was handed out before. It refuses one for another paying account, whose bank cannot
+// recognise the ID, unless the first bank never got it.
+func (w *writer) checkRerun(id string, ready []payouts.Transfer) error {
+	if from := w.memory.own.From(id); from != "" && from != w.from.IBAN {
+		fact := fmt.Sprintf("this computer has written the SEPA file %s for the account %s, and the bank of %s may not notice a duplicate", id, from, w.from.IBAN)
+		if w.recordsTakes && !w.c.Bool(notAtBank) {
+			return shell.WithAdvice(errors.New(fact), "Use the earlier file. If no bank ever got it, delete it and add --%s.", notAtBank)
+		}
+		shell.CautionOfInput(w.c, "%s. Delete the earlier file, and pay nothing from it.", fact)
+	}
+	const once = "It must reach the bank only once, and for one account: check that no earlier copy was uploaded."
+	isInIt := func(t payouts.Transfer) bool { return w.takes.Of(t.Withdrawal.Reference).Document == id }
+	if i := slices.IndexFunc(ready, isInIt); i >= 0 {
+		shell.WarnOfInput(w.c, "the SEPA file %s was taken before, by %s. %s", id, w.takes.Of(ready[i].Withdrawal.Reference).By, once)
+	} else if len(w.memory.own.References(id)) > 0 {
+		shell.WarnOfInput(w.c, "this computer has written the SEPA file %s before. %s", id, once)
+	}
+	return nil
+}
+
 // handOut writes a document, after the cluster and this computer have recorded its transfers.
 func (w *writer) handOut(document string, list []payouts.Transfer, write func() error) error {
 	if err := w.take(document, list); err != nil {
 		return err
 	}
-	return w.memory.remember(w.c, payouts.Kind(document), list, write)
+	return w.memory.remember(w.c, payouts.Kind(document), w.from.IBAN, list, write)
 }
 
 // checkUnwritten refuses a new document with transfers that are in another one, unless the bank never got that.

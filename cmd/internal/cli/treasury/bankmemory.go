@@ -104,8 +104,8 @@ func (m *memory) save(documents payouts.Documents) error {
 }
 
 // remember saves a document before write makes it, so that a crash leaves none that is unknown.
-func (m *memory) remember(c *cli.Context, id string, list []payouts.Transfer, write func() error) error {
-	if err := m.save(m.own.With(id, list)); err != nil {
+func (m *memory) remember(c *cli.Context, id, from string, list []payouts.Transfer, write func() error) error {
+	if err := m.save(m.own.With(id, from, list)); err != nil {
 		shell.WarnOfInput(c, "this computer cannot remember these transfers, so a later file or list may repeat them: %v", err)
 		return write()
 	}

@@ -19,6 +19,8 @@ type Written struct {
 	// After a recovery, a lost reference can be recorded again with other terms.
 	Amount string `json:"amount"`
 	Payee  string `json:"payee"`
+
+	From string `json:"from,omitempty"` // the IBAN that pays a SEPA file; earlier releases did not keep it
 }
 
 // Of returns the document of a reference, or "".
@@ -55,8 +57,17 @@ func (d Documents) SameFile(list []Transfer) (id string, ordered []Transfer) {
 	return id, ordered
 }
 
-// With returns the documents after one more is written. A file that loses a transfer to it is void as a whole.
-func (d Documents) With(id string, list []Transfer) Documents {
+// From returns the IBAN for which a file was written, or "".
+func (d Documents) From(id string) string {
+	if references := d.References(id); len(references) > 0 {
+		return d[references[0]].From
+	}
+	return ""
+}
+
+// With returns the documents after one more is written, for the IBAN from. A file that loses a transfer to it is void
+// as a whole.
+func (d Documents) With(id, from string, list []Transfer) Documents {
 	next, void := Documents{}, map[string]bool{}
 	for _, t := range list {
 		void[d.File(t.Withdrawal.Reference)] = true
@@ -68,7 +79,7 @@ func (d Documents) With(id string, list []Transfer) Documents {
 	}
 	for i, t := range list {
 		w := t.Withdrawal
-		next[Normal(w.Reference)] = Written{Document: id, Position: i, Amount: w.Amount, Payee: w.Payee}
+		next[Normal(w.Reference)] = Written{Document: id, Position: i, Amount: w.Amount, Payee: w.Payee, From: from}
 	}
 	return next
 }
