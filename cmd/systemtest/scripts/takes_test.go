@@ -51,12 +51,19 @@ func theRestOfAFileStaysPayable(f *fund) {
 	}
 	write := "treasury payouts" + asFile + " --again "
 
+	ann.expect(0, write+id+" --key ann.key --check --out checked.xml", "4 transfers, 0.50 EUR", "nothing is taken")
+	f.lacksFile("checked.xml")
+	ben.expect(0, "treasury payouts --key ben.key", id+"-0001.* not taken")
+
 	payByHand(id + "-0001")
 	ann.expect(1, write+id+" --key ann.key --out rest.xml", "-0001 is recorded as paid", "add --not-at-bank")
 	if out := ann.expect(0, write+id+" --key ann.key --out rest.xml --not-at-bank", "3 transfers, 0.39 EUR"); strings.Contains(out, "only once, and") {
 		f.Errorf("a first file counts as a repeated one:\n%s", out)
 	}
 	rest := sepa.ID(f.file("rest.xml"))
+
+	ann.expect(0, write+rest+" --key ann.key --check", "3 transfers", "was taken before")
+	ben.expect(1, write+rest+" --key ben.key --check", "ann has taken")
 
 	elsewhere := "treasury payouts --format sepa --holder Fund --iban NL91ABNA0417164300 --key ann.key --again " + rest
 	ann.expect(1, elsewhere+" --out elsewhere.xml", "has written the SEPA file "+rest+" for the account", "add --not-at-bank")

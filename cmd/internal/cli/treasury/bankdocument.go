@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
@@ -94,8 +95,11 @@ func (w *writer) checkRerun(id string, ready []payouts.Transfer) error {
 	return nil
 }
 
-// handOut writes a document, after the cluster and this computer have recorded its transfers.
+// handOut writes a document, after the cluster and this computer have recorded its transfers. --check does neither.
 func (w *writer) handOut(document string, list []payouts.Transfer, write func() error) error {
+	if signing.ModeOf(w.c).Check {
+		return nil
+	}
 	if err := w.take(document, list); err != nil {
 		return err
 	}
@@ -205,7 +209,11 @@ func (w *writer) withoutFiled(list []payouts.Recorded) ([]payouts.Recorded, erro
 }
 
 func (w *writer) report(name string, ready []payouts.Transfer, advice string) {
-	w.reportTake()
+	if signing.ModeOf(w.c).Check {
+		advice = "With --check, nothing is taken or written."
+	} else {
+		w.reportTake()
+	}
 	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
 }
 

@@ -81,11 +81,9 @@ func treasuryPayouts(c *cli.Context) error {
 	switch mode, bank := signing.ModeOf(c), format == formatSEPA; {
 	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
 		return shell.Usage("manual transfers are in a list, not in a file for the bank: use --format csv or text")
-	case mode.Post || mode.Previews():
-		return recordPayouts(c)
-	case c.IsSet("again"):
+	case c.IsSet("again") && !mode.Post && !mode.DryRun:
 		return writeAgain(c, strings.ToUpper(c.String("again")))
-	case mode.Submit:
+	case mode.Addressed() || mode.Previews():
 		return recordPayouts(c)
 	case bank:
 		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")
