@@ -260,7 +260,7 @@ func (w *writer) recorded(ctx context.Context, prefix string) (inFiles []payouts
 	}
 	for _, p := range all {
 		w.takes.Add(p.Withdrawal)
-		w.recordsTakes = w.recordsTakes || p.Withdrawal.NotTaken || p.Withdrawal.TakenBy != "" // the status is that of one node
+		w.recordsTakes = w.recordsTakes || showsTakes(p.Withdrawal) // the status is that of one node
 	}
 	inFiles = payouts.InFiles(all, payouts.PairsOf(agreements))
 	w.memory.addTakes(w.takes, inFiles)

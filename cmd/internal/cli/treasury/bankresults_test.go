@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -44,6 +45,11 @@ func TestTheRestOfAFileAfterAHandPayment(t *testing.T) {
 
 func TestAdviceNamesTheVerbOfTheVersion(t *testing.T) {
 	for hasTakes, want := range map[bool]string{false: "record-payout --statement FILE", true: "record-statement FILE"} {
+		list := pendingPayouts{recorded: []api.Withdrawal{{State: "sent", Amount: "700", NotTaken: hasTakes}}}
+		list.addFiles(list.recorded, nil)
+		if text := list.text(terminal.None); !strings.Contains(text, want) {
+			t.Errorf("the list lacks %q:\n%s", want, text)
+		}
 		for _, state := range []string{"paid", "unknown"} {
 			w := &writer{c: cli.NewContext(new(cli.App), new(flag.FlagSet), nil), recordsTakes: hasTakes, memory: new(memory)}
 			ended := api.Payout{Reference: "wire 7", Withdrawal: api.Withdrawal{State: state, Reference: "wire 7"}}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -34,6 +35,9 @@ func CheckTakeFrom(c *cli.Context) error {
 	}
 	return nil
 }
+
+// showsTakes reports whether a withdrawal proves that the cluster's protocol version has takes.
+func showsTakes(w api.Withdrawal) bool { return w.NotTaken || w.TakenBy != "" }
 
 // A taker is the admin for whom a run takes transfers.
 type taker struct {

@@ -140,7 +140,7 @@ func (p pendingPayouts) text(width terminal.Width) string {
 		b.WriteString(strings.Join(p.advice(), "\n") + "\n")
 	}
 	if len(p.Files) > 0 {
-		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE --post):\n")
+		fmt.Fprintf(&b, "\nRecorded before, and without an answer of the bank (%s):\n", statementCommand(slices.ContainsFunc(p.recorded, showsTakes)))
 		files := words.Table{Header: []string{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
 			files.Rows = append(files.Rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.bank.Money.Amount(f.Amount), words.Time(f.Since)})
