@@ -179,8 +179,10 @@ func (e *entry) hasReferenceOf(n *treasury.Line) bool {
 // isOtherPayment reports whether one kind of file tells an entry from a line: by the cells of their rows, or by
 // their IDs in files with balances.
 func (e *entry) isOtherPayment(n *treasury.Line) bool {
-	if row, isRow := bankstatement.ParseIdentity(n.Evidence.ID); isRow && row.Compare(e.parts[0].Identity()) == bankstatement.Different {
+	row, isRow := bankstatement.ParseIdentity(n.Evidence.ID)
+	if isRow && row.Compare(e.parts[0].Identity()) == bankstatement.Different {
 		return true
 	}
-	return !wasUnsure(n) && n.Evidence.Format == e.line.Evidence.Format && !e.hasID(n) && !e.lacksBalance(n)
+	isComparable := !wasUnsure(n) && isRow == (len(e.references()) == 0) // a file may lack the references that another has
+	return isComparable && n.Evidence.Format == e.line.Evidence.Format && !e.hasID(n) && !e.lacksBalance(n)
 }

@@ -60,6 +60,18 @@ func TestATransferAndItsReturnOnOneDayNeedReferences(t *testing.T) {
 	}
 }
 
+func TestAMissingReferenceIsNoOtherReference(t *testing.T) {
+	mt940 := func(reference string) bankstatement.Statement {
+		return parse(":20:S\n:25:" + giro + "\n:60F:C270105EUR5000,00\n:61:2701050105D70,00NTRFNONREF" + reference +
+			"\n:86:Rent\n:61:2701050105C70,00NTRFNONREF\n:86:Rent back\n:62F:C270105EUR5000,00\n-")
+	}
+	c := funded(t)
+	c.record(mt940("//X1"))
+	if plan, err := Make(c.request(mt940(""))); !errors.As(err, new(*doubt.Question)) {
+		t.Errorf("the plan is %+v, %v", plan.Commands, err)
+	}
+}
+
 func TestEqualDepositsInAnotherOrderReachTheirPayers(t *testing.T) {
 	c := funded(t)
 	c.record(camt("5000", "5 +45 B1 payer/city"))
