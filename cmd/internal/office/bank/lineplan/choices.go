@@ -68,7 +68,7 @@ func (p *planner) choiceOf(row *Row, r *matching.Result, payments []*matching.Re
 		sum.Sub(sum, payment.Amount)
 	}
 	items = strings.Join(words.Each(payments, func(payment *matching.Record) string {
-		if payment.Repeated != "" { // its ID stands for the later transfer
+		if payment.Repeated != "" || r.MayHaveComeBack(payment) { // its ID stands for a later transfer
 			return payment.Reference
 		}
 		return payment.Withdrawal[:min(len(payment.Withdrawal), 12)]
@@ -86,6 +86,8 @@ func (p *planner) choiceOf(row *Row, r *matching.Result, payments []*matching.Re
 		return items, "it pays " + meaning + ", which is not final yet: hold that back"
 	case row.stated.Credit:
 		meaning = "it brings back " + meaning
+	case len(payments) == 1 && r.MayHaveComeBack(first):
+		meaning = "it is the transfer of " + meaning + " that came back"
 	default:
 		meaning = "it pays " + meaning
 	}

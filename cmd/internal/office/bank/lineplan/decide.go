@@ -244,7 +244,7 @@ func (d *deciding) addPayments(name string) error {
 			d.holdBack(payment.Account)
 			return nil
 		}
-		k := d.compare().Transfer(part, payment)
+		k := d.compare().Transfer(part, payment, name)
 		if slices.ContainsFunc(d.row.stated.Bookings, func(other fsm.Booking) bool { return k.Withdrawal != [32]byte{} && other.Withdrawal == k.Withdrawal }) {
 			return fmt.Errorf("it names the payment %.12s twice", payment.Withdrawal)
 		}

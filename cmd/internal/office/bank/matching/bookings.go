@@ -111,8 +111,10 @@ func (m *matcher) findingOfDebit(r *Result, p *Record) Finding {
 	switch {
 	case p.Line != "":
 		return undecided("the payout %q has the line %s already: ask the bank whether it has paid twice", p.Reference, p.Line)
-	case p.BackLine != "" && !p.Booked() && s.debit == r && s.out == 1: // its return was recorded first
+	case r.MayHaveComeBack(p) && s.debit == r && s.out == 1: // its return was recorded first
 		return Finding{Bookings: noted}
+	case p.BackLine != "" && !p.Booked() && !r.MayHaveComeBack(p):
+		return undecided("the payout %q came back before this debit, in the line %s: perhaps somebody has paid it again", p.Reference, p.BackLine)
 	case r.changes(p, treasury.Paid):
 		return Finding{Bookings: []fsm.Booking{p.result(treasury.BookPaid, p.Reference)}}
 	case r.Outcome == Before && m.bookedDebit(p) != nil:

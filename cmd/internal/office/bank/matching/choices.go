@@ -161,11 +161,13 @@ func (r *Record) IsPayable() bool {
 }
 
 // Transfer returns the booking that makes a movement the transfer of a payment, or its return. It has no [Comparison.Obstacle].
-func (c Comparison) Transfer(r *Result, p *Record) fsm.Booking {
+// name is the person's word for the payment. On the day of a return, its ID means a new transfer, and its reference the old one.
+func (c Comparison) Transfer(r *Result, p *Record, name string) fsm.Booking {
 	m := c.m
+	paysAgain := day(r.Date) == p.backDay && strings.HasPrefix(p.Withdrawal, strings.ToLower(name)) && !slices.Contains(r.about, p)
 	deposit := m.named[credit][normal(returnOf+p.Reference)]
 	switch isDebit := r.Amount.Sign() == debit; {
-	case isDebit && p.Line == "" && (p.Repeated != "" || (p.BackLine != "" && !p.Booked())):
+	case (isDebit && p.Line == "" && p.Repeated != "") || (r.MayHaveComeBack(p) && !paysAgain):
 		return Noted(p.Amount, p.Reference) // it came back, or it must
 	case isDebit && p.Reference != "" && (p.underWay() || p.Booked()):
 		return p.result(treasury.BookPaid, p.Reference)

@@ -46,7 +46,7 @@ func (l *Ledger) Link(lines []treasury.Line) {
 			case k.Kind.IsCredit() && deposit != nil:
 				deposit.Line = name
 			case k.Kind.IsCredit() && payout != nil:
-				payout.BackLine = name
+				payout.BackLine, payout.backDay = name, n.Day
 			case payout != nil && !k.Kind.IsCredit():
 				payout.Line = name
 			case k.Kind == treasury.BookDebit:
@@ -55,6 +55,12 @@ func (l *Ledger) Link(lines []treasury.Line) {
 			}
 		}
 	}
+}
+
+// MayHaveComeBack reports whether a debit may be that of a transfer of which only the return has a line. A later debit
+// pays again, even if it has the old reference.
+func (r *Result) MayHaveComeBack(p *Record) bool {
+	return r.Amount.Sign() == debit && p.Line == "" && p.BackLine != "" && !p.Booked() && day(r.Date) <= p.backDay
 }
 
 func (l *Ledger) debitRecord(reference, account string, amount fsm.Amount, state string) *Record {

@@ -40,6 +40,7 @@ type Record struct {
 	// Line is the name of the bank's line that has the record, and BackLine that of the one which brings a payout back.
 	// They are "" if there is none. See [Ledger.Link].
 	Line, BackLine string
+	backDay        string // of BackLine
 
 	corrects string                  // the reference of the reversed deposit that it replaces
 	identity *bankstatement.Identity // of its movement, if its reference has that
