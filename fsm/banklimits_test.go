@@ -79,7 +79,7 @@ func TestLargestNoticeOfALineFits(t *testing.T) {
 	r := bankWorld(t)
 	b := &RecordStatement{BankAccount: "a" + strings.Repeat(`"`, treasury.MaxAddress-1), Lines: []StatementLine{debitLine(1)}}
 	l := &b.Lines[0]
-	l.ID, l.Text, l.Account = strings.Repeat(`"`, maxReference), strings.Repeat(`"`, maxReason), strings.Repeat(`"`, maxReference)
+	l.ID, l.Text, l.Accounts = strings.Repeat(`"`, maxReference), strings.Repeat(`"`, maxReason), []string{strings.Repeat(`"`, maxReference)}
 	room := MaxCommandBytes - r.threshold(b).frameLen() - len(`,"bookings":[]99`)
 	for {
 		k := booking("noted_out", 1, fmt.Sprintf("%s%03d", strings.Repeat(`"`, maxReference-3), len(l.Bookings)))

@@ -18,7 +18,7 @@ func (m *bankModel) statementOf(entries []*bankEntry) *Command {
 		}
 		l.Seen, l.Bookings = stored.Revision, m.bookingsOf(e)
 		if e.invoice != nil && !e.nameless {
-			l.Account = "payee/" + e.invoice.payee
+			l.Accounts = []string{"payee/" + e.invoice.payee}
 		}
 		if len(l.Bookings) > 0 || m.without != guardOfUndecidedLines {
 			lines = append(lines, l)

@@ -115,7 +115,7 @@ func TestOneSumForAFile(t *testing.T) {
 	r.must(r.threshold(&RecordPayout{Withdrawal: PayoutID("tv-7"), Reference: "tv-7", Result: "paid"}))
 	r.records("decided", sum)
 
-	sum.Number, sum.Account = 1, "payer/city"
+	sum.Number, sum.Accounts = 1, []string{"payer/city"}
 	r.records("undecided", sum)
 	r.gets("InvalidTransition held_back", payout("one more"))
 	r.hasAtTheBank(100_360)
@@ -287,5 +287,51 @@ func TestTakeOver(t *testing.T) {
 		{"alice", nil, "InvalidTransition taken"},
 	} {
 		r.gets(step.want, r.sign(step.who, &TakeTransfers{Document: "file", Replaces: step.replaces, References: []string{"TV-1"}}))
+	}
+}
+
+// Another admin's pay run is approved while a line with two hand payments waits for its signature.
+func TestARefusedLineHoldsBackAllThatItWouldHavePaid(t *testing.T) {
+	d := newTreasurer(t)
+	panels, roof := d.finalInvoice("acme", 700), d.finalInvoice("roofer", 300)
+	byHand := d.statement(debitLine(1_000, d.resultOf("paid", panels, "by hand 1"), d.resultOf("paid", roof, "by hand 2")))
+	d.must(d.threshold(&Payout{Withdrawal: panels, Reference: "tv-1"}))
+	d.must(byHand)
+	take := d.sign("alice", &TakeTransfers{Document: "file", References: []string{"tv-1"}})
+	for _, c := range []*Command{take, d.threshold(&Payout{Withdrawal: roof, Reference: "tv-2"})} {
+		if got := summary(d.send(c)[0].Refusal); got != "InvalidTransition held_back" {
+			t.Errorf("%s is %s", c.Name(), got)
+		}
+	}
+}
+
+func TestATransferThatTheBankHasDebitedIsNotTaken(t *testing.T) {
+	d := newTreasurer(t)
+	d.must(d.threshold(&Payout{Withdrawal: d.finalInvoice("acme", 700), Reference: "tv-1"}))
+	d.must(d.statement(debitLine(700, booking("noted_out", 700, "tv-1"))))
+	if got := summary(d.send(d.sign("alice", &TakeTransfers{Document: "file", References: []string{"tv-1"}}))[0].Refusal); got != "InvalidTransition has_line" {
+		t.Errorf("the take is %s", got)
+	}
+}
+
+func TestAVetoReopensOnlyALineThatLosesItsDebit(t *testing.T) {
+	d := newTreasurer(t)
+	veto := func() {
+		d.must(d.sign("carol", &Veto{Disbursement: d.m.View().Delayed()[0].Command.id, Reason: "no"}))
+	}
+	owed := debitLine(490, Booking{Kind: "debit", Amount: amount(490), Account: "payer/city", Reference: "B1"})
+	d.must(d.statement(owed))
+	d.must(d.threshold(&SetAdminRules{Threshold: 2, DelayEpochs: 50}))
+	d.must(d.threshold(&Debit{Account: "treasury", Amount: amount(490), Reference: "B1", Note: "the treasury bears it"}))
+	if veto(); d.storedLine(owed).State != treasury.LineDecided {
+		t.Errorf("the payer still owes the debit, and its line is %+v", d.storedLine(owed))
+	}
+
+	noFee := debitLine(700, booking("debit", 700, "B2"))
+	noFee.Accounts = []string{"treasury"}
+	d.must(d.statement(noFee))
+	veto()
+	if n := d.storedLine(noFee); !n.HoldsBack("payee/acme", amount(700)) {
+		t.Errorf("a vetoed fee holds nothing back: %+v", n)
 	}
 }

@@ -26,7 +26,7 @@ func (r *rig) busyBank() {
 func (r *rig) oneOfEachOfRules4() []*Command {
 	sent, requested := r.findWithdrawal(treasury.Sent), r.findWithdrawal(treasury.Requested)
 	byHand := debitLine(215, r.resultOf("paid", requested, "by hand"), booking("debit", 15, "charge"))
-	byHand.ID, byHand.Format, byHand.Balance, byHand.Text, byHand.Account = "B1", "camt.053", "-15", "Sunny", "provider/sunny"
+	byHand.ID, byHand.Format, byHand.Balance, byHand.Text, byHand.Accounts = "B1", "camt.053", "-15", "Sunny", []string{"provider/sunny"}
 	void := debitLine(44, booking("noted_out", 44, "old fee"), booking("deposit", 44, "return of old fee"))
 	void.Seen, void.Void, void.Bookings[0].Account = 1, true, "treasury"
 	return []*Command{
@@ -164,7 +164,9 @@ var statementFlaws = []struct {
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Format = strings.Repeat("a", maxFormat+1) }, 2, "MalformedPayload format out_of_range"},
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Text = strings.Repeat("a", maxReason+1) }, 2, "MalformedPayload text out_of_range"},
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Text = "two\nlines" }, 2, "MalformedPayload text out_of_range"},
-	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Account = strings.Repeat("a", 50_000) }, 2, "MalformedPayload account out_of_range"},
+	{func(_ *RecordStatement, l *StatementLine, _ *Booking) {
+		l.Accounts = []string{strings.Repeat("a", 50_000)}
+	}, 2, "MalformedPayload accounts out_of_range"},
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Balance = "-0" }, 2, "MalformedPayload balance out_of_range"},
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Balance = "07" }, 2, "MalformedPayload balance out_of_range"},
 	{func(_ *RecordStatement, l *StatementLine, _ *Booking) { l.Balance = "1-1" }, 2, "MalformedPayload balance out_of_range"},

@@ -22,7 +22,7 @@ func (s *script) rules4Threshold(c *call) any {
 	if c.verb != "record-line" {
 		return nil
 	}
-	l := StatementLine{Day: bankDay, Credit: c.has("in"), Void: c.text("void", "no") == "", Account: c.text("account", ""), Text: c.text("text", "")}
+	l := StatementLine{Day: bankDay, Credit: c.has("in"), Void: c.text("void", "no") == "", Accounts: strings.Fields(c.text("account", "")), Text: c.text("text", "")}
 	l.Amount = amount(c.number("in", 0) + c.number("out", 0))
 	l.Number, l.Seen = uint32(c.number("number", 0)), uint32(c.number("seen", 0))
 	for _, row := range c.list("bookings", "") {

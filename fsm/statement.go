@@ -16,7 +16,7 @@ const MaxLines = 400
 //
 // A flaw in the form of a statement refuses all of it, and so does a day more than two days ahead. Otherwise each
 // line counts by itself, and each revision has a notice line. A line's bookings count all or none. If one is refused,
-// a new line is stored as undecided, and a known one stays as it is. A booking has the rule and the receipts of
+// a new line is stored as undecided, with the accounts that it would have paid, and a known one stays as it is. A booking has the rule and the receipts of
 // deposit, debit or record_payout; a threshold receipt then has the identity of the statement. So a debit waits for the
 // admins' delay, under an identity of its own that a veto can name. The statement's balances are only facts of its
 // receipt: a chain of balances would let one bad file block all later ones.
@@ -46,7 +46,7 @@ type StatementLine struct {
 	Format   string    `json:"format,optional" doc:"the kind of file that has this reference, at most 32 bytes; no rule uses it"`
 	Balance  string    `json:"balance,optional" doc:"after the line, in minor units with a sign; no rule uses it"`
 	Text     string    `json:"text,optional" doc:"the bank's words, at most 256 bytes; no rule uses them"`
-	Account  string    `json:"account,optional" doc:"whom a debit may have paid" form:"account"`
+	Accounts []string  `json:"accounts,optional" doc:"whom a debit may have paid, at most 512; without any it may have paid any transfer of its amount" form:"account"`
 	Bookings []Booking `json:"bookings,optional" doc:"if they add up to the line, it is decided; those of a void or undecided line add up to 0"`
 }
 
@@ -66,8 +66,11 @@ const maxFormat = 32
 func (l StatementLine) Line(bankAccount string) treasury.Line {
 	n := treasury.Line{
 		BankAccount: bankAccount, Day: l.Day, Credit: l.Credit, Amount: l.Amount, Number: l.Number,
-		Revision: l.Seen + 1, State: treasury.LineUndecided, Account: treasury.AccountID(l.Account),
+		Revision: l.Seen + 1, State: treasury.LineUndecided,
 		Evidence: treasury.LineEvidence{ID: l.ID, Format: l.Format, Balance: l.Balance, Text: l.Text},
+	}
+	for _, account := range l.Accounts {
+		n.Accounts = append(n.Accounts, treasury.AccountID(account))
 	}
 	for _, k := range l.Bookings {
 		n.Bookings = append(n.Bookings, treasury.Booking{
@@ -130,7 +133,12 @@ func (l StatementLine) checkForm(n treasury.Line) *Refusal {
 		return malformedField("bookings", treasury.ReasonSum)
 	}
 	refusal := cmp.Or(checkDay(l.Day), checkOptional("id", l.ID, maxReference), checkOptional("format", l.Format, maxFormat),
-		checkOptional("text", l.Text, maxReason), checkOptional("account", l.Account, maxReference))
+		checkOptional("text", l.Text, maxReason))
+	for _, account := range l.Accounts {
+		if !genesis.PlainText(account, maxReference) {
+			refusal = cmp.Or(refusal, outOfRange("accounts"))
+		}
+	}
 	if l.Balance != "" {
 		refusal = cmp.Or(refusal, checkBalance(l.Balance))
 	}

@@ -69,7 +69,7 @@ func (a *apply) recordLine(b *RecordStatement, signers []string, l StatementLine
 		if l.Seen > 0 || l.Void {
 			return refusal
 		}
-		n.State, n.Bookings = treasury.LineUndecided, nil
+		n = n.Undecided()
 		if refused := a.s.book.CheckLine(n); refused != nil {
 			return fromTreasury(refused)
 		}
@@ -97,8 +97,10 @@ func (a *apply) lineNotice(n treasury.Line) {
 		number("revision", uint64(n.Revision)),
 		{"state", string(n.State)},
 	}
-	// A fact with the name "account" would show the line to the owner of that account.
-	for _, f := range []Field{{"may_pay", string(n.Account)}, {"id", n.Evidence.ID}, {"text", n.Evidence.Text}} {
+	if len(n.Accounts) > 0 { // a fact with the name "account" would show the line to the owner of that account
+		facts = append(facts, Field{"may_pay", joinNames(mapped(n.Accounts, func(id treasury.AccountID) string { return string(id) }))})
+	}
+	for _, f := range []Field{{"id", n.Evidence.ID}, {"text", n.Evidence.Text}} {
 		if f.Value != "" {
 			facts = append(facts, f)
 		}

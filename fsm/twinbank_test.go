@@ -18,7 +18,8 @@ type bankTwin struct {
 	admins    *adminTwin
 	lines     map[twinLineID]twinLine
 	transfers map[Identity]twinTransfer
-	deposited map[string]bool // references in lower case, as all of the twin's
+	owed      map[string]string // amounts, by reference
+	deposited map[string]bool   // references in lower case, as all of the twin's
 
 	notices, booked []string // that the present entry must have
 }
@@ -33,7 +34,7 @@ type twinLineID struct {
 type twinLine struct {
 	revision uint32
 	state    string
-	account  string
+	accounts []string
 	bookings []Booking
 }
 
@@ -46,6 +47,7 @@ type twinTransfer struct {
 func newBankTwin(t *testing.T, admins *adminTwin) *bankTwin {
 	return &bankTwin{
 		t: t, seen: admins.seen, admins: admins, lines: map[twinLineID]twinLine{}, transfers: map[Identity]twinTransfer{}, deposited: map[string]bool{},
+		owed: map[string]string{},
 	}
 }
 
@@ -55,7 +57,7 @@ func comesIn(k Booking) bool {
 
 func (w *bankTwin) heldBack(account string, amount uint64) bool {
 	for id, n := range w.lines {
-		if n.state == "undecided" && !id.credit && (n.account == account || (n.account == "" && id.amount == amount)) {
+		if n.state == "undecided" && !id.credit && (slices.Contains(n.accounts, account) || (len(n.accounts) == 0 && id.amount == amount)) {
 			return true
 		}
 	}
@@ -85,6 +87,7 @@ func (w *bankTwin) decide(c twinCommand, o Outcome) {
 		}
 	case *RecordPayout:
 		if o.Refusal == nil && b.Withdrawal == [32]byte{} && b.Result == "failed" {
+			delete(w.owed, strings.ToLower(b.Reference))
 			w.undecide(b.Reference, NoticeDropped)
 		}
 	}
@@ -121,11 +124,17 @@ func (w *bankTwin) recordLine(c twinCommand, l StatementLine, o Outcome) bool {
 	if slices.ContainsFunc(l.Bookings, func(k Booking) bool { return w.hasOtherLine(id, k) || !w.accepts(k) }) {
 		if l.Seen == 0 && !l.Void {
 			w.seen["a refused line is stored"]++
-			w.revise(id, twinLine{state: "undecided", account: l.Account})
+			accounts := slices.Clone(l.Accounts)
+			for _, k := range l.Bookings {
+				if k.Kind == "paid" && !slices.Contains(accounts, k.Account) {
+					accounts = append(accounts, k.Account)
+				}
+			}
+			w.revise(id, twinLine{state: "undecided", accounts: accounts})
 		}
 		return false
 	}
-	n, sum := twinLine{state: "undecided", account: l.Account, bookings: l.Bookings}, 0
+	n, sum := twinLine{state: "undecided", accounts: l.Accounts, bookings: l.Bookings}, 0
 	for _, k := range l.Bookings {
 		w.book(c, l, k, o)
 		sum += signedUnits(comesIn(k), k.Amount.Lo)
@@ -219,13 +228,24 @@ func (p twinTransfer) under(reference string) twinTransfer {
 func (w *bankTwin) undecide(reference, why string) {
 	for id, n := range w.lines {
 		rest := slices.DeleteFunc(slices.Clone(n.bookings), func(k Booking) bool {
-			return (k.Kind == "debit" || k.Kind == "noted_out") && strings.EqualFold(k.Reference, reference)
+			return (k.Kind == "debit" || k.Kind == "noted_out") && strings.EqualFold(k.Reference, reference) && !w.isBooked(k)
 		})
 		if len(rest) < len(n.bookings) {
 			w.seen["the debit of a line is "+why]++
-			w.revise(id, twinLine{state: "undecided", account: n.account, bookings: rest})
+			accounts := slices.DeleteFunc(slices.Clone(n.accounts), func(account string) bool { return account == "treasury" })
+			w.revise(id, twinLine{state: "undecided", accounts: accounts, bookings: rest})
 		}
 	}
+}
+
+// isBooked reports whether the amount of a booking is paid or owed under its reference.
+func (w *bankTwin) isBooked(k Booking) bool {
+	for _, p := range w.transfers {
+		if p.state == "paid" && strings.EqualFold(p.reference, k.Reference) {
+			return p.amount == k.Amount.Lo
+		}
+	}
+	return w.owed[strings.ToLower(k.Reference)] == k.Amount.String()
 }
 
 // take reports whether a take is accepted. Stopped reports whether the money of an account may not leave.
@@ -234,7 +254,7 @@ func (w *bankTwin) take(who string, b *TakeTransfers, stopped func(account strin
 	for _, reference := range b.References {
 		id, p := w.sentUnder(strings.ToLower(reference))
 		free := p.take == Take{} || p.take == take || (b.Replaces != nil && p.take == *b.Replaces)
-		if p.state != "sent" || !free || stopped(p.account) || w.heldBack(p.account, p.amount) {
+		if p.state != "sent" || !free || stopped(p.account) || w.heldBack(p.account, p.amount) || w.hasOtherLine(twinLineID{}, Booking{Reference: reference}) {
 			return false
 		}
 		if p.take != take {
@@ -274,6 +294,11 @@ func (w *bankTwin) follow(result *Result) {
 				w.deposited[strings.ToLower(r.Fact("reference"))] = true
 			}
 		case *NoticeReceipt:
+			if reference := strings.ToLower(r.Fact("reference")); r.Event == NoticeOwed {
+				w.owed[reference] = r.Fact("amount")
+			} else if r.Event == NoticeDropped {
+				delete(w.owed, reference)
+			}
 			if r.Fact("command") == "debit" && (r.Event == NoticeVetoed || r.Event == NoticeLapsed) {
 				w.undecide(r.Fact("reference"), r.Event)
 			}
@@ -299,7 +324,7 @@ func (w *bankTwin) compare(v *View, result *Result) {
 		same := slices.EqualFunc(got.Bookings, want.bookings, func(a treasury.Booking, b Booking) bool {
 			return string(a.Kind) == b.Kind && a.Amount == b.Amount && a.Reference == b.Reference && string(a.Account) == b.Account
 		})
-		if !same || got.Revision != want.revision || string(got.State) != want.state || string(got.Account) != want.account {
+		if !same || got.Revision != want.revision || string(got.State) != want.state || fmt.Sprint(got.Accounts) != fmt.Sprint(want.accounts) {
 			w.t.Fatalf("line %+v, want %+v", got, want)
 		}
 		return true

@@ -94,7 +94,7 @@ func (h *history) record() {
 func (h *history) line(units uint64) StatementLine {
 	l := StatementLine{
 		Day: bankDay, Credit: h.IntN(3) == 0, Amount: amount(units), Number: pick[uint32](h, 0, 0, 1), Void: h.IntN(8) == 0, Text: "a line",
-		Account: pick(h, "", "treasury", "treasury", "treasury", "treasury", "provider/sunny"),
+		Accounts: strings.Fields(pick(h, "", "treasury", "treasury", "treasury", "treasury", "provider/sunny", "treasury payer/city")),
 	}
 	if l.Credit {
 		l.Number = h.Uint32N(20) // these hold nothing back, so many may stay undecided

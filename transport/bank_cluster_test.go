@@ -19,7 +19,7 @@ func (s *story) bankLines(t *testing.T) {
 	}
 	twice := gift
 	twice.Number = 1
-	fee := fsm.StatementLine{Day: "2024-03-02", Amount: fsm.Amount{Lo: 5}, Text: "Fee", Account: "treasury"}
+	fee := fsm.StatementLine{Day: "2024-03-02", Amount: fsm.Amount{Lo: 5}, Text: "Fee", Accounts: []string{"treasury"}}
 	o := s.Threshold(&fsm.RecordStatement{
 		BankAccount: "Giro 7", Lines: []fsm.StatementLine{gift, twice, fee},
 		Opening: &fsm.BankBalance{Day: "2024-03-01", Amount: "-50"}, Closing: &fsm.BankBalance{Day: "2024-03-02", Amount: "85"},
@@ -42,8 +42,8 @@ func (s *story) bankLines(t *testing.T) {
 func (s *story) privateLines(t *testing.T) {
 	s.accepted(t, "alice", "1", &fsm.TakeTransfers{Document: "list 1", References: []string{"WIRE-OF-SUNNY"}})
 	s.Threshold(&fsm.RecordStatement{BankAccount: "GIRO-OF-THE-COMMITTEE", Closing: &fsm.BankBalance{Day: "2024-03-02", Amount: "6500700"}, Lines: []fsm.StatementLine{
-		{Day: "2024-03-01", Amount: fsm.Amount{Lo: 10}, ID: "ID-OF-A-LINE", Text: "TEXT-OF-A-LINE", Account: "provider/sunny"},
-		{Day: "2024-03-02", Amount: fsm.Amount{Lo: 3}, Account: "payer/city", Bookings: []fsm.Booking{
+		{Day: "2024-03-01", Amount: fsm.Amount{Lo: 10}, ID: "ID-OF-A-LINE", Text: "TEXT-OF-A-LINE", Accounts: []string{"provider/sunny"}},
+		{Day: "2024-03-02", Amount: fsm.Amount{Lo: 3}, Accounts: []string{"payer/city"}, Bookings: []fsm.Booking{
 			{Kind: "debit", Amount: fsm.Amount{Lo: 3}, Reference: "CHARGE-OF-CITY", Account: "payer/city"},
 		}},
 	}})

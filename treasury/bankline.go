@@ -10,7 +10,7 @@ import (
 
 // Limits of the bank's lines.
 const (
-	MaxBookings  = 512     // of one line
+	MaxBookings  = 512     // of one line, and also its accounts
 	MaxUndecided = 1 << 10 // lines; a vetoed debit may add its line to them
 	KeptLines    = 1 << 18 // that are not undecided; the book forgets the oldest
 )
@@ -83,7 +83,7 @@ type Line struct {
 
 	Revision uint32 // counts its changes, from 1
 	State    LineState
-	Account  AccountID // whom a debit may have paid, or ""
+	Accounts []AccountID // whom a debit may have paid
 	Bookings []Booking
 	Evidence LineEvidence
 }
@@ -105,7 +105,7 @@ func (n *Line) Key() string {
 // Explains reports whether the bookings of a line add up to its amount. Otherwise they must add up to zero, or the
 // line is refused. The amounts are checked to be money, so their sums cannot overflow.
 func (n *Line) Explains() (bool, *Refusal) {
-	if len(n.Bookings) > MaxBookings {
+	if len(n.Bookings) > MaxBookings || len(n.Accounts) > MaxBookings {
 		return false, limitExceeded(LimitBookings, MaxBookings)
 	}
 	if !isMoney(n.Amount) {
@@ -227,19 +227,44 @@ func (b *Book) deleteLine(key string) {
 }
 
 // DropDebit makes the line of a debit undecided again, because that debit will never be booked. The line keeps its
-// other bookings. It returns the new revision, if the debit has a line.
+// other bookings. It returns the new revision, unless the debit has no line, or the books have it from another command.
 func (b *Book) DropDebit(reference string) (Line, bool) {
 	gone := Booking{Kind: BookDebit, Reference: reference}.link()
 	n, _ := b.LineOf(BookDebit, reference)
 	at := slices.IndexFunc(n.Bookings, func(k Booking) bool { return k.link() == gone && k.Kind != BookPaid })
-	if at < 0 {
+	if at < 0 || b.hasDebit(reference, n.Bookings[at].Amount) {
 		return Line{}, false
 	}
 
 	n.Bookings = slices.Concat(n.Bookings[:at], n.Bookings[at+1:])
+	// It may be no fee after all, and the treasury's name would keep it from holding anything back.
+	n.Accounts = slices.DeleteFunc(slices.Clone(n.Accounts), func(account AccountID) bool { return account == Treasury })
 	n.State, n.Revision = LineUndecided, n.Revision+1
 	b.PutLine(n)
 	return n, true
+}
+
+// hasDebit reports whether an amount is paid or owed under a reference.
+func (b *Book) hasDebit(reference string, amount Amount) bool {
+	if p, owed := b.OwedPayout(reference); owed {
+		return p.Amount == amount
+	}
+	normal, _ := NormalizeReference(reference)
+	id, _ := b.references.Get(normal)
+	w, known := b.Withdrawal(id)
+	return known && w.State == Paid && w.Amount == amount && isReference(w.Reference, reference)
+}
+
+// Undecided returns the line without its bookings. It then names the accounts that they would have paid.
+func (n *Line) Undecided() Line {
+	open := *n
+	open.State, open.Bookings, open.Accounts = LineUndecided, nil, slices.Clone(n.Accounts)
+	for _, k := range n.Bookings {
+		if k.Kind == BookPaid && !slices.Contains(open.Accounts, k.Account) {
+			open.Accounts = append(open.Accounts, k.Account)
+		}
+	}
+	return open
 }
 
 // HoldsBack reports whether a line is an undecided debit that may have paid a transfer: it names the account, or it
@@ -248,7 +273,7 @@ func (n *Line) HoldsBack(account AccountID, amount Amount) bool {
 	if n.State != LineUndecided || n.Credit {
 		return false
 	}
-	return n.Account == account || (n.Account == "" && n.Amount == amount)
+	return slices.Contains(n.Accounts, account) || (len(n.Accounts) == 0 && n.Amount == amount)
 }
 
 // HeldBackBy returns the oldest line that holds back a transfer.
@@ -301,7 +326,9 @@ func (c *coder) line(n *Line) {
 	c.Amount(&n.Amount)
 	c.U32(&n.Number)
 	c.U32(&n.Revision)
-	c.Text((*string)(&n.State), (*string)(&n.Account))
+	c.Text((*string)(&n.State))
+	// A refused line adds the accounts of its bookings to its own.
+	row.Each(&c.Coder, row.Long, &n.Accounts, 2*MaxBookings, func(account *AccountID) { c.Text((*string)(account)) })
 	row.Each(&c.Coder, row.Long, &n.Bookings, MaxBookings, func(k *Booking) {
 		c.Text((*string)(&k.Kind), &k.Reference, (*string)(&k.Account))
 		c.Amount(&k.Amount)

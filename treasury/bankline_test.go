@@ -133,9 +133,9 @@ func TestUndecidedDebitHoldsBackPayouts(t *testing.T) {
 		want   string
 	}{
 		"its amount":      {func(*Line) {}, held},
-		"its account":     {func(n *Line) { n.Account, n.Amount = Provider("sun"), units(11) }, held},
+		"its account":     {func(n *Line) { n.Accounts, n.Amount = []AccountID{Payer("city"), Provider("sun")}, units(11) }, held},
 		"another amount":  {func(n *Line) { n.Amount = units(11) }, "accepted"},
-		"another account": {func(n *Line) { n.Account = Treasury }, "accepted"},
+		"another account": {func(n *Line) { n.Accounts = []AccountID{Treasury} }, "accepted"},
 		"a credit":        {func(n *Line) { n.Credit = true }, "accepted"},
 		"a void line":     {func(n *Line) { n.State = LineVoid }, "accepted"},
 	} {
@@ -146,6 +146,7 @@ func TestUndecidedDebitHoldsBackPayouts(t *testing.T) {
 			m.refused(m.b.SetPayoutAddress(Provider("sun"), "IBAN"), "accepted")
 			test.change(&n)
 			m.store(n)
+			m.refused(refusalOf(m.b.Copy().Recall(m.l.Copy(), m.c, "sun", id, Provider("sun"))), test.want)
 			m.refused(refusalOf(m.b.Payout(m.c, "ann,ben", id, "wire 1")), test.want)
 			m.refused(refusalOf(m.b.PayOutAtOnce(m.l, m.c, "ann,ben", idOf("at once"), Provider("sun"), units(10), "IBAN", "wire 2")), test.want)
 			m.checkInvariants()

@@ -341,9 +341,11 @@
 //   - A revision replaces the one before it, and no other (other_revision). That frees the references of the
 //     old bookings, and moves no money back.
 //   - A reference belongs to one line in each direction (has_line), so one payout explains one debit.
-//   - An undecided debit refuses payouts and takes (held_back): of the account that it names, or else of its amount.
+//   - An undecided debit refuses payouts, takes and an owner's recall (held_back): of the accounts that it names, or
+//     without any of its amount. A transfer whose reference has a debit's line cannot be taken either (has_line).
 //   - [Book.DropDebit] makes a line undecided again if its debit is never booked: it is vetoed, lapses, is replaced
-//     by a debit with other terms, or is dropped while it is owed.
+//     by a debit with other terms, or is dropped while it is owed. The line then no longer names the treasury. It
+//     stays as it is if another command has booked that amount under the reference.
 //   - The book has room for 1,024 undecided lines. Of the others it keeps the 262,144 with the latest days, without
 //     their text. It refuses a new line up to the latest that it has forgotten, since that may have been booked.
 //

@@ -48,5 +48,8 @@ func (b *Book) takeable(reference string, t, replaces Take) (*Withdrawal, *Refus
 		return nil, refuse(InvalidTransition, Field{"reason", ReasonTaken}, Field{"reference", reference},
 			Field{"by", w.Taken.By}, Field{"document", w.Taken.Document})
 	}
+	if n, debited := b.LineOf(BookPaid, reference); debited { // its return may be in a statement that is not recorded yet
+		return nil, refuse(InvalidTransition, Field{"reason", ReasonHasLine}, Field{"reference", reference}, Field{"line", n.Key()})
+	}
 	return w, cmp.Or(b.checkHeldBack(w.Account, w.Amount), b.checkNotOwing(w.Account))
 }

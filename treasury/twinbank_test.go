@@ -48,7 +48,7 @@ type twinLineID struct {
 type twinLine struct {
 	revision uint32
 	state    LineState
-	account  AccountID
+	accounts []AccountID
 	bookings []Booking
 }
 
@@ -62,8 +62,8 @@ func (w *twin) heldBack(p *twinPayment) bool {
 	var byAccount, byAmount bool
 	for id, n := range w.lines {
 		if n.state == LineUndecided && !id.credit {
-			byAccount = byAccount || n.account == p.account
-			byAmount = byAmount || (n.account == "" && id.amount == p.amount)
+			byAccount = byAccount || slices.Contains(n.accounts, p.account)
+			byAmount = byAmount || (len(n.accounts) == 0 && id.amount == p.amount)
 		}
 	}
 	if byAccount {
@@ -141,7 +141,7 @@ func (w *twin) dropDebit(reference string) bool {
 		})
 		if len(rest) < len(n.bookings) {
 			w.seen["a debit is dropped"]++
-			w.lines[id] = twinLine{n.revision + 1, LineUndecided, n.account, rest}
+			w.lines[id] = twinLine{n.revision + 1, LineUndecided, slices.DeleteFunc(slices.Clone(n.accounts), func(a AccountID) bool { return a == Treasury }), rest}
 			return true
 		}
 	}
@@ -169,7 +169,7 @@ func (w *twin) compareLines(b *Book) {
 	b.Lines("", func(got Line) bool {
 		listed++
 		want := w.lines[twinLineID{banks[got.BankAccount], got.Credit, int64(got.Amount.Lo), got.Number}]
-		if got.Revision != want.revision || got.State != want.state || got.Account != want.account || !slices.Equal(got.Bookings, want.bookings) {
+		if got.Revision != want.revision || got.State != want.state || !slices.Equal(got.Accounts, want.accounts) || !slices.Equal(got.Bookings, want.bookings) {
 			w.t.Fatalf("line %+v, want %+v", got, want)
 		}
 		return true
@@ -221,7 +221,10 @@ func (h *history) putLine() (bool, *Refusal) {
 	p, _ := h.payment("", "", Treasury, Provider("sun"), PayeeAccount("acme"))
 	n := Line{
 		BankAccount: oneOf(h, "Giro 1", "Giro 1", "giro-1", "giro-1", "Giro 2"), Day: "2027-01-31", Credit: h.IntN(4) == 0, Amount: p.units(),
-		Number: oneOf[uint32](h, 0, 0, 0, 1), State: oneOf(h, LineUndecided, LineDecided, LineDecided, LineDecided, LineVoid), Account: p.account,
+		Number: oneOf[uint32](h, 0, 0, 0, 1), State: oneOf(h, LineUndecided, LineDecided, LineDecided, LineDecided, LineVoid),
+	}
+	if p.account != "" {
+		n.Accounts = []AccountID{p.account, Payer("city")}[:1+h.IntN(2)]
 	}
 	id := twinLineID{banks[n.BankAccount], n.Credit, p.amount, n.Number}
 	n.Revision, n.Bookings = h.w.lines[id].revision+oneOf[uint32](h, 1, 1, 1, 1, 1, 1, 0, 2), h.bookings(n)
@@ -229,7 +232,7 @@ func (h *history) putLine() (bool, *Refusal) {
 	if refused == nil {
 		h.b.PutLine(n)
 	}
-	return h.w.putLine(id, twinLine{n.Revision, n.State, n.Account, n.Bookings}), refused
+	return h.w.putLine(id, twinLine{n.Revision, n.State, n.Accounts, n.Bookings}), refused
 }
 
 func (h *history) dropDebit() (bool, *Refusal) {

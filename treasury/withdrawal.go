@@ -157,8 +157,9 @@ func (b *Book) Recall(l *Ledger, c Clock, by string, id ID, account AccountID) (
 	if refused != nil {
 		return nil, refused
 	}
+	// If the bank may have paid it, its owner must not get the money back and ask for another amount.
 	legs := []Leg{{Leaving, w.Account, w.Amount}}
-	if refused := l.Check(legs); refused != nil {
+	if refused := cmp.Or(b.checkHeldBack(w.Account, w.Amount), l.Check(legs)); refused != nil {
 		return nil, refused
 	}
 

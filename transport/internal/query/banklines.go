@@ -41,8 +41,11 @@ func BankLines(s State, _ rights.Reader, in *bankLinesInput) (api.BankLines, err
 func BankLineOf(n treasury.Line) api.BankLine {
 	out := api.BankLine{
 		Line: n.Key(), BankAccount: n.BankAccount, Day: n.Day, Credit: n.Credit, Amount: n.Amount.String(), Number: n.Number,
-		Revision: n.Revision, State: string(n.State), Account: string(n.Account), Bookings: []api.Booking{},
+		Revision: n.Revision, State: string(n.State), Bookings: []api.Booking{},
 		ID: n.Evidence.ID, Format: n.Evidence.Format, Balance: n.Evidence.Balance, Text: n.Evidence.Text,
+	}
+	for _, account := range n.Accounts {
+		out.Accounts = append(out.Accounts, string(account))
 	}
 	for _, k := range n.Bookings {
 		out.Bookings = append(out.Bookings, api.Booking{Kind: string(k.Kind), Amount: k.Amount.String(), Reference: k.Reference, Account: string(k.Account)})

@@ -46,23 +46,37 @@ func BankLine(money phrase.Money, n treasury.Line) string {
 
 // LineEffects says what a line does to the books, in one clause for its state and one for each booking.
 func LineEffects(money phrase.Money, n treasury.Line) (clauses []string) {
-	account := quoted.Name(string(n.Account))
-	switch {
+	isShown := func(account treasury.AccountID) bool {
+		return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return k.Account == account })
+	}
+	others := slices.DeleteFunc(slices.Clone(n.Accounts), isShown)
+	switch hold := LineHold(n); {
 	case n.State == treasury.LineVoid:
 		clauses = append(clauses, "VOID: the bank has no such line")
-	case n.State == treasury.LineDecided:
-	case n.Credit || n.Account == treasury.Treasury:
+	case hold != "":
+		clauses, others = append(clauses, "UNDECIDED: "+hold), nil
+	case n.State == treasury.LineUndecided:
 		clauses = append(clauses, "UNDECIDED")
-	case n.Account != "":
-		return append([]string{"UNDECIDED: it holds back all transfers of " + account}, bookings(money, n)...)
-	default:
-		clauses = append(clauses, "UNDECIDED: it holds back all transfers of this amount")
 	}
-	// The account of any other line counts only if a veto makes it undecided.
-	if n.Account != "" && !slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return k.Account == n.Account }) {
-		clauses = append(clauses, "it concerns "+account)
+	if len(others) > 0 { // they count only if a veto makes a debit undecided
+		clauses = append(clauses, "it concerns "+accountList(others))
 	}
 	return append(clauses, bookings(money, n)...)
+}
+
+// LineHold says what a line holds back, or returns "".
+func LineHold(n treasury.Line) string {
+	switch {
+	case n.State != treasury.LineUndecided || n.Credit || slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury}):
+		return ""
+	case len(n.Accounts) == 0:
+		return "it holds back all transfers of this amount"
+	}
+	return "it holds back all transfers of " + accountList(n.Accounts)
+}
+
+func accountList(accounts []treasury.AccountID) string {
+	return phrase.List(Each(accounts, func(account treasury.AccountID) string { return quoted.Name(string(account)) }), "and")
 }
 
 func bookings(money phrase.Money, n treasury.Line) []string {

@@ -101,7 +101,7 @@ var examples = map[string]example{
 	"record_statement": {
 		fsm.RecordStatement{ThresholdHeader: threshold, BankAccount: "giro 1", Closing: &fsm.BankBalance{Day: "2027-01-31", Amount: "-5"}, Lines: []fsm.StatementLine{
 			{Day: "2027-01-04", Amount: fsm.Amount{Lo: 490}, Text: "Fee", Bookings: []fsm.Booking{{Kind: "noted_out", Amount: fsm.Amount{Lo: 490}}}},
-			{Day: "2027-01-05", Amount: fsm.Amount{Lo: 700}, Seen: 2, Account: "payee/acme"},
+			{Day: "2027-01-05", Amount: fsm.Amount{Lo: 700}, Seen: 2, Accounts: []string{"payee/acme"}},
 		}},
 		[]string{`"giro 1"`, `"Fee"`, "WITHOUT a record", "in place of its revision 2", "holds back all transfers of payee/acme", "on 2027-01-31"},
 	},

@@ -69,8 +69,11 @@ func readLines(ctx context.Context, node *client.Client, query url.Values) (line
 func lineOf(l api.BankLine) (n treasury.Line, err error) {
 	n = treasury.Line{
 		BankAccount: l.BankAccount, Day: l.Day, Credit: l.Credit, Number: l.Number,
-		Revision: l.Revision, State: treasury.LineState(l.State), Account: treasury.AccountID(l.Account),
+		Revision: l.Revision, State: treasury.LineState(l.State),
 		Evidence: treasury.LineEvidence{ID: l.ID, Format: l.Format, Balance: l.Balance, Text: l.Text},
+	}
+	for _, account := range l.Accounts {
+		n.Accounts = append(n.Accounts, treasury.AccountID(account))
 	}
 	for _, k := range l.Bookings {
 		amount, err := decimal.Amount(k.Amount)

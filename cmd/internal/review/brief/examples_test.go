@@ -125,7 +125,7 @@ func treasuryExamples() []any {
 					{Kind: "paid", Amount: fsm.Amount{Lo: 70_000}, Reference: "wire 1", Account: "payee/acme", Withdrawal: wire},
 					{Kind: "debit", Amount: fsm.Amount{Lo: 1_500}, Reference: "debit 2027-01-05 15.00", Account: "treasury"},
 				}},
-				{Day: "2027-01-06", Amount: fsm.Amount{Lo: 990}, Number: 1, Account: "payee/acme"},
+				{Day: "2027-01-06", Amount: fsm.Amount{Lo: 990}, Number: 1, Accounts: []string{"payee/acme"}},
 				{Day: "2027-01-07", Amount: fsm.Amount{Lo: 500}, Seen: 1, Void: true},
 			},
 		},

@@ -106,7 +106,11 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 		return []*fsm.Command{delayed(t, "set_account", fsm.SetAccount{ThresholdHeader: header, Principal: principal, Address: address})}
 	}
 	line := func(account treasury.AccountID, amount uint64, credit bool) facts {
-		return facts{undecided: []treasury.Line{{Day: "2027-01-04", State: treasury.LineUndecided, Account: account, Amount: uint128.From64(amount), Credit: credit}}}
+		n := treasury.Line{Day: "2027-01-04", State: treasury.LineUndecided, Amount: uint128.From64(amount), Credit: credit}
+		if account != "" {
+			n.Accounts = []treasury.AccountID{account}
+		}
+		return facts{undecided: []treasury.Line{n}}
 	}
 	posted := func(l fsm.StatementLine) facts {
 		l.Day, l.Amount = "2027-01-05", uint128.From64(10000)
