@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -105,12 +106,17 @@ func (r *reviewer) doubtOfBooking(records bankRecords, k treasury.Booking) strin
 	return ""
 }
 
-// failedBookings is [reviewer.failedAfterTake] for statements.
+// failedBookings is [reviewer.failedAfterTake] for statements. It spares the returns in which the bank names the transfer.
 func (r *reviewer) failedBookings(ctx context.Context) error {
 	var failed [][32]byte
-	for _, k := range r.statedBookings() {
-		if treasury.BookingKind(k.Kind) == treasury.BookFailed {
-			failed = append(failed, k.Withdrawal)
+	for _, b := range bodies[fsm.RecordStatement](r) {
+		for _, l := range b.Lines {
+			for _, k := range l.Bookings {
+				isNamed := payouts.IsReference(k.Reference) && strings.Contains(l.Text, k.Reference)
+				if treasury.BookingKind(k.Kind) == treasury.BookFailed && !isNamed {
+					failed = append(failed, k.Withdrawal)
+				}
+			}
 		}
 	}
 	return r.failedAfterTake(ctx, failed)

@@ -18,14 +18,20 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// PostedStatements returns the statements that wait for signatures, and that the reader has not declined, in the order in which they were written.
+// PostedStatements returns the statements that wait for signatures, and that neither the reader nor too many others have declined, in the order in which they were written.
 func PostedStatements(ctx context.Context, node *client.Client) (list []banklines.Posted, err error) {
 	in, err := node.InboxOf(ctx, fsm.TypeRecordStatement)
 	if isRefusal(err) { // only admins and auditors see them
 		return nil, nil
 	}
+	var rules api.AdminRules
+	if err == nil && len(in.Commands) > 0 {
+		rules, err = ReadAdminRules(ctx, node)
+	}
 	for p, parsed := range postedIn(in) {
-		if len(p.Signers) > 0 && !p.DeclinedBy(in.Reader) {
+		left := slices.DeleteFunc(slices.Clone(rules.Admins), func(admin string) bool { return !p.WaitsFor(admin) })
+		canPass := rules.Admins == nil || len(left) >= p.Missing()
+		if len(p.Signers) > 0 && !p.DeclinedBy(in.Reader) && canPass {
 			list = append(list, banklines.Posted{ID: ShortID(p.Command), RecordStatement: parsed.Body().(*fsm.RecordStatement)})
 		}
 	}
@@ -146,10 +152,7 @@ func (r *reviewer) releasedPayments(ctx context.Context) error {
 		settled[fsm.Identity(k.Withdrawal).String()] = true
 	}
 	lines = slices.DeleteFunc(lines, func(n treasury.Line) bool {
-		isTransfer := func(k treasury.Booking) bool {
-			return k.Kind == treasury.BookPaid || (k.Kind.IsNoted() && k.Reference != "")
-		}
-		return n.Credit || n.State != treasury.LineDecided || slices.ContainsFunc(n.Bookings, isTransfer)
+		return n.Credit || n.State != treasury.LineDecided || !slices.ContainsFunc(n.Bookings, isNoTransfer)
 	})
 	if len(lines) == 0 {
 		return nil
@@ -158,13 +161,20 @@ func (r *reviewer) releasedPayments(ctx context.Context) error {
 	var texts []string
 	for _, n := range lines {
 		at := slices.IndexFunc(open, func(w api.Withdrawal) bool {
-			return !settled[w.ID] && (w.Amount == n.Amount.String() || w.Account == string(n.Account))
+			hasAmount := slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == w.Amount })
+			paysNothing := !slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return !isNoTransfer(k) })
+			return !settled[w.ID] && (hasAmount || (paysNothing && slices.Contains(n.Accounts, treasury.AccountID(w.Account))))
 		})
 		if at >= 0 {
-			texts = append(texts, fmt.Sprintf("the line %s is booked as no transfer, so the open payment %.12s of %s to %s goes on. If the line has paid it, it is PAID TWICE.",
+			texts = append(texts, fmt.Sprintf("the line %s books money as no transfer, so the open payment %.12s of %s to %s goes on. If the line has paid it, it is PAID TWICE.",
 				words.LineName(r.money(), n), open[at].ID, r.money().Amount(open[at].Amount), open[at].Account))
 		}
 	}
 	r.cautionEach(texts)
 	return err
+}
+
+// isNoTransfer reports whether a booking lets money go out without a payment.
+func isNoTransfer(k treasury.Booking) bool {
+	return (k.Kind == treasury.BookDebit && !payouts.IsCorrection(k.Reference)) || (k.Kind == treasury.BookNotedOut && k.Reference == "")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -75,7 +76,12 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	r.hasLines = status.Rules.Active >= words.RulesNeeded(new(fsm.RecordStatement))
 	ledger.RecordLost = c.Bool("all-lost")
 	r.results = matching.Match(r.Statement, ledger)
-	return r, nil
+	if !r.hasLines || r.with(matching.Now) == nil {
+		return r, nil
+	}
+	book, err := banklines.Read(ctx, nodes)
+	matching.DoubtDecided(r.results, book.Lines)
+	return r, err
 }
 
 // checkRows returns why nothing may be recorded. A page gets the rows that are not understood as a table.

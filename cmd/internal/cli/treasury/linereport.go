@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -114,8 +113,8 @@ func (r lineReport) gapRow(g banklines.Gap) words.Row {
 func (r lineReport) undecidedRow(row *lineplan.Row) words.Row {
 	shown := r.lineRow(row.Line)
 	shown.Text = words.Line(row.Reason)
-	if effect := words.LineEffects(r.Ledger.Money, row.Line)[0]; strings.HasPrefix(effect, "UNDECIDED: ") {
-		shown.Details = []string{strings.TrimPrefix(effect, "UNDECIDED: ")}
+	if hold := words.LineHold(row.Line); hold != "" {
+		shown.Details = []string{hold}
 	}
 	if row.Advice != "" {
 		shown.Steps = shell.StepsIn(row.Advice)

@@ -119,6 +119,11 @@ func readRequest(c *cli.Context) (r lineplan.Request, err error) {
 	if r.Ledger, err = readLedger(ctx, c, nodes); err != nil {
 		return r, err
 	}
+	admins, err := review.ReadAdminRules(ctx, nodes)
+	if err != nil {
+		return r, err
+	}
+	r.HasDelay = admins.DelayEpochs > 0
 	// The line books its result whatever is posted. The cluster then refuses the later of the two, or finds them equal.
 	r.Ledger.Proposed = nil
 	for _, record := range r.Ledger.Records {

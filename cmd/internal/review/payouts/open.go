@@ -27,7 +27,9 @@ func ReadOpenPayments(ctx context.Context, node *client.Client) ([]api.Withdrawa
 	for _, d := range slices.Backward(live) {
 		isListed := func(w api.Withdrawal) bool { return w.ID == d.ID }
 		if treasury.AccountID(d.Destination).IsPayee() && d.Proposed != nil && !slices.ContainsFunc(open, isListed) {
-			open = append(open, api.Withdrawal{ID: d.ID, State: d.Status, Account: d.Destination, Amount: d.Amount, Payee: d.Payee, Changed: *d.Proposed})
+			open = append(open, api.Withdrawal{
+				ID: d.ID, State: d.Status, Account: d.Destination, Amount: d.Amount, Payee: d.Payee, Changed: *d.Proposed, Purpose: &api.Purpose{Invoices: d.Invoices},
+			})
 		}
 	}
 	return open, err

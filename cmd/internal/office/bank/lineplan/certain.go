@@ -21,8 +21,8 @@ type proposal struct {
 func (p *planner) decideCertain() {
 	p.compare()
 	for _, row := range p.Rows {
-		if row.isOpen() && row.stored.Revision == 0 && !row.IsPutOff && !row.isUnsure {
-			row.stated.Account = p.suspect(row)
+		if row.isOpen() {
+			p.suspect(row)
 		}
 	}
 	for p.bookCertain() && slices.ContainsFunc(p.Rows, (*Row).isOpen) {
@@ -56,19 +56,44 @@ func (p *planner) bookCertain() (decided bool) {
 		}
 	}
 	for row, found := range proposals {
-		row.stated.Bookings, row.Changes = found.bookings, true
+		row.stated.Bookings, row.Changes, row.isBooked = found.bookings, true, true
 		decided = decided || !row.isOpen()
 	}
 	return decided
 }
 
-// suspect returns the account whose transfers a debit holds back while it is undecided, if all its parts have the same.
-func (p *planner) suspect(row *Row) string {
-	account := p.compare().Suspect(row.results[0])
-	if slices.ContainsFunc(row.results[1:], func(r *matching.Result) bool { return p.compare().Suspect(r) != account }) {
-		return ""
+// suspect names the accounts whose transfers a debit holds back while it is undecided, unless it names some already. A
+// better file may show the recipient of a line that is recorded without one.
+func (p *planner) suspect(row *Row) {
+	if len(row.stated.Accounts) > 0 || row.isUnsure || (!row.InFile && !row.reopened) {
+		return
 	}
-	return account
+	var accounts, nameless []string
+	for _, r := range row.results {
+		if suspects := p.compare().Suspects(r); suspects != nil {
+			accounts = append(accounts, suspects...)
+		} else if r.Amount.Sign() < 0 && row.HasParts() { // the line has another amount than this part
+			nameless = append(nameless, p.compare().WithAmountOf(r)...)
+		}
+	}
+	isFee := slices.Equal(accounts, []string{string(treasury.Treasury)})
+	if isFee && row.stored.Revision > 0 { // somebody has doubted that
+		return
+	}
+	row.holdBack(append(accounts, nameless...)...)
+}
+
+// holdBack lets a debit hold back all transfers of some more accounts, while it is undecided.
+// After a veto its other bookings may stay. The cluster accepts no revision that leaves such a line undecided.
+func (row *Row) holdBack(accounts ...string) {
+	if row.stored.State == treasury.LineUndecided && !row.reopened && matching.Net(row.stated.Bookings).Sign() != 0 {
+		return
+	}
+	for _, account := range accounts {
+		if !row.stated.Credit && !slices.Contains(row.stated.Accounts, account) && len(row.stated.Accounts) < treasury.MaxBookings {
+			row.stated.Accounts, row.Changes = append(row.stated.Accounts, account), true
+		}
+	}
 }
 
 // propose returns the bookings of a line if those of all its parts are certain. used has the references of earlier proposals.
@@ -78,6 +103,10 @@ func (p *planner) propose(row *Row, used map[string]bool) (found proposal, certa
 		return found, false
 	}
 	own := map[string]bool{}
+	if row.reopened || row.stored.Revision > 1 { // somebody has disagreed, or waits
+		row.Reason = "an admin has left it for a decision"
+		return found, false
+	}
 	for _, r := range row.results {
 		f := p.compare().Find(r)
 		if f.Bookings == nil {
@@ -95,7 +124,7 @@ func (p *planner) propose(row *Row, used map[string]bool) (found proposal, certa
 	stated.Bookings = found.bookings
 	onlyNotes := !slices.ContainsFunc(found.bookings, func(k fsm.Booking) bool { return !treasury.BookingKind(k.Kind).IsNoted() })
 	switch {
-	case row.IsPutOff, row.reopened, row.stored.Revision > 1: // somebody has disagreed, or waits
+	case row.IsPutOff:
 		row.Reason = "an admin has left it for a decision"
 	case !row.InFile && slices.ContainsFunc(found.bookings, movesMoneyByText):
 		row.Reason = "only its file shows enough to book it without a decision"

@@ -29,7 +29,11 @@ func (p *planner) explain(row *Row) {
 	offer := func(items, meaning string) {
 		row.Choices = append(row.Choices, doubt.With(DecideFlag, p.nameOf(row)+"="+items).Means(meaning))
 	}
-	candidates := c.Candidates(r)
+	if rest := row.rest().Sign(); rest == 0 || (rest > 0) != row.stated.Credit {
+		p.explainKept(row, offer)
+		return
+	}
+	candidates := slices.Concat(p.paidBefore(row), c.Candidates(r))
 	for _, payments := range candidates[:min(len(candidates), mostChoices)] {
 		if items, meaning := p.choiceOf(row, r, payments); items != "" {
 			offer(items, meaning)
@@ -46,6 +50,36 @@ func (p *planner) explain(row *Row) {
 		offer(account, meaningOfAccount(row, account))
 	}
 	offer(itemNoted, "it is no money of the books, such as a move between your own accounts")
+}
+
+// explainKept is for a line whose bookings explain it or exceed it, because the admins have vetoed their reversal.
+func (p *planner) explainKept(row *Row, offer func(items, meaning string)) {
+	row.Reason = "a debit was stopped, and these bookings stay: " +
+		strings.Join(words.Each(standing(row.stored), func(k treasury.Booking) string { return words.Booking(p.Ledger.Money, k) }), "; ")
+	row.Advice = "to replace them, pass --reopen " + p.nameOf(row)
+	if row.rest().Sign() == 0 {
+		offer(itemNoted, "they are right")
+	}
+}
+
+// paidBefore returns the payments that a line had paid before it was reopened, as one candidate.
+func (p *planner) paidBefore(row *Row) [][]*matching.Record {
+	var payments []*matching.Record
+	n := p.lineOf(row)
+	for _, k := range n.Bookings {
+		if k.Kind.IsCredit() || !k.Account.IsPayee() {
+			continue
+		}
+		if payment := p.record(k.Reference, false); payment != nil {
+			if _, isReturned := returnedOn(n, payment); isReturned {
+				payments = append(payments, payment)
+			}
+		}
+	}
+	if payments == nil {
+		return nil
+	}
+	return [][]*matching.Record{payments}
 }
 
 func meaningOfAccount(row *Row, account string) string {
@@ -77,10 +111,13 @@ func (p *planner) choiceOf(row *Row, r *matching.Result, payments []*matching.Re
 	if len(payments) > 1 {
 		meaning = fmt.Sprintf("%d transfers of %s in all", len(payments), p.Ledger.Money.Amount(sum.String()))
 	}
+	if invoices := slices.Concat(words.Each(payments, func(payment *matching.Record) []string { return payment.Invoices })...); invoices != nil {
+		meaning += ", for " + strings.Join(words.FirstOf(words.Each(invoices, quoted.Text), mostChoices), ", ")
+	}
 	switch {
-	case !first.IsPayable():
-		row.Advice = cmp.Or(row.Advice, fmt.Sprintf("if it pays %s, decide it once the disbursement %s is final. Do not veto that", meaning, items))
-		if row.stated.Account == first.Account {
+	case slices.ContainsFunc(payments, func(payment *matching.Record) bool { return !payment.IsPayable() }):
+		row.Advice = cmp.Or(row.Advice, fmt.Sprintf("if it pays %s, it cannot be decided before %s is final. Do not veto that", meaning, items))
+		if slices.Contains(row.stated.Accounts, first.Account) {
 			return "", ""
 		}
 		return items, "it pays " + meaning + ", which is not final yet: hold that back"
@@ -93,6 +130,10 @@ func (p *planner) choiceOf(row *Row, r *matching.Result, payments []*matching.Re
 	}
 	rest := new(big.Int).Sub(new(big.Int).Abs(r.Amount), sum)
 	if isPartReturn := row.stated.Credit && first.Booked() && rest.Sign() < 0; rest.Sign() != 0 && !isPartReturn {
+		if !isCharge(rest, r.Amount) && !row.stated.Credit { // the difference may be another invoice
+			row.Advice = cmp.Or(row.Advice, "if it pays several payments or a part of one, see runbooks/accounting.md#decide-a-line")
+			return "", ""
+		}
 		return items + "," + string(treasury.Treasury), meaning + ", and the difference of " + p.Ledger.Money.Amount(rest.Abs(rest).String()) + " is the treasury's"
 	}
 	return items, meaning

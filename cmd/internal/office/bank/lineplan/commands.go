@@ -16,7 +16,17 @@ const room = fsm.MaxCommandBytes - 4<<10
 const tooLarge = "it has more payments than one command can book. Record them with deposit --statement or " +
 	"treasury record-payout --statement, and then run this again"
 
-func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(&l)) + len(",") }
+func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(new(trimmed(l)))) + len(",") }
+
+// trimmed returns a line without the accounts that it pays. If the cluster refuses those bookings, it adds them itself.
+func trimmed(l fsm.StatementLine) fsm.StatementLine {
+	paid := map[string]bool{}
+	for _, k := range l.Bookings {
+		paid[k.Account] = paid[k.Account] || k.Kind == string(treasury.BookPaid)
+	}
+	l.Accounts = slices.DeleteFunc(slices.Clone(l.Accounts), func(account string) bool { return paid[account] })
+	return l
+}
 
 func (p *planner) fits(l fsm.StatementLine) bool {
 	return len(l.Bookings) <= treasury.MaxBookings && sizeOf(l) <= room

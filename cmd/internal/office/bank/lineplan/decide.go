@@ -84,6 +84,7 @@ type deciding struct {
 	// heir is the account or the word that takes what the other items leave.
 	heir       string
 	hasPayment bool
+	paid       []string // the accounts of its payments
 }
 
 func (p *planner) decide(row *Row) error {
@@ -96,6 +97,7 @@ func (p *planner) decide(row *Row) error {
 		return nil
 	}
 	p.compare()
+	p.suspect(row)
 	before := slices.Clone(row.stated.Bookings)
 	d := &deciding{planner: p, row: row}
 	d.keepCertainParts()
@@ -103,40 +105,23 @@ func (p *planner) decide(row *Row) error {
 		if err := d.add(item); err != nil {
 			return err
 		}
-		if row.IsPutOff {
-			row.stated.Bookings = before
-			return nil
-		}
+	}
+	if row.IsPutOff {
+		row.stated.Bookings = before
+		row.holdBack(d.paid...)
+		return nil
 	}
 	if err := d.bookRest(); err != nil {
 		return err
 	}
-	if row.Changes = true; d.hasPayment { // its state is another one for the next decision
+	if err := d.checkDelay(); err != nil {
+		return err
+	}
+	if row.Changes, row.isBooked = true, true; d.hasPayment { // its state is another one for the next decision
 		p.comparison = nil
 	}
 	if !p.fits(row.stated) {
 		return errors.New(tooLarge)
-	}
-	return nil
-}
-
-// checkDecided refuses a decision on a decided line, unless it is the one that the line has. So a run can be repeated.
-func (p *planner) checkDecided(row *Row) error {
-	has := func(item string) bool {
-		item = payouts.Normal(strings.TrimPrefix(item, itemNoted+":"))
-		account, _, _ := strings.Cut(item, ":")
-		return item == itemLater || slices.ContainsFunc(row.stored.Bookings, func(k treasury.Booking) bool {
-			payment := cmp.Or(p.record(k.Reference, false), new(matching.Record))
-			isOfPayment := strings.HasPrefix(payment.Withdrawal, item) || strings.HasPrefix(payouts.Normal(k.Reference), item)
-			isOfAccount := string(k.Account) == account || payouts.RefundedBy(k.Reference) == account
-			return isOfPayment || isOfAccount || (item == itemNoted && k.Kind.IsNoted())
-		})
-	}
-	if row.stated.Void {
-		return fmt.Errorf("the line is void. If the bank has it, add --reopen %s", p.nameOf(row))
-	}
-	if row.Waits == "" && slices.ContainsFunc(row.decision.Items, func(item string) bool { return !has(item) }) {
-		return fmt.Errorf("the line is decided otherwise. To change that, add --reopen %s", p.nameOf(row))
 	}
 	return nil
 }
@@ -186,7 +171,7 @@ func (d *deciding) add(item string) error {
 	case account != itemNoted && !d.isAccount(account):
 		return fmt.Errorf("there is no account %q (tallyvault accounts)", account)
 	case treasury.AccountID(account).IsPayee() && !d.row.stated.Credit:
-		d.holdBack(account)
+		d.row.IsPutOff, d.paid = true, append(d.paid, account)
 	case hasAmount:
 		return d.addShare(account, amount)
 	case d.heir != "":
@@ -201,12 +186,6 @@ func (p *planner) isAccount(account string) bool {
 	_, isKnown := p.Ledger.Addresses[account]
 	isOwn := treasury.AccountID(account).Spendable() || treasury.AccountID(account).IsPayee()
 	return account == string(treasury.Treasury) || slices.Contains(p.Ledger.Accounts, account) || (isKnown && isOwn)
-}
-
-// holdBack leaves a debit undecided, and lets it hold back all transfers of an account.
-func (d *deciding) holdBack(account string) {
-	d.row.Changes = d.row.Changes || d.row.stated.Account != account
-	d.row.stated.Account, d.row.IsPutOff = account, true
 }
 
 // addRecord notes a record that an older verb has made.
@@ -232,28 +211,41 @@ func (d *deciding) addPayments(name string) error {
 		return err
 	}
 	for _, payment := range payments {
-		isOwn := func(k fsm.Booking) bool { return payouts.Normal(k.Reference) == payouts.Normal(payment.Reference) }
-		if d.row.restore(func(k fsm.Booking) bool { return isReversal(k.Reference, payment.Reference) }) || (payment.Reference != "" && slices.ContainsFunc(d.row.stated.Bookings, isOwn)) {
-			continue
-		}
-		part := d.partFor(payment.Amount)
-		if err := d.compare().Obstacle(part, payment); err != nil {
+		if err := d.addPayment(payment, name); err != nil {
 			return err
-		}
-		if !payment.IsPayable() { // it can still be stopped, so it has no withdrawal yet
-			d.holdBack(payment.Account)
-			return nil
-		}
-		k := d.compare().Transfer(part, payment, name)
-		if slices.ContainsFunc(d.row.stated.Bookings, func(other fsm.Booking) bool { return k.Withdrawal != [32]byte{} && other.Withdrawal == k.Withdrawal }) {
-			return fmt.Errorf("it names the payment %.12s twice", payment.Withdrawal)
-		}
-		d.book(k)
-		if !d.row.stated.Credit && len(payments) == 1 {
-			d.row.stated.Account = payment.Account
 		}
 	}
 	d.hasPayment = true
+	return nil
+}
+
+func (d *deciding) addPayment(payment *matching.Record, name string) error {
+	d.paid = append(d.paid, payment.Account)
+	if d.row.restore(func(k fsm.Booking) bool { return isReversal(k.Reference, payment.Reference) }) {
+		return nil
+	}
+	n := d.lineOf(d.row)
+	if back, has := returnedOn(n, payment); has { // an earlier run has reopened the line
+		d.book(matching.Booking(treasury.BookDebit, signed(back), payouts.ReturnOf+back.Reference, string(treasury.AccountID(payment.Account).Holder())))
+		return nil
+	}
+	isStored := func(k treasury.Booking) bool { return payouts.Normal(k.Reference) == payouts.Normal(payment.Reference) }
+	if payment.Reference != "" && slices.ContainsFunc(d.row.stored.Bookings, isStored) && slices.ContainsFunc(n.Bookings, isStored) {
+		return nil // it has stayed after a veto
+	}
+	part := d.partFor(payment.Amount)
+	if err := d.compare().Obstacle(part, payment); err != nil {
+		return err
+	}
+	if !payment.IsPayable() { // it can still be stopped, so it has no withdrawal yet
+		d.row.IsPutOff = true
+		return nil
+	}
+	k := d.compare().Transfer(part, payment, name)
+	if slices.ContainsFunc(d.row.stated.Bookings, func(other fsm.Booking) bool { return k.Withdrawal != [32]byte{} && other.Withdrawal == k.Withdrawal }) {
+		return fmt.Errorf("it names the payment %.12s twice", payment.Withdrawal)
+	}
+	d.book(k)
 	return nil
 }
 
@@ -315,6 +307,9 @@ func isCharge(rest, whole *big.Int) bool {
 // bookRest gives the heir what the other items leave. The treasury takes a charge or a discount without being named.
 func (d *deciding) bookRest() error {
 	rest := d.row.rest()
+	if err := d.checkHeir(rest); err != nil {
+		return err
+	}
 	switch {
 	case rest.Sign() == 0:
 		return nil

@@ -25,7 +25,8 @@
 //	names.go      the line that a person names
 //	reopen.go     the bookings that take a decision back
 //	decide.go     the bookings of a person's decision
-//	certain.go    the bookings that need none
+//	conflicts.go  the decisions that contradict the bookings of their line
+//	certain.go the bookings that need none
 //	choices.go    the decisions that are offered
 //	commands.go   the commands, and the statement's balances
 package lineplan

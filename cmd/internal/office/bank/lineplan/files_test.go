@@ -124,6 +124,7 @@ func (c *committee) request(s bankstatement.Statement, flags ...string) Request 
 			unfinished = append(unfinished, value)
 		}
 	}
+	r.HasDelay = c.machine.View().AdminRules().DelayEpochs > 0
 	r.Ledger = c.ledger(unfinished...)
 	return r
 }
@@ -159,8 +160,8 @@ func (c *committee) lines() (text string) {
 			continue
 		}
 		text += "\n" + strings.TrimPrefix(words.LineName(euros, n), "2027-01-") + " " + string(n.State)
-		if n.State == treasury.LineUndecided && n.Account != "" {
-			text += " holds " + string(n.Account)
+		if n.State == treasury.LineUndecided && len(n.Accounts) > 0 {
+			text += " holds " + strings.Trim(fmt.Sprint(n.Accounts), "[]")
 		}
 		for _, k := range n.Bookings {
 			reference, _, _ := strings.Cut(k.Reference, " ~")

@@ -25,6 +25,7 @@ type Request struct {
 	Book        banklines.Book          // of all bank accounts
 	Posted      []banklines.Posted      // the oldest first; their lines count as recorded
 	Ledger      matching.Ledger
+	HasDelay    bool // debits wait for the admins' delay
 
 	EqualLines   string // [EqualSame], [EqualNew] or ""
 	Decisions    []Decision
@@ -63,6 +64,7 @@ type Row struct {
 	stored   treasury.Line // zero for a new line
 	parts    []bankstatement.Movement
 	reopened bool
+	isBooked bool // this run has given it bookings
 	isUnsure bool // the file does not show which of its equal entries the line is
 	decision *Decision
 	results  []*matching.Result // of its parts, in the latest comparison
@@ -191,11 +193,12 @@ func (p *planner) rowOf(n treasury.Line) *Row {
 		return row
 	}
 	row := &Row{Waits: p.waits[n.Key()], parts: []bankstatement.Movement{movementOf(n)}, stated: fsm.StatementLine{
-		Day: n.Day, Credit: n.Credit, Amount: n.Amount, Number: n.Number, Seen: n.Revision, Void: n.State == treasury.LineVoid, Account: string(n.Account),
+		Day: n.Day, Credit: n.Credit, Amount: n.Amount, Number: n.Number, Seen: n.Revision, Void: n.State == treasury.LineVoid,
 		ID: n.Evidence.ID, Format: n.Evidence.Format, Balance: n.Evidence.Balance, Text: n.Evidence.Text,
 	}}
 	if n.Revision > 0 {
 		row.stored = n
+		row.stated.Accounts = words.Each(n.Accounts, func(account treasury.AccountID) string { return string(account) })
 		row.stated.Bookings = words.Each(n.Bookings, carried)
 	}
 	p.byKey[n.Key()] = row
@@ -230,7 +233,7 @@ func (row *Row) rest() *big.Int {
 
 // isOpen reports whether a line still needs a decision. After a veto that may be so although its bookings add up.
 func (row *Row) isOpen() bool {
-	if row.Changes {
+	if row.isBooked || row.reopened {
 		return !row.stated.Void && row.rest().Sign() != 0
 	}
 	return row.stored.Revision == 0 || row.stored.State == treasury.LineUndecided
@@ -276,6 +279,7 @@ func (p *planner) finish(row *Row) {
 	isDebit := func(k fsm.Booking) bool { return k.Kind == string(treasury.BookDebit) }
 	debits := slices.DeleteFunc(slices.Clone(row.stated.Bookings), func(k fsm.Booking) bool { return !isDebit(k) })
 	row.stated.Bookings = append(slices.DeleteFunc(row.stated.Bookings, isDebit), debits...)
+	row.stated = trimmed(row.stated)
 	row.Line = row.stored
 	if row.Changes {
 		row.Line = p.lineOf(row)

@@ -1,6 +1,7 @@
 package lineplan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -256,5 +257,77 @@ func TestPostedLinesAreNotPostedAgain(t *testing.T) {
 	c.send("ann", "record_statement", &posted)
 	if open := must(Make(c.request(bankstatement.Statement{}))).Undecided(); len(open) != 1 || c.balance("payer/city") != "90.00" {
 		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestADebitHoldsBackAllWhomItMayHavePaid(t *testing.T) {
+	for name, tt := range map[string]struct {
+		file  bankstatement.Statement
+		flags []string
+		want  string
+	}{
+		"put off":                    {camt("5000", "19 -686 B1 [payee/acme] Invoice"), []string{"decide B1=later"}, "payee/acme"},
+		"a sum of two":               {camt("5000", "19 -300 B1 [payee/acme] Invoice + 19 -150 B1 [payee/roofer] Invoice"), nil, "payee/acme payee/roofer"},
+		"a part without a recipient": {camt("5000", "19 -300 B1 [payee/acme] Invoice + 19 -200 B1 Invoice"), nil, "payee/acme payee/roofer"},
+		"an IBAN in the text":        {table("5000", "19 -190 B1 to AT049999900000000001 for May"), nil, "payee/acme"},
+		"a name, and another's sum":  {table("5000", "19 -200 B1 Acme Ltd"), nil, "payee/acme payee/roofer"},
+	} {
+		c := funded(t)
+		c.final("acme", "700")
+		c.final("roofer", "200")
+		if c.record(tt.file, tt.flags...); !strings.HasSuffix(c.lines(), "undecided holds "+tt.want) {
+			t.Errorf("%s: the lines are%s", name, c.lines())
+		}
+	}
+}
+
+func TestADecisionHoldsBackAllItsPaymentsUntilTheyAreFinal(t *testing.T) {
+	c := funded(t)
+	final, approved := c.final("acme", "300"), c.approve("roofer", "200")
+	c.record(camt("5000", "19 -500 B1 Two invoices"), "unfinished "+approved, "decide B1="+approved+","+final)
+	c.wantLines(`
+		19:-500.00 undecided holds payee/roofer payee/acme`)
+}
+
+func TestABetterFileNamesTheRecipient(t *testing.T) {
+	c := funded(t)
+	c.record(table("5000", "19 -686 B1 Invoice"))
+	c.record(camt("5000", "19 -686 B1 [payee/acme] Invoice"))
+	c.wantLines(`
+		19:-686.00 undecided holds payee/acme`)
+}
+
+func TestTwoInvoicesInOneDebitAreTheFirstChoice(t *testing.T) {
+	c := funded(t)
+	c.final("acme", "51")
+	c.final("acme", "52")
+	choices := c.record(camt("5000", "19 -103 B1 [payee/acme] Two invoices")).Undecided()[0].Choices
+	if c.decide("decide " + choices[0].Flags[0].Value); strings.Count(c.lines(), "; paid") != 2 || strings.Contains(fmt.Sprint(choices), ",treasury") {
+		t.Errorf("the choices are %v, and the lines%s", choices, c.lines())
+	}
+}
+
+func TestAnotherDecisionIsNeverIgnored(t *testing.T) {
+	c := funded(t)
+	month := camt("5000", "5 +500 B1 Sammelgutschrift")
+	posted := must(Make(c.request(month, "decide B1=payer/city:300,payer/town"))).Commands[0]
+	for _, want := range []string{"command decline monday", "--reopen"} {
+		for _, flag := range []string{"decide B1=payer/city:100,payer/town", "decide B1=payer/town", "decide B1=noted"} {
+			r := c.request(month, flag)
+			r.Posted = []banklines.Posted{{ID: "monday", RecordStatement: &posted}}
+			if _, err := Make(r); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %v, want %q", flag, err, want)
+			}
+		}
+		c.record(month, "decide B1=payer/city:300,payer/town")
+	}
+}
+
+func TestOlderVerbsRecordNoDepositForADecidedLine(t *testing.T) {
+	c := funded(t)
+	c.record(camt("5000", "5 +400 B1 payer/city"), "decide B1=noted")
+	results := matching.Match(camt("5000", "5 +400 B1 payer/city", "6 +400 B2 payer/city"), c.ledger())
+	if matching.DoubtDecided(results, c.book().Lines); results[0].Outcome != matching.Open || results[1].Outcome != matching.Now {
+		t.Errorf("the outcomes are %v and %v", results[0].Outcome, results[1].Outcome)
 	}
 }

@@ -43,8 +43,13 @@ func (p *planner) reopen(row *Row, void bool) error {
 		return nil
 	}
 	row.stated.Bookings = nil
+	row.stated.Accounts = slices.DeleteFunc(row.stated.Accounts, func(account string) bool { return account == string(treasury.Treasury) })
+	cancelled := cancelling(row.stored.Bookings)
 	for _, k := range row.stored.Bookings {
-		kept, err := p.takeBack(row, k)
+		if !k.Kind.IsCredit() && k.Account != "" && k.Account != treasury.Treasury && !cancelled[k] && !void {
+			row.holdBack(string(k.Account))
+		}
+		kept, err := p.takeBack(k, cancelled[k])
 		if err != nil {
 			return err
 		}
@@ -56,15 +61,12 @@ func (p *planner) reopen(row *Row, void bool) error {
 
 // takeBack returns the bookings that stay of one: itself as noted, and its reversal. A record that the line has only
 // noted loses its line, and stays in the books.
-func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) {
+func (p *planner) takeBack(k treasury.Booking, isCancelled bool) ([]fsm.Booking, error) {
 	noted := carried(k)
-	isPartner := func(other treasury.Booking) bool {
-		return areOpposite(k, other) && (isReversal(other.Reference, k.Reference) || isReversal(k.Reference, other.Reference))
-	}
 	switch {
-	case !k.Kind.IsCredit() && k.Account != "" && p.record(k.Reference, false) == nil:
+	case p.isDelayed(k):
 		return nil, fmt.Errorf("its debit %q waits for the admins' delay. A veto makes the line undecided again: tallyvault command pending", k.Reference)
-	case slices.ContainsFunc(row.stored.Bookings, isPartner):
+	case isCancelled:
 		return []fsm.Booking{noted}, nil
 	case k.Account == "":
 		return nil, nil
@@ -91,6 +93,53 @@ func (p *planner) takeBack(row *Row, k treasury.Booking) ([]fsm.Booking, error) 
 		reversal = matching.Noted(done.Amount, done.Reference)
 	}
 	return []fsm.Booking{noted, reversal}, nil
+}
+
+// isDelayed reports whether a stored booking is a debit that the ledger does not have yet.
+func (p *planner) isDelayed(k treasury.Booking) bool {
+	return !k.Kind.IsCredit() && k.Account != "" && p.record(k.Reference, false) == nil
+}
+
+// cancelling returns the bookings of a line that cancel each other in pairs. The latest reversal counts, since it may
+// take an earlier one back.
+func cancelling(bookings []treasury.Booking) map[treasury.Booking]bool {
+	paired := map[treasury.Booking]bool{}
+	reversals := slices.DeleteFunc(slices.Clone(bookings), func(k treasury.Booking) bool { return !payouts.IsCorrection(k.Reference) })
+	slices.SortStableFunc(reversals, func(a, b treasury.Booking) int { return len(b.Reference) - len(a.Reference) })
+	for _, back := range reversals {
+		at := slices.IndexFunc(bookings, func(k treasury.Booking) bool {
+			return !paired[k] && areOpposite(k, back) && isReversal(back.Reference, k.Reference)
+		})
+		if at >= 0 && !paired[back] {
+			paired[back], paired[bookings[at]] = true, true
+		}
+	}
+	return paired
+}
+
+// standing returns the bookings of a line that are not cancelled.
+func standing(n treasury.Line) []treasury.Booking {
+	cancelled := cancelling(n.Bookings)
+	return slices.DeleteFunc(slices.Clone(n.Bookings), func(k treasury.Booking) bool { return cancelled[k] })
+}
+
+// returnedOn returns the deposit with which a line has taken back its own transfer of a payment.
+func returnedOn(n treasury.Line, payment *matching.Record) (treasury.Booking, bool) {
+	cancelled := cancelling(n.Bookings)
+	isTransfer := func(k treasury.Booking) bool {
+		return cancelled[k] && !k.Kind.IsCredit() && payouts.Normal(k.Reference) == payouts.Normal(payment.Reference)
+	}
+	if slices.ContainsFunc(n.Bookings, isTransfer) {
+		for _, k := range n.Bookings {
+			isUndone := slices.ContainsFunc(n.Bookings, func(other treasury.Booking) bool {
+				return payouts.Normal(other.Reference) == payouts.Normal(payouts.ReturnOf+k.Reference)
+			})
+			if k.Kind.IsCredit() && isReversal(k.Reference, payment.Reference) && !isUndone {
+				return k, true
+			}
+		}
+	}
+	return treasury.Booking{}, false
 }
 
 // reversalOf returns the reference of the record that takes a booking back. An earlier one may be reversed itself. Its
@@ -150,7 +199,7 @@ func (p *planner) reopenDebitOf(failed treasury.Booking) error {
 	if len(row.stored.Bookings) > 1 {
 		return fmt.Errorf("the debit of the transfer %q is in the line %s: reopen that one too, and name it first", failed.Reference, name)
 	}
-	row.stated.Account = string(failed.Account)
+	row.holdBack(string(failed.Account))
 	return p.reopen(row, false)
 }
 

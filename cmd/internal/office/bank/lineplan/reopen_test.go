@@ -107,3 +107,61 @@ func TestADepositThatTheBankTookBackIsNotReversedTwice(t *testing.T) {
 		t.Errorf("the lines are%s", c.lines())
 	}
 }
+
+func TestALineIsReopenedBesideATypedDeposit(t *testing.T) {
+	c := funded(t)
+	c.send("ann", "deposit", &fsm.Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: cents("900"), Reference: "start"})
+	c.record(camt("5000", "19 +250 B1 payer/city"))
+	c.decide("reopen B1", "decide B1=treasury")
+	if c.balance("payer/city") != "900.00" || c.balance("treasury") != "5250.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}
+
+func TestALinePaysItsPaymentAgainAfterAMistakenVoid(t *testing.T) {
+	c := funded(t)
+	id := c.sent("acme", "100", first)
+	month := camt("5000", "5 -100 B1 [payee/acme] "+first)
+	c.record(month)
+	c.decide("void B1")
+	c.decide("reopen B1")
+	choice := c.record(month).Undecided()[0].Choices[0].Flags[0].Value
+	if choice != "2027-01-05:-100.00="+id[:12] {
+		t.Fatalf("the first choice is %s", choice)
+	}
+	c.decide("decide " + choice)
+	if c.wantAgreement(); !strings.HasSuffix(c.lines(), "debit 100.00 treasury return of return of "+first) {
+		t.Errorf("the lines are%s", c.lines())
+	}
+	c.decide("reopen B1")
+	c.decide("decide " + choice)
+	c.wantAgreement()
+}
+
+// Two accounts must never have the money of one line.
+func TestACorrectionWaitsForItsReversal(t *testing.T) {
+	c := funded(t)
+	c.record(camt("5000", "5 +500 B1 payer/city"))
+	c.send("ann", "set_admin_rules", &fsm.SetAdminRules{Threshold: 2, DelayEpochs: 2})
+	refuses := func(want string, flags ...string) {
+		t.Helper()
+		if _, err := Make(c.request(bankstatement.Statement{}, flags...)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", flags, err, want)
+		}
+	}
+	refuses("only --reopen now", "reopen B1", "decide B1=payer/town")
+	c.decide("reopen B1")
+	refuses("still waits", "decide B1=payer/town")
+	c.send("ben", "veto", &fsm.Veto{Disbursement: c.machine.View().Delayed()[0].Command.Identity(), Reason: "it was right"})
+	refuses("add --reopen", "decide B1=payer/town")
+	c.decide("decide B1=payer/city")
+	if c.wantAgreement(); c.balance("payer/city") != "500.00" {
+		t.Errorf("after the veto, the lines are%s", c.lines())
+	}
+	c.decide("reopen B1")
+	c.epochs(3)
+	c.decide("decide B1=payer/town")
+	if c.wantAgreement(); c.balance("payer/city") != "0.00" || c.balance("payer/town") != "500.00" {
+		t.Errorf("the lines are%s", c.lines())
+	}
+}

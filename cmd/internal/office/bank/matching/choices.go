@@ -3,6 +3,7 @@ package matching
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"strings"
@@ -13,27 +14,60 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Suspect returns the account whose transfers an undecided debit holds back. With "" it holds back those of its amount.
-func (c Comparison) Suspect(r *Result) string {
+// Suspects returns the accounts whose transfers an undecided debit holds back. Without any it holds back those of its amount.
+func (c Comparison) Suspects(r *Result) []string {
 	m := c.m
-	named := slices.Concat(r.about, r.lessThan)
-	switch owner := m.ownerOf(r); {
+	switch named := slices.Concat(r.about, r.lessThan); {
 	case r.Amount.Sign() != debit:
-		return ""
-	case m.looksLikeFee(r):
-		return string(treasury.Treasury)
-	case owner != "" && named == nil:
-		return owner
-	case named == nil: // a name can be there by chance, so the payments with its amount count too
-		named = slices.Concat(m.openTo(r), m.unsent[r.Amount.String()])
-		if len(m.openTo(r)) == 0 {
-			return ""
+		return nil
+	case named != nil:
+		return accountsIn(named)
+	case m.ownerOf(r) != "":
+		return []string{m.ownerOf(r)}
+	}
+	if guessed := slices.Concat(m.mentionedOwners(r), accountsIn(m.openTo(r))); guessed != nil {
+		return append(guessed, c.WithAmountOf(r)...) // a name can be there by chance
+	}
+	if m.looksLikeFee(r) {
+		return []string{string(treasury.Treasury)}
+	}
+	return nil
+}
+
+// WithAmountOf returns the accounts of the open payments that have the amount of a debit.
+func (c Comparison) WithAmountOf(r *Result) []string {
+	sent := slices.DeleteFunc(slices.Clone(c.m.byAmount[r.Amount.String()]), func(p *Record) bool { return !p.underWay() })
+	return accountsIn(slices.Concat(c.m.unsent[r.Amount.String()], sent))
+}
+
+func accountsIn(list []*Record) []string {
+	return words.Each(list, func(p *Record) string { return p.Account })
+}
+
+// mentionedOwners returns the accounts that are paid to an IBAN somewhere in the texts of a movement.
+func (m *matcher) mentionedOwners(r *Result) (accounts []string) {
+	for _, found := range treasury.IBANs(strings.Join(r.Texts, ", ")) {
+		accounts = append(accounts, m.owners[strings.ToUpper(found.Number)]...)
+	}
+	return slices.Sorted(slices.Values(accounts))
+}
+
+// together returns several open payments to the recipient of a debit that add up to it, or nil.
+func (m *matcher) together(r *Result) []*Record {
+	open := m.payableBy(r, m.openTo(r))
+	open = open[:min(len(open), maxParts)]
+	for chosen := range 1 << len(open) {
+		var list []*Record
+		for i, p := range open {
+			if chosen&(1<<i) != 0 {
+				list = append(list, p)
+			}
+		}
+		if len(list) > 1 && sumOf(list).Cmp(r.Amount) == 0 {
+			return list
 		}
 	}
-	if slices.ContainsFunc(named, func(p *Record) bool { return p.Account != named[0].Account }) {
-		return ""
-	}
-	return named[0].Account
+	return nil
 }
 
 // Candidates returns the payments that a debit may have made, or that a credit may bring back, the most likely first.
@@ -42,6 +76,9 @@ func (c Comparison) Candidates(r *Result) (list [][]*Record) {
 	m := c.m
 	if named := slices.Concat(r.about, r.lessThan); named != nil {
 		list = append(list, named)
+	}
+	if several := m.together(r); several != nil {
+		list = append(list, several)
 	}
 	likely := m.byAmount[new(big.Int).Neg(new(big.Int).Abs(r.Amount)).String()]
 	likely = slices.Clone(likely[max(0, len(likely)-compared):])
@@ -54,10 +91,7 @@ func (c Comparison) Candidates(r *Result) (list [][]*Record) {
 	for _, p := range distinct(likely) {
 		list = append(list, []*Record{p})
 	}
-	for _, file := range m.filesWithSum(r.Amount) {
-		list = append(list, file)
-	}
-	return slices.DeleteFunc(list, func(group []*Record) bool {
+	return slices.DeleteFunc(append(list, m.filesWithSum(r.Amount)...), func(group []*Record) bool {
 		return slices.ContainsFunc(group, func(p *Record) bool { return c.Obstacle(r, p) != nil })
 	})
 }
@@ -89,7 +123,7 @@ func (c Comparison) Recorded(r *Result) []*Record {
 // Accounts returns the accounts to which a movement may belong, the most likely first.
 func (c Comparison) Accounts(r *Result) []string {
 	m := c.m
-	list := []string{r.account, m.ownerOf(r)}
+	list := append([]string{r.account, m.ownerOf(r)}, m.mentionedOwners(r)...)
 	if r.takesBack != nil {
 		list = append([]string{r.takesBack.Account}, list...)
 	}
@@ -174,7 +208,7 @@ func (c Comparison) Transfer(r *Result, p *Record, name string) fsm.Booking {
 	case isDebit && payouts.IsReference(r.lost) && m.named[debit][normal(r.lost)] == nil:
 		return p.result(treasury.BookPaid, r.lost)
 	case isDebit:
-		return p.result(treasury.BookPaid, m.newDebitReference(r.identified(m.transferFamily(r))))
+		return p.result(treasury.BookPaid, m.newTransferReference(r))
 	case p.underWay():
 		return p.result(treasury.BookFailed, p.Reference)
 	case !p.Booked():
@@ -183,6 +217,16 @@ func (c Comparison) Transfer(r *Result, p *Record, name string) fsm.Booking {
 		return Noted(deposit.Amount, deposit.Reference)
 	}
 	return Booking(treasury.BookDeposit, returned(r, p), returnOf+p.Reference, holderOf(p.Account))
+}
+
+// newTransferReference gives out the reference for a payment that a debit has made. The advice for the older verbs has
+// given out some too, which nobody uses.
+func (m *matcher) newTransferReference(r *Result) string {
+	if !m.hasDecided {
+		m.hasDecided = true
+		maps.DeleteFunc(m.fees, func(family string, _ int) bool { return strings.HasPrefix(family, payouts.MadeOn) })
+	}
+	return m.newDebitReference(r.identified(m.transferFamily(r)))
 }
 
 // restOf begins the reference of the deposit for a debit that is smaller than its payments, as after a discount.

@@ -111,7 +111,7 @@ func (m *matcher) doubtByAmount(r *Result, spare spareDeposits) {
 	list := spare.like(r)
 	for _, reference := range r.References { // the deposit that stands for an equal payment may be about this one
 		for _, d := range m.byReference[normal(reference)] {
-			if twin := m.holders[d]; len(list) == 0 && twin != nil && timely(d, r) {
+			if twin := m.holders[d]; len(list) == 0 && twin != nil && twin != onItsLine && timely(d, r) {
 				list = spare.like(twin)
 			}
 		}

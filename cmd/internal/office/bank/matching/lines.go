@@ -109,6 +109,27 @@ func (l *Ledger) addBalance(account string, change *big.Int) {
 	}
 }
 
+// DoubtDecided keeps the older verbs from recording a deposit for a credit whose line the admins have decided otherwise.
+// That is so if all credits of its day and amount have a decided line.
+func DoubtDecided(results []*Result, lines []treasury.Line) {
+	withoutLine := map[string]int{}
+	for _, n := range lines {
+		if n.Credit && n.State == treasury.LineDecided {
+			withoutLine[n.Day+" "+n.Amount.String()]--
+		}
+	}
+	keyOf := func(r *Result) string { return day(r.Date) + " " + r.Amount.String() }
+	for _, r := range results {
+		withoutLine[keyOf(r)]++
+	}
+	for _, r := range results {
+		if r.Deposit != nil && r.Sum == nil && withoutLine[keyOf(r)] <= 0 {
+			r.Deposit = nil
+			r.settle(Open, "a line with its day and amount is recorded and decided", "tallyvault treasury record-statement FILE --post")
+		}
+	}
+}
+
 // onItsLine holds the deposits that have a line, as a movement of the file holds those that stand for it.
 var onItsLine = new(Result)
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -34,6 +35,7 @@ type Record struct {
 
 	Withdrawal, Payee string     // of a payout
 	File              string     // the SEPA file into which an admin has taken it
+	Invoices          []string   // their numbers, if it is open
 	Repeated          string     // the reference under which it was paid again after it failed
 	Proposals         []Proposal // for its result
 
@@ -53,6 +55,7 @@ func RecordOf(w api.Withdrawal) (*Record, error) {
 		return nil, fmt.Errorf("the amount of the payout %q: %w", w.Reference, err)
 	}
 	return &Record{
+		Invoices:  words.Each(cmp.Or(w.Purpose, new(api.Purpose)).Invoices, func(i api.Invoice) string { return i.Number }),
 		Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: new(big.Int).Neg(amount.Big()),
 		State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee,
 	}, nil
@@ -243,6 +246,7 @@ type matcher struct {
 	stories           map[*Record]*story
 	payers            map[*Result]string     // the account that has the money for a fee
 	filesBySum        map[string][][]*Record // or nil, until it is needed
+	hasDecided        bool                   // a decision has got the reference of a transfer
 	unclear           []*Result              // debits that may take a credit back
 	unsent            map[string][]*Record   // by amount
 	recipients        index                  // of unsent payments and payouts under way
