@@ -22,7 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// sameInvoices names the other payments of each invoice, apart from one that came back and that the payment repeats.
+// sameInvoices names the other payments of each invoice, apart from recalled ones, and one that came back and that the payment repeats.
 func (r *reviewer) sameInvoices(ctx context.Context) error {
 	payments, err := narrow.Each(ctx, r.list, func(ctx context.Context, c *fsm.Command) (api.OneDisbursement, error) {
 		d, err := r.advancedBy(ctx, c)
@@ -36,7 +36,7 @@ func (r *reviewer) sameInvoices(ctx context.Context) error {
 	})
 	for _, d := range payments {
 		d.SameInvoice = slices.DeleteFunc(slices.Clone(d.SameInvoice), func(other api.Disbursement) bool {
-			return other.ID == d.ID || other.ID == claim.Repeated(d.Summary)
+			return other.ID == d.ID || other.ID == claim.Repeated(d.Summary) || !series.Stands(other)
 		})
 		for _, line := range SameInvoices(d, r.money()) {
 			r.add(Caution, "%s", quoted.Readable(line))
@@ -62,6 +62,8 @@ func CheckInvoices(ctx context.Context, node *client.Client, money phrase.Money,
 		next := "If both are owed, as with an instalment or last year's number, add --besides"
 		if cameBack {
 			next = "To pay it again, replace --to by --repeats"
+		} else if other.Transfer != nil && other.Transfer.State == treasury.Failed.String() {
+			next = "Use treasury payouts --retry, or recall it if its account is wrong. " + next
 		}
 		text := fmt.Sprintf("the invoice %s is in the disbursement %.12s, %s, of %s. That %s. %s %.12s",
 			quoted.Text(other.SameNumber), other.ID, quoted.Text(other.Title), money.Amount(other.Amount), howFar(other), next, other.ID)

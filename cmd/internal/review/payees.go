@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/review/series"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -137,7 +138,7 @@ func (r *reviewer) laterPayments(ctx context.Context, returned api.Disbursement,
 		"since": {fmt.Sprint(returned.Transfer.At)}, "status": {"draft,voting,queued,timelocked,executed,finalized"},
 	})
 	for _, d := range later {
-		if d.ID != id && d.ID != returned.ID {
+		if d.ID != id && d.ID != returned.ID && series.Stands(d) {
 			r.add(Caution, "the later disbursement %.12s, %s, has the same payee and amount. Check that it has not paid this invoice of %s.",
 				d.ID, quoted.Text(d.Title), r.money().Amount(d.Amount))
 		}

@@ -119,6 +119,7 @@ func transferWarnings(s state, w *api.Withdrawal) (text string) {
 
 // transferStep describes the state of a bank transfer, and returns the step that brings it on, or "" if it has ended.
 func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
+	const retry = "tallyvault treasury payouts --retry --post"
 	const notSent = "was not sent: it was open at a recovery, and may have been cancelled in the part that was lost"
 	id, reference := w.ID.String(), fmt.Sprintf("%+q", w.Reference)
 	pay := advice.Command("treasury payout", id).With("reference", "TEXT").With("post").String()
@@ -127,11 +128,11 @@ func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 	case waiting.IsNotSent(w) && s.hasRules2() && !w.Account.IsPayee():
 		return notSent + "; after a recall its owner has the money back and can ask again", advice.Command("treasury recall", id).With("post").String()
 	case waiting.IsNotSent(w):
-		return notSent + "; ask its recipient before it is paid", "tallyvault treasury payouts --retry --post"
+		return notSent + "; ask its recipient before it is paid", retry
 	case w.State == treasury.Requested:
 		return "waits for the admins to record a reference and make the bank transfer under it", pay
 	case w.State == treasury.Failed:
-		return "waits for another bank transfer: the one with reference " + reference + " did not arrive", pay
+		return "waits for another bank transfer: the one with reference " + reference + " did not arrive", retry
 	case w.State == treasury.Sent:
 		return "was sent with reference " + reference + "; the admins must record whether it arrived", record
 	case w.State == treasury.Unknown && w.Reference == "":

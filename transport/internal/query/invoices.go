@@ -39,14 +39,14 @@ func (v *Invoices) read(d *treasury.Disbursement) compared {
 	return compared{d, body, invoice.Of(body), err}
 }
 
-// paymentsTo returns the payments that are under way or were made, without those that came back in full.
+// paymentsTo returns the payments that are under way or were made, without those that were recalled or came back in full.
 func (v *Invoices) paymentsTo(recipient treasury.AccountID) []compared {
 	list, known := v.byRecipient[recipient]
 	if !known {
 		page, _ := v.s.Book().List(treasury.Body{Destination: recipient}.InvoiceFilter(), maxCompared)
 		v.s.OweRows(len(page))
 		for _, d := range page {
-			if !isReturnedInFull(v.s, d) {
+			if !isReturnedInFull(v.s, d) && !isRecalled(v.s, d) {
 				list = append(list, v.read(d))
 			}
 		}
@@ -58,7 +58,7 @@ func (v *Invoices) paymentsTo(recipient treasury.AccountID) []compared {
 // Same returns the other payments for the invoice of a disbursement, the newest proposal first. There are none for a
 // disbursement that ended without a payment. If a text is missing, it returns an error and the other matches.
 func (v *Invoices) Same(d *treasury.Disbursement) ([]api.Disbursement, error) {
-	if !d.Status.Live() && d.Status != treasury.Finalized {
+	if (!d.Status.Live() && d.Status != treasury.Finalized) || isRecalled(v.s, d) {
 		return nil, nil
 	}
 	return v.sameAs(v.read(d))
@@ -91,7 +91,7 @@ func (v *Invoices) paidBefore(own compared) []api.Disbursement {
 	same, _ := v.sameAs(own) // a node that still fetches its journal names the others
 	same = slices.DeleteFunc(same, func(other api.Disbursement) bool {
 		comesFirst := uint64(other.Sequence) < own.Sequence || other.Status == treasury.Finalized.String()
-		return !comesFirst || other.Status == treasury.Draft.String() || hasTransfer(other, treasury.Recalled)
+		return !comesFirst || other.Status == treasury.Draft.String()
 	})
 	namesInvoice := len(same) == 1 && own.payment.TextHasDigit()
 	return slices.DeleteFunc(same, func(other api.Disbursement) bool {

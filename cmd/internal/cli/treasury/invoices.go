@@ -115,7 +115,7 @@ func besidesOf(ctx context.Context, c *cli.Context, node *client.Client, destina
 	return list, nil
 }
 
-// repeatedInvoices returns the invoices of a returned payment for its repetition, unless --invoice replaces them.
+// repeatedInvoices returns the invoices of a returned or recalled payment for its repetition, unless --invoice replaces them.
 func repeatedInvoices(c *cli.Context, returned api.Disbursement, amount fsm.Amount) []fsm.ExpectedReceipt {
 	if c.IsSet("invoice") {
 		return nil

@@ -80,7 +80,7 @@ func proposalFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "invoice", Usage: "`NUMBER` of the invoice, or NUMBER=AMOUNT for each of several; repeatable"},
 		&cli.StringSliceFlag{Name: "besides", Usage: "`ID` of a payment with the same invoice number, or of a series with the same title, that is owed too; repeatable"},
 		&cli.StringSliceFlag{Name: "after", Usage: "`ID` of a disbursement that must be finalized first; repeat it for several"},
-		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, because the bank returned its transfer"},
+		&cli.StringFlag{Name: "repeats", Usage: "`ID` of a disbursement to pay again, because the bank returned its transfer or the admins recalled it"},
 		&cli.BoolFlag{Name: "open", Usage: "also start the vote, after which the proposal cannot be amended"},
 	}
 }
