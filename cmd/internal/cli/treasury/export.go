@@ -30,9 +30,11 @@ before. Days begin at midnight UTC. The command fails if the receipts do not add
 balances in the cluster's ledger.
 
 With --bank-days the books follow the statements that the admins have recorded, and close with
-the bank's balances. A payment is an expense from its execution. If a statement is missing, or a
-line is undecided or not booked yet, the file says so and the exit status is 1. Without the flag,
-a transfer has the day of its record, and a payment is an expense from its approval.
+the bank's balances. A payment is an expense from its execution. If the balances show a gap
+between statements, or a line is undecided or not booked yet, the file says so and the exit status
+is 1. If no statement covers the end of the period, a warning and the file say so, and the status
+is 0. Without the flag, a transfer has the day of its record, and a payment is an expense from its
+approval.
 
    tallyvault treasury export --month 2026-11 --bank-days --format hledger --out 2026-11.journal
    tallyvault treasury export --month 2026-11 --bank-days --format csv --out 2026-11.csv

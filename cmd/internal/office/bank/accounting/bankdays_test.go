@@ -263,3 +263,17 @@ func TestLongFindingsAreShortened(t *testing.T) {
 	h := history{statements: []*fsm.RecordStatement{statementOf("giro", 0, "10-31", lines...)}}
 	h.closes(t, "2026-10", map[string]int64{giro: 91}, "!\nand 3 more", "the bank has 0.91 EUR more")
 }
+
+// The last day of a table is that of its last movement, so books whose statements end early may be whole.
+func TestBooksSayWhereTheirStatementsEnd(t *testing.T) {
+	h := troubled()
+	h.statements = h.statements[:1]
+	h.closes(t, "2026-10", nil, "end on 2026-09-29, before 2026-10-31")
+	b := h.books(t, "2026-10")
+	for i, write := range []func(io.Writer) error{b.WriteJournal, b.WriteBeancount, b.WriteTable, b.WriteBalances} {
+		var out strings.Builder
+		if err := write(&out); err != nil || strings.Count(out.String(), "NOT CONFIRMED: the recorded balances of "+giro+" end on 2026-09-29") != 1 {
+			t.Errorf("format %d: %v\n%s", i, err, out.String())
+		}
+	}
+}

@@ -21,6 +21,8 @@ type Finding struct {
 	Next    string   // a sentence, which may end with a command
 	// Incomplete is set if the books lack money that has moved at the bank. Otherwise they can be right as they are.
 	Incomplete bool
+
+	unconfirmed bool // no statement confirms the period's last balance, so the books may lack money
 }
 
 const (
@@ -33,7 +35,7 @@ func (b *Books) Findings() (list []Finding) {
 	if len(b.days.accounts) == 0 {
 		return []Finding{{
 			Text: "no statement of the bank is recorded, so each transfer has the day of its record, and " + suspense + " has the money",
-			Next: "Record the bank's statements, and export again: " + recordStatement,
+			Next: "Record the bank's statements, and export again: " + recordStatement, unconfirmed: true,
 		}}
 	}
 	for _, own := range b.days.accounts {
@@ -42,11 +44,16 @@ func (b *Books) Findings() (list []Finding) {
 	return slices.Concat(list, b.undecidedLines(), b.unbookedLines(), b.openSuspense())
 }
 
-// noteIncomplete writes into the books that they lack money, since their reader may not have run the export.
+// noteIncomplete writes into the books that they lack money, or may, since their reader may not have run the export.
 func (b *Books) noteIncomplete() {
+	note := func(text string) {
+		b.notes = append(b.notes, transaction{at: b.lastDay(), about: description{party: "committee", text: text}})
+	}
 	for _, f := range b.Findings() {
 		if f.Incomplete {
-			b.notes = append(b.notes, transaction{at: b.lastDay(), about: description{party: "committee", text: "INCOMPLETE: " + f.Text}})
+			note("INCOMPLETE: " + f.Text)
+		} else if f.unconfirmed {
+			note("NOT CONFIRMED: " + f.Text)
 		}
 	}
 }
@@ -66,13 +73,13 @@ func (b *Books) findingsOfBalances(own banklines.Book) (list []Finding) {
 	case len(runs) == 0 && b.closing[account] != nil:
 		list = append(list, Finding{
 			Text: "no recorded statement of " + account + " has balances, so that account begins with zero and is not compared with the bank",
-			Next: "Record a statement that has balances, such as camt.053: " + recordStatement,
+			Next: "Record a statement that has balances, such as camt.053: " + recordStatement, unconfirmed: true,
 		})
 	case len(runs) == 0:
 	case first > last:
-		list = append(list, Finding{Text: "the recorded statements of " + account + " begin after the period, on " + first, Next: next})
+		list = append(list, Finding{Text: "the recorded statements of " + account + " begin after the period, on " + first, Next: next, unconfirmed: true})
 	case runs[len(runs)-1].Until < last && b.closing[account] != nil: // an account that is closed has no more statements
-		list = append(list, Finding{Text: "the recorded balances of " + account + " end on " + runs[len(runs)-1].Until + ", before " + last, Next: next})
+		list = append(list, Finding{Text: "the recorded balances of " + account + " end on " + runs[len(runs)-1].Until + ", before " + last, Next: next, unconfirmed: true})
 	}
 	return list
 }
