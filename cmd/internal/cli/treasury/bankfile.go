@@ -16,7 +16,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -69,7 +68,7 @@ func withWriter(c *cli.Context, work func(context.Context, *writer) error) error
 		if err != nil {
 			return fmt.Errorf("requesting the protocol version: %w", err)
 		}
-		w.recordsTakes = status.Rules.Active >= words.RulesNeeded(&fsm.TakeTransfers{})
+		w.recordsTakes = hasBankRecords(status)
 		unlock, err := w.memory.lock(ctx)
 		if err != nil {
 			return err

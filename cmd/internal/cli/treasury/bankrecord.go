@@ -73,7 +73,7 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 		return r, err
 	}
 	status, _ := nodes.Status(ctx) // it only decides about a hint
-	r.hasLines = status.Rules.Active >= words.RulesNeeded(new(fsm.RecordStatement))
+	r.hasLines = hasBankRecords(status)
 	ledger.RecordLost = c.Bool("all-lost")
 	r.results = matching.Match(r.Statement, ledger)
 	if !r.hasLines || r.with(matching.Now) == nil {

@@ -10,10 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/accounting"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -95,14 +93,10 @@ func treasuryExport(c *cli.Context) error {
 	if err := writeBooks(books); err != nil {
 		return err
 	}
-	if status, err := node.Status(ctx); err == nil && hasBankLines(status) { // the file is whole without this hint
+	if status, err := node.Status(ctx); err == nil && hasBankRecords(status) { // the file is whole without this hint
 		shell.PrintMessage(c, "These books have the days of the records. For books that close with the bank's statements, add --bank-days.\n")
 	}
 	return nil
-}
-
-func hasBankLines(s api.Status) bool {
-	return s.Rules.Active >= words.RulesNeeded(&fsm.RecordStatement{})
 }
 
 // exportBankDays writes books that follow the bank. It also writes incomplete ones, since they show where the money is missing.
@@ -118,7 +112,7 @@ func exportBankDays(ctx context.Context, c *cli.Context, node *client.Client, pe
 	if err := write(books); err != nil {
 		return err
 	}
-	if !hasBankLines(status) {
+	if !hasBankRecords(status) {
 		shell.WarnOfInput(c, "the committee runs protocol version %d, which cannot record the bank's statements. record-statement offers the activation of version 4.", status.Rules.Active)
 	}
 	findings := books.Findings()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -172,4 +173,9 @@ func treasuryRollbackCommand() *cli.Command {
 			})
 		},
 	}
+}
+
+// hasBankRecords reports whether the active protocol version records the bank's lines, and who takes a transfer.
+func hasBankRecords(s api.Status) bool {
+	return s.Rules.Active >= words.RulesNeeded(&fsm.RecordStatement{})
 }
