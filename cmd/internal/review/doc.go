@@ -42,6 +42,7 @@
 //	money.go                   payouts, debits, recalls and budgets
 //	stopped.go                 transfers against which a command is posted
 //	proposals.go               payments for their proposers and voters, with invoices.go, recurring.go and dependencies.go
+//	handpayments.go            debits of the bank that may have paid a proposal
 //	payees.go                  payments that came back, and the open payments of a changed payee
 //	withdrawals.go             requests that may pay twice
 //	addresses.go               bank accounts that change, wait, or cannot be paid to

@@ -20,7 +20,7 @@ import (
 // ofPayments are the checks of all who bring a payment closer to its approval: its proposer, and each voter.
 var ofPayments = checks{
 	(*reviewer).sameInvoices, (*reviewer).overlappingSeries, (*reviewer).returnedPayments, (*reviewer).starvedDependencies,
-	(*reviewer).overBudget, (*reviewer).overFreeMoney, (*reviewer).unknownPayees,
+	(*reviewer).handPayments, (*reviewer).overBudget, (*reviewer).overFreeMoney, (*reviewer).unknownPayees,
 }
 
 // advanced returns the disbursements that the commands bring closer to their approval. It leaves out those that no

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -49,6 +50,11 @@ func Read(ctx context.Context, node *client.Client) (b Book, err error) {
 // ReadUndecided reads the undecided lines of all bank accounts.
 func ReadUndecided(ctx context.Context, node *client.Client) ([]treasury.Line, error) {
 	return readLines(ctx, node, url.Values{"state": {string(treasury.LineUndecided)}})
+}
+
+// ReadFrom reads the lines of all bank accounts from a day on.
+func ReadFrom(ctx context.Context, node *client.Client, day time.Time) ([]treasury.Line, error) {
+	return readLines(ctx, node, url.Values{"from": {day.UTC().Format(time.DateOnly)}})
 }
 
 func readLines(ctx context.Context, node *client.Client, query url.Values) (lines []treasury.Line, err error) {
