@@ -49,6 +49,7 @@ type writer struct {
 	takes        payouts.Takes // of the transfers that it has read
 	recordsTakes bool          // the cluster's protocol version has takes
 	taker        taker
+	warnedOfPaid bool // the file that it replaces has a paid transfer, and it has said so
 }
 
 // withWriter does the work of a writer. Its result is errLeftOut if all went well but for some transfers.

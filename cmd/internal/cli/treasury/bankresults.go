@@ -59,8 +59,10 @@ func (w *writer) checkPaid(transfer string) error {
 		return shell.WithAdvice(err, "Record its statement: %s", record)
 	case !w.c.Bool(notAtBank):
 		return shell.WithAdvice(err, "If that transfer was made by hand and the bank never got the file, add --%s. Otherwise record its statement: %s", notAtBank, record)
+	case !w.warnedOfPaid:
+		w.warnedOfPaid = true
+		shell.CautionOfInput(w.c, "%s is recorded as paid. If the bank has paid it from a file, the others in that file will be paid twice.", transfer)
 	}
-	shell.CautionOfInput(w.c, "%s is recorded as paid. If the bank has paid it from a file, the others in that file will be paid twice.", transfer)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package treasury
 
 import (
 	"flag"
-	"io"
 	"strings"
 	"testing"
 
@@ -31,14 +30,18 @@ func TestTheRestOfAFileAfterAHandPayment(t *testing.T) {
 		paid := api.Payout{
 			Reference: payouts.Normal(id + "-0001"), Withdrawal: api.Withdrawal{State: "paid", Reference: id + "-0001", TakenBy: tt.takenBy},
 		}
+		var messages strings.Builder
 		w := &writer{
-			c: cli.NewContext(&cli.App{ErrWriter: io.Discard}, flags, nil), recordsTakes: tt.hasTakes, stated: []api.Payout{paid},
+			c: cli.NewContext(&cli.App{ErrWriter: &messages}, flags, nil), recordsTakes: tt.hasTakes, stated: []api.Payout{paid},
 			memory: &memory{Documents: payouts.Documents{paid.Reference: {Document: id}}},
 		}
 		for way, err := range map[string]error{"its file": w.checkResult(id, payouts.Recorded{Payout: paid}), "another document": w.checkUnanswered(id)} {
 			if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(shell.NextStep(err), tt.want)) {
 				t.Errorf("%s, %s: the error is %v, want the advice %q", name, way, err, tt.want)
 			}
+		}
+		if tt.want == "" && strings.Count(messages.String(), "paid twice") != 1 {
+			t.Errorf("%s: want one caution:\n%s", name, &messages)
 		}
 	}
 }
