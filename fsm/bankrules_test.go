@@ -305,6 +305,19 @@ func TestARefusedLineHoldsBackAllThatItWouldHavePaid(t *testing.T) {
 	}
 }
 
+// The debit names no recipient, and another line pays the invoice while its decision waits for a signature.
+func TestARefusedLineKeepsItsHoldOnTheAmount(t *testing.T) {
+	d := newTreasurer(t)
+	panels, roof := d.finalInvoice("acme", 700), d.finalInvoice("roofer", 700)
+	guess, other := debitLine(700, d.resultOf("paid", panels, "by hand 1")), debitLine(700, d.resultOf("paid", panels, "by hand 2"))
+	other.Number = 1
+	d.must(d.statement(other))
+	d.must(d.statement(guess))
+	if got := summary(d.send(d.threshold(&Payout{Withdrawal: roof, Reference: "tv-1"}))[0].Refusal); got != "InvalidTransition held_back" {
+		t.Errorf("the other payout of that amount is %s", got)
+	}
+}
+
 func TestATransferThatTheBankHasDebitedIsNotTaken(t *testing.T) {
 	d := newTreasurer(t)
 	d.must(d.threshold(&Payout{Withdrawal: d.finalInvoice("acme", 700), Reference: "tv-1"}))

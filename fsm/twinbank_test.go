@@ -57,7 +57,12 @@ func comesIn(k Booking) bool {
 
 func (w *bankTwin) heldBack(account string, amount uint64) bool {
 	for id, n := range w.lines {
-		if n.state == "undecided" && !id.credit && (slices.Contains(n.accounts, account) || (len(n.accounts) == 0 && id.amount == amount)) {
+		rest := int(id.amount)
+		for _, k := range n.bookings {
+			rest += signedUnits(comesIn(k), k.Amount.Lo)
+		}
+		isNamed := len(n.accounts) > 0 && len(n.bookings) == 0
+		if n.state == "undecided" && !id.credit && (slices.Contains(n.accounts, account) || (!isNamed && rest == int(amount))) {
 			return true
 		}
 	}
@@ -125,8 +130,10 @@ func (w *bankTwin) recordLine(c twinCommand, l StatementLine, o Outcome) bool {
 		if l.Seen == 0 && !l.Void {
 			w.seen["a refused line is stored"]++
 			accounts := slices.Clone(l.Accounts)
+			amountIsEnough := len(accounts) == 0 && !id.credit &&
+				!slices.ContainsFunc(l.Bookings, func(k Booking) bool { return k.Kind == "paid" && k.Amount.Lo != id.amount })
 			for _, k := range l.Bookings {
-				if k.Kind == "paid" && !slices.Contains(accounts, k.Account) {
+				if k.Kind == "paid" && !amountIsEnough && !slices.Contains(accounts, k.Account) {
 					accounts = append(accounts, k.Account)
 				}
 			}

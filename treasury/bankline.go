@@ -255,10 +255,15 @@ func (b *Book) hasDebit(reference string, amount Amount) bool {
 	return known && w.State == Paid && w.Amount == amount && isReference(w.Reference, reference)
 }
 
-// Undecided returns the line without its bookings. It then names the accounts that they would have paid.
+// Undecided returns the line without its bookings. It holds back all transfers that they would have paid. It names
+// their accounts only where it must, since a line with names no longer holds back those of its amount.
 func (n *Line) Undecided() Line {
 	open := *n
 	open.State, open.Bookings, open.Accounts = LineUndecided, nil, slices.Clone(n.Accounts)
+	isFree := func(k Booking) bool { return k.Kind == BookPaid && !open.HoldsBack(k.Account, k.Amount) }
+	if !slices.ContainsFunc(n.Bookings, isFree) {
+		return open
+	}
 	for _, k := range n.Bookings {
 		if k.Kind == BookPaid && !slices.Contains(open.Accounts, k.Account) {
 			open.Accounts = append(open.Accounts, k.Account)
@@ -267,13 +272,30 @@ func (n *Line) Undecided() Line {
 	return open
 }
 
-// HoldsBack reports whether a line is an undecided debit that may have paid a transfer: it names the account, or it
-// names none and has the amount.
+// HoldsBack reports whether a line is an undecided debit that may have paid a transfer: it names the account, or
+// its recipient is in doubt and its bookings leave that amount unexplained.
 func (n *Line) HoldsBack(account AccountID, amount Amount) bool {
 	if n.State != LineUndecided || n.Credit {
 		return false
 	}
-	return slices.Contains(n.Accounts, account) || (len(n.Accounts) == 0 && n.Amount == amount)
+	return slices.Contains(n.Accounts, account) || (n.HoldsBackByAmount() && n.leaves(amount))
+}
+
+// HoldsBackByAmount reports whether the recipient of an undecided debit is in doubt. It names none, or it has
+// bookings, which remain of a decision that was wrong.
+func (n *Line) HoldsBackByAmount() bool { return len(n.Accounts) == 0 || len(n.Bookings) > 0 }
+
+// leaves reports whether the bookings of a debit explain all of it but an amount.
+func (n *Line) leaves(rest Amount) bool {
+	whole := n.Amount
+	for _, k := range n.Bookings {
+		if k.Kind.IsCredit() {
+			whole = whole.Add(k.Amount)
+		} else {
+			rest = rest.Add(k.Amount)
+		}
+	}
+	return rest == whole
 }
 
 // HeldBackBy returns the oldest line that holds back a transfer.

@@ -63,7 +63,15 @@ func (w *twin) heldBack(p *twinPayment) bool {
 	for id, n := range w.lines {
 		if n.state == LineUndecided && !id.credit {
 			byAccount = byAccount || slices.Contains(n.accounts, p.account)
-			byAmount = byAmount || (len(n.accounts) == 0 && id.amount == p.amount)
+			rest := id.amount
+			for _, k := range n.bookings {
+				if k.Kind.IsCredit() {
+					rest += int64(k.Amount.Lo)
+				} else {
+					rest -= int64(k.Amount.Lo)
+				}
+			}
+			byAmount = byAmount || ((len(n.accounts) == 0 || len(n.bookings) > 0) && rest == p.amount)
 		}
 	}
 	if byAccount {

@@ -66,13 +66,22 @@ func LineEffects(money phrase.Money, n treasury.Line) (clauses []string) {
 
 // LineHold says what a line holds back, or returns "".
 func LineHold(n treasury.Line) string {
-	switch {
-	case n.State != treasury.LineUndecided || n.Credit || slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury}):
+	if n.State != treasury.LineUndecided || n.Credit {
 		return ""
-	case len(n.Accounts) == 0:
-		return "it holds back all transfers of this amount"
 	}
-	return "it holds back all transfers of " + accountList(n.Accounts)
+	var held []string
+	if !slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury}) && len(n.Accounts) > 0 {
+		held = append(held, accountList(n.Accounts))
+	}
+	if len(n.Bookings) > 0 {
+		held = append(held, "the unexplained amount")
+	} else if n.HoldsBackByAmount() {
+		held = append(held, "this amount")
+	}
+	if held == nil {
+		return ""
+	}
+	return "it holds back all transfers of " + strings.Join(held, ", and of ")
 }
 
 func accountList(accounts []treasury.AccountID) string {

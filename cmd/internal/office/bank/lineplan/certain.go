@@ -62,10 +62,10 @@ func (p *planner) bookCertain() (decided bool) {
 	return decided
 }
 
-// suspect names the accounts whose transfers a debit holds back while it is undecided, unless it names some already. A
-// better file may show the recipient of a line that is recorded without one.
+// suspect names the accounts whose transfers a debit holds back while it is undecided. A better file may show the
+// recipient of a line that is recorded without one, or with a wrong guess.
 func (p *planner) suspect(row *Row) {
-	if len(row.stated.Accounts) > 0 || row.isUnsure || (!row.InFile && !row.reopened) {
+	if row.isUnsure || (!row.InFile && !row.reopened) {
 		return
 	}
 	var accounts, nameless []string

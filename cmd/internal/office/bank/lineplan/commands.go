@@ -18,7 +18,7 @@ const tooLarge = "it has more payments than one command can book. Record them wi
 
 func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(new(trimmed(l)))) + len(",") }
 
-// trimmed returns a line without the accounts that it pays. If the cluster refuses those bookings, it adds them itself.
+// trimmed returns a line without the accounts that it pays. The cluster holds those transfers back if it refuses the line.
 func trimmed(l fsm.StatementLine) fsm.StatementLine {
 	paid := map[string]bool{}
 	for _, k := range l.Bookings {

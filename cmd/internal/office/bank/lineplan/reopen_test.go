@@ -165,3 +165,48 @@ func TestACorrectionWaitsForItsReversal(t *testing.T) {
 		t.Errorf("the lines are%s", c.lines())
 	}
 }
+
+func (c *committee) wantHeldBack(account, amount string, want bool) {
+	c.t.Helper()
+	if _, held := c.machine.View().Book().HeldBackBy(treasury.AccountID(account), cents(amount)); held != want {
+		c.t.Errorf("%s to %s is held back: %t. The lines are%s", amount, account, held, c.lines())
+	}
+}
+
+func TestAVetoedRestHoldsBackItsAmount(t *testing.T) {
+	c := funded(t)
+	id := c.final("acme", "700")
+	c.final("acme", "60")
+	c.send("ann", "set_admin_rules", &fsm.SetAdminRules{Threshold: 2, DelayEpochs: 2})
+	c.record(camt("5000", "19 -760 B1 [payee/acme] Invoices"))
+	c.decide("decide B1=" + id)
+	c.wantHeldBack("payee/acme", "60", false)
+	c.send("ben", "veto", &fsm.Veto{Disbursement: c.machine.View().Delayed()[0].Command.Identity(), Reason: "no fee"})
+	c.wantHeldBack("payee/acme", "60", true)
+	c.wantHeldBack("payee/roofer", "760", false)
+}
+
+func TestAReopenedDebitHoldsBackItsAmountAgain(t *testing.T) {
+	c := funded(t)
+	id := c.final("acme", "700")
+	c.final("roofer", "700")
+	c.record(table("5000", "19 -700 B1 Invoice"), "decide 2027-01-19:-700.00="+id)
+	c.wantHeldBack("payee/roofer", "700", false)
+	c.decide("reopen 2027-01-19:-700.00")
+	c.wantHeldBack("payee/roofer", "700", true)
+	c.wantHeldBack("payee/roofer", "699", false)
+}
+
+func TestABetterFileAddsTheRealRecipient(t *testing.T) {
+	c := funded(t)
+	c.final("acme", "20")
+	c.final("roofer", "700")
+	c.record(table("5000", "20 -686 B2 Acme Ltd"))
+	c.wantHeldBack("payee/roofer", "700", false)
+	better := camt("5000", "20 -686 B2 [payee/roofer] Acme Ltd")
+	c.record(better)
+	c.wantHeldBack("payee/roofer", "700", true)
+	if again := c.record(better); len(again.Commands) > 0 {
+		t.Errorf("the same file changes %+v", again.Commands)
+	}
+}
