@@ -12,6 +12,21 @@ const (
 // RepeatSummary returns the summary of a disbursement that pays the one with an ID again.
 func RepeatSummary(id string) string { return repeatBegin + id + repeatEnd }
 
+// replacesBegin begins the sentence with which a summary names a recalled payment. Stored disbursements have these words.
+const replacesBegin = "Replaces the recalled disbursement "
+
+// ReplacesSentence returns the sentence with which a summary names the recalled disbursement that it pays instead.
+func ReplacesSentence(id string) string { return replacesBegin + id + "." }
+
+// Replaced returns the ID in a summary that has a [ReplacesSentence], or "".
+func Replaced(summary string) string {
+	_, rest, _ := strings.Cut(summary, replacesBegin)
+	if id, _, ends := strings.Cut(rest, "."); ends && len(id) == 64 && strings.Trim(id, "0123456789abcdef") == "" {
+		return id
+	}
+	return ""
+}
+
 // Repeated returns the ID in a summary that begins with a [RepeatSummary], or "".
 func Repeated(summary string) string {
 	rest, begins := strings.CutPrefix(summary, repeatBegin)

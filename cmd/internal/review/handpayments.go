@@ -31,6 +31,10 @@ func (r *reviewer) handPayments(ctx context.Context) error {
 	}
 	var texts []string
 	for _, n := range slices.Backward(lines) {
+		if slices.ContainsFunc(payments, func(d api.OneDisbursement) bool { return hasRestOf(n, d.Amount) }) {
+			texts = append(texts, r.handPaymentWords(n, "A part of the bank's debit"))
+			continue
+		}
 		if !slices.ContainsFunc(payments, func(d api.OneDisbursement) bool { return mayHavePaid(n, d.Disbursement) }) {
 			continue
 		}
@@ -39,7 +43,7 @@ func (r *reviewer) handPayments(ctx context.Context) error {
 			return err
 		}
 		if !isBooked {
-			texts = append(texts, r.handPaymentWords(n))
+			texts = append(texts, r.handPaymentWords(n, "The bank's debit"))
 		}
 	}
 	r.cautionEach(texts)
@@ -52,8 +56,16 @@ func mayHavePaid(n treasury.Line, d api.Disbursement) bool {
 	if err != nil || n.State == treasury.LineVoid {
 		return false
 	}
-	n.State = treasury.LineUndecided
+	if n.State == treasury.LineDecided {
+		n.State, n.Bookings = treasury.LineUndecided, nil
+	}
 	return n.HoldsBack(treasury.AccountID(d.Destination), amount)
+}
+
+// hasRestOf reports whether a line pays a transfer, and books an amount beside it as no transfer.
+func hasRestOf(n treasury.Line, amount string) bool {
+	return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return k.Kind == treasury.BookPaid }) &&
+		slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == amount })
 }
 
 // booksPayout reports whether a line is decided as a transfer that the books have.
@@ -75,9 +87,9 @@ func (r *reviewer) booksPayout(ctx context.Context, n treasury.Line) (bool, erro
 	return false, nil
 }
 
-func (r *reviewer) handPaymentWords(n treasury.Line) string {
+func (r *reviewer) handPaymentWords(n treasury.Line, subject string) string {
 	name := words.LineName(r.money(), n)
-	line := "Is this invoice paid already? The bank's debit " + name
+	line := "Is this invoice paid already? " + subject + " " + name
 	if n.Evidence.Text != "" {
 		line += ", " + quoted.Text(n.Evidence.Text) + ","
 	}

@@ -105,7 +105,7 @@ func (r *reviewer) returnedPayments(ctx context.Context) error {
 func (r *reviewer) checkRepeat(ctx context.Context, b api.Disbursement) error {
 	first := claim.Repeated(b.Summary)
 	if first == "" {
-		return nil
+		return r.checkReplacement(ctx, b)
 	}
 	d, err := client.Read(ctx, r.Node, api.GetDisbursement.Of(first), nil)
 	if err != nil {
@@ -131,7 +131,20 @@ func (r *reviewer) checkRepeat(ctx context.Context, b api.Disbursement) error {
 	return nil
 }
 
-// laterPayments names the disbursements other than id that may have replaced a returned one without referring to it.
+// checkReplacement looks for earlier successors of the recalled payment that a disbursement replaces.
+func (r *reviewer) checkReplacement(ctx context.Context, b api.Disbursement) error {
+	recalled := claim.Replaced(b.Summary)
+	if recalled == "" {
+		return nil
+	}
+	d, err := client.Read(ctx, r.Node, api.GetDisbursement.Of(recalled), nil)
+	if err != nil || d.Transfer == nil {
+		return err
+	}
+	return r.laterPayments(ctx, d.Disbursement, b.ID)
+}
+
+// laterPayments names the disbursements other than id that may have replaced a returned or recalled one without referring to it.
 func (r *reviewer) laterPayments(ctx context.Context, returned api.Disbursement, id string) error {
 	later, err := narrow.Disbursements(ctx, r.Node, url.Values{
 		"destination": {returned.Destination}, "min_amount": {returned.Amount}, "max_amount": {returned.Amount},

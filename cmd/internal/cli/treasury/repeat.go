@@ -9,7 +9,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -22,11 +21,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// replacesBegin begins the sentence with which a summary names a recalled payment. Stored disbursements have these words.
-const replacesBegin = "Replaces the recalled disbursement "
-
-var replaces = lazyregexp.New(replacesBegin + `[0-9a-f]{64}\.`)
 
 // checkRepeat checks a command line with --repeats.
 func checkRepeat(c *cli.Context) error {
@@ -75,11 +69,11 @@ func hasTransfer(d api.Disbursement, state treasury.WithdrawalState) bool {
 // was paid, so that is an ordinary proposal. It keeps the references of the recalled one to other payments.
 func replacingSummary(recalled api.Disbursement, list []api.Disbursement) (string, error) {
 	summary := recalled.Summary
-	if !replaces.MatchString(summary) { // otherwise it is a successor itself, and all of those name the first payment
-		summary = strings.TrimSpace(summary + " " + replacesBegin + recalled.ID + ".")
+	if claim.Replaced(summary) == "" { // otherwise it is a successor itself, and all of those name the first payment
+		summary = strings.TrimSpace(summary + " " + claim.ReplacesSentence(recalled.ID))
 	}
 	for _, d := range list {
-		if series.Stands(d) && strings.Contains(d.Summary, replaces.FindString(summary)) {
+		if series.Stands(d) && claim.Replaced(d.Summary) == claim.Replaced(summary) {
 			return "", shell.WithAdvice(fmt.Errorf("--repeats: the disbursement %.12s pays %.12s again already", d.ID, recalled.ID),
 				"See its state: tallyvault treasury status %s", phrase.Quote(d.ID))
 		}
