@@ -57,6 +57,7 @@ func TestTakeAndTakeOver(t *testing.T) {
 // A refusal leaves out the free transfer before the wrong one too.
 func TestRefusalsOfTake(t *testing.T) {
 	taken := func(m *committee) { m.takes(1, annsFile, Take{}, "wire 2") }
+	debited := func(m *committee) { m.store(debitLine(20, booking(BookNotedOut, 20, "wire 2"))) }
 	result := func(state WithdrawalState) func(*committee) {
 		return func(m *committee) { m.must(m.b.RecordPayout(m.l, m.c, "ann,ben", idOf("wire 2"), "wire 2", state)) }
 	}
@@ -66,6 +67,7 @@ func TestRefusalsOfTake(t *testing.T) {
 		want           string
 	}{
 		"another admin":          {taken, Take{"ben", annsFile.Document}, Take{}, "InvalidTransition taken"},
+		"the bank's debit":       {debited, bensFile, Take{}, "InvalidTransition has_line"},
 		"her second file":        {taken, Take{"ann", "file 3"}, Take{}, "InvalidTransition taken"},
 		"replaces another file":  {taken, bensFile, Take{"ann", "file 3"}, "InvalidTransition taken"},
 		"replaces another admin": {taken, bensFile, Take{"cat", annsFile.Document}, "InvalidTransition taken"},
