@@ -47,6 +47,7 @@ var libraryCalls = []libraryCall{
 	{"ben", "vote", `"disbursement":"$propose","content":"$propose","verdict":"reject"`, fsm.InvalidTransition},
 	{"ben", "open", `"disbursement":"$propose"`, ""},
 	{"cleo", "veto", `"disbursement":"$propose","reason":"not needed"`, ""},
+	{"ben", "take_transfers", `"document":"list","references":["wire 90"]`, fsm.NotFound},
 	{"sunny", "rotate_key", `"public_key":"next.key","overlap_blocks":1000`, ""},
 	{"city", "revoke_key", `"key":"$CITY"`, ""},
 	{"cleo", "pause", `"scope":"treasury","reason":"a drill"`, ""},

@@ -31,6 +31,7 @@ type moneyRun struct {
 	prepare  func() (id string) // replaces ID in the line
 	commands int                // 0 means one
 	replans  bool               // a repetition omits the commands that took effect
+	takes    bool               // the last command is a take
 	want     string             // in the output of the last repetition; "" means the report of an adopted outcome
 }
 
@@ -90,11 +91,12 @@ func bankRuns(f *fund) []moneyRun {
 		{line: "deposit reverse d-1" + desk},
 		{line: "treasury debit --account treasury --amount 1.00 --reference fee --note fee" + desk},
 		{line: "treasury withdraw --amount 3.00" + asSola},
-		{line: "treasury payouts --by-hand --format csv --out list.csv" + desk, want: "Wrote list.csv"},
+		{line: "treasury payouts --by-hand --format csv --out list.csv" + desk, commands: 2, takes: true, want: "Wrote list.csv"},
 		{line: "treasury record-payout --statement bank.csv" + desk, want: "(?i)recorded", prepare: func() string {
 			f.writeBankStatement("list.csv")
 			return ""
 		}},
+		{line: "treasury record-statement bank.csv --bank-account giro" + desk, want: "(?i)recorded"},
 		{line: "treasury cancel-withdrawal ID" + asSola, prepare: requested},
 		{line: "treasury recall ID" + desk, prepare: requested},
 		{line: "treasury payout ID --reference wire-1" + desk, prepare: requested},
@@ -128,7 +130,7 @@ func claimRuns(f *fund) []moneyRun {
 func releasedClaimRuns(f *fund) []moneyRun {
 	paid := "grant/sola/" + monthAgo(1)
 	return []moneyRun{
-		{line: "claim pay ID --out claims.csv" + desk, want: "Wrote claims.csv", prepare: func() string {
+		{line: "claim pay ID --out claims.csv" + desk, commands: 2, takes: true, want: "Wrote claims.csv", prepare: func() string {
 			f.write("in.csv", "Meter|kWh", "roof|100")
 			f.run("claim submit in.csv --month %s"+asSola, monthAgo(1))
 			f.run("claim sheet %s --out energy.csv --key vera.key", paid)
@@ -175,6 +177,9 @@ func (p *interrupter) interruptEverywhere(row moneyRun) {
 	out, status := p.shell().Try(line)
 	if err := rig.Mismatch(out, status, 0, cmp.Or(row.want, "(?s)took effect already.*accepted")); err != nil {
 		p.Errorf("%s: %v", line, err)
+	}
+	if row.takes { // it is not stored, since a second one changes nothing. The one that never arrived is signed anew
+		commands++
 	}
 	if got := p.takeCount(); got != commands {
 		p.Errorf("%s: %d different commands were sent, want %d", line, got, commands)

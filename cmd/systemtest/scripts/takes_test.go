@@ -164,7 +164,7 @@ func listsChangeHands(f *fund) {
 func aDebitHoldsBack(f *fund, month string) {
 	draft, err := f.command(f.Context(), "command template unpause").Output()
 	f.must(err)
-	members := `"bank_account":"Giro 7","lines":[{"day":"2024-03-01","amount":"490","account":"provider/mwanga"}]`
+	members := `"bank_account":"Giro 7","lines":[{"day":"2024-03-01","amount":"490","accounts":["provider/mwanga"]}]`
 	statement := regexp.MustCompile(`"scope": *""`).ReplaceAllString(string(draft), members)
 	f.put("statement.json", strings.Replace(statement, `"unpause"`, `"record_statement"`, 1), 0o600)
 	f.run("sign statement.json" + desk)
