@@ -13,9 +13,9 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Three admins who share nothing but the cluster pay 30 invoices through a bank that pays whatever it gets. Each
-// history has late approvals, lost files, hand payments, returns and a recovery. In the end each invoice is paid once,
-// and the books have the bank's balance.
+// Three admins on separate computers pay 30 invoices through a bank that does not check for duplicates. Each history
+// has late approvals, lost files, hand payments, returns and a recovery. In the end each invoice is paid once, and the
+// books have the bank's balance.
 func TestNoInvoiceIsPaidTwice(t *testing.T) {
 	for _, seed := range testrun.Histories(t, testrun.Size(4, 40)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -79,7 +79,7 @@ func (e *bankEntry) line() StatementLine {
 	return StatementLine{Day: e.day, Credit: e.credit, Amount: amount(e.amount), Number: e.number}
 }
 
-// modelBank books whatever it gets, and notices if that pays an invoice twice.
+// modelBank executes every transfer that it receives, and records whether an invoice was paid twice.
 type modelBank struct {
 	today     time.Time
 	entries   []*bankEntry

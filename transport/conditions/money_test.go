@@ -43,7 +43,7 @@ func TestMoneyLasts(t *testing.T) {
 	}
 }
 
-// A payment names the first one of its invoice, apart from those that its voters were told of.
+// The condition names the earlier payment of the same invoice, unless --besides or --repeats has declared it.
 func TestPaidTwice(t *testing.T) {
 	before := []api.Disbursement{{ID: "bb", Status: "voting", Amount: "0"}, {ID: "aa", Status: "finalized", Amount: "7", SameNumber: "RE-14"}}
 	for summary, want := range map[string]string{

@@ -29,7 +29,7 @@ type admin struct {
 
 func (a *admin) path(name string) string { return filepath.Join(a.Dir, name) }
 
-// An office is a running committee with three admins, of whom two must sign.
+// office drives a running cluster with three admins, of whom two must sign.
 type office struct {
 	*testing.T
 	admins []*admin

@@ -125,7 +125,7 @@ const (
 )
 
 // write has an admin write the document of a run. She passes the flags that the program advises if they state the truth:
-// the bank has no document of the run, and nobody is about to send one. Whatever she gets, she will send.
+// the bank has no document of the run, and nobody is about to send one. She later sends each file that she gets.
 func (h *history) write(a *admin, r *payRun) {
 	name := h.newName()
 	line := r.command() + " --out " + name

@@ -287,7 +287,7 @@ func (h *history) invoiceOf(p *payment) *invoice {
 	return nil
 }
 
-// itemsOf returns the true decision on an entry. The treasury bears each charge.
+// itemsOf returns the correct values of --decide for a bank entry. Bank charges go to the treasury.
 func (h *history) itemsOf(e *entry) (items []string) {
 	for _, p := range e.payments {
 		v := h.invoiceOf(p)

@@ -39,7 +39,7 @@ func CheckTakeFrom(c *cli.Context) error {
 // showsTakes reports whether a withdrawal proves that the cluster's protocol version has takes.
 func showsTakes(w api.Withdrawal) bool { return w.NotTaken || w.TakenBy != "" }
 
-// A taker is the admin for whom a run takes transfers.
+// taker holds the name and key of the admin who signs take_transfers in this run.
 type taker struct {
 	name string // "" if no key of the run can take
 	key  keyfile.Signer

@@ -124,7 +124,7 @@ func readRequest(c *cli.Context) (r lineplan.Request, err error) {
 		return r, err
 	}
 	r.HasDelay = admins.DelayEpochs > 0
-	// The line books its result whatever is posted. The cluster then refuses the later of the two, or finds them equal.
+	// Ignore results that are posted but not approved. If one conflicts with a line, the cluster refuses the later one.
 	r.Ledger.Proposed = nil
 	for _, record := range r.Ledger.Records {
 		record.Proposals = nil
