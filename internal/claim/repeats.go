@@ -18,11 +18,12 @@ const replacesBegin = "Replaces the recalled disbursement "
 // ReplacesSentence returns the sentence with which a summary names the recalled disbursement that it pays instead.
 func ReplacesSentence(id string) string { return replacesBegin + id + "." }
 
-// Replaced returns the ID in a summary that has a [ReplacesSentence], or "".
+// Replaced returns the ID in the first [ReplacesSentence] of a summary, or "".
 func Replaced(summary string) string {
-	_, rest, _ := strings.Cut(summary, replacesBegin)
-	if id, _, ends := strings.Cut(rest, "."); ends && len(id) == 64 && strings.Trim(id, "0123456789abcdef") == "" {
-		return id
+	for _, rest := range strings.Split(summary, replacesBegin)[1:] {
+		if id, _, ends := strings.Cut(rest, "."); ends && len(id) == 64 && strings.Trim(id, "0123456789abcdef") == "" {
+			return id
+		}
 	}
 	return ""
 }
