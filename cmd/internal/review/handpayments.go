@@ -62,10 +62,12 @@ func mayHavePaid(n treasury.Line, d api.Disbursement) bool {
 	return n.HoldsBack(treasury.AccountID(d.Destination), amount)
 }
 
-// hasRestOf reports whether a line pays a transfer, and books an amount beside it as no transfer.
+// hasRestOf reports whether a debit has several bookings, of which one has an amount and is no transfer.
 func hasRestOf(n treasury.Line, amount string) bool {
-	return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return k.Kind == treasury.BookPaid }) &&
-		slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == amount })
+	if n.Credit || n.State == treasury.LineVoid || len(n.Bookings) < 2 {
+		return false
+	}
+	return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == amount })
 }
 
 // booksPayout reports whether a line is decided as a transfer that the books have.
