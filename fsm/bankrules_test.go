@@ -318,6 +318,18 @@ func TestARefusedLineKeepsItsHoldOnTheAmount(t *testing.T) {
 	}
 }
 
+// A payout without a request meets the hold before any other rule has looked at its amount.
+func TestTheHoldAcceptsAnyAmount(t *testing.T) {
+	d := treasurer{bankWorld(t)}
+	d.records("decided", creditLine(100_000, booking("deposit", 100_000, "gift")))
+	d.must(d.threshold(&Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: amount(900), Reference: "advance"}))
+	d.must(d.threshold(&SetAccount{Principal: "city", Address: cityIBAN}))
+	d.records("decided", debitLine(15, booking("debit", 15, "fee")))
+	d.records("undecided", debitLine(15, booking("noted_out", 15, "fee"), booking("deposit", 15, "return of fee")))
+	greatest := Amount{Lo: 1<<64 - 1, Hi: 1<<64 - 1}
+	d.gets("InsufficientFunds", d.threshold(&Payout{Reference: "tv-1", PaymentTerms: PaymentTerms{"payer/city", greatest, cityIBAN}}))
+}
+
 func TestATransferThatTheBankHasDebitedIsNotTaken(t *testing.T) {
 	d := newTreasurer(t)
 	d.must(d.threshold(&Payout{Withdrawal: d.finalInvoice("acme", 700), Reference: "tv-1"}))

@@ -16,10 +16,11 @@ const MaxLines = 400
 //
 // A flaw in the form of a statement refuses all of it, and so does a day more than two days ahead. Otherwise each
 // line counts by itself, and each revision has a notice line. A line's bookings count all or none. If one is refused,
-// a new line is stored as undecided, with the accounts that it would have paid, and a known one stays as it is. A booking has the rule and the receipts of
-// deposit, debit or record_payout; a threshold receipt then has the identity of the statement. So a debit waits for the
-// admins' delay, under an identity of its own that a veto can name. The statement's balances are only facts of its
-// receipt: a chain of balances would let one bad file block all later ones.
+// a known line stays as it is. A new one is stored as undecided, and holds back the transfers that it would have paid.
+//
+// A booking has the rule and the receipts of deposit, debit or record_payout; a threshold receipt then has the identity
+// of the statement. So a debit waits for the admins' delay, under an identity of its own that a veto can name. The
+// statement's balances are only facts of its receipt: a chain of balances would let one bad file block all later ones.
 type RecordStatement struct {
 	ThresholdHeader `doc:"Records, corrects or voids lines of a bank account, and books them. Each line counts by itself, with all of its bookings or none. An undecided debit holds back the payouts that it may be."`
 	BankAccount     string          `json:"bank_account" doc:"compared like a payment address"`
@@ -46,7 +47,7 @@ type StatementLine struct {
 	Format   string    `json:"format,optional" doc:"the kind of file that has this reference, at most 32 bytes; no rule uses it"`
 	Balance  string    `json:"balance,optional" doc:"after the line, in minor units with a sign; no rule uses it"`
 	Text     string    `json:"text,optional" doc:"the bank's words, at most 256 bytes; no rule uses them"`
-	Accounts []string  `json:"accounts,optional" doc:"whom a debit may have paid, at most 512; without any it may have paid any transfer of its amount" form:"account"`
+	Accounts []string  `json:"accounts,optional" doc:"whom a debit may have paid, at most 512; an undecided debit without any, or with bookings, also holds back the transfers of its amount" form:"account"`
 	Bookings []Booking `json:"bookings,optional" doc:"if they add up to the line, it is decided; those of a void or undecided line add up to 0"`
 }
 

@@ -62,7 +62,7 @@ func (w *bankTwin) heldBack(account string, amount uint64) bool {
 			rest += signedUnits(comesIn(k), k.Amount.Lo)
 		}
 		isNamed := len(n.accounts) > 0 && len(n.bookings) == 0
-		if n.state == "undecided" && !id.credit && (slices.Contains(n.accounts, account) || (!isNamed && rest == int(amount))) {
+		if n.state == "undecided" && !id.credit && (slices.Contains(n.accounts, account) || (!isNamed && (id.amount == amount || rest == int(amount)))) {
 			return true
 		}
 	}

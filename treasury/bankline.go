@@ -272,30 +272,43 @@ func (n *Line) Undecided() Line {
 	return open
 }
 
-// HoldsBack reports whether a line is an undecided debit that may have paid a transfer: it names the account, or
-// its recipient is in doubt and its bookings leave that amount unexplained.
+// HoldsBack reports whether a line is an undecided debit that may have paid a transfer. It names the account, or its
+// recipient is in doubt, and the transfer has its whole amount or the unexplained part.
 func (n *Line) HoldsBack(account AccountID, amount Amount) bool {
 	if n.State != LineUndecided || n.Credit {
 		return false
 	}
-	return slices.Contains(n.Accounts, account) || (n.HoldsBackByAmount() && n.leaves(amount))
+	if slices.Contains(n.Accounts, account) {
+		return true
+	}
+	return n.HoldsBackByAmount() && isMoney(amount) && (amount == n.Amount || amount == n.Unexplained())
 }
 
 // HoldsBackByAmount reports whether the recipient of an undecided debit is in doubt. It names none, or it has
 // bookings, which remain of a decision that was wrong.
 func (n *Line) HoldsBackByAmount() bool { return len(n.Accounts) == 0 || len(n.Bookings) > 0 }
 
-// leaves reports whether the bookings of a debit explain all of it but an amount.
-func (n *Line) leaves(rest Amount) bool {
-	whole := n.Amount
+// Unexplained returns the part of a debit that its bookings do not cover. It is zero if they cover all or more, and for
+// a line that [Line.Explains] refuses because of an amount.
+func (n *Line) Unexplained() Amount {
+	if !isMoney(n.Amount) {
+		return Amount{}
+	}
+	whole, covered := n.Amount, Amount{}
 	for _, k := range n.Bookings {
-		if k.Kind.IsCredit() {
+		switch {
+		case !isMoney(k.Amount):
+			return Amount{}
+		case k.Kind.IsCredit():
 			whole = whole.Add(k.Amount)
-		} else {
-			rest = rest.Add(k.Amount)
+		default:
+			covered = covered.Add(k.Amount)
 		}
 	}
-	return rest == whole
+	if covered.Cmp(whole) > 0 {
+		return Amount{}
+	}
+	return whole.Sub(covered)
 }
 
 // HeldBackBy returns the oldest line that holds back a transfer.

@@ -35,6 +35,30 @@ func (m *committee) store(n Line) Line {
 	return n
 }
 
+func TestUnexplainedPartOfADebit(t *testing.T) {
+	out := func(amount Amount) Booking { return Booking{Kind: BookNotedOut, Amount: amount} }
+	in := func(amount Amount) Booking { return Booking{Kind: BookNotedIn, Amount: amount} }
+	greatest := Amount{Lo: 1<<64 - 1, Hi: 1<<64 - 1}
+	for name, test := range map[string]struct {
+		bookings []Booking
+		want     Amount
+	}{
+		"no bookings":        {nil, units(760)},
+		"a part":             {[]Booking{out(units(700))}, units(60)},
+		"a reversed part":    {[]Booking{out(units(700)), in(units(700))}, units(760)},
+		"only a reversal":    {[]Booking{in(units(14))}, units(774)},
+		"all of it":          {[]Booking{out(units(760))}, units(0)},
+		"more than the line": {[]Booking{out(units(761))}, units(0)},
+		"no money":           {[]Booking{in(greatest)}, units(0)},
+	} {
+		n := debitLine(760)
+		n.Bookings = test.bookings
+		if got := n.Unexplained(); got != test.want {
+			t.Errorf("%s: %s is unexplained, want %s", name, got, test.want)
+		}
+	}
+}
+
 func TestIdentityOfALine(t *testing.T) {
 	n := debitLine(490)
 	n.BankAccount = "Our giro, AT61 1904 3002 3457 3201"

@@ -342,7 +342,8 @@
 //     old bookings, and moves no money back.
 //   - A reference belongs to one line in each direction (has_line), so one payout explains one debit.
 //   - An undecided debit refuses payouts, takes and an owner's recall (held_back): of the accounts that it names. If
-//     it names none, or has bookings left of a wrong decision, it refuses those of its unexplained amount too.
+//     it names none, or has bookings left of a wrong decision, it refuses those of its whole amount and of its
+//     unexplained part too.
 //   - A transfer whose reference has a debit's line cannot be taken (has_line).
 //   - [Book.DropDebit] makes a line undecided again if its debit is never booked: it is vetoed, lapses, is replaced
 //     by a debit with other terms, or is dropped while it is owed. The line then no longer names the treasury. It

@@ -71,7 +71,7 @@ func (w *twin) heldBack(p *twinPayment) bool {
 					rest -= int64(k.Amount.Lo)
 				}
 			}
-			byAmount = byAmount || ((len(n.accounts) == 0 || len(n.bookings) > 0) && rest == p.amount)
+			byAmount = byAmount || ((len(n.accounts) == 0 || len(n.bookings) > 0) && (id.amount == p.amount || rest == p.amount))
 		}
 	}
 	if byAccount {

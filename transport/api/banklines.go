@@ -9,7 +9,7 @@ type BankLine struct {
 	Amount      string `json:"amount"`
 	Number      uint32 `json:"number" doc:"counts the account's lines of this day, direction and amount, from 0"`
 	Revision    uint32 `json:"revision" doc:"counts its changes, from 1; a command that changes it states this as seen"`
-	State       string `json:"state" enum:"undecided,decided,void" doc:"an undecided debit holds back the payouts of its accounts, and without any or with bookings those of its unexplained amount"`
+	State       string `json:"state" enum:"undecided,decided,void" doc:"an undecided debit holds back the payouts of its accounts, and without any or with bookings those of its amount and of its unexplained part"`
 	ID          string `json:"id,omitempty" doc:"the bank's reference"`
 	Format      string `json:"format,omitempty" doc:"the kind of file that has this reference"`
 	Balance     string `json:"balance,omitempty" doc:"after the line, with a minus sign if the bank account is overdrawn"`

@@ -50,7 +50,7 @@ func LineEffects(money phrase.Money, n treasury.Line) (clauses []string) {
 		return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return k.Account == account })
 	}
 	others := slices.DeleteFunc(slices.Clone(n.Accounts), isShown)
-	switch hold := LineHold(n); {
+	switch hold := LineHold(money, n); {
 	case n.State == treasury.LineVoid:
 		clauses = append(clauses, "VOID: the bank has no such line")
 	case hold != "":
@@ -65,7 +65,7 @@ func LineEffects(money phrase.Money, n treasury.Line) (clauses []string) {
 }
 
 // LineHold says what a line holds back, or returns "".
-func LineHold(n treasury.Line) string {
+func LineHold(money phrase.Money, n treasury.Line) string {
 	if n.State != treasury.LineUndecided || n.Credit {
 		return ""
 	}
@@ -73,10 +73,11 @@ func LineHold(n treasury.Line) string {
 	if !slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury}) && len(n.Accounts) > 0 {
 		held = append(held, accountList(n.Accounts))
 	}
-	if len(n.Bookings) > 0 {
-		held = append(held, "the unexplained amount")
-	} else if n.HoldsBackByAmount() {
+	if n.HoldsBackByAmount() {
 		held = append(held, "this amount")
+		if rest := n.Unexplained(); !rest.IsZero() && rest != n.Amount {
+			held = append(held, "its unexplained "+money.Amount(rest.String()))
+		}
 	}
 	if held == nil {
 		return ""

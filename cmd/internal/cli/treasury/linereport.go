@@ -113,7 +113,7 @@ func (r lineReport) gapRow(g banklines.Gap) words.Row {
 func (r lineReport) undecidedRow(row *lineplan.Row) words.Row {
 	shown := r.lineRow(row.Line)
 	shown.Text = words.Line(row.Reason)
-	if hold := words.LineHold(row.Line); hold != "" {
+	if hold := words.LineHold(r.Ledger.Money, row.Line); hold != "" {
 		shown.Details = []string{hold}
 	}
 	if row.Advice != "" {

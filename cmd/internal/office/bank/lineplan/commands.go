@@ -18,8 +18,12 @@ const tooLarge = "it has more payments than one command can book. Record them wi
 
 func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(new(trimmed(l)))) + len(",") }
 
-// trimmed returns a line without the accounts that it pays. The cluster holds those transfers back if it refuses the line.
+// trimmed returns a line that is too large for a command without the accounts that it pays. If the cluster refuses such
+// a sum, it adds them itself. A smaller line keeps them, since the cluster adds none where the amount has a hold.
 func trimmed(l fsm.StatementLine) fsm.StatementLine {
+	if len(strict.Encode(&l)) < room {
+		return l
+	}
 	paid := map[string]bool{}
 	for _, k := range l.Bookings {
 		paid[k.Account] = paid[k.Account] || k.Kind == string(treasury.BookPaid)

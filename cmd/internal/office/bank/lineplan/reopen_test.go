@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -173,7 +174,7 @@ func (c *committee) wantHeldBack(account, amount string, want bool) {
 	}
 }
 
-func TestAVetoedRestHoldsBackItsAmount(t *testing.T) {
+func TestAVetoedRestHoldsBackTheRecipientAndBothAmounts(t *testing.T) {
 	c := funded(t)
 	id := c.final("acme", "700")
 	c.final("acme", "60")
@@ -182,8 +183,25 @@ func TestAVetoedRestHoldsBackItsAmount(t *testing.T) {
 	c.decide("decide B1=" + id)
 	c.wantHeldBack("payee/acme", "60", false)
 	c.send("ben", "veto", &fsm.Veto{Disbursement: c.machine.View().Delayed()[0].Command.Identity(), Reason: "no fee"})
-	c.wantHeldBack("payee/acme", "60", true)
-	c.wantHeldBack("payee/roofer", "760", false)
+	c.wantHeldBack("payee/acme", "61", true)
+	c.wantHeldBack("payee/roofer", "60", true)
+	c.wantHeldBack("payee/roofer", "760", true)
+	c.wantHeldBack("payee/roofer", "700", false)
+	want := "it holds back all transfers of payee/acme, and of this amount, and of its unexplained 60.00 EUR"
+	if got := words.LineHold(euros, c.decide().Undecided()[0].Line); got != want {
+		t.Errorf("the admins read %q, want %q", got, want)
+	}
+}
+
+// The payment may be recalled while the line waits for its signature, and be proposed again with a reminder fee.
+func TestARefusedLineKeepsTheRecipientThatTheBankHasNamed(t *testing.T) {
+	c := funded(t)
+	id := c.final("acme", "700")
+	posted := must(Make(c.request(camt("5000", "19 -700 B1 [payee/acme] Invoice"), "decide B1="+id))).Commands[0]
+	n := posted.Lines[0].Line(giro)
+	if refused := n.Undecided(); !refused.HoldsBack("payee/acme", cents("705")) {
+		t.Errorf("if it is refused, the line names %v", refused.Accounts)
+	}
 }
 
 func TestAReopenedDebitHoldsBackItsAmountAgain(t *testing.T) {
