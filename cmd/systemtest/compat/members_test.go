@@ -84,7 +84,15 @@ var momentary = map[string][]string{
 	"treasury debit": {"$.notices"},              // once the answering node has applied a delayed command
 }
 
-func isMomentary(c recordedCall, path string) bool {
+// momentaryAt has the members that are momentary only at one line of a script. Other calls of its verb must print them.
+var momentaryAt = map[string]string{
+	"treasury:63": "$.waits[].do", // until a checkpoint covers the command
+}
+
+func isMomentary(place string, c recordedCall, path string) bool {
+	if momentaryAt[place] == path {
+		return true
+	}
 	for verb, paths := range momentary {
 		if strings.Contains(strings.Join(c.Args, " "), "tallyvault "+verb+" ") {
 			return slices.ContainsFunc(paths, func(whole string) bool { return isPartOf(path, whole) })

@@ -39,8 +39,6 @@ var (
 		// Without the vote of node-d, the crash of a second old node leaves no quorum.
 		"dbe36273 replace_node:58": awaitMovedVote,
 		"65fe5e51 replace_node:66": awaitMovedVote,
-		// Until a checkpoint covers the command, its explanation has one more wait, with other members.
-		"90ae8178 treasury:63": `await '"final": true' tallyvault explain $A --json` + "\n",
 	}
 )
 

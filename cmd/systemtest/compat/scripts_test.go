@@ -96,7 +96,7 @@ func (s oldScript) changes(c recordedCall, released []string) (all []string) {
 		}
 	}
 	for _, path := range lostMembers(printed, members(c.Stdout)) {
-		if !isMomentary(c, path) {
+		if !isMomentary(place, c, path) {
 			all = append(all, place+" member "+path)
 		}
 	}
