@@ -21,7 +21,7 @@ func sizeOf(l fsm.StatementLine) int { return len(strict.Encode(new(trimmed(l)))
 // trimmed returns a line that is too large for a command without the accounts that it pays. If the cluster refuses such
 // a sum, it adds them itself. A smaller line keeps them, since the cluster adds none where the amount has a hold.
 func trimmed(l fsm.StatementLine) fsm.StatementLine {
-	if len(strict.Encode(&l)) < room {
+	if len(l.Accounts) <= treasury.MaxBookings && len(strict.Encode(&l)) < room {
 		return l
 	}
 	paid := map[string]bool{}
