@@ -31,11 +31,13 @@ func (r *reviewer) handPayments(ctx context.Context) error {
 	}
 	var texts []string
 	for _, n := range slices.Backward(lines) {
-		if slices.ContainsFunc(payments, func(d api.OneDisbursement) bool { return hasRestOf(n, d.Amount) }) {
-			texts = append(texts, r.handPaymentWords(n, "A part of the bank's debit"))
+		at := slices.IndexFunc(payments, func(d api.OneDisbursement) bool { return hasRestOf(n, d.Amount) })
+		if at >= 0 {
+			texts = append(texts, r.handPaymentWords(n, payments[at].Disbursement, true))
 			continue
 		}
-		if !slices.ContainsFunc(payments, func(d api.OneDisbursement) bool { return mayHavePaid(n, d.Disbursement) }) {
+		at = slices.IndexFunc(payments, func(d api.OneDisbursement) bool { return mayHavePaid(n, d.Disbursement) })
+		if at < 0 {
 			continue
 		}
 		isBooked, err := r.booksPayout(ctx, n)
@@ -43,7 +45,7 @@ func (r *reviewer) handPayments(ctx context.Context) error {
 			return err
 		}
 		if !isBooked {
-			texts = append(texts, r.handPaymentWords(n, "The bank's debit"))
+			texts = append(texts, r.handPaymentWords(n, payments[at].Disbursement, false))
 		}
 	}
 	r.cautionEach(texts)
@@ -62,9 +64,11 @@ func mayHavePaid(n treasury.Line, d api.Disbursement) bool {
 	return n.HoldsBack(treasury.AccountID(d.Destination), amount)
 }
 
-// hasRestOf reports whether a debit has several bookings, of which one has an amount and is no transfer.
+// hasRestOf reports whether a debit has several bookings, of which one has an amount and is no transfer. Evident fees
+// do not count.
 func hasRestOf(n treasury.Line, amount string) bool {
-	if n.Credit || n.State == treasury.LineVoid || len(n.Bookings) < 2 {
+	isFee := slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury})
+	if n.Credit || isFee || n.State == treasury.LineVoid || len(n.Bookings) < 2 {
 		return false
 	}
 	return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == amount })
@@ -89,8 +93,12 @@ func (r *reviewer) booksPayout(ctx context.Context, n treasury.Line) (bool, erro
 	return false, nil
 }
 
-func (r *reviewer) handPaymentWords(n treasury.Line, subject string) string {
-	name := words.LineName(r.money(), n)
+// handPaymentWords advises to name the payee when the line is reopened, since it may hold back other amounts otherwise.
+func (r *reviewer) handPaymentWords(n treasury.Line, d api.Disbursement, isRest bool) string {
+	name, subject := words.LineName(r.money(), n), "The bank's debit"
+	if isRest && d.Amount != n.Amount.String() {
+		subject = "A part of the bank's debit"
+	}
 	line := "Is this invoice paid already? " + subject + " " + name
 	if n.Evidence.Text != "" {
 		line += ", " + quoted.Text(n.Evidence.Text) + ","
@@ -99,5 +107,5 @@ func (r *reviewer) handPaymentWords(n treasury.Line, subject string) string {
 		return line + " is undecided. If it has paid this invoice, decide it with the payment's ID when that is finalized."
 	}
 	return fmt.Sprintf("%s is booked, but not as a transfer, so it holds nothing back. If it has paid this invoice, reopen it first: "+
-		"tallyvault treasury record-statement --reopen %s --post", line, phrase.Quote(name))
+		"tallyvault treasury record-statement --reopen %s --decide %s --post", line, phrase.Quote(name), phrase.Quote(name+"="+d.Destination))
 }

@@ -215,6 +215,27 @@ func TestAReopenedDebitHoldsBackItsAmountAgain(t *testing.T) {
 	c.wantHeldBack("payee/roofer", "699", false)
 }
 
+// The review gives this advice if the rest of a debit has the amount of a new invoice.
+func TestAReopenedDebitHoldsBackThePayeeThatTheAdminNames(t *testing.T) {
+	for _, delay := range []uint64{0, 2} {
+		c := funded(t)
+		id := c.final("acme", "600")
+		c.record(table("5000", "19 -950 B1 Invoices"), "decide 2027-01-19:-950.00="+id+",treasury")
+		if delay > 0 {
+			c.send("ann", "set_admin_rules", &fsm.SetAdminRules{Threshold: 2, DelayEpochs: delay})
+		}
+		c.decide("reopen 2027-01-19:-950.00", "decide 2027-01-19:-950.00=payee/roofer")
+		c.wantHeldBack("payee/roofer", "350", true)
+
+		rest := c.final("roofer", "350")
+		c.decide("decide 2027-01-19:-950.00=" + id + "," + rest)
+		if c.epochs(3); len(c.decide().Undecided()) > 0 {
+			t.Errorf("with a delay of %d, the lines are%s", delay, c.lines())
+		}
+		c.wantAgreement()
+	}
+}
+
 func TestABetterFileAddsTheRealRecipient(t *testing.T) {
 	c := funded(t)
 	c.final("acme", "20")
