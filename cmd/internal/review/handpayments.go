@@ -64,11 +64,9 @@ func mayHavePaid(n treasury.Line, d api.Disbursement) bool {
 	return n.HoldsBack(treasury.AccountID(d.Destination), amount)
 }
 
-// hasRestOf reports whether a debit has several bookings, of which one has an amount and is no transfer. Evident fees
-// do not count.
+// hasRestOf reports whether a debit has several bookings, of which one has an amount and is no transfer.
 func hasRestOf(n treasury.Line, amount string) bool {
-	isFee := slices.Equal(n.Accounts, []treasury.AccountID{treasury.Treasury})
-	if n.Credit || isFee || n.State == treasury.LineVoid || len(n.Bookings) < 2 {
+	if n.Credit || n.State == treasury.LineVoid || len(n.Bookings) < 2 {
 		return false
 	}
 	return slices.ContainsFunc(n.Bookings, func(k treasury.Booking) bool { return isNoTransfer(k) && k.Amount.String() == amount })
@@ -93,11 +91,11 @@ func (r *reviewer) booksPayout(ctx context.Context, n treasury.Line) (bool, erro
 	return false, nil
 }
 
-// handPaymentWords advises to name the payee when the line is reopened, since it may hold back other amounts otherwise.
 func (r *reviewer) handPaymentWords(n treasury.Line, d api.Disbursement, isRest bool) string {
 	name, subject := words.LineName(r.money(), n), "The bank's debit"
-	if isRest && d.Amount != n.Amount.String() {
-		subject = "A part of the bank's debit"
+	flags := "--reopen " + phrase.Quote(name)
+	if isRest && d.Amount != n.Amount.String() { // a reopened line holds back such a part only if it names the payee
+		subject, flags = "A part of the bank's debit", flags+" --decide "+phrase.Quote(name+"="+d.Destination)
 	}
 	line := "Is this invoice paid already? " + subject + " " + name
 	if n.Evidence.Text != "" {
@@ -107,5 +105,5 @@ func (r *reviewer) handPaymentWords(n treasury.Line, d api.Disbursement, isRest 
 		return line + " is undecided. If it has paid this invoice, decide it with the payment's ID when that is finalized."
 	}
 	return fmt.Sprintf("%s is booked, but not as a transfer, so it holds nothing back. If it has paid this invoice, reopen it first: "+
-		"tallyvault treasury record-statement --reopen %s --decide %s --post", line, phrase.Quote(name), phrase.Quote(name+"="+d.Destination))
+		"tallyvault treasury record-statement %s --post", line, flags)
 }
