@@ -168,6 +168,8 @@ func (d *deciding) add(item string) error {
 		return d.addRecord(amount)
 	case !slices.Contains([]string{itemNoted, "treasury", "payer", "provider", "payee"}, kind):
 		return d.addPayments(item)
+	case kind == "payee" && !d.isAccount(account):
+		return fmt.Errorf("there is no account %q (tallyvault accounts). Register a new payee first: tallyvault treasury set-payee", account)
 	case account != itemNoted && !d.isAccount(account):
 		return fmt.Errorf("there is no account %q (tallyvault accounts)", account)
 	case treasury.AccountID(account).IsPayee() && !d.row.stated.Credit:
@@ -317,14 +319,30 @@ func (d *deciding) bookRest() error {
 		d.book(matching.Noted(rest, ""))
 		return nil
 	case d.heir == "" && !(d.hasPayment && isCharge(rest, d.row.stated.Amount.Big())):
-		return fmt.Errorf("it differs from the line by %s. Add the account that gets or bears this difference, such as ,treasury, or ,noted if another line has it",
-			d.Ledger.Money.Amount(rest.Abs(rest).String()))
+		return d.refuseRest(rest)
 	}
 	heir := cmp.Or(d.heir, string(treasury.Treasury))
 	if parts := slices.Clone(d.open); len(parts) > 1 && (&entry{parts: words.Each(parts, movementIn)}).amount().Cmp(rest) == 0 {
 		return errors.Join(words.Each(parts, func(r *matching.Result) error { return d.bookFor(heir, r.Amount) })...)
 	}
 	return d.bookFor(heir, rest)
+}
+
+// refuseRest asks what the rest of a line is. That is most likely a payment that a reopening has taken back.
+func (d *deciding) refuseRest(rest *big.Int) error {
+	differs := "it differs from the line by " + d.Ledger.Money.Amount(new(big.Int).Abs(rest).String())
+	n := d.lineOf(d.row)
+	for _, k := range n.Bookings {
+		payments, err := d.compare().Payments(k.Reference)
+		if err != nil || len(payments) != 1 { // the booking is no transfer
+			continue
+		}
+		if _, isTakenBack := returnedOn(n, payments[0]); isTakenBack {
+			return fmt.Errorf("%s. If the line has also paid %.12[2]s, as before it was reopened, add ,%.12[2]s. Otherwise add the account that gets or bears this difference",
+				differs, payments[0].Withdrawal)
+		}
+	}
+	return fmt.Errorf("%s. Add the account that gets or bears this difference, such as ,treasury, or ,noted if another line has it", differs)
 }
 
 func movementIn(r *matching.Result) bankstatement.Movement { return r.Movement }

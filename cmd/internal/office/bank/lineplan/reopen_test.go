@@ -224,10 +224,18 @@ func TestAReopenedDebitHoldsBackThePayeeThatTheAdminNames(t *testing.T) {
 		if delay > 0 {
 			c.send("ann", "set_admin_rules", &fsm.SetAdminRules{Threshold: 2, DelayEpochs: delay})
 		}
+		refuses := func(want string, flags ...string) {
+			t.Helper()
+			if _, err := Make(c.request(bankstatement.Statement{}, flags...)); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q gives %v, want %q", flags, err, want)
+			}
+		}
+		refuses("set-payee", "reopen 2027-01-19:-950.00", "decide 2027-01-19:-950.00=payee/new")
 		c.decide("reopen 2027-01-19:-950.00", "decide 2027-01-19:-950.00=payee/roofer")
 		c.wantHeldBack("payee/roofer", "350", true)
 
 		rest := c.final("roofer", "350")
+		refuses("add ,"+id[:12], "decide 2027-01-19:-950.00="+rest)
 		c.decide("decide 2027-01-19:-950.00=" + id + "," + rest)
 		if c.epochs(3); len(c.decide().Undecided()) > 0 {
 			t.Errorf("with a delay of %d, the lines are%s", delay, c.lines())
