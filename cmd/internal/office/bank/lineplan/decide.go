@@ -318,8 +318,10 @@ func (d *deciding) bookRest() error {
 	case d.heir == itemNoted:
 		d.book(matching.Noted(rest, ""))
 		return nil
-	case d.heir == "" && !(d.hasPayment && isCharge(rest, d.row.stated.Amount.Big())):
-		return d.refuseRest(rest)
+	case d.heir == "":
+		if err := d.checkUnnamedRest(rest); err != nil {
+			return err
+		}
 	}
 	heir := cmp.Or(d.heir, string(treasury.Treasury))
 	if parts := slices.Clone(d.open); len(parts) > 1 && (&entry{parts: words.Each(parts, movementIn)}).amount().Cmp(rest) == 0 {
@@ -328,21 +330,36 @@ func (d *deciding) bookRest() error {
 	return d.bookFor(heir, rest)
 }
 
-// refuseRest asks what the rest of a line is. That is most likely a payment that a reopening has taken back.
-func (d *deciding) refuseRest(rest *big.Int) error {
+// checkUnnamedRest refuses a rest for which the person has named no account, unless it is a charge or a discount.
+func (d *deciding) checkUnnamedRest(rest *big.Int) error {
+	const otherwise = "the account that gets or bears this difference, such as ,treasury, or ,noted if another line has it"
 	differs := "it differs from the line by " + d.Ledger.Money.Amount(new(big.Int).Abs(rest).String())
+	if payment := d.takenBackWithin(rest); payment != nil {
+		return fmt.Errorf("%s. If the line has also paid %.12[2]s, as before it was reopened, add ,%.12[2]s. Otherwise add %s",
+			differs, payment.Withdrawal, otherwise)
+	}
+	if d.hasPayment && isCharge(rest, d.row.stated.Amount.Big()) {
+		return nil
+	}
+	return fmt.Errorf("%s. Add %s", differs, otherwise)
+}
+
+// takenBackWithin returns a payment that a reopening has taken back from the line and that fits into its rest, or nil.
+func (d *deciding) takenBackWithin(rest *big.Int) *matching.Record {
 	n := d.lineOf(d.row)
-	for _, k := range n.Bookings {
+	if rest.Sign() > 0 {
+		return nil
+	}
+	for _, k := range d.row.stored.Bookings {
 		payments, err := d.compare().Payments(k.Reference)
 		if err != nil || len(payments) != 1 { // the booking is no transfer
 			continue
 		}
-		if _, isTakenBack := returnedOn(n, payments[0]); isTakenBack {
-			return fmt.Errorf("%s. If the line has also paid %.12[2]s, as before it was reopened, add ,%.12[2]s. Otherwise add the account that gets or bears this difference",
-				differs, payments[0].Withdrawal)
+		if _, isTakenBack := returnedOn(n, payments[0]); isTakenBack && payments[0].Amount.CmpAbs(rest) <= 0 {
+			return payments[0]
 		}
 	}
-	return fmt.Errorf("%s. Add the account that gets or bears this difference, such as ,treasury, or ,noted if another line has it", differs)
+	return nil
 }
 
 func movementIn(r *matching.Result) bankstatement.Movement { return r.Movement }

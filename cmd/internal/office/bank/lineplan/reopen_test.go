@@ -244,6 +244,31 @@ func TestAReopenedDebitHoldsBackThePayeeThatTheAdminNames(t *testing.T) {
 	}
 }
 
+func TestARestIsComparedWithThePaymentThatWasTakenBack(t *testing.T) {
+	for name, test := range map[string]struct{ first, second, added, want string }{
+		"it is as small as a charge": {"50", "900", "", "as before it was reopened"},
+		"there is a charge too":      {"50", "895", "", "as before it was reopened"},
+		"the admin calls it a loss":  {"50", "900", ",treasury", ""},
+		"it does not fit":            {"600", "400", "", "by 550.00 EUR. Add the account"},
+		"only a charge is left":      {"600", "945", "", ""},
+	} {
+		for _, runs := range []int{1, 2} {
+			c := funded(t)
+			first, second := c.final("acme", test.first), c.final("roofer", test.second)
+			c.record(table("5000", "19 -950 B1 Invoices"), "decide 2027-01-19:-950.00="+first+",treasury")
+			flags := []string{"reopen 2027-01-19:-950.00", "decide 2027-01-19:-950.00=" + second + test.added}
+			if runs == 2 {
+				c.decide(flags[0])
+				flags = flags[1:]
+			}
+			_, err := Make(c.request(bankstatement.Statement{}, flags...))
+			if (err == nil) != (test.want == "") || (err != nil && !strings.Contains(err.Error(), test.want)) {
+				t.Errorf("%s, in %d runs: got %v, want %q", name, runs, err, test.want)
+			}
+		}
+	}
+}
+
 func TestABetterFileAddsTheRealRecipient(t *testing.T) {
 	c := funded(t)
 	c.final("acme", "20")
