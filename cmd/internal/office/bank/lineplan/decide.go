@@ -169,7 +169,7 @@ func (d *deciding) add(item string) error {
 	case !slices.Contains([]string{itemNoted, "treasury", "payer", "provider", "payee"}, kind):
 		return d.addPayments(item)
 	case kind == "payee" && !d.isAccount(account):
-		return fmt.Errorf("there is no account %q (tallyvault accounts). Register a new payee first: tallyvault treasury set-payee", account)
+		return fmt.Errorf("there is no account %q (tallyvault accounts). Register a new payee first: tallyvault treasury set-payee NAME --address TEXT --post", account)
 	case account != itemNoted && !d.isAccount(account):
 		return fmt.Errorf("there is no account %q (tallyvault accounts)", account)
 	case treasury.AccountID(account).IsPayee() && !d.row.stated.Credit:
