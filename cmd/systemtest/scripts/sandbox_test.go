@@ -79,6 +79,19 @@ func survivor(pids []string) error {
 	return nil
 }
 
+// stillEnding returns an error for a process that may still have its ports. A process that ends loses its command line
+// first, and closes its files only with its last thread.
+func stillEnding(pids []string) error {
+	for _, pid := range pids {
+		status, err := os.ReadFile("/proc/" + pid + "/status")
+		hasEnded := strings.Contains(string(status), "State:\tZ") && strings.Contains(string(status), "Threads:\t1\n")
+		if err == nil && !hasEnded {
+			return fmt.Errorf("process %s has not ended yet", pid)
+		}
+	}
+	return nil
+}
+
 // interruptSandbox presses Ctrl-C. The reader's shell must be connected.
 func (r *reader) interruptSandbox(dev *rig.Terminal) {
 	r.t.Helper()
@@ -134,7 +147,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 
 	pids := strings.Fields(r.must("cat *.pid"))
 	dev.Signal(t, syscall.SIGKILL)
-	rig.Await(t, "the end of all children", func() error { return survivor(pids) })
+	rig.Await(t, "the end of all children", func() error { return stillEnding(pids) })
 
 	r.must(`mv "$PWD" /path/to/moved && cd /path/to && hash -r`)
 	dev = r.startSandbox("--dir moved")
