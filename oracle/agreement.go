@@ -216,16 +216,17 @@ func (s *State) checkAgreement(a Agreement) *Refusal {
 	return nil
 }
 
-// checkPast refuses an amendment that gives an instant up to now a lower price.
+// checkPast refuses an amendment that gives an instant up to now a lower price, or moves it between an own price and
+// the series.
 func (s *State) checkPast(old, next Agreement, now int64) *Refusal {
 	for _, b := range s.books {
-		before, after := old.linesOf(b.row.ID), next.linesOf(b.row.ID)
+		before, after := b.tariff(old), b.tariff(next)
 		for at := int64(0); at < now; {
-			was, until := b.priceAfter(before, at)
-			is, end := b.priceAfter(after, at)
-			if is < was {
+			was, until := before.rateAfter(at)
+			is, end := after.rateAfter(at)
+			if is.mayBeBelow(was) {
 				return refuse(InvalidTransition, Field{"reason", ReasonBackdated}, Field{"market", b.row.ID}, Field{"after", i64(at)},
-					Field{"current", u64(was)}, Field{"unit_price", u64(is)})
+					Field{"current", was.String()}, Field{"unit_price", is.String()})
 			}
 			at = min(until, end)
 		}
@@ -247,37 +248,6 @@ func withCeiling(ceilings []Ceiling, next Ceiling, now int64) []Ceiling {
 		added = slices.Delete(added, 1, 2)
 	}
 	return added
-}
-
-// priceAfter returns the price of the instants just after a time under the lines of this market, and the last
-// instant up to which it is certain to stay.
-func (b *book) priceAfter(lines []Line, at int64) (price uint64, until int64) {
-	until = maxUnixMs
-	for i, p := range b.prices {
-		if i > 0 && p.since > at {
-			until = p.since
-			break
-		}
-		price = p.unitPrice
-	}
-	l, _ := LineAt(lines, b.row.ID, at+1)
-	if l.Priced {
-		return l.UnitPrice, l.end()
-	}
-	return price, min(until, l.end())
-}
-
-// agreedPrice returns the lowest price above zero between two measurements, and for how long the price was
-// above zero.
-func (b *book) agreedPrice(lines []Line, from, to int64) (lowest uint64, paidMs int64) {
-	for from < to {
-		price, until := b.priceAfter(lines, from)
-		if until = min(until, to); price > 0 {
-			lowest, paidMs = min(cmp.Or(lowest, price), price), paidMs+until-from
-		}
-		from = until
-	}
-	return lowest, paidMs
 }
 
 // agreementOf returns the agreement between the parties of a meter, which is empty if they have none.

@@ -10,22 +10,34 @@ import (
 // units, in case that the register really shows them, or units that wait for room below a ceiling.
 type refund struct {
 	units     uint64
-	unitPrice uint64 // the lowest one of them
+	unitPrice uint64 // the lowest one of them; in a market with a series their mean, rounded down
+	rest      uint64 // the value that this rounding omits
 	feeBps    uint32 // the highest one
 	rehearsal bool
 	waiting   bool // all of them wait for room, and keep their terms
 }
 
-// plus returns the units of both, at the worse of their terms.
-func (r refund) plus(more refund) refund {
+// joinRefunds returns the units of both, at the worse of their terms. In a market with a series they keep their value
+// instead, because the lowest of its prices is about zero.
+func (b *book) joinRefunds(r, more refund) refund {
 	switch {
 	case more.units == 0:
 		return r
 	case r.units == 0:
 		return more
 	}
-	return refund{r.units + more.units, min(r.unitPrice, more.unitPrice), max(r.feeBps, more.feeBps), r.rehearsal || more.rehearsal, r.waiting && more.waiting}
+	both := refund{
+		units: r.units + more.units, unitPrice: min(r.unitPrice, more.unitPrice), feeBps: max(r.feeBps, more.feeBps),
+		rehearsal: r.rehearsal || more.rehearsal, waiting: r.waiting && more.waiting,
+	}
+	if b.series.Exists() {
+		mean, rest := r.value().Add(more.value()).QuoRem64(both.units)
+		both.unitPrice, both.rest = mean.Lo, rest
+	}
+	return both
 }
+
+func (r refund) value() Amount { return worth(r.units, r.unitPrice).Add64(r.rest) }
 
 // waitingUnits returns units that wait for room with these terms.
 func (t terms) waitingUnits(units uint64) refund {
@@ -47,7 +59,7 @@ func (s *State) setRefund(m *meterRow, r refund) {
 // putBack lowers the base of a meter, so that its next reading can credit the units, and stores its row.
 func (s *State) putBack(m meterRow, r refund) {
 	m.base.register -= r.units
-	s.setRefund(&m, m.refund.plus(r))
+	s.setRefund(&m, s.book(m.spec.market).joinRefunds(m.refund, r))
 	s.meters.Set(m.spec.id, m)
 }
 
@@ -63,21 +75,24 @@ func (s *State) WaitingMeters(payer, provider string, yield func(Meter) bool) {
 // credit closes an accepted reading whose units count: it joins the span of its meter. A span
 // with other terms, and one that is due, is settled before.
 func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal) {
-	t, paidMs := k.terms(meter, row)
+	t, price := k.terms(meter, row)
 	elapsed, old, before := to.measuredAt-meter.base.measuredAt, meter.refund, meter.base.counted()
 	k.countCredited(&meter, row, to)
 	meter.fresh = false
 	var left refund
 	if old.units > 0 {
-		meter, left = k.creditAgain(meter, row, to, t)
+		meter, left = k.creditAgain(meter, row, to, t, price)
 	}
 	grown := to.counted() - meter.base.counted() - left.units
 	inside, units := grown, grown
 	if t.agreed {
 		if t.unitPrice > 0 {
-			inside = uint128.From64(grown).Mul64(uint64(paidMs)).Div64(uint64(elapsed)).Lo
+			inside = uint128.From64(grown).Mul64(uint64(price.PaidMs)).Div64(uint64(elapsed)).Lo
 		}
 		units = k.s.fitting(meter, t, to.measuredAt, inside)
+	}
+	if price.IsGap() && inside > 0 {
+		k.reportGap(meter, row, inside, price)
 	}
 	cut := units < grown || left.units > 0
 	reading := row.reading()
@@ -100,36 +115,48 @@ func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal)
 	}
 	if cut {
 		meter.base = to
-		k.cut(meter, k.b.lastSettlement, to.measuredAt, Cut{Outside: grown - inside}, left.plus(t.waitingUnits(inside-units)))
+		k.cut(meter, k.b.lastSettlement, to.measuredAt, Cut{Outside: grown - inside}, k.b.joinRefunds(left, t.waitingUnits(inside-units)))
 	}
 }
 
-// terms returns the terms of a reading that closes now. For an agreed one it also returns for how long since
-// the base the price was above zero.
-func (k *closing) terms(meter meterRow, row liveRow) (t terms, paidMs int64) {
+// reportGap reports a reading that gets the lowest of its prices. The meter still has the time of its old base.
+func (k *closing) reportGap(meter meterRow, row liveRow, units uint64, price ReadingPrice) {
+	spec := meter.spec
+	k.effects = append(k.effects, Gap{
+		Market: spec.market, Meter: spec.id, Provider: spec.provider, Payer: spec.payer, Reading: row.sub.number,
+		From: meter.base.measuredAt, Until: row.sub.measuredAt,
+		Units: units, Decimals: spec.decimals, UnitPrice: price.UnitPrice, Mean: price.Mean,
+	})
+}
+
+// terms returns the terms of a reading that closes now, and the details of its price.
+func (k *closing) terms(meter meterRow, row liveRow) (terms, ReadingPrice) {
 	b, from, to := k.b, meter.base.measuredAt, row.sub.measuredAt
-	// Units from a rehearsal are not paid afterwards.
-	t = terms{rehearsal: b.row.Stage == StageRehearsal || from < b.liveSince, batch: b.row.Mode == ModeBatch, electorate: row.sub.electorate}
-	t.unitPrice, t.feeBps = b.price(from, to)
-	if lines := k.s.agreementOf(meter.spec).linesOf(b.row.ID); len(lines) > 0 && lines[0].From < to {
-		t.agreed = true
-		t.unitPrice, paidMs = b.agreedPrice(lines, from, to)
-	}
-	return t, paidMs
+	tariff := b.tariff(k.s.agreementOf(meter.spec))
+	price := tariff.Price(from, to)
+	_, feeBps := worstTerms(b.prices, from, to)
+	return terms{
+		unitPrice: price.UnitPrice, agreed: price.Agreed, varies: price.Varies, feeBps: feeBps,
+		rehearsal: b.row.Stage == StageRehearsal || from < b.liveSince, // units from a rehearsal are not paid afterwards
+		batch:     b.row.Mode == ModeBatch, electorate: row.sub.electorate,
+	}, price
 }
 
 // creditAgain settles the units of the meter's refund that an accepted reading shows, as far as they fit. It
 // returns the meter with a base behind them, and those that must wait. It cannot know which of the reading's
 // units are the old ones, so these are the first.
-func (k *closing) creditAgain(meter meterRow, row liveRow, to point, t terms) (meterRow, refund) {
+func (k *closing) creditAgain(meter meterRow, row liveRow, to point, t terms, price ReadingPrice) (meterRow, refund) {
 	old, at := meter.refund, meter.base
 	k.s.setRefund(&meter, refund{})
 	shown := min(to.counted()-at.counted(), old.units)
 	if old.waiting {
 		// They stay under the ceiling, also if an amendment has removed the lines of their market.
 		if t.agreed, t.unitPrice, t.feeBps = true, old.unitPrice, old.feeBps; t.rehearsal {
-			return meter, t.waitingUnits(shown) // a rehearsal would use them up without money
+			return meter, old.stillWaiting(t, shown) // a rehearsal would use them up without money
 		}
+	}
+	if price.Varies && price.PaidMs > 0 {
+		t.unitPrice = old.unitPrice // the step in which a dispute happens to end says nothing about them
 	}
 	t.unitPrice, t.feeBps = min(t.unitPrice, old.unitPrice), max(t.feeBps, old.feeBps)
 	t.rehearsal, t.batch = t.rehearsal || old.rehearsal, false
@@ -143,7 +170,17 @@ func (k *closing) creditAgain(meter meterRow, row liveRow, to point, t terms) (m
 		meter = k.settle(k.extendSpan(meter, row, behind, excludedTotal{}, t))
 		meter.base.measuredAt = at.measuredAt
 	}
-	return meter, t.waitingUnits(shown - units)
+	return meter, old.stillWaiting(t, shown-units)
+}
+
+// stillWaiting returns some of the units, which wait with these terms. At their old price they keep the rest of its
+// rounding.
+func (r refund) stillWaiting(t terms, units uint64) refund {
+	left := t.waitingUnits(units)
+	if units > 0 && left.unitPrice == r.unitPrice {
+		left.rest = min(r.rest, units-1)
+	}
+	return left
 }
 
 // fitting returns how many of a meter's next units fit below the ceiling for a time of measuring.
@@ -153,7 +190,7 @@ func (s *State) fitting(meter meterRow, t terms, measuredAt int64, units uint64)
 	}
 	a, rest, decimals := s.agreementOf(meter.spec), meter.remainder, meter.spec.decimals
 	if sp := meter.span; sp != nil {
-		_, rest = gross(meter.base.counted()-sp.from.counted(), sp.unitPrice, rest, decimals)
+		_, rest = sp.price(rest, decimals)
 	}
 	room := a.Remaining(a.ceilingAt(measuredAt))
 	if price, _ := gross(units, t.unitPrice, rest, decimals); price.Cmp(room) <= 0 {

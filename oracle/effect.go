@@ -230,3 +230,22 @@ type Settlement struct {
 	// window, or zero while the amounts are not held yet.
 	Height, ReleaseHeight uint64
 }
+
+// PricesChanged reports the steps that replace all after From. Oracles is empty if the admins set them.
+type PricesChanged struct {
+	Prices
+	Oracles []string
+}
+
+// Gap reports a reading that gets the lowest of its prices, and less than their mean.
+type Gap struct {
+	Market, Meter, Provider, Payer string
+	Reading                        uint64
+	From, Until                    int64 // the measurements of its base and of the reading
+	Units                          uint64
+	Decimals                       uint8
+	UnitPrice, Mean                uint64
+}
+
+func (PricesChanged) effect() {}
+func (Gap) effect()           {}

@@ -315,9 +315,9 @@ func (h *history) amendSome(payer string) {
 		}
 		for _, market := range goods {
 			want, _ := h.markets[market].priceOf(after.Lines, t)
-			was, _ := h.s.book(market).priceAfter(before.linesOf(market), t-1)
-			if is, _ := h.s.book(market).priceAfter(after.linesOf(market), t-1); is != want || past && is < was {
-				h.fail("at %d the price of %s is %d, want %d; the lines were %v", t, market, is, want, before.Lines)
+			was, _ := new(h.s.book(market).tariff(before)).rateAfter(t - 1)
+			if is, _ := new(h.s.book(market).tariff(after)).rateAfter(t - 1); is.unitPrice != want || past && is.unitPrice < was.unitPrice {
+				h.fail("at %d the price of %s is %v, want %d; the lines were %v", t, market, is, want, before.Lines)
 			}
 		}
 	}

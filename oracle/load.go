@@ -35,6 +35,7 @@ func (s *State) Load(raw []byte) error {
 		tagRecord:     {"oracle record", loadRecord},
 		tagDispute:    {"dispute", loadDispute},
 		tagAgreement:  {"agreement", loadAgreement},
+		tagSeries:     {"price series", loadSeries},
 	}
 	if r.tag == 0 || int(r.tag) >= len(tables) {
 		return fmt.Errorf("loading an oracle row: unknown tag 0x%02x", r.tag)
@@ -197,6 +198,9 @@ func loadMeter(s *State, r *coder) error {
 	if row.rebasedAt > row.base.measuredAt || (old.units == 0 || !row.hasBase) && old != (refund{}) || old.feeBps > wholeBps {
 		return errors.New("its rebase or its refund is out of range")
 	}
+	if old.rest >= max(old.units, 1) {
+		return errors.New("the rest of its refund is out of range")
+	}
 	if m.Until != 0 && m.Until < row.base.measuredAt || row.fresh && (old.units != 0 || row.remainder != 0) || old.waiting && old.rehearsal {
 		return errors.New("its end, its freshness or its waiting units are impossible")
 	}
@@ -278,5 +282,33 @@ func loadAgreement(s *State, r *coder) error {
 		return errors.New("it has a corrected amount without a correction")
 	}
 	s.agreements.Set(pairKey(a.Payer, a.Provider), a)
+	return nil
+}
+
+func loadSeries(s *State, r *coder) error {
+	var e Series
+	market := r.marketID()
+	r.series(&e)
+	b, err := s.finishMarketRow(r, market, 0, "")
+	if err != nil {
+		return err
+	}
+	if e.Start <= 0 || e.Start > maxUnixMs || e.Highest > maxUnitPrice {
+		return errors.New("its start or its highest price is out of range")
+	}
+	for i := 1; i < len(e.Steps); i++ {
+		if e.Steps[i].UnitPrice == e.Steps[i-1].UnitPrice {
+			return errors.New("two neighbouring steps have the same price")
+		}
+	}
+	for i, v := range e.Votes {
+		if i > 0 && v.Oracle <= e.Votes[i-1].Oracle {
+			return errors.New("its votes are out of order")
+		}
+		if len(v.Steps) == 0 || checkHighest(v.Steps, e.Highest) != nil {
+			return fmt.Errorf("the vote of %s is empty, or above the highest price", v.Oracle)
+		}
+	}
+	b.series = e
 	return nil
 }

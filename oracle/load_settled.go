@@ -79,7 +79,13 @@ func loadSpan(s *State, r *coder) error {
 	if err := b.checkSpan(sp, meter.base); err != nil {
 		return err
 	}
-	sp.gross, _ = gross(meter.base.counted()-sp.from.counted(), sp.unitPrice, meter.remainder, meter.spec.decimals)
+	delta := meter.base.counted() - sp.from.counted()
+	if !sp.varies {
+		sp.value = worth(delta, sp.unitPrice)
+	} else if sp.value.Cmp(worth(delta, maxUnitPrice)) > 0 {
+		return errors.New("its value is out of range")
+	}
+	sp.gross, _ = sp.price(meter.remainder, meter.spec.decimals)
 	meter.span = sp
 	s.meters.Set(id, meter)
 	s.changeOwed(meter.spec.payer, Amount{}, sp.owed())

@@ -129,7 +129,7 @@ func (r meterRow) meter() Meter {
 		ID: r.spec.id, Market: r.spec.market, Provider: r.spec.provider, Payer: r.spec.payer,
 		Capacity: r.spec.capacity, IntervalMs: r.spec.intervalMs, Decimals: r.spec.decimals, CountsFrom: r.spec.countsFrom,
 		HasBase: r.hasBase, BaseRegister: r.base.register, BaseMeasuredAt: r.base.measuredAt, RebasedAt: r.rebasedAt, Refunded: r.refund.units, Excluded: r.base.excluded,
-		Remainder: r.remainder, FeeRemainder: r.feeRemainder, Span: r.span.shown(r.feeRemainder), Pending: uint32(len(r.pending)), Uncredited: r.uncredited,
+		Remainder: r.remainder, FeeRemainder: r.feeRemainder, Span: r.span.shown(r.base, r.feeRemainder), Pending: uint32(len(r.pending)), Uncredited: r.uncredited,
 	}
 	if r.refund.waiting {
 		m.Waiting = r.refund.units

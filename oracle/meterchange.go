@@ -144,6 +144,11 @@ func (s *State) RebaseMeter(c Clock, meter string, register uint64, measuredAt i
 		return nil, ref
 	}
 	k := closing{s: s, b: s.book(row.spec.market), c: c}
+	// Readings that wait in a gateway for their price would be lost.
+	if ref := k.b.series.checkPriced(measuredAt); ref != nil {
+		return nil, ref
+	}
+
 	if row.span != nil {
 		row = k.settle(row)
 	}

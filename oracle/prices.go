@@ -16,16 +16,16 @@ type priceSince struct {
 	feeBps    uint32
 }
 
-// price returns the terms for the units that a meter counted between two readings: the lowest
+// worstTerms returns the terms for the units that a meter counted between two readings: the lowest
 // price and the highest fee that were valid at any time from the first to the second. So nobody
 // earns more by holding a reading back.
-func (b *book) price(from, to int64) (unitPrice uint64, feeBps uint32) {
+func worstTerms(prices []priceSince, from, to int64) (unitPrice uint64, feeBps uint32) {
 	unitPrice = math.MaxUint64
-	for i, p := range b.prices {
+	for i, p := range prices {
 		if i > 0 && p.since > to {
 			break
 		}
-		if i+1 < len(b.prices) && b.prices[i+1].since <= from {
+		if i+1 < len(prices) && prices[i+1].since <= from {
 			continue
 		}
 		unitPrice, feeBps = min(unitPrice, p.unitPrice), max(feeBps, p.feeBps)

@@ -73,6 +73,16 @@ func (s *State) Meters(after string, yield func(Meter) bool) {
 // CountMeters returns the number of meters. Callers use it to estimate the cost of a walk.
 func (s *State) CountMeters() int { return s.meters.Len() }
 
+// Rows counts the rows of the large tables. A row of credited readings has up to 16 of them. Rules 4 depend on the
+// result, so it must be the same after a load.
+func (s *State) Rows() int {
+	rows := s.meters.Len()
+	for _, b := range s.books {
+		rows += b.live.Len() + b.credited.Len() + b.settlements.Len()
+	}
+	return rows
+}
+
 // Reading returns a live reading.
 func (s *State) Reading(market string, number uint64) (Reading, bool) {
 	row, ok := s.bookOrEmpty(market).live.Get(number)

@@ -65,6 +65,9 @@ const (
 	ReasonOtherPair      = "other_pair"
 	ReasonNotSettled     = "not_settled"
 	ReasonStillOpen      = "still_open"
+	ReasonCoarse         = "coarse"
+	ReasonNoSeries       = "no_series"
+	ReasonHole           = "hole"
 	ReasonAboveUsed      = "above_used"
 )
 
@@ -85,6 +88,8 @@ const (
 	LimitAgreementRows    = "agreements"
 	LimitLines            = "lines"
 	LimitCorrectionRows   = "correction_rows"
+	LimitSteps            = "price_steps"
+	LimitPricedUntil      = "priced_until"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.

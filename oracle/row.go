@@ -95,7 +95,12 @@ func (c *coder) meter(m *meterRow) {
 	c.U64(&m.forgone, &m.refund.units, &m.refund.unitPrice)
 	c.U32(&m.refund.feeBps)
 	c.Flag(&m.refund.rehearsal)
-	c.Tail(func() { c.I64(&spec.until); c.U64(&spec.highest); c.Flag(&m.fresh, &m.refund.waiting) })
+	c.Tail(func() {
+		c.I64(&spec.until)
+		c.U64(&spec.highest)
+		c.Flag(&m.fresh, &m.refund.waiting)
+		c.Tail(func() { c.U64(&m.refund.rest) })
+	})
 }
 
 func (c *coder) point(p *point) {
@@ -184,7 +189,35 @@ func (c *coder) span(meter *string, sp *span, readings *[]CreditedReading) {
 		c.U64(&r.Accepted, &r.Excluded, &r.ExcludedBy)
 		c.ShortText(&r.Reason)
 	})
-	c.Tail(func() { c.Flag(&sp.agreed) })
+	c.Tail(func() {
+		c.Flag(&sp.agreed)
+		c.Tail(func() {
+			c.Flag(&sp.varies)
+			if sp.varies {
+				c.Amount(&sp.value)
+			}
+		})
+	})
+}
+
+func (c *coder) series(e *Series) {
+	c.I64(&e.Start)
+	c.U64(&e.Highest)
+	c.steps(&e.Steps, MaxSteps, e.Start)
+	row.Each(&c.Coder, row.Short, &e.Votes, MaxOracles, func(v *PriceVote) {
+		c.id(&v.Oracle)
+		c.steps(&v.Steps, MaxStepsPerCommand, e.PricedUntil())
+	})
+}
+
+// steps codes the steps that follow a time.
+func (c *coder) steps(steps *[]Step, most int, after int64) {
+	row.Each(&c.Coder, row.Long, steps, most, func(s *Step) {
+		c.I64(&s.Until)
+		c.U64(&s.UnitPrice)
+		c.Require(s.Until > after && s.Until <= maxUnixMs && s.UnitPrice <= maxUnitPrice, "a step is out of range")
+		after = s.Until
+	})
 }
 
 func (c *coder) record(o *OracleRecord) {

@@ -17,7 +17,7 @@ func (k *closing) newSettlement(meter meterRow, readings []CreditedReading) *Set
 		FromRegister: sp.from.register, ToRegister: to.register, Delta: to.counted() - sp.from.counted(),
 		ExcludedBefore: sp.from.excluded, ExcludedAfter: to.excluded,
 		FromMeasuredAt: sp.from.measuredAt, ToMeasuredAt: to.measuredAt,
-		UnitPrice: sp.unitPrice, Decimals: spec.decimals, FeeBps: sp.feeBps,
+		UnitPrice: sp.mean(to), Decimals: spec.decimals, FeeBps: sp.feeBps,
 		RemainderBefore: meter.remainder, FeeRemainderBefore: meter.feeRemainder,
 		Rehearsal: sp.rehearsal, Agreed: sp.agreed, Height: k.c.Height,
 	}
@@ -40,6 +40,9 @@ func (set *Settlement) price() {
 	set.Fee, set.FeeRemainderAfter = fee(set.Gross, set.FeeBps, set.FeeRemainderBefore)
 	set.Net = set.Gross.Sub(set.Fee)
 }
+
+// worth returns the price of register units in 10^-decimals of a minor unit.
+func worth(units, unitPrice uint64) Amount { return uint128.From64(units).Mul64(unitPrice) }
 
 // gross returns the price of a delta and the remainder of the division. The
 // numerator fits: (2^64-1)^2 + 10^9 is below 2^128.

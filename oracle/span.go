@@ -20,12 +20,21 @@ func (p point) counted() uint64 { return p.register - p.excluded }
 
 // terms are the conditions that all readings of a span share.
 type terms struct {
-	unitPrice  uint64
+	unitPrice  uint64 // if it varies, that of the last reading
 	feeBps     uint32
 	rehearsal  bool
 	batch      bool
 	agreed     bool
+	varies     bool // a series gives each reading its own unit price
 	electorate uint64
+}
+
+// joins reports whether a reading with the next terms can join a span with these.
+func (t terms) joins(next terms) bool {
+	if t.varies {
+		t.unitPrice = next.unitPrice
+	}
+	return t == next
 }
 
 // counts reports whether the money counts against the ceiling of an agreement.
@@ -36,10 +45,24 @@ func (t terms) counts() bool { return t.agreed && !t.rehearsal }
 type span struct {
 	terms
 	from    point  // the base before the first reading
-	gross   Amount // the price of all units so far
+	value   Amount // the sum of units x unit price
+	gross   Amount // the price of all units so far; the settlement has less if it rounds a mean down
 	settles uint64 // the height at which it is settled at the latest
 	count   int
 	last    *creditedNode
+}
+
+// price returns the gross of the span and the remainder after it.
+func (sp *span) price(remainder uint64, decimals uint8) (whole Amount, rest uint64) {
+	return sp.value.Add64(remainder).QuoRem64(powersOfTen[decimals])
+}
+
+// mean returns the unit price of the span up to a base, rounded down. Without units it is that of the last reading.
+func (sp *span) mean(base point) uint64 {
+	if delta := base.counted() - sp.from.counted(); delta > 0 {
+		return sp.value.Div64(delta).Lo
+	}
+	return sp.unitPrice
 }
 
 // creditedNode has the newest readings of a span, packed. Spans share the older nodes. A large state consists mostly of
@@ -71,21 +94,21 @@ type Span struct {
 	FromRegister, FromExcluded uint64
 	FromMeasuredAt             int64
 	Readings                   int
-	UnitPrice                  uint64
+	UnitPrice                  uint64 // the mean by units
 	Gross, Net                 Amount // Net is without the fee
 	Rehearsal, Agreed          bool
 	Settles                    uint64 // the height at which it is settled at the latest
 }
 
 // shown describes the span. The fee also depends on the remainder that the meter keeps.
-func (sp *span) shown(feeRemainder uint32) Span {
+func (sp *span) shown(base point, feeRemainder uint32) Span {
 	if sp == nil {
 		return Span{}
 	}
 	withheld, _ := fee(sp.gross, sp.feeBps, feeRemainder)
 	return Span{
 		FromRegister: sp.from.register, FromExcluded: sp.from.excluded, FromMeasuredAt: sp.from.measuredAt, Readings: sp.count,
-		UnitPrice: sp.unitPrice, Gross: sp.gross, Net: sp.gross.Sub(withheld), Rehearsal: sp.rehearsal, Agreed: sp.agreed, Settles: sp.settles,
+		UnitPrice: sp.mean(base), Gross: sp.gross, Net: sp.gross.Sub(withheld), Rehearsal: sp.rehearsal, Agreed: sp.agreed, Settles: sp.settles,
 	}
 }
 
@@ -143,7 +166,7 @@ func (sp *span) owed() Amount {
 // extendSpan adds a reading to the span of its meter, whose base moves, and returns the meter's
 // row.
 func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTotal, t terms) meterRow {
-	if sp := meter.span; sp != nil && (sp.terms != t || sp.count == MaxSpan || k.c.Height >= sp.settles) {
+	if sp := meter.span; sp != nil && (!sp.joins(t) || sp.count == MaxSpan || k.c.Height >= sp.settles) {
 		meter = k.settle(meter)
 	}
 	if meter.span == nil {
@@ -160,7 +183,9 @@ func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTo
 		credited.Excluded, credited.ExcludedBy, credited.Reason = x.total, x.by, x.reason
 	}
 	next.add(credited)
-	next.gross, _ = gross(to.counted()-next.from.counted(), t.unitPrice, meter.remainder, meter.spec.decimals)
+	next.unitPrice = t.unitPrice
+	next.value = next.value.Add(worth(to.counted()-meter.base.counted(), t.unitPrice))
+	next.gross, _ = next.price(meter.remainder, meter.spec.decimals)
 	k.s.changeOwed(meter.spec.payer, meter.span.owed(), next.owed())
 	if t.counts() {
 		k.s.changeUsed(meter.spec.payer, meter.spec.provider, meter.span.gross, next.gross)
@@ -179,6 +204,9 @@ func (k *closing) settleFor(meter meterRow, only Reading) meterRow {
 	readings, voters := sp.readings(), k.b.mustElectorate(sp.electorate)
 	set := k.newSettlement(meter, readings)
 	k.s.changeOwed(meter.spec.payer, sp.owed(), Amount{})
+	if sp.counts() {
+		k.s.changeUsed(meter.spec.payer, meter.spec.provider, sp.gross, set.Gross)
+	}
 	k.b.releaseElectorate(sp.electorate)
 	if sp.batch {
 		for i := range readings {

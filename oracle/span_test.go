@@ -158,7 +158,7 @@ func TestManyPrices(t *testing.T) {
 		change(1_000*(i+1), uint64(200+i), 100) // another one of the same moment replaces it
 	}
 	for _, test := range []struct{ from, to, want int64 }{{0, 1, 25}, {5_500, 6_500, 25}, {7_500, 8_500, 206}} {
-		if price, _ := b.price(test.from, test.to); price != uint64(test.want) {
+		if price, _ := worstTerms(b.prices, test.from, test.to); price != uint64(test.want) {
 			t.Errorf("from %d to %d the price is %d, want %d", test.from, test.to, price, test.want)
 		}
 	}
@@ -167,7 +167,7 @@ func TestManyPrices(t *testing.T) {
 		change(1_000_000*(i+1), uint64(25+15*(i%2)), 100)
 	}
 	change(50_000_000, 25, 50)
-	if _, fee := b.price(49_000_000, 51_000_000); fee != 100 {
+	if _, fee := worstTerms(b.prices, 49_000_000, 51_000_000); fee != 100 {
 		t.Errorf("the fee is %d while it is being lowered", fee)
 	}
 }

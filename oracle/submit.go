@@ -36,6 +36,9 @@ func (s *State) Submit(c Clock, provider string, r SubmitReading, id Identity) (
 	if ref := b.checkLimits(meter, replaces); ref != nil {
 		return 0, nil, ref
 	}
+	if ref := b.series.checkPriced(r.MeasuredAt); ref != nil {
+		return 0, nil, ref
+	}
 
 	// All checks are done; the state changes from here on.
 	if id == (Identity{}) {
