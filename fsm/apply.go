@@ -109,6 +109,7 @@ func (m *Machine) Apply(raw []byte, e *Entry) *Result {
 	next := s.clock.advance(e, uint64(s.genesis.AllowanceMs), uint64(s.genesis.BlockMs))
 	var before *View
 	var cut Cut
+	owed := e.Cut && s.owesDigest(s.cutCount+1)
 	if e.Cut {
 		cut = Cut{Number: s.cutCount + 1, Size: s.edge.Size(), Root: s.edge.Root()}
 		if s.mustFreeze(s.epochAt(next.height)) {
@@ -132,7 +133,7 @@ func (m *Machine) Apply(raw []byte, e *Entry) *Result {
 	s.dirty = s.dirty || len(e.Commands) > 0 || len(a.result.Receipts) > 0
 	if e.Cut {
 		s.dirty = len(e.Commands) > 0 || len(a.result.Receipts) > 0
-		a.recordCut(cut, before)
+		a.recordCut(cut, before, owed)
 	}
 	return a.finish()
 }

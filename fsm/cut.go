@@ -4,12 +4,33 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// digestLag is the number of cuts between a frozen state and the receipt with its
-// digest. It leaves time to compute the digest outside of Apply.
-const digestLag = 4
+// The digest of a frozen state is in the receipt of a later cut. This lag leaves time to compute the digest outside of
+// Apply. From rules 4 on it grows by a cut for each rowsPerCut rows.
+const (
+	minDigestLag = 4
+	maxDigestLag = 64
+	rowsPerCut   = 1 << 19
+)
 
+// DigestLag returns the number of cuts between a frozen state and the receipt with its digest. It follows the size of
+// the present state, so it can change while a digest is owed.
+func (v *View) DigestLag() uint64 { return v.state.digestLag() }
+
+func (s *state) digestLag() uint64 {
+	if s.rules.number < rules4 {
+		return minDigestLag
+	}
+	return uint64(min(minDigestLag+s.rows()/rowsPerCut, maxDigestLag))
+}
+
+// rows counts the rows of the large tables. A snapshot restores each of them.
+func (s *state) rows() int {
+	return s.oracle.Rows() + s.book.Size() + s.lanes.Len() + s.due.Len() + s.references.Len()
+}
+
+// owesDigest reports whether the receipt of a cut has the digest. Call it before the cut's entry changes the state.
 func (s *state) owesDigest(cut uint64) bool {
-	return s.digestAt.cut != 0 && cut == s.digestAt.cut+digestLag
+	return s.digestAt.cut != 0 && cut >= s.digestAt.cut+s.digestLag()
 }
 
 // frozenGrowth is the number of leaves after which another state is frozen within an
@@ -34,7 +55,8 @@ func (s *state) mustFreeze(epoch uint64) bool {
 
 // recordCut records a cut: the size and root just before this entry's own leaves.
 // before is the state just before the entry if it must be frozen, and nil otherwise.
-func (a *apply) recordCut(cut Cut, before *View) {
+// owed means that the receipt has the digest of the frozen state.
+func (a *apply) recordCut(cut Cut, before *View, owed bool) {
 	s := a.s
 	s.cutCount = cut.Number
 	kept := s.cuts
@@ -46,7 +68,7 @@ func (a *apply) recordCut(cut Cut, before *View) {
 	body := &CutReceipt{
 		ReceiptHead: a.head(KindCut), Cut: cut.Number, Size: cut.Size, Root: cut.Root, OutcomeChain: s.seed.mac(s.chain[:]),
 	}
-	if s.owesDigest(cut.Number) {
+	if owed {
 		body.Digest = &CutDigest{Cut: s.digestAt.cut, Value: owedDigest(a.m.frozen, a.m.digest)}
 		s.digestAt.cut = 0
 		a.m.frozen, a.m.digest = nil, nil
