@@ -203,7 +203,7 @@ func (c *Command) Work() int {
 		return MaxOutsideWitnesses * keyWork
 	case *AddNodes:
 		return 2 * ResizeStep * keyWork
-	case *Queue, *SetBudget, *SetAgreement, *Debit:
+	case *Queue, *SetBudget, *SetAgreement, *Debit, *AttestPrices, *SetPrices:
 		return graphWork
 	case *Propose, *Amend, *Execute, *SetHouse:
 		return bodyWork

@@ -160,6 +160,10 @@ func checkRows(payload any) (int, *Refusal) {
 		return b.checkForm()
 	case *TakeTransfers:
 		return 0, b.checkForm()
+	case *AttestPrices:
+		return 0, fromOracle(oracle.Prices(b.PriceSteps).Validate())
+	case *SetPrices:
+		return 0, fromOracle(oracle.ValidateSetPrices(oracle.Prices(b.PriceSteps), b.Highest))
 	case *Recall:
 		return 0, fromTreasury(treasury.ValidateRecalls(treasuryIDs(b.Withdrawals)))
 	case *Payout:

@@ -5,7 +5,7 @@ import "github.com/tallyvault/tallyvault/treasury"
 // NoticeReceipt states an event that moves no money. Its facts are an open list, so it never needs another member.
 type NoticeReceipt struct {
 	ReceiptHead `doc:"An event that moves no money, from protocol version 2 on. Later versions may add events and facts."`
-	Event       string  `json:"event" doc:"cut, waiting, vetoed, replaced, lapsed, executed, owed, dropped, taken or line"`
+	Event       string  `json:"event" doc:"cut, waiting, vetoed, replaced, lapsed, executed, owed, dropped, taken, line, prices or gap"`
 	Facts       []Field `json:"facts"`
 }
 
@@ -24,6 +24,9 @@ const (
 
 	NoticeTaken = "taken" // an admin takes a transfer to the bank
 	NoticeLine  = "line"  // a line of the bank has a new revision
+
+	NoticePrices = "prices" // a price series has new steps
+	NoticeGap    = "gap"    // a late reading gets the lowest of its prices
 )
 
 // Fact returns a detail of the event by its name, or "".
@@ -40,6 +43,16 @@ func Subject(name, value string) string {
 		value, _ = treasury.NormalizeReference(value)
 	}
 	return name + " " + value
+}
+
+// refs returns the objects that a notice is about. The notices of a price series are also found by their event and
+// their market, as "prices MARKET" and "gap MARKET".
+func (r *NoticeReceipt) refs() []Ref {
+	refs := subjectsIn(r.Facts)
+	if r.Event == NoticePrices || r.Event == NoticeGap {
+		refs = append(refs, Ref{RefSubject, Subject(r.Event, r.Fact("market"))})
+	}
+	return refs
 }
 
 func subjectsIn(facts []Field) (refs []Ref) {

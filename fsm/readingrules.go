@@ -85,6 +85,10 @@ func (a *apply) applyEffects(effects []oracle.Effect) {
 			a.result.Credited = append(a.result.Credited, f.Reading)
 		case oracle.Settled:
 			a.chargeSettlement(f.Settlement, citedReadings(f))
+		case oracle.Gap:
+			a.recordGap(f)
+		case oracle.PricesChanged:
+			a.recordPrices(f)
 		case oracle.Released:
 			a.releaseSettlement(f.Settlement)
 		case oracle.DisputeAgreed:

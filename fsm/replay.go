@@ -122,7 +122,7 @@ func RefsOf(body any) []Ref {
 	case *WithdrawalReceipt:
 		return append(referenceIn(b.Reference), Ref{RefWithdrawal, b.Withdrawal.String()})
 	case *NoticeReceipt:
-		return subjectsIn(b.Facts)
+		return b.refs()
 	case *ThresholdReceipt:
 		return append(b.refs(), Ref{RefSubject, Subject("command", b.Command)})
 	case *PauseReceipt:

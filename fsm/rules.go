@@ -25,7 +25,7 @@ var rulesTable = append([]RulesVersion{
 		TypeSetAgreement, TypeSetMeters, TypeSetAdminRules, TypeRevokePrincipal, TypeSetAccount, TypeDebit, TypeRecall, TypeSetBudget,
 	}},
 	{Number: rules3, Release: "v1.2.0", commands: []Type{TypeCorrect}},
-	{Number: rules4, Release: "v1.4.0", commands: []Type{TypeTakeTransfers, TypeRecordStatement}},
+	{Number: rules4, Release: "v1.4.0", commands: []Type{TypeTakeTransfers, TypeRecordStatement, TypeAttestPrices, TypeSetPrices}},
 }, nextRules...)
 
 // rules2 also bring payouts without a request, notices of owed payouts, dispute windows that wait for a recovery,
@@ -35,7 +35,7 @@ const rules2 = 2
 // rules3 change nothing that rules 2 accept.
 const rules3 = 3
 
-// rules4 change nothing until one of their commands is used.
+// rules4 give the digest of a large state more cuts. They change nothing else until one of their commands is used.
 const rules4 = 4
 
 // OldestRules returns the oldest rules that this program knows.

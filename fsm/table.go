@@ -31,6 +31,7 @@ const (
 	TypeDispute          Type = 18
 	TypeAgree            Type = 19
 	TypeTakeTransfers    Type = 20
+	TypeAttestPrices     Type = 21
 
 	TypeRegisterPrincipal  Type = 100
 	TypeRegisterKey        Type = 101
@@ -71,6 +72,7 @@ const (
 	TypeCorrect Type = 134
 
 	TypeRecordStatement Type = 135
+	TypeSetPrices       Type = 136
 )
 
 const (
@@ -176,6 +178,8 @@ var commandTable = append([]commandRow{
 	newRow[Correct](TypeCorrect, "correct", scopeThreshold, longPayload),
 	newRow[TakeTransfers](TypeTakeTransfers, "take_transfers", "queue", longPayload),
 	newRow[RecordStatement](TypeRecordStatement, "record_statement", scopeThreshold, longPayload),
+	newRow[AttestPrices](TypeAttestPrices, "attest_prices", "attest", longPayload),
+	newRow[SetPrices](TypeSetPrices, "set_prices", scopeThreshold, longPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

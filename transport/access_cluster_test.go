@@ -169,7 +169,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 	}
 	requests := map[string][]string{
 		"outcome": both("/v1/commands/%s", commands["sunny"], commands["windy"]),
-		"pending": {"/v1/pending"}, "markets": {"/v1/markets"}, "market-days": {"/v1/markets/energy/days"}, "provider-service": {"/v1/provider-service", "/v1/provider-service?limit=1"}, "governor": {"/v1/governor", "/v1/governor?market=energy&limit=5"}, "energy-summary": {"/v1/energy/summary"}, "market-history": {"/v1/markets/energy/history"}, "providers": {"/v1/providers", "/v1/providers?limit=1"},
+		"pending": {"/v1/pending"}, "markets": {"/v1/markets"}, "market-days": {"/v1/markets/energy/days"}, "provider-service": {"/v1/provider-service", "/v1/provider-service?limit=1"}, "governor": {"/v1/governor", "/v1/governor?market=energy&limit=5"}, "energy-summary": {"/v1/energy/summary"}, "market-history": {"/v1/markets/energy/history"}, "market-prices": {"/v1/markets/energy/prices"}, "providers": {"/v1/providers", "/v1/providers?limit=1"},
 		"meters": append(both("/v1/meters?meter=%s", meterA, meterB), "/v1/meters", "/v1/meters?limit=1", "/v1/meters?market=energy", "/v1/meters?details=true", "/v1/meters?payer=city&idle=true&details=true&limit=1", "/v1/meters?payer=town", "/v1/meters?meters="+meterA+","+meterB),
 		"names":  both("/v1/names?text=%.3s", "sunny", "windy"),
 		"readings": append(both("/v1/readings?market=energy&meter=%s", meterA, meterB), "/v1/readings?market=energy", "/v1/readings?market=energy&meters="+meterA+","+meterB,

@@ -130,6 +130,10 @@ func commandSubject(v *fsm.View, c *fsm.Command) (market, meter string) {
 		return b.Market, ""
 	case *fsm.Attest:
 		return b.Market, ""
+	case *fsm.AttestPrices:
+		return b.Market, ""
+	case *fsm.SetPrices:
+		return b.Market, ""
 	case *fsm.RegisterMeters:
 		return b.Market, ""
 	case *fsm.SetMarket:

@@ -60,6 +60,7 @@ type Market struct {
 	Scheduled   []ScheduledMarket `json:"scheduled" doc:"parameters for later epochs, in order of epoch"`
 	Previous    *PreviousMarket   `json:"previous,omitempty" doc:"the parameters before the newest change, as long as that can be rolled back"`
 	Oracles     []OracleWeight    `json:"oracles" doc:"weights for the next electorate"`
+	Series      *SeriesSummary    `json:"series,omitempty" doc:"its price series, which replaces unit_price from its start; absent if it has none"`
 }
 
 // ScheduledMarket has the parameters of a market from a later epoch on.
@@ -196,6 +197,7 @@ type Span struct {
 	Readings       int    `json:"readings"`
 	FromMeasuredAt int64  `json:"from_measured_at"`
 	UnitPrice      Uint64 `json:"unit_price"`
+	MeanPrice      bool   `json:"mean_price,omitempty" doc:"unit_price is the mean of a price series, by units"`
 	Gross          string `json:"gross" doc:"their price so far, in minor units including the fee"`
 	SettlesHeight  Uint64 `json:"settles_height" doc:"they are settled at this height at the latest"`
 }

@@ -20,6 +20,7 @@ type Settlement struct {
 	FromMeasuredAt int64     `json:"from_measured_at,omitempty"`
 	ToMeasuredAt   int64     `json:"to_measured_at,omitempty"`
 	UnitPrice      *Uint64   `json:"unit_price,omitempty"`
+	MeanPrice      bool      `json:"mean_price,omitempty" doc:"unit_price is the mean of a price series, by units"`
 	Gross          string    `json:"gross,omitempty" doc:"minor units, including the fee"`
 	Fee            string    `json:"fee,omitempty"`
 	Net            string    `json:"net,omitempty"`

@@ -40,6 +40,7 @@ const (
 	GetMarkets         Route[Markets]          = "/v1/markets"
 	GetMarketDays      Route[MarketDays]       = "/v1/markets/{market}/days"
 	GetMarketHistory   Route[MarketHistory]    = "/v1/markets/{market}/history"
+	GetMarketPrices    Route[Prices]           = "/v1/markets/{market}/prices"
 	GetMeters          Route[Meters]           = "/v1/meters"
 	GetOracleRecord    Route[OracleRecord]     = "/v1/oracles/{oracle}/record"
 	GetProviderService Route[ProviderServices] = "/v1/provider-service"

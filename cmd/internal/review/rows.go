@@ -92,6 +92,8 @@ var rows = map[fsm.Type]row{
 		names: of(namesOfMeterChanges), replaces: of(objectsOfMeters),
 		cautions: checks{(*reviewer).meterChanges}, unread: unreadParameters,
 	},
+	fsm.TypeSetPrices:    {names: of(func(b *fsm.SetPrices) []mention { return needs(kindMarket, b.Market) })},
+	fsm.TypeAttestPrices: {names: of(func(b *fsm.AttestPrices) []mention { return needs(kindMarket, b.Market) })},
 	fsm.TypeRebaseMeter: {
 		names:    of(func(b *fsm.RebaseMeter) []mention { return needs(kindMeter, b.Meter) }),
 		cautions: checks{(*reviewer).rebases}, unread: unreadParameters,

@@ -22,7 +22,7 @@ func marketOf(s State, m oracle.Market) api.Market {
 	state := s.Oracle()
 	out := api.Market{
 		MarketRow: rowOf(m), LastReading: api.Uint64(state.LastNumber(m.ID)), Uncredited: !state.HasCredited(m.ID),
-		LiveSince: state.LiveSince(m.ID), Scheduled: []api.ScheduledMarket{}, Oracles: []api.OracleWeight{},
+		LiveSince: state.LiveSince(m.ID), Scheduled: []api.ScheduledMarket{}, Oracles: []api.OracleWeight{}, Series: seriesSummary(s, m.ID),
 	}
 	state.Scheduled(m.ID, func(epoch uint64, next oracle.Market) bool {
 		out.Scheduled = append(out.Scheduled, api.ScheduledMarket{ActivationEpoch: api.Uint64(epoch), MarketRow: rowOf(next)})

@@ -184,7 +184,7 @@ func MeterOf(s State, m oracle.Meter) api.Meter {
 	if sp := m.Span; sp.Readings > 0 {
 		out.Span = &api.Span{
 			Readings: sp.Readings, FromMeasuredAt: sp.FromMeasuredAt, UnitPrice: api.Uint64(sp.UnitPrice),
-			Gross: sp.Gross.String(), SettlesHeight: api.Uint64(sp.Settles),
+			Gross: sp.Gross.String(), SettlesHeight: api.Uint64(sp.Settles), MeanPrice: s.Oracle().Series(m.Market).Governs(m.BaseMeasuredAt),
 		}
 	}
 	if newest, ok := s.Oracle().NewestReadingOfMeter(m.ID); ok {

@@ -40,7 +40,7 @@ func MeterSettlements(ctx context.Context, s State, r rights.Reader, in *meterSe
 		if !isSettlement {
 			continue
 		}
-		set := settlementIn(b, nil)
+		set := settlementIn(s, b, nil)
 		set.Status = statusReleased
 		if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
 			set = settlementOf(s, live)

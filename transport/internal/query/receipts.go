@@ -17,7 +17,7 @@ const maxLeavesSearched = 4_096
 type receiptsInput struct {
 	Input
 	Kind   string `query:"kind" maxLength:"160" doc:"only receipts of this kind, or of several separated by commas; without it, all but cuts"`
-	About  string `query:"about" maxLength:"200" doc:"only notices and receipts of commands from protocol version 2 on with this fact: its name, a space and its value. The names are agreement (PAYER/PROVIDER), settlement (MARKET/NUMBER), meter, principal, account, reference and identity. With command and the name of a threshold command, all receipts of that command; with withdrawal and an id, its steps"`
+	About  string `query:"about" maxLength:"200" doc:"only notices and receipts of commands from protocol version 2 on with this fact: its name, a space and its value. The names are agreement (PAYER/PROVIDER), settlement (MARKET/NUMBER), meter, principal, account, reference and identity. With command and the name of a threshold command, all receipts of that command; with withdrawal and an id, its steps; with prices or gap and a market, these notices of its price series"`
 	Before uint64 `query:"before" doc:"next from the previous page; absent for the first page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of receipts in the response"`
 }

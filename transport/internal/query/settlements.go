@@ -69,7 +69,7 @@ func settlementOf(s State, set oracle.Settlement) api.Settlement {
 		FromRegister: new(api.Uint64(set.FromRegister)), ToRegister: new(api.Uint64(set.ToRegister)), Delta: new(api.Uint64(set.Delta)),
 		FromMeasuredAt: set.FromMeasuredAt, ToMeasuredAt: set.ToMeasuredAt, UnitPrice: new(api.Uint64(set.UnitPrice)),
 		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: new(api.Uint64(set.Height)),
-		Disputes: set.Disputes, Restores: api.Uint64(set.Restores), Agreed: set.Agreed,
+		Disputes: set.Disputes, Restores: api.Uint64(set.Restores), Agreed: set.Agreed, MeanPrice: s.Oracle().Series(set.Market).Governs(set.ToMeasuredAt),
 	}
 	if set.Disputed.Units > 0 {
 		out.Disputed = set.Disputed.Gross.String()
@@ -112,7 +112,7 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 				return api.OneSettlement{}, Missing("settlement", key)
 			}
 			covers := out.Covers
-			out.Settlement = settlementIn(b, out.Receipts)
+			out.Settlement = settlementIn(s, b, out.Receipts)
 			if out.Covers = coveredBy(b); out.Covers == nil {
 				out.Covers = covers // only the first receipt lists the readings
 			}
@@ -233,7 +233,7 @@ func withoutTexts(set api.Settlement) api.Settlement {
 	return set
 }
 
-func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settlement {
+func settlementIn(s State, b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settlement {
 	out := api.Settlement{
 		Market: b.Market, Number: api.Uint64(b.Settlement), Status: b.Status,
 		Meter: b.Meter, Provider: b.Provider, Payer: b.Payer, Asset: b.Asset,
@@ -243,6 +243,7 @@ func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settleme
 		FromMeasuredAt: b.FromMeasuredAt, ToMeasuredAt: b.ToMeasuredAt, UnitPrice: new(api.Uint64(b.UnitPrice)),
 		Gross: b.Gross.String(), Fee: b.Fee.String(), Net: b.Net.String(),
 		Rehearsal: b.Status == fsm.StatusRehearsal, Height: new(api.Uint64(b.Height)), Receipts: receipts, Restores: api.Uint64(b.Restores),
+		MeanPrice: s.Oracle().Series(b.Market).Governs(b.ToMeasuredAt),
 	}
 	if b.ReleaseHeight > 0 {
 		out.ReleaseHeight = new(api.Uint64(b.ReleaseHeight))

@@ -31,6 +31,9 @@ func marketReads(g Group) {
 		"Days are in UTC. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
 	Read(g, "market-history", api.GetMarketHistory, query.MarketHistory, rights.AnyKey,
 		"The changes of a market's parameters: who decided them, when, and with which receipt")
+	Read(g, "market-prices", api.GetMarketPrices, query.Prices, rights.AnyKey,
+		"The steps of a market's price series, and the votes of the oracles on the next ones",
+		"A series keeps 16,384 steps; its oldest step has the lowest price of those that it has forgotten. The notices prices have all of them.")
 	readWaiting(g, "meters", api.GetMeters, query.Meters, rights.OfMeters, "The meters, by name, with the register up to which each is settled")
 	Read(g, "oracle-record", api.GetOracleRecord, query.OracleRecord, rights.AnyKey, "How often an oracle voted in time, late, against the decision or not at all")
 	readWaiting(g, "provider-service", api.GetProviderService, query.ProviderService, rights.OfMoney,

@@ -50,13 +50,25 @@ func (r Reader) ReadsReceipt(node Node, v *fsm.View, body any) (bool, error) {
 	case *fsm.DisbursementReceipt, *fsm.PauseReceipt:
 		return r.ReadsTreasury(v), nil
 	case *fsm.NoticeReceipt:
-		// A cut explains a settlement, so all readers of that may read it.
-		return b.Event == fsm.NoticeCut && r.ReadsMeter(v, b.Fact("meter")) || r.readsFacts(v, b.Facts), nil
+		return r.readsNotice(v, b), nil
 	case *fsm.ThresholdReceipt:
 		// Every key reads the parameters of markets, and so their changes.
 		return changesMarket(b) && !r.IsNobody() || r.readsFacts(v, b.Facts), nil
 	}
 	return false, nil
+}
+
+// readsNotice reports whether the reader may read a notice.
+func (r Reader) readsNotice(v *fsm.View, b *fsm.NoticeReceipt) bool {
+	switch b.Event {
+	case fsm.NoticePrices:
+		return !r.IsNobody()
+	case fsm.NoticeCut, fsm.NoticeGap: // they explain a settlement, so all readers of that may read them
+		if r.ReadsMeter(v, b.Fact("meter")) {
+			return true
+		}
+	}
+	return r.readsFacts(v, b.Facts)
 }
 
 // readsFacts reports whether the facts of a threshold command or a notice concern the reader's own
@@ -149,9 +161,9 @@ func CommandAt(node Node, leaf uint64) (*fsm.Command, error) {
 	return fsm.ParseFrame(text[1:])
 }
 
-// changesMarket reports whether a receipt is about a change of a market's parameters.
+// changesMarket reports whether a receipt is about a change of a market's parameters or of its price series.
 func changesMarket(b *fsm.ThresholdReceipt) bool {
-	return slices.ContainsFunc(fsm.RefsOf(b), func(ref fsm.Ref) bool { return ref.Kind == fsm.RefMarket })
+	return b.Command == fsm.TypeSetPrices.String() || slices.ContainsFunc(fsm.RefsOf(b), func(ref fsm.Ref) bool { return ref.Kind == fsm.RefMarket })
 }
 
 // Outcome returns the outcome of a command if this node has it and the reader may look it

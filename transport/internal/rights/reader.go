@@ -114,6 +114,8 @@ func (r Reader) ReadsCommand(v *fsm.View, c *fsm.Command) bool {
 	switch b := c.Body().(type) {
 	case *fsm.Attest:
 		return r.ReadsMarket(v, b.Market)
+	case *fsm.AttestPrices:
+		return r.Signed(v, c) || r.ReadsMarket(v, b.Market)
 	case *fsm.SubmitReading:
 		return r.Signed(v, c) || r.ReadsMeter(v, b.Meter)
 	case *fsm.SubmitReadings:

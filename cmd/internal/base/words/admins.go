@@ -114,7 +114,7 @@ func (d Describer) Delay(o api.Outcome) string {
 // RulesNeeded returns the number of the first rules that can accept a payload.
 func RulesNeeded(body any) uint32 {
 	switch body.(type) {
-	case *fsm.TakeTransfers, *fsm.RecordStatement:
+	case *fsm.TakeTransfers, *fsm.RecordStatement, *fsm.AttestPrices, *fsm.SetPrices:
 		return 4
 	case *fsm.Correct:
 		return 3
