@@ -1,11 +1,13 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Reason explains refusals that have the value Name in their field "reason". Its sentences are
+// Reason explains refusals that have the value Name in their field "reason" or "limit". Its sentences are
 // more exact than those of the code.
 type Reason struct {
 	Name, Cause, Recovery string
@@ -62,7 +64,11 @@ var reasonTable = map[Code][]Reason{
 	InvalidTransition: {
 		{oracle.ReasonChangedSince, "The agreement has changed, or was corrected, since the command was written.", "Read it again (tallyvault agreement show), then write and sign the change again."},
 		{oracle.ReasonAboveUsed, "The corrections would claw back more than was ever settled under the agreement.", "Compare the rows with their settlements and with earlier corrections (tallyvault agreement show)."},
-		{oracle.ReasonBackdated, "The amendment would lower a price or end a line in the past, and the agreement is in use.", "Let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."},
+		{oracle.ReasonBackdated, "The command would change past prices of an agreement in use, or of a market with readings.", "Let the change begin later. Correct an overpayment by a dispute with the reason not_owed."},
+		{oracle.ReasonCoarse, "The market's price is below 1,000 minor units, so rounding the means of a series would cost several percent.", "Use a market with a larger unit, such as MWh: tallyvault market set --help."},
+		{oracle.ReasonHole, "The prices begin after the end of the series (priced_until), so some time would have none.", "Add the prices from that end on. tallyvault market prices show has it."},
+		{oracle.ReasonNoSeries, "The market has no price series.", "Check the market. The admins begin a series: tallyvault market prices set --help."},
+		{oracle.ReasonAboveHighest, "The price of a step is above the highest one that the admins allow.", "Check its unit. If it is right, the admins raise the highest price: tallyvault market prices set --help."},
 		{oracle.ReasonCredited, "The market has credited readings, so its row cannot be replaced from the start.", "Change it from a later epoch on, without --from-start."},
 		{reasonLastAdmins, "Fewer admins than the threshold would be able to sign.", "Register another admin first, or lower the threshold: tallyvault admin rules."},
 		{oracle.ReasonNotNewest, "Only the newest change of a market can be rolled back, and those that are not valid yet.", "Name the newest one, or set the parameters with tallyvault market set."},
@@ -84,6 +90,8 @@ var reasonTable = map[Code][]Reason{
 		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
 	},
 	LimitExceeded: {
+		{oracle.LimitPricedUntil, "The market's price series has no price for the time of measuring yet.", "Keep the reading, and send it again once the oracles or the admins have stated that price. tallyvault market prices show has the end of the series."},
+		{oracle.LimitSteps, "A command has at most 512 steps, and a price series at most 16,384 that are not over.", "Send fewer steps, and the others later."},
 		{ReasonInboxFull, "Too many commands that you have posted wait for signatures.", "Cancel some of them: tallyvault command decline ID --reason TEXT."},
 	},
 	InvalidTarget: {
@@ -122,7 +130,7 @@ func (c Code) Reasons() []Reason { return reasonTable[c] }
 // Reason returns the sentences for the refusal's reason, if there are any.
 func (r *Refusal) Reason() (Reason, bool) {
 	for _, known := range r.Code.Reasons() {
-		if known.Name == r.Field("reason") {
+		if known.Name == cmp.Or(r.Field("reason"), r.Field("limit")) {
 			return known, true
 		}
 	}

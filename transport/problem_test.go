@@ -179,6 +179,13 @@ func TestWordingOfRefusals(t *testing.T) {
 		{fsm.InsufficientFunds, []fsm.Field{{Name: "account", Value: "payer/city"}, {Name: "reason", Value: "open_readings"}}, "owed for readings that are not settled yet"},
 		{fsm.SettlementConflict, []fsm.Field{{Name: "reason", Value: "not_due"}}, "Wait for their votes"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "window_over"}}, "tallyvault market set"},
+		{fsm.LimitExceeded, []fsm.Field{{Name: "limit", Value: "priced_until"}, {Name: "max", Value: "1760000000000"}}, "Keep the reading"},
+		{fsm.LimitExceeded, []fsm.Field{{Name: "reason", Value: "priced_until"}}, "Keep the reading"}, // as in a list
+		{fsm.LimitExceeded, []fsm.Field{{Name: "limit", Value: "price_steps"}}, "Send fewer steps"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "no_series"}}, "The admins begin a series"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "backdated"}, {Name: "current", Value: "12"}}, "would lower a price"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "backdated"}, {Name: "current", Value: "series"}}, "paid by the market's price series"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "backdated"}, {Name: "earliest", Value: "1760000000000"}}, "begin too early"},
 		{fsm.UnknownKey, []fsm.Field{{Name: "key", Value: "12"}}, fsm.UnknownKey.Recovery()},
 		{fsm.Expired, []fsm.Field{{Name: "token", Value: "it has expired"}}, "no valid token"},
 		{fsm.Unauthorized, []fsm.Field{{Name: "may_not_read", Value: rights.TreasuryRead}}, "members of the treasury's houses"},

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -118,6 +119,9 @@ const noElectorate = "no_electorate"
 func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 	fields := fieldsOf(r.Fields)
 	cause, recovery = r.Code.Cause(), r.Code.Recovery()
+	if fields["reason"] == oracle.ReasonBackdated {
+		return backdatedWording(fields)
+	}
 	if reason, known := r.Reason(); known {
 		return reason.Cause, reason.Recovery
 	}
@@ -177,6 +181,20 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 		return "The request has no valid token, which proves who is reading.", "Pass --key FILE, or create a token with tallyvault token --key FILE."
 	}
 	return cause, recovery
+}
+
+// backdatedWording tells the three ways apart in which a command can change the past.
+func backdatedWording(fields map[string]string) (cause, recovery string) {
+	switch {
+	case fields["earliest"] != "":
+		return "The prices would begin too early: the market has readings, and one may be measured after their start.",
+			"Let them begin at the end of the series, or after earliest with enough time for all signatures. A past price stays."
+	case fields["current"] == oracle.BySeries || fields["unit_price"] == oracle.BySeries:
+		return "The amendment would change whether a past time is paid by the market's price series, and the agreement is in use.",
+			"Keep the past lines, and let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."
+	}
+	return "The amendment would lower a price or end a line in the past, and the agreement is in use.",
+		"Let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."
 }
 
 // hasPassed reports whether a disbursement with this status is approved, and not final yet.
