@@ -81,6 +81,8 @@ func (l Lookup) deadlineOf(ctx context.Context, batch ...*fsm.Command) Deadline 
 		d, err = l.epochDeadline(ctx, b.Market.Market, b.ActivationEpoch, "the epoch of the change begins")
 	case *fsm.RollbackMarket:
 		d, err = l.epochDeadline(ctx, b.Market, b.ActivationEpoch+oracle.RollbackEpochs+1, "the rollback window ends")
+	case *fsm.SetPrices:
+		d, err = l.pricesDeadline(ctx, b)
 	}
 	if err != nil || d.Cause == "" || d.At.After(expiry) {
 		return Deadline{At: expiry, Unknown: err != nil}
@@ -146,6 +148,25 @@ func (l Lookup) epochDeadline(ctx context.Context, market string, epoch uint64, 
 		return Deadline{At: time.UnixMilli(at), Cause: cause}, nil
 	}
 	return Deadline{}, nil
+}
+
+// pricesDeadline returns the time from which a reading could be measured after the start of some prices. Prices that
+// continue a series have no deadline, nor have those of a market without readings.
+func (l Lookup) pricesDeadline(ctx context.Context, b *fsm.SetPrices) (Deadline, error) {
+	m, err := ReadMarket(ctx, l.Node, words.Describer{}, b.Market)
+	if err != nil || !m.Exists || (m.Series != nil && b.From >= m.Series.PricedUntil) {
+		return Deadline{}, err
+	}
+	if m.Uncredited {
+		open, err := client.Read(ctx, l.Node, api.GetReadings, url.Values{"market": {b.Market}, "limit": {"1"}})
+		if err != nil || len(open.Readings) == 0 {
+			return Deadline{}, err
+		}
+	}
+	if last := b.From - m.SkewMs; last >= m.Cluster.Now {
+		return Deadline{At: time.UnixMilli(last), Cause: "the time to change these prices ends"}, nil
+	}
+	return Deadline{Cause: "the time to change these prices has ended"}, nil
 }
 
 // remarkDeadline states a deadline that comes before the expiry of the commands. A pipe gets it only if more admins must sign.

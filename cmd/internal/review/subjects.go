@@ -63,6 +63,8 @@ func marketSubjects(body any) []mention {
 		return needs(kindMarket, b.Market.Market)
 	case *fsm.RollbackMarket:
 		return needs(kindMarket, b.Market)
+	case *fsm.SetPrices:
+		return needs(kindMarket, b.Market)
 	case *fsm.SetOracleWeight:
 		return needs("weight", b.OracleWeight.Market+"/"+b.Oracle)
 	case *fsm.SetMeters:

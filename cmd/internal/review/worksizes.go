@@ -101,6 +101,12 @@ func divisible(name, command string, rows int, payload func(rows int) any) Work 
 
 func repeated[Row any](row Row, n int) []Row { return slices.Repeat([]Row{row}, n) }
 
+// dayOfPrices returns the steps of a day with 25 hours.
+func dayOfPrices() fsm.PriceSteps {
+	const quarterHours, price = 100, 999_999
+	return fsm.PriceSteps{Market: wideID, From: wideTime, Until: repeated(wideTime, quarterHours), UnitPrices: repeated(uint64(price), quarterHours)}
+}
+
 // singleWork returns the commands with one signature. Those that are left out are shorter than a needed one of their role.
 func singleWork() []Work {
 	h := fsm.Header{Era: wideEra, Lane: "15", Nonce: wideNumber, IssuedAt: wideTime, ExpiresAt: wideTime, Signer: new([16]byte)}
@@ -128,6 +134,7 @@ func singleWork() []Work {
 				Exclusions: repeated(fsm.Exclusion{Number: wideNumber, Total: wideNumber, Reason: "not_working"}, n),
 			}
 		}),
+		optional("a vote on a day of prices", "attest_prices", fsm.AttestPrices{Header: h, PriceSteps: dayOfPrices()}),
 		needed("a withdrawal", "withdraw", fsm.Withdraw{Header: h, Amount: wideAmount, Payee: wideAddress}),
 		divisible("a dispute", "dispute", fsm.MaxDisputesPerCommand, func(n int) any {
 			rows := repeated(fsm.DisputedSettlement{Settlement: wideNumber, Owed: wideNumber}, n)
@@ -170,6 +177,7 @@ func adminWork() []Work {
 			result := fsm.PayoutResult{Reference: shortText, Result: "unknown", PaymentTerms: terms}
 			return fsm.RecordPayout{ThresholdHeader: h, Results: repeated(result, n)}
 		}),
+		optional("a day of prices", "set_prices", fsm.SetPrices{ThresholdHeader: h, PriceSteps: dayOfPrices(), Highest: wideNumber}),
 		rare("the replacement of a node", "replace_node", noNodeReplaced, fsm.ReplaceNode{
 			ThresholdHeader: h, Old: wideID, Node: genesis.SignedNode{Payload: strict.Encode(node)},
 			SealedLogKey: genesis.SealedKey{Node: wideID, Enc: make([]byte, 32), Ciphertext: make([]byte, 48)},

@@ -130,7 +130,7 @@ func AddedBy(rules uint32) string {
 	return map[uint32]string{
 		2: "agreements, registered accounts, budgets and the delay",
 		3: "the correction of a paid claim",
-		4: "whole bank statements, and a record of who takes a transfer to the bank",
+		4: "whole bank statements, price series, and a record of who takes a transfer to the bank",
 	}[rules]
 }
 
@@ -217,6 +217,10 @@ func forOlderPrograms(body any) string {
 		return "Older programs show each row as a dispute, and then as a refund."
 	case *fsm.RecordStatement:
 		return "Older programs do not list this command: its approver needs v1.4.0 or later."
+	case *fsm.SetPrices:
+		return "Older programs show the market's old price. Approvers need v1.4.0 or later."
+	case *fsm.AttestPrices:
+		return "" // it waits in no inbox, and set_prices has named the effect of a series
 	case *fsm.TakeTransfers:
 		return "Older programs write files and lists without looking at takes."
 	case *fsm.SetAgreement:

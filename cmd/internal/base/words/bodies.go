@@ -15,7 +15,7 @@ import (
 // Body returns the description of a payload. One of the functions below has a case for every command.
 func (d Describer) Body(body any) ([]string, error) {
 	d.Money.Unproven = true
-	for _, describe := range []func(any) []string{d.describeReadings, d.describeKeys, d.describeMarkets, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
+	for _, describe := range []func(any) []string{d.describeReadings, d.describeKeys, d.describeMarkets, d.describePrices, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
 		if lines := describe(body); lines != nil {
 			return lines, nil
 		}

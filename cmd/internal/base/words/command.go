@@ -95,7 +95,7 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 			changes = append(changes, b.Meters...)
 		case *fsm.Attest:
 			votes, lines = append(votes, b), append(lines, said...)
-		case *fsm.SetAgreement, *fsm.SubmitReadings:
+		case *fsm.SetAgreement, *fsm.SubmitReadings, *fsm.SetPrices, *fsm.AttestPrices:
 			lines = append(lines, said...)
 		default:
 			lines = append(lines, strings.Join(said, " "))

@@ -137,6 +137,20 @@ var examples = map[string]example{
 		}},
 		[]string{"1 meter of market energy", "m-1: pv-1 is paid by grid", "at most 6.000 units per hour", "every 15 min"},
 	},
+	"set_prices": {
+		fsm.SetPrices{ThresholdHeader: threshold, Highest: 90_000, PriceSteps: fsm.PriceSteps{
+			Market: "spot", From: 1_760_000_400_000, UnitPrices: []uint64{8_000, 0, 4_000, 4_000, 50_000},
+			Until: []int64{1_760_022_000_000, 1_760_043_600_000, 1_760_065_200_000, 1_760_086_800_000, 1_760_108_400_000},
+		}},
+		[]string{
+			"all prices of market spot after 2025-10-09 09:00:00 UTC", "first day: lowest 0", "mean 40.00", "highest 80.00",
+			"5 steps: lowest 0", "mean 132.00", "highest 500.00", "and 1 more step", "above 900.00", "never ends", "votes on prices are dropped",
+		},
+	},
+	"attest_prices": {
+		fsm.AttestPrices{Header: single, PriceSteps: fsm.PriceSteps{Market: "spot", From: 1_760_000_400_000, Until: []int64{1_760_001_300_000}}},
+		[]string{"Votes on the prices of market spot", "NOT VALID"},
+	},
 	"rebase_meter": {
 		fsm.RebaseMeter{ThresholdHeader: threshold, Meter: "m-1", Register: 12, MeasuredAt: 1_760_000_000_000, Reason: "swap"},
 		[]string{"Restarts the register of meter m-1 at 12 register units", `"swap"`, "never paid"},

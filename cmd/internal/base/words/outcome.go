@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -145,13 +146,12 @@ func Problem(money phrase.Money, p *api.Problem) string {
 // facts lists named values, sorted by name.
 func facts(money phrase.Money, fields map[string]string) string {
 	list := make([]fsm.Field, 0, len(fields))
-	ofMeter := fields["measured_at"] != "" || fields["closed_until"] != "" // elsewhere, "until" is a height or an epoch
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
 		if name == "line" || name == "meter" && fields["meters"] != "" { // an outcome has only the last of a list
 			continue
 		}
-		if at, err := strconv.ParseInt(value, 10, 64); err == nil && (moments[name] || name == "until" && ofMeter) {
+		if at, err := strconv.ParseInt(value, 10, 64); err == nil && isMoment(name, fields) {
 			value = Time(at)
 		}
 		list = append(list, fsm.Field{Name: name, Value: value})
@@ -159,7 +159,23 @@ func facts(money phrase.Money, fields map[string]string) string {
 	return fsm.Facts(money, list)
 }
 
-// moments are the names of values that are times in unix ms.
+// isMoment reports whether one of some values is a time in unix ms.
+func isMoment(name string, fields map[string]string) bool {
+	switch name {
+	case "until": // elsewhere it is a height or an epoch
+		ofStep := fields["highest"] != "" && fields["unit_price"] != ""
+		return ofStep || fields["measured_at"] != "" || fields["closed_until"] != ""
+	case "max":
+		return fields["limit"] == oracle.LimitPricedUntil
+	case "earliest":
+		return fields["priced_until"] != ""
+	case "priced_until": // it is 0 without a series
+		return fields[name] != "0"
+	}
+	return moments[name]
+}
+
+// moments are the names of values that are always times.
 var moments = map[string]bool{
 	"now": true, "measured_at": true, "issued_at": true, "expires_at": true, "closed_until": true, "settled_until": true, "oldest": true, "other": true,
 }

@@ -70,7 +70,7 @@ func (w Writer) itemsOfAll(bodies []any) []item {
 }
 
 func (w Writer) itemsOf(body any) []item {
-	for _, subject := range []func(any) []item{w.disbursements, w.money, w.terms, w.people, w.metering, w.disputes, w.committee} {
+	for _, subject := range []func(any) []item{w.disbursements, w.money, w.terms, w.people, w.metering, w.prices, w.disputes, w.committee} {
 		if items := subject(body); len(items) > 0 {
 			items[0] = w.restated(items[0], body)
 			return items

@@ -56,6 +56,7 @@ func writer() Writer {
 	}})
 	o.Withdrawals.Set(hex.EncodeToString(wire[:]), api.Withdrawal{Account: "provider/sunny", Amount: "619656", Payee: address, State: "requested"})
 	o.Markets.Set("energy", api.Market{MarketRow: api.MarketRow{Unit: "kWh", DisputeBond: 100, SlashingRateBps: 5_000}})
+	o.Markets.Set("spot", api.Market{MarketRow: api.MarketRow{Unit: "MWh"}})
 	o.Meters.Set("m-1", api.Meter{Market: "energy", Unit: "kWh", Decimals: 3})
 	for number := range uint64(9) {
 		o.Readings.Set(Numbered{"energy", number}, api.Reading{Meter: "m-1", Register: new(api.Uint64(1_000 * number)), MeasuredAt: now})
@@ -165,6 +166,11 @@ func marketExamples() []any {
 			{Meter: "m-1", Until: new(int64(now)), Highest: new(uint64(0)), Capacity: new(uint64(6_000)), IntervalMs: new(int64(hour))},
 			{Meter: "m-2", Market: new("energy"), Provider: new("sunny"), Payer: new("city"), Decimals: new(uint8(3)), Start: new(uint64(12_500)), CountsFrom: new(int64(now))},
 		}},
+		&fsm.SetPrices{Highest: 100_000, PriceSteps: fsm.PriceSteps{Market: "spot", From: now}},
+		&fsm.SetPrices{Highest: 100_000, PriceSteps: fsm.PriceSteps{
+			Market: "spot", From: now, Until: []int64{now + 12*hour, now + 24*hour, now + 30*hour}, UnitPrices: []uint64{8_000, 0, 12_000},
+		}},
+		&fsm.AttestPrices{PriceSteps: fsm.PriceSteps{Market: "spot", From: now, Until: []int64{now + hour, now + 2*hour}, UnitPrices: []uint64{8_120, 4_050}}},
 		&fsm.RebaseMeter{Meter: "m-1", Register: 12, MeasuredAt: now, Reason: "swap"},
 		&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: "energy", Oracle: "oracle-a", Weight: 2}},
 		&fsm.SetMarket{ActivationEpoch: 17, Market: genesis.Market{

@@ -54,9 +54,11 @@ func paused(scope string) string {
 
 // values lists the parts of the object that a payload replaces.
 func (w Writer) values(body any) []screen.Fact {
-	return words.Each(w.Words.Values(body), func(v values.Value) screen.Fact {
-		return screen.Fact{Label: sentence.Capital(v.Name), Value: v.Text}
-	})
+	return words.Each(w.Words.Values(body), factOf)
+}
+
+func factOf(v values.Value) screen.Fact {
+	return screen.Fact{Label: sentence.Capital(v.Name), Value: v.Text}
 }
 
 // account describes a registered bank account. without is the consequence of its removal.
@@ -72,12 +74,7 @@ func account(owner, address, without string) item {
 }
 
 func (w Writer) agreement(b *fsm.SetAgreement) item {
-	w.Words.Units = map[string]string{}
-	for _, line := range b.Lines {
-		if m, known := w.Objects.Markets.get(line.Market); known {
-			w.Words.Units[line.Market] = m.Unit
-		}
-	}
+	w = w.withUnits(words.Each(b.Lines, func(l fsm.AgreementLine) string { return l.Market })...)
 	terms := w.values(b)
 	for i, v := range w.Words.Values(b)[:len(b.Lines)] {
 		terms[i] = screen.Fact{Label: "Price", Value: v.Name + ": " + v.Text}
