@@ -61,6 +61,7 @@ type committee struct {
 	salt     byte
 	attested uint64
 	nonce    uint64 // of the oracles
+	rules    uint32 // that the nodes state
 }
 
 func newCommittee(t testing.TB, meters int, edits ...func(*genesis.Market)) *committee {
@@ -238,7 +239,7 @@ func (c *committee) tick() {
 	e := &fsm.Entry{Cut: true}
 	v := c.m.View()
 	for i := range 2 {
-		st := fsm.ClockStatement{Node: uint8(i), At: time.Now().UnixMilli()}
+		st := fsm.ClockStatement{Node: uint8(i), At: time.Now().UnixMilli(), Rules: c.rules}
 		message := fsm.ClockStatementMessage(c.g.Cluster, v.Era(), v.Tick()+1, st.At, st.Rules)
 		copy(st.Sig[:], ed25519.Sign(keyOf(c.g.Nodes[i].Name), message))
 		e.ClockStatements = append(e.ClockStatements, st)

@@ -34,6 +34,10 @@
 // wait too. That includes codes of a newer release. While a market has no room for open readings, all
 // its meters wait in that way, and the outbox tries it with one reading.
 //
+// A market with a price series refuses measurements after its last price. They wait in order, and earlier ones
+// are still sent. The outbox tries the market with the oldest refused one, at least once a minute, and
+// [Outbox.PriceWaits] describes the wait. A measurement that waits longer than the market's max_reading_age is refused.
+//
 // Nonces are on disk. If the disk is lost, or replaced by an old copy, the outbox reads the last
 // nonce of each lane from the cluster. If the gateway then stores its measurements again, the
 // cluster refuses those that it had accepted before as duplicates.

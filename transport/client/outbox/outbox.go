@@ -91,14 +91,16 @@ type Outbox struct {
 	rewound    chan struct{} // receives a value after the position was moved back
 	applied    atomic.Uint64 // the last leaf whose event was applied; the position on disk can be behind it
 	advanced   chan struct{} // receives a value after applied has changed
+	priceWaits atomic.Pointer[[]PriceWait]
 
 	// Used by the sender only.
-	signer  command.Signer    // in the newest era that the outbox knows
-	pauses  pauses            // of meters
-	full    pauses            // of markets that had no room for open readings
-	held    map[string]string // the market of each meter that such a pause has held up
-	next    string            // the meter at which pick continues
-	resumed bool              // resume has run since the start, and since the last outage
+	signer   command.Signer // in the newest era that the outbox knows
+	pauses   pauses         // of meters
+	full     pauses         // of markets that had no room for open readings
+	unpriced unpriced
+	held     map[string]string // the market of each meter that is held up by its market
+	next     string            // the meter at which pick continues
+	resumed  bool              // resume has run since the start, and since the last outage
 
 	notifying sync.Mutex // held during calls of OnChange
 }
@@ -129,6 +131,7 @@ func Open(c Config) (*Outbox, error) {
 		return nil, fmt.Errorf("opening outbox %s: %w", c.Path, err)
 	}
 	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}, full: pauses{}, held: map[string]string{}}
+	o.unpriced = unpriced{probes: map[string]*probe{}, pauses: pauses{}}
 	o.rewound = make(chan struct{}, 1)
 	o.advanced = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {

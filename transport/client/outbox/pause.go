@@ -72,7 +72,7 @@ func (p pauses) learnFrom(c *sentCommand, o api.Outcome, results []client.Readin
 		for ; i < len(results) && c.payload.Readings[i].Meter == meter; i++ {
 			if refused := results[i].Refused; refused == nil {
 				accepted++
-			} else if !isFinal(refused) {
+			} else if !isFinal(refused) && !lacksPrice(results[i]) { // the market waits for prices, not the meter
 				waits = true
 			}
 		}

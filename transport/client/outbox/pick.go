@@ -35,6 +35,7 @@ type picker struct {
 	table
 	pauses   pauses // of meters
 	markets  pauses
+	unpriced unpriced
 	held     map[string]string // saves decoding a record of each meter for each selection while its market is paused
 	now      time.Time
 	busy     map[string]bool // the meters in commands without a known outcome
@@ -46,7 +47,7 @@ type picker struct {
 // earlier one waits.
 func (o *Outbox) pick(from string) (s selection, err error) {
 	err = o.db.View(func(tx *bbolt.Tx) error {
-		p := &picker{table: table{tx}, pauses: o.pauses, markets: o.full, held: o.held, now: time.Now(), busy: map[string]bool{}}
+		p := &picker{table: table{tx}, pauses: o.pauses, markets: o.full, unpriced: o.unpriced, held: o.held, now: time.Now(), busy: map[string]bool{}}
 		stored, err := p.readCommands()
 		if err != nil {
 			return err
@@ -174,7 +175,7 @@ func (t table) openMeters(from string) iter.Seq[[]byte] {
 // key is that of the oldest.
 func (p *picker) ready(key []byte) (list []*record, err error) {
 	meter := meterIn(key)
-	if market, held := p.held[meter]; p.busy[meter] || held && p.markets.room(market, p.now) == 0 {
+	if market, held := p.held[meter]; p.busy[meter] || (held && p.isHeld(market, key)) {
 		return nil, nil
 	}
 	delete(p.held, meter)
@@ -185,7 +186,7 @@ func (p *picker) ready(key []byte) (list []*record, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(list) == 0 && p.markets.room(r.Market, p.now) == 0 {
+		if p.isHeld(r.Market, key) {
 			p.held[meter] = r.Market
 			break
 		}
@@ -195,6 +196,11 @@ func (p *picker) ready(key []byte) (list []*record, err error) {
 		list = append(list, r)
 	}
 	return list, nil
+}
+
+// isHeld reports whether a measurement must wait because its market is full, or has no price for it.
+func (p *picker) isHeld(market string, key []byte) bool {
+	return p.markets.room(market, p.now) == 0 || p.unpriced.holds(market, key, p.now)
 }
 
 // isRegistered reports whether the cluster has decided this or an earlier measurement of the meter, and has

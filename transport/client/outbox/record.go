@@ -155,6 +155,9 @@ func meterIn(key []byte) string {
 	return string(meter)
 }
 
+// timeIn returns the time of a record's key, in unix ms.
+func timeIn(key []byte) int64 { return int64(decodeNumber(key[len(key)-8:])) }
+
 func (r *record) encode() []byte {
 	text, err := json.Marshal(r)
 	if err != nil {

@@ -30,6 +30,7 @@ func (o *Outbox) applyResult(t table, c *sentCommand, result client.Result, f lo
 		}
 		o.pauses.learnFrom(c, result.Outcome, results, first.Signed, now)
 		o.full.learnOfMarket(c.payload.Market, results, now)
+		o.unpriced.learnFrom(c, results, now)
 		if waiting { // otherwise an event has already brought the outcome
 			err = t.finish(c, result.Outcome, results, changed)
 		}

@@ -59,7 +59,7 @@ var errUnreachable = errors.New("no response from the cluster")
 // idleTime is the time until the first pause ends, and at most maxIdle.
 func (o *Outbox) idleTime() time.Duration {
 	now := time.Now()
-	return min(o.pauses.firstEnd(now), o.full.firstEnd(now))
+	return min(o.pauses.firstEnd(now), o.full.firstEnd(now), o.unpriced.pauses.firstEnd(now))
 }
 
 // sendBatch sends one batch and records its results. sent means that more may be ready.
@@ -73,6 +73,9 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 			return false, err
 		}
 		o.resumed = true
+	}
+	if err := o.reviewPriceWaits(ctx); err != nil {
+		return false, err
 	}
 	next, err := o.pick(o.next)
 	if err != nil || len(next.again)+len(next.fresh) == 0 {
