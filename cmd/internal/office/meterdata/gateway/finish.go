@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/wait"
+	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
 
 // finishEvery is the pause between two checks for unsent readings after the end of the input.
@@ -49,12 +50,23 @@ func (g *Gateway) finish(ctx context.Context) error {
 	reasons := g.leftOut()
 	onlyUnsent := len(reasons) == 0
 	if unsent > 0 {
-		reasons = append(reasons, fmt.Sprintf("the outbox keeps %s for the next run", phrase.Count(uint64(unsent), "unsent reading")))
+		reasons = append(reasons, keptForNextRun(unsent, g.priceWait()))
 	}
 	if len(reasons) == 0 {
 		return nil
 	}
 	return &UnfinishedError{Reasons: reasons, OnlyUnsent: onlyUnsent}
+}
+
+func keptForNextRun(unsent int, prices outbox.PriceWait) string {
+	kept := fmt.Sprintf("the outbox keeps %s for the next run", phrase.Count(uint64(unsent), "unsent reading"))
+	switch {
+	case prices.Readings == 0:
+		return kept
+	case prices.PricedUntil.IsZero():
+		return fmt.Sprintf("%s, because market %s has no price yet for %s", kept, prices.Market, words.Time(prices.Oldest.UnixMilli()))
+	}
+	return fmt.Sprintf("%s, because market %s has prices only until %s", kept, prices.Market, words.Time(prices.PricedUntil.UnixMilli()))
 }
 
 // patience ends when the number of unsent readings has not fallen for some time.

@@ -21,6 +21,7 @@ type metrics struct {
 	usable                    prometheus.Counter
 	lastValue                 *prometheus.GaugeVec
 	unsent, held, sourcesDown prometheus.Gauge
+	unpriced, pricedUntil     prometheus.Gauge
 }
 
 // newMetrics registers the metrics, unless the registry is nil. Counters start at zero, so that Prometheus sees the
@@ -37,6 +38,8 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 		messages:    counter("gateway_messages_total", "Messages for a meter, by result: value, or the reason why it was ignored.", "result"),
 		readings:    counter("gateway_readings_total", "Readings that have reached a stage.", "stage"),
 		unsent:      gauge("gateway_unsent_readings", "Readings in the outbox that the cluster has not accepted or refused yet."),
+		unpriced:    gauge("gateway_unpriced_readings", "Unsent readings that wait because the market's price series ends before them."),
+		pricedUntil: gauge("gateway_priced_until_timestamp_seconds", "Unix time at which the price series ends, while readings wait for it; otherwise 0."),
 		held:        gauge("gateway_held_meters", "Meters whose values are held because their counter fell, or with --restarts has not counted since a fall or a jump."),
 		sourcesDown: gauge("gateway_sources_down", "Brokers and URLs that fail."),
 		lastValue: in.NewGaugeVec(prometheus.GaugeOpts{

@@ -138,7 +138,7 @@ func (g *Gateway) reportDropped(readings int, cause error) {
 	g.doubtful.Store(true)
 	g.metrics.readings.WithLabelValues(stageDropped).Add(float64(readings))
 	if times, due := g.log.count(stageDropped); due {
-		g.config.Logger.Error("readings are dropped; the next stored one of each meter includes their units", "error", cause, "times", times)
+		g.config.Logger.Error("readings are dropped; the next stored one of each meter includes their units, as a gap if the market has a price series", "error", cause, "times", times)
 	}
 }
 
@@ -170,12 +170,25 @@ func (g *Gateway) reportBacklog() (unsent int, err error) {
 			return 0, err
 		}
 		unsent += count
-		if oldest.Code != "" {
+		if oldest.Code != "" && !oldest.AwaitsPrice() { // the outbox logs that wait once for all meters
 			g.warn(id, "the cluster refuses readings for now; they stay in the outbox", "code", oldest.Code, "reason", oldest.Reason)
 		}
 	}
 	g.metrics.unsent.Set(float64(unsent))
+	wait := g.priceWait()
+	g.metrics.unpriced.Set(float64(wait.Readings))
+	g.metrics.pricedUntil.Set(float64(max(wait.PricedUntil.Unix(), 0)))
 	return unsent, nil
+}
+
+// priceWait returns the wait of the gateway's market for prices. It is zero if there is none.
+func (g *Gateway) priceWait() outbox.PriceWait {
+	for _, wait := range g.box.PriceWaits() {
+		if wait.Market == g.config.Market {
+			return wait
+		}
+	}
+	return outbox.PriceWait{}
 }
 
 // reportIdle reports a meter that gets no readings, although its counter has not fallen.

@@ -171,7 +171,7 @@ func (t *track) hold(s sample) {
 	}
 	if s.MeasuredAt >= t.dueAfter(f.Held[len(f.Held)-1].MeasuredAt) {
 		if len(f.Held) == maxHeld {
-			f.Held = slices.Delete(f.Held, 1, 2)
+			f.thin()
 		}
 		f.Held, t.changed = append(f.Held, s), true
 	}
@@ -182,6 +182,18 @@ func (t *track) hold(s sample) {
 			t.release(f.Before)
 		}
 	}
+}
+
+// thin drops the held value that leaves the shortest time without one. A price series pays a long time as a gap.
+func (f *fall) thin() {
+	around := func(i int) int64 { return f.Held[i+1].MeasuredAt - f.Held[i-1].MeasuredAt }
+	densest := 1
+	for i := 2; i < len(f.Held)-2; i++ { // isCounting needs the last ones
+		if around(i) < around(densest) {
+			densest = i
+		}
+	}
+	f.Held = slices.Delete(f.Held, densest, densest+1)
 }
 
 // isLasting reports whether the counter has stayed low for more than a moment.

@@ -107,6 +107,19 @@ func TestFallKeepsItsFirstAndNewestValues(t *testing.T) {
 	}
 }
 
+// A long time between two readings would be paid as a gap in a market with a price series.
+func TestLongFallIsThinnedEvenly(t *testing.T) {
+	roof := newRoof()
+	for i := range 2 * maxHeld {
+		play(roof, fmt.Sprintf("%d=%d", 20+10*i, i))
+	}
+	for i, s := range roof.fall.Held[1:] {
+		if apart := s.MeasuredAt - roof.fall.Held[i].MeasuredAt; apart > 4*roof.terms.IntervalMs {
+			t.Fatalf("value %d follows %d ms after the one before", i+1, apart)
+		}
+	}
+}
+
 func TestExchangeAdvice(t *testing.T) {
 	const exchange = "tallyvault meter exchange --meter roof --register 0.003 --measured-at 1970-01-01T00:23:00Z --post\n"
 	for script, want := range map[string]string{

@@ -40,3 +40,14 @@ func TestValuesAreReadAsStated(t *testing.T) {
 		}
 	}
 }
+
+func TestMeterInMWhCountsWh(t *testing.T) {
+	terms := roofTerms()
+	terms.Unit, terms.Decimals = "MWh", 6
+	for unit, number := range map[string]string{"Wh": "1200534.9", "kWh": "1200.5349", "MWh": "1.2005349", "Wmin": "72032099"} {
+		register, problem := Meter{Unit: unit}.register(sumOf(exact([]string{number})), terms)
+		if register != 1_200_534 || problem != nil {
+			t.Errorf("%s %s: register %d, %v", number, unit, register, problem)
+		}
+	}
+}
