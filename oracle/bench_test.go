@@ -206,6 +206,41 @@ func BenchmarkSettle(b *testing.B) {
 	}
 }
 
+// BenchmarkSettleDays submits and credits readings of 2,000 meters, which are settled once a day, without and with a
+// series of 170 days. One operation is one reading.
+func BenchmarkSettleDays(b *testing.B) {
+	for _, series := range []bool{false, true} {
+		b.Run(fmt.Sprint("series=", series), func(b *testing.B) {
+			const perCall = 250
+			m := energy()
+			m.UnitPrice, m.Mode, m.BatchIntervalBlocks = 6_000, ModeBatch, 86_400
+			names := fleet(2_000)
+			s := world(b, m, 1, names...)
+			prices := make([]uint64, MaxStepsPerCommand)
+			for i := range prices {
+				prices[i] = uint64(1_000 * (i % 16))
+			}
+			for first := int64(0); series && first < MaxSteps; first += MaxStepsPerCommand {
+				allowed(b, setPrices(s, at(0), quarters(morning+first*quarter, prices...)))
+			}
+			var view *State
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				round := i / len(names)
+				c := at(quarter*int64(round) + 2_000)
+				if _, _, ref := s.Submit(c, "sun", reading(c, names[i%len(names)], 1_000*uint64(round)), identityFast(uint64(i))); ref != nil {
+					b.Fatal(ref)
+				}
+				if n := uint64(i + 1); n%perCall == 0 {
+					attest(b, s, c, oracleNamed(0), n-perCall+1, n)
+					view = s.Copy()
+				}
+			}
+			runtime.KeepAlive(view)
+		})
+	}
+}
+
 // BenchmarkImage writes the rows of 20,000 meters, 50,000 pending readings and 50,000 settlements, as a digest does.
 func BenchmarkImage(b *testing.B) {
 	s := backlog(b, 120_000)

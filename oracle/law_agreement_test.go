@@ -30,6 +30,7 @@ type history struct {
 	log         []string
 	epochs      uint64
 	amendments  map[string]int
+	skewMs      int64 // of new market rows, unless it is zero
 }
 
 var (
@@ -79,7 +80,7 @@ func newHistory(t *testing.T, seed uint64, reached map[string]int) *history {
 func (h *history) someMarket(id string) Market {
 	m := energy()
 	m.ID, m.UnitPrice, m.FeeBps = id, pick[uint64](h, 0, 3, 7, 7, 25), pick[uint32](h, 0, 100, 3_333, 10_000)
-	m.DisputeWindowBlocks = 40
+	m.DisputeWindowBlocks, m.SkewMs = 40, cmp.Or(h.skewMs, m.SkewMs)
 	if h.oneIn(2) {
 		m.Mode, m.BatchIntervalBlocks = ModeBatch, 30
 	}
@@ -119,7 +120,8 @@ func (h *history) call(name string, call func(s *State) ([]Effect, *Refusal)) ([
 
 // compare compares the result of a call with that of the twin, which gives the reason of a refusal.
 func (h *history) compare(fx []Effect, ref *Refusal, reason string) {
-	if (ref != nil) != (reason != "") || ref != nil && !slices.Contains(ref.Fields, Field{"reason", reason}) {
+	names := func(f Field) bool { return f == Field{"reason", reason} || f == Field{"limit", reason} }
+	if (ref != nil) != (reason != "") || ref != nil && !slices.ContainsFunc(ref.Fields, names) {
 		h.fail("the refusal is %v, want reason %q", ref, reason)
 	}
 	h.reach("refused as "+reason, reason != "")
@@ -205,7 +207,11 @@ func (h *history) submit(m *slowMeter) {
 		_, fx, ref := s.Submit(h.c, "sun", claim, identity(r.number))
 		return fx, ref
 	})
-	if h.compare(nil, ref, m.beyond(r.register, r.at)); ref == nil {
+	reason := m.beyond(r.register, r.at)
+	if reason == "" && h.markets[m.Market].series.awaits(r.at) {
+		reason = LimitPricedUntil
+	}
+	if h.compare(nil, ref, reason); ref == nil {
 		m.live = append(m.live, r)
 	}
 }
@@ -237,7 +243,8 @@ func (h *history) vote(m *slowMeter) {
 		h.fail("the reading lifted the used amount from %v to %d, above %d", before.Used, used, ceiling)
 	}
 	// The settlement of any other reading changes the rounding remainder after the cut, without using the ceiling.
-	counts := terms.agreed && !terms.rehearsal
+	// So does the rounding of a mean.
+	counts := terms.agreed && !terms.rehearsal && !terms.varies
 	if row, _ := h.s.meters.Get(m.ID); row.refund.waiting && counts && (row.remainder+row.refund.unitPrice)/m.scale() <= ceiling-min(ceiling, used) {
 		h.fail("units wait although one more fits: %+v with %d of %d used", row, used, ceiling)
 	}
@@ -314,10 +321,13 @@ func (h *history) amendSome(payer string) {
 			h.fail("at %d the ceilings %v became %v", t, before.Ceilings, after.Ceilings)
 		}
 		for _, market := range goods {
-			want, _ := h.markets[market].priceOf(after.Lines, t)
-			was, _ := new(h.s.book(market).tariff(before)).rateAfter(t - 1)
-			if is, _ := new(h.s.book(market).tariff(after)).rateAfter(t - 1); is.unitPrice != want || past && is.unitPrice < was.unitPrice {
-				h.fail("at %d the price of %s is %v, want %d; the lines were %v", t, market, is, want, before.Lines)
+			m, want := h.markets[market], rate{bySeries: true}
+			if !m.followsSeries(after.Lines, t) {
+				want.unitPrice, _ = m.priceOf(after.Lines, t)
+				want.bySeries = false
+			}
+			if is, _ := new(h.s.book(market).tariff(after)).rateAfter(t - 1); is != want || past && m.lowers(before.Lines, after.Lines, t) {
+				h.fail("at %d the price of %s is %v, want %v; the lines were %v", t, market, is, want, before.Lines)
 			}
 		}
 	}
@@ -409,7 +419,7 @@ func (h *history) changeMarket(m *slowMarket) {
 		h.compare(nil, ref, "")
 		h.reach("the first price is set", true)
 		price.since = 0
-		*m = slowMarket{row: row, history: []priceSince{price}}
+		*m = slowMarket{row: row, history: []priceSince{price}, series: m.series}
 		return
 	}
 	if len(m.history) == MaxPrices { // the twin keeps all prices
@@ -475,7 +485,8 @@ func (h *history) checkInvariants() {
 		}
 		if m.Waiting > 0 {
 			waiting[m.Payer] = append(waiting[m.Payer], id)
-			if price := (want.carry + m.Waiting*worstOf(want.back).price) / want.scale(); !m.WaitingGross.Equals64(price) {
+			old, _ := h.oldTerms(want)
+			if price := (want.carry + m.Waiting*old.price) / want.scale(); !m.WaitingGross.Equals64(price) {
 				h.fail("the waiting units of %s cost %v, want %d", id, m.WaitingGross, price)
 			}
 		}

@@ -23,6 +23,7 @@ type slowMarket struct {
 	liveSince   int64
 	credited    bool
 	settlements []*slowSettlement
+	series      slowSeries
 }
 
 type slowAgreement struct {
@@ -39,7 +40,7 @@ type slowTerms struct {
 	price                      uint64
 	fee                        uint32
 	rehearsal, agreed, waiting bool
-	batch                      bool
+	batch, varies              bool
 }
 
 type slowMeter struct {
@@ -62,11 +63,12 @@ type slowReading struct {
 
 type slowSettlement struct {
 	slowTerms
-	meter                            *slowMeter
-	rebases, readings                int
-	at                               int64
-	ends                             uint64
-	units, gross, withheld, refunded uint64
+	meter                              *slowMeter
+	rebases, readings                  int
+	at                                 int64
+	ends                               uint64
+	units, gross, withheld, refunded   uint64
+	value, carryBefore, feeCarryBefore uint64
 }
 
 func (w *slow) say(format string, args ...any) {
@@ -147,8 +149,8 @@ func (w *slow) amend(payer string, version uint64, lines []Line, ceiling uint64)
 	}
 	for _, m := range w.markets {
 		for t := int64(1); t <= w.c.Now; t++ {
-			was, _ := m.priceOf(a.lines, t)
-			if is, _ := m.priceOf(lines, t); is < was {
+			if m.lowers(a.lines, lines, t) {
+				w.reach("an amendment would move the past to or from the series", m.followsSeries(a.lines, t) != m.followsSeries(lines, t))
 				return ReasonBackdated
 			}
 		}
@@ -171,7 +173,13 @@ func (w *slow) termsOf(m *slowMeter, to int64) (terms slowTerms, paidMs uint64) 
 	for t := m.at; t <= to; t++ {
 		terms.price, terms.fee = min(terms.price, market.validAt(t).unitPrice), max(terms.fee, market.validAt(t).feeBps)
 	}
-	if _, terms.agreed = market.priceOf(lines, to); !terms.agreed {
+	_, terms.agreed = market.priceOf(lines, to)
+	if market.series.governs(to) && to > m.at {
+		terms.varies = true
+		terms.price, paidMs = w.meanPrice(m, to, terms.agreed)
+		return terms, paidMs
+	}
+	if !terms.agreed {
 		return terms, 0
 	}
 	terms.price = 0
@@ -217,14 +225,36 @@ func (w *slow) fits(m *slowMeter, terms slowTerms, at int64, units uint64) (n ui
 
 // pay adds units to the open span of a meter. A span that does not fit is settled first.
 func (w *slow) pay(m *slowMeter, terms slowTerms, at int64, units uint64) {
-	if m.open != nil && (m.open.slowTerms != terms || w.c.Height >= m.open.ends) {
+	if m.open != nil && (!m.open.takes(terms) || w.c.Height >= m.open.ends) {
 		w.settle(m)
 	}
 	if m.open == nil {
-		m.open = &slowSettlement{slowTerms: terms, meter: m, rebases: m.rebases, ends: w.c.Height + w.markets[m.Market].row.BatchIntervalBlocks}
+		m.open = &slowSettlement{
+			slowTerms: terms, meter: m, rebases: m.rebases, ends: w.c.Height + w.markets[m.Market].row.BatchIntervalBlocks,
+			carryBefore: m.carry, feeCarryBefore: m.feeCarry,
+		}
 	}
 	set := m.open
+	w.reach("a span has several prices", set.price != terms.price)
 	set.at, set.readings, set.units, m.paid = at, set.readings+1, set.units+units, m.paid+units
+	set.price, set.value = terms.price, set.value+units*terms.price
+	m.charge(set, terms, units)
+	w.reach("an agreed span has several readings", terms.agreed && set.readings > 1)
+	if !terms.batch {
+		w.settle(m)
+	}
+}
+
+// takes reports whether units with these terms can join the span.
+func (set *slowSettlement) takes(terms slowTerms) bool {
+	if set.varies {
+		terms.price = set.price
+	}
+	return set.slowTerms == terms
+}
+
+// charge adds the money of units to a span, one unit at a time.
+func (m *slowMeter) charge(set *slowSettlement, terms slowTerms, units uint64) {
 	for range units {
 		for m.carry += terms.price; m.carry >= m.scale(); m.carry -= m.scale() {
 			set.gross++
@@ -233,14 +263,13 @@ func (w *slow) pay(m *slowMeter, terms slowTerms, at int64, units uint64) {
 			}
 		}
 	}
-	w.reach("an agreed span has several readings", terms.agreed && set.readings > 1)
-	if !terms.batch {
-		w.settle(m)
-	}
 }
 
 func (w *slow) settle(m *slowMeter) {
 	if set, market := m.open, w.markets[m.Market]; set != nil {
+		if set.varies {
+			w.payAtMean(m, set)
+		}
 		m.open, market.settlements = nil, append(market.settlements, set)
 		w.say("settled %s/%d of %s: %d at %d, gross %d, fee %d, agreed %t, rehearsal %t",
 			m.Market, len(market.settlements), m.ID, set.units, set.price, set.gross, set.withheld, set.agreed, set.rehearsal)
@@ -304,7 +333,7 @@ func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes bool) {
 	again := min(units, uint64(len(m.back)))
 	hadOld, paidAgain := len(m.back) > 0, uint64(0)
 	if hadOld {
-		paidAgain = w.creditAgain(m, terms, at, again)
+		paidAgain = w.creditAgain(m, terms, paidMs, at, again)
 	}
 	grown, inside := units-again, units-again
 	if terms.agreed && terms.price > 0 {
@@ -333,9 +362,13 @@ func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes bool) {
 }
 
 // creditAgain pays the old units that fit, lets the others wait, and returns the number of the former.
-func (w *slow) creditAgain(m *slowMeter, reading slowTerms, at int64, units uint64) (fit uint64) {
-	old := worstOf(m.back)
+func (w *slow) creditAgain(m *slowMeter, reading slowTerms, paidMs uint64, at int64, units uint64) (fit uint64) {
+	old, rest := w.oldTerms(m)
 	terms := slowTerms{price: min(old.price, reading.price), fee: max(old.fee, reading.fee), rehearsal: old.rehearsal || reading.rehearsal, agreed: reading.agreed}
+	if reading.varies && paidMs > 0 {
+		w.reach("refunded units return above the reading's price", !old.waiting && old.price > reading.price && units > 0)
+		terms.price = old.price
+	}
 	if old.waiting {
 		terms.price, terms.fee, terms.agreed = old.price, old.fee, true
 	}
@@ -351,6 +384,10 @@ func (w *slow) creditAgain(m *slowMeter, reading slowTerms, at int64, units uint
 		w.pay(m, terms, at, fit)
 	}
 	m.wait(terms, units-fit)
+	for i := 1; terms.price == old.price && i < len(m.back) && uint64(i) <= rest; i++ {
+		w.reach("old units keep the rest of their mean", true)
+		m.back[i].price++
+	}
 	return fit
 }
 
@@ -415,6 +452,9 @@ func (w *slow) rebase(m *slowMeter, register uint64) string {
 		return ReasonPending
 	case m.Until > 0 && w.c.Now > m.Until:
 		return ReasonRetired
+	case w.markets[m.Market].series.awaits(w.c.Now):
+		w.reach("a rebase waits for prices", true)
+		return LimitPricedUntil
 	}
 	w.reach("a rebase drops waiting units", m.waiting() > 0)
 	w.settle(m)
