@@ -137,7 +137,7 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// The fourth cut after a frozen state stops Apply until its digest is ready, which takes a second or more for a million meters. So cuts
+// The cut that ends fsm's DigestLag after a frozen state stops Apply until its digest is ready, which takes a second or more for a million meters. So cuts
 // are then as far apart as finality within a second allows.
 // A committee counts as far if its round trip is at least farRoundTrip.
 const (

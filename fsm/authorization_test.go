@@ -67,6 +67,8 @@ var authorized = map[string][]string{
 	"correct":              {"admin"},
 	"take_transfers":       {"admin"},
 	"record_statement":     {"admin"},
+	"attest_prices":        {"oracle"},
+	"set_prices":           {"admin"},
 	"note":                 {"admin"}, // only with the tag nextrules
 }
 

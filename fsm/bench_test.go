@@ -129,9 +129,21 @@ func BenchmarkManyReadings(b *testing.B) {
 
 // BenchmarkApplyVotes applies entries of three attestations of 128 readings each. The
 // second one reaches the quorum, and every reading is settled.
-func BenchmarkApplyVotes(b *testing.B) {
+func BenchmarkApplyVotes(b *testing.B) { benchmarkVotes(b, false) }
+
+// BenchmarkApplyVotesWithSeries is BenchmarkApplyVotes with a series, of which each reading spans two steps.
+func BenchmarkApplyVotesWithSeries(b *testing.B) { benchmarkVotes(b, true) }
+
+func benchmarkVotes(b *testing.B, series bool) {
 	const meters = 10_000
 	r := fleet(b, meters)
+	if series {
+		prices := make([]uint64, oracle.MaxStepsPerCommand)
+		for i := range prices {
+			prices[i] = uint64(20 + i%10)
+		}
+		r.beginSeries(r.now-500*hour+hour/4, prices...)
+	}
 	for _, raw := range r.batches(meters, 2) {
 		e, _ := DecodeEntry(raw)
 		r.apply(e)

@@ -25,7 +25,7 @@ func (s *state) consistent() error {
 	}
 	for _, check := range []func() error{
 		s.consistentRules, s.consistentCuts, s.consistentMembers, s.consistentPeople, s.consistentDebts,
-		s.consistentHeld, s.consistentDue, s.consistentDelayed, s.consistentCorrections, s.consistentLines,
+		s.consistentHeld, s.consistentDue, s.consistentDelayed, s.consistentCorrections, s.consistentLines, s.consistentSeries,
 	} {
 		if err := check(); err != nil {
 			return err

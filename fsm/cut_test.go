@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"math/bits"
+	"strconv"
 	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -54,4 +55,41 @@ func edgeOf(t *testing.T, size uint64) proof.Edge {
 		t.Fatal(err)
 	}
 	return e
+}
+
+// From rules 4 on the digest of a large state is due later, and immediately if the state shrinks.
+func TestDigestLagFollowsTheState(t *testing.T) {
+	large := world(t).m.state.references
+	for i := range 2 * rowsPerCut {
+		large.Set(strconv.Itoa(1e8+i), struct{}{})
+	}
+	for _, test := range []struct {
+		rules             uint32
+		large             bool
+		emptyAt, wantCuts int
+	}{{rules3, true, 0, 4}, {rules4, false, 0, 4}, {rules4, true, 0, 6}, {rules4, true, 5, 5}} {
+		r := world(t)
+		r.activate(test.rules)
+		for r.tick(); r.last.Frozen == nil; r.tick() {
+			r.now += maxStepMs
+		}
+		s := r.m.state
+		small := s.references
+		if test.large {
+			s.references = large
+		}
+		cuts := 0
+		for s.digestAt.cut != 0 {
+			if cuts++; cuts == test.emptyAt {
+				s.references = small
+			}
+			needs := r.m.NeedsDigest(&Entry{Cut: true})
+			if r.tick(); needs != (s.digestAt.cut == 0) {
+				t.Fatalf("%+v: NeedsDigest is %t at cut %d", test, needs, cuts)
+			}
+		}
+		if lag := r.m.View().DigestLag(); cuts != test.wantCuts || (test.emptyAt == 0 && lag != uint64(cuts)) {
+			t.Errorf("%+v: the digest came after %d cuts, and the lag is %d", test, cuts, lag)
+		}
+	}
 }

@@ -69,6 +69,7 @@
 //	 18  dispute               one         dispute         parties of a settlement, its market's oracles, admins
 //	 19  agree                 one         dispute         provider or payer of the settlement
 //	 20  take_transfers        one         queue           admin, from rules 4 on
+//	 21  attest_prices         one         attest          oracle, from rules 4 on
 //	100  register_principal    threshold   threshold       admins
 //	101  register_key          threshold   threshold       admins
 //	102  revoke_principal_key  threshold   threshold       admins
@@ -105,6 +106,7 @@
 //	133  set_budget            threshold   threshold       admins, from rules 2 on
 //	134  correct               threshold   threshold       admins, from rules 3 on
 //	135  record_statement      threshold   threshold       admins, from rules 4 on
+//	136  set_prices            threshold   threshold       admins, from rules 4 on
 //
 // The table is append-only. A threshold command needs the signatures of several admins; genesis or
 // set_admin_rules says how many. The payload type of a command is application/vnd.tallyvault.<name>.v1+json.
@@ -153,8 +155,10 @@
 //
 // # Rules 4
 //
-// Rules 4 add [TakeTransfers] and [RecordStatement], whose comments specify them, and change nothing until one of
-// them is used. Package treasury has the rules of takes and lines.
+// Rules 4 add [TakeTransfers], [RecordStatement], [SetPrices] and [AttestPrices], whose comments specify them. Package
+// treasury has the rules of takes and lines, and package oracle those of a price series. Each change of a series writes
+// a notice prices, and a late reading that gets less than the mean of its prices writes a notice gap. Until one of the
+// commands is used, only the lag of a large state's digest changes.
 //
 // # Order of checks
 //
@@ -371,7 +375,9 @@
 // Now and then a state is frozen: copied, so that its digest can be computed outside of
 // Apply. This happens just before the first cut of an epoch and before the first cut
 // beyond each multiple of 2^18 leaves, unless the digest of an earlier state is still
-// owed. The receipt of the fourth cut after it contains the digest.
+// owed. The receipt of the fourth cut after it contains the digest. From rules 4 on, that lag is a
+// cut longer for each 2^19 rows of the large tables, and at most 64 cuts ([View.DigestLag]). It follows the state just
+// before each cut, so the digest is due immediately if the state shrinks.
 //
 // # Secrecy of receipts
 //
@@ -419,6 +425,7 @@
 //	rules, nextrules*          rules by number, and how the committee activates the next ones
 //	treasuryrules              commands of the treasury, with accountrules, payoutrules and treasuryeffects
 //	statement, statementrules  the bank's lines and their bookings, with day; takerules has who takes a transfer to the bank
+//	pricerules                 price series, and their notices
 //	outcome, receipt           results of commands and effects, with treasuryreceipt, notice and facts
 //	seed                       the secret from which receipts get their salts
 //	state, view, trial         the state, the state for reading, and a copy on which commands are tried

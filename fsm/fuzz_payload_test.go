@@ -53,6 +53,7 @@ func FuzzPayload(f *testing.F) {
 func busy(t testing.TB) *rig {
 	r := world(t)
 	r.activate(rules4)
+	r.busyPrices()
 	r.busyTreasury()
 	r.busyBank()
 	r.must(r.threshold(&SetAccount{Principal: "city", Address: cityIBAN}), r.threshold(&SetBudget{Amount: amount(1 << 50), Epochs: 3}))
@@ -82,7 +83,7 @@ func (r *rig) oneOfEach() []*Command {
 	superseding.Supersedes = (*[32]byte)(&pending)
 	vote := r.attestation(3, 6, 5)
 	vote.Values = []ObservedValue{{6, 4_000}}
-	return slices.Concat(r.oneOfEachTreasury(), r.oneOfEachOfRules2(), r.oneOfEachOfRules4(), []*Command{
+	return slices.Concat(r.oneOfEachTreasury(), r.oneOfEachOfRules2(), r.oneOfEachOfRules4(), r.oneOfEachOfPrices(), []*Command{
 		r.sign("sunny", r.reading("m-1", 5_000, r.now)), r.sign("sunny", superseding),
 		r.sign("sunny", &SubmitReadings{Market: "energy", Readings: []ReadingRow{
 			{Meter: "m-1", Register: 3_100, MeasuredAt: r.now - 2*hour, Supersedes: (*[32]byte)(&pending)},
@@ -131,6 +132,8 @@ func (r *rig) signedBy(tag Type, payload []byte) (*Command, bool) {
 		who = []string{"alice", "bob"}
 	case s.scope == scopeWithdraw:
 		who = []string{"sunny"}
+	case tag == TypeAttestPrices:
+		who = []string{"oracle-b"}
 	case tag >= TypePropose:
 		who = []string{"alice"}
 	}

@@ -20,13 +20,15 @@ import (
 func TestRandomHistories(t *testing.T) {
 	property.CheckCostly(t, 15, func(rt *rapid.T) {
 		r := world(t)
-		switch rapid.SampledFrom([]string{"nothing", "released settlements", "takes and lines"}).Draw(rt, "begins with") {
+		switch rapid.SampledFrom([]string{"nothing", "released settlements", "takes and lines", "a series"}).Draw(rt, "begins with") {
 		case "released settlements":
 			r = correctable(t, 2)
 		case "takes and lines":
 			r.activate(rules4)
 			r.busyTreasury()
 			r.busyBank()
+		case "a series":
+			r.beginSeries(r.now-18*hour, 8_000, 0, 4_050, 12_000, 9_000, 1, 30_000, 8_000, 0, 4_050, 12_000, 9_000)
 		}
 		r.must(r.threshold(&SetPayee{Payee: "acme", Address: "IBAN"}))
 		var sent []*Command
@@ -54,6 +56,9 @@ func TestRandomHistories(t *testing.T) {
 				rt.Fatalf("replay on %d processors is another state", procs)
 			}
 		}
+		if rows := restore(t, r, view).state.rows(); rows != r.m.state.rows() {
+			rt.Fatalf("the state has %d rows, and %d after a snapshot", r.m.state.rows(), rows)
+		}
 		r.checkCredits(rt)
 		if err := r.m.state.consistent(); err != nil {
 			rt.Fatal(err)
@@ -74,7 +79,12 @@ func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 	if r.m.View().Rules() >= rules3 {
 		kinds = append(kinds, "rules 4", "rules 4", "rules 4", "rules 4", "rules 4")
 	}
+	if r.m.state.oracle.Series("energy").Exists() {
+		kinds = append(kinds, "prices", "prices", "prices", "prices", "reading", "reading", "attest", "attest", "attest")
+	}
 	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
+	case "prices":
+		return r.anyPrices(t)
 	case "reading":
 		meter := rapid.SampledFrom([]string{"m-1", "m-2"}).Draw(t, "meter")
 		who := map[string]string{"m-1": "sunny", "m-2": "windy"}[meter]

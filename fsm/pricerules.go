@@ -109,3 +109,13 @@ func (f *numberFacts) parse(text string) uint64 {
 	f.malformed = f.malformed || err != nil
 	return n
 }
+
+// consistentSeries checks that only rules 4 have a series.
+func (s *state) consistentSeries() error {
+	for m := range s.oracle.Markets {
+		if s.rules.number < rules4 && s.oracle.Series(m.ID).Exists() {
+			return fmt.Errorf("market %s has a price series, which the rules do not know", m.ID)
+		}
+	}
+	return nil
+}

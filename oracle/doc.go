@@ -9,7 +9,8 @@
 // a later height.
 //
 // Rules 2 add agreements, changes of meters, the first price, and longer dispute windows after a recovery. The
-// caller offers these only once they are active. [State.UseRules] switches the calls that rules 1 have too.
+// caller offers these only once they are active. [State.UseRules] switches the calls that rules 1 have too. Rules 4 add
+// price series.
 //
 // # Terms
 //
@@ -41,6 +42,8 @@
 //	line            the part of an agreement about one market and one period
 //	ceiling         the most that a payer pays under an agreement
 //	waiting units   units above the ceiling, which a later reading can credit
+//	series          consecutive steps of time, each with a price; it replaces a market's price
+//	gap             a reading so late that it gets the lowest price of its steps
 //
 // A reading is submitted, collects votes until it reaches its quorum, and closes
 // behind the earlier readings of its meter. Its units then count, and are settled at once
@@ -99,6 +102,7 @@
 //	  the meter's other live readings   SettlementConflict  too_close
 //	the market has an electorate        InvalidTransition   current no_electorate
 //	room for the meter, in the market   LimitExceeded       pending_per_meter, live_readings
+//	measured_at <= the end of a series  LimitExceeded       priced_until
 //
 // An accepted reading gets the market's next number, from 1 without gaps.
 //
@@ -320,6 +324,55 @@
 //	4:00  Register 8,000. Half of the time has a price, so 2,000 count. 1,049 fit: gross 20, remainder 980. 951 wait.
 //	6:00  The ceiling is 200 now, and the register still 8,000. The 951 are credited: gross 20.
 //
+// # Price series
+//
+// A market can have a [Series]. The admins begin it, the oracles extend it, and it never ends. From its start it
+// replaces the market's price. The rules know no formula or calendar: a step has the finished price, which is never
+// negative. A step covers the time after the one before, up to and including its end.
+//
+// [State.SetPrices] replaces all steps after a time, sets the highest price, and drops all votes. Without steps, a time
+// after the end changes only the highest price.
+//
+//	at most 512 steps, ascending        LimitExceeded       price_steps; MalformedPayload
+//	no price above the highest          InvalidTransition   above_highest
+//	to begin: a unit price >= 1,000     InvalidTransition   coarse
+//	from <= the end                     InvalidTransition   hole
+//	from is the end or >= now + skew,
+//	  or no reading is live or credited InvalidTransition   backdated
+//	no step is merged before it is over LimitExceeded       price_steps
+//
+// [State.AttestPrices] is a vote by a member of the newest electorate (else Unauthorized) in a market with a series
+// (else InvalidTransition no_series). The part up to the end of the series is ignored. The rest must begin there and
+// respect the highest price, and it replaces the oracle's earlier vote. The series grows as far as members with the
+// required weight state the same price as this vote at every instant. The rest of each vote stays, and former members
+// lose theirs. So sources may differ in start, end and length of steps. There is no median, because a difference
+// between published prices is a mistake that somebody must see.
+//
+// A reading or a rebase after the end of the series is refused, since no other price would be right. A [Tariff] gives
+// the price of a reading that was measured after the start:
+//
+//  1. An instant has the price of its step, or the market's before the start. An agreement's own price replaces that,
+//     unless the step is zero. Time outside the dates is omitted as above.
+//  2. A reading at most 90 minutes after its base gets the mean of its instants, rounded down.
+//  3. A later one gets the lowest of them, so that holding readings back earns nothing. If that is less than the mean
+//     and the reading has units, the effect [Gap] reports it.
+//
+// Such readings share a span whatever their prices. The span adds up their value: units x price. Its settlement has
+//
+//	unit_price = floor(value / delta)
+//
+// or the price of its last reading if delta is zero, and the formulas above give the money. The used amount of an
+// agreement then falls to that gross, so a few waiting units may fit again; the next reading credits them. Disputes,
+// fines and restored units work at this mean. No amendment moves a past instant between an own price and the series
+// (InvalidTransition backdated).
+//
+// Waiting and refunded units keep their value: together they have their mean by units, and the meter keeps the rest of
+// that division. They return at this mean whatever the step is then, unless they were refunded and the whole reading
+// lies outside the dates.
+//
+// For example, a meter counts Wh, and four quarter hours cost 8,000, 0, 4,050 and 12,000 for a MWh. Readings with 2,000,
+// 2,500, 2,200 and 1,300 Wh have a value of 40,510,000. They are settled as 8,000 Wh at 5,063: gross 40, remainder 504,000.
+//
 // # Reputation and records
 //
 // Each provider has a [Reputation], and each member of a market's electorate an [OracleRecord]. They inform
@@ -418,6 +471,8 @@
 //	readings of a settlement  240, so that its receipt can list them
 //	identities for ranges     the newest 262,144 numbers, for late attestations
 //	agreements                65,536, each with 64 lines and a ceiling of at most 2^80
+//	steps of a series         16,384; equal neighbours become one, and beyond the limit
+//	                          the two oldest become the lower of them
 //
 // # Files, in reading order
 //
@@ -428,6 +483,7 @@
 //	electorate.go attest.go vote.go                who votes, and how a vote is counted
 //	close.go plausibility.go exclusion.go          the decision on a reading
 //	agreement.go credit.go                         agreements, and the units that a reading credits
+//	series.go serieschange.go tariff.go            price series, and the price of a reading
 //	span.go settlement.go                          credited readings, and the amounts owed
 //	dispute*.go part.go correction.go              disputes about settlements, and corrections after them
 //	reputation.go record.go                        how reliable providers and oracles were
@@ -441,7 +497,8 @@
 // [State.Load] is its strict inverse, and [State.CheckConsistency] checks a
 // loaded state as a whole. Each row begins with the tag of its table: 1 market,
 // 2 scheduled row, 3 weight, 4 electorate, 5 provider, 6 meter, 7 identities,
-// 8 reading, 9 settlement, 10 span, 11 record of an oracle, 12 dispute, 13 agreement. Integers are big-endian; strings
-// follow one byte with their length. The fields that rules 2 add to a row are its tail, which is written only if it is
+// 8 reading, 9 settlement, 10 span, 11 record of an oracle, 12 dispute, 13 agreement,
+// 14 price series. Integers are big-endian; strings
+// follow one byte with their length. The fields that later rules add to a row are its tail, which is written only if it is
 // not zero. So a state of rules 1 keeps its digest.
 package oracle

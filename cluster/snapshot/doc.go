@@ -52,7 +52,7 @@
 // # Length of the tail
 //
 // The state is frozen at each epoch and after 2^18 leaves (package fsm), and it can be
-// proven four cuts later. A committee that commits entries but cannot finalise
+// proven four cuts later, or up to 64 if it is large. A committee that commits entries but cannot finalise
 // checkpoints makes no new provable state. From [MaxTail] leaves on, nodes write no
 // snapshot until it does, and Raft's log grows instead.
 package snapshot
