@@ -31,7 +31,8 @@ configuration and no network. To try your own commands, use "tallyvault dev".
 
 All four markets take part. The readings of energy come from simulated households and PV
 plants, or from a file of interval values in any format of energy import. Storage volumes,
-machines and places for advertisements are always simulated.
+machines and places for advertisements are always simulated. So is a fifth market, solar,
+whose oracles attest day-ahead prices.
 
    tallyvault demo
    tallyvault demo --for 60s --households 50 --pv 20 --seed 7

@@ -14,10 +14,11 @@ import (
 // clerkLane is the lane of the commands that people sign alone.
 const clerkLane = "3"
 
-// clerk signs commands for people and submits them. No other clerk signs for the same people.
+// clerk signs commands for people and submits them. No other clerk signs for the same people on its lane.
 type clerk struct {
 	*committee
 	api      *client.Client
+	lane     string
 	nonces   map[string]uint64
 	report   func(string, ...any)
 	payments map[string][32]byte // the newest disbursement with each title
@@ -25,7 +26,7 @@ type clerk struct {
 
 func (c *committee) newClerk(say func(string, ...any)) (*clerk, error) {
 	api, err := c.client(admins[0])
-	return &clerk{c, api, map[string]uint64{}, say, map[string][32]byte{}}, err
+	return &clerk{c, api, clerkLane, map[string]uint64{}, say, map[string][32]byte{}}, err
 }
 
 // asAdmins submits a threshold command, signed by two of the three admins.
@@ -58,5 +59,5 @@ func (t *clerk) submit(ctx context.Context, who string, command any) (id [32]byt
 // sign signs a command with the key of this name.
 func (t *clerk) sign(who string, command any) (envelope.Envelope, error) {
 	t.nonces[who]++
-	return t.signer(who).Build(command, clerkLane, t.nonces[who], t.clock.now(), time.Hour)
+	return t.signer(who).Build(command, t.lane, t.nonces[who], t.clock.now(), time.Hour)
 }

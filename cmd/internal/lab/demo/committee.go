@@ -62,6 +62,7 @@ func newCommittee(config Config) (*committee, error) {
 	if err != nil {
 		return nil, err
 	}
+	g.Markets = append(g.Markets, solarPreset(g.Markets[0]).Market)
 	g.Name, g.CreatedAt, g.AdminThreshold = clusterName, c.clock.now().UnixMilli(), trial.Threshold
 	g.Asset = genesis.Asset{Name: "Euro", Symbol: "EUR", Decimals: 2}
 	for _, name := range nodeNames {

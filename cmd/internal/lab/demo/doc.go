@@ -9,6 +9,8 @@
 //	meters     households and PV plants from a seed, or from a file; one plant delivers
 //	           at night, which is rejected, and one counter jumps, which is excluded
 //	loads      storage volumes, machines and places for advertisements
+//	solar      a market with a price series: oracles attest the prices of dayahead,
+//	           and one of three roofs has a gap
 //	setup      principals, meters and deposits by threshold commands
 //	feed       providers submit readings, agents attest, money is settled
 //	treasury   payments decided by vote: one depends on another, one is voted

@@ -8,12 +8,15 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // awaitClosed waits until every reading is settled or rejected.
 func (c *committee) awaitClosed(ctx context.Context) error {
 	return poll(ctx, func() (bool, error) {
-		live, _ := c.members[0].cluster.View().Oracle().CountOpen()
+		state := c.members[0].cluster.View().Oracle()
+		live, _ := state.CountOpen()
+		state.Meters("", func(m oracle.Meter) bool { live += int(m.Span.Readings); return true })
 		return live == 0, fmt.Errorf("%d readings are still open", live)
 	})
 }
@@ -67,14 +70,17 @@ func (c *committee) verifyReceipts(ctx context.Context, config Config, s *Summar
 	for _, m := range c.Genesis.Markets {
 		s.Markets[m.Market] = &Market{counted: map[uint64]bool{}}
 	}
+	s.Series.Market = *s.Markets[solar]
+	delete(s.Markets, solar)
 	if err := c.writeProofs(ctx, c.members[0], s); err != nil {
 		return err
 	}
 	view := c.members[0].cluster.View()
 	var gross fsm.Amount
 	for _, row := range c.Genesis.Markets {
-		m := s.Markets[row.Market]
-		m.complete(row, view.Oracle().LastNumber(row.Market))
+		s.market(row.Market).complete(row, view.Oracle().LastNumber(row.Market))
+	}
+	for _, m := range s.Markets {
 		s.Settlements, gross = s.Settlements+m.Settled, gross.Add(m.gross)
 	}
 	s.Readings.Settled, s.Settled = s.Settlements, gross.String()

@@ -11,9 +11,14 @@ var (
 	nodeNames = []string{"node-a", "node-b", "node-c"}
 )
 
+// The markets that the story names. The second one has a price series.
+const (
+	energy = "energy"
+	solar  = "solar"
+)
+
 // The providers and payers. The first two of each trade energy.
 const (
-	energy      = "energy"
 	gridCoop    = "grid-coop"
 	sunCoop     = "sun-coop"
 	cloudCoop   = "cloud-coop"

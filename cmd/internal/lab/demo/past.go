@@ -24,6 +24,7 @@ const (
 type past struct {
 	*clerk
 	meters  []*meter
+	solar   *solarMarket
 	began   time.Time
 	present time.Time // when the past ends, within a minute
 	plan    []*event  // the oldest first
@@ -45,10 +46,14 @@ var errNotYet = errors.New("not possible yet")
 func (c Config) past() time.Duration { return time.Duration(c.Days) * 24 * time.Hour }
 
 // runWithPast makes the past of the committee, and then keeps it under a light load.
-func (t *clerk) runWithPast(ctx context.Context, config Config, meters []*meter) error {
+func (t *clerk) runWithPast(ctx context.Context, config Config, meters []*meter) (err error) {
 	now := t.clock.now()
 	p := &past{clerk: t, meters: meters, began: now, present: now.Add(config.past()), seen: newCounts(), rows: slices.Clone(t.Genesis.Markets)}
 	p.plan = p.events()
+	if p.solar, err = t.newSolarMarket(config, p.present); err != nil {
+		return err
+	}
+	defer p.solar.api.Close()
 	if err := t.registerPeople(ctx); err != nil {
 		return err
 	}
@@ -191,6 +196,7 @@ func (p *past) goOn(ctx context.Context, config Config) error {
 		return err
 	}
 	go p.showProgress(ctx, config.Progress, p.seen)
+	agents.Go(func() error { return p.solar.run(ctx, config) })
 	p.sendLive(ctx)
 	return agents.Wait()
 }

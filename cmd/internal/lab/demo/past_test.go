@@ -77,6 +77,12 @@ func checkPast(t *testing.T, present time.Time) {
 		t.Errorf("%d steps have %d heights", steps, view.Height())
 	}
 	checkMeters(t, view.Oracle(), meters, team.clock.now())
+	if ahead := time.UnixMilli(view.Oracle().Series(solar).PricedUntil()).Sub(present); ahead <= 6*time.Hour {
+		t.Errorf("the prices end in %v", ahead)
+	}
+	if n := view.Oracle().LastSettlement(solar); n < 2*solarRoofs {
+		t.Errorf("the market with a series has %d settlements", n)
+	}
 }
 
 // checkMeters checks that all meters have counted until now, but for the two that failed.

@@ -70,9 +70,12 @@ func (p *past) readAll(ctx context.Context, at time.Time) error {
 	if err != nil {
 		return err
 	}
+	if err := p.solar.advance(ctx, at); err != nil {
+		return err
+	}
 	state := p.view().Oracle()
 	var votes []envelope.Envelope
-	for _, market := range markets {
+	for _, market := range append(markets, solar) {
 		var ids []oracle.Identity
 		first, last := before.LastNumber(market)+1, state.LastNumber(market)
 		for n := first; n <= last; n++ {

@@ -73,7 +73,8 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 	if config.Days > 0 {
 		return admin.runWithPast(ctx, config, meters)
 	}
-	config.Progress.Printf("%d meters of %d markets are registered; they send readings for %v", len(meters), len(c.Genesis.Markets), config.For)
+	config.Progress.Printf("%d meters of %d markets are registered; they send readings for %v", len(meters), 1+len(loads), config.For)
+	config.Progress.Printf("%d more meters are paid at day-ahead prices, which the oracles attest for the market %s", solarRoofs, solar)
 	seen := newCounts()
 	if config.Stay {
 		if err := c.runMarket(ctx, config, meters, seen, s); err != nil {
@@ -123,7 +124,13 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 	if config.Stay { // its users can hold up the disputes, and their commands need the true time
 		defer time.AfterFunc(stuckAfter, c.clock.showPresent).Stop()
 	}
+	roofs, err := c.newSolarMarket(config, c.clock.now())
+	if err != nil {
+		return err
+	}
+	defer roofs.api.Close()
 	feeds, feedCtx := errgroup.WithContext(agentCtx)
+	feeds.Go(func() error { return roofs.run(feedCtx, config) })
 	for _, name := range providers {
 		api, err := c.client(name)
 		if err != nil {

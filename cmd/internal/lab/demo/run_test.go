@@ -76,6 +76,9 @@ func TestSystemDemoHolds(t *testing.T) {
 	if excluded := s.Markets["energy"].Excluded; strings.Trim(excluded, "0.") == "" {
 		t.Errorf("a counter jumped, and the oracles excluded %s kWh", excluded)
 	}
+	if m := s.Series; m.Settled == 0 || m.Gross == "0" || m.Gaps != 1 || m.Readings < uint64(10*m.Settled) {
+		t.Errorf("the market with a series must settle many readings at once, and have one gap: %+v", m)
+	}
 	if s.Releases != s.Settlements {
 		t.Errorf("%d of %d settlements were released", s.Releases, s.Settlements)
 	}

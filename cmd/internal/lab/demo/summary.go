@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // Summary is the result of a demo, as one JSON object. The counts of readings come from
@@ -28,6 +29,8 @@ type Summary struct {
 	Releases    int    `json:"releases"`
 	// Markets has the figures of each market by its noun.
 	Markets map[string]*Market `json:"markets"`
+	// Series has the market with a price series. The figures above leave it out.
+	Series SeriesMarket `json:"series"`
 	// Disbursements counts payments out of the treasury by final status.
 	Disbursements map[string]uint64 `json:"disbursements"`
 	Disputes      Disputes          `json:"disputes"`
@@ -81,6 +84,20 @@ type Market struct {
 	counted  map[uint64]bool // settlements by number
 }
 
+// SeriesMarket has the figures of the market with a price series.
+type SeriesMarket struct {
+	Market
+	Gaps int `json:"gaps"` // readings that got the lowest of their prices
+}
+
+// market returns the figures of any market.
+func (s *Summary) market(id string) *Market {
+	if id == solar {
+		return &s.Series.Market
+	}
+	return s.Markets[id]
+}
+
 // add counts a settlement. All meters of a market have the same decimals in the demo.
 func (m *Market) add(s *fsm.SettlementReceipt) {
 	if m.counted[s.Settlement] { // one that waited for funds has two receipts
@@ -117,9 +134,15 @@ func (s *Summary) count(body any) {
 	s.Receipts++
 	switch b := body.(type) {
 	case *fsm.SettlementReceipt:
-		s.Markets[b.Market].add(b)
+		s.market(b.Market).add(b)
 	case *fsm.ReleaseReceipt:
-		s.Releases++
+		if b.Market != solar {
+			s.Releases++
+		}
+	case *fsm.NoticeReceipt:
+		if b.Event == fsm.NoticeGap {
+			s.Series.Gaps++
+		}
 	case *fsm.DisputeReceipt:
 		switch b.Status {
 		case fsm.DisputeUpheld:
@@ -128,6 +151,9 @@ func (s *Summary) count(body any) {
 			s.Disputes.Dismissed++
 		}
 	case *fsm.ReadingReceipt:
+		if b.Market == solar {
+			return
+		}
 		switch b.Status {
 		case "baseline":
 			s.Readings.Baselines++
@@ -150,6 +176,7 @@ func (s Summary) Clean() bool {
 	for _, m := range s.Markets {
 		ok = ok && m.Settled > 0
 	}
+	ok = ok && s.Series.Settled > 0 && s.Series.Gaps > 0
 	for _, m := range s.Mischief {
 		ok = ok && m.Got == m.Want
 	}
@@ -172,6 +199,8 @@ func (s Summary) WriteText(screen *Screen) {
 			say("    %-8s without %s %s that oracles excluded", "", m.Excluded, m.Unit)
 		}
 	}
+	say("  At day-ahead prices, the market %s paid %s for %s. Gaps in its readings: %d.", solar,
+		s.money.Amount(s.Series.Gross), unit.ForPeople(s.Series.Units, s.Series.Unit), s.Series.Gaps)
 	d := s.Disbursements
 	say("  Disbursements: %d paid, %d rolled back, %d voted down, %d vetoed.", d["finalized"], d["rolled_back"], d["rejected"], d["cancelled"])
 	say("  Disputes of settlements: %d upheld, %d dismissed. Keys rotated: %d.", s.Disputes.Upheld, s.Disputes.Dismissed, s.KeysRotated)
