@@ -9,7 +9,8 @@
 // movement, and a settlement is her income on the day on which the payer paid it. All transfers of a
 // receipt for one [Reason] are one movement. [audit.Transfers] derives them from the receipt, as for
 // the books that check the ledger. A debit or a lost payout that is owed becomes a movement on the day on
-// which the account pays it. Until then, and for the units that an agreement cuts, there are only notices.
+// which the account pays it. Until then, for the units that an agreement cuts, and for gaps in a market with a price series,
+// there are only notices.
 //
 // # The file
 //

@@ -176,7 +176,7 @@ func (w *Writer) list(in bucket, accounts []string, day Day, leaf uint64) error 
 func concerned(body any) []string {
 	r, ok := body.(*fsm.NoticeReceipt)
 	switch {
-	case ok && r.Event == fsm.NoticeCut:
+	case ok && (r.Event == fsm.NoticeCut || r.Event == fsm.NoticeGap):
 		return parties(r.Fact("provider"), r.Fact("payer"))
 	case ok && (r.Event == fsm.NoticeOwed || r.Event == fsm.NoticeDropped):
 		if c, is := r.Correction(); is {

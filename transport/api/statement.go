@@ -77,7 +77,7 @@ type Movement struct {
 type StatementNotice struct {
 	Leaf       Uint64 `json:"leaf" doc:"its receipt: /v1/receipts/{leaf}"`
 	At         int64  `json:"at" doc:"replicated time, unix ms"`
-	Event      string `json:"event" doc:"cut: an agreement took units out of a settlement. owed: the account lacked the money for a debit or a lost payout, or a provider owes a correction. dropped: it no longer owes that"`
+	Event      string `json:"event" doc:"cut: an agreement took units out of a settlement. owed: the account lacked the money for a debit or a lost payout, or a provider owes a correction. dropped: it no longer owes that. gap: a late reading got the lowest price of a series"`
 	Text       string `json:"text" doc:"the event in words"`
 	Meter      string `json:"meter,omitempty"`
 	Settlement string `json:"settlement,omitempty" example:"energy/12"`

@@ -103,7 +103,7 @@ func (s State) owner(account string) string {
 
 // settled describes a settlement by what the provider gets, or for its payer by what that one paid.
 func (s State) settled(r rights.Reader, b *fsm.SettlementReceipt) api.Happening {
-	quantity, from := phrase.Quantity(phrase.Decimal(b.Delta, b.Decimals), UnitOf(s, b.Market)), "from meter "+b.Meter
+	quantity, from := phrase.Quantity(phrase.Decimal(b.Delta, b.Decimals), UnitOf(s, b.Market)), "from meter "+b.Meter+s.onAverage(b)
 	switch {
 	case b.Status == fsm.StatusRehearsal:
 		return api.Happening{Headline: s.name(b.Provider) + " delivered " + quantity, Detail: from + ", in a rehearsal that moves no money"}
@@ -239,6 +239,7 @@ var decisions = map[fsm.Type]string{
 	fsm.TypeRecall:             "recalled withdrawals|for their owners",
 	fsm.TypeCorrect:            "corrected settlements|of {payer} and {provider} by {amount}: {note}",
 	fsm.TypeRecordStatement:    "recorded a bank statement|of {bank_account}; lines: {recorded}",
+	fsm.TypeSetPrices:          "changed the price series|of market {market}, which has prices until {priced_until}",
 	fsm.TypeSetBudget:          "set the budget|for payments to {destination}: {amount} in {epochs} epochs",
 }
 
@@ -263,6 +264,8 @@ func (s State) decided(b *fsm.ThresholdReceipt) api.Happening {
 			value = cmp.Or(value, "none")
 		case "amount":
 			value = s.Amount(value)
+		case "priced_until":
+			value = waiting.Date(int64(ParseNumber(value)))
 		case "disbursement":
 			value = s.titleOf(value)
 		}
@@ -298,6 +301,12 @@ func upper(text string) string {
 func (s State) noticed(b *fsm.NoticeReceipt) api.Happening {
 	if _, is := b.Correction(); is {
 		return s.owedCorrection(b)
+	}
+	if prices, is := b.Prices(); is {
+		return s.noticedPrices(prices)
+	}
+	if gap, is := b.Gap(); is {
+		return s.noticedGap(gap)
 	}
 	command, owner := "The command "+b.Fact("command"), upper(s.owner(b.Fact("account")))
 	switch b.Event {

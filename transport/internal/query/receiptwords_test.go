@@ -66,6 +66,19 @@ func TestReceiptsInWords(t *testing.T) {
 		{fsm.KindNotice, notice("cut", "settlement", "energy/3", "meter", "roof-1", "decimals", "3", "outside", "1500", "waiting", "20"), "An agreement cut settlement energy/3 of meter roof-1: 1.50 kWh outside its dates and 0.020 kWh waiting for room below its ceiling"},
 		{fsm.KindNotice, notice("waiting", "command", "debit", "signers", "ann,ben", "waits_until", "9"), "ann and ben signed debit and it waits for their delay until height 9"},
 		{fsm.KindNotice, notice("owed", "account", "treasury", "reference", "7"), "The treasury owes money that is gone from the bank, with reference 7"},
+		{
+			fsm.KindNotice, notice("prices", "market", "energy", "from", "1760000400000", "until", "1760001300000 1760002200000", "unit_prices", "8000 0", "oracles", "ada bo"),
+			"ada and bo attested prices of market energy from 2025-10-09 09:00 UTC to 2025-10-09 09:30 UTC: 2 steps between 0 BLOCK and 8,000 BLOCK per kWh",
+		},
+		{fsm.KindNotice, notice("prices", "market", "energy", "from", "1760000400000"), "The admins set the price series of market energy, which now ends on 2025-10-09 09:00 UTC"},
+		{
+			fsm.KindNotice, notice("gap", "market", "energy", "reading", "9", "meter", "roof-1", "from", "1760000400000", "until", "1760007600000", "units", "8000", "decimals", "3", "unit_price", "0", "mean", "12"),
+			"Meter roof-1 had a gap from 2025-10-09 09:00 UTC to 2025-10-09 11:00 UTC, so 8 kWh got the lowest price of that time, 0 BLOCK per kWh, instead of the mean of 12 BLOCK",
+		},
+		{
+			fsm.KindThreshold, &fsm.ThresholdReceipt{Command: "set_prices", Signers: []string{"ann"}, Facts: []fsm.Field{{Name: "market", Value: "energy"}, {Name: "priced_until", Value: "1760000400000"}}},
+			"ann changed the price series of market energy, which has prices until 2025-10-09 09:00 UTC",
+		},
 		{fsm.KindNotice, notice("of later rules"), "A notice of the event of later rules"},
 		{fsm.KindWithdrawal, &fsm.WithdrawalReceipt{Action: "recall", By: "ann,ben", Account: "treasury", Payee: "GB29", Amount: ten}, "ann and ben recalled a payout, and its money returned to the treasury (account GB29)"},
 		{fsm.KindPolicy, &fsm.PolicyReceipt{}, "The committee changed"},

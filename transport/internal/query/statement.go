@@ -263,6 +263,7 @@ func describeMovement(s State, role string, m statements.Movement, body any, out
 	case *fsm.SettlementReceipt:
 		out.Other, out.Meter, out.Settlement = otherOf(role, b.Provider, b.Payer), b.Meter, fsm.NumberKey(b.Market, b.Settlement)
 		out.Text = fmt.Sprintf("%s %s of %s, measured %s", decimalUnits(new(big.Int).SetUint64(b.Delta), b.Decimals), UnitOf(s, b.Market), b.Meter, between(b.FromMeasuredAt, b.ToMeasuredAt))
+		out.Text += s.onAverage(b)
 		if role == genesis.RoleProvider && !b.Fee.IsZero() {
 			out.Text += fmt.Sprintf("; %s less a fee of %s", s.Amount(b.Gross.String()), s.Sum(b.Fee.String()))
 		}

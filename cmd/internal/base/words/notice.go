@@ -28,6 +28,8 @@ func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 		fsm.NoticeDropped:  fmt.Sprintf("Account %s no longer owes %s.", name(b.Fact("account")), debt),
 		fsm.NoticeTaken:    takenTransfer(b),
 		fsm.NoticeLine:     d.revisedLine(b),
+		fsm.NoticePrices:   d.noticedPrices(b),
+		fsm.NoticeGap:      d.noticedGap(b),
 	}[b.Event]
 	if _, is := b.Correction(); is {
 		text = d.owedCorrection(b)

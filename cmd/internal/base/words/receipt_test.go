@@ -20,6 +20,15 @@ func head(kind string) fsm.ReceiptHead {
 	return fsm.ReceiptHead{Kind: kind, Entry: 5, Height: 17, At: 1_760_000_000_000}
 }
 
+// noticeOf returns a notice with facts, given as names and values.
+func noticeOf(event string, facts ...string) fsm.NoticeReceipt {
+	b := fsm.NoticeReceipt{ReceiptHead: head(fsm.KindNotice), Event: event}
+	for i := 0; i < len(facts); i += 2 {
+		b.Facts = append(b.Facts, fsm.Field{Name: facts[i], Value: facts[i+1]})
+	}
+	return b
+}
+
 func TestReceiptsInWords(t *testing.T) {
 	for _, test := range []struct {
 		body any
@@ -43,6 +52,16 @@ func TestReceiptsInWords(t *testing.T) {
 		{fsm.ReadingReceipt{ReceiptHead: head(fsm.KindReading), Market: "energy", Number: 7, Meter: "m-1", Status: "rejected", Reason: "deviation"}, []string{"was rejected (deviation)"}},
 		{fsm.ThresholdReceipt{ReceiptHead: head(fsm.KindThreshold), Command: "deposit", Signers: []string{"alice", "bob"}, Facts: []fsm.Field{{Name: "account", Value: "payer/grid"}, {Name: "amount", Value: "2000000"}}}, []string{"deposit was executed: account payer/grid, amount 20,000.00 EUR.", "Signed by alice, bob"}},
 		{fsm.EvidenceReceipt{ReceiptHead: head(fsm.KindEvidence), Market: "energy", Oracle: "oracle-a", Number: 9, First: "accept", Second: "reject"}, []string{`contradicted itself about reading 9 of market energy: "accept", then "reject"`}},
+		{noticeOf(fsm.NoticePrices, "market", "spot", "from", "1760000400000", "until", "1760001300000 1760002200000", "unit_prices", "8000 0", "oracles", "ada bo"), []string{
+			"Oracles ada and bo attested the prices of market spot from 2025-10-09 09:00:00 UTC to 2025-10-09 09:30:00 UTC: 2 steps between 0.00 EUR and 80.00 EUR per unit.",
+		}},
+		{noticeOf(fsm.NoticePrices, "market", "spot", "from", "1760000400000", "until", "1760001300000", "unit_prices", "8000"), []string{"The admins set the prices", "1 step at 80.00 EUR per unit."}},
+		{noticeOf(fsm.NoticePrices, "market", "spot", "from", "1760000400000"), []string{"price series of market spot, which now ends on 2025-10-09 09:00:00 UTC."}},
+		{noticeOf(fsm.NoticePrices, "market", "spot", "from", "1760000400000", "until", "1760001300000"), []string{"NOT UNDERSTOOD"}},
+		{
+			noticeOf(fsm.NoticeGap, "market", "spot", "reading", "9", "meter", "m-1", "from", "1760000400000", "until", "1760007600000", "units", "8000", "decimals", "6", "unit_price", "0", "mean", "6012"),
+			[]string{"Meter m-1 has a gap from 2025-10-09 09:00:00 UTC to 2025-10-09 11:00:00 UTC. So the 0.008000 units of reading 9 get the lowest price of that time, 0.00 EUR per unit, instead of the mean of 60.12 EUR."},
+		},
 		{fsm.CutReceipt{ReceiptHead: head(fsm.KindCut), Cut: 4, Size: 1234, Digest: &fsm.CutDigest{Cut: 2}}, []string{"Cut 4: the journal had 1,234 leaves", "Hash of the whole state at cut 2"}},
 		{
 			fsm.PolicyReceipt{

@@ -1,0 +1,63 @@
+package words
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+)
+
+// malformedNotice replaces the description of a notice whose facts cannot be read.
+const malformedNotice = "Its facts are NOT UNDERSTOOD by this program."
+
+// noticedPrices describes a notice prices.
+func (d Describer) noticedPrices(b *fsm.NoticeReceipt) string {
+	p, ok := b.Prices()
+	if !ok {
+		return malformedNotice
+	}
+	if len(p.Until) == 0 {
+		return fmt.Sprintf("The admins set the price series of market %s, which now ends on %s.", name(p.Market), Time(p.From))
+	}
+	return fmt.Sprintf("%s the prices of market %s from %s to %s: %s %s.", pricesBy(p.Oracles), name(p.Market), Time(p.From), Time(p.Until[len(p.Until)-1]),
+		phrase.Count(uint64(len(p.Until)), "step"), d.priceRange(slices.Min(p.UnitPrices), slices.Max(p.UnitPrices), p.Market)) + d.unitSource(p.Market)
+}
+
+// pricesBy returns the subject and the verb of a sentence about new prices.
+func pricesBy(oracles []string) string {
+	if len(oracles) == 0 {
+		return "The admins set"
+	}
+	return phrase.Verb(uint64(len(oracles)), "Oracle ", "Oracles ") + phrase.List(names(oracles), "and") + " attested"
+}
+
+// noticedGap describes a notice gap.
+func (d Describer) noticedGap(b *fsm.NoticeReceipt) string {
+	g, ok := b.Gap()
+	if !ok {
+		return malformedNotice
+	}
+	return fmt.Sprintf("Meter %s has a gap from %s to %s. So the %s of reading %d get the lowest price of that time, %s, instead of the mean of %s.",
+		name(g.Meter), Time(g.From), Time(g.Until), d.quantity(g.Units, g.Decimals, g.Market), g.Reading,
+		d.receiptPrice(g.UnitPrice, g.Market), d.Amount(fsm.Amount{Lo: g.Mean})) + d.unitSource(g.Market)
+}
+
+// receiptPrice writes a unit price of a receipt. Like a quantity, it has the unit of the genesis only on a terminal.
+func (d Describer) receiptPrice(unitPrice uint64, market string) string {
+	per := "unit"
+	if d.Terminal {
+		per = cmp.Or(d.genesisUnit(market), per)
+	}
+	return d.Amount(fsm.Amount{Lo: unitPrice}) + " per " + unit.Name(per) + unit.Beside(unit.PerKWh(d.ClusterMoney(), unitPrice, per))
+}
+
+// priceRange writes "at PRICE" or "between PRICE and PRICE".
+func (d Describer) priceRange(lowest, highest uint64, market string) string {
+	if lowest == highest {
+		return "at " + d.receiptPrice(lowest, market)
+	}
+	return "between " + d.Amount(fsm.Amount{Lo: lowest}) + " and " + d.receiptPrice(highest, market)
+}
