@@ -21,6 +21,8 @@ export class Cluster {
   lanes = new Map();
   readings = [];
   room = Infinity;
+  pricedUntil = Infinity;
+  unpriced = 0; // readings refused for that
   fails = [];
   reachable = true;
   unregistered = new Set(); // meters
@@ -100,7 +102,7 @@ export class Cluster {
       const result = { first: `energy/${this.readings.length + 1}` };
       const refused = tv.readingIdentities(envelope).flatMap((own, position) => {
         const refusal = this.add(r.readings[position], own);
-        return refusal ? [{ code: refusal.code, reason: "why", cause: "because", recovery: "do", positions: [position] }] : [];
+        return refusal ? [{ code: refusal.code, reason: refusal.fields.limit ?? "why", cause: "because", recovery: "do", positions: [position] }] : [];
       });
       outcome = { id, accepted: true, refused, ...(refused.length < r.readings.length && { result }) };
     } else {
@@ -125,6 +127,10 @@ export class Cluster {
     const twin = this.readings.findIndex((known) => known.meter === r.meter && known.measured_at === r.measured_at);
     if (twin >= 0) return this.refusal("SettlementConflict", { reason: "duplicate", number: twin + 1 });
     if (this.readings.length >= this.room) return this.refusal("LimitExceeded", { limit: "pending_per_meter" });
+    if (r.measured_at > this.pricedUntil) {
+      this.unpriced++;
+      return this.refusal("LimitExceeded", { limit: "priced_until", max: this.pricedUntil });
+    }
     return null;
   }
 

@@ -2636,6 +2636,9 @@ export const isDone = (r) => r.fate === FATE.refused || Boolean(r.former) || (r.
 
 const isFollowed = (r) => !isOpen(r) && !isDone(r);
 
+/** The start of the detail that marks a market's wait for prices. It is in the outbox, so the wait survives a restart. */
+const AWAITS_PRICE = "waits for its price";
+
 /**
  * Measurements on disk: an append-only file. Each line is synced before its changes apply.
  *
@@ -2891,7 +2894,24 @@ export class Outbox {
     for (const row of this.#rows.values()) {
       if (isOpen(row) && !paused.has(row.meter) && (!next.has(row.meter) || before(row, next.get(row.meter)))) next.set(row.meter, row);
     }
-    return [...next.values()].filter((row) => row.fate === FATE.stored).sort(byMeter).slice(0, limit).map((row) => this.#copy(row));
+    // Of the readings that wait for the prices of a market, only the oldest is due: every refusal stays in the journal.
+    const unpriced = this.unpriced();
+    const isDue = (row) => {
+      const oldest = unpriced.get(row.market) ?? row;
+      return row.fate === FATE.stored && (row.seq === oldest.seq || row.measuredAt < oldest.measuredAt);
+    };
+    return [...next.values()].filter(isDue).sort(byMeter).slice(0, limit).map((row) => this.#copy(row));
+  }
+
+  /** By market, the oldest reading that was last refused for lack of a price. Later ones wait with it. @returns {Map<string, Reading>} */
+  unpriced() {
+    const rows = [...this.#rows.values()].filter((row) => isOpen(row) && row.detail.startsWith(AWAITS_PRICE));
+    return new Map(rows.sort((a, b) => b.measuredAt - a.measuredAt).map((row) => [row.market, this.#copy(row)]));
+  }
+
+  /** Counts the open readings of the same market that are not older than this one. @param {Reading} oldest @returns {number} */
+  countOpenSince(oldest) {
+    return [...this.#rows.values()].filter((row) => isOpen(row) && row.market === oldest.market && row.measuredAt >= oldest.measuredAt).length;
   }
 
   /** The signed commands without an outcome, with their readings in order. @returns {[string, Reading[]][]} */
@@ -3376,7 +3396,10 @@ export class Gateway {
     const accepted = rows.filter((_, position) => !refused.has(position));
     this.outbox.updateAll([
       ...accepted.map((row, i) => this.#accepted(row, String(first + BigInt(i)), outcome)),
-      ...kinds.flatMap((kind) => this.#separated(kind.positions.map((position) => rows[position]), new Refused(kind))),
+      ...kinds.flatMap((kind) => {
+        const own = kind.positions.map((position) => rows[position]);
+        return kind.reason === "priced_until" ? this.#unpriced(own, new Refused(kind)) : this.#separated(own, new Refused(kind));
+      }),
     ]);
   }
 
@@ -3389,6 +3412,17 @@ export class Gateway {
   #separated(rows, refused) {
     const reason = { code: refused.code, detail: causeOf(refused), recovery: refused.recovery };
     return rows.map((row) => [row.seq, { fate: FATE.stored, command: null, ...reason }]);
+  }
+
+  /**
+   * Marks the oldest of these readings as waiting for its price. The others can still share a signature.
+   * The cluster has accepted their times, so earlier refusals for the clock no longer count against them.
+   */
+  #unpriced(rows, refused) {
+    const oldest = rows.reduce((a, b) => (b.measuredAt < a.measuredAt ? b : a));
+    const end = refused.fields.max ? `: the market has prices until ${utc(Number(refused.fields.max))}` : "";
+    const queued = { fate: FATE.stored, command: null, skewed: 0, code: "", detail: "", recovery: "" };
+    return rows.map((row) => [row.seq, row === oldest ? { ...queued, code: refused.code, detail: AWAITS_PRICE + end } : queued]);
   }
 
   #accepted(row, number, outcome, identity = row.identity) {
@@ -3422,6 +3456,11 @@ export class Gateway {
         this.outbox.updateAll([this.#accepted(row, same.number, outcome, same.identity)]);
         return true;
       }
+    }
+    if (refused.fields.limit === "priced_until") {
+      this.#pause(row.meter);
+      this.outbox.updateAll(this.#unpriced([row], refused));
+      return false;
     }
     if (WAITS.has(refused.code) || refused.fields.reason === "not_own_meter") { // not registered yet
       this.#pause(row.meter);
@@ -3788,6 +3827,15 @@ function logObstacle({ obstacle }) {
   if (obstacle) log(`no answer: ${obstacle.message}`);
 }
 
+/** Names each wait for prices that is not logged yet, and returns all of them. @param {Outbox} outbox @param {string[]} logged */
+function logPriceWaits(outbox, logged = []) {
+  const waits = new Map([...outbox.unpriced().values()].map((row) => [`${row.market} ${row.detail}`, row]));
+  for (const [wait, row] of waits) {
+    if (!logged.includes(wait)) log(`market ${row.market}: ${outbox.countOpenSince(row)} held since ${utc(row.measuredAt)}; the oldest ${row.detail}`);
+  }
+  return [...waits.keys()];
+}
+
 /** @typedef {{number: number, text: string, arrived?: {localMs: number, originMs?: number}}} Line */
 
 /**
@@ -3902,6 +3950,7 @@ const VERBS = {
   send: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => {
     const left = await gateway.send(secondsOf(flags.for, 60));
     logObstacle(gateway);
+    logPriceWaits(gateway.outbox);
     log(`${left} still open`);
     return left ? 3 : 0;
   }),
@@ -3927,10 +3976,11 @@ const VERBS = {
         for (const message of storeLines(gateway.outbox, lines, flags.market).errors) log(message);
       }
     })();
-    for (;;) {
+    for (let logged = []; ;) {
       try {
         await gateway.send(every);
         logObstacle(gateway);
+        logged = logPriceWaits(gateway.outbox, logged);
         await gateway.follow(every);
         logObstacle(gateway);
         if (!gateway.obstacle) await gateway.client.get("/v1/reader", {}, every); // an idle gateway also learns of a change of the committee

@@ -514,6 +514,32 @@ describe("gateway", () => {
     assert.deepEqual(rows.sort((a, b) => a[3] - b[3]), known);
   });
 
+  it("readings wait for their prices, and only the oldest is tried", async () => {
+    const meters = ["roof-1", "roof-2", "roof-3"];
+    cluster.pricedUntil = 1000;
+    let gateway = open();
+    for (let n = 0; n < 3; n++) gateway.outbox.addAll(meters.map((meter, i) => m(meter, n, 1000 * (n + 1) - i)));
+    gateway.outbox.update(6, { skewed: 5 });
+    const round = async () => { // a restart ends every pause
+      gateway = open();
+      const before = cluster.unpriced;
+      while (cluster.unpriced === before) await gateway.send(1);
+    };
+    await round();
+    await round();
+    const [[market, oldest]] = gateway.outbox.unpriced();
+    assert.deepEqual([market, oldest.meter, oldest.skewed, gateway.outbox.countOpenSince(oldest)], ["energy", "roof-3", 0, 6]);
+    assert.equal(oldest.detail, "waits for its price: the market has prices until 1970-01-01T00:00:01Z");
+    gateway.outbox.add(m("roof-4", 0, 900));
+    assert.deepEqual(gateway.outbox.due(new Set(), 10).map((row) => row.meter), ["roof-3", "roof-4"]);
+
+    cluster.pricedUntil = 3000;
+    gateway = open();
+    assert.equal(await gateway.send(5000), 0);
+    assert.deepEqual(meters.map(registers), meters.map(() => [0, 1, 2]));
+    assert.equal(gateway.outbox.unpriced().size, 0);
+  });
+
   it("a new era", async () => {
     const gateway = open();
     for (let n = 0; n < 2; n++) gateway.outbox.addAll([m("roof-1", n, 1000 + n), m("roof-2", n, 1000 + n)]);

@@ -2474,6 +2474,10 @@ CREATE TABLE IF NOT EXISTS facts (name TEXT PRIMARY KEY, value TEXT NOT NULL);
 """
 
 
+# The start of the detail that marks a market's wait for prices. It is in the outbox, so the wait survives a restart.
+_AWAITS_PRICE = "waits for its price"
+
+
 @dataclasses.dataclass(frozen=True)
 class Reading:
     """A row of the outbox. fate is the stage that the reading has reached.
@@ -2677,13 +2681,27 @@ class Outbox:
         raise Error(f"there is no reading {seq} in this outbox")
 
     def due(self, but: Iterable[str], limit: int) -> list[Reading]:
-        """The oldest reading of each meter, in order of meter, except for meters of which one is on its way."""
-        paused = list(but)
+        """The oldest reading of each meter, in order of meter, except for meters of which one is on its way.
+
+        Of the readings that wait for the prices of a market, only the oldest is due: every refusal stays in the journal.
+        """
+        paused, unpriced = list(but), self.unpriced()
         rows = self.readings(
             "seq IN (SELECT seq FROM (SELECT seq, meter, fate, ROW_NUMBER() OVER (PARTITION BY meter ORDER BY fate = 'stored', measured_at) AS place "
             f"FROM readings WHERE fate IN ('stored', 'sent')) WHERE place = 1 AND fate = 'stored' AND meter NOT IN ({', '.join('?' * len(paused))}))",
             *paused)
+        rows = [row for row in rows if (oldest := unpriced.get(row.market, row)).seq == row.seq or row.measured_at < oldest.measured_at]
         return sorted(rows, key=lambda row: row.meter)[:limit]
+
+    def unpriced(self) -> dict[str, Reading]:
+        """By market, the oldest reading that was last refused for lack of a price. Later ones wait with it."""
+        rows = self.readings("fate IN ('stored', 'sent') AND detail LIKE ?", _AWAITS_PRICE + "%")
+        return {row.market: row for row in sorted(rows, key=lambda row: row.measured_at, reverse=True)}
+
+    def count_open_since(self, oldest: Reading) -> int:
+        """Counts the open readings of the same market that are not older than this one."""
+        return self._db.execute("SELECT COUNT(*) FROM readings WHERE fate IN ('stored', 'sent') AND market = ? AND measured_at >= ?",
+                                (oldest.market, oldest.measured_at)).fetchone()[0]
 
     def commands(self) -> list[tuple[str, list[Reading]]]:
         """The signed commands without an outcome, with their readings in order."""
@@ -3007,7 +3025,8 @@ class Gateway:
         first = int(outcome["result"]["first"].partition("/")[2]) if accepted else 0
         updates = [self._accepted(row, str(number), outcome) for number, row in enumerate(accepted, first)]
         for kind in outcome.get("refused", []):
-            updates += self._separated([rows[position] for position in kind["positions"]], Refused.of_problem(kind))
+            record = self._unpriced if kind.get("reason") == "priced_until" else self._separated
+            updates += record([rows[position] for position in kind["positions"]], Refused.of_problem(kind))
         self.outbox.update_all(updates)
 
     def _separate(self, rows: Sequence[Reading], refused: Refused) -> None:
@@ -3020,6 +3039,17 @@ class Gateway:
     def _separated(rows: Sequence[Reading], refused: Refused) -> list[tuple[int, dict[str, Any]]]:
         reason = {"code": refused.code, "detail": _cause_of(refused), "recovery": refused.recovery}
         return [(row.seq, {"fate": STORED, "command": None, **reason}) for row in rows]
+
+    @staticmethod
+    def _unpriced(rows: Sequence[Reading], refused: Refused) -> list[tuple[int, dict[str, Any]]]:
+        """Marks the oldest of these readings as waiting for its price. The others can still share a signature.
+
+        The cluster has accepted their times, so earlier refusals for the clock no longer count against them.
+        """
+        oldest = min(rows, key=lambda row: row.measured_at)
+        end = f": the market has prices until {_utc(int(refused.fields['max']))}" if "max" in refused.fields else ""
+        queued = {"fate": STORED, "command": None, "skewed": 0, "code": "", "detail": "", "recovery": ""}
+        return [(row.seq, {**queued, "code": refused.code, "detail": _AWAITS_PRICE + end} if row is oldest else queued) for row in rows]
 
     def _accepted(self, row: Reading, number: str, outcome: Mapping[str, Any], identity: str | None = None) -> tuple[int, dict[str, Any]]:
         self._pauses.pop(row.meter, None)
@@ -3048,6 +3078,10 @@ class Gateway:
             if same is not None:
                 self.outbox.update_all([self._accepted(row, same["number"], outcome, same["identity"])])
                 return True
+        if refused.fields.get("limit") == "priced_until":
+            self._pause(row.meter)
+            self.outbox.update_all(self._unpriced([row], refused))
+            return False
         if refused.code in _WAITS or refused.fields.get("reason") == "not_own_meter":  # not registered yet
             self._pause(row.meter)
             self.outbox.requeue(row.seq, **reason)
@@ -3358,6 +3392,7 @@ def _send(args: argparse.Namespace, clock: Clock) -> int:
     with _gateway(args, clock) as gateway:
         left = gateway.send(args.seconds)
         _log_obstacle(gateway)
+        _log_price_waits(gateway.outbox)
         _log(f"{left} still open")
         return 3 if left else 0
 
@@ -3377,11 +3412,13 @@ def _follow(args: argparse.Namespace, clock: Clock) -> int:
 
 def _run(args: argparse.Namespace, clock: Clock) -> int:
     with _gateway(args, clock) as gateway:
+        logged: set[tuple[str, str]] = set()
         while True:
             try:
                 for work in (gateway.send, gateway.follow):
                     work(args.every)
                     _log_obstacle(gateway)
+                logged = _log_price_waits(gateway.outbox, logged)
                 if not gateway.obstacle:
                     gateway.client.get("/v1/reader", args.every)  # an idle gateway also learns of a change of the committee
             except Refused as refused:
@@ -3394,6 +3431,15 @@ def _run(args: argparse.Namespace, clock: Clock) -> int:
 def _log_obstacle(gateway: Gateway) -> None:
     if gateway.obstacle:
         _log(f"no answer: {gateway.obstacle}")
+
+
+def _log_price_waits(outbox: Outbox, logged: Iterable[tuple[str, str]] = ()) -> set[tuple[str, str]]:
+    """Names each wait for prices that is not logged yet, and returns all of them."""
+    waits = {(row.market, row.detail): row for row in outbox.unpriced().values()}
+    for row in waits.values():
+        if (row.market, row.detail) not in logged:
+            _log(f"market {row.market}: {outbox.count_open_since(row)} held since {_utc(row.measured_at)}; the oldest {row.detail}")
+    return set(waits)
 
 
 def _show(args: argparse.Namespace, clock: Clock) -> int:

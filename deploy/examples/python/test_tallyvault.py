@@ -435,6 +435,7 @@ class Cluster:
         self.unregistered = set()  # meters
         self.reachable = True
         self.together = 0  # commands with many readings
+        self.priced_until, self.unpriced = float("inf"), 0  # and the readings refused for it
         self.interval_s, self.free_at, self.limited = 0.0, {}, 0  # between two readings of a meter
         self.current, self.era = tv.FIRST_ERA, tv.FIRST_ERA  # the eras of the cluster and of its client
         self.recoveries, self.kept = [], 0  # that the client knows; the leaves that the current era has kept
@@ -508,7 +509,7 @@ class Cluster:
             first, refused = len(self.readings) + 1, []
             for position, (row, own) in enumerate(zip(many, tv.reading_identities(envelope))):
                 if code := self.add(row, own):
-                    refused.append({"code": code["code"], "reason": "why", "cause": "because", "recovery": "do", "positions": [position]})
+                    refused.append({"code": code["code"], "reason": code["fields"].get("limit", "why"), "cause": "because", "recovery": "do", "positions": [position]})
             outcome = {"id": identity, "accepted": True, "refused": refused}
             if len(refused) < len(many):
                 outcome["result"] = {"first": f"energy/{first}"}
@@ -532,6 +533,9 @@ class Cluster:
                 return self.refusal("SettlementConflict", reason="duplicate", number=n)
         if len(self.readings) >= self.room:
             return self.refusal("LimitExceeded", limit="pending_per_meter")
+        if r["measured_at"] > self.priced_until:
+            self.unpriced += 1
+            return self.refusal("LimitExceeded", limit="priced_until", max=self.priced_until)
         return None
 
     @staticmethod
@@ -568,6 +572,28 @@ class Sent(OnDisk):
         self.assertEqual(20, self.cluster.together)
         known = {(r["meter"], r["measured_at"]): (str(n), r["identity"]) for n, r in enumerate(self.cluster.readings, 1)}
         self.assertEqual(known, {(r.meter, r.measured_at): (r.number, r.identity) for r in gateway.outbox.readings()})
+
+    def test_readings_wait_for_their_prices(self):
+        meters, self.cluster.priced_until = ("roof-1", "roof-2", "roof-3"), 1000
+        gateway = self.gateway()
+        for n in range(3):
+            for i, meter in enumerate(meters):
+                gateway.outbox.add("energy", meter, n, 1000 * (n + 1) - i)
+        gateway.outbox.update(6, skewed=5)
+        while self.cluster.unpriced < len(meters) + 1:  # all together, and then the oldest alone
+            gateway.send(0.001)
+        gateway.close()
+        gateway = self.gateway()
+        oldest = gateway.outbox.unpriced()["energy"]
+        self.assertEqual(("roof-3", 0, 6), (oldest.meter, oldest.skewed, gateway.outbox.count_open_since(oldest)))
+        self.assertEqual("waits for its price: the market has prices until 1970-01-01T00:00:01Z", oldest.detail)
+        gateway.outbox.add("energy", "roof-4", 0, 900)
+        self.assertEqual(["roof-3", "roof-4"], [row.meter for row in gateway.outbox.due([], 10)])
+
+        self.cluster.priced_until = 3000
+        self.assertEqual(0, gateway.send(5))
+        self.assertEqual([[0, 1, 2]] * 3, [self.registers(meter) for meter in meters])
+        self.assertEqual({}, gateway.outbox.unpriced())
 
     def test_a_dispute_delays_the_end(self):
         gateway = self.gateway()

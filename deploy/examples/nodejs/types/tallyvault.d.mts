@@ -588,6 +588,10 @@ export class Outbox {
     reading(seq: number): Reading;
     /** The oldest reading of each meter, in order of meter, except for meters of which one is on its way. */
     due(paused: any, limit: any): Reading[];
+    /** By market, the oldest reading that was last refused for lack of a price. Later ones wait with it. @returns {Map<string, Reading>} */
+    unpriced(): Map<string, Reading>;
+    /** Counts the open readings of the same market that are not older than this one. @param {Reading} oldest @returns {number} */
+    countOpenSince(oldest: Reading): number;
     /** The signed commands without an outcome, with their readings in order. @returns {[string, Reading[]][]} */
     commands(): [string, Reading[]][];
     countOpen(): number;
