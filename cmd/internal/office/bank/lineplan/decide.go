@@ -344,7 +344,8 @@ func (d *deciding) checkUnnamedRest(rest *big.Int) error {
 	return fmt.Errorf("%s. Add %s", differs, otherwise)
 }
 
-// takenBackWithin returns a payment that a reopening has taken back from the line and that fits into its rest, or nil.
+// takenBackWithin returns a payment that a reopening has taken back from the line and that fits into its rest, perhaps
+// less a discount. Otherwise it returns nil.
 func (d *deciding) takenBackWithin(rest *big.Int) *matching.Record {
 	n := d.lineOf(d.row)
 	if rest.Sign() > 0 {
@@ -355,7 +356,9 @@ func (d *deciding) takenBackWithin(rest *big.Int) *matching.Record {
 		if err != nil || len(payments) != 1 { // the booking is no transfer
 			continue
 		}
-		if _, isTakenBack := returnedOn(n, payments[0]); isTakenBack && payments[0].Amount.CmpAbs(rest) <= 0 {
+		discount := new(big.Int).Add(new(big.Int).Abs(payments[0].Amount), rest)
+		fits := discount.Sign() <= 0 || isCharge(discount, new(big.Int).Abs(payments[0].Amount))
+		if _, isTakenBack := returnedOn(n, payments[0]); isTakenBack && fits {
 			return payments[0]
 		}
 	}

@@ -249,7 +249,9 @@ func TestARestIsComparedWithThePaymentThatWasTakenBack(t *testing.T) {
 		"it is as small as a charge": {"50", "900", "", "as before it was reopened"},
 		"there is a charge too":      {"50", "895", "", "as before it was reopened"},
 		"the admin calls it a loss":  {"50", "900", ",treasury", ""},
-		"it does not fit":            {"600", "400", "", "by 550.00 EUR. Add the account"},
+		"it does not fit":            {"600", "450", "", "by 500.00 EUR. Add the account"},
+		"it had a discount":          {"50", "905", "", "as before it was reopened"},
+		"a large one had a discount": {"600", "360", "", "as before it was reopened"},
 		"only a charge is left":      {"600", "945", "", ""},
 	} {
 		for _, runs := range []int{1, 2} {
