@@ -216,8 +216,8 @@ func (sum *meterSum) add(m oracle.Meter) {
 	}
 }
 
-// priceOfOpen estimates what the open readings of a meter earn: the units since the last reading that counts,
-// at the present price without the fee.
+// priceOfOpen estimates what the open readings of a meter earn without the fee: the units since the last reading that
+// counts, at the present price or at the steps of a series.
 func priceOfOpen(s State, m oracle.Meter) *big.Int {
 	newest, open := s.Oracle().NewestReadingOfMeter(m.ID)
 	market, _ := s.Oracle().Market(m.Market)
@@ -226,8 +226,28 @@ func priceOfOpen(s State, m oracle.Meter) *big.Int {
 	}
 	const wholeBps = 10_000
 	price := new(big.Int).SetUint64(newest.Register - m.BaseRegister)
-	price.Mul(price, new(big.Int).SetUint64(market.UnitPrice)).Mul(price, big.NewInt(int64(wholeBps-market.FeeBps)))
+	price.Mul(price, new(big.Int).SetUint64(market.UnitPrice))
+	if s.Oracle().Series(m.Market).Governs(newest.MeasuredAt) {
+		s.OweRows(int(m.Pending))
+		price = valueOfOpen(s.Oracle(), m)
+	}
+	price.Mul(price, big.NewInt(int64(wholeBps-market.FeeBps)))
 	return price.Quo(price, new(big.Int).Mul(tenTo(m.Decimals), big.NewInt(wholeBps)))
+}
+
+// valueOfOpen adds up register units x price over the open readings of a meter that has a base.
+func valueOfOpen(state *oracle.State, m oracle.Meter) *big.Int {
+	tariff, value := state.Tariff(m.Market, m.Payer, m.Provider), new(big.Int)
+	register, at := m.BaseRegister, m.BaseMeasuredAt
+	state.LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
+		if r.Register >= register {
+			units := new(big.Int).SetUint64(r.Register - register)
+			value.Add(value, units.Mul(units, new(big.Int).SetUint64(tariff.Price(at, r.MeasuredAt).UnitPrice)))
+			register, at = r.Register, r.MeasuredAt
+		}
+		return true
+	})
+	return value
 }
 
 // excludedUnits writes the excluded units in the market's unit.

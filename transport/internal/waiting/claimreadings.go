@@ -42,13 +42,19 @@ func ClaimReadings(v *fsm.View, yield func(claim.Name, ClaimReading)) {
 			if !m.HasBase {
 				start.Register = first.Register
 			}
+			tariff, before := v.Oracle().Tariff(market.ID, m.Payer, m.Provider), m.BaseMeasuredAt
 			open = open[:0]
 			v.Oracle().LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
 				line, _ := oracle.LineAt(a.Lines, market.ID, r.MeasuredAt)
+				price := line.Price(market.UnitPrice)
+				if v.Oracle().Series(market.ID).Governs(r.MeasuredAt) {
+					price = tariff.Price(before, r.MeasuredAt).UnitPrice
+				}
+				before = r.MeasuredAt
 				open = append(open, ClaimReading{
 					Reading: r, Ballot: known.of(v, r),
 					Fit:   start.Take(r.Register, r.Quality.ClockSync, r.Quality.MeterStatus),
-					Terms: claim.Terms{Price: line.Price(market.UnitPrice), Decimals: m.Decimals}, // an estimate
+					Terms: claim.Terms{Price: price, Decimals: m.Decimals}, // an estimate
 				})
 				return true
 			})
