@@ -13,6 +13,7 @@ import (
 type marketView struct {
 	Frame      frame
 	Market     api.Market
+	Series     *seriesView
 	Delivered  *delivery
 	Steady     *steadiness
 	Idle       meterList // meters that earn nothing, with the counts of all
@@ -46,6 +47,7 @@ func marketPage(v *visit) any {
 	out.Market = market
 	out.Frame.blockMs = allowed(v, api.GetStatus, nil).BlockMs
 	out.Frame.know(allowed(v, api.GetTreasuryRules, stale()))
+	out.Series = v.series(out.Frame, market)
 	out.Delivered = out.Frame.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
 	if s, known := v.steadiness(name)[name]; known {
 		out.Steady = &s
@@ -121,6 +123,9 @@ func (m marketView) Lead() string {
 	var said []string
 	if m.Market.Stage != "live" {
 		said = append(said, "This is a rehearsal: no money moves.")
+	}
+	if m.Frame.Awaits(m.Market) {
+		said = append(said, "New readings wait for prices.")
 	}
 	if lead := m.Idle.lead(); lead != "" {
 		said = append(said, lead)

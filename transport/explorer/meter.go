@@ -63,7 +63,8 @@ func (l meterList) lead() string {
 type meterView struct {
 	Frame      frame
 	Meter      meterRow
-	Market     api.MarketRow
+	Market     api.Market
+	Priced     *meterPrices
 	Agreement  api.Agreement // of its parties, with only the lines of its market
 	Delivered  *delivery
 	Conditions []api.Condition
@@ -87,6 +88,7 @@ func meterPage(v *visit) any {
 	id, before := v.request.PathValue("meter"), v.request.URL.Query().Get("before")
 	out := meterView{Frame: v.frame("Markets", id), First: before == ""}
 	found := v.meters(out.Frame, "meter", id)
+	markets := read(v, api.GetMarkets, stale()) // with the first reads, because those of a series depend on it
 	if len(found.Rows) == 0 {
 		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no meter " + id + ".", Recovery: "The page of its market lists the meters."})
 		return nil
@@ -99,7 +101,7 @@ func meterPage(v *visit) any {
 		return out
 	}
 	out.Delivered = out.Frame.delivered(allowed(v, api.GetMeterDays.Of(id), stale()))
-	out.readPresent(v)
+	out.readPresent(v, markets)
 	return out
 }
 
@@ -136,7 +138,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 }
 
 // readPresent reads the open readings of the meter, its market and agreement, and what needs somebody.
-func (m *meterView) readPresent(v *visit) {
+func (m *meterView) readPresent(v *visit, markets api.Markets) {
 	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
 	for _, r := range slices.Backward(open.Readings) {
 		row := readingRow{At: r.MeasuredAt, Register: m.Frame.counter(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
@@ -145,8 +147,11 @@ func (m *meterView) readPresent(v *visit) {
 		}
 		m.Open = append(m.Open, row)
 	}
-	market, _ := marketIn(read(v, api.GetMarkets, stale()), m.Meter.Market)
-	m.Market = market.MarketRow
+	market, _ := marketIn(markets, m.Meter.Market)
+	m.Market, m.Priced = market, v.meterPrices(m.Frame, m.Meter.Meter, market)
+	if m.Frame.Awaits(market) && (m.Meter.Until == 0 || market.Series.Awaits(m.Meter.Until)) {
+		m.Meter.fate = fate{"Waits for prices", "wait", "The gateway keeps new readings, and sends them again."}
+	}
 	m.Agreement = newer(v, api.GetAgreement.Of(m.Meter.Payer, m.Meter.Provider), stale()).Agreement
 	m.Agreement.Lines = slices.DeleteFunc(m.Agreement.Lines, func(l api.AgreementLine) bool { return l.Market != m.Meter.Market })
 	m.Conditions = slices.DeleteFunc(read(v, api.GetConditions, nil).Conditions, func(c api.Condition) bool { return c.Object != m.Meter.Meter.Meter })

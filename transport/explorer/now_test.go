@@ -16,8 +16,17 @@ import (
 // firstPage returns the text of the first page for a reader, who may not read what has no answer.
 func firstPage(t *testing.T, who api.Reader, a answers) string {
 	t.Helper()
-	a["/v1/reader"], a["/v1/asset"], a["/v1/receipts"] = who, api.Asset{Symbol: "EUR", Decimals: 2}, api.Receipts{}
-	p := New(Config{Name: "north", Clock: func() time.Time { return time.UnixMilli(1_760_000_000_000) }, Read: func(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	a["/v1/receipts"] = api.Receipts{}
+	return wordsOf(pageFor(who, a, "/"))
+}
+
+// pageTime is the time of the pages of pageFor: 9 October 2025, 08:53 UTC.
+const pageTime = 1_760_000_000_000
+
+// pageFor returns the main part of a page for a reader, who may not read what has no answer.
+func pageFor(who api.Reader, a answers, path string) string {
+	a["/v1/reader"], a["/v1/asset"] = who, api.Asset{Symbol: "EUR", Decimals: 2}
+	p := New(Config{Name: "north", Clock: func() time.Time { return time.UnixMilli(pageTime) }, Read: func(ctx context.Context, path string, query url.Values) ([]byte, error) {
 		body, err := a.read(ctx, path, query)
 		if no, missing := errors.AsType[*api.Problem](err); missing {
 			no.Status = http.StatusForbidden
@@ -25,9 +34,13 @@ func firstPage(t *testing.T, who api.Reader, a answers) string {
 		return body, err
 	}})
 	w := httptest.NewRecorder()
-	p.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
-	_, text, _ := strings.Cut(w.Body.String(), "<main")
-	return strings.Join(strings.Fields(tags.ReplaceAllString(text, " ")), " ")
+	p.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+	_, page, _ := strings.Cut(w.Body.String(), "<main")
+	return page
+}
+
+func wordsOf(page string) string {
+	return strings.Join(strings.Fields(tags.ReplaceAllString(page, " ")), " ")
 }
 
 func contains(t *testing.T, text string, wanted ...string) {

@@ -71,6 +71,7 @@ type Paper struct {
 type Known struct {
 	Unit  string            `json:"unit,omitempty"`  // of the market
 	Names map[string]string `json:"names,omitempty"` // of provider and payer, by id
+	Mean  bool              `json:"mean,omitempty"`  // the price is the mean of a series
 }
 
 // paperData is what the script of the file reads.
@@ -139,8 +140,8 @@ func sourceHash(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// knownOf returns the unit and the names that belong to the receipt of a settlement, and the unit of a cut. Other
-// receipts have none.
+// knownOf returns the unit and the names that belong to the receipt of a settlement, and the unit of some notices.
+// Other receipts have none.
 func (v *visit) knownOf(leaf string) Known {
 	r := read(v, api.GetReceipt.Of(leaf), nil)
 	if len(r.Body) == 0 {
@@ -153,7 +154,7 @@ func (v *visit) knownOf(leaf string) Known {
 		known.Unit = v.unit(market)
 	}
 	if b, is := content.Body.(*fsm.SettlementReceipt); is {
-		known.Names = v.namesOf(b.Meter)
+		known.Names, known.Mean = v.namesOf(b.Meter), v.market(b.Market).Series.Governs(b.ToMeasuredAt)
 	}
 	return known
 }
@@ -165,6 +166,9 @@ func MarketOf(body any) (market string) {
 		market = b.Market
 	case *fsm.NoticeReceipt:
 		market, _, _ = strings.Cut(b.Fact("settlement"), "/")
+		if b.Event == fsm.NoticePrices || b.Event == fsm.NoticeGap {
+			market = b.Fact("market")
+		}
 	}
 	return market
 }

@@ -17,6 +17,7 @@ const showReceipt = (() => {
   const units = (digits, decimals) => point(digits, decimals).replace(/(\.\d*?)0+$/, '$1').replace(/\.$/, '');
   // quantity writes register units, and beside MWh the kWh.
   const quantity = (digits, decimals, unit) => `${units(digits, decimals)} ${unit ?? 'units'}${unit === 'MWh' ? ` (${units(String(BigInt(digits) * 1000n), decimals)} kWh)` : ''}`;
+  const unitPrice = (digits, money, known) => `${money(digits)} ${known.unit ? `per ${known.unit}` : 'each'}`;
   const words = (name) => name.replaceAll('_', ' ');
   const local = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeStyle: 'short' });
   const time = (ms) => `${local.format(Number(ms))} (${new Date(Number(ms)).toISOString().slice(0, 16).replace('T', ' ')} UTC)`;
@@ -54,7 +55,7 @@ const showReceipt = (() => {
     lead: `For ${quantity(b.delta, b.decimals, known.unit)} from meter ${b.meter}.`,
     parts: [
       element('section', [element('h2', 'What was paid for what'), sums([
-        [quantity(b.delta, b.decimals, known.unit), `at ${money(b.unit_price)} ${known.unit ? `per ${known.unit}` : 'each'}`, money(b.gross)],
+        [quantity(b.delta, b.decimals, known.unit), `at ${unitPrice(b.unit_price, money, known)}${known.mean ? ' on average' : ''}`, money(b.gross)],
         ['Fee of the committee', `${b.fee_bps / 100} %`, `−${money(b.fee)}`],
         [`For ${called(b.provider)}`, '', money(b.net)],
       ])]),
@@ -70,6 +71,8 @@ const showReceipt = (() => {
   // notices have a title and a sentence for each event. f has the facts as people read them.
   const notices = {
     cut: (f) => [`An agreement cut settlement ${f.settlement}`, `Of meter ${f.meter}, ${f.outside} lie outside its dates, and ${f.waiting} wait for room below its ceiling.`],
+    prices: (f) => [`Prices of market ${f.market}`, `They hold from ${f.from} on.`],
+    gap: (f) => [`Meter ${f.meter} has a gap`, `Its ${f.units} get the lowest price of that time, ${f.unit_price}. On average it was ${f.mean}.`],
     waiting: (f) => [`A decision of the admins waits: ${words(f.command)}`, `Any admin can stop it until height ${f.waits_until}.`],
     vetoed: (f) => [`A decision of the admins was stopped: ${words(f.command)}`, `${f.by} gave the reason: ${f.reason}`],
     replaced: (f) => [`A decision of the admins was replaced: ${words(f.command)}`, 'It has no effect.'],
@@ -109,13 +112,19 @@ const showReceipt = (() => {
     if (name === 'at' || name.endsWith('_at')) return time(value);
     return typeof value === 'object' ? JSON.stringify(value) : words(String(value));
   };
+  // countedFacts are the facts of notices that are register units.
+  const countedFacts = new Set(['cut outside', 'cut waiting', 'cut lost', 'gap units']);
+  // seriesFacts write the times and prices of a price series. Such a fact can be a list.
+  const seriesFacts = { from: time, until: time, priced_until: time, unit_prices: unitPrice, unit_price: unitPrice, mean: unitPrice, highest: unitPrice };
   // statedIn returns the facts of a decision or a notice as people read them.
   const statedIn = (b, money, known) => (b.facts ?? []).map(({ name, value }) => {
     if (name === 'line') {
       const [market, from, until, price] = value.split(' ');
       return [name, `${market} at ${price === 'market' ? "the market's price" : `${money(price)} per unit`}, from ${time(from)}${until === '0' ? '' : ` until ${time(until)}`}`];
     }
-    if (b.event === 'cut' && ['outside', 'waiting', 'lost'].includes(name)) return [name, quantity(value, Number(b.facts.find((f) => f.name === 'decimals').value), known.unit)];
+    const shown = Object.hasOwn(seriesFacts, name) && seriesFacts[name];
+    if (shown && (['prices', 'gap'].includes(b.event) || b.command === 'set_prices')) return [name, value.split(' ').filter(Boolean).map((n) => shown(n, money, known)).join('; ')];
+    if (countedFacts.has(`${b.event} ${name}`)) return [name, quantity(value, Number(b.facts.find((f) => f.name === 'decimals').value), known.unit)];
     const [, sign, digits] = /^(-?)(\d+)$/.exec(value) ?? [];
     const isReference = b.event === 'line' && name === 'paid';
     return [name, digits && amounts.has(name) && !isReference ? sign + money(digits) : value];

@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -27,6 +28,7 @@ type receiptView struct {
 	Why     api.Explanation
 	Sum     []sumLine // how the amount of a settlement came about
 	Facts   []fact
+	Steps   []stepRow // of a change of a price series
 	Moved   []fsm.ReceiptLeg
 	Text    string // the receipt as it is in the journal, with line breaks
 
@@ -62,10 +64,10 @@ func receiptPage(v *visit) any {
 	case *fsm.SettlementReceipt:
 		out.Frame.names = v.namesOf(b.Meter)
 		present := newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale())
-		out.Sum, out.Facts = out.Frame.settlement(b, v.unit(b.Market), present.Cut)
+		out.Sum, out.Facts = out.Frame.settlement(b, v.market(b.Market), present.Cut)
 		out.Disputable = v.disputable(out.Frame, &present.Settlement, out.Why.Waits)
 	case *fsm.NoticeReceipt:
-		out.Facts = out.Frame.notice(v, b)
+		out.Facts, out.Steps = out.Frame.notice(v, b)
 	default:
 		out.Facts, out.Moved = out.Frame.facts(reflect.ValueOf(b).Elem())
 	}
@@ -100,17 +102,24 @@ func indented(body json.RawMessage) (string, error) {
 	return b.String(), err
 }
 
-// unit returns the unit of a market, or "" for readers who may not know the market.
-func (v *visit) unit(market string) string {
-	m, _ := marketIn(allowed(v, api.GetMarkets, stale()), market)
-	return m.Unit
+// market returns a market, or the zero value for readers who may not know it.
+func (v *visit) market(name string) api.Market {
+	m, _ := marketIn(allowed(v, api.GetMarkets, stale()), name)
+	return m
 }
 
+// unit returns the unit of a market, or "" for readers who may not know the market.
+func (v *visit) unit(market string) string { return v.market(market).Unit }
+
 // settlement lists how the amount was computed, its payer and its provider.
-func (f frame) settlement(s *fsm.SettlementReceipt, of string, cut *api.Cut) ([]sumLine, []fact) {
-	exact := func(n uint64) string { return unit.Quantity(n, s.Decimals, of) }
+func (f frame) settlement(s *fsm.SettlementReceipt, market api.Market, cut *api.Cut) ([]sumLine, []fact) {
+	exact := func(n uint64) string { return unit.Quantity(n, s.Decimals, market.Unit) }
+	price := f.Price(api.Uint64(s.UnitPrice), cmp.Or(market.Unit, "unit"))
+	if market.Series.Governs(s.ToMeasuredAt) {
+		price += " on average"
+	}
 	sum := []sumLine{
-		{"Delivered", exact(s.Delta) + " at " + f.Price(api.Uint64(s.UnitPrice), cmp.Or(of, "unit")), f.Amount(s.Gross.String())},
+		{"Delivered", exact(s.Delta) + " at " + price, f.Amount(s.Gross.String())},
 		{"Fee of the treasury", f.Percent(s.FeeBps), f.Amount("-" + s.Fee.String())},
 		{"For " + f.Person(s.Provider), "", f.Amount(s.Net.String())},
 	}
@@ -132,8 +141,14 @@ func (f frame) settlement(s *fsm.SettlementReceipt, of string, cut *api.Cut) ([]
 	return sum, facts
 }
 
-// notice lists the facts of a notice. Those of a cut are register units.
-func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact) {
+// notice lists the facts of a notice, and the steps that it states. The facts of a cut are register units.
+func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact, steps []stepRow) {
+	if p, is := n.Prices(); is {
+		return f.pricesFacts(p, v.unit(p.Market))
+	}
+	if g, is := n.Gap(); is {
+		return f.gapFacts(g, v.unit(g.Market)), nil
+	}
 	market, _, _ := strings.Cut(n.Fact("settlement"), "/")
 	for _, detail := range n.Facts {
 		row := f.fact(detail.Name, detail.Value)
@@ -148,7 +163,7 @@ func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact) {
 			facts = append(facts, row)
 		}
 	}
-	return facts
+	return facts, nil
 }
 
 // unimportant are members of receipts that matter to programs only. The whole receipt is below on the page.
@@ -206,6 +221,12 @@ func (f frame) fact(name, value string) fact {
 		out.Link = f.Account(value)
 	case "amount", "used", "ceiling", "corrected", "opening", "closing":
 		out.Value = f.Amount(value)
+	case "highest":
+		out.Value = f.Amount(value) + " per unit of the market"
+	case "priced_until":
+		if ms, err := strconv.ParseInt(value, 10, 64); err == nil {
+			out.Value, out.Time = "", f.Time(ms)
+		}
 	case "line":
 		out.Value = f.line(value)
 	}
