@@ -23,7 +23,7 @@ func (d Describer) noticedPrices(b *fsm.NoticeReceipt) string {
 		return fmt.Sprintf("The admins set the price series of market %s, which now ends on %s.", name(p.Market), Time(p.From))
 	}
 	return fmt.Sprintf("%s the prices of market %s from %s to %s: %s %s.", pricesBy(p.Oracles), name(p.Market), Time(p.From), Time(p.Until[len(p.Until)-1]),
-		phrase.Count(uint64(len(p.Until)), "step"), d.priceRange(slices.Min(p.UnitPrices), slices.Max(p.UnitPrices), p.Market)) + d.unitSource(p.Market)
+		phrase.Count(uint64(len(p.Until)), "step"), d.noticedRange(slices.Min(p.UnitPrices), slices.Max(p.UnitPrices), p.Market)) + d.unitSource(p.Market)
 }
 
 // pricesBy returns the subject and the verb of a sentence about new prices.
@@ -54,8 +54,8 @@ func (d Describer) receiptPrice(unitPrice uint64, market string) string {
 	return d.Amount(fsm.Amount{Lo: unitPrice}) + " per " + unit.Name(per) + unit.Beside(unit.PerKWh(d.ClusterMoney(), unitPrice, per))
 }
 
-// priceRange writes "at PRICE" or "between PRICE and PRICE".
-func (d Describer) priceRange(lowest, highest uint64, market string) string {
+// noticedRange writes "at PRICE" or "between PRICE and PRICE".
+func (d Describer) noticedRange(lowest, highest uint64, market string) string {
 	if lowest == highest {
 		return "at " + d.receiptPrice(lowest, market)
 	}
