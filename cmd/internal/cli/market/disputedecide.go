@@ -3,6 +3,7 @@ package market
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -135,9 +136,13 @@ func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, mark
 	if err != nil {
 		return nil, "", err
 	}
-	units, err := marketUnits(ctx, node)
+	markets, err := shell.FetchMarkets(ctx, node)
 	if err != nil {
 		return nil, "", err
+	}
+	var m api.Market
+	if i := slices.IndexFunc(markets, func(m api.Market) bool { return m.Market == market }); i >= 0 {
+		m = markets[i]
 	}
 	for _, n := range numbers {
 		d, err := shell.OneDispute(ctx, node, market, n)
@@ -145,9 +150,9 @@ func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, mark
 			return nil, "", err
 		}
 		if !shell.ShowsReviews(c) || d.Status != fsm.DisputeOpen {
-			shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market], unit.Quantity))
+			shell.PrintMessage(c, "%s\n", disputeText(money, d, m.Unit, unit.Quantity))
 		}
 		list = append(list, d)
 	}
-	return list, units[market], nil
+	return list, m.Unit, showMeanPrices(ctx, c, node, money, m, list)
 }

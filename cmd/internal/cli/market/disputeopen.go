@@ -32,12 +32,18 @@ dispute, the units that the meter really shows are credited again. With --reason
 register is right, but nothing was delivered. With --reason excluded, a provider claims units
 that oracles excluded.
 
+In a market with a price series, a dispute refunds units at the settlement's mean price. If the
+energy was worth less than that, pass its true value: --worth finds the owed units.
+
+   tallyvault dispute open energy/17 --worth 0.25 --reason not_owed --key city.key
+
 After a key was stolen, dispute everything that was signed with it, the largest amount first.
 Revoke the key first.
 
    tallyvault dispute open --signed-by 9c56... --since '2h ago' --key ann.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "owed", Usage: "`UNITS` that are owed for the settlement, a number in the unit of the market such as 12.5, or 12.5kWh (default: 0; with --reason excluded, all)"},
+			&cli.StringFlag{Name: "worth", Usage: "`AMOUNT` that is owed for the settlement, including the fee, instead of --owed (with --reason not_owed)"},
 			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Value: oracle.FalseReading, Usage: "`REASON` for the dispute"}, oracle.FalseReading, oracle.NotOwed, oracle.WronglyExcluded),
 			&cli.StringFlag{Name: "note", Usage: "one line for those who decide"},
 			&cli.StringFlag{Name: "signed-by", Usage: "dispute all settlements with readings that the key with this `ID` signed"},
@@ -51,6 +57,13 @@ Revoke the key first.
 func checkDisputed(c *cli.Context) error {
 	if c.NArg() == 0 && !c.IsSet("signed-by") {
 		return shell.Usage("name the settlements, such as energy/17, or pass --signed-by KEY")
+	}
+	switch {
+	case !c.IsSet("worth"):
+	case c.IsSet("owed") || c.NArg() != 1 || c.IsSet("signed-by"):
+		return shell.Usage("--worth belongs to a single settlement, and replaces --owed")
+	case c.String("reason") != oracle.NotOwed:
+		return shell.Usage("--worth disputes the value of units, not the register: add --reason not_owed. Dispute false units first, with --owed")
 	}
 	return nil
 }
@@ -95,15 +108,26 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 	if err != nil {
 		return 0, err
 	}
-	owed, err := enteredOwed(c, set, meter)
+	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return 0, err
 	}
-	if !shell.ShowsReviews(c) {
-		money, err := shell.ClusterMoney(ctx, c, node)
-		if err != nil {
-			return 0, err
+	var owed uint64
+	if c.IsSet("worth") {
+		owed, err = unitsWorth(c.String("worth"), money, set, meter)
+	} else {
+		owed, err = enteredOwed(c, set, meter)
+	}
+	if err != nil {
+		return 0, err
+	}
+	if set.MeanPrice {
+		shell.PrintMessage(c, "%s\n", meanPriceNote(money, set, meter.Unit))
+		if c.IsSet("owed") && c.String("reason") != oracle.WronglyExcluded {
+			shell.PrintMessage(c, "To dispute their true value, pass --worth AMOUNT --reason not_owed.\n")
 		}
+	}
+	if !shell.ShowsReviews(c) {
 		shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s for %s. You find %s owed.\n", market, number, set.Meter,
 			unit.Quantity(uint64(*set.Delta), meter.Decimals, meter.Unit), money.Amount(set.Gross), unit.Quantity(owed, meter.Decimals, meter.Unit))
 		if set.Agreed && c.String("reason") == oracle.WronglyExcluded {

@@ -26,23 +26,25 @@ func oracleCheckCommand() *cli.Command {
 that are still held. For each meter it reports the kWh settled and measured, the money at
 stake and the deadline for a dispute. A settlement is compared only if the file has measured
 values for all of its time: gaps and estimates never count as zero. It also reports energy
-that oracles excluded although the file confirms it.
+that oracles excluded although the file confirms it. In a market with a price series it
+also compares values, and so finds energy that was reported at dearer times.
 
    tallyvault oracle check grid.csv --tz Europe/Berlin --key olga.key
    tallyvault oracle check grid.csv --tz Europe/Berlin \
       --meter DE0012=roof-1 --dispute --key olga.key
 
 --dispute opens a not_owed dispute for each surplus beyond the tolerance, and claims the
-confirmed energy with the reason excluded, after a review. An oracle needs no bond for that.
+confirmed energy with the reason excluded, after a review. With a series, energy that was not
+measured is a false_reading, and only a surplus of value is not_owed. An oracle needs no bond.
 Running it again, or as another oracle, opens nothing twice.
 
 The exit status is 1 if a surplus is not disputed, if confirmed energy is not claimed, if a
-meter of the file was not compared, or if the file has unusable rows, gaps or estimates.
-See runbooks/disputes.md.`,
+meter of the file or its value was not compared, or if the file has unusable rows, gaps or
+estimates. See runbooks/disputes.md.`,
 		Flags: slices.Concat([]cli.Flag{
 			shell.MarketFlag(),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
-			&cli.StringFlag{Name: "tolerance", Value: "2%", Usage: "`PERCENT` of the measured energy by which a meter may be too high"},
+			&cli.StringFlag{Name: "tolerance", Value: "2%", Usage: "`PERCENT` of the measured energy, or of its value, by which a meter may be too high"},
 			&cli.StringFlag{Name: "min-surplus", Value: "0.1kWh", Usage: "`ENERGY` by which a meter may be too high in any case"},
 			&cli.StringSliceFlag{Name: "count-status", Usage: "further `STATUS` of values that were measured, repeatable"},
 			&cli.BoolFlag{Name: "dispute", Usage: "dispute the surpluses, and claim the excluded energy that the file confirms", EnvVars: shell.Env("CHECK_DISPUTE")},

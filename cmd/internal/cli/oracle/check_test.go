@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/crosscheck"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -57,10 +59,12 @@ func TestDisputesThatAreRefused(t *testing.T) {
 }
 
 func TestClaimsHaveTheirOwnCommandsAndSpareThePayer(t *testing.T) {
-	claims := crosscheck.Exclusions{Excluded: 900, Claims: []crosscheck.Difference{{Settlement: 1, Units: 300}, {Settlement: 3, Units: 200}}}
+	claims := crosscheck.Exclusions{Excluded: 900, Claims: []crosscheck.Difference{
+		{Settlement: 1, Units: 300, Reason: oracle.WronglyExcluded}, {Settlement: 3, Units: 200, Reason: oracle.WronglyExcluded},
+	}}
 	claimed := checkedRoof(crosscheck.Comparison{Compared: 2, Exclusions: claims})
 	claimed.terms.Payer = "city"
-	r := checkReport{Meters: []checkedMeter{claimed, checkedRoof(crosscheck.Comparison{Compared: 1, Surpluses: []crosscheck.Difference{{Settlement: 2, Units: 1}}})}}
+	r := checkReport{Meters: []checkedMeter{claimed, checkedRoof(crosscheck.Comparison{Compared: 1, Surpluses: []crosscheck.Difference{{Settlement: 2, Units: 1, Reason: oracle.NotOwed}}})}}
 	if claimed.Result != resultExcluded || claimed.ConfirmedKWh != "0.5" {
 		t.Errorf("%+v", claimed)
 	}
@@ -68,10 +72,39 @@ func TestClaimsHaveTheirOwnCommandsAndSpareThePayer(t *testing.T) {
 		r.reader = reader
 		got := ""
 		for _, part := range commandParts(r.disputable(), 64) {
-			got += fmt.Sprintf("%s %d; ", part[0].reason, len(part))
+			got += fmt.Sprintf("%s %d; ", part[0].Reason, len(part))
 		}
 		if got != want {
 			t.Errorf("%s: %q, want %q", reader, got, want)
 		}
+	}
+}
+
+func TestValuesAreNamed(t *testing.T) {
+	cents := func(n uint64) oracle.Amount { return oracle.Amount{Lo: n * 1_000_000} }
+	m := checkedRoof(crosscheck.Comparison{
+		Compared: 2, Values: crosscheck.Values{Valued: 1, Paid: cents(40), Worth: cents(24), Uncertain: cents(3), Unearned: 500},
+		Omitted: []crosscheck.Omission{{Settlement: 8, Reason: crosscheck.UnreadAgreement}},
+		Surpluses: []crosscheck.Difference{
+			{Settlement: 7, Owed: 4921, Units: 1779, UnitPrice: 5063, Reason: oracle.NotOwed, OfValue: true},
+			{Settlement: 7, Owed: 6700, Units: 1300, UnitPrice: 5063, Reason: oracle.FalseReading},
+		},
+	})
+	m.terms.Payer = "city"
+	r := checkReport{Meters: []checkedMeter{m}, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
+	notes := strings.Join(r.notes(), "\n")
+	for _, want := range []string{
+		"is paid 0.40 EUR", "worth at most 0.24 EUR", "0.06 EUR for energy that was not measured (false_reading)", "0.09 EUR for",
+		"0.5 kWh", "may not read agreement city/sunny", "up to 0.03 EUR",
+	} {
+		if !strings.Contains(notes, want) {
+			t.Errorf("want %q in:\n%s", want, notes)
+		}
+	}
+	if parts := commandParts(r.disputable(), 64); len(parts) != 2 || parts[0][0].Reason != oracle.FalseReading || r.isComplete() {
+		t.Errorf("complete: %t, commands: %v", r.isComplete(), parts)
+	}
+	if got := r.unopened(m.Surpluses); got != "1 settlement, about 0.15 EUR" {
+		t.Error(got)
 	}
 }

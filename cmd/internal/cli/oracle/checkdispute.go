@@ -56,10 +56,9 @@ func disputeDifferences(c *cli.Context, report *checkReport) error {
 		list = list[:room]
 	}
 	parts := commandParts(list, shell.MostRows(c, fsm.MaxDisputesPerCommand))
-	found := map[string]string{oracle.NotOwed: "measured less", oracle.WronglyExcluded: "measured the excluded units"}
 	commands := signing.Singles("dispute", len(parts), func(i int, h fsm.Header) any {
-		reason := parts[i][0].reason
-		note := fmt.Sprintf("%s in the file %.40s", found[reason], phrase.Escape(filepath.Base(c.Args().First())))
+		reason := parts[i][0].Reason
+		note := fmt.Sprintf("%s in the file %.40s", parts[i][0].finding(), phrase.Escape(filepath.Base(c.Args().First())))
 		return fsm.Dispute{Header: h, Market: report.Market, Reason: reason, Note: note, Disputes: words.Each(parts[i], (*checkedDifference).objection)}
 	})
 	return signing.Sequence{Commands: commands, Repeatable: true, Quiet: c.Bool("json"), Accepted: func(i int, _ api.Outcome) error {
@@ -70,11 +69,27 @@ func disputeDifferences(c *cli.Context, report *checkReport) error {
 	}}.Run(c)
 }
 
-// commandParts divides disputes into commands. Each has one reason, and its settlements in order.
+// finding says what the file shows, for those who decide the dispute.
+func (d *checkedDifference) finding() string {
+	switch {
+	case d.Reason == oracle.WronglyExcluded:
+		return "measured the excluded units"
+	case d.OfValue:
+		return "measured energy of less value"
+	}
+	return "measured less"
+}
+
+// commandParts divides disputes into commands. Each has one reason, and its settlements in order. False readings come
+// first, since the dispute about a settlement's value takes all that is left above its owed units.
 func commandParts(list []*checkedDifference, size int) (parts [][]*checkedDifference) {
 	slices.SortFunc(list, func(a, b *checkedDifference) int { return cmp.Compare(a.Settlement, b.Settlement) })
-	for _, reason := range []string{oracle.NotOwed, oracle.WronglyExcluded} {
-		same := slices.DeleteFunc(slices.Clone(list), func(d *checkedDifference) bool { return d.reason != reason })
+	type kind struct {
+		reason  string
+		ofValue bool
+	}
+	for _, k := range []kind{{oracle.FalseReading, false}, {oracle.NotOwed, false}, {oracle.NotOwed, true}, {oracle.WronglyExcluded, false}} {
+		same := slices.DeleteFunc(slices.Clone(list), func(d *checkedDifference) bool { return kind{d.Reason, d.OfValue} != k })
 		parts = slices.AppendSeq(parts, slices.Chunk(same, size))
 	}
 	return parts

@@ -22,7 +22,7 @@ const (
 	resultExcluded    = "excluded" // the file confirms excluded energy
 	resultClaimed     = "claimed"  // that energy, by an earlier run or by somebody else
 	resultClosed      = "closed"   // its surplus cannot be disputed
-	resultPartial     = "partial"  // ok, but for gaps or estimates
+	resultPartial     = "partial"  // ok, but for gaps, estimates or unknown prices
 	resultNotCompared = "not_compared"
 )
 
@@ -50,8 +50,10 @@ type checkedMeter struct {
 	MeasuredKWh string `json:"measured_kwh"`
 	DisputedKWh string `json:"disputed_kwh"`
 	ClosedKWh   string `json:"closed_kwh"`
-	AtStake     string `json:"at_stake"` // minor units of the surpluses or of the claims; no meter has both
+	AtStake     string `json:"at_stake"` // minor units of the surpluses and the claims
 	Deadline    int64  `json:"deadline,omitempty"`
+
+	Values *checkedValues `json:"values,omitempty"`
 
 	ExcludedKWh    string `json:"excluded_kwh"`
 	ConfirmedKWh   string `json:"confirmed_kwh"` // the sum of the claims
@@ -65,9 +67,19 @@ type checkedMeter struct {
 	terms api.Meter
 }
 
+// checkedValues has the minor units of the compared settlements whose price is a mean.
+type checkedValues struct {
+	Paid        string `json:"paid"`         // without disputed parts
+	Worth       string `json:"worth"`        // the most that the measured energy earns
+	Uncertain   string `json:"uncertain"`    // the part of paid that a file with longer intervals than the steps leaves open
+	UnearnedKWh string `json:"unearned_kwh"` // not measured, and not disputed, since they earned less than the mean
+}
+
 // checkedDifference is a surplus or a claim.
 type checkedDifference struct {
 	Settlement   api.Uint64 `json:"settlement"`
+	Reason       string     `json:"reason"`             // of its dispute
+	OfValue      bool       `json:"of_value,omitempty"` // its kWh stand for a surplus of value, at the settlement's mean price
 	OwedKWh      string     `json:"owed_kwh"`
 	SurplusKWh   string     `json:"surplus_kwh,omitempty"`
 	ConfirmedKWh string     `json:"confirmed_kwh,omitempty"`
@@ -75,9 +87,8 @@ type checkedDifference struct {
 	Deadline     int64      `json:"deadline,omitempty"`
 	Opened       bool       `json:"opened"` // by this run
 
-	reason string // of its dispute
-	owed   uint64
-	gross  *big.Int
+	owed  uint64
+	gross *big.Int
 }
 
 func (s *checkedDifference) objection() fsm.DisputedSettlement {
@@ -96,6 +107,14 @@ type notCompared struct {
 func (n notCompared) isFaultOfFile() bool {
 	return n.Reason == crosscheck.Gap || n.Reason == crosscheck.Estimate || n.Reason == crosscheck.LateUnits
 }
+
+// lacksPrices reports whether the settlement's units were compared, but not their value.
+func (n notCompared) lacksPrices() bool {
+	return n.Reason == crosscheck.UnreadAgreement || n.Reason == crosscheck.MergedPrices
+}
+
+// leavesDoubt reports whether the check has left out something within the time of the file.
+func (n notCompared) leavesDoubt() bool { return n.isFaultOfFile() || n.lacksPrices() }
 
 func newCheckReport(request crosscheck.Request, found crosscheck.Report, money phrase.Money) *checkReport {
 	r := &checkReport{
@@ -128,19 +147,24 @@ func newCheckedMeter(r crosscheck.Result) checkedMeter {
 		gross.QuoRem(gross.Add(gross, remainder), perUnit, remainder)
 		atStake.Add(atStake, gross)
 		return &checkedDifference{
-			Settlement: api.Uint64(d.Settlement), OwedKWh: kWh(d.Owed), AtStake: gross.String(), Deadline: d.Deadline, owed: d.Owed, gross: gross,
+			Settlement: api.Uint64(d.Settlement), Reason: d.Reason, OfValue: d.OfValue,
+			OwedKWh: kWh(d.Owed), AtStake: gross.String(), Deadline: d.Deadline, owed: d.Owed, gross: gross,
 		}
 	}
 	for _, d := range r.Surpluses {
 		surplus := priced(d)
-		surplus.reason, surplus.SurplusKWh = oracle.NotOwed, kWh(d.Units)
+		surplus.SurplusKWh = kWh(d.Units)
 		m.Surpluses = append(m.Surpluses, surplus)
 	}
 	var confirmed uint64
 	for _, d := range r.Claims {
 		claim := priced(d)
-		claim.reason, claim.ConfirmedKWh = oracle.WronglyExcluded, kWh(d.Units)
+		claim.ConfirmedKWh = kWh(d.Units)
 		m.Claims, confirmed = append(m.Claims, claim), confirmed+d.Units
+	}
+	if r.Valued > 0 {
+		minor := func(value oracle.Amount) string { return value.Div64(perUnit.Uint64()).String() }
+		m.Values = &checkedValues{Paid: minor(r.Paid), Worth: minor(r.Worth), Uncertain: minor(r.Uncertain), UnearnedKWh: kWh(r.Unearned)}
 	}
 	for _, o := range r.Omitted {
 		m.NotCompared = append(m.NotCompared, notCompared{Settlement: api.Uint64(o.Settlement), Reason: o.Reason, From: o.From, To: o.To, Status: o.Status})
@@ -159,7 +183,7 @@ func resultOf(r crosscheck.Result, omitted []notCompared) string {
 		return resultClosed
 	case r.Compared == 0:
 		return resultNotCompared
-	case slices.ContainsFunc(omitted, notCompared.isFaultOfFile):
+	case slices.ContainsFunc(omitted, notCompared.leavesDoubt):
 		return resultPartial
 	case r.Disputed > 0:
 		return resultDisputed
@@ -173,7 +197,7 @@ func resultOf(r crosscheck.Result, omitted []notCompared) string {
 // isComplete reports whether every meter of the file was compared, as far as the file spans its held settlements.
 func (r *checkReport) isComplete() bool {
 	isLeftOut := func(m checkedMeter) bool {
-		return m.Settlements == 0 || m.ClosedKWh != "0" || slices.ContainsFunc(m.NotCompared, notCompared.isFaultOfFile)
+		return m.Settlements == 0 || m.ClosedKWh != "0" || slices.ContainsFunc(m.NotCompared, notCompared.leavesDoubt)
 	}
 	// The readers drop a meter whose values are all empty.
 	mayLackMeter := r.EmptyValues > 0 && len(r.NotInFile) > 0

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/crosscheck"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // listedNotes is the number of lines or names of one kind below the table. The JSON has all.
@@ -57,18 +58,21 @@ func (r *checkReport) notes() []string {
 	others := uint64(0)
 	for _, m := range r.Meters {
 		notes = append(notes, m.findings()...)
+		notes = append(notes, m.valueFindings(r.money)...)
 		if m.Settlements == 0 && len(m.NotCompared) == 0 {
 			notes = append(notes, m.withoutSettlements())
 		}
 		for i, n := range m.NotCompared {
-			if n.isFaultOfFile() || m.Settlements == 0 && i == 0 {
+			switch {
+			case n.lacksPrices():
+			case n.isFaultOfFile() || m.Settlements == 0 && i == 0:
 				notes = append(notes, fmt.Sprintf("Not compared: settlement %s/%d of meter %s: %s", r.Market, n.Settlement, m.Meter, n.cause()))
-			} else {
+			default:
 				others++
 			}
 		}
 	}
-	notes = words.FirstOf(notes, listedNotes)
+	notes = append(words.FirstOf(notes, listedNotes), r.coarseNote()...)
 	if others > 0 {
 		notes = append(notes, fmt.Sprintf("Not compared: %s with units from outside the time of the file.", phrase.Count(others, "other held settlement")))
 	}
@@ -147,15 +151,15 @@ func (r *checkReport) status(c *cli.Context) error {
 
 // unopened describes the differences that this run has not disputed, or returns "" if there are none.
 func (r *checkReport) unopened(list []*checkedDifference) string {
-	left, atStake := uint64(0), new(big.Int)
+	left, atStake := map[api.Uint64]bool{}, new(big.Int)
 	for _, d := range list {
 		if !d.Opened {
-			left++
+			left[d.Settlement] = true
 			atStake.Add(atStake, d.gross)
 		}
 	}
-	if left == 0 {
+	if len(left) == 0 {
 		return ""
 	}
-	return phrase.Count(left, "settlement") + ", about " + r.money.Amount(atStake.String())
+	return phrase.Count(uint64(len(left)), "settlement") + ", about " + r.money.Amount(atStake.String())
 }

@@ -48,17 +48,18 @@ type Result struct {
 type checked struct {
 	terms       api.Meter
 	file        measurement
+	prices      *pricing // nil in a market without a series
 	tolerance   Tolerance
 	settlements []settlement
 }
 
 func (m *checked) result() Result {
-	return Result{Terms: m.terms, Comparison: compare(m.settlements, m.file, m.tolerance)}
+	return Result{Terms: m.terms, Comparison: compare(m.settlements, m.file, m.prices, m.tolerance)}
 }
 
-// needsHistory reports whether disputes and released settlements can change the result. They can only lower a surplus or
-// concern excluded units, so most meters need no further read.
-func (r Result) needsHistory() bool { return r.hasSurplus() || r.Excluded > 0 }
+// needsHistory reports whether disputes, released settlements and the times of readings can change the result. They matter
+// only for a surplus or excluded units, so most meters need no further read.
+func (r Result) needsHistory() bool { return r.hasSurplus() || r.Excluded > 0 || r.Unearned > 0 }
 
 // Check compares a file with the held settlements of its meters. It only reads.
 func Check(ctx context.Context, node *client.Client, request Request) (Report, error) {
@@ -83,9 +84,14 @@ func Check(ctx context.Context, node *client.Client, request Request) (Report, e
 	}
 	report := Report{Meters: map[string]Result{}, Reader: reader.Principal}
 	report.Unchecked = slices.DeleteFunc(slices.Sorted(maps.Keys(held)), func(id string) bool { return meters[id] != nil })
-	var suspects []*checked
 	for id, m := range meters {
 		m.settlements = held[id]
+	}
+	if err := addPrices(ctx, node, market, meters); err != nil {
+		return Report{}, err
+	}
+	var suspects []*checked
+	for id, m := range meters {
 		result := m.result()
 		report.Meters[id] = result
 		if result.needsHistory() {

@@ -1,6 +1,10 @@
 package crosscheck
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/oracle"
+)
 
 // Exclusions has the units that oracles excluded from the compared, held settlements of a meter.
 type Exclusions struct {
@@ -115,7 +119,10 @@ func (s settlement) accounted() uint64 { return s.units + s.cut + s.claimed }
 
 // asClaim states the owed units as the rules want them: with those of earlier claims.
 func (e entry) asClaim() Difference {
-	return Difference{Settlement: e.number, Owed: e.units + e.claimed + e.confirmed, Units: e.confirmed, UnitPrice: e.price, Deadline: e.deadline}
+	return Difference{
+		Settlement: e.number, Owed: e.units + e.claimed + e.confirmed, Units: e.confirmed, UnitPrice: e.price, Deadline: e.deadline,
+		Reason: oracle.WronglyExcluded,
+	}
 }
 
 func minus(a, b uint64) uint64 { return a - min(a, b) }

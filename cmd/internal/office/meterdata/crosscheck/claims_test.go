@@ -71,7 +71,7 @@ func TestClaims(t *testing.T) {
 		if c.change != nil {
 			c.change(settlements)
 		}
-		if got := claimsOf(compare(settlements, fileOf(slices.Repeat([]uint64{1000}, 72), c.statuses, false), usual)); got != c.want {
+		if got := claimsOf(compare(settlements, fileOf(slices.Repeat([]uint64{1000}, 72), c.statuses, false), nil, usual)); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -105,14 +105,14 @@ func TestNoClaimPaysMoreThanTheTruth(t *testing.T) {
 			s.units, s.excluded = rapid.Uint64Range(0, unpaid).Draw(t, "units"), rapid.Uint64Range(0, 2*capacity).Draw(t, "excluded")
 			unpaid -= s.units
 		}
-		for _, d := range compare(settlements, file, usual).Claims {
+		for _, d := range compare(settlements, file, nil, usual).Claims {
 			s := &settlements[d.Settlement-1]
 			if d.Units > unpaid || d.Units > s.excluded {
 				t.Fatalf("%+v, but %d Wh are unpaid and %d excluded", d, unpaid, s.excluded)
 			}
 			s.claimed, unpaid = d.Units, unpaid-d.Units
 		}
-		if second := compare(settlements, file, usual); len(second.Claims) > 0 {
+		if second := compare(settlements, file, nil, usual); len(second.Claims) > 0 {
 			t.Fatalf("a second check claims again: %s", claimsOf(second))
 		}
 	})

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // Reason says why a settlement was not compared.
@@ -19,6 +21,10 @@ const (
 	// LateUnits means that its provider assigns some of its units to a time that the file has not measured. The others are
 	// compared.
 	LateUnits Reason = "late_units"
+	// UnreadAgreement means that the reader may not read the agreement that gave it its prices. Only its units are compared.
+	UnreadAgreement Reason = "unread_agreement"
+	// MergedPrices means that the series no longer has the steps of its time. Only its units are compared.
+	MergedPrices Reason = "merged_prices"
 )
 
 // Omission is a held settlement that was not compared.
@@ -35,6 +41,10 @@ type Difference struct {
 	Owed, Units uint64
 	UnitPrice   uint64 // for one unit of the market; zero in a rehearsal
 	Deadline    int64  // unix ms; 0 while the settlement waits for its payer's money
+	Reason      string // of its dispute
+	// OfValue means that the units stand for a surplus of value, at the settlement's mean. The same settlement can have
+	// a surplus of units before it.
+	OfValue bool
 }
 
 // Comparison is the result for one meter. Quantities are register units of its compared, held settlements.
@@ -50,6 +60,7 @@ type Comparison struct {
 	Deadline int64 // the first of the surpluses or claims, or else of all settlements; 0 if there is none
 
 	Exclusions
+	Values
 }
 
 func (c Comparison) hasSurplus() bool { return len(c.Surpluses) > 0 || c.Closed > 0 }
@@ -71,6 +82,12 @@ type settlement struct {
 	units    uint64
 	price    uint64
 	deadline int64
+
+	mean     uint64 // its unit price, also in a rehearsal
+	isMean   bool
+	agreed   bool
+	unpaid   bool   // it waits for its payer's money
+	revalued uint64 // disputed units that stand for value, and were measured all the same
 
 	held         bool
 	disputable   bool
@@ -94,16 +111,29 @@ type entry struct {
 	unmeasured uint64 // the most units in its gaps and estimates
 	surplus    uint64 // after the shortfalls
 	confirmed  uint64 // excluded units that the file shows, and that nobody has claimed
+	excused    uint64 // units above the measured ones that a gap or an estimate may explain
+	begins     int64  // the settlement's own start, which another one can share
+
+	valuation
 }
 
-func compare(settlements []settlement, file measurement, tolerance Tolerance) Comparison {
+// compare compares units, and values too if the market has a series. Otherwise prices is nil.
+func compare(settlements []settlement, file measurement, prices *pricing, tolerance Tolerance) Comparison {
 	settlements = slices.SortedFunc(slices.Values(settlements), func(a, b settlement) int { return cmp.Compare(a.number, b.number) })
 	dropLowered(settlements)
 	entries, omitted := entriesOf(settlements, file)
 	measure(entries, file)
 	shortfall := offsetShortfalls(entries)
 	c := Comparison{Omitted: omitted, Exclusions: compareExclusions(entries, file, tolerance, shortfall)}
-	c.addSurpluses(entries, tolerance)
+	if prices == nil {
+		c.addSurpluses(entries, tolerance)
+	} else {
+		c.priceEntries(entries, file, prices)
+		c.limitSurpluses(entries, file, tolerance)
+		c.addSurpluses(entries, tolerance)
+		offsetValues(entries, file, prices)
+		c.addValues(entries, file, prices, tolerance)
+	}
 	if found := slices.Concat(c.Surpluses, c.Claims); len(found) > 0 {
 		c.Deadline = 0
 		for _, d := range found {
@@ -152,6 +182,12 @@ func (c *Comparison) addSurpluses(entries []entry, tolerance Tolerance) {
 	if tolerance.allows(open, base) {
 		c.Surpluses = nil
 	}
+	for i, e := range entries {
+		isReported := (e.disputable && len(c.Surpluses) > 0) || (!e.disputable && c.Closed > 0)
+		if e.held && !isReported {
+			entries[i].surplus = 0
+		}
+	}
 }
 
 // earlier returns the earlier of two deadlines. Zero is no deadline.
@@ -177,7 +213,7 @@ func entriesOf(settlements []settlement, file measurement) (entries []entry, omi
 			}
 			continue
 		}
-		e := entry{settlement: s, omission: file.omission(s.from, s.to)}
+		e := entry{settlement: s, begins: s.from, omission: file.omission(s.from, s.to)}
 		if e.omission != nil {
 			e.omission.Settlement = s.number
 		}
@@ -219,7 +255,7 @@ func offsetShortfalls(entries []entry) (shortfall uint64) {
 	}
 	for i := range entries {
 		e := &entries[i]
-		counted := minus(e.units-e.disputed, minus(e.unverified, e.excluded))
+		counted := minus(e.units-e.disputed+e.revalued, minus(e.unverified, e.excluded))
 		shortfall += e.measured - min(e.measured, counted)
 		above := counted - min(counted, e.measured)
 		switch {
@@ -228,6 +264,7 @@ func offsetShortfalls(entries []entry) (shortfall uint64) {
 		case counted >= e.measured && counted > 0:
 			e.surplus = above
 			offset(e, &shortfall)
+			e.excused = min(e.surplus, hidden)
 			offset(e, &hidden)
 			hidden = 0
 		}
@@ -239,5 +276,11 @@ func offsetShortfalls(entries []entry) (shortfall uint64) {
 }
 
 func (e entry) asSurplus() Difference {
-	return Difference{Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, UnitPrice: e.price, Deadline: e.deadline}
+	d := Difference{
+		Settlement: e.number, Owed: e.units - e.disputed - e.surplus, Units: e.surplus, UnitPrice: e.price, Deadline: e.deadline, Reason: oracle.NotOwed,
+	}
+	if e.isMean {
+		d.Reason = oracle.FalseReading
+	}
+	return d
 }

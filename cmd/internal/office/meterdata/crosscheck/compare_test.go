@@ -118,7 +118,7 @@ func TestCompare(t *testing.T) {
 			c.change(settlements)
 		}
 		file := fileOf(slices.Repeat([]uint64{1000}, 72), c.statuses, false, "mine")
-		if got := summary(compare(settlements, file, usual)); got != c.want {
+		if got := summary(compare(settlements, file, nil, usual)); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -126,13 +126,13 @@ func TestCompare(t *testing.T) {
 
 func TestStepFromAnEstimatedRegisterIsNoMeasurement(t *testing.T) {
 	file := fileOf(slices.Repeat([]uint64{1000}, 48), map[int]string{23: "estimated"}, true)
-	if got, want := summary(compare(daily(24000, 26400), file, usual)), "1 estimate; 2 estimate; "; got != want {
+	if got, want := summary(compare(daily(24000, 26400), file, nil, usual)), "1 estimate; 2 estimate; "; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
 
 func TestSumsAndDeadline(t *testing.T) {
-	c := compare(daily(24000, 26400, 26400), fileOf(slices.Repeat([]uint64{1000}, 72), nil, false), usual)
+	c := compare(daily(24000, 26400, 26400), fileOf(slices.Repeat([]uint64{1000}, 72), nil, false), nil, usual)
 	if c.Settled != 76800 || c.Measured != 72000 || c.Deadline != 6*day || c.Surpluses[0].Units != 2400 {
 		t.Errorf("%+v", c)
 	}
@@ -183,7 +183,7 @@ func TestNobodyIsLeftWithLessThanTheTruth(t *testing.T) {
 			}
 			s.from, s.to, s.units = int64(cuts[i])*60_000, int64(cuts[i+1])*60_000, truths[s.number]*percent/100
 		}
-		first := compare(settlements, file, Tolerance{})
+		first := compare(settlements, file, nil, Tolerance{})
 		for _, s := range first.Surpluses {
 			settlements[s.Settlement-1].disputed = s.Units
 		}
@@ -194,7 +194,7 @@ func TestNobodyIsLeftWithLessThanTheTruth(t *testing.T) {
 		if left < truth {
 			t.Fatalf("%d Wh are left of a true %d: %s", left, truth, summary(first))
 		}
-		if second := compare(settlements, file, Tolerance{}); len(second.Surpluses) > 0 {
+		if second := compare(settlements, file, nil, Tolerance{}); len(second.Surpluses) > 0 {
 			t.Fatalf("a second check disputes again: %s", summary(second))
 		}
 	})

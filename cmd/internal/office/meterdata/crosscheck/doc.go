@@ -15,6 +15,16 @@
 // A meter has a surplus if the rest exceeds the tolerance. The owed units of each settlement are then the measured ones,
 // plus its share of the shortfalls.
 //
+// If the price of a settlement is a mean, its value is compared too.
+//
+//   - The file's units get the price of the meter's own reading for their time, or of their step if that reading was a
+//     gap. An interval with several prices counts at the dearest ones, up to the meter's capacity.
+//   - A shortfall of value offsets other settlements, so units that a stuck meter reports later keep the value of their
+//     true time. The loss from a gap offsets no other settlement.
+//   - A surplus of units is a false reading, but only as far as the rest, at the mean, still pays the true units. The
+//     remaining surplus of value is not owed, and becomes units at the mean.
+//   - Units and value each have the tolerance.
+//
 // The shortfall that is left confirms units that oracles excluded, as when one of two inverters catches up.
 //
 //   - Only a shortfall up to the end of their settlement confirms them, and only as far as the meter has not made it up

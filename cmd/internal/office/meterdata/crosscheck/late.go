@@ -31,7 +31,11 @@ func (m *checked) addHistory(ctx context.Context, node *client.Client, market ap
 		return err
 	}
 	m.addLate(ledger.Late())
-	return nil
+	if m.prices == nil {
+		return nil
+	}
+	m.prices.readings, err = intake.SettledTimes(ctx, node, m.terms.Meter, max(since, m.file.start()))
+	return err
 }
 
 // addLate enters late units. They are only the provider's statement, so impossible ones stay ordinary units.

@@ -46,6 +46,7 @@ func settlementOf(set api.Settlement) (settlement, error) {
 	s := settlement{
 		number: uint64(set.Number), from: set.FromMeasuredAt, to: set.ToMeasuredAt, units: uint64(*set.Delta),
 		restores: set.Restores != 0, waiting: set.Cut != nil && set.Cut.Waiting > 0,
+		mean: uint64(*set.UnitPrice), isMean: set.MeanPrice, agreed: set.Agreed,
 	}
 	if set.Cut != nil {
 		s.cut = uint64(set.Cut.Outside + set.Cut.Waiting)
@@ -75,7 +76,7 @@ func heldSettlement(set api.Settlement, market api.Market, now api.Status) (sett
 		s.claimable = s.disputable
 	}
 	if set.Status == fsm.StatusReceivable { // its window has not begun, and one dispute suspends all of it
-		s.disputable, s.claimable = set.Disputed == "", true
+		s.disputable, s.claimable, s.unpaid = set.Disputed == "", true, true
 	}
 	return s, nil
 }
@@ -115,6 +116,9 @@ func (s *settlement) addDispute(d api.Dispute) {
 		return
 	}
 	s.disputed, s.disputable = min(s.units, s.disputed+units), s.disputable && !isDenied
+	if s.isMean && d.Reason == oracle.NotOwed {
+		s.revalued = min(s.disputed, s.revalued+units)
+	}
 }
 
 // addReleased adds the released settlements, since a time, as far as the file has it.
