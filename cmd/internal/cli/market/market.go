@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/prices"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
@@ -23,7 +24,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:        "market",
 		Usage:       "show markets, and change their parameters",
-		Subcommands: []*cli.Command{marketListCommand(), marketShowCommand(), marketSummaryCommand(), marketHistoryCommand(), marketSetCommand(), marketRollbackCommand()},
+		Subcommands: []*cli.Command{marketListCommand(), marketShowCommand(), marketSummaryCommand(), marketHistoryCommand(), marketSetCommand(), marketRollbackCommand(), prices.MarketCommand()},
 	}
 }
 
@@ -46,6 +47,8 @@ An unknown ID adds a market, which opens immediately. Then set the oracles' weig
    tallyvault market set --market energy --unit-price 0.27 \
       --key ann.key --genesis genesis.json --post
    tallyvault market set --market water --noun meter --unit m3 --unit-price 4.00 \
+      --key ann.key --genesis genesis.json --post
+   tallyvault market set --market spot --for-series --unit-price 80 \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(),
@@ -112,7 +115,7 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 		return row, 0, err
 	}
 	row = m.RowAt(epoch)
-	if next := c.String("unit"); isOtherSize(next, row.Unit) && isOtherSize(next, m.Unit) {
+	if next := requestedUnit(c, row.Unit); isOtherSize(next, row.Unit) && isOtherSize(next, m.Unit) {
 		if err := checkNoMeters(ctx, node, row, next); err != nil {
 			return row, 0, err
 		}
@@ -123,7 +126,7 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 	if m.Changes(row, epoch) == "" {
 		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
 	}
-	return row, epoch, nil
+	return row, epoch, m.checkPriceApplies(row, epoch)
 }
 
 // checkNoMeters refuses another size of the unit for a market with meters. They would keep their decimals, and be paid a multiple.
@@ -188,7 +191,11 @@ func NewRow(c *cli.Context, profile, id string) (genesis.Market, error) {
 			return row, nil
 		}
 	}
-	if err := shell.RequireFlags(c, "noun", "unit", "unit-price"); err != nil {
+	needed := []string{"noun", "unit", "unit-price"}
+	if c.Bool("for-series") {
+		needed = []string{"unit-price"}
+	}
+	if err := shell.RequireFlags(c, needed...); err != nil {
 		return genesis.Market{}, fmt.Errorf("market %s does not exist yet: %w", id, err)
 	}
 	row := preset.Markets[0]

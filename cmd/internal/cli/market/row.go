@@ -22,6 +22,7 @@ func RowFlags() []cli.Flag {
 		&cli.StringFlag{Name: "noun", Usage: "kind of device that is read, such as meter"},
 		&cli.StringFlag{Name: "unit", Usage: "unit that it counts, such as kWh"},
 		&cli.StringFlag{Name: "unit-price", Usage: "price of one unit, an `AMOUNT` such as 12.50, or of another size, such as 0.0812/kWh"},
+		&cli.BoolFlag{Name: "for-series", Usage: "suit a price series: count energy in MWh, and give readings a day for their quorum"},
 		&cli.UintFlag{Name: "fee-bps", Usage: "fee for the treasury, in hundredths of a percent"},
 		&cli.DurationFlag{Name: "skew", Usage: "maximum error of a signer's clock"},
 		&cli.DurationFlag{Name: "max-reading-age", Usage: "maximum age of a reading"},
@@ -51,6 +52,11 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	if err := shell.SetCounts(c, g, "expiry-blocks", "dispute-window-blocks", "dispute-epochs", "batch-interval-blocks"); err != nil {
 		return err
 	}
+	if c.Bool("for-series") {
+		if err := suitSeries(c, m, g); err != nil {
+			return err
+		}
+	}
 	if isOtherSize(c.String("unit"), m.Unit) && !c.IsSet("unit-price") {
 		return shell.Usage("--unit %s needs --unit-price: the price so far is for one %s", c.String("unit"), m.Unit)
 	}
@@ -69,7 +75,7 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	if err := applyAmounts(c, money, m); err != nil {
 		return err
 	}
-	if err := completeMode(c, m, g.BlocksPerDay()); err != nil {
+	if err := cmp.Or(checkSeriesPrice(c, money, *m), completeMode(c, m, g.BlocksPerDay())); err != nil {
 		return err
 	}
 	_, _, refusal := fsm.SilentOracles(*m, nil)

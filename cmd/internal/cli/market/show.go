@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -42,7 +42,7 @@ func marketListCommand() *cli.Command {
 				undo = fmt.Sprintf("epoch %d", m.Previous.RollbackUntil)
 			}
 			return []string{
-				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)) + unit.Beside(unit.PerKWh(money, uint64(m.UnitPrice), m.Unit)), phrase.Percent(uint64(m.FeeBps) * 100),
+				m.Market, m.Unit, priceCell(money, m, time.Now().UnixMilli()), phrase.Percent(uint64(m.FeeBps) * 100),
 				phrase.Percent(uint64(m.QuorumThresholdPpm)), review.SilentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
 				fmt.Sprint(uint64(m.LastReading)), planned, undo,
 			}
@@ -102,7 +102,11 @@ func namedMarket(ctx context.Context, c *cli.Context, node *client.Client) (mark
 func (m marketState) text(width terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Market %s, in epoch %d\n", m.Market.Market, m.Cluster.Epoch)
-	for _, line := range m.Words.Market(m.MarketRow.Parameters()) {
+	lines := m.Words.Market(m.MarketRow.Parameters())
+	if m.Series != nil {
+		lines = append(m.seriesLines(), lines[1:]...)
+	}
+	for _, line := range lines {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	absent := "offline"

@@ -54,8 +54,9 @@ custom allows any length.
 
 The cluster starts with the markets energy, storage, compute and ad, with default units and
 prices. Flags such as --unit-price change the market that --market selects. With a new ID,
---market adds a market. A market accepts readings once an oracle has a weight in it. The
-output shows how many oracles may be offline in each market.
+--market adds a market. --for-series prepares it for prices that vary by the quarter hour. A
+market accepts readings once an oracle has a weight in it. The output shows how many oracles
+may be offline in each market.
 
 Amounts are in euros, with two decimal places. The --asset flags, such as --asset-symbol, set
 another currency. The number of decimal places can never change.

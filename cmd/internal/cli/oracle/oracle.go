@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/prices"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -27,9 +28,9 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "oracle",
-		Usage: "vote on readings, and manage oracles",
+		Usage: "vote on readings and prices, and manage oracles",
 		Subcommands: []*cli.Command{
-			oracleAttestCommand(), oracleAgentCommand(), oracleCheckCommand(), oracleExplainCommand(), oraclePolicyCommand(),
+			oracleAttestCommand(), oracleAgentCommand(), oracleCheckCommand(), oracleExplainCommand(), oraclePolicyCommand(), prices.OracleCommand(),
 			oracleReadingsCommand(), keys.RegisterCommand("oracle"), keys.PartyListCommand("oracle"), keys.RemoveCommand("oracle"), oracleWeightCommand(), keys.OracleRecordCommand(),
 		},
 	}

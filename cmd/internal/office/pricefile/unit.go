@@ -1,0 +1,118 @@
+package pricefile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+var (
+	// priceUnit matches EUR/MWh, ct per kWh and eur_mwh.
+	priceUnit = lazyregexp.New(`(?i)^(.*?)\s*(?:/|_per_|\bper\b|_)\s*(.+)$`)
+	// unitInHeader finds a price for energy, as in "Price (EUR/MWh)" or price_eur_mwh, and the size alone in "price per kWh".
+	unitInHeader = lazyregexp.New(`(?i)(?:^(?:price)?|[\s_(\[])([\pL\p{Sc}]*?)[\s_]*(?:/|per\b|per_)?[\s_]*([kmg]wh)(?:$|[\s_)\]])`)
+
+	currencySigns = map[string]string{"€": "EUR", "euro": "EUR", "$": "USD", "£": "GBP"}
+	cents         = []string{"ct", "c", "cent", "cents", "¢", "p"}
+)
+
+// powerOf returns n if 10^n converts the prices of a file to minor units for one unit of the market.
+func (o Options) powerOf(header table.Row) (int, error) {
+	inHeader, stated := int(o.Money.Decimals), unitInHeader.FindStringSubmatch(header.Cell(0))
+	understood := true
+	if stated != nil {
+		inHeader, understood = o.power(stated[1], stated[2])
+	}
+	if o.PriceUnit == "" {
+		if !understood {
+			return 0, fmt.Errorf("line %d: the header %.40q has another currency or unit than %s: convert the prices with --factor, and pass --price-unit", header.Line, header.Cell(0), o.Unit())
+		}
+		return inHeader, nil
+	}
+	n, ok := 0, false
+	if parts := priceUnit.FindStringSubmatch(o.PriceUnit); parts != nil {
+		n, ok = o.power(parts[1], parts[2])
+	}
+	switch {
+	case !ok:
+		return 0, fmt.Errorf("--price-unit %.40q: want the cluster's currency or ct, and a size of the market's unit, such as %s or ct/kWh", o.PriceUnit, o.Unit())
+	case stated != nil && understood && n != inHeader:
+		return 0, fmt.Errorf("line %d: the header %.40q contradicts --price-unit %s: correct one of them", header.Line, header.Cell(0), o.PriceUnit)
+	}
+	return n, nil
+}
+
+// power is powerOf for a currency, which may be omitted, and a size of the market's unit.
+func (o Options) power(currency, size string) (int, bool) {
+	currency = strings.ToLower(currency)
+	if strings.EqualFold(size, "MWh") { // Nobody has a price for a milliwatt-hour.
+		size = "MWh"
+	}
+	n, ok := unit.Power(size, o.MarketUnit)
+	n = int(o.Money.Decimals) - n
+	if slices.Contains(cents, currency) {
+		return n - 2, ok
+	}
+	return n, ok && (currency == "" || o.Money.Symbol == "" || strings.EqualFold(cmp.Or(currencySigns[currency], currency), o.Money.Symbol))
+}
+
+// Unit returns the unit of the market's prices, such as EUR/MWh.
+func (o Options) Unit() string { return o.Money.Symbol + "/" + o.MarketUnit }
+
+const (
+	// Recent is the time before the end of a series from which [File.CheckUnit] takes its usual price.
+	Recent = 7 * 24 * time.Hour
+
+	// Cents for a kWh are a tenth of the right numbers, and a day's peak is about twice the usual price.
+	timesTooLow = 4
+	// Cents for a MWh are a hundred times the right numbers.
+	timesTooHigh = 20
+)
+
+// CheckUnit refuses a file whose prices are so far from those of a series, or of its market, that they seem to have
+// another unit. An unusual day passes if the file also repeats a price of the series, or if the options state the unit.
+func (f File) CheckUnit(series oracle.Series, marketPrice uint64) error {
+	o := f.options
+	repeats := func(r Row) bool {
+		step, priced := series.At(r.Until)
+		return priced && step.UnitPrice == r.UnitPrice && r.UnitPrice > 1 && r.size > 1
+	}
+	if o.PriceUnit != "" || (o.Factor != nil && o.Factor.Sign() == 0) || slices.ContainsFunc(f.Rows, repeats) {
+		return nil
+	}
+	bySize := slices.SortedStableFunc(slices.Values(f.Rows), func(a, b Row) int { return cmp.Compare(a.size, b.size) })
+	median, peak := bySize[len(bySize)/2], bySize[len(bySize)-1]
+	usual := cmp.Or(recentMean(series), marketPrice)
+	refuse := func(r Row, what, guess string) error {
+		return fmt.Errorf("line %d: the %s price of the file is read as %s per %s, but about %s is usual in this market, so the file may be %s: "+
+			"state its unit with --price-unit, such as %s or ct/kWh", r.Line, what, o.Money.Amount(strconv.FormatFloat(r.size, 'f', 0, 64)),
+			unit.Name(o.MarketUnit), o.Money.Amount(strconv.FormatUint(usual, 10)), guess, o.Unit())
+	}
+	switch {
+	case peak.size*timesTooLow < float64(usual)-float64(o.Markup):
+		return refuse(peak, "highest", "for a smaller unit, such as a kWh")
+	case median.size > timesTooHigh*float64(max(usual, marketPrice)):
+		return refuse(median, "median", "in cents")
+	}
+	return nil
+}
+
+// recentMean returns the mean price at the end of a series, or 0 if it has no steps.
+func recentMean(series oracle.Series) uint64 {
+	end := series.PricedUntil()
+	begin := max(series.Start, end-Recent.Milliseconds())
+	mean, before := 0.0, begin
+	for _, s := range oracle.StepsAfter(series.Steps, begin) {
+		mean += float64(s.UnitPrice) * float64(s.Until-before) / float64(end-begin)
+		before = s.Until
+	}
+	return uint64(mean + 0.5)
+}
