@@ -193,7 +193,7 @@ func (a *Agent) checkPolicy(ctx context.Context) error {
 	for _, warning := range policy.Warnings() {
 		a.config.Logger.Warn("the policy may be wrong", "explanation", warning)
 	}
-	if !slices.ContainsFunc(policy.Rules, func(r Rule) bool { return r.quantities != nil }) {
+	if !slices.ContainsFunc(policy.Rules, func(r Rule) bool { return r.quantities != nil || r.MaxStaleness > 0 }) {
 		return nil
 	}
 	var list api.Markets
@@ -201,6 +201,9 @@ func (a *Agent) checkPolicy(ctx context.Context) error {
 		list, err = client.Read(ctx, a.config.Client, api.GetMarkets, url.Values{"limit": {strconv.Itoa(pageSize)}})
 		return err
 	})
+	for _, warning := range policy.SeriesWarnings(list.Markets) {
+		a.config.Logger.Warn("the policy may be wrong", "explanation", warning)
+	}
 	if err := policy.CheckUnits(list.Markets); err != nil {
 		return fmt.Errorf("starting the oracle agent: %w", err)
 	}

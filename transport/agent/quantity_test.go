@@ -95,6 +95,26 @@ func TestWrongQuantities(t *testing.T) {
 	}
 }
 
+func TestStalenessMustAllowForLatePrices(t *testing.T) {
+	for _, tt := range []struct {
+		limit, market string
+		series        *api.SeriesSummary
+		want          string
+	}{
+		{"26h", "energy", &api.SeriesSummary{}, "rule 1 has a max_staleness of 26 h, but readings of market energy may wait 2 days"},
+		{"48h", "energy", &api.SeriesSummary{}, ""},
+		{"0s", "energy", &api.SeriesSummary{}, ""},
+		{"26h", "energy", nil, ""},
+		{"26h", "spot", &api.SeriesSummary{}, ""},
+	} {
+		market := api.Market{MarketRow: api.MarketRow{Market: tt.market, MaxReadingAgeMs: 2 * dayMs}, Series: tt.series}
+		got := strings.Join(parsed(t, `"max_staleness": "`+tt.limit+`"`).SeriesWarnings([]api.Market{market}), "\n")
+		if !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("%+v: %q", tt, got)
+		}
+	}
+}
+
 func TestAgentWarnsOfLostMoney(t *testing.T) {
 	w := watcherBy(parsed(t, `"max_delta_per_hour": "6000", "reference": {"series": "r", "tolerance": "0"}`))
 	var logged strings.Builder

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // Warnings returns the parts of a valid policy that have no effect or are probably
@@ -48,6 +50,20 @@ func (p Policy) Warnings() []string {
 	for _, name := range slices.Sorted(maps.Keys(p.References)) {
 		if !used[name] {
 			out = append(out, fmt.Sprintf("no rule uses reference %s", name))
+		}
+	}
+	return out
+}
+
+// SeriesWarnings returns the parts of a policy that lose money in those of the markets that have a price series.
+func (p Policy) SeriesWarnings(markets []api.Market) (out []string) {
+	for i, r := range p.Rules {
+		for _, m := range markets {
+			limit := time.Duration(r.MaxStaleness).Milliseconds()
+			if m.Market == r.Market && m.Series != nil && limit > 0 && limit < m.MaxReadingAgeMs {
+				out = append(out, fmt.Sprintf("rule %d has a max_staleness of %s, but readings of market %s may wait %s for their prices; "+
+					"rejecting them leaves a gap that pays about nothing, so remove max_staleness", i+1, phrase.Duration(limit), m.Market, phrase.Duration(m.MaxReadingAgeMs)))
+			}
 		}
 	}
 	return out

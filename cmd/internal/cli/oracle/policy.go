@@ -120,7 +120,7 @@ func oraclePolicyCheck(c *cli.Context) error {
 	return shell.PrintProse(c, report, report.words(file, c.String("market"), c.String("meter")))
 }
 
-// compareWithCluster checks the units of a policy, and returns the warnings about its rates. The check of a
+// compareWithCluster checks the units of a policy, and returns the warnings about its rates and price series. The check of a
 // file needs no cluster, so an unreachable one is only reported.
 func compareWithCluster(c *cli.Context, p agent.Policy) (warnings []string, _ error) {
 	var markets []api.Market
@@ -144,7 +144,7 @@ func compareWithCluster(c *cli.Context, p agent.Policy) (warnings []string, _ er
 		cause, _ := words.Cause(err)
 		shell.PrintMessage(c, "Units and rates were not compared with the registered meters, which needs --genesis and --key: %s\n", cause)
 	}
-	return warnings, p.CheckUnits(markets)
+	return append(warnings, p.SeriesWarnings(markets)...), p.CheckUnits(markets)
 }
 
 // rateWarnings returns one warning for each rule that allows some meters less than their capacity.
