@@ -38,7 +38,11 @@ func (d *importPlan) compare(ctx context.Context, c *cli.Context, node *client.C
 	_, err := narrow.Each(ctx, plans, func(ctx context.Context, p *intake.Plan) (none struct{}, err error) {
 		ctx, cancel := shell.TimeLimit(ctx, c)
 		defer cancel()
-		return none, run.compareMeter(ctx, meters[p.Meter], p)
+		m := meters[p.Meter]
+		if d.timeSetsPrice {
+			m.Warnings = append(m.Warnings, d.prices.gapPayments(*p, m.meter)...)
+		}
+		return none, run.compareMeter(ctx, m, p)
 	})
 	return err
 }
@@ -81,8 +85,8 @@ func (r *comparison) reportFailedLate(ctx context.Context, c *cli.Context, meter
 	for id, list := range failed {
 		m := meters[id]
 		for _, l := range list {
-			text := fmt.Sprintf("meter %s: the readings that added its energy from %s to %s were rejected or have expired, and no later one includes it. "+
-				"Import that file again with --add-missing", id, words.Time(l.From), words.Time(l.To))
+			text := fmt.Sprintf("meter %s: the readings that added its energy from %s to %s were rejected or have expired, and no later one includes it. %s",
+				id, words.Time(l.From), words.Time(l.To), r.ifAddable("Import that file again with --add-missing"))
 			if isCompared := m.From <= l.From && l.To <= m.To; !isCompared && !slices.Contains(m.LeftOut, text) {
 				m.LeftOut = append(m.LeftOut, text)
 			}
@@ -157,9 +161,12 @@ func (r *comparison) explain(ctx context.Context, m *importedMeter, ledger intak
 		words.Time(d.NeedsFrom), words.Time(d.NeedsTo))
 	switch left := m.quantity(d.Units - d.Added); d.Finding {
 	case intake.Missing, intake.Displaced:
-		if d.Finding == intake.Missing && !r.adds {
+		switch {
+		case r.timeSetsPrice:
+			m.LeftOut = append(m.LeftOut, both+"The missing "+left+" are worth about "+r.prices.worth(m.meter, d)+". "+neverAdded)
+		case d.Finding == intake.Missing && !r.adds:
 			m.LeftOut = append(m.LeftOut, both+"If the file is right, add the missing "+left+" with --add-missing")
-		} else if d.Added < d.Units {
+		case d.Added < d.Units:
 			m.LeftOut = append(m.LeftOut, both+"The meter's limits leave no room yet for "+left+": import the file again later with --add-missing")
 		}
 	case intake.AboveCapacity:

@@ -35,7 +35,8 @@ Register values continue from the meter's newest one in the cluster. You can the
 the same or an overlapping file again, also after a crash or from another machine: nothing is
 counted twice. If a meter has too many open readings, import waits until some are closed.
 Earlier intervals are compared with the cluster. If it lacks their energy, as when files
-arrive out of order, --add-missing adds that to the next readings.
+arrive out of order, --add-missing adds that to the next readings. In a market with a price
+series it adds nothing, and import stops where the prices end; run it again for the rest.
 
 The name in the file determines the ID of the meter: 10006414 becomes m-10006414, and
 channel E1 of N1 in a NEM12 file becomes n1-e1. --meter sets another ID. Energy drawn from
@@ -59,7 +60,7 @@ You can always run the command again.`, market),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its ID in the cluster, repeatable; '*' adds all others (default: all meters)"},
 			SaveFormatFlag(), mapping.YesFlag(),
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
-			&cli.BoolFlag{Name: "skip-rejected", Usage: "continue after rejected readings whose energy the file lacks; that energy is not paid"},
+			&cli.BoolFlag{Name: "skip-rejected", Usage: "continue after rejected readings whose energy the file lacks, or with a price series after a missing file; that energy is not paid"},
 			&cli.BoolFlag{Name: "add-missing", Usage: "add energy that the cluster lacks before the newest reading to the next readings, within the meter's capacity"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
 			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a CSV or xlsx `FILE` for meter register --file, with --provider and --payer"},
@@ -124,7 +125,7 @@ func importFile(c *cli.Context) error {
 	}
 	for _, m := range d.Meters {
 		if !c.Bool("dry-run") { // its output lists them
-			m.Warnings = append(m.gapWarnings(), m.Warnings...)
+			m.Warnings = append(d.gapWarnings(m), m.Warnings...)
 		}
 		for _, text := range m.Warnings {
 			shell.WarnOfInput(c, "%s", text)

@@ -25,6 +25,7 @@ type importPlan struct {
 	market api.Market
 	meters map[string]api.Meter
 	plans  []intake.Plan
+	prices *prices // nil unless the time sets the price
 }
 
 // planImport reads the meters' state from the cluster and decides which readings to send.
@@ -43,6 +44,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
 	}
 	d.market, d.asked = market, true
+	d.timeSetsPrice = intake.BoundsOf(market, time.Now()).TimeSetsPrice()
 	if d.meters, err = narrow.Meters(ctx, node, ids); err != nil {
 		return d, err
 	}
@@ -71,6 +73,9 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	if !c.Bool("skip-rejected") {
 		err = d.holdBack(ctx, node)
 	}
+	if err == nil && d.timeSetsPrice {
+		d.prices, err = d.readPrices(ctx, node, shell.KnownMoney(c))
+	}
 	return d, err
 }
 
@@ -91,10 +96,13 @@ func (d *importPlan) planMeter(out *importedMeter, series intervals.Series, begi
 		return err
 	}
 	out.LeftOut = cutAtLimits(&plan, m)
-	out.Warnings = warnings(plan, m, d.market.MaxGapMs)
+	unpriced := d.cutAtPrices(&plan, d.market)
+	out.LeftOut = append(out.LeftOut, cutAtCapacity(&plan, m, d.market)...)
+	out.Warnings = d.warnings(plan, m, d.market.MaxGapMs)
 	out.addResumption(resumed)
 	plan.Readings = slices.Insert(plan.Readings, 0, resumed.Resend...)
 	out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
+	out.Unpriced = unpriced
 	d.plans = append(d.plans, plan)
 	return nil
 }

@@ -22,19 +22,21 @@ import (
 
 // imported is the JSON output: the contents of the file, compared with the cluster.
 type imported struct {
-	From    int64               `json:"from"`
-	To      int64               `json:"to"`
-	Seconds float64             `json:"interval_seconds"`
-	Values  int                 `json:"values"`
-	Missing int                 `json:"missing"`
-	Refused int                 `json:"rows_refused"`
-	Rows    []refusedRow        `json:"rows,omitempty"`
-	Ignored []intervals.Ignored `json:"not_energy,omitempty"`
-	Notes   []string            `json:"notes,omitempty"`
-	Read    understood          `json:"understood"`
-	Meters  []importedMeter     `json:"meters"`
-	asked   bool
-	sent    *importResult
+	From          int64               `json:"from"`
+	To            int64               `json:"to"`
+	Seconds       float64             `json:"interval_seconds"`
+	Values        int                 `json:"values"`
+	Missing       int                 `json:"missing"`
+	Refused       int                 `json:"rows_refused"`
+	Rows          []refusedRow        `json:"rows,omitempty"`
+	Ignored       []intervals.Ignored `json:"not_energy,omitempty"`
+	Notes         []string            `json:"notes,omitempty"`
+	Read          understood          `json:"understood"`
+	Meters        []importedMeter     `json:"meters"`
+	Unpriced      *priceWait          `json:"unpriced,omitempty"`
+	asked         bool
+	timeSetsPrice bool // a price series has begun
+	sent          *importResult
 }
 
 type refusedRow struct {
@@ -79,12 +81,13 @@ type importedMeter struct {
 
 // planned is the output for an [intake.Plan].
 type planned struct {
-	Mark   *narrow.Mark   `json:"mark,omitempty"`
-	ToSend *int           `json:"to_send,omitempty"`
-	There  int            `json:"there,omitempty"`
-	TooOld int            `json:"too_old,omitempty"`
-	Future int            `json:"future,omitempty"`
-	Torn   *intervals.Gap `json:"torn,omitempty"`
+	Mark     *narrow.Mark   `json:"mark,omitempty"`
+	ToSend   *int           `json:"to_send,omitempty"`
+	There    int            `json:"there,omitempty"`
+	TooOld   int            `json:"too_old,omitempty"`
+	Future   int            `json:"future,omitempty"`
+	Torn     *intervals.Gap `json:"torn,omitempty"`
+	Unpriced int            `json:"unpriced,omitempty"`
 }
 
 // importResult counts the readings by their outcome.
@@ -148,16 +151,27 @@ func (i imported) wrong() []string {
 		if m.TooOld > 0 && m.Mark == nil {
 			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market and are not counted", m.Meter, m.TooOld))
 		}
-		if m.TooOld > 0 && m.Mark != nil && m.ToSend != nil && *m.ToSend == 0 {
-			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market, and no newer one follows that could include them. "+
-				"Import a newer file, and then this one again with --add-missing", m.Meter, m.TooOld))
+		if m.TooOld > 0 && m.Mark != nil && m.ToSend != nil && *m.ToSend+m.Unpriced == 0 {
+			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market, and no newer one follows that could include them. %s",
+				m.Meter, m.TooOld, i.ifAddable("Import a newer file, and then this one again with --add-missing")))
 		}
 		if m.Torn != nil {
 			list = append(list, fmt.Sprintf("meter %s: the interval %s to %s began before the meter's newest reading in the cluster and is not sent",
 				m.Meter, words.Time(m.Torn.From), words.Time(m.Torn.To)))
 		}
 	}
+	if i.Unpriced != nil {
+		list = append(list, i.Unpriced.String())
+	}
 	return list
+}
+
+// ifAddable returns advice on how to add energy later, unless the market rules that out.
+func (i imported) ifAddable(advice string) string {
+	if i.timeSetsPrice {
+		return neverAdded
+	}
+	return advice
 }
 
 // showPlan prints the output of a dry run. Rows that were not used are lost energy, so the exit

@@ -81,9 +81,9 @@ func TestWarningOfTheCapacity(t *testing.T) {
 	} {
 		reading := intake.Reading{Register: c.register, MeasuredAt: c.hours * hour}
 		meter := api.Meter{Capacity: 1000, Base: &api.Base{Refunded: api.Uint64(c.refunded)}}
-		got := warnings(intake.Plan{Mark: &narrow.Mark{}, Readings: []intake.Reading{reading}}, meter, 2*hour)
+		got := (imported{}).warnings(intake.Plan{Mark: &narrow.Mark{}, Readings: []intake.Reading{reading}}, meter, 2*hour)
 		if c.refunded == 0 { // the same holds between two readings of the file
-			got = append(got, warnings(intake.Plan{Readings: []intake.Reading{{}, reading}}, api.Meter{Capacity: 1000}, 2*hour)...)
+			got = append(got, (imported{}).warnings(intake.Plan{Readings: []intake.Reading{{}, reading}}, api.Meter{Capacity: 1000}, 2*hour)...)
 		}
 		if c.want == "" && len(got) > 0 || c.want != "" && strings.Count(strings.Join(got, " "), c.want) != 2 {
 			t.Errorf("%s: %q", name, got)

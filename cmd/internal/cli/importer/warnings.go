@@ -46,7 +46,7 @@ func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 }
 
 // warnings names the readings of a plan that the cluster will reject.
-func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
+func (i imported) warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= intake.EarliestBaseline(m) }); m.Base == nil && n > 0 {
 		energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
 		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
@@ -55,7 +55,7 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	if p.Skipped != nil && narrow.AtStart(m) {
 		list = append(list, fmt.Sprintf("meter %s starts at %s, and the file at %s. The energy between them is not in its readings", m.Meter, words.Time(m.CountsFrom), words.Time(p.Skipped.To)))
 	} else if p.Skipped != nil {
-		list = append(list, gapWarning(m.Meter, p.Skipped.From-1, p.Skipped.To))
+		list = append(list, i.gapWarning(m.Meter, p.Skipped.From-1, p.Skipped.To))
 	}
 	if p.Contradicts != nil {
 		list = append(list, fmt.Sprintf("meter %s: at %s, the file has the register %s and the cluster %s. Only the file's growth is sent, so that difference stays. "+
@@ -65,35 +65,41 @@ func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
 		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Fixed(1, m.Decimals, m.Unit)))
 	}
-	before, refunded := p.Mark, uint64(0)
-	if m.Base != nil && m.Newest == nil {
-		refunded = uint64(m.Base.Refunded - m.Waiting)
-	}
-	for _, r := range p.Readings {
-		if before != nil {
-			grown, elapsed := r.Register-before.Register, r.MeasuredAt-before.MeasuredAt
-			if grown-min(grown, refunded) > oracle.MostUnits(uint64(m.Capacity), elapsed, maxGapMs) {
-				return append(list, overCapacity(m, r.MeasuredAt, elapsed, maxGapMs))
-			}
-		}
-		before, refunded = &narrow.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
+	if at, elapsed, isOver := firstOverCapacity(p, m, maxGapMs); isOver {
+		list = append(list, overCapacity(m, at, elapsed, maxGapMs)+". Such readings will be rejected: is the unit of the file right?")
 	}
 	return list
 }
 
-func gapWarning(meter string, from, to int64) string {
-	return fmt.Sprintf("meter %s has no values from %s to %s, so that energy is not sent. If you get them later, import them with --add-missing",
-		meter, words.Time(from), words.Time(to))
+// firstOverCapacity returns the time of the first reading that exceeds the meter's capacity, and the time since the one before.
+func firstOverCapacity(p intake.Plan, m api.Meter, maxGapMs int64) (at, elapsedMs int64, isOver bool) {
+	var refunded uint64
+	if m.Base != nil && m.Newest == nil {
+		refunded = uint64(m.Base.Refunded - m.Waiting)
+	}
+	for before, r := range p.Steps() {
+		grown, elapsed := r.Register-before.Register, r.MeasuredAt-before.MeasuredAt
+		if grown-min(grown, refunded) > oracle.MostUnits(uint64(m.Capacity), elapsed, maxGapMs) {
+			return r.MeasuredAt, elapsed, true
+		}
+		refunded = 0
+	}
+	return 0, 0, false
+}
+
+func (i imported) gapWarning(meter string, from, to int64) string {
+	return fmt.Sprintf("meter %s has no values from %s to %s, so that energy is not sent. %s",
+		meter, words.Time(from), words.Time(to), i.ifAddable("If you get them later, import them with --add-missing"))
 }
 
 // gapWarnings names the gaps in the file that its new readings will span.
-func (m importedMeter) gapWarnings() (list []string) {
+func (i imported) gapWarnings(m importedMeter) (list []string) {
 	if m.Wrong != "" {
 		return nil
 	}
 	for _, g := range m.GapList {
 		if m.Mark == nil || g.To > m.Mark.MeasuredAt {
-			list = append(list, gapWarning(m.Meter, g.From, g.To))
+			list = append(list, i.gapWarning(m.Meter, g.From, g.To))
 		}
 	}
 	if more := m.Gaps - len(m.GapList); more > 0 {
@@ -123,32 +129,37 @@ func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {
 	if elapsedMs > maxGapMs {
 		capacity += " for the market's longest gap of " + phrase.Duration(maxGapMs)
 	}
-	return fmt.Sprintf("meter %s counts more than its capacity of %s, first at %s. Such readings will be rejected: is the unit of the file right?",
-		m.Meter, capacity, words.Time(at))
+	return fmt.Sprintf("meter %s counts more than its capacity of %s, first at %s", m.Meter, capacity, words.Time(at))
 }
 
-// holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. Their own file
-// must come first, so that they become readings again.
+// holdBack takes out the meters for which an earlier file must come first. Either their last readings were rejected and
+// this file lacks that energy, or it skips energy that a price series would not let anybody add later.
 func (d *importPlan) holdBack(ctx context.Context, node *client.Client) error {
-	gaps := map[string]narrow.Period{}
+	gaps, reasons := map[string]narrow.Period{}, map[string]string{}
 	for _, p := range d.plans {
-		if p.Skipped != nil {
-			gaps[p.Meter] = *p.Skipped
+		if p.Skipped == nil {
+			continue
+		}
+		gaps[p.Meter] = *p.Skipped
+		if d.timeSetsPrice && !narrow.AtStart(d.meters[p.Meter]) && p.SkipsEnergy() {
+			reasons[p.Meter] = fmt.Sprintf("it has no values from %s to %s, and in a market with a price series they cannot be added later. Import their file first",
+				words.Time(p.Mark.MeasuredAt), words.Time(p.Skipped.To))
 		}
 	}
 	if len(gaps) == 0 {
 		return nil
 	}
-	rejected := map[string]bool{}
-	if err := narrow.EachRejected(ctx, node, d.market.Market, gaps, func(r api.Reading) { rejected[r.Meter] = true }); err != nil {
+	err := narrow.EachRejected(ctx, node, d.market.Market, gaps, func(r api.Reading) {
+		reasons[r.Meter] = fmt.Sprintf("its readings after %s were rejected, and this file lacks their energy. Import their file again first", words.Time(gaps[r.Meter].From-1))
+	})
+	if err != nil {
 		return err
 	}
-	d.plans = slices.DeleteFunc(d.plans, func(p intake.Plan) bool { return rejected[p.Meter] })
+	d.plans = slices.DeleteFunc(d.plans, func(p intake.Plan) bool { return reasons[p.Meter] != "" })
 	for i, m := range d.Meters {
-		if rejected[m.Meter] {
+		if reason := reasons[m.Meter]; reason != "" {
 			d.Meters[i].planned = planned{}
-			d.Meters[i].Wrong = fmt.Sprintf("meter %s is not sent: its readings after %s were rejected, and this file lacks their energy. Import their file again first, or give up that energy with --skip-rejected",
-				m.Meter, words.Time(gaps[m.Meter].From-1))
+			d.Meters[i].Wrong = fmt.Sprintf("meter %s is not sent: %s, or give up that energy with --skip-rejected", m.Meter, reason)
 		}
 	}
 	return nil

@@ -22,7 +22,11 @@ type adding struct {
 
 // Add puts displaced units into the plan's readings, and missing ones if that is asked for, as far as the meter's capacity
 // leaves room. The rest goes into further readings, up to the present. It sets what it has added in each difference.
+// It adds nothing once a price series has begun, because the units would get the price of another time.
 func (p *Plan) Add(differences []Difference, missing bool, m api.Meter, within Bounds, maxGapMs int64) {
+	if within.TimeSetsPrice() {
+		return
+	}
 	if m.Until != 0 {
 		within.Latest = min(within.Latest, m.Until)
 	}

@@ -37,6 +37,11 @@
 // and the units in its meter status (late.go), so the ledger moves them back to their period, and a
 // repetition on any machine finds nothing missing.
 //
+// # Markets with a price series
+//
+// There the time of a unit sets its price, so [Plan.Add] adds nothing. A hole in the file, or between
+// the mark and the file, ends with a reading without growth, and the next interval keeps its own price.
+//
 // # Expired first readings
 //
 // Units from before a meter's baseline are never paid. While a meter has no base, an import

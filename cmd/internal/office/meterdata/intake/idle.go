@@ -40,6 +40,12 @@ func idleTimesOf(points []intervals.Point) (idle idleTimes) {
 	return idle
 }
 
+// SkipsEnergy reports whether the time between the mark and the file probably had energy. Some files omit the nights,
+// whose length changes a little from day to day.
+func (p Plan) SkipsEnergy() bool {
+	return p.Skipped != nil && p.idle.activeMs(period{p.Mark.MeasuredAt, p.Skipped.To}) > quarterMs
+}
+
 func quarterOfDay(quarter int64) int64 {
 	return (quarter%quartersPerDay + quartersPerDay) % quartersPerDay
 }

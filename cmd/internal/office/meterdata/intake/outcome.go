@@ -118,11 +118,17 @@ func alreadyAccepted(r *client.Refused) bool {
 	return r.Code == string(fsm.SettlementConflict) && (reason == oracle.ReasonDuplicate || reason == oracle.ReasonClosed)
 }
 
+// errNoPrice gives a meter up, because prices can take hours.
+var errNoPrice = errors.New("the market has no prices for them yet: import the file again when the oracles have attested them")
+
 // afterRefusal updates the sender's view of the cluster, and reports whether the same
 // reading may be accepted later.
 func (s *sender) afterRefusal(l *backlog, r *client.Refused) action {
 	nonceGap := r.Fields["limit"] == "nonce_gap"
 	switch code := fsm.Code(r.Code); {
+	case code == fsm.LimitExceeded && r.Fields["reason"] == oracle.LimitPricedUntil:
+		l.stopped = errNoPrice // the series has changed since the plan was made
+		return waitForRoom
 	case code == fsm.LimitExceeded && !nonceGap:
 		// The market limits the open readings of a meter, and of all meters. The reading
 		// itself was right, so it can wait.

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"math/big"
 	"slices"
@@ -19,7 +20,12 @@ type Bounds struct {
 	// Every is the time that one reading may cover, in ms. Values that are closer together
 	// share a reading. Zero means a reading for each value.
 	Every int64
+	// Series is nil unless the market has a price series.
+	Series *api.SeriesSummary
 }
+
+// TimeSetsPrice reports whether a price series has begun. Energy must then stay at its own time.
+func (b Bounds) TimeSetsPrice() bool { return b.Series.Governs(b.Latest) }
 
 // margin keeps a reading from becoming too old between signing and admission.
 const margin = time.Minute
@@ -29,6 +35,7 @@ func BoundsOf(m api.Market, now time.Time) Bounds {
 	return Bounds{
 		Oldest: now.Add(margin).UnixMilli() - m.MaxReadingAgeMs,
 		Latest: now.UnixMilli(),
+		Series: m.Series,
 	}
 }
 
@@ -101,6 +108,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 	default:
 		if begin := points[0].MeasuredAt; begin > mark.MeasuredAt {
 			p.Skipped = &narrow.Period{From: mark.MeasuredAt + 1, To: begin}
+			p.idle = idleTimesOf(points)
 		}
 		if isRegister && len(p.covered) == 0 {
 			p.Contradicts = contradiction(readings, *mark)
@@ -113,7 +121,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 	from := points[0].Register // counted by the file up to the mark
 	covered := mark.MeasuredAt // by all readings but the last one
 	begun := len(p.Readings)
-	for _, point := range points[1:] {
+	for _, point := range within.closeHoles(points, mark.MeasuredAt) {
 		counted := point.Register - from
 		if counted > math.MaxUint64-mark.Register {
 			return p, fmt.Errorf("meter %s: its register would exceed 64 bits", meter)
@@ -133,6 +141,38 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *narrow.Mark, 
 		}
 	}
 	return p, nil
+}
+
+// closeHoles returns the points after the first one, which stands for the mark. Where a price series governs the time,
+// it adds one without growth at the end of each hole. Otherwise the next interval would be priced together with the hole.
+func (b Bounds) closeHoles(points []intervals.Point, markAt int64) (closed []intervals.Point) {
+	if !b.TimeSetsPrice() {
+		return points[1:]
+	}
+	before := intervals.Point{MeasuredAt: markAt, Register: points[0].Register}
+	for _, point := range points[1:] {
+		start := point.IntervalStart
+		// After a shorter hole, the cluster may refuse the reading as too close.
+		isHole := start-before.MeasuredAt >= point.MeasuredAt-start
+		if isHole && b.Series.Governs(point.MeasuredAt) && start >= b.Oldest && point.MeasuredAt <= b.Latest {
+			closed = append(closed, intervals.Point{MeasuredAt: start, Register: before.Register})
+		}
+		closed, before = append(closed, point), point
+	}
+	return closed
+}
+
+// Steps yields each reading that has a register before it, with that register.
+func (p Plan) Steps() iter.Seq2[narrow.Mark, Reading] {
+	return func(yield func(narrow.Mark, Reading) bool) {
+		before := p.Mark
+		for _, r := range p.Readings {
+			if before != nil && !yield(*before, r) {
+				return
+			}
+			before = &narrow.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}
+		}
+	}
 }
 
 // keepCovered keeps the intervals that end at or before the mark.
