@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -290,6 +291,9 @@ func (i imported) report(c *cli.Context) error {
 		text += "All of them are final: covered by a cosigned checkpoint.\n"
 	}
 	text += verdictText(r.Oracles)
+	if v := r.Oracles; i.timeSetsPrice && v != nil && v.Rejected > v.Early+v.Left {
+		text += fmt.Sprintf("If rejections leave more than %s between two accepted readings, the energy between them gets the lowest price of that time.\n", phrase.Duration(oracle.MaxMeanMs))
+	}
 	for _, refusal := range r.Refusals {
 		text += fmt.Sprintf("%d × %s  the first: meter %s, measured %s\n", refusal.Readings,
 			words.Refusal(phrase.Money{}, refusal.Code, refusal.Cause, refusal.Recovery, refusal.Fields), refusal.Meter, words.Time(refusal.At))
