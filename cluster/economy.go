@@ -155,7 +155,7 @@ func figuresOf(index *statements.Reader, view *fsm.View, epochs [2]uint64, hours
 	}
 	monthly := claim.Markets(view)
 	for m := range view.Oracle().Markets {
-		var f governor.Figures
+		f := governor.Figures{SeriesStart: view.Oracle().Series(m.ID).Start}
 		if f.Epochs, err = index.Epochs(m.ID, epochs[0], epochs[1]-1); err != nil {
 			return nil, all, err
 		}

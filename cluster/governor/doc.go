@@ -6,7 +6,8 @@
 // beyond the tolerance, and stops being steady after some with one. Each judgement has its reasons.
 //
 // The volume is only shown: clouds change that of solar roofs by more than the tolerance in most weeks. For the same reason
-// each interval has the same weight in the mean price, however many units it has.
+// each interval has the same weight in the mean price, however many units it has. A price that a series sets
+// is only shown too, from the first week that the series reaches.
 //
 // A week has the measurements of its hours, whenever they were settled, and ends two days before the epoch does. By
 // then a market that settles once a day has settled them, so its mode changes no figure. Where readings come in

@@ -39,9 +39,11 @@ func (r Rules) Needs() int64 { return 2*r.WindowMs + r.LagMs }
 
 // Figures are the sums of a market, or of all markets.
 type Figures struct {
-	Epochs  []statements.EpochSum  // without gaps
-	Hours   []statements.Settled   // of measuring, without gaps
-	markets [][]statements.Settled // the hours of each market in them, after With
+	Epochs []statements.EpochSum // without gaps
+	Hours  []statements.Settled  // of measuring, without gaps
+	// SeriesStart is the time after which a price series sets the prices of a market, in unix ms. It is 0 without one.
+	SeriesStart int64
+	markets     []Figures // those in the sums, after With
 }
 
 // NewFigures returns sums of 0 for some epochs and hours.
@@ -69,7 +71,7 @@ func (f Figures) Add(more Figures) {
 // With adds the sums of a market like Add, and keeps its prices apart: a mean price of different units means nothing.
 func (f Figures) With(market Figures) Figures {
 	if f.Add(market); slices.ContainsFunc(market.Hours, isSettled) {
-		f.markets = append(slices.Clip(f.markets), market.Hours)
+		f.markets = append(slices.Clip(f.markets), market)
 	}
 	return f
 }
@@ -87,6 +89,8 @@ type Judgement struct {
 	Steady  bool     // the state after this epoch
 	Streak  int      // epochs in a row that changed, or did not change, as this one
 	Changes []Change // beyond the tolerance
+	// PriceVaries is whether the price of a market was not compared, because a series sets it.
+	PriceVaries bool
 }
 
 // Evaluate compares the weeks before each epoch, in the order of the epochs. began has the time at which each of them
@@ -94,9 +98,9 @@ type Judgement struct {
 func Evaluate(f Figures, began []int64, first statements.Hour, r Rules) []Judgement {
 	out := make([]Judgement, len(f.Epochs))
 	oldest := slices.IndexFunc(f.Hours, isSettled)
-	all, markets := newWeeks(f.Hours), []*weeks(nil)
-	for _, hours := range f.markets {
-		markets = append(markets, newWeeks(hours))
+	all, markets := newWeeks(f), []*weeks(nil)
+	for _, market := range f.markets {
+		markets = append(markets, newWeeks(market))
 	}
 	if len(markets) == 0 {
 		markets = append(markets, all)
@@ -118,6 +122,10 @@ func Evaluate(f Figures, began []int64, first statements.Hour, r Rules) []Judgem
 		}
 		var prices []Change
 		for _, m := range markets {
+			if m.seriesStart != 0 && (int64(first)+int64(end))*hourMs > m.seriesStart {
+				out[i].PriceVaries = true
+				continue
+			}
 			before, now := m.endAt(end, length)
 			prices = append(prices, compare(Price, meanPrice(before), meanPrice(now), r.Tolerance)...)
 		}
@@ -156,17 +164,20 @@ type window struct {
 }
 
 // weeks are the two windows that are compared.
-type weeks [2]window
+type weeks struct {
+	before, now window
+	seriesStart int64
+}
 
-func newWeeks(hours []statements.Settled) *weeks {
-	return &weeks{{hours: hours, sum: statements.NewSettled()}, {hours: hours, sum: statements.NewSettled()}}
+func newWeeks(f Figures) *weeks {
+	return &weeks{window{hours: f.Hours, sum: statements.NewSettled()}, window{hours: f.Hours, sum: statements.NewSettled()}, f.SeriesStart}
 }
 
 // endAt moves both windows, and returns their sums.
 func (w *weeks) endAt(end, length int) (before, now statements.Settled) {
-	w[0].moveTo(end-2*length, end-length)
-	w[1].moveTo(end-length, end)
-	return w[0].sum, w[1].sum
+	w.before.moveTo(end-2*length, end-length)
+	w.now.moveTo(end-length, end)
+	return w.before.sum, w.now.sum
 }
 
 // moveTo changes the window to the hours from one up to, but not including, another.

@@ -65,6 +65,32 @@ func TestEvaluate(t *testing.T) {
 	}
 }
 
+// The price of a series is not judged from the first hour that it reaches. That of another market still is.
+func TestAVaryingPriceIsNotJudged(t *testing.T) {
+	rules := Rules{WindowMs: hourMs, Tolerance: 50_000, Enter: 1, Exit: 1}
+	spot, flat := market(100_000, 200_000, 400_000, 100_000), market(100_000, 100_000, 100_000, 300_000)
+	spot.SeriesStart = (firstHour + 2) * hourMs
+	for want, f := range map[string]Figures{
+		"[false true true] [false true true]":  spot,
+		"[false true false] [false true true]": NewFigures(0, 4, 4).With(spot).With(flat),
+	} {
+		var steady, varies []bool
+		for _, j := range Evaluate(f, hourly(4), firstHour, rules)[1:] {
+			steady, varies = append(steady, j.Steady), append(varies, j.PriceVaries)
+		}
+		if got := fmt.Sprint(steady, varies); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+
+	month := func(n int, value int64) Claim {
+		return Claim{Month: n, Rows: 1, Units: big.NewInt(1), Value: big.NewInt(value), Refunded: new(big.Int), PriceVaries: n > 1}
+	}
+	if j := CompareMonths([]Claim{month(1, 80), month(2, 30)}, "", 3, rules.Tolerance); !j.Steady || !j.PriceVaries {
+		t.Errorf("months: %+v", j)
+	}
+}
+
 // Nights change nothing, and neither do epochs of any length. A new market has the time of its first judgement.
 func TestWeeks(t *testing.T) {
 	const days = 20

@@ -17,6 +17,7 @@ type Claim struct {
 	Pair, Market string
 	Month        int  // counted from any beginning
 	Open         bool // some readings wait for their verdict
+	PriceVaries  bool // a series sets some of its prices
 	// Rows is the number of meters with a reading, and Returned that of those whose reading was rejected.
 	Rows, Returned int64
 	// Units are the accepted ones, Value is their price in minor units, and Refunded a part of it. All have the same scale.
@@ -51,6 +52,10 @@ func CompareMonths(claims []Claim, market string, present int, tolerance int64) 
 				Gross: c.Value, Net: new(big.Int).Sub(c.Value, c.Refunded),
 				Credited: big.NewInt((c.Rows - c.Returned) * Million), Rejected: big.NewInt(c.Returned * Million),
 			})
+			if c.PriceVaries {
+				out.PriceVaries = true
+				continue
+			}
 			key, price := [2]string{c.Pair, c.Market}, ratio(c.Value, c.Units)
 			changed, prices[key] = append(changed, compare(Price, prices[key], price, tolerance)...), price
 		}

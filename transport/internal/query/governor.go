@@ -85,6 +85,7 @@ func monthlyClaims(ctx context.Context, s State, r rights.Reader, monthly map[st
 				list = append(list, governor.Claim{
 					Pair: n.Pair(), Market: market, Month: int(n.Month), Open: len(all[n].open) > 0, Rows: sums.Rows, Returned: sums.Returned,
 					Units: &accepted.Units, Value: &accepted.Value, Refunded: &sums.Part(claim.Refunded).Value,
+					PriceVaries: s.Oracle().Series(market).Governs(n.Month.End()),
 				})
 			}
 		}
@@ -159,7 +160,11 @@ func (a adviser) advise(j governor.Judgement) (reason, command string) {
 		return "Until the last epoch ended, one of the two weeks had no decided reading. Wait for the next one, or look at the meters.", a.command("tallyvault meter list", " --market ")
 	case len(j.Changes) == 0:
 		next, command := a.unchanged(j)
-		return fmt.Sprintf("Price, margin and accepted readings changed by no more than %s from one %s to the next. %s", phrase.Percent(uint64(a.rules.Tolerance)), period, next), command
+		figures := "Price, margin and accepted readings"
+		if j.PriceVaries {
+			figures = "Prices that a series sets are not judged. The other figures"
+		}
+		return fmt.Sprintf("%s changed by no more than %s from one %s to the next. %s", figures, phrase.Percent(uint64(a.rules.Tolerance)), period, next), command
 	}
 	next := "Find the reason."
 	switch {
