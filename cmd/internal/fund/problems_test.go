@@ -2,10 +2,12 @@ package fund
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -52,6 +54,19 @@ func TestProblemsOfSubmit(t *testing.T) {
 	w.pass(40 * day)
 	wantProblem(t, w.submit(december, "Meter,kWh", "e-3,1").Findings, "takes none that is older than")
 	wantProblem(t, w.submit(nameOf("2028-03"), "Meter,Register (kWh)", "e-3,1").Findings, "its terms have changed since")
+}
+
+// The months before a series can still be claimed, and so can the other markets.
+func TestNoClaimUnderAPriceSeries(t *testing.T) {
+	w := newWorld(t, "vera")
+	market := w.genesis.Markets[slices.IndexFunc(w.genesis.Markets, func(m genesis.Market) bool { return m.Market == "mwh" })]
+	market.UnitPrice = 8_000
+	w.asAdmin(&fsm.SetMarket{Market: market})
+	w.asAdmin(&fsm.SetPrices{PriceSteps: fsm.PriceSteps{Market: "mwh", From: december.Month.End()}, Highest: 100_000})
+	w.passUntil(january)
+	carryOut(w, "sola", w.submit(december, "Meter,kWh", "e-1,100"))
+	wantProblem(t, w.submit(january, "Meter,kWh", "e-1,100").Findings, "line 2: .*market mwh, whose prices vary after 2028-01-01.*send hourly readings")
+	carryOut(w, "sola", w.submit(january, "Meter,Connections", "h-0,yes"))
 }
 
 // In each history, the plan takes the last value that the rules accept after the verdict, and refuses the next one.

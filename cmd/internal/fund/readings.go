@@ -54,6 +54,10 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 // isClaimable records a problem if a meter cannot have readings in the month.
 func (s *submission) isClaimable(m api.Meter, line int) bool {
 	switch {
+	case s.hasSeries(m):
+		s.Problem(line, "meter %s is in market %s, whose prices vary after %s, so a month's reading would get its lowest price, often 0. "+
+			"Leave the row out, and send hourly readings with a gateway or an import. For claims, ask the admins for a market without a price series",
+			m.Meter, m.Market, words.Time(s.markets[m.Market].Series.Start))
 	case m.Base == nil:
 		s.Problem(line, "meter %s has no start. The admins set it: tallyvault meter set --meter %s --start 0 --counts-from DAY --post", m.Meter, phrase.Quote(m.Meter))
 	case s.endOf(m) <= s.beginningOf(m):
@@ -64,6 +68,11 @@ func (s *submission) isClaimable(m api.Meter, line int) bool {
 		return true
 	}
 	return false
+}
+
+// hasSeries reports whether a price series governs some of a meter's time in the month.
+func (s *submission) hasSeries(m api.Meter) bool {
+	return s.markets[m.Market].Series.Governs(s.endOf(m))
 }
 
 // compareDecided records a problem if the sheet has other units than a month that takes no more readings.

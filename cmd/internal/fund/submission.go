@@ -57,7 +57,7 @@ func Submit(a Answers, file claimfile.File, month claim.Month, most int) Plan[*f
 	for _, id := range s.ids {
 		if m := s.meters[id]; delivered[id] != nil {
 			s.plan(m, delivered[id])
-		} else if m.Base != nil {
+		} else if m.Base != nil && !s.hasSeries(m) {
 			s.planAbsent(s.entryOf(m, 0))
 		}
 	}
