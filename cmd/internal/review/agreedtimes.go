@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/brief"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/quoted"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -49,8 +48,8 @@ func (r *reviewer) lostTime(a amendment, used fsm.Amount) {
 		case !kept:
 			r.add(Caution, "%s", Uncovered(a.pair(), old[0].Market))
 		case start > old[0].From && !used.IsZero():
-			r.add(Caution, "In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price, now %s, WITHOUT THE CEILING.",
-				m.Market, a.pair(), words.Time(start), unit.Price(r.money(), uint64(m.UnitPrice), m.Unit))
+			r.add(Caution, "In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price, %s, WITHOUT THE CEILING.",
+				m.Market, a.pair(), words.Time(start), words.PriceOfMarket(r.money(), m, r.Node.Now()))
 		}
 	}
 }
@@ -59,8 +58,12 @@ func (r *reviewer) lostTime(a amendment, used fsm.Amount) {
 func (r *reviewer) lateSignatures(a amendment, used fsm.Amount) {
 	for _, p := range Periods(a.before, a.after) {
 		isSoon := p.From >= a.IssuedAt-a.IssuedAt%1000 && p.From < a.ExpiresAt-a.ExpiresAt%1000
-		if isSoon && !used.IsZero() && p.Lowers(uint64(a.markets[p.Market].UnitPrice)) {
-			r.add(Warning, "%s gets a lower price from %s on. The cluster refuses that if the last admin signs later.", a.pair(), words.Time(p.From))
+		verb, lowers := "gets", p.Lowers(uint64(a.markets[p.Market].UnitPrice))
+		if a.varies(p.Before, p) || a.varies(p.After, p) { // a step can have any price
+			verb, lowers = "may get", p.Lowers(0) || p.Lowers(math.MaxUint64)
+		}
+		if isSoon && !used.IsZero() && lowers {
+			r.add(Warning, "%s %s a lower price from %s on. The cluster refuses that if the last admin signs later.", a.pair(), verb, words.Time(p.From))
 			return
 		}
 	}
@@ -73,6 +76,7 @@ type hole struct {
 	market      string
 	from, until int64
 	priceBefore uint64 // the highest one in the version in force
+	varied      bool   // a part of it followed a series
 }
 
 // newHoles returns the holes, or their parts, where the version in force has neither a hole nor an agreed price of zero.
@@ -82,12 +86,12 @@ func (a amendment) newHoles() (holes []hole) {
 		if !p.isHole() || p.wasHole() || wasFree {
 			continue
 		}
-		price := p.Before.Price(uint64(a.markets[p.Market].UnitPrice))
+		price, varied := p.Before.Price(a.ofMarket(p.Market, p.until()).price), a.varies(p.Before, p)
 		if i := slices.IndexFunc(holes, func(h hole) bool { return h.market == p.Market && h.until == p.From }); i >= 0 {
-			holes[i].until, holes[i].priceBefore = p.until(), max(holes[i].priceBefore, price)
+			holes[i].until, holes[i].priceBefore, holes[i].varied = p.until(), max(holes[i].priceBefore, price), holes[i].varied || varied
 			continue
 		}
-		holes = append(holes, hole{market: p.Market, from: p.From, until: p.until(), priceBefore: price})
+		holes = append(holes, hole{market: p.Market, from: p.From, until: p.until(), priceBefore: price, varied: varied})
 	}
 	return holes
 }
@@ -99,6 +103,9 @@ func (r *reviewer) holes(a amendment) (changes []brief.Change) {
 		r.add(Caution, "%s pays NOTHING in market %s%s. Check the dates.", quoted.Name(a.pair()), quoted.Name(h.market), span)
 		if h.priceBefore > 0 {
 			change := r.priceChange(h.market, a.markets[h.market].Unit, h.priceBefore, 0)
+			if h.varied {
+				change.Before = theSeries
+			}
 			change.After += span
 			changes = append(changes, change)
 		}
@@ -116,7 +123,10 @@ func (r *reviewer) filledHoles(a amendment) (odd, ordinary []brief.Change) {
 		m, span := a.markets[p.Market], spanText(p.From, p.until())
 		price := p.After.Price(uint64(m.UnitPrice))
 		change := r.priceChange(p.Market, m.Unit, 0, price)
-		if !p.After.Priced {
+		switch {
+		case a.varies(p.After, p):
+			change.Verb, change.After = "Change", theSeries
+		case !p.After.Priced:
 			change.Verb, change.After = "Change", theMarkets+change.After
 		}
 		change.After += span
@@ -132,7 +142,8 @@ func (r *reviewer) filledHoles(a amendment) (odd, ordinary []brief.Change) {
 // measureOfHole returns the price before or after an old hole, whichever is nearer to a new one. Between two unpaid
 // lines the agreement's other prices count, and without any it is a first price.
 func (a amendment) measureOfHole(gap oracle.Line, price uint64) (usual uint64, whose string) {
-	ofMarket := uint64(a.markets[gap.Market].UnitPrice)
+	market := a.ofMarket(gap.Market, gap.Until)
+	ofMarket := market.price
 	var around, all []uint64
 	for _, l := range a.before {
 		if l.Market != gap.Market || l.Price(ofMarket) == 0 {
@@ -150,7 +161,7 @@ func (a amendment) measureOfHole(gap oracle.Line, price uint64) (usual uint64, w
 	case len(all) > 0:
 		return nearest(all, positive), "the nearest agreed"
 	}
-	return a.measureOf(gap.Market, ofMarket, price, false)
+	return a.measureOf(gap.Market, ofMarket, price, false, market.whose)
 }
 
 func spanText(from, until int64) string {

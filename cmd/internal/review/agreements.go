@@ -69,10 +69,24 @@ type amendment struct {
 	old           api.Agreement
 	before, after []oracle.Line
 	markets       map[string]api.Market
-	agreed        map[string][]uint64 // the prices above zero of all agreements, by market
+	bySeries      map[string]usualPrice // of the markets that have one
+	agreed        map[string][]uint64   // the prices above zero of all agreements, by market
 }
 
 func (a amendment) pair() string { return a.Payer + "/" + a.Provider }
+
+// ofMarket returns the usual price of a market in a period that ends at a time.
+func (a amendment) ofMarket(market string, until int64) usualPrice {
+	if m := a.markets[market]; !m.Series.Governs(until) {
+		return flatPrice(m)
+	}
+	return a.bySeries[market]
+}
+
+// varies reports whether a line follows the series of its market in a period.
+func (a amendment) varies(l oracle.Line, p Period) bool {
+	return !l.Priced && a.markets[p.Market].Series.Governs(p.until())
+}
 
 // amendments compares each agreement with its version in force, and with the prices of its markets.
 func (r *reviewer) amendments(ctx context.Context) error {
@@ -84,10 +98,14 @@ func (r *reviewer) amendments(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	byID := map[string]api.Market{}
+	byID, bySeries := map[string]api.Market{}, map[string]usualPrice{}
 	for _, m := range markets {
 		byID[m.Market] = m
+		if bySeries[m.Market], err = r.readUsual(ctx, m, noEnd); err != nil {
+			return err
+		}
 	}
+	r.ownPrices(markets)
 	agreed := map[string][]uint64{}
 	for _, other := range agreements {
 		for _, l := range words.LinesOf(other) {
@@ -97,7 +115,7 @@ func (r *reviewer) amendments(ctx context.Context) error {
 		}
 	}
 	for _, b := range bodies[fsm.SetAgreement](r) {
-		a := amendment{SetAgreement: b, after: oracle.SortedLines(b.Agreement().Lines), markets: byID, agreed: agreed}
+		a := amendment{SetAgreement: b, after: oracle.SortedLines(b.Agreement().Lines), markets: byID, bySeries: bySeries, agreed: agreed}
 		a.old = agreements[a.pair()]
 		a.before = words.LinesOf(a.old)
 		used, err := decimal.Amount(cmp.Or(a.old.Used, "0"))
@@ -128,6 +146,9 @@ func (r *reviewer) amendments(ctx context.Context) error {
 // theMarkets precedes the price of a line that follows its market.
 const theMarkets = "the market's, now "
 
+// theSeries takes the place of a price if a line follows the series of its market.
+const theSeries = "the market's varying price"
+
 // agreedPrices returns the new prices, and cautions of those that jump. The measure of a price is the one that it replaces,
 // or else the agreement's price beside it. A first price has only its market's.
 func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
@@ -146,9 +167,14 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 			measure = p.Before
 		}
 		beside[p.Market] = p.After
-		before, after := measure.Price(uint64(m.UnitPrice)), p.After.Price(uint64(m.UnitPrice))
+		ofMarket := a.ofMarket(p.Market, p.until())
+		before, after := measure.Price(ofMarket.price), p.After.Price(ofMarket.price)
 		change := r.priceChange(p.Market, m.Unit, before, after)
 		switch {
+		case measure.Priced && a.varies(p.After, p):
+			change.Verb, change.Before, change.After = "Change", unit.Price(r.money(), before, m.Unit), theSeries
+		case p.After.Priced && a.varies(measure, p):
+			change.Verb, change.Before, isOwn = "Change", theSeries, false
 		case measure.Priced && !p.After.Priced:
 			change.Verb, change.After = "Change", theMarkets+change.After
 		case before != after:
@@ -167,7 +193,7 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 		}
 		change.After += since
 		changes = append(changes, change)
-		usual, whose := a.measureOf(p.Market, before, after, isOwn)
+		usual, whose := a.measureOf(p.Market, before, after, isOwn, ofMarket.whose)
 		r.cautionOfJump(a, p, since, usual, whose)
 	}
 	return changes
@@ -176,6 +202,9 @@ func (r *reviewer) agreedPrices(a amendment) (changes []brief.Change) {
 // cautionOfJump compares the new price of a period with a usual one, and reports whether it is far from it.
 // when places the period in time.
 func (r *reviewer) cautionOfJump(a amendment, p Period, when string, usual uint64, whose string) bool {
+	if a.varies(p.After, p) {
+		return false
+	}
 	m := a.markets[p.Market]
 	price := p.After.Price(uint64(m.UnitPrice))
 	factor := priceJump(usual, price)
@@ -187,8 +216,8 @@ func (r *reviewer) cautionOfJump(a amendment, p Period, when string, usual uint6
 }
 
 // measureOf returns the price with which a new one is compared. A fund's markets have none, so the nearest one of any
-// agreement takes its place.
-func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (price uint64, whose string) {
+// agreement takes its place. ofMarket names the market's price.
+func (a amendment) measureOf(market string, before, after uint64, isOwn bool, ofMarket string) (price uint64, whose string) {
 	others := a.agreed[market]
 	switch {
 	case before == 0 && after > 0 && len(others) > 0:
@@ -196,7 +225,7 @@ func (a amendment) measureOf(market string, before, after uint64, isOwn bool) (p
 	case isOwn:
 		return before, "the earlier"
 	}
-	return before, "the market's"
+	return before, ofMarket
 }
 
 // ceilingChange returns the new ceiling, if any. A change is great if it removes the ceiling, lifts one of zero,

@@ -48,10 +48,10 @@ func TestOnlyNewCutsOfAnAgreementCount(t *testing.T) {
 	b := &fsm.SetAgreement{Lines: []fsm.AgreementLine{
 		{From: 1, Until: 100, UnitPrice: new(uint64(30))}, {From: 100, UnitPrice: new(uint64(20))},
 	}}
-	if cuts := agreedCuts(api.Market{}, nil, b); len(cuts) != 1 || cuts[0].at != 100 {
+	if cuts := agreedCuts(api.Market{}, 0, nil, b); len(cuts) != 1 || cuts[0].at != 100 {
 		t.Errorf("a new agreement: %+v", cuts)
 	}
-	if cuts := agreedCuts(api.Market{}, b.Agreement().Lines, b); len(cuts) != 0 {
+	if cuts := agreedCuts(api.Market{}, 0, b.Agreement().Lines, b); len(cuts) != 0 {
 		t.Errorf("the same lines: %+v", cuts)
 	}
 }

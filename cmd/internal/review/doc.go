@@ -31,6 +31,7 @@
 //	mentions.go, names.go      the things that a command names
 //	changes.go, inforce.go     the values before and after
 //	prices.go                  prices and capacities that jump
+//	setprices.go, varying.go   changes of a price series, and what a series means for other commands
 //	agreements.go              an agreement against its version in force
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already

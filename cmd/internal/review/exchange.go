@@ -37,8 +37,48 @@ func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 	return text
 }
 
+// dearestBefore returns the highest price of a meter's market between its base and a rebase.
+func (r *reviewer) dearestBefore(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter) (price uint64, err error) {
+	m := k.meters[b.Meter]
+	market, from := k.markets[m.Market], creditedUntil(m)
+	if !market.Series.Governs(from + 1) {
+		price = uint64(market.UnitPrice)
+	}
+	series, err := r.readSeries(ctx, market, from)
+	return max(price, words.RangeOfPrices(series, from, b.MeasuredAt).Highest), err
+}
+
+// heldReadings cautions of a rebase under a series if a reading of the old device is due. No node knows of those that a
+// gateway keeps while they have no price.
+func (r *reviewer) heldReadings(k MeterComparison, b *fsm.RebaseMeter, price uint64) {
+	m := k.meters[b.Meter]
+	market := k.markets[m.Market]
+	if m.Base == nil || !market.Series.Governs(b.MeasuredAt) || b.MeasuredAt-m.Base.MeasuredAt < m.IntervalMs {
+		return
+	}
+	stake := ""
+	if !k.isAgreed(m) { // an agreement has its own prices
+		stake = k.atStake(m, api.Uint64(oracle.MostUnits(uint64(m.Capacity), b.MeasuredAt-m.Base.MeasuredAt, market.MaxGapMs)), price)
+	}
+	r.add(Caution, "The gateway of meter %s may still HOLD READINGS after %s that waited for their price. This rebase closes them for good.%s "+
+		"Let it send them first: tallyvault explain meter/%s", m.Meter, words.Time(m.Base.MeasuredAt), stake, phrase.Quote(m.Meter))
+}
+
+// unpricedRebase explains the refusal of a rebase after the end of a series.
+func (r *reviewer) unpricedRebase(ctx context.Context, c *fsm.Command) string {
+	b := c.Body().(*fsm.RebaseMeter)
+	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words, []fsm.MeterChange{{Meter: b.Meter}})
+	market := k.markets[k.meters[b.Meter].Market]
+	if err != nil || !market.Series.Awaits(b.MeasuredAt) {
+		return ""
+	}
+	return fmt.Sprintf("the prices of market %s end at %s, and a gateway keeps later readings of meter %s. "+
+		"Wait for the prices and for these readings: tallyvault market prices show --market %s",
+		market.Market, words.Time(market.Series.PricedUntil), b.Meter, phrase.Quote(market.Market))
+}
+
 // exchangedCatchUp cautions of accepted units that do not fit the capacity yet, because a rebase forfeits them.
-func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter) error {
+func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter, price uint64) error {
 	m := k.meters[b.Meter]
 	if m.Base == nil {
 		return nil
@@ -54,7 +94,7 @@ func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *f
 	if highest > from {
 		stake := ""
 		if !k.isAgreed(m) { // an agreement has its own prices
-			stake = k.atStake(m, highest-from, oracle.Line{})
+			stake = k.atStake(m, highest-from, price)
 		}
 		r.add(Caution, "This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s.%s "+
 			"Let a later reading of the old register credit them first: tallyvault explain meter/%s",
@@ -64,7 +104,7 @@ func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *f
 }
 
 // exchangedClaims adds the cautions of a rebase, if its meter has an agreement.
-func (r *reviewer) exchangedClaims(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter) error {
+func (r *reviewer) exchangedClaims(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter, price uint64) error {
 	m := k.meters[b.Meter]
 	if !k.isAgreed(m) || m.Base == nil {
 		return nil
@@ -73,7 +113,7 @@ func (r *reviewer) exchangedClaims(ctx context.Context, k MeterComparison, b *fs
 	if err != nil {
 		return err
 	}
-	for _, text := range k.exchangeCautions(m, words.LinesOf(a.Agreement), b) {
+	for _, text := range k.exchangeCautions(m, words.LinesOf(a.Agreement), b, price) {
 		r.add(Caution, "%s", text)
 	}
 	return nil
@@ -85,12 +125,12 @@ func (k MeterComparison) isAgreed(m api.Meter) bool {
 }
 
 // exchangeCautions names what a rebase does to the claims of a meter with these lines of an agreement.
-func (k MeterComparison) exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter) (cautions []string) {
+func (k MeterComparison) exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter, ofMarket uint64) (cautions []string) {
 	if m.Highest > 0 {
 		if counted := m.Base.Register + m.Waiting - min(m.Base.Register, m.Base.Excluded); api.Uint64(b.Register) < counted {
 			line, _ := oracle.LineAt(lines, m.Market, b.MeasuredAt)
 			cautions = append(cautions, fmt.Sprintf("meter %s has counted %s of at most %s. With this register they can be claimed and PAID AGAIN.%s",
-				m.Meter, QuantityOf(m, counted), QuantityOf(m, m.Highest), k.atStake(m, counted-api.Uint64(b.Register), line)))
+				m.Meter, QuantityOf(m, counted), QuantityOf(m, m.Highest), k.atStake(m, counted-api.Uint64(b.Register), line.Price(ofMarket))))
 		}
 		return cautions
 	}
@@ -102,6 +142,6 @@ func (k MeterComparison) exchangeCautions(m api.Meter, lines []oracle.Line, b *f
 	return cautions
 }
 
-func (k MeterComparison) atStake(m api.Meter, units api.Uint64, line oracle.Line) string {
-	return words.AtStake(k.money, oracle.PriceOf(uint64(units), line.Price(k.prices[m.Market]), m.Decimals).Big())
+func (k MeterComparison) atStake(m api.Meter, units api.Uint64, price uint64) string {
+	return words.AtStake(k.money, oracle.PriceOf(uint64(units), price, m.Decimals).Big())
 }

@@ -28,7 +28,7 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 		}
 		before := m.RowAt(b.ActivationEpoch)
 		r.stated[b] = r.changesOfMarket(m, before, b.Market)
-		r.cautionPrice(before, b.Market)
+		r.cautionRow(m, before, b.Market, b.ActivationEpoch)
 		r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
 		if err := r.marketCut(ctx, m, b.Market, b.ActivationEpoch); err != nil {
 			return err
@@ -53,8 +53,12 @@ func (r *reviewer) changesOfMarket(m MarketState, before, after genesis.Market) 
 	return changes
 }
 
-// cautionPrice cautions of a market's price that jumps, also by a change of its unit.
-func (r *reviewer) cautionPrice(before, after genesis.Market) {
+// cautionRow cautions of a market's price that jumps, also by a change of its unit, and of changes that do not suit its series.
+func (r *reviewer) cautionRow(m MarketState, before, after genesis.Market, epoch uint64) {
+	r.cautionRowOfSeries(m, before, after, epoch)
+	if m.isReplaced(epoch) {
+		return
+	}
 	size, isAlike := sizeOf(after.Unit, before.Unit)
 	if factor := jump(size.Mul(size, scaled(before.UnitPrice, 0)), scaled(after.UnitPrice, 0)); factor != "" && isAlike {
 		r.add(Caution, "this price is %s the old one. Check its unit.", factor)
@@ -73,7 +77,7 @@ func (r *reviewer) marketRollbacks(ctx context.Context) error {
 		if m.Previous == nil || b.ActivationEpoch != uint64(m.Previous.ChangedEpoch) {
 			continue
 		}
-		r.cautionPrice(m.MarketRow.Parameters(), m.Previous.MarketRow.Parameters())
+		r.cautionRow(m, m.MarketRow.Parameters(), m.Previous.MarketRow.Parameters(), uint64(m.Cluster.Epoch)+1)
 		if err := r.marketCut(ctx, m, m.Previous.MarketRow.Parameters(), uint64(m.Cluster.Epoch)+1); err != nil {
 			return err
 		}
@@ -83,9 +87,10 @@ func (r *reviewer) marketRollbacks(ctx context.Context) error {
 
 // newMeters states the sizes of new meters. Their ids stay out, since the description has them.
 func (r *reviewer) newMeters(ctx context.Context) error {
-	var list []fsm.MeterChange
+	var list, intervals []fsm.MeterChange
 	for _, b := range bodies[fsm.RegisterMeters](r) {
 		for _, m := range b.Meters {
+			intervals = append(intervals, fsm.MeterChange{Meter: m.Meter, Market: &b.Market, IntervalMs: &m.IntervalMs})
 			list = append(list, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
 	}
@@ -95,6 +100,7 @@ func (r *reviewer) newMeters(ctx context.Context) error {
 	}
 	r.note(k.Text(list))
 	r.warnOfNewMeters(k, list)
+	r.cautionIntervals(k, intervals)
 	return nil
 }
 
@@ -113,6 +119,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	r.note(k.Text(list))
 	r.warnOfNewMeters(k, list)
 	r.cautionCapacities(k, list)
+	r.cautionIntervals(k, list)
 	if len(list) == 1 {
 		r.stated[r.list[0].Body()] = k.changesOf(list[0])
 	}
@@ -126,10 +133,15 @@ func (r *reviewer) rebases(ctx context.Context) error {
 			return err
 		}
 		r.note(k.Rebase(b))
-		if err := r.exchangedCatchUp(ctx, k, b); err != nil {
+		price, err := r.dearestBefore(ctx, k, b)
+		if err != nil {
 			return err
 		}
-		if err := r.exchangedClaims(ctx, k, b); err != nil {
+		r.heldReadings(k, b, price)
+		if err := r.exchangedCatchUp(ctx, k, b, price); err != nil {
+			return err
+		}
+		if err := r.exchangedClaims(ctx, k, b, price); err != nil {
 			return err
 		}
 	}

@@ -73,6 +73,12 @@ func (m MarketState) epochTime(epoch uint64) (at int64, known bool) {
 	return at - at%1000, true
 }
 
+// isReplaced reports whether a series replaces the market's price when an epoch begins. Epoch 0 means from the start.
+func (m MarketState) isReplaced(epoch uint64) bool {
+	at, known := m.epochTime(epoch)
+	return m.Series != nil && epoch > 0 && (!known || at >= m.Series.Start)
+}
+
 // Changes describes what a new row changes from an epoch on, or returns "" if that is nothing. Epoch 0 means from the start.
 // It warns if a row for a later epoch, which was decided before, takes the change back.
 func (m MarketState) Changes(row genesis.Market, epoch uint64) string {

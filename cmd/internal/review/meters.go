@@ -19,13 +19,12 @@ import (
 
 // MeterComparison compares changes with the meters and markets of the cluster.
 type MeterComparison struct {
-	meters     map[string]api.Meter
-	Units      map[string]string // of the markets
-	prices     map[string]uint64 // likewise
-	unattended map[string]bool   // the markets without an oracle
-	agreed     AgreedSince
-	money      phrase.Money
-	reader     words.Describer
+	meters  map[string]api.Meter
+	Units   map[string]string // of the markets
+	markets map[string]api.Market
+	agreed  AgreedSince
+	money   phrase.Money
+	reader  words.Describer
 }
 
 // CompareMeters reads the meters of some changes, and the markets.
@@ -37,10 +36,9 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 		narrow.Into(&markets, func(ctx context.Context) ([]api.Market, error) { return client.ReadAll(ctx, node, api.GetMarkets, nil) }),
 		narrow.Into(&k.agreed, func(ctx context.Context) (AgreedSince, error) { return AgreedMarkets(ctx, node) }),
 		narrow.Into(&k.meters, func(ctx context.Context) (map[string]api.Meter, error) { return narrow.Meters(ctx, node, ids) }))
-	k.Units, k.prices, k.unattended = map[string]string{}, map[string]uint64{}, map[string]bool{}
+	k.Units, k.markets = map[string]string{}, map[string]api.Market{}
 	for _, m := range markets {
-		k.Units[m.Market], k.prices[m.Market] = m.Unit, uint64(m.UnitPrice)
-		k.unattended[m.Market] = len(m.Oracles) == 0
+		k.Units[m.Market], k.markets[m.Market] = m.Unit, m
 	}
 	return k, err
 }
@@ -90,7 +88,8 @@ func (k MeterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string
 	}
 	early := slices.DeleteFunc(slices.Clone(rows), func(ch fsm.MeterChange) bool {
 		deal, from := dealOf(ch), *cmp.Or(ch.CountsFrom, new(k.meters[ch.Meter].CountsFrom))
-		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.prices[deal[2]] == 0 || cmp.Or(from, k.reader.Now.UnixMilli()) >= k.agreed[deal]
+		isUnpaid := k.markets[deal[2]].UnitPrice == 0 && k.markets[deal[2]].Series == nil
+		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || isUnpaid || cmp.Or(from, k.reader.Now.UnixMilli()) >= k.agreed[deal]
 	})
 	for _, group := range words.GroupBy(early, dealOf) {
 		deal := dealOf(group[0])

@@ -60,7 +60,8 @@ func TestMeterComparison(t *testing.T) {
 }
 
 func TestUnitsBeforeAnAgreementGetACaution(t *testing.T) {
-	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, prices: map[string]uint64{"energy": 1}}
+	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}}
+	k.markets = map[string]api.Market{"energy": {MarketRow: api.MarketRow{UnitPrice: 1}}}
 	row := func(payer, market string, from int64) fsm.MeterChange {
 		return fsm.MeterChange{Payer: &payer, Provider: new("p"), Market: &market, CountsFrom: &from}
 	}

@@ -38,7 +38,7 @@ func (r *reviewer) warnOfNewMeters(k MeterComparison, rows []fsm.MeterChange) {
 			case !isAgreed && hasAgreement[[2]string{deal[0], deal[1]}]:
 				texts = append(texts, Uncovered(deal[0]+"/"+deal[1], deal[2]))
 			}
-			if k.unattended[deal[2]] {
+			if market, exists := k.markets[deal[2]]; exists && len(market.Oracles) == 0 {
 				texts = append(texts, NoOracle(deal[2]))
 			}
 		}

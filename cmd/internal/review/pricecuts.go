@@ -78,6 +78,13 @@ func (r *reviewer) marketCut(ctx context.Context, m MarketState, row genesis.Mar
 		market: m.Market, at: at, before: before.UnitPrice, after: row.UnitPrice,
 		rehearsal: row.Stage == string(oracle.StageRehearsal), lines: map[string][]oracle.Line{},
 	}
+	if m.isReplaced(epoch) { // then only a rehearsal cuts it
+		usual, err := r.readUsual(ctx, m.Market, noEnd)
+		if err != nil {
+			return err
+		}
+		c.before, c.after = usual.peak, usual.peak
+	}
 	isCut := c.rehearsal || c.after < c.before
 	if !isCut || before.Stage == string(oracle.StageRehearsal) {
 		return nil
@@ -108,8 +115,12 @@ func (r *reviewer) agreementCautions(ctx context.Context) error {
 		if g := r.Words.Genesis; g != nil && claim.IsMonthlyExpiry(g, uint64(m.ExpiryBlocks)) {
 			continue // Each month of a claim has its own reading, however late it is sent.
 		}
+		usual, err := r.readUsual(ctx, m, r.Node.Now().UnixMilli())
+		if err != nil {
+			return err
+		}
 		for _, b := range bodies[fsm.SetAgreement](r) {
-			for _, c := range agreedCuts(m, words.LinesOf(agreements[b.Payer+"/"+b.Provider]), b) {
+			for _, c := range agreedCuts(m, usual.price, words.LinesOf(agreements[b.Payer+"/"+b.Provider]), b) {
 				if err := r.cautionBehind(ctx, c, url.Values{"payer": {b.Payer}, "provider": {b.Provider}}); err != nil {
 					return err
 				}
@@ -119,10 +130,9 @@ func (r *reviewer) agreementCautions(ctx context.Context) error {
 	return nil
 }
 
-// agreedCuts returns the cuts in one market that an agreement adds to its old lines.
-func agreedCuts(m api.Market, old []oracle.Line, b *fsm.SetAgreement) (cuts []priceCut) {
+// agreedCuts returns the cuts in one market that an agreement adds to its old lines. price is the market's usual one.
+func agreedCuts(m api.Market, price uint64, old []oracle.Line, b *fsm.SetAgreement) (cuts []priceCut) {
 	lines := oracle.SortedLines(b.Agreement().Lines)
-	price := uint64(m.UnitPrice)
 	byPair := map[string][]oracle.Line{b.Payer + "/" + b.Provider: lines}
 	for _, l := range lines {
 		was, _ := oracle.LineAt(old, m.Market, l.From+1)

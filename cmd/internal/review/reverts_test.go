@@ -48,7 +48,7 @@ func TestCautionsOfAnExchange(t *testing.T) {
 		{house, december, "PAID AGAIN"},
 		{struck, december, "[]"},
 	} {
-		if got := fmt.Sprint(MeterComparison{}.exchangeCautions(c.meter, lines, &fsm.RebaseMeter{MeasuredAt: c.at})); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(MeterComparison{}.exchangeCautions(c.meter, lines, &fsm.RebaseMeter{MeasuredAt: c.at}, 0)); !strings.Contains(got, c.want) {
 			t.Errorf("%s at %d: %s", c.meter.Meter, c.at, got)
 		}
 	}

@@ -51,6 +51,7 @@ const (
 	unreadParameters = "The parameters in force could not be read from the cluster. Compare all of them yourself."
 	unreadBooks      = "NOT COMPARED with the books. Check the accounts yourself."
 	unreadKeys       = "NOT COMPARED with the owner's other keys and their scopes. Check them yourself with tallyvault key list."
+	unreadSeries     = "NOT COMPARED with the market's unit, prices, meters and agreements. Check them yourself with tallyvault market prices show."
 	unreadDisputes   = "NOT ALL disputes were read, so check them with tallyvault dispute show."
 )
 
@@ -62,16 +63,16 @@ var rows = map[fsm.Type]row{
 	fsm.TypeSubmitReadings: {}, fsm.TypeSettle: {},
 	fsm.TypeSubmitReading: {cautions: checks{(*reviewer).claimedHistory}},
 	fsm.TypeAttest:        {guard: (*reviewer).guardVotes, guardsClaims: true},
-	fsm.TypeDispute:       {guard: guardDisputes((*reviewer).opened), guardsClaims: true, cautions: checks{(*reviewer).claimedExclusions}},
-	fsm.TypeAgree:         {guard: guardDisputes((*reviewer).agreed), guardsClaims: true},
+	fsm.TypeDispute:       {guard: guardDisputes((*reviewer).opened), guardsClaims: true, cautions: checks{(*reviewer).claimedExclusions, (*reviewer).meanPrices}},
+	fsm.TypeAgree:         {guard: guardDisputes((*reviewer).agreed), guardsClaims: true, cautions: checks{(*reviewer).meanPrices}},
 	fsm.TypeResolve: {
 		names: of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
 		guard: guardDisputes((*reviewer).resolved), guardsClaims: true,
-		cautions: checks{(*reviewer).decisions}, unread: unreadDisputes,
+		cautions: checks{(*reviewer).decisions, (*reviewer).meanPrices}, unread: unreadDisputes,
 	},
 	fsm.TypeCorrect: {
 		names: of(namesOfCorrection), guard: (*reviewer).guardCorrections, cause: (*reviewer).changedSinceCorrection,
-		cautions: checks{(*reviewer).correctionCautions}, unread: unreadBooks,
+		cautions: checks{(*reviewer).correctionCautions, (*reviewer).meanPrices}, unread: unreadBooks,
 	},
 
 	// Markets, meters and agreements.
@@ -92,11 +93,14 @@ var rows = map[fsm.Type]row{
 		names: of(namesOfMeterChanges), replaces: of(objectsOfMeters),
 		cautions: checks{(*reviewer).meterChanges}, unread: unreadParameters,
 	},
-	fsm.TypeSetPrices:    {names: of(func(b *fsm.SetPrices) []mention { return needs(kindMarket, b.Market) })},
+	fsm.TypeSetPrices: {
+		names:    of(func(b *fsm.SetPrices) []mention { return needs(kindMarket, b.Market) }),
+		cautions: checks{(*reviewer).seriesChanges}, unread: unreadSeries,
+	},
 	fsm.TypeAttestPrices: {names: of(func(b *fsm.AttestPrices) []mention { return needs(kindMarket, b.Market) })},
 	fsm.TypeRebaseMeter: {
 		names:    of(func(b *fsm.RebaseMeter) []mention { return needs(kindMeter, b.Meter) }),
-		cautions: checks{(*reviewer).rebases}, unread: unreadParameters,
+		cautions: checks{(*reviewer).rebases}, unread: unreadParameters, cause: (*reviewer).unpricedRebase,
 	},
 	fsm.TypeSetAgreement: {
 		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: checks{(*reviewer).amendments, (*reviewer).agreementCautions},

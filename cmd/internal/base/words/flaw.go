@@ -3,6 +3,7 @@ package words
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -44,6 +45,9 @@ func Flaw(f *fsm.Flaw) string {
 	subject := strings.TrimSuffix(member, "_ms")
 	if value := cmp.Or(f.Value, f.Field("account")); value != "" {
 		subject = fmt.Sprintf("%s %.80q", cmp.Or(subject, "account"), value)
+	}
+	if until, err := strconv.ParseInt(f.Field("until"), 10, 64); err == nil && reason == oracle.ReasonAboveHighest {
+		subject = "the step until " + Time(until)
 	}
 	rule := cmp.Or(rules[member+" "+reason], rules[reason])
 	switch known, explained := f.Reason(); {

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/internal/values"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // FewSteps of a command are listed without --verbose.
@@ -66,21 +67,35 @@ func (d Describer) Steps(b fsm.PriceSteps) (summary, steps []values.Value) {
 	series := oracle.Series{}.With(p)
 	dayEnd, end := p.From+(24*time.Hour).Milliseconds(), series.PricedUntil()
 	if dayEnd < end {
-		summary = append(summary, values.Value{Name: "first day", Text: d.priceRange(p.Market, series, dayEnd)})
+		summary = append(summary, values.Value{Name: "first day", Text: d.RangeText(RangeOfPrices(series, p.From, dayEnd), p.Market)})
 	}
-	all := fmt.Sprintf("%s; the last ends at %s", d.priceRange(p.Market, series, end), Time(end))
+	all := fmt.Sprintf("%s; the last ends at %s", d.RangeText(RangeOfPrices(series, p.From, end), p.Market), Time(end))
 	return append(summary, values.Value{Name: phrase.Count(uint64(len(steps)), "step"), Text: all}), steps
 }
 
-// priceRange sums up a series from its start.
-func (d Describer) priceRange(market string, series oracle.Series, until int64) string {
-	r := RangeOfPrices(series, series.Start, until)
+// RangeText writes a range of a market's prices.
+func (d Describer) RangeText(r PriceRange, market string) string {
+	if r.Lowest == r.Highest {
+		return d.StepPrice(r.Mean, market)
+	}
 	return fmt.Sprintf("lowest %s, mean %s, highest %s", d.StepPrice(r.Lowest, market), d.StepPrice(r.Mean, market), d.StepPrice(r.Highest, market))
 }
 
 // StepPrice writes a price for a kWh if the market counts a larger size of energy, and else for the market's unit.
 func (d Describer) StepPrice(minor uint64, market string) string {
 	return cmp.Or(unit.PerKWh(d.ClusterMoney(), minor, d.Units[market]), d.agreedPrice(minor, market))
+}
+
+// PriceOfMarket describes what a market pays, for the place after "the market's price, ".
+func PriceOfMarket(money phrase.Money, m api.Market, now time.Time) string {
+	if m.Series.Governs(now.UnixMilli()) {
+		return "varying by its series"
+	}
+	text := "now " + unit.Price(money, uint64(m.UnitPrice), m.Unit)
+	if m.Series != nil {
+		text += " and varying after " + Time(m.Series.Start)
+	}
+	return text
 }
 
 // A PriceRange sums up the steps of a period. The mean is by time.
