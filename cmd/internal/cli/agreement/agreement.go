@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -142,23 +143,28 @@ func show(ctx context.Context, c *cli.Context, node *client.Client) error {
 	}
 	width := shell.OutputWidth(c)
 	text := fmt.Sprintf("Agreement %s, version %d: %s pays %s\n\n%s\n%s", a.Name(), a.Version, phrase.Called(a.PayerDisplayName, payer),
-		phrase.Called(a.ProviderDisplayName, provider), linesTable(money, a.Lines, markets, width), amountsTable(money, a.Agreement, width))
+		phrase.Called(a.ProviderDisplayName, provider), linesTable(money, a.Lines, markets, node.Now(), width), amountsTable(money, a.Agreement, width))
 	for _, w := range a.Warnings {
 		text += "\nwarning: " + w.Sentence + "\n"
 	}
 	return shell.Prosef(c, "%s%s", text, meterNotes(a.Agreement, meters, width))
 }
 
-func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market, width terminal.Width) string {
-	prices := map[string]api.Uint64{}
+func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market, now time.Time, width terminal.Width) string {
+	byID := map[string]api.Market{}
 	for _, m := range markets {
-		prices[m.Market] = m.UnitPrice
+		byID[m.Market] = m
 	}
 	t := words.Table{Header: []string{"market", "from", "until", "price"}, Prose: "price"}
 	for _, l := range lines {
-		price := unit.Price(money, uint64(*cmp.Or(l.UnitPrice, new(prices[l.Market]))), l.Unit)
-		if l.UnitPrice == nil {
-			price = "the market's, now " + price
+		m := byID[l.Market]
+		m.Unit = l.Unit
+		price := "the market's, " + words.PriceOfMarket(money, m, now)
+		if l.UnitPrice != nil {
+			price = unit.Price(money, uint64(*l.UnitPrice), l.Unit)
+			if *l.UnitPrice > 0 && m.Series.Governs(cmp.Or(l.Until, math.MaxInt64)) {
+				price += ", but nothing while the market's series is 0"
+			}
 		}
 		t.Rows = append(t.Rows, []string{l.Market, dayOrTime(l.From, 0), lastDay(l.Until), price})
 	}

@@ -35,7 +35,11 @@ func (p *plan) line(d *draft, r row) line {
 	if !known && (p.node != nil || !oracle.ValidID(l.Market)) {
 		p.problem(r, marketCell, "there is no such market%s", p.hint(l.Market, maps.Keys(p.markets), "tallyvault market list"))
 	} else if r.has(priceCell) && !r.is(priceCell, "market") {
-		l.UnitPrice = new(p.price(r, m.Unit, uint64(m.UnitPrice)))
+		ofMarket := uint64(m.UnitPrice)
+		if m.Series != nil { // the review compares the price with the steps
+			ofMarket = 0
+		}
+		l.UnitPrice = new(p.price(r, m.Unit, ofMarket))
 	}
 	return l
 }

@@ -133,15 +133,16 @@ func (p *plan) priceNow(market string) string {
 	if !known {
 		return ""
 	}
-	return ", now " + unit.Price(p.money, uint64(m.UnitPrice), m.Unit)
+	return ", " + words.PriceOfMarket(p.money, m, p.calendar.Now)
 }
 
 // checkPast refuses a draft that lowers a price of the past. Nodes do not show when a market had which price. So it refuses
-// only what is lower at each of them, and leaves the rest to the review's trial.
+// only what is lower at each of them, and leaves the rest to the review's trial, as it does with the prices of a series.
 func (p *plan) checkPast(ctx context.Context, d *draft, first row) {
 	for _, s := range review.Periods(d.old.Agreement().Lines, d.Agreement().Lines) {
 		m := p.markets[s.Market]
-		if s.From >= p.calendar.Now.UnixMilli() || !s.Lowers(uint64(m.UnitPrice)) {
+		followsSeries := m.Series != nil && (!s.Before.Priced || !s.After.Priced)
+		if s.From >= p.calendar.Now.UnixMilli() || followsSeries || !s.Lowers(uint64(m.UnitPrice)) {
 			continue
 		}
 		if slices.ContainsFunc(p.pastPrices(ctx, s.Market), func(ofMarket uint64) bool { return !s.Lowers(ofMarket) }) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
@@ -29,7 +30,7 @@ type fund struct {
 func newFund(t testing.TB) fund {
 	f := fund{t, stateOf(&genesis.Signed{})}
 	f.roles = map[string]string{"grant": "payer", "sola": "provider"}
-	f.markets = map[string]api.MarketRow{"energy": {Unit: "kWh", UnitPrice: 25}, "mwh": {Unit: "MWh"}}
+	f.markets = map[string]api.Market{"energy": {MarketRow: api.MarketRow{Unit: "kWh", UnitPrice: 25}}, "mwh": {MarketRow: api.MarketRow{Unit: "MWh"}}}
 	return f
 }
 
@@ -253,10 +254,43 @@ func TestABarePriceFarFromTheMarket(t *testing.T) {
 		"--market mwh --price 0":        "mwh 2026-11-01..no end 0",
 	} {
 		f := newFund(t)
-		f.markets["mwh"] = api.MarketRow{Unit: "MWh", UnitPrice: 8120}
+		f.markets["mwh"] = api.Market{MarketRow: api.MarketRow{Unit: "MWh", UnitPrice: 8120}}
 		if got := f.set("--from 2026-11 "+flags, ""); !matches(got, want) {
 			t.Errorf("%s:\n got %s\nwant %s", flags, got, want)
 		}
+	}
+}
+
+// The former price of a market with a series is neither shown, nor a measure.
+func TestAMarketWithASeries(t *testing.T) {
+	const own = "market,provider,from,price\nmwh,sola,2026-11-01,90\n"
+	november, march := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC)
+	for _, test := range []struct {
+		start               time.Time
+		before, flags, want string
+	}{
+		{november, "", "--from 2026-12", "~pays that of market mwh, varying by its series."},
+		{march, "", "--from 2026-12", "~now 10.00 USD per MWh (0.01 USD per kWh) and varying after 2027-03-01 00:00:00 UTC."},
+		{november, "", "--from 2026-12 --price 1200", "mwh 2026-12-01..no end 120000"},
+		{november, own, "--price market", "mwh 2026-11-01..no end market"}, // the trial refuses it
+		{november, own, "--price 80", "~this is backdated"},
+	} {
+		f := newFund(t)
+		f.markets["mwh"] = api.Market{MarketRow: api.MarketRow{Unit: "MWh", UnitPrice: 1000}, Series: &api.SeriesSummary{Start: test.start.UnixMilli()}}
+		if test.before != "" {
+			f.set("", test.before)
+			f.used["grant/sola"] = fsm.Amount{Lo: 4800}
+		}
+		if got := f.set("--market mwh "+test.flags, ""); !matches(got, test.want) {
+			t.Errorf("%s:\n got %s\nwant %s", test.flags, got, test.want)
+		}
+	}
+
+	spot := api.Market{MarketRow: api.MarketRow{Market: "spot", UnitPrice: 1000}, Series: &api.SeriesSummary{Start: november.UnixMilli()}}
+	lines := []api.AgreementLine{{Market: "spot", Unit: "MWh", Until: march.UnixMilli()}, {Market: "spot", Unit: "MWh", From: march.UnixMilli(), UnitPrice: new(api.Uint64(7860))}}
+	shown := linesTable(phrase.Money{Symbol: "USD", Decimals: 2}, lines, []api.Market{spot}, march, terminal.None)
+	if !strings.Contains(shown, "the market's, varying by its series") || !strings.Contains(shown, "kWh), but nothing while") || strings.Contains(shown, "10.00") {
+		t.Errorf("the lines are shown as\n%s", shown)
 	}
 }
 

@@ -27,7 +27,7 @@ type state struct {
 	roles      map[string]string // by principal
 	coming     map[string]string // the roles that planned or posted commands give
 	owners     map[string]string // by key id
-	markets    map[string]api.MarketRow
+	markets    map[string]api.Market
 	agreements map[string]fsm.SetAgreement // by name, each with its next version
 	used       map[string]fsm.Amount
 	accounts   map[string]account // by principal
@@ -36,14 +36,14 @@ type state struct {
 
 func stateOf(g *genesis.Signed) state {
 	s := state{
-		cluster: g.Cluster, roles: map[string]string{}, coming: map[string]string{}, owners: map[string]string{}, markets: map[string]api.MarketRow{},
+		cluster: g.Cluster, roles: map[string]string{}, coming: map[string]string{}, owners: map[string]string{}, markets: map[string]api.Market{},
 		agreements: map[string]fsm.SetAgreement{}, used: map[string]fsm.Amount{}, accounts: map[string]account{}, posted: map[string]bool{},
 	}
 	for _, p := range g.Principals {
 		s.roles[p.Principal], s.owners[envelope.KeyIDOf(p.PublicKey[:]).String()] = p.Role, p.Principal
 	}
 	for _, m := range g.Markets {
-		s.markets[m.Market] = api.MarketRow{Unit: m.Unit, UnitPrice: api.Uint64(m.UnitPrice)}
+		s.markets[m.Market] = api.Market{MarketRow: api.MarketRow{Unit: m.Unit, UnitPrice: api.Uint64(m.UnitPrice)}}
 	}
 	return s
 }
@@ -68,7 +68,7 @@ func (s *state) read(ctx context.Context, node *client.Client) error {
 		s.roles[k.Principal], s.owners[k.Key] = k.Role, k.Principal
 	}
 	for _, m := range markets {
-		s.markets[m.Market] = m.MarketRow
+		s.markets[m.Market] = m
 	}
 	for _, a := range accounts {
 		s.accounts[a.Principal] = a
