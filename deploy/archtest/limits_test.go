@@ -52,7 +52,7 @@ var internalLimits = []internalGroup{
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		accounting.maxDetails cli.maxHelpWidth cli.maxNamesWidth cmd/internal/base/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
-		lineplan.mostChoices review.maxResolvedMeters cell.maxMoment query.maxEvenMoments query.maxSameInvoice query.maxSteps open.entranceLife treasury.maxChain waiting.maxOwedListed`},
+		lineplan.mostChoices review.longestInterval review.maxResolvedMeters cell.maxMoment query.maxEvenMoments query.maxSameInvoice query.maxSteps open.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `
 		decimal.maxDigits fsm.maxStatedMs genesis.maxCreatedAt oracle.maxCount oracle.maxUnixMs governor.MostPpm statements.maxDay query.maxLastingBlocks strict.maxFields
 		intervals.maxExponent intervals.maxWrittenExponent greenbutton.maxPower entered.longestCell`},

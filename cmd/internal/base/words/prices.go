@@ -32,7 +32,7 @@ func (d Describer) describePrices(body any) []string {
 	case *fsm.SetPrices:
 		first := fmt.Sprintf("Replaces all prices of market %s after %s.", name(b.Market), Time(b.From))
 		if len(b.Until) == 0 {
-			first = fmt.Sprintf("Leaves the prices of market %s after %s to the oracles: it begins a series then, or removes its later steps.", name(b.Market), Time(b.From))
+			first = fmt.Sprintf("Leaves the prices of market %s after %s to the oracles: it begins a series then, or removes its later steps, if it has any.", name(b.Market), Time(b.From))
 		}
 		return slices.Concat([]string{first}, d.stepLines(b.PriceSteps), []string{
 			"No new step may be above " + d.agreedPrice(b.Highest, b.Market) + ".",
