@@ -64,7 +64,7 @@ const showReceipt = (() => {
         ['Counted from', `${units(b.from_register, b.decimals)} ${known.unit ?? ''}, ${time(b.from_measured_at)}`],
         ['Counted up to', `${units(b.to_register, b.decimals)} ${known.unit ?? ''}, ${time(b.to_measured_at)}`],
         ['Confirmed by', b.oracles.join(', ')],
-      ]), ...(known.unit ? [element('p', `The nodes signed all numbers and the ids in brackets. The names and the unit are from the page on which this receipt was saved.`, 'soft then')] : [])]),
+      ]), ...(known.unit ? [element('p', `The nodes signed all numbers and the ids in brackets. The names${known.mean ? ', the unit and “on average”' : ' and the unit'} are from the page on which this receipt was saved.`, 'soft then')] : [])]),
     ],
   });
 

@@ -42,6 +42,13 @@ func TestButtonActivatesTheRules(t *testing.T) {
 	ben.sees("/", "Approve or decline")
 	ben.signs("approve", "rules 4", accepted)
 	s.shell(t).Await("rules show --key ann.key --genesis genesis.json", "follows rules 4")
+
+	// A command of that version has no form, and is approved like any other.
+	s.typed(t, "market set --market spot --for-series --unit-price 80 --key ann.key --key cleo.key --submit --yes")
+	s.typed(t, "market prices set --market spot --highest 4/kWh --flat 0.08/kWh --key ann.key --post --yes")
+	ben.sees("/", "Approve or decline")
+	ben.signs("approve", "0.08 USD per kWh", accepted)
+	ben.sees("/markets/spot", "Priced until", "4.00 USD per kWh")
 }
 
 // foundFund is newFund, but the committee still follows its first rules.
