@@ -76,6 +76,9 @@ func (s *State) WaitingMeters(payer, provider string, yield func(Meter) bool) {
 // with other terms, and one that is due, is settled before.
 func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal) {
 	t, price := k.terms(meter, row)
+	if to.excluded > meter.base.excluded {
+		t.varies = false // a dispute restores excluded units at their settlement's price, so that must be this reading's
+	}
 	elapsed, old, before := to.measuredAt-meter.base.measuredAt, meter.refund, meter.base.counted()
 	k.countCredited(&meter, row, to)
 	meter.fresh = false
@@ -86,7 +89,7 @@ func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal)
 	grown := to.counted() - meter.base.counted() - left.units
 	inside, units := grown, grown
 	if t.agreed {
-		if t.unitPrice > 0 {
+		if price.PaidMs > 0 {
 			inside = uint128.From64(grown).Mul64(uint64(price.PaidMs)).Div64(uint64(elapsed)).Lo
 		}
 		units = k.s.fitting(meter, t, to.measuredAt, inside)
@@ -136,7 +139,8 @@ func (k *closing) terms(meter meterRow, row liveRow) (terms, ReadingPrice) {
 	price := tariff.Price(from, to)
 	_, feeBps := worstTerms(b.prices, from, to)
 	return terms{
-		unitPrice: price.UnitPrice, agreed: price.Agreed, varies: price.Varies, feeBps: feeBps,
+		unitPrice: price.UnitPrice, agreed: price.Agreed, feeBps: feeBps,
+		varies:    price.Varies && price.PaidMs > 0,                    // units outside the dates have no part in a mean
 		rehearsal: b.row.Stage == StageRehearsal || from < b.liveSince, // units from a rehearsal are not paid afterwards
 		batch:     b.row.Mode == ModeBatch, electorate: row.sub.electorate,
 	}, price
@@ -189,8 +193,12 @@ func (s *State) fitting(meter meterRow, t terms, measuredAt int64, units uint64)
 		return units
 	}
 	a, rest, decimals := s.agreementOf(meter.spec), meter.remainder, meter.spec.decimals
-	if sp := meter.span; sp != nil {
+	switch sp := meter.span; {
+	case sp == nil:
+	case sp.counts():
 		_, rest = sp.price(rest, decimals)
+	default: // it is settled first, and its rounded mean leaves another remainder
+		_, rest = gross(meter.base.counted()-sp.from.counted(), sp.mean(meter.base), rest, decimals)
 	}
 	room := a.Remaining(a.ceilingAt(measuredAt))
 	if price, _ := gross(units, t.unitPrice, rest, decimals); price.Cmp(room) <= 0 {

@@ -326,52 +326,7 @@
 //
 // # Price series
 //
-// A market can have a [Series]. The admins begin it, the oracles extend it, and it never ends. From its start it
-// replaces the market's price. The rules know no formula or calendar: a step has the finished price, which is never
-// negative. A step covers the time after the one before, up to and including its end.
-//
-// [State.SetPrices] replaces all steps after a time, sets the highest price, and drops all votes. Without steps, a time
-// after the end changes only the highest price.
-//
-//	at most 512 steps, ascending        LimitExceeded       price_steps; MalformedPayload
-//	no price above the highest          InvalidTransition   above_highest
-//	to begin: a unit price >= 1,000     InvalidTransition   coarse
-//	from <= the end                     InvalidTransition   hole
-//	from is the end or >= now + skew,
-//	  or no reading is live or credited InvalidTransition   backdated
-//	no step is merged before it is over LimitExceeded       price_steps
-//
-// [State.AttestPrices] is a vote by a member of the newest electorate (else Unauthorized) in a market with a series
-// (else InvalidTransition no_series). The part up to the end of the series is ignored. The rest must begin there and
-// respect the highest price, and it replaces the oracle's earlier vote. The series grows as far as members with the
-// required weight state the same price as this vote at every instant. The rest of each vote stays, and former members
-// lose theirs. So sources may differ in start, end and length of steps. There is no median, because a difference
-// between published prices is a mistake that somebody must see.
-//
-// A reading or a rebase after the end of the series is refused, since no other price would be right. A [Tariff] gives
-// the price of a reading that was measured after the start:
-//
-//  1. An instant has the price of its step, or the market's before the start. An agreement's own price replaces that,
-//     unless the step is zero. Time outside the dates is omitted as above.
-//  2. A reading at most 90 minutes after its base gets the mean of its instants, rounded down.
-//  3. A later one gets the lowest of them, so that holding readings back earns nothing. If that is less than the mean
-//     and the reading has units, the effect [Gap] reports it.
-//
-// Such readings share a span whatever their prices. The span adds up their value: units x price. Its settlement has
-//
-//	unit_price = floor(value / delta)
-//
-// or the price of its last reading if delta is zero, and the formulas above give the money. The used amount of an
-// agreement then falls to that gross, so a few waiting units may fit again; the next reading credits them. Disputes,
-// fines and restored units work at this mean. No amendment moves a past instant between an own price and the series
-// (InvalidTransition backdated).
-//
-// Waiting and refunded units keep their value: together they have their mean by units, and the meter keeps the rest of
-// that division. They return at this mean whatever the step is then, unless they were refunded and the whole reading
-// lies outside the dates.
-//
-// For example, a meter counts Wh, and four quarter hours cost 8,000, 0, 4,050 and 12,000 for a MWh. Readings with 2,000,
-// 2,500, 2,200 and 1,300 Wh have a value of 40,510,000. They are settled as 8,000 Wh at 5,063: gross 40, remainder 504,000.
+// From its start, a [Series] replaces the price of its market. The comment of that type has the rules.
 //
 // # Reputation and records
 //

@@ -440,3 +440,72 @@ func TestBetweenReturnsWholeSteps(t *testing.T) {
 		}
 	}
 }
+
+// restoredCents returns what an upheld dispute pays for the excluded units of settlements.
+func restoredCents(t *testing.T, s *State, now Clock, settled []Settled) (cents uint64) {
+	for _, f := range settled {
+		set := f.Settlement
+		if set.excluded() == 0 {
+			continue
+		}
+		s.StartDisputeWindow("energy", set.Number, now)
+		d, ref := s.PrepareDispute(now, Objection{Market: "energy", Settlement: set.Number, Opener: "grid", Reason: WronglyExcluded, Owed: set.Delta + set.excluded()}, 0)
+		allowed(t, ref)
+		_, fx := s.OpenDispute(now, d)
+		cents += effectsOf[Settled](fx)[0].Settlement.Gross.Lo
+	}
+	return cents
+}
+
+// Whoever settles chooses the last reading of a span. That must not choose the price of excluded units.
+func TestExcludedUnitsAreRestoredAtTheirOwnPrice(t *testing.T) {
+	for _, lastPrice := range []uint64{0, 40_000} {
+		m := spot()
+		m.DisputeWindowBlocks = 86_400
+		s := roof(t, m)
+		allowed(t, setPrices(s, at(0), quarters(morning, 30_000, 10_000, lastPrice)))
+		fx := deliver(t, s, quarter, 1_000)
+		n := take(t, s, at(2*quarter), "roof", 3_000)
+		for o := range 3 {
+			a := Attestation{Market: "energy", Ranges: []Range{rangeOf(t, s, n, n)}, Exclusions: []Exclusion{{n, 2_000, ExcludedRate}}}
+			_, more, ref := s.Attest(at(2*quarter), oracleNamed(o), a)
+			allowed(t, ref)
+			fx = append(fx, more...)
+		}
+		s = reload(t, s)
+		fx = append(fx, deliver(t, s, 3*quarter, 3_000)...)
+		last, ref := s.Settle(at(3*quarter), "roof", 0)
+		allowed(t, ref)
+		if got := restoredCents(t, s, at(3*quarter), effectsOf[Settled](append(fx, last...))); got != 20 {
+			t.Errorf("before a step of %d, 2 kWh at 10,000 are restored for %d cents", lastPrice, got)
+		}
+	}
+}
+
+func TestUnitsOutsideTheDatesHaveNoPartInAMean(t *testing.T) {
+	lines := []Line{{Market: "energy", From: morning, Until: morning + 2*quarter}}
+	s, _ := exampleState(t, lines, exampleHour[:2])
+	if got := effectsOf[Settled](deliver(t, s, 3*quarter, 6_700)); len(got) != 1 || got[0].Settlement.Delta != 4_500 {
+		t.Errorf("the first reading after the line settles %+v", got)
+	}
+
+	// A quarter of this gap lies inside the dates, and its lowest price is zero.
+	_, gaps := exampleState(t, lines, []measurement{{8 * quarter, 8_000}})
+	if len(gaps) != 1 || gaps[0].Units != 2_000 || gaps[0].Mean != 4_000 {
+		t.Errorf("the gaps are %+v", gaps)
+	}
+}
+
+// The open span has a value of 1,000,999. At its mean it leaves a remainder of 999,000, and not one of 999.
+func TestARoundedMeanDoesNotLiftTheUsedAmountAboveTheCeiling(t *testing.T) {
+	s := roof(t, spot())
+	allowed(t, setPrices(s, at(0), quarters(morning, 333, 2_332, 10_000)))
+	ceilings, lines := []Ceiling{{Limited: true, Amount: Amount{Lo: 5}}}, []Line{{Market: "energy", From: morning + 2*quarter}}
+	allowed(t, s.SetAgreement(at(0), Agreement{Payer: "grid", Provider: "sun", Version: 1, Ceilings: ceilings, Lines: lines}))
+	for _, r := range []measurement{{quarter, 2_999}, {2 * quarter, 3_000}, {3 * quarter, 5_000}} {
+		deliver(t, s, r.ms, r.register)
+	}
+	if a, _ := s.Agreement("grid", "sun"); !a.Used.Equals64(5) {
+		t.Errorf("%v of 5 are used", a.Used)
+	}
+}

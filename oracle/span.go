@@ -25,7 +25,7 @@ type terms struct {
 	rehearsal  bool
 	batch      bool
 	agreed     bool
-	varies     bool // a series gives each reading its own unit price
+	varies     bool // readings with other prices of a series can join the span
 	electorate uint64
 }
 

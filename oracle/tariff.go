@@ -46,7 +46,7 @@ type ReadingPrice struct {
 func (p ReadingPrice) IsGap() bool { return p.UnitPrice < p.Mean }
 
 // Price returns the price of a reading that was measured at to, if its base was measured at from. Time after the end of
-// the series has price zero; the rules accept no such reading.
+// the series has price zero.
 func (t *Tariff) Price(from, to int64) ReadingPrice {
 	p := ReadingPrice{Agreed: len(t.lines) > 0 && t.lines[0].From < to, Varies: t.series.Governs(to)}
 	switch {

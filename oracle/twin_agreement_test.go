@@ -175,8 +175,8 @@ func (w *slow) termsOf(m *slowMeter, to int64) (terms slowTerms, paidMs uint64) 
 	}
 	_, terms.agreed = market.priceOf(lines, to)
 	if market.series.governs(to) && to > m.at {
-		terms.varies = true
 		terms.price, paidMs = w.meanPrice(m, to, terms.agreed)
+		terms.varies = paidMs > 0
 		return terms, paidMs
 	}
 	if !terms.agreed {
@@ -211,6 +211,9 @@ func (w *slow) fits(m *slowMeter, terms slowTerms, at int64, units uint64) (n ui
 		return units
 	}
 	used, carry, ceiling := w.used(m.Payer), m.carry, w.agreements[m.Payer].ceilingOf(at)
+	if set := m.open; set != nil && set.units > 0 && (!set.agreed || set.rehearsal) {
+		carry = (set.carryBefore + set.value/set.units*set.units) % m.scale()
+	}
 	w.reach("an earlier ceiling holds", units > 0 && ceiling > w.agreements[m.Payer].future)
 	w.reach("more is used than the ceiling allows", units > 0 && used > ceiling)
 	for ; n < units; n++ {
@@ -322,21 +325,22 @@ func (w *slow) accept(m *slowMeter, stated *uint64) {
 		}
 		w.reach("oracles exclude waiting units", m.waiting() > r.register-total-counted && total > own)
 		w.reach("oracles lower the total while units wait", m.waiting() > 0 && total < own)
-		w.credit(m, r.at, r.register-total-counted, total != own)
+		w.credit(m, r.at, r.register-total-counted, total != own, total > m.excluded)
 		m.register, m.excluded, m.at, m.Fresh, w.markets[m.Market].credited = r.register, total, r.at, false, true
 	}
 }
 
 // credit pays the units that a reading shows above the base: first the old ones, then the new ones.
-func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes bool) {
+func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes, excludesMore bool) {
 	terms, paidMs := w.termsOf(m, at)
 	again := min(units, uint64(len(m.back)))
 	hadOld, paidAgain := len(m.back) > 0, uint64(0)
 	if hadOld {
-		paidAgain = w.creditAgain(m, terms, paidMs, at, again)
+		paidAgain = w.creditAgain(m, terms, at, again)
 	}
 	grown, inside := units-again, units-again
-	if terms.agreed && terms.price > 0 {
+	terms.varies = terms.varies && !excludesMore
+	if terms.agreed && paidMs > 0 {
 		for inside*uint64(at-m.at) > grown*paidMs {
 			inside--
 		}
@@ -347,7 +351,7 @@ func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes bool) {
 	w.reach("a cut in mode real_time", cut && !terms.batch)
 	w.reach("units lie outside the dates", inside < grown)
 	w.reach("units lie outside the dates and others wait", inside < grown && fit < inside)
-	w.reach("a reading lies wholly outside the dates", terms.agreed && terms.price == 0 && grown > 0)
+	w.reach("a reading lies wholly outside the dates", terms.agreed && paidMs == 0 && grown > 0)
 	w.reach("a rehearsal has agreed terms", terms.agreed && terms.rehearsal && inside < grown)
 	w.reach("a reading counts from a start", m.Fresh && grown > 0)
 	// A reading needs no settlement of its own if that of the old units covers it. Rules 1 also write none if it shows nothing.
@@ -362,10 +366,10 @@ func (w *slow) credit(m *slowMeter, at int64, units uint64, excludes bool) {
 }
 
 // creditAgain pays the old units that fit, lets the others wait, and returns the number of the former.
-func (w *slow) creditAgain(m *slowMeter, reading slowTerms, paidMs uint64, at int64, units uint64) (fit uint64) {
+func (w *slow) creditAgain(m *slowMeter, reading slowTerms, at int64, units uint64) (fit uint64) {
 	old, rest := w.oldTerms(m)
 	terms := slowTerms{price: min(old.price, reading.price), fee: max(old.fee, reading.fee), rehearsal: old.rehearsal || reading.rehearsal, agreed: reading.agreed}
-	if reading.varies && paidMs > 0 {
+	if reading.varies {
 		w.reach("refunded units return above the reading's price", !old.waiting && old.price > reading.price && units > 0)
 		terms.price = old.price
 	}
