@@ -49,7 +49,7 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 		if d, err = index.Delivery(m.ID, e.Epoch); err != nil {
 			return false
 		}
-		if begin, end := dueOf(d, m, until); begin < end {
+		if begin, end := dueOf(d, m, sendableUntil(view.Oracle().Series(m.Market), m, until)); begin < end {
 			s := e.Services[m.Provider]
 			s.Expected += uint64(end-begin) * governor.Million / uint64(m.IntervalMs)
 			s.Delivered += uint64(d.Covered(begin, end)) * governor.Million / uint64(m.IntervalMs)
@@ -75,6 +75,14 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 		return true
 	})
 	return err
+}
+
+// sendableUntil returns the time at which a meter's readings are judged. Those that wait for prices are not late.
+func sendableUntil(series oracle.Series, m oracle.Meter, now int64) int64 {
+	if series.Awaits(now - m.IntervalMs) {
+		return series.PricedUntil() + m.IntervalMs
+	}
+	return now
 }
 
 // dueOf returns the time of measuring for which a meter's readings are due: a day, or one interval if that is longer.

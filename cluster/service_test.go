@@ -59,3 +59,13 @@ func TestExpectedReadingsOfEndedMeter(t *testing.T) {
 		}
 	}
 }
+
+func TestReadingsThatWaitForPricesAreNotExpected(t *testing.T) {
+	const hour, now, end = 60 * 60_000, 1_000 * 60 * 60_000, 990 * 60 * 60_000
+	m, base := oracle.Meter{IntervalMs: hour}, statements.Base{Since: 5, Newest: end - 2*hour}
+	for series, want := range map[int64]int64{0: now - hour, end: end, now + hour: now - hour} {
+		if _, to := dueOf(statements.Delivery{Base: base}, m, sendableUntil(oracle.Series{Start: series}, m, now)); to != want {
+			t.Errorf("with prices until %d, readings are due until %d, want %d", series, to, want)
+		}
+	}
+}

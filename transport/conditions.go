@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -40,6 +41,9 @@ func (srv *Server) readConditions(_ context.Context, r rights.Reader, in *condit
 			continue
 		}
 		sentence := f.Sentence
+		if f.WithKey != "" && !r.IsNobody() {
+			sentence = f.WithKey
+		}
 		if f.Detail != "" && r.ReadsTreasury(s.View) {
 			sentence = f.Detail
 		}
@@ -91,6 +95,10 @@ func (srv *Server) sight() *conditions.Sight {
 		Returned: func(w *treasury.Withdrawal) *api.Return {
 			back, _ := query.ReturnWithRepeat(s, w) // a node that lacks a part of its journal may not know the repeat
 			return back
+		},
+		Gaps: func(market string, leaf uint64, since int64) ([]*fsm.NoticeReceipt, uint64) {
+			notices, next, _ := query.NextGaps(s, market, leaf, since) // the next round tries the others again
+			return notices, next
 		},
 		PaidBefore: query.NewInvoices(s).PaidBefore,
 	}

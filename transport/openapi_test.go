@@ -99,7 +99,7 @@ func TestOpenAPISetsAreComplete(t *testing.T) {
 		treasury.WaitOpening, treasury.WaitVotes, treasury.WaitFunds, treasury.WaitDependencies, treasury.WaitTimelock, treasury.WaitConfirmation,
 		treasury.WaitWindow, treasury.WaitExecutor, treasury.WaitUnpause, treasury.WaitRetry,
 		api.WaitQuorum, api.WaitSettlement, api.WaitEarlier, api.WaitReading, api.WaitFunds, api.WaitWindow, api.WaitFinality, api.WaitPayout, api.WaitDispute, api.WaitReadmission,
-		api.WaitCeiling, api.WaitDelay,
+		api.WaitCeiling, api.WaitDelay, api.WaitPrices,
 	}
 	schemas := unconnected().api.OpenAPI().Components.Schemas.Map()
 	documented := func(name, member string) (values []string) {

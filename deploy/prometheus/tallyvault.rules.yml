@@ -29,6 +29,15 @@ groups:
           who_can_act: "the oracles"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md"
+      - alert: PricesEnded
+        expr: "max by (condition) (tallyvault_condition{condition=\"prices_ended\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Do readings have a price? A market's price series has ended, and readings are due."
+          who_can_act: "the oracles, or the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/prices.md#prices-are-late"
       - alert: PayerWithoutMoney
         expr: "max by (condition) (tallyvault_condition{condition=\"payer_without_money\"}) > 0"
         keep_firing_for: 1m
@@ -191,6 +200,24 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault status"
           runbook: "runbooks/register.md#how-reliable-is-an-oracle"
+      - alert: PricesEnding
+        expr: "max by (condition) (tallyvault_condition{condition=\"prices_ending\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Will readings have a price? A market's price series ends within six hours."
+          who_can_act: "the oracles, or the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/prices.md#prices-are-late"
+      - alert: PricesDiffer
+        expr: "max by (condition) (tallyvault_condition{condition=\"prices_differ\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do the oracles agree on prices? Two oracles state different prices for a time after the series."
+          who_can_act: "the oracles"
+          next_step: "tallyvault status"
+          runbook: "runbooks/prices.md#oracles-differ"
       - alert: MeterNotCounting
         expr: "max by (condition) (tallyvault_condition{condition=\"meter_not_counting\"}) > 0"
         keep_firing_for: 1m
@@ -241,10 +268,19 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Are all meters reporting? Four readings in a row are missing, unless oracles have seven days or more to vote."
+          summary: "Are all meters reporting? Four readings in a row are missing, unless they wait for prices, or oracles have seven days or more to vote."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-is-silent"
+      - alert: MeterHasGaps
+        expr: "max by (condition) (tallyvault_condition{condition=\"meter_has_gaps\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do my readings get their mean price? In the last day, a reading got the lowest price of its time, as it came over 90 minutes after the one before."
+          who_can_act: "the provider"
+          next_step: "tallyvault status"
+          runbook: "runbooks/prices.md#a-meter-is-paid-for-gaps"
       - alert: ClaimOverdue
         expr: "max by (condition) (tallyvault_condition{condition=\"claim_overdue\"}) > 0"
         keep_firing_for: 1m

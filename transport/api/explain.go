@@ -35,6 +35,7 @@ const (
 	WaitDispute     = "dispute"
 	WaitReadmission = "readmission"
 	WaitCeiling     = "ceiling"
+	WaitPrices      = "prices"
 	WaitDelay       = "delay"
 )
 
@@ -71,7 +72,7 @@ type Explanation struct {
 
 // Wait is one thing that an object is waiting for.
 type Wait struct {
-	For      string   `json:"for" enum:"quorum,earlier_reading,reading,settlement,funds,dispute_window,finality,opening,votes,dependencies,timelock,confirmation,retry,rollback_window,executor,unpause,payout,dispute,readmission,ceiling,delay" doc:"reason for the wait; new reasons may be added"`
+	For      string   `json:"for" enum:"quorum,earlier_reading,reading,settlement,funds,dispute_window,finality,opening,votes,dependencies,timelock,confirmation,retry,rollback_window,executor,unpause,payout,dispute,readmission,ceiling,delay,prices" doc:"reason for the wait; new reasons may be added"`
 	Sentence string   `json:"sentence"`
 	Who      []string `json:"who" doc:"who can end the wait, as role/name; empty if it ends only with time"`
 	Do       string   `json:"do,omitempty" doc:"the action that ends the wait"`

@@ -77,6 +77,8 @@ type Finding struct {
 	Sentence string
 	// Detail is a longer sentence for those who may read the treasury's affairs, if there is one.
 	Detail string
+	// WithKey is a longer sentence for all readers who have a key, if there is one.
+	WithKey string
 	// More are objects of which the same is true, if the finding only counts them.
 	More []string
 	// Advice replaces that of the row, if others can act.
@@ -152,6 +154,9 @@ type Sight struct {
 	// PaidBefore returns the payments that may have paid the invoice of a disbursement, the newest first. If it is nil,
 	// only equal payments under way are found, since the journal has the texts of the others.
 	PaidBefore func(*treasury.Disbursement) []api.Disbursement
+	// Gaps returns some notices gap of a market, from a leaf on, that were written after a time. The next call continues
+	// with the leaf next.
+	Gaps func(market string, leaf uint64, since int64) (notices []*fsm.NoticeReceipt, next uint64)
 
 	memory *memory
 }

@@ -16,6 +16,9 @@ type memory struct {
 
 	spendings map[string]*spending // by payer, in the last round
 
+	priceWaits map[string]priceWait  // by market
+	gaps       map[string]recentGaps // by market
+
 	uncredited journalCache[waiting.Uncredited]     // by meter
 	settled    journalCache[oracle.CreditedReading] // by settlement
 	excluded   map[string]*exclusions               // by meter; computed once in a round
@@ -106,6 +109,7 @@ func (m *memory) look(s *Sight) {
 	m.uncredited.beginRound()
 	m.settled.beginRound()
 	m.excluded = nil
+	m.lookAtPrices(s)
 	kept := map[string]*oracleHistory{}
 	for market := range s.Oracle().Markets {
 		newest, _ := s.Oracle().Electorate(market.ID, 0)

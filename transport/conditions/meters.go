@@ -107,10 +107,11 @@ func (s *Sight) lastSent(m oracle.Meter) int64 {
 	return last
 }
 
-// missingReadings returns how many readings a meter should have sent since its last one.
+// missingReadings returns how many readings a meter should have sent since its last one. Those that wait for
+// prices do not count.
 func (s *Sight) missingReadings(m oracle.Meter) int64 {
 	row, _ := s.Oracle().Market(m.Market)
-	return (s.Now() - s.lastSent(m) - row.SkewMs) / m.IntervalMs
+	return (s.sendableUntil(m.Market) - s.lastSent(m) - row.SkewMs) / m.IntervalMs
 }
 
 // eachMeter returns the findings of meters, limited for each provider.

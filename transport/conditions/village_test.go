@@ -33,6 +33,7 @@ type village struct {
 
 	uncredited map[string][]*fsm.ReadingReceipt // by meter, the newest first
 	settled    map[uint64][]oracle.CreditedReading
+	gaps       []*fsm.NoticeReceipt
 }
 
 func newVillage(t testing.TB, change func(*genesis.Market)) *village {
@@ -84,6 +85,9 @@ func (v *village) sight() *Sight {
 	return &Sight{
 		View: v.View(), Clock: time.UnixMilli(v.now),
 		Exclusions: func(_ string, n uint64) []oracle.CreditedReading { return v.settled[n] },
+		Gaps: func(_ string, leaf uint64, since int64) ([]*fsm.NoticeReceipt, uint64) {
+			return slices.DeleteFunc(slices.Clone(v.gaps[leaf:]), func(n *fsm.NoticeReceipt) bool { return n.At <= since }), uint64(len(v.gaps))
+		},
 		Uncredited: func(meter string, most int) (list []api.Reading) {
 			for _, r := range v.uncredited[meter] {
 				list = append(list, api.Reading{Reason: r.Reason, Register: new(api.Uint64(r.Register)), MeasuredAt: r.MeasuredAt})
@@ -101,6 +105,10 @@ func (v *village) apply(e *fsm.Entry) *fsm.Result {
 		case *fsm.ReadingReceipt:
 			if b.Status != string(oracle.Baseline) {
 				v.uncredited[b.Meter] = slices.Insert(v.uncredited[b.Meter], 0, b)
+			}
+		case *fsm.NoticeReceipt:
+			if b.Event == fsm.NoticeGap {
+				v.gaps = append(v.gaps, b)
 			}
 		case *fsm.SettlementReceipt:
 			for _, r := range b.Readings.List {

@@ -287,4 +287,5 @@ func TestCatchUpAfterAReleaseIsNoSurplus(t *testing.T) {
 	if r := s.check(1, "--key olga.key"); len(r.with("surplus")) != 1 {
 		t.Errorf("a file without the first day cannot show the shortfall, but: %+v", r)
 	}
+	s.checkValuesOfASeries()
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/sentence"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -52,7 +51,7 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 	if ofClaim {
 		out.Sentence += ". This shows its claim: tallyvault claim show " + phrase.Quote(name+"/"+month)
 	}
-	return out, nil
+	return out, addSeries(s, out, a)
 }
 
 // addMissingClaim names the oldest month that has ended, and for which the provider has sent no claim.
@@ -79,14 +78,11 @@ func amend(payer, provider, flags string) string {
 func linesText(s state, lines []api.AgreementLine) string {
 	var parts []string
 	for _, l := range lines {
-		price, end := "the market's price", "without an end"
-		if l.UnitPrice != nil {
-			price = unit.Price(s.Money().Phrase(), uint64(*l.UnitPrice), l.Unit)
-		}
+		end := "without an end"
 		if l.Until != 0 {
 			end = "until " + query.TimeText(l.Until)
 		}
-		parts = append(parts, fmt.Sprintf("%s at %s from %s %s", l.Market, price, query.TimeText(l.From), end))
+		parts = append(parts, fmt.Sprintf("%s at %s from %s %s", l.Market, linePrice(s, l), query.TimeText(l.From), end))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -28,8 +28,9 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 	if closed.Receipt == nil {
 		addWait(out, "; it ", spanWait(s, meter))
 		out.Sentence += exclusionText(s, meter, closed)
-		return out, nil
+		return out, addGaps(s, out, meter, closed.MeasuredAt-1, closed.MeasuredAt, s.TreeSize())
 	}
+	isSettled := false
 	switch b := query.BodyOf(closed.Receipt).(type) {
 	case *fsm.SettlementReceipt:
 		settlement := api.KindSettlement + "/" + fsm.NumberKey(b.Market, b.Settlement)
@@ -37,7 +38,9 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 		if others := b.Readings.Count - 1; others > 0 {
 			out.Sentence += " together with " + phrase.Count(others, "other reading")
 		}
-		out.Sentence += fmt.Sprintf(" by %s: %s gross, %s of it fee", settlement, s.Amount(b.Gross.String()), s.Sum(b.Fee.String()))
+		out.Sentence += fmt.Sprintf(" by %s: %s gross%s, %s of it fee", settlement, s.Amount(b.Gross.String()),
+			meanText(s, market, b.ToMeasuredAt, b.UnitPrice), s.Sum(b.Fee.String()))
+		isSettled = true
 	case *fsm.ReadingReceipt:
 		if b.Status == string(oracle.QuorumFailed) {
 			out.Sentence += ": " + closed.Cause
@@ -45,6 +48,9 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 	}
 	awaitFinality(s, out, uint64(closed.Receipt.Leaf), query.ReceiptTime(query.BodyOf(closed.Receipt)))
 	out.Sentence += exclusionText(s, meter, closed)
+	if isSettled {
+		return out, addGaps(s, out, meter, closed.MeasuredAt-1, closed.MeasuredAt, uint64(closed.Receipt.Leaf))
+	}
 	switch oracle.Reason(closed.Reason) {
 	case oracle.Decreasing:
 		suggestExchange(out, closed.Meter)

@@ -29,6 +29,13 @@ func explainDispute(s state, market string, number uint64) (*api.Explanation, er
 		Sentence: fmt.Sprintf("Dispute %s: %s disputes %s of settlement %s, which cost %s", name, s.Called(d.Opener), unitsOf(s, m, uint64(d.Units)),
 			fsm.NumberKey(market, uint64(d.Settlement)), s.Amount(d.Gross)),
 	}
+	if s.Oracle().Series(market).Exists() {
+		set, err := query.Settlement(s.State, s.reader, &query.NumberedInput{Market: market, Number: query.Decimal(uint64(d.Settlement))})
+		if err != nil {
+			return nil, err
+		}
+		out.Sentence += meanText(s, market, set.ToMeasuredAt, uint64(*set.UnitPrice))
+	}
 	if live, open := s.Oracle().Dispute(market, number); open {
 		addWait(out, "; it ", decisionWait(s, live))
 	} else {

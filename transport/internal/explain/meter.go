@@ -33,10 +33,19 @@ func explainMeter(s state, name string) (*api.Explanation, error) {
 	case waiting.IsComplete(m):
 		out.Status = "complete"
 		out.Sentence += " and has reached its highest register" + unsettled(s, m)
+	case isUnpriced(s, m):
+		out.Status = "unpriced"
+		out.Sentence += unsettled(s, m)
 	default:
 		awaitReading(s, m, out)
 	}
 	if err := addBacklog(s, m, out); err != nil {
+		return nil, err
+	}
+	if !waiting.IsRetired(m, s.Now()) && !waiting.IsComplete(m) {
+		addPriceWait(s, out, m.Market)
+	}
+	if err := addRecentGaps(s, out, m); err != nil {
 		return nil, err
 	}
 	out.Sentence += limitsText(s, m)
@@ -105,6 +114,11 @@ func oldestReceivable(s state, m oracle.Meter) (number uint64, owed bool) {
 	return number, owed
 }
 
+// isUnpriced reports whether a meter's readings stopped with the prices of its market, and not before.
+func isUnpriced(s state, m oracle.Meter) bool {
+	return waiting.AwaitsPrices(s.View, m) && (!m.HasBase || s.Oracle().Series(m.Market).Awaits(m.BaseMeasuredAt+2*m.IntervalMs))
+}
+
 // awaitReading completes the explanation of a meter without open readings.
 func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
 	w := api.Wait{For: api.WaitReading, Who: out.Related, Do: "send a reading"}
@@ -145,8 +159,9 @@ func standing(s state, m oracle.Meter) string {
 func unsettled(s state, m oracle.Meter) string {
 	text := ""
 	if sp := m.Span; sp.Readings > 0 {
-		text = fmt.Sprintf(". It has %s up to register %s for %s, settled %s, or at once with tallyvault settle %s",
-			phrase.Count(uint64(sp.Readings), "credited reading"), unitsOf(s, m, m.BaseRegister), s.Amount(sp.Gross.String()), s.inBlocks(sp.Settles), phrase.Quote(m.ID))
+		text = fmt.Sprintf(". It has %s up to register %s for %s%s, settled %s, or at once with tallyvault settle %s",
+			phrase.Count(uint64(sp.Readings), "credited reading"), unitsOf(s, m, m.BaseRegister), s.Amount(sp.Gross.String()),
+			meanText(s, m.Market, m.BaseMeasuredAt, sp.UnitPrice), s.inBlocks(sp.Settles), phrase.Quote(m.ID))
 	}
 	if m.Excluded > 0 {
 		text += fmt.Sprintf(". Of its register, %s do not count, as oracles excluded them", unitsOf(s, m, m.Excluded))

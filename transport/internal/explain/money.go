@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"errors"
 	"fmt"
 	"math/big"
 	"strings"
@@ -50,7 +51,11 @@ func explainSettlement(s state, market string, number uint64) (*api.Explanation,
 	}
 	last := set.Receipts[len(set.Receipts)-1]
 	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
-	return out, addCut(s, out, market, number, set.Meter)
+	if set.Restores == 0 {
+		m, _ := s.Oracle().Meter(set.Meter)
+		err = addGaps(s, out, m, set.FromMeasuredAt, set.ToMeasuredAt, uint64(set.Receipts[0].Leaf))
+	}
+	return out, errors.Join(err, addCut(s, out, market, number, set.Meter))
 }
 
 // addMoney adds to an explanation that leads to a settlement what the settlement's money waits for, if
@@ -70,14 +75,17 @@ func addMoney(s state, out *api.Explanation, market string, number uint64) error
 	return nil
 }
 
-// coverText describes the readings of a settlement, if there are several, and its excluded units.
+// coverText describes the readings of a settlement, if there are several, its mean price and its excluded units.
 func coverText(s state, set api.Settlement) string {
 	text := ""
 	if set.Readings > 1 {
 		text = fmt.Sprintf("for %s, ", phrase.Count(uint64(set.Readings), "reading"))
 	}
+	m, _ := s.Oracle().Meter(set.Meter)
+	if set.MeanPrice {
+		text += unitsOf(s, m, uint64(*set.Delta)) + meanText(s, set.Market, set.ToMeasuredAt, uint64(*set.UnitPrice)) + ", "
+	}
 	if set.ExcludedAfter > set.ExcludedBefore {
-		m, _ := s.Oracle().Meter(set.Meter)
 		text += fmt.Sprintf("without %s that oracles excluded, ", unitsOf(s, m, uint64(set.ExcludedAfter-set.ExcludedBefore)))
 	}
 	return text

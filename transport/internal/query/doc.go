@@ -13,6 +13,7 @@
 //	journal.go, outcome.go           receipts, commands and outcomes from the journal; outcomes of a trial
 //	markets.go, markethistory.go     markets, and the changes of their parameters
 //	days.go                          what a market or meter delivered on each day
+//	gaps.go                          the readings that got the lowest price of a series
 //	governor.go                      whether the figures of markets are steady
 //	providers.go                     providers, their service, and how reliable providers and oracles were
 //	meters.go                        meters, with what became of the newest reading of each

@@ -23,6 +23,7 @@ const (
 	AdminsOrAuditor  = "the admins, or an auditor"
 	AdminsOrProposer = "the admins, or its proposer"
 	OracleAndAdmins  = "the oracle, and the admins, who set weights"
+	OraclesOrAdmins  = "the oracles, or the admins"
 	OwnerAndAdmins   = "its owner, and the admins, who register another key"
 	PayerAndAdmins   = "the payer, and the admins, who record deposits"
 	PayerOrAdmins    = "the payer, or the admins"
@@ -33,7 +34,7 @@ const (
 // ForAdmins reports whether the admins are among an actor.
 func ForAdmins(actor string) bool {
 	return slices.Contains([]string{
-		Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OwnerAndAdmins,
+		Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OraclesOrAdmins, OwnerAndAdmins,
 		PayerAndAdmins, PayerOrAdmins, VotersAndAdmins, AdminsOrProvider,
 	}, actor)
 }

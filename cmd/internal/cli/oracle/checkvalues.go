@@ -51,7 +51,7 @@ func (m checkedMeter) surplusParts(money phrase.Money) (parts []string) {
 		parts = append(parts, money.Amount(units.String())+" for energy that was not measured (false_reading)")
 	}
 	if value.Sign() > 0 {
-		parts = append(parts, money.Amount(value.String())+" for energy that was reported at dearer times (not_owed)")
+		parts = append(parts, money.Amount(value.String())+" for too high a mean (not_owed)")
 	}
 	return parts
 }
