@@ -259,12 +259,18 @@ func checkMake(words []string) string {
 	return ""
 }
 
+// priceSources are the hosts of others from which a runbook fetches prices.
+var priceSources = map[string]bool{"api.energy-charts.info": true, "www.smard.de": true}
+
 // checkCurl checks that deploy/openapi.json has the route.
 func checkCurl(words []string) string {
 	for _, word := range words {
 		u, err := url.Parse(word)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" {
 			continue
+		}
+		if priceSources[u.Host] {
+			return ""
 		}
 		for _, path := range routes() {
 			if path.MatchString(u.Path) {

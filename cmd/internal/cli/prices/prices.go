@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/pricefile"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -53,8 +54,7 @@ func readMarket(ctx context.Context, c *cli.Context, node *client.Client) (m mar
 	return m, err
 }
 
-// id returns the market's ID for a printed command.
-func (m market) id() string { return phrase.Quote(m.Market.Market) }
+func (m market) id() string { return m.Market.Market }
 
 // price writes a price for the market's unit, and for a kWh.
 func (m market) price(minor uint64) string { return unit.Price(m.money, minor, m.Unit) }
@@ -64,13 +64,13 @@ func (m market) needSeries() error {
 		return nil
 	}
 	return shell.WithAdvice(fmt.Errorf("market %s has no price series", m.id()),
-		"Name another market with --market, or let the admins begin one: tallyvault market prices set --market %s --highest PRICE --post", m.id())
+		"Name another market with --market, or let the admins begin one: tallyvault market prices set --market %s --highest PRICE --post", phrase.Quote(m.id()))
 }
 
 // stepsOf reads the steps of a period, and the votes. With an until of 0, it reads to the end of the series.
 func (m market) stepsOf(ctx context.Context, from, until int64) (api.Prices, error) {
 	query := url.Values{"from": {strconv.FormatInt(max(from, 0), 10)}, "until": {strconv.FormatInt(until, 10)}}
-	p, err := client.Read(ctx, m.node, api.GetMarketPrices.Of(m.Market.Market), query)
+	p, err := client.Read(ctx, m.node, api.GetMarketPrices.Of(m.id()), query)
 	if err == nil && p.Series == nil {
 		err = fmt.Errorf("%w: the node shows no series", client.ErrFalseAnswer)
 	}
@@ -115,9 +115,6 @@ func firstAbove(f pricefile.File, from int64, highest uint64) (pricefile.Row, bo
 	return pricefile.Row{}, false
 }
 
-// maxFileBytes is room for more than a year of quarter hours.
-const maxFileBytes = 16 << 20
-
 const fileHelp = `FILE is CSV with the columns start, end and price, or - for standard input. The header is optional.
 Times need an offset, and the rows must leave no hole:
 
@@ -146,7 +143,7 @@ func readInput(c *cli.Context) (in input, err error) {
 	if in.name = c.Args().First(); in.name == "" {
 		return in, nil
 	}
-	in.content, err = shell.ReadFileOrInput(c, in.name, maxFileBytes)
+	in.content, err = shell.ReadFileOrInput(c, in.name, limited.MaxSmall)
 	if in.name == "-" {
 		in.name = "standard input"
 	}

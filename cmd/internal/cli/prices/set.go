@@ -114,7 +114,7 @@ func (in input) set(ctx context.Context, c *cli.Context, node *client.Client) er
 		return shell.Usage("nothing changes: market %s is priced until %s, with these prices and this highest price", ch.id(), words.Time(ch.series.PricedUntil()))
 	}
 	return signing.RunThreshold(c, "set_prices", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.SetPrices{ThresholdHeader: h, PriceSteps: fsm.PriceSteps(oracle.PricesOf(ch.Market.Market, from, steps)), Highest: ch.highest}, nil
+		return fsm.SetPrices{ThresholdHeader: h, PriceSteps: fsm.PriceSteps(oracle.PricesOf(ch.id(), from, steps)), Highest: ch.highest}, nil
 	})
 }
 

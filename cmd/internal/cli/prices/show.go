@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/pricefile"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -119,7 +120,7 @@ func (m market) text(p api.Prices, width terminal.Width) string {
 // votesText lists the open vote of each oracle, and the first difference between each two of them.
 func (m market) votesText(p api.Prices, width terminal.Width) string {
 	if len(p.Votes) == 0 {
-		return fmt.Sprintf("No oracle has a weight in this market: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n", m.id())
+		return fmt.Sprintf("No oracle has a weight in this market: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n", phrase.Quote(m.id()))
 	}
 	votes := words.Table{Header: []string{"oracle", "weight", "open vote until", "steps"}, Right: []int{1, 3}}
 	for _, v := range p.Votes {

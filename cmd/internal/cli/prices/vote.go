@@ -84,7 +84,7 @@ func vote(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	b.result = voteResult{Market: b.Market.Market, Oracle: key.Principal, Awaited: []string{}, Problems: []string{}}
+	b.result = voteResult{Market: b.id(), Oracle: key.Principal, Awaited: []string{}, Problems: []string{}}
 	if err := b.prepare(in); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (b *ballot) prepare(in input) (err error) {
 	}
 	if !slices.ContainsFunc(b.prices.Votes, func(v api.PriceVote) bool { return v.Oracle == b.result.Oracle }) {
 		return shell.WithAdvice(fmt.Errorf("%s is no oracle with a vote in market %s", b.result.Oracle, b.id()),
-			"Pass an oracle's --key, or ask the admins for a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post", b.id())
+			"Pass an oracle's --key, or ask the admins for a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post", phrase.Quote(b.id()))
 	}
 	if err := cmp.Or(checkNoHole(b.file, b.prices.Series.PricedUntil), b.file.CheckUnit(b.prices.AsSeries(), uint64(b.UnitPrice))); err != nil {
 		return in.named(err)
@@ -143,7 +143,7 @@ func (b *ballot) send() error {
 		until = r.From
 		b.note(fmt.Sprintf("line %d gives %s from %s, but the highest price is %s, so the vote ends there",
 			r.Line, b.price(r.UnitPrice), words.Time(r.From), b.price(uint64(b.prices.Series.Highest))),
-			"If the price is right, the admins must allow it: tallyvault market prices set --market "+b.id()+" --highest PRICE --post")
+			"If the price is right, the admins must allow it: tallyvault market prices set --market "+phrase.Quote(b.id())+" --highest PRICE --post")
 	}
 	for {
 		from := b.prices.Series.PricedUntil
@@ -152,7 +152,7 @@ func (b *ballot) send() error {
 			return nil
 		}
 		commands := signing.Singles("attest_prices", 1, func(_ int, h fsm.Header) any {
-			return fsm.AttestPrices{Header: h, PriceSteps: fsm.PriceSteps(oracle.PricesOf(b.Market.Market, from, steps))}
+			return fsm.AttestPrices{Header: h, PriceSteps: fsm.PriceSteps(oracle.PricesOf(b.id(), from, steps))}
 		})
 		err := signing.Sequence{Commands: commands, Node: b.node, Unasked: true, Quiet: true, Advisory: true}.Run(b.c)
 		if err != nil || signing.ModeOf(b.c).Previews() {
@@ -189,7 +189,7 @@ func (b *ballot) support(steps []oracle.Step) (weight uint64, others []string) {
 func (b *ballot) compare() {
 	series := b.prices.AsSeries()
 	own := b.file.Steps(0, b.file.Until())
-	advice := "Check the source, --factor and --markup, and compare: tallyvault market prices show --market " + b.id()
+	advice := "Check the source, --factor and --markup, and compare: tallyvault market prices show --market " + phrase.Quote(b.id())
 	if d, differ := firstDifference(own, series.Steps, max(b.file.From(), series.Start)); differ {
 		b.note(b.contradiction(b.file, d, "the series"), advice)
 	}

@@ -30,7 +30,7 @@ func readSheet(content []byte, decimal string) (s sheet, err error) {
 	if err != nil && table.KindOf(content) != table.Empty {
 		return s, err
 	}
-	first := slices.IndexFunc(t.Rows, func(r table.Row) bool { return timesIn(r) > 0 && len(r.Filled()) >= len(columns) })
+	first := slices.IndexFunc(t.Rows, func(r table.Row) bool { return timesIn(r) > 1 || (timesIn(r) == 1 && len(r.Filled()) >= len(columns)) })
 	if first < 0 {
 		return s, noRows(content)
 	}
