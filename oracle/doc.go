@@ -324,15 +324,6 @@
 //	4:00  Register 8,000. Half of the time has a price, so 2,000 count. 1,049 fit: gross 20, remainder 980. 951 wait.
 //	6:00  The ceiling is 200 now, and the register still 8,000. The 951 are credited: gross 20.
 //
-// # Price series
-//
-// From its start, a [Series] replaces the price of its market. The comment of that type has the rules.
-//
-// # Reputation and records
-//
-// Each provider has a [Reputation], and each member of a market's electorate an [OracleRecord]. They inform
-// people, and no rule reads them. The two types specify what they count.
-//
 // # Disputes
 //
 // [State.OpenDispute] states how many units are owed for a settlement. Only the difference is
@@ -386,9 +377,11 @@
 //
 // In a rehearsal the same happens without money.
 //
-// # Corrections
+// # Rules beside their types
 //
-// A [Correction] takes units back from settlements that have left the state. Its comment has the rules.
+// From its start, a [Series] replaces the price of its market. A [Correction] takes units back from settlements that
+// have left the state. Each provider has a [Reputation], and each member of a market's electorate an [OracleRecord];
+// these two inform people, and no rule reads them. The comments of the four types specify them.
 //
 // # Example
 //
@@ -426,8 +419,6 @@
 //	readings of a settlement  240, so that its receipt can list them
 //	identities for ranges     the newest 262,144 numbers, for late attestations
 //	agreements                65,536, each with 64 lines and a ceiling of at most 2^80
-//	steps of a series         16,384; equal neighbours become one, and beyond the limit
-//	                          the two oldest become the lower of them
 //
 // # Files, in reading order
 //

@@ -12,6 +12,7 @@
 //	problem.go                       problem documents, with their statuses and wording
 //	journal.go, outcome.go           receipts, commands and outcomes from the journal; outcomes of a trial
 //	markets.go, markethistory.go     markets, and the changes of their parameters
+//	prices.go, pricewords.go         price series, and the words of their notices
 //	days.go                          what a market or meter delivered on each day
 //	gaps.go                          the readings that got the lowest price of a series
 //	governor.go                      whether the figures of markets are steady
