@@ -59,6 +59,11 @@
 // The settlement of a row is only the admins' word, so the books never look it up. No row that the rules accept
 // makes the books disagree.
 //
+// # Price series
+//
+// An audit also checks the notices of each series against the signed commands, and recomputes the mean price of its
+// settlements from their readings. Package priceaudit has the rules. [Books] do not, since receipts lack the registers.
+//
 // # Result
 //
 // The first leaf that disagrees ends the audit, because all later leaves depend on it, and

@@ -34,6 +34,9 @@ type Report struct {
 	Conserved bool
 	// Books are the second ledger, which must agree with the first.
 	Books Books
+	// Recomputed counts the settlements in a price series whose price followed from their readings and the attested
+	// prices. NotRecomputed counts those whose price depends on more, such as returned units.
+	Recomputed, NotRecomputed uint64
 
 	// Checkpoint is the checkpoint that the journal agrees with; its size is 0 if there
 	// was none. Cosigners are the short names of the nodes whose cosignatures count.

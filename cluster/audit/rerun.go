@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/priceaudit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -30,7 +31,8 @@ var errMismatch = errors.New("mismatch")
 type audit struct {
 	config   Config
 	machine  *fsm.Machine
-	books    *Books                   // computed from receipts beside the machine
+	books    *Books // computed from receipts beside the machine
+	prices   priceaudit.Book
 	keys     atomic.Pointer[fsm.Keys] // the current keys, for the workers that verify ahead
 	report   Report
 	compared bool          // whether the journal has reached the checkpoint's size
@@ -157,6 +159,9 @@ func (a *audit) applyEntry(e *entry) error {
 			return a.mismatch(r.Leaf, nil, nil, "the %s receipt contradicts the earlier ones: %v", r.Kind, err)
 		}
 	}
+	if leaf, err := a.prices.Record(a.machine, e.parsed, result); err != nil {
+		return a.mismatch(leaf, nil, nil, "it contradicts the attested prices: %v", err)
+	}
 	a.count(e, result)
 	if err := a.offerInterim(result); err != nil {
 		return err
@@ -272,7 +277,7 @@ func (a *audit) summarize() {
 	v, r := a.machine.View(), &a.report
 	r.Root, r.Digest, r.Height, r.Now, r.Alarms = v.Root(), v.Digest(), v.Height(), v.Now(), v.Alarms()
 	r.Conserved = v.Conserved() == nil
-	r.Books = *a.books
+	r.Books, r.Recomputed, r.NotRecomputed = *a.books, a.prices.Recomputed, a.prices.Apart
 	if r.FirstMismatch == nil {
 		if err := a.books.CheckState(v); err != nil {
 			_ = a.mismatch(r.Leaves, nil, nil, "at the end the ledger disagrees with the receipts: %v", err)

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/priceaudit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -25,6 +26,8 @@ import (
 const (
 	savedPrefix  = "tallyvault-audit "
 	savedVersion = 1
+	// pricedVersion is that of an audit's result once a price series has begun. It has one more part.
+	pricedVersion = 2
 )
 
 // SavedBooks are books of [NewJournalBooks] after the first leaves of a journal.
@@ -47,13 +50,13 @@ func (s *SavedBooks) parts() []any {
 }
 
 // Write writes the file that [ReadBooks] reads.
-func (s SavedBooks) Write(to io.Writer) error { return writeSaved(to, s.parts(), nil) }
+func (s SavedBooks) Write(to io.Writer) error { return writeSaved(to, savedVersion, s.parts(), nil) }
 
 // writeSaved writes parts, and then a state unless it is nil.
-func writeSaved(to io.Writer, parts []any, state *fsm.View) error {
+func writeSaved(to io.Writer, version uint32, parts []any, state *fsm.View) error {
 	sum := sha256.New()
 	out := io.MultiWriter(to, sum)
-	_, err := io.WriteString(out, format.Header(savedPrefix, savedVersion))
+	_, err := io.WriteString(out, format.Header(savedPrefix, version))
 	encoder := gob.NewEncoder(out)
 	for _, part := range parts {
 		err = cmp.Or(err, encoder.Encode(part))
@@ -70,7 +73,7 @@ func writeSaved(to io.Writer, parts []any, state *fsm.View) error {
 // ReadBooks reads the books that [SavedBooks.Write] has written to a file.
 func ReadBooks(path string, g *genesis.Signed) (SavedBooks, error) {
 	s := emptyBooks(g)
-	err := readSaved(path, s.parts(), func(io.Reader) error { return nil })
+	err := readSaved(path, s.parts(), nil, func(io.Reader) error { return nil })
 	return s, err
 }
 
@@ -80,8 +83,9 @@ func emptyBooks(g *genesis.Signed) SavedBooks {
 	return s
 }
 
-// readSaved reads the parts of a file, and calls rest with what follows them.
-func readSaved(path string, parts []any, rest func(io.Reader) error) error {
+// readSaved reads the parts of a file, and calls rest with what follows them. Unless prices is nil, the file may have
+// that part too.
+func readSaved(path string, parts []any, prices *priceaudit.Book, rest func(io.Reader) error) error {
 	foreign := fmt.Errorf("%s is not the saved state of an audit", path)
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a pipe would wait
 		return cmp.Or(err, foreign)
@@ -97,7 +101,14 @@ func readSaved(path string, parts []any, rest func(io.Reader) error) error {
 	if !bytes.HasPrefix(first, []byte(savedPrefix)) {
 		return foreign
 	}
-	if err := format.CheckHeader(path, first, savedPrefix, savedVersion); err != nil {
+	known := uint32(savedVersion)
+	if prices != nil {
+		known = pricedVersion
+		if bytes.HasPrefix(first, fmt.Appendf(nil, "%s%d ", savedPrefix, pricedVersion)) {
+			parts = append(parts, prices)
+		}
+	}
+	if err := format.CheckHeader(path, first, savedPrefix, known); err != nil {
 		return err
 	}
 	sum, stated := sha256.New(), make([]byte, sha256.Size)
@@ -127,13 +138,17 @@ func (a *audit) parts(s *SavedBooks) []any {
 // save writes the result up to the present leaf.
 func (a *audit) save(to io.Writer) error {
 	view := a.machine.View()
-	return writeSaved(to, a.parts(&SavedBooks{view.TreeSize(), view.Root(), a.books}), view)
+	parts := a.parts(&SavedBooks{view.TreeSize(), view.Root(), a.books})
+	if a.prices.IsEmpty() {
+		return writeSaved(to, savedVersion, parts, view)
+	}
+	return writeSaved(to, pricedVersion, append(parts, &a.prices), view)
 }
 
 // resume continues with a saved result, if there is one.
 func (a *audit) resume(path string) error {
 	s := emptyBooks(a.config.Genesis)
-	err := readSaved(path, a.parts(&s), func(state io.Reader) (err error) {
+	err := readSaved(path, a.parts(&s), &a.prices, func(state io.Reader) (err error) {
 		a.machine, _, err = fsm.ReadSnapshot(a.config.Genesis, state)
 		return err
 	})
@@ -149,5 +164,6 @@ func (a *audit) resume(path string) error {
 			"these leaves, begin with another file", path, s.Leaves, size)
 	}
 	a.books, a.report.Leaves, a.report.Resumed = s.Books, s.Leaves, s.Leaves
+	a.prices.Continue(a.machine.View())
 	return nil
 }

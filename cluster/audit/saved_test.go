@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cluster/internal/priceaudit"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -61,6 +62,18 @@ func TestAllOfTheBooksIsSaved(t *testing.T) {
 	}
 	if sum := fmt.Sprintf("%d %.8x", savedVersion, sha256.Sum256([]byte(described))); sum != "1 5815bf7c080d4281" {
 		t.Errorf("version and layout are %s. If the layout has changed, raise savedVersion:\n%s", sum, described)
+	}
+}
+
+func TestLayoutOfSavedPrices(t *testing.T) {
+	described := ""
+	for f := range reflect.TypeFor[priceaudit.Book]().Fields() {
+		if f.Name != "before" { // it comes from the saved state
+			described += f.Name + " " + layout(t, f.Type) + "\n"
+		}
+	}
+	if sum := fmt.Sprintf("%d %.8x", pricedVersion, sha256.Sum256([]byte(described))); sum != "2 b8120fb4475b6777" {
+		t.Errorf("version and layout are %s. If the layout has changed, raise pricedVersion:\n%s", sum, described)
 	}
 }
 

@@ -260,6 +260,7 @@ type AuditSummary struct {
 	Alarms     []string          `json:"alarms"`
 	Balances   map[string]string `json:"balances"`
 	Books      booksSummary      `json:"books"`
+	MeanPrices meanPrices        `json:"mean_prices,omitzero"`
 	Mismatch   *auditMismatch    `json:"mismatch,omitempty"`
 }
 
@@ -272,6 +273,12 @@ type booksSummary struct {
 	Withdrawals   uint64 `json:"withdrawals"`
 }
 
+// meanPrices counts the settlements in price series.
+type meanPrices struct {
+	Recomputed    uint64 `json:"recomputed"`
+	NotRecomputed uint64 `json:"not_recomputed"`
+}
+
 type auditMismatch struct {
 	Leaf uint64 `json:"leaf"`
 	What string `json:"what"`
@@ -282,7 +289,7 @@ func AuditSummaryOf(r audit.Report, unbound bool) AuditSummary {
 		Clean: r.Clean() && !unbound, Leaves: r.Leaves, Resumed: r.Resumed, Entries: r.Entries, Commands: r.Commands, Receipts: r.Receipts, Cuts: r.Cuts,
 		Root: r.Root.String(), Digest: hex.EncodeToString(r.Digest[:]), Height: r.Height, Conserved: r.Conserved,
 		Checkpoint: r.Checkpoint.Size, CosignedBy: append([]string{}, r.Cosigners...), Alarms: append([]string{}, r.Alarms...),
-		Balances: map[string]string{},
+		Balances: map[string]string{}, MeanPrices: meanPrices{r.Recomputed, r.NotRecomputed},
 		Books: booksSummary{
 			r.Books.Settlements, r.Books.Releases, r.Books.Deposits, r.Books.Disbursements, r.Books.Withdrawals,
 		},
@@ -337,6 +344,12 @@ func AuditWords(reader words.Describer, r audit.Report, unbound bool, width term
 	}
 	fmt.Fprintf(&b, "balances computed from receipts alone match: %d settlements held, %d released, %d deposits, %d disbursements, %d withdrawals\n",
 		r.Books.Settlements, r.Books.Releases, r.Books.Deposits, r.Books.Disbursements, r.Books.Withdrawals)
+	if r.Recomputed+r.NotRecomputed > 0 {
+		fmt.Fprintf(&b, "mean prices recomputed from readings and attested prices match: %s\n", phrase.Count(r.Recomputed, "settlement"))
+	}
+	if r.NotRecomputed > 0 {
+		fmt.Fprintf(&b, "checked by the replay, but not recomputed: %s of returned or restored units, or across a change of terms\n", phrase.Count(r.NotRecomputed, "settlement"))
+	}
 	fmt.Fprintf(&b, "state digest %x\n", r.Digest)
 	balances := words.Table{Header: []string{"account", "balance"}, Right: []int{1}}
 	for _, a := range r.Balances {
