@@ -17,10 +17,18 @@ type TreasuryExport struct {
 	Paused         []string               `json:"paused" doc:"paused scopes"`
 	Money          TreasuryMoney          `json:"money"`
 	Owed           []Withdrawal           `json:"owed,omitempty" doc:"lost payouts, debits and corrections whose accounts lack the money, by account; the ledger does not have them yet"`
+	Series         []ExportedSeries       `json:"series,omitempty" doc:"the markets with a price series"`
 	Accounts       []Account              `json:"accounts" doc:"the whole ledger, by name"`
 	Disbursements  []ExportedDisbursement `json:"disbursements" doc:"oldest proposal first"`
 	Withdrawals    []Withdrawal           `json:"withdrawals" doc:"by id"`
 	Epochs         []TreasuryFlow         `json:"epochs" doc:"epochs in which money moved, newest first"`
+}
+
+// ExportedSeries names a market whose settlements have mean prices.
+type ExportedSeries struct {
+	Market string `json:"market"`
+	Unit   string `json:"unit" example:"MWh"`
+	Start  int64  `json:"start" doc:"unix ms; a settlement that ends later has a mean as its unit price"`
 }
 
 // ExportedDisbursement is a disbursement, with the ballots while the vote is open.

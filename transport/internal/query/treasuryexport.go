@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -60,9 +61,19 @@ func exportHead(s State) api.TreasuryExport {
 	return api.TreasuryExport{
 		Format: api.ExportFormat, Cluster: s.Genesis().ClusterID(), Era: s.Era(), Index: api.Uint64(s.Number()), Leaves: api.Uint64(s.TreeSize()),
 		Height: api.Uint64(s.Height()), TreasuryHeight: api.Uint64(s.Book().Height()), Now: s.Now(),
-		Paused: append([]string{}, s.Book().PausedScopes()...), Money: moneyOf(s), Owed: owedPayouts(s),
+		Paused: append([]string{}, s.Book().PausedScopes()...), Money: moneyOf(s), Owed: owedPayouts(s), Series: exportedSeries(s),
 		Accounts: []api.Account{}, Disbursements: []api.ExportedDisbursement{}, Withdrawals: []api.Withdrawal{}, Epochs: []api.TreasuryFlow{},
 	}
+}
+
+func exportedSeries(s State) (list []api.ExportedSeries) {
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		if series := s.Oracle().Series(m.ID); series.Exists() {
+			list = append(list, api.ExportedSeries{Market: m.ID, Unit: m.Unit, Start: series.Start})
+		}
+		return true
+	})
+	return list
 }
 
 func (e *Exporter) list(begin string, rows func()) {

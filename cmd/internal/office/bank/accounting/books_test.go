@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // TestMonthsFollowEachOther compares the balances at the end of a month with those at the start of
@@ -107,6 +110,23 @@ func TestNames(t *testing.T) {
 	}
 	if text := journalOf(t, b); !strings.Contains(text, "(10) City of Linz (city) | bank, 1 / x, deposit") || !strings.Contains(text, " acme | ") {
 		t.Error(text)
+	}
+}
+
+func TestMeanPricesAreNamed(t *testing.T) {
+	for _, c := range []struct {
+		series api.ExportedSeries
+		want   string
+	}{
+		{api.ExportedSeries{Market: "spot", Unit: "MWh", Start: 99}, ", 8 kWh at 50.63 EUR per MWh (0.05063 EUR per kWh) on average"},
+		{api.ExportedSeries{Market: "spot", Unit: "MWh", Start: 100}, ""},
+		{api.ExportedSeries{Market: "other", Unit: "MWh", Start: 99}, ""},
+	} {
+		b := Books{export: api.TreasuryExport{Series: []api.ExportedSeries{c.series}}, money: euros}
+		got := b.describe(&fsm.SettlementReceipt{Market: "spot", Settlement: 3, Meter: "roof", Provider: "sunny", Delta: 8_000, Decimals: 6, UnitPrice: 5_063, ToMeasuredAt: 100})
+		if want := "settlement spot/3: meter roof of sunny" + c.want; got.text != want {
+			t.Errorf("%q, want %q", got.text, want)
+		}
 	}
 }
 

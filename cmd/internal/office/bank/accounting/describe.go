@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -26,8 +27,21 @@ func (b *Books) describe(receipt any) description {
 			about.party, about.text = payee, "refund"
 		}
 	}
+	if settlement, is := receipt.(*fsm.SettlementReceipt); is {
+		about.text += b.onAverage(settlement)
+	}
 	about.party = phrase.Called(b.names[about.party], ownerOf(about.party))
 	return about
+}
+
+// onAverage returns a clause with the price of a settlement if that is the mean of a series, and otherwise "".
+func (b *Books) onAverage(r *fsm.SettlementReceipt) string {
+	for _, s := range b.export.Series {
+		if s.Market == r.Market && r.ToMeasuredAt > s.Start {
+			return fmt.Sprintf(", %s at %s on average", unit.Quantity(r.Delta, r.Decimals, s.Unit), unit.Price(b.money, r.UnitPrice, s.Unit))
+		}
+	}
+	return ""
 }
 
 func describe(receipt any) description {
