@@ -32,16 +32,22 @@ const (
 // meters to every reader of the walk. So the walk contains only the text of the readings concerned,
 // unless whole is set.
 func (c *Client) Walk(ctx context.Context, leaf uint64, whole bool) (receipt.Walk, error) {
-	return c.walk(ctx, leaf, whole, false)
+	return c.walk(ctx, leaf, whole, false, false)
 }
 
 // WalkWithNotices is like [Client.Walk], and adds the notices that say why an agreement has cut a settlement.
 // Verifiers that know only rules 1 may refuse such a walk.
 func (c *Client) WalkWithNotices(ctx context.Context, leaf uint64, whole bool) (receipt.Walk, error) {
-	return c.walk(ctx, leaf, whole, true)
+	return c.walk(ctx, leaf, whole, true, false)
 }
 
-func (c *Client) walk(ctx context.Context, leaf uint64, whole, notices bool) (receipt.Walk, error) {
+// WalkWithPrices is like [Client.WalkWithNotices], and adds the evidence for mean prices: the notices of the steps and
+// the gaps, and the agreements that the key may read. Verifiers before v1.4.0 refuse a walk with such evidence.
+func (c *Client) WalkWithPrices(ctx context.Context, leaf uint64, whole bool) (receipt.Walk, error) {
+	return c.walk(ctx, leaf, whole, true, true)
+}
+
+func (c *Client) walk(ctx context.Context, leaf uint64, whole, notices, prices bool) (receipt.Walk, error) {
 	w := receipt.Walk{Format: receipt.WalkFormat, Receipts: []string{}, Commands: []api.SignedCommand{}, Readings: []receipt.ReadingText{}}
 	file, body, err := c.openReceipt(ctx, leaf)
 	if err != nil {
@@ -70,6 +76,12 @@ func (c *Client) walk(ctx context.Context, leaf uint64, whole, notices bool) (re
 		return w, err
 	}
 	w.Receipts = append(w.Receipts, files...)
+	if prices {
+		if files, err = c.priceReceipts(ctx, found); err != nil {
+			return w, err
+		}
+		w.Receipts = append(w.Receipts, files...)
+	}
 	return w, found.addReadings(&w, whole)
 }
 
@@ -78,15 +90,21 @@ func (c *Client) openReceipt(ctx context.Context, leaf uint64) (file string, bod
 	if err != nil {
 		return "", nil, err
 	}
-	p, err := proof.ParseProof(text)
+	body, err = bodyIn(text)
+	return string(text), body, err
+}
+
+// bodyIn returns the receipt in a file without verifying it, or nil for another leaf.
+func bodyIn(file []byte) (any, error) {
+	p, err := proof.ParseProof(file)
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	var content receipt.Content
 	if len(p.Leaf) > 0 && p.Leaf[0] == fsm.LeafReceipt {
 		content, err = receipt.Parse(p.Leaf)
 	}
-	return string(text), content.Body, err
+	return content.Body, err
 }
 
 // walkWithdrawal adds the receipt of the request, and returns the settlements whose releases cover

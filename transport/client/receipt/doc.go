@@ -17,6 +17,10 @@
 // a later payment, or a settlement for units that had been excluded from another one. The committee vouches for the owners
 // of keys, the weights, and the register at which a settlement begins.
 //
+// A walk can have the notices of a price series, and the agreements of its settlements. The notices must cover the time
+// of a settlement without holes, and [MeanPrice] has the result of recomputing its price. A walk cannot prove that it
+// has every amendment, or every step that the admins replaced.
+//
 // # Which policy to trust
 //
 // A receipt proves something only under the right policy. A [Verifier] gets it in one

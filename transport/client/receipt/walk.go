@@ -25,7 +25,7 @@ const WalkFormat = "tallyvault walk v1"
 type Walk struct {
 	Format string `json:"format"`
 	// Receipts are receipt files: of each settlement the first receipt, its release, its disputes and
-	// on request its notices, and up to two of a withdrawal.
+	// on request its notices and the receipts that explain a mean price, and up to two of a withdrawal.
 	Receipts []string `json:"receipts"`
 	// Commands submitted the readings.
 	Commands []api.SignedCommand `json:"commands"`
@@ -60,11 +60,13 @@ type WalkedSettlement struct {
 	Release  *fsm.ReleaseReceipt // nil if the walk has no receipt of it
 	Released Proven
 	Disputes []Proven        // receipts of its disputes, with a body of type *fsm.DisputeReceipt
-	Notices  []Proven        // about units that an agreement kept out of it, with a body of type *fsm.NoticeReceipt
+	Notices  []Proven        // about its gaps, and units that an agreement kept out of it, with a body of type *fsm.NoticeReceipt
 	Evidence []WalkedReading // one for each element of Readings.List; none for restored units
 	// Paid is what the provider got before the withdrawal was requested: with the release, and at the
 	// end of disputes after it. It is zero without a withdrawal.
 	Paid fsm.Amount
+	// Mean is nil unless the walk has notices of prices for its time. Restored units have the price of their original.
+	Mean *MeanPrice
 }
 
 // WalkedReading is the evidence of one reading.
@@ -86,6 +88,7 @@ type links struct {
 	disputes    map[string][]Proven // by fsm.NumberKey of their settlement
 	notices     map[string][]Proven // likewise
 	readings    map[fsm.Identity]submitted
+	pricing     pricing
 	requested   Proven // the withdrawal's first receipt
 	newest      *fsm.WithdrawalReceipt
 }
@@ -187,6 +190,9 @@ func (l *links) addReceipt(p Proven) error {
 	}
 	if p.Body == nil && len(p.Unknown) > 0 {
 		return nil // of an unknown kind; Walked lists it
+	}
+	if l.pricing.add(p) {
+		return nil
 	}
 	switch b := p.Body.(type) {
 	case *fsm.SettlementReceipt:

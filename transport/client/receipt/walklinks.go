@@ -33,6 +33,9 @@ func (l *links) follow() (Walked, error) {
 	if len(l.notices) > 0 {
 		return Walked{}, errors.New("the walk has a notice that is about none of its settlements")
 	}
+	if err := l.pricing.explain(l.settlements); err != nil {
+		return Walked{}, err
+	}
 	out := Walked{Settlements: l.settlements, Withdrawal: l.newest}
 	if l.newest == nil {
 		return out, nil

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // malformedNotice replaces the description of a notice whose facts cannot be read.
@@ -60,4 +62,38 @@ func (d Describer) noticedRange(lowest, highest uint64, market string) string {
 		return "at " + d.receiptPrice(lowest, market)
 	}
 	return "between " + d.Amount(fsm.Amount{Lo: lowest}) + " and " + d.receiptPrice(highest, market)
+}
+
+// meanFindings explain the findings about a mean price.
+var meanFindings = map[string]string{
+	receipt.MeanRecomputed:      "Their notices join without holes, and the readings give exactly this mean.",
+	receipt.MeanWithin:          "Their notices join without holes, and the mean lies within these prices. The file does not give it exactly, as for returned units or after an amendment.",
+	receipt.MeanBeforeSeries:    "The mean is not checked, because the settlement begins before these steps. Either the series began with them, or the file lacks older notices.",
+	receipt.MeanPerhapsReturned: "The mean lies outside these prices, and is not checked. It can be right for units that were refunded or have waited, which keep an earlier price.",
+	receipt.MeanOutside:         "NOT EXPLAINED: the mean lies outside these prices.",
+}
+
+// meanPrice describes the evidence for the price of a settlement in a series.
+func (d Describer) meanPrice(s receipt.WalkedSettlement) string {
+	var by []string
+	if len(s.Mean.Oracles) > 0 {
+		by = append(by, "attested by "+phrase.List(names(s.Mean.Oracles), "and"))
+	}
+	if s.Mean.ByAdmins {
+		by = append(by, "set by the admins")
+	}
+	text := fmt.Sprintf("The price is a mean by units. The steps of its time are %s, %s", d.noticedRange(s.Mean.Lowest, s.Mean.Highest, s.Market), strings.Join(by, ", or "))
+	if s.Mean.Agreed {
+		text += "; the dates and prices of the agreement also apply"
+	}
+	return text + ". " + meanFindings[s.Mean.Finding]
+}
+
+// MayBeMean returns a remark for settlements whose prices a verifier has no evidence for. No receipt states whether
+// its market has a series. It returns "" for a market that began in kWh, whose prices are too coarse for one.
+func (d Describer) MayBeMean(b *fsm.SettlementReceipt) string {
+	if d.Release != "" || d.genesisUnit(b.Market) == unit.KWh {
+		return ""
+	}
+	return "If a market has a price series, a settlement's price is a mean. tallyvault receipt get --walk --prices saves the evidence for it.\n"
 }

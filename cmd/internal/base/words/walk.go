@@ -80,6 +80,9 @@ func (d Describer) Walk(w receipt.Walked) string {
 			}
 		}
 		lines := append(d.owed(s.SettlementReceipt, where), carried(s.SettlementReceipt))
+		if s.Mean != nil {
+			lines = append(lines, d.meanPrice(s))
+		}
 		for _, p := range s.Disputes {
 			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt), s.SettlementReceipt))
 		}

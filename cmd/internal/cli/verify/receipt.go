@@ -60,6 +60,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
 			&cli.BoolFlag{Name: "notices", Usage: "with --walk: add why agreements have cut settlements; older verifiers refuse such a file"},
+			&cli.BoolFlag{Name: "prices", Usage: "with --walk: like --notices, and add the attested prices behind each mean price; verifiers before v1.4.0 refuse such a file"},
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release v0.1.0"},
 			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(), shell.TypedJSONFlag(),
 		}, shell.ClusterFlags()...),
@@ -104,6 +105,9 @@ func checkOneReceipt(c *cli.Context) error {
 	}
 	if ways != 1 {
 		return shell.Usage("pass either a leaf, --reading, --settlement, --dispute, --withdrawal or --command")
+	}
+	if c.Bool("prices") && !c.Bool("walk") {
+		return shell.Usage("a receipt file has room for one receipt: pass --prices with --walk")
 	}
 	return nil
 }
@@ -170,6 +174,9 @@ func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, e
 		s, err := client.Read(ctx, node, api.GetSettlement.Of(market, n), nil)
 		if err != nil {
 			return 0, fmt.Errorf("requesting settlement %d: %w", n, err)
+		}
+		if s.MeanPrice && !c.Bool("prices") {
+			shell.PrintMessage(c, "The price of settlement %d is a mean of attested prices. To save them too, pass --walk --prices.\n", n)
 		}
 		for _, r := range slices.Backward(s.Receipts) {
 			if r.Kind == fsm.KindSettlement || r.Kind == fsm.KindRelease { // others are about its disputes

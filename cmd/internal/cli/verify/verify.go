@@ -116,6 +116,7 @@ type verifiedReceipt struct {
 	Receipt json.RawMessage   `json:"receipt,omitempty"` // as the journal has it
 	Page    string            `json:"page,omitempty"`    // a remark on the labels of a page
 	words   string
+	remark  string
 }
 
 func receiptVerify(c *cli.Context) error {
@@ -170,6 +171,9 @@ func verifyFiles(c *cli.Context, basis *receipt.Verifier) error {
 		v.Receipts = append(v.Receipts, r)
 	}
 	remark := basisWords(basis)
+	if i := slices.IndexFunc(v.Receipts, func(r verifiedReceipt) bool { return r.remark != "" }); i >= 0 {
+		remark += v.Receipts[i].remark
+	}
 	if slices.ContainsFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release == e62c18a4.Name }) {
 		remark = "The journal was written by release " + e62c18a4.Number + ".\n" + remark
 	}
@@ -313,6 +317,9 @@ func verifyFile(basis *receipt.Verifier, path string, file proofFile, err error,
 			out.Release, out.Unknown = p.Release, p.Unknown
 			if p.Text[0] == fsm.LeafReceipt {
 				out.Receipt = p.Text
+			}
+			if b, is := p.Body.(*fsm.SettlementReceipt); is {
+				out.remark = reader.MayBeMean(b)
 			}
 			return out
 		}

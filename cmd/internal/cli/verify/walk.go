@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -25,7 +26,9 @@ const maxWalk = 256 << 20
 // getWalk downloads the evidence from a receipt back to the readings.
 func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint64) error {
 	walk := node.Walk
-	if c.Bool("notices") {
+	if c.Bool("prices") {
+		walk = node.WalkWithPrices
+	} else if c.Bool("notices") {
 		walk = node.WalkWithNotices
 	}
 	w, err := walk(ctx, leaf, c.Bool("whole"))
@@ -53,8 +56,19 @@ func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint
 	return download{Leaf: &leaf, Verified: c.IsSet("genesis")}.write(c, append(file, '\n'))
 }
 
-// unexplained describes the part of a withdrawal that no settlement in the walk covers.
-func unexplained(reader words.Describer, w receipt.Walked) string {
+// unexplained describes the prices and the money for which a walk lacks the evidence.
+func unexplained(reader words.Describer, w receipt.Walked) (text string) {
+	for _, s := range w.Settlements {
+		if s.Mean != nil && s.Mean.Finding == receipt.MeanOutside {
+			text += fmt.Sprintf("NOT EXPLAINED: the price of settlement %s lies outside its steps. It is wrong, or the walk lacks its agreement: download it with the key of a party or an auditor.\n",
+				fsm.NumberKey(s.Market, s.Settlement))
+		}
+	}
+	return text + uncovered(reader, w)
+}
+
+// uncovered describes the part of a withdrawal that no settlement in the walk covers.
+func uncovered(reader words.Describer, w receipt.Walked) string {
 	if w.Withdrawal == nil || w.Covered.Add(w.Bonds).Cmp(w.Withdrawal.Amount) >= 0 {
 		return ""
 	}
@@ -83,6 +97,17 @@ type walkedSettlement struct {
 	Disputes []json.RawMessage `json:"disputes,omitempty"`
 	Notices  []json.RawMessage `json:"notices,omitempty"`
 	Readings []walkedReading   `json:"readings"`
+	Mean     *walkedMean       `json:"mean_price,omitempty"`
+}
+
+// walkedMean is a [receipt.MeanPrice].
+type walkedMean struct {
+	Lowest   uint64   `json:"lowest"`
+	Highest  uint64   `json:"highest"`
+	Oracles  []string `json:"oracles,omitempty"`
+	ByAdmins bool     `json:"by_admins,omitempty"`
+	Agreed   bool     `json:"agreed,omitempty"`
+	Finding  string   `json:"finding"`
 }
 
 type walkedReading struct {
@@ -115,11 +140,22 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	default:
 		err = shell.Prosef(c, "%s: verified\n%s%s\n%s", c.Args().First(), reader.WalkSummary(walked), missing, reader.Walk(walked))
 	}
-	shell.PrintMessage(c, "%sThe committee vouches for the owner of each key and for the oracles' weights.\n", basisWords(basis))
+	shell.PrintMessage(c, "%sThe committee vouches for the owner of each key and for the oracles' weights.\n%s", basisWords(basis), mayBeMean(reader, walked))
 	if err == nil && (wrong != nil || missing != "") {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
 	return err
+}
+
+// mayBeMean returns the remark for a walk without any evidence for prices.
+func mayBeMean(reader words.Describer, w receipt.Walked) (remark string) {
+	for _, s := range w.Settlements {
+		if s.Mean != nil {
+			return ""
+		}
+		remark = cmp.Or(remark, reader.MayBeMean(s.SettlementReceipt))
+	}
+	return remark
 }
 
 func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport {
@@ -139,7 +175,7 @@ func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport
 		out.Unknown[p.Leaf] = p.Unknown
 	}
 	for _, s := range w.Settlements {
-		shown := walkedSettlement{Leaf: s.Proven.Leaf, Receipt: s.Proven.Text, Release: s.Released.Text, Readings: []walkedReading{}}
+		shown := walkedSettlement{Leaf: s.Proven.Leaf, Receipt: s.Proven.Text, Release: s.Released.Text, Readings: []walkedReading{}, Mean: (*walkedMean)(s.Mean)}
 		for _, p := range s.Disputes {
 			shown.Disputes = append(shown.Disputes, p.Text)
 		}
