@@ -195,7 +195,7 @@ func TestAuditContinues(t *testing.T) {
 	}
 	whole, _ := os.ReadFile(path)
 	for want, content := range map[string][]byte{
-		"is corrupt": whole[:len(whole)-1], "is not the saved state": []byte("my notes"), "newer": bytes.Replace(whole, []byte("audit 1"), []byte("audit 2"), 1),
+		"is corrupt": whole[:len(whole)-1], "is not the saved state": []byte("my notes"), "newer": bytes.Replace(whole, []byte("audit 1"), []byte("audit 3"), 1),
 	} {
 		_ = os.WriteFile(path, content, 0o600)
 		if _, err := run(leaves, notes[2]); err == nil || !strings.Contains(err.Error(), want) {
