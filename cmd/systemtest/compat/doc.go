@@ -17,6 +17,9 @@
 //     claim. That release's gateways, proofs, verifier and books go on. (claims_test.go)
 //   - TestUpgradeKeepsRecordedStatements gives today's program the rows of a bank that this release recorded
 //     under derived references. (statements_test.go)
+//   - TestUpgradeToAWeekOfPrices upgrades a committee of the last release with rules 3, and pays a week of a price series
+//     through a rolling restart and a recovery. That release's agents, gateways and verifier go on. TestWeekOfPrices is
+//     the same week with today's programs. (prices_test.go, pricesite_test.go, priceplan_test.go)
 //
 // "make compat" runs them all. The name of each test that needs the history of git begins with TestReleased or
 // TestUpgrade; the others run for each commit. "make compat-add RELEASE=COMMIT" adds a release. (add_test.go,
