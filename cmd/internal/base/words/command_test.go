@@ -235,6 +235,14 @@ func nodeStatement() genesis.SignedNode {
 }
 
 // An invalid node file is reported in a single line, even if it contains line ends.
+func TestHighestPriceAloneNamesNoTime(t *testing.T) {
+	set := fsm.SetPrices{ThresholdHeader: threshold, Highest: 90_000, PriceSteps: fsm.PriceSteps{Market: "spot", From: Forever}}
+	text, err := reader().Command(draft(t, "set_prices", set))
+	if err != nil || !strings.Contains(text, "changes no step") || strings.Contains(text, "9999") {
+		t.Errorf("%v:\n%s", err, text)
+	}
+}
+
 func TestInvalidNodeFileIsReported(t *testing.T) {
 	b := fsm.ReplaceNode{ThresholdHeader: threshold, Old: "node-2", Node: nodeStatement()}
 	b.Node.CosignerSignature[1] ^= 1

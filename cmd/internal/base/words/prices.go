@@ -17,6 +17,9 @@ import (
 // FewSteps of a command are listed without --verbose.
 const FewSteps = 4
 
+// Forever is the end of a flat series, in unix ms: the last second of the year 9999.
+const Forever = 253_402_300_799_000
+
 // Consequences of prices that both the short review and the full description state.
 const (
 	SeriesStays = "A series replaces the market's price, and never ends."
@@ -30,8 +33,13 @@ func (d Describer) describePrices(body any) []string {
 		first := fmt.Sprintf("Votes on the prices of market %s after %s.", name(b.Market), Time(b.From))
 		return slices.Concat([]string{first}, d.stepLines(b.PriceSteps), []string{AgreedSteps})
 	case *fsm.SetPrices:
-		first := fmt.Sprintf("Replaces all prices of market %s after %s.", name(b.Market), Time(b.From))
-		if len(b.Until) == 0 {
+		var first string
+		switch {
+		case len(b.Until) > 0:
+			first = fmt.Sprintf("Replaces all prices of market %s after %s.", name(b.Market), Time(b.From))
+		case b.From >= Forever:
+			first = fmt.Sprintf("Sets the highest price of market %s, and changes no step.", name(b.Market))
+		default:
 			first = fmt.Sprintf("Leaves the prices of market %s after %s to the oracles: it begins a series then, or removes its later steps, if it has any.", name(b.Market), Time(b.From))
 		}
 		return slices.Concat([]string{first}, d.stepLines(b.PriceSteps), []string{

@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
-// plan returns the members from and steps of the command. A from of forever changes only the highest price, wherever the
+// plan returns the members from and steps of the command. A from of [words.Forever] changes only the highest price, wherever the
 // series ends when the command is approved.
 func (ch change) plan() (from int64, steps []oracle.Step, err error) {
 	switch {
@@ -29,7 +29,7 @@ func (ch change) plan() (from int64, steps []oracle.Step, err error) {
 	case ch.from > 0:
 		return 0, nil, shell.Usage("market %s has a series already: omit --from to change only the highest price, or pass --cut to drop the steps after it", ch.id())
 	}
-	return forever, nil, nil
+	return words.Forever, nil, nil
 }
 
 func (ch change) planFlat() (int64, []oracle.Step, error) {
@@ -87,7 +87,7 @@ func (ch change) merged(from int64, steps []oracle.Step) (int64, []oracle.Step, 
 	}
 	switch {
 	case len(steps) == 0 && (!ch.cut || len(later) == 0):
-		return forever, nil, nil
+		return words.Forever, nil, nil
 	case len(steps) > oracle.MaxStepsPerCommand:
 		return 0, nil, fmt.Errorf("it has %d new steps, and a command takes %d: pass --until %s, and run the command again without it after the approval",
 			len(steps), oracle.MaxStepsPerCommand, flagTime(steps[oracle.MaxStepsPerCommand-1].Until))

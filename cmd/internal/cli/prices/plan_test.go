@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/pricefile"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -61,7 +62,7 @@ func TestPlan(t *testing.T) {
 		ch.money, ch.Unit, ch.UnitPrice, ch.LastReading = euro, "MWh", 8000, 1
 		ch.highest, ch.earliest, ch.approved = 50_000, at(10), at(35)
 		if ch.until == 0 {
-			ch.until = forever
+			ch.until = words.Forever
 		}
 		from, steps, err := ch.plan()
 		got := hourOf(from)
@@ -75,7 +76,7 @@ func TestPlan(t *testing.T) {
 }
 
 func hourOf(ms int64) string {
-	if ms == forever {
+	if ms == words.Forever {
 		return "end"
 	}
 	return fmt.Sprint((ms - at(0)) / (at(1) - at(0)))

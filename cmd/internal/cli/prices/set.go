@@ -75,9 +75,6 @@ func checkSetFlags(c *cli.Context) error {
 	return shell.RefuseEmpty(c, "highest", "from", "until", "flat")
 }
 
-// forever is the end of a flat series, in unix ms: the last second of the year 9999.
-const forever = 253_402_300_799_000
-
 // change is what the flags of "market prices set" request.
 type change struct {
 	market
@@ -110,7 +107,7 @@ func (in input) set(ctx context.Context, c *cli.Context, node *client.Client) er
 		return in.named(err)
 	case err != nil:
 		return err
-	case from == forever && ch.highest == ch.series.Highest:
+	case from == words.Forever && ch.highest == ch.series.Highest:
 		return shell.Usage("nothing changes: market %s is priced until %s, with these prices and this highest price", ch.id(), words.Time(ch.series.PricedUntil()))
 	}
 	return signing.RunThreshold(c, "set_prices", func(h fsm.ThresholdHeader) (any, error) {
@@ -133,7 +130,7 @@ func readChange(ctx context.Context, c *cli.Context, node *client.Client) (ch ch
 	}
 	ch.cut, ch.earliest = c.Bool("cut"), status.Now+ch.SkewMs
 	ch.approved = time.UnixMilli(ch.earliest).Add(toApprove + time.Hour).Truncate(time.Hour).UnixMilli()
-	if ch.from, ch.until, err = period(c, status.Now, 0, forever); err != nil {
+	if ch.from, ch.until, err = period(c, status.Now, 0, words.Forever); err != nil {
 		return ch, err
 	}
 	if c.IsSet("flat") {
@@ -176,7 +173,7 @@ func period(c *cli.Context, now, from, until int64) (_, _ int64, err error) {
 	if c.IsSet("from") && until <= from {
 		return 0, 0, shell.Usage("--until must be after --from")
 	}
-	return from, min(until, forever), nil
+	return from, min(until, words.Forever), nil
 }
 
 // readSeries reads the steps with which the change is compared.

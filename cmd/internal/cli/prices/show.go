@@ -48,7 +48,7 @@ because only that is read as 0.`,
 
 func show(ctx context.Context, c *cli.Context, node *client.Client) error {
 	now := time.Now()
-	from, until, err := period(c, now.UnixMilli(), now.Truncate(24*time.Hour).UnixMilli(), forever)
+	from, until, err := period(c, now.UnixMilli(), now.Truncate(24*time.Hour).UnixMilli(), words.Forever)
 	if err != nil {
 		return err
 	}
