@@ -28,8 +28,8 @@ const (
 	MeanRecomputed = "recomputed"
 	// MeanWithin means only that it lies within the prices of the steps and of the agreement.
 	MeanWithin = "within"
-	// MeanBeforeSeries means that the settlement begins before the oldest steps of the walk, which the admins set. If
-	// they began the series, no receipt states the price of that time.
+	// MeanBeforeSeries means that the settlement begins before the oldest notice of the walk, which is the admins'. If
+	// it began the series, no receipt states the price of that time.
 	MeanBeforeSeries = "before_series"
 	// MeanPerhapsReturned means that it lies outside, as it may if the units were refunded or have waited. Those keep
 	// an earlier price, and have a settlement with one reading.
@@ -108,8 +108,14 @@ func (e *pricing) stepsOf(s *WalkedSettlement) (notices []provenSteps, err error
 	hole := func(from int64) error {
 		return fmt.Errorf("the notices of its prices have a hole from %s to %s", moment(max(from, s.FromMeasuredAt)), moment(missing))
 	}
+	mayBegin := true // whether the series may begin at that time
 	for _, p := range e.steps {
-		if p.Market != s.Market || p.leaf > s.Proven.Leaf || p.From >= missing {
+		if p.Market != s.Market || p.leaf > s.Proven.Leaf || p.From > missing {
+			continue
+		}
+		byAdmins := len(p.Oracles) == 0
+		if p.From == missing {
+			mayBegin = mayBegin || byAdmins
 			continue
 		}
 		if p.end() < missing {
@@ -118,8 +124,9 @@ func (e *pricing) stepsOf(s *WalkedSettlement) (notices []provenSteps, err error
 		if notices, missing = append(notices, p), p.From; missing <= s.FromMeasuredAt {
 			return notices, nil
 		}
+		mayBegin = byAdmins
 	}
-	if len(notices) > 0 && len(notices[len(notices)-1].Oracles) > 0 {
+	if !mayBegin {
 		return nil, hole(0)
 	}
 	return notices, nil

@@ -41,20 +41,21 @@ func TestMeanPriceOfAWalk(t *testing.T) {
 		single        bool  // it has only its last reading
 		want          string
 	}{
-		"attested":           {before: []any{pricesNotice("", 0, 99, 10), pricesNotice("olga omar", 2, 30, 51, 99)}, want: "{10 51 [olga omar] true false recomputed}"},
-		"replaced":           {before: []any{pricesNotice("olga", 0, 99, 10, 70, 70), pricesNotice("", 2), pricesNotice("omar", 2, 40, 40)}, want: "{10 40 [olga omar] false false recomputed}"},
-		"replaced later":     {before: []any{pricesNotice("olga", 1, 10, 40, 40, 40)}, after: []any{pricesNotice("", 3, 1)}, want: "{10 40 [olga] false false recomputed}"},
-		"an own price":       {before: []any{agreedAt(50), pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false true recomputed}"},
-		"amended":            {before: []any{agreedAt(60), pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false true within}"},
-		"before the series":  {before: []any{pricesNotice("", 2, 70, 80)}, want: "{70 80 [] true false before_series}"},
-		"returned":           {before: []any{pricesNotice("olga", 1, 70, 80, 90)}, single: true, want: "{70 90 [olga] false false perhaps_returned}"},
-		"too much":           {before: []any{pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false false outside}"},
-		"too little":         {before: []any{pricesNotice("olga", 1, 70, 80, 90)}, want: "{70 90 [olga] false false outside}"},
-		"a later series":     {before: []any{pricesNotice("", 4, 70)}, want: "<nil>"},
-		"a hole":             {before: []any{pricesNotice("", 0, 9, 10), pricesNotice("olga", 3, 40)}, want: "hole from 1970-01-01 01:00:00 UTC to 1970-01-01 01:30:00 UTC"},
-		"no first notice":    {before: []any{pricesNotice("olga", 2, 40, 40)}, want: "hole from 1970-01-01 00:30:00 UTC to 1970-01-01 01:00:00 UTC"},
-		"cut off":            {before: []any{pricesNotice("olga", 1, 10, 40, 40), pricesNotice("", 3)}, want: "hole from 1970-01-01 01:30:00 UTC to 1970-01-01 02:00:00 UTC"},
-		"only the agreement": {before: []any{agreedAt(25)}, want: "no notice of prices"},
+		"attested":            {before: []any{pricesNotice("", 0, 99, 10), pricesNotice("olga omar", 2, 30, 51, 99)}, want: "{10 51 [olga omar] true false recomputed}"},
+		"replaced":            {before: []any{pricesNotice("olga", 0, 99, 10, 70, 70), pricesNotice("", 2), pricesNotice("omar", 2, 40, 40)}, want: "{10 40 [olga omar] false false recomputed}"},
+		"replaced later":      {before: []any{pricesNotice("olga", 1, 10, 40, 40, 40)}, after: []any{pricesNotice("", 3, 1)}, want: "{10 40 [olga] false false recomputed}"},
+		"an own price":        {before: []any{agreedAt(50), pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false true recomputed}"},
+		"amended":             {before: []any{agreedAt(60), pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false true within}"},
+		"before the series":   {before: []any{pricesNotice("", 2, 70, 80)}, want: "{70 80 [] true false before_series}"},
+		"begun without steps": {before: []any{pricesNotice("", 2), pricesNotice("olga omar", 2, 70, 80)}, want: "{70 80 [olga omar] false false before_series}"},
+		"returned":            {before: []any{pricesNotice("olga", 1, 70, 80, 90)}, single: true, want: "{70 90 [olga] false false perhaps_returned}"},
+		"too much":            {before: []any{pricesNotice("olga", 1, 0, 7, 9)}, want: "{0 9 [olga] false false outside}"},
+		"too little":          {before: []any{pricesNotice("olga", 1, 70, 80, 90)}, want: "{70 90 [olga] false false outside}"},
+		"a later series":      {before: []any{pricesNotice("", 4, 70)}, want: "<nil>"},
+		"a hole":              {before: []any{pricesNotice("", 0, 9, 10), pricesNotice("olga", 3, 40)}, want: "hole from 1970-01-01 01:00:00 UTC to 1970-01-01 01:30:00 UTC"},
+		"no first notice":     {before: []any{pricesNotice("olga", 2, 40, 40)}, want: "hole from 1970-01-01 00:30:00 UTC to 1970-01-01 01:00:00 UTC"},
+		"cut off":             {before: []any{pricesNotice("olga", 1, 10, 40, 40), pricesNotice("", 3)}, want: "hole from 1970-01-01 01:30:00 UTC to 1970-01-01 02:00:00 UTC"},
+		"only the agreement":  {before: []any{agreedAt(25)}, want: "no notice of prices"},
 	} {
 		p := newPayout(t, c)
 		if p.settlement.FromMeasuredAt = hour / 2; test.single {

@@ -95,5 +95,5 @@ func (d Describer) MayBeMean(b *fsm.SettlementReceipt) string {
 	if d.Release != "" || d.genesisUnit(b.Market) == unit.KWh {
 		return ""
 	}
-	return "If a market has a price series, a settlement's price is a mean. tallyvault receipt get --walk --prices saves the evidence for it.\n"
+	return "If a market has a price series, a settlement's price is a mean. The flags --walk and --prices of receipt get save the evidence for it.\n"
 }
