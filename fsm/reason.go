@@ -90,7 +90,7 @@ var reasonTable = map[Code][]Reason{
 		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
 	},
 	LimitExceeded: {
-		{oracle.LimitPricedUntil, "The market's price series has no price for the time of measuring yet.", "Keep the reading, and send it again once the oracles or the admins have stated that price. tallyvault market prices show has the end of the series."},
+		{oracle.LimitPricedUntil, "The market's price series has no price for the time of measuring yet.", "Keep the reading, and send it again with the same time of measuring once the oracles or the admins have stated that price. tallyvault market prices show has the end of the series."},
 		{oracle.LimitSteps, "A command has at most 512 steps, and a price series at most 16,384 that are not over.", "Send fewer steps, and the others later."},
 		{ReasonInboxFull, "Too many commands that you have posted wait for signatures.", "Cancel some of them: tallyvault command decline ID --reason TEXT."},
 	},

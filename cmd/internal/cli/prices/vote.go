@@ -19,7 +19,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// voteLane is used neither by commands that people send, nor by an agent with fewer than 14 markets.
+// voteLane is used neither by commands that people send, nor by an agent with fewer than 14 markets. If another
+// program with the same key uses it too, the vote is signed again with the next nonce.
 const voteLane = "13"
 
 // OracleCommand returns "oracle prices".
