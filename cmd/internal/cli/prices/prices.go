@@ -126,7 +126,7 @@ price of the series or you pass --price-unit.`
 
 func fileFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "price-unit", Usage: "`UNIT` of the file's prices, such as EUR/MWh or ct/kWh (default: that of the header, or of the market)"},
+		&cli.StringFlag{Name: "price-unit", Usage: "`UNIT` of the file's prices, such as EUR/MWh or ct/kWh (default: what the file states, or the market's)"},
 		&cli.StringFlag{Name: "factor", Usage: "`NUMBER` by which each price of the file is multiplied, such as 0.95 (default: 1)"},
 		&cli.StringFlag{Name: "markup", Usage: "`PRICE` that is then added, for one unit of the market or such as 0.012/kWh; may be negative"},
 		importer.DecimalFlag(),

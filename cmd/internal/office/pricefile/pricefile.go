@@ -27,7 +27,7 @@ type Options struct {
 	table.ListOptions
 	Money      phrase.Money
 	MarketUnit string
-	PriceUnit  string   // of the file, such as ct/kWh; "" for that of its header, or else of the market
+	PriceUnit  string   // of the file, such as ct/kWh; "" for the one that the file states, or else that of the market
 	Factor     *big.Rat // nil is 1
 	Markup     int64    // minor units for one unit of the market
 }
@@ -65,7 +65,7 @@ func (o Options) Read(content []byte) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
-	power, err := o.powerOf(s.header)
+	power, err := o.powerOf(s.labels)
 	if err != nil {
 		return File{}, err
 	}

@@ -26,6 +26,11 @@ func hours(separator string, prices ...string) (text string) {
 	return text
 }
 
+// withColumns returns a file with further columns after the price.
+func withColumns(titles string, cells ...string) string {
+	return "start,end,price," + titles + "\n" + hours(",", cells...)
+}
+
 func with(change func(*Options)) Options {
 	o := inEuros
 	change(&o)
@@ -52,6 +57,11 @@ func TestPrices(t *testing.T) {
 		"other order":       {inEuros, "price_eur_kwh,zone,end_utc,start_utc\n0.08,DE,2026-06-01 13:00 UTC,2026-06-01 12:00+00:00\n", []uint64{8000}},
 		"unit in header":    {inEuros, "start,end,price (ct/kWh)\n" + hours(",", "8.05"), []uint64{8050}},
 		"size in header":    {inEuros, "start,end,price per kWh\n" + hours(",", "0.08"), []uint64{8000}},
+		"unit in title":     {inEuros, "All prices in ct/kWh\nstart,end,price\n" + hours(",", "8.05"), []uint64{8050}},
+		"title alone":       {inEuros, "Prices in ct/kWh\n" + hours(",", "8.05"), []uint64{8050}},
+		"column unit":       {inEuros, withColumns("Unit", "8.05,ct/kWh", "7,"), []uint64{8050, 7000}},
+		"column currency":   {inEuros, withColumns("unit,currency", "0.08,kWh,EUR"), []uint64{8000}},
+		"converted":         {with(func(o *Options) { o.PriceUnit, o.Factor = "EUR/MWh", big.NewRat(1, 4) }), withColumns("currency", "320,PLN"), []uint64{8000}},
 		"unit in flag":      {stated("ct/MWh"), hours(",", "8050"), []uint64{8050}},
 		"whole last line":   {inEuros, strings.TrimSpace(hours(",", "80.5", "70.25")), []uint64{8050, 7025}},
 		"doubled hour, descending": {
@@ -97,6 +107,11 @@ func TestRefusals(t *testing.T) {
 		hours(";", "80,5", "-70.5"):                                 "line 2: the column has decimal points and decimal commas",
 		hours(",", "1e30"):                                          "too high",
 		"start,end,price (SEK/MWh)\n" + hours(",", "800"):           "another currency",
+		"start,end,price_usd\n" + hours(",", "80"):                  "another currency",
+		"start,end,price (ct)\n" + hours(",", "8"):                  "another currency",
+		withColumns("currency", "80,EUR", "320,PLN"):                "line 3: the unit \"PLN\" has another currency",
+		withColumns("currency,unit", "320,DKK,MWh"):                 "another currency",
+		withColumns("unit", "80,EUR/MWh", "8,ct/kWh"):               "line 3: the unit \"ct/kWh\" contradicts",
 		"start,end,price net,price gross\n" + hours(",", "80,95"):   "must name each",
 	} {
 		if _, err := inEuros.Read([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -135,8 +150,10 @@ func TestCheckUnit(t *testing.T) {
 		want    string
 	}{
 		"usual":              {inEuros, oracle.Series{}, []string{"60", "-5", "140"}, ""},
-		"for a kWh":          {inEuros, oracle.Series{}, []string{"0.06", "0.14"}, "line 2: the highest price"},
+		"for a kWh":          {inEuros, oracle.Series{}, []string{"0.06", "0.14"}, "line 2: one of the higher prices"},
 		"cents for a kWh":    {inEuros, series(9000), []string{"9", "14"}, "smaller unit"},
+		"cents with a spike": {inEuros, series(9000), []string{"9", "8", "93", "14", "7"}, "smaller unit"},
+		"a sunny day":        {inEuros, series(9000), []string{"70", "0", "-1", "0", "2", "0", "0", "90"}, ""},
 		"behind a markup":    {withMarkup, series(9000), []string{"0.06", "0.14"}, "smaller unit"},
 		"cents for a MWh":    {inEuros, series(9000), []string{"9000", "14000"}, "in cents"},
 		"cheap after a past": {inEuros, series(900), []string{"3", "4"}, ""},

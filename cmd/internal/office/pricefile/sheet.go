@@ -21,8 +21,16 @@ var columns = []table.Column{{Title: "start", Also: []string{"from"}}, {Title: "
 
 // sheet has the cells of a file. Its prices have a decimal point.
 type sheet struct {
-	header table.Row // with the one cell above the prices; empty if the file has no header
 	rows   []table.Row
+	labels []label
+}
+
+// A label is a text of a file that may state the unit of its prices.
+type label struct {
+	line    int
+	place   string // for messages
+	text    string
+	isProse bool // its words are no codes of currencies
 }
 
 func readSheet(content []byte, decimal string) (s sheet, err error) {
@@ -38,6 +46,8 @@ func readSheet(content []byte, decimal string) (s sheet, err error) {
 	if err != nil {
 		return s, err
 	}
+	s.addTitles(t.Rows[:first], header)
+	s.labels = append(s.labels, label{line: header.Line, place: "header", text: header.Cell(places[priceColumn])})
 	t.Rows = append([]table.Row{header}, t.Rows[first:]...)
 	list, err := t.Below(0, decimal)
 	if err != nil {
@@ -55,8 +65,37 @@ func readSheet(content []byte, decimal string) (s sheet, err error) {
 	if last := s.rows[len(s.rows)-1]; list.Short > 0 || s.mayBeCut(content) {
 		return s, fmt.Errorf("line %d may be cut off: download the file again, or complete the line and end it with a line break", last.Line)
 	}
-	s.header = table.Row{Line: header.Line, Cells: []string{header.Cell(places[priceColumn])}}
+	s.addUnitColumns(header, list.Whole)
 	return s, s.settlePrices(list, slices.Index(list.Places, places[priceColumn]))
+}
+
+// addTitles adds the labels of the lines above the header.
+func (s *sheet) addTitles(above []table.Row, header table.Row) {
+	for _, r := range above {
+		if r.Line != header.Line {
+			s.labels = append(s.labels, label{line: r.Line, place: "title", text: strings.Join(r.Filled(), " "), isProse: true})
+		}
+	}
+}
+
+// addUnitColumns adds a label for each row in which the columns currency and unit change.
+func (s *sheet) addUnitColumns(header table.Row, rows []table.Row) {
+	var places []int
+	for _, c := range []table.Column{{Title: "currency"}, {Title: "unit"}} {
+		if at := slices.IndexFunc(header.Cells, c.Has); at >= 0 {
+			places = append(places, at)
+		}
+	}
+	var before string
+	for _, r := range rows {
+		var cells []string
+		for _, at := range places {
+			cells = append(cells, r.Cell(at))
+		}
+		if text := strings.TrimSpace(strings.Join(cells, " ")); text != before {
+			s.labels, before = append(s.labels, label{line: r.Line, place: "unit", text: text}), text
+		}
+	}
 }
 
 // timesIn counts the cells of a row that have a date.

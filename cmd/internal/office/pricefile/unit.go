@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/currency"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
-	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -25,43 +26,65 @@ var (
 )
 
 // powerOf returns n if 10^n converts the prices of a file to minor units for one unit of the market.
-func (o Options) powerOf(header table.Row) (int, error) {
-	inHeader, stated := int(o.Money.Decimals), unitInHeader.FindStringSubmatch(header.Cell(0))
-	understood := true
-	if stated != nil {
-		inHeader, understood = o.power(stated[1], stated[2])
-	}
-	if o.PriceUnit == "" {
-		if !understood {
-			return 0, fmt.Errorf("line %d: the header %.40q has another currency or unit than %s: convert the prices with --factor, and pass --price-unit", header.Line, header.Cell(0), o.Unit())
+func (o Options) powerOf(labels []label) (int, error) {
+	n, source := int(o.Money.Decimals), ""
+	if o.PriceUnit != "" {
+		ok := false
+		if parts := priceUnit.FindStringSubmatch(o.PriceUnit); parts != nil {
+			n, ok = o.power(parts[1], parts[2])
 		}
-		return inHeader, nil
+		if !ok {
+			return 0, fmt.Errorf("--price-unit %.40q: want the cluster's currency or ct, and a size of the market's unit, such as %s or ct/kWh", o.PriceUnit, o.Unit())
+		}
+		source = "--price-unit " + o.PriceUnit
 	}
-	n, ok := 0, false
-	if parts := priceUnit.FindStringSubmatch(o.PriceUnit); parts != nil {
-		n, ok = o.power(parts[1], parts[2])
-	}
-	switch {
-	case !ok:
-		return 0, fmt.Errorf("--price-unit %.40q: want the cluster's currency or ct, and a size of the market's unit, such as %s or ct/kWh", o.PriceUnit, o.Unit())
-	case stated != nil && understood && n != inHeader:
-		return 0, fmt.Errorf("line %d: the header %.40q contradicts --price-unit %s: correct one of them", header.Line, header.Cell(0), o.PriceUnit)
+	for _, l := range labels {
+		named := fmt.Sprintf("the %s %.40q", l.place, l.text)
+		stated, isStated, isForeign := o.powerIn(l)
+		switch {
+		case isForeign && o.PriceUnit == "":
+			return 0, fmt.Errorf("line %d: %s has another currency or unit than %s: convert the prices with --factor, and pass --price-unit", l.line, named, o.Unit())
+		case isForeign || !isStated:
+		case source != "" && stated != n:
+			return 0, fmt.Errorf("line %d: %s contradicts %s: correct one of them", l.line, named, source)
+		default:
+			n, source = stated, cmp.Or(source, named)
+		}
 	}
 	return n, nil
 }
 
+// powerIn is powerOf for one label. It also reports whether that names another currency or unit than the market's.
+func (o Options) powerIn(l label) (n int, isStated, isForeign bool) {
+	stated := unitInHeader.FindStringSubmatch(l.text)
+	if stated != nil {
+		n, isStated = o.power(stated[1], stated[2])
+		isForeign = !isStated
+	}
+	if l.isProse {
+		return n, isStated, isForeign
+	}
+	for _, word := range strings.FieldsFunc(strings.ToLower(l.text), func(r rune) bool { return strings.ContainsRune(" _/()[]", r) }) {
+		_, err := currency.ParseISO(word)
+		_, isOwn := o.power(word, o.MarketUnit)
+		isOther := (err == nil || currencySigns[word] != "") && !isOwn
+		isForeign = isForeign || isOther || (stated == nil && slices.Contains(cents, word))
+	}
+	return n, isStated, isForeign
+}
+
 // power is powerOf for a currency, which may be omitted, and a size of the market's unit.
-func (o Options) power(currency, size string) (int, bool) {
-	currency = strings.ToLower(currency)
+func (o Options) power(money, size string) (int, bool) {
+	money = strings.ToLower(money)
 	if strings.EqualFold(size, "MWh") { // Nobody has a price for a milliwatt-hour.
 		size = "MWh"
 	}
 	n, ok := unit.Power(size, o.MarketUnit)
 	n = int(o.Money.Decimals) - n
-	if slices.Contains(cents, currency) {
+	if slices.Contains(cents, money) {
 		return n - 2, ok
 	}
-	return n, ok && (currency == "" || o.Money.Symbol == "" || strings.EqualFold(cmp.Or(currencySigns[currency], currency), o.Money.Symbol))
+	return n, ok && (money == "" || o.Money.Symbol == "" || strings.EqualFold(cmp.Or(currencySigns[money], money), o.Money.Symbol))
 }
 
 // Unit returns the unit of the market's prices, such as EUR/MWh.
@@ -71,7 +94,7 @@ const (
 	// Recent is the time before the end of a series from which [File.CheckUnit] takes its usual price.
 	Recent = 7 * 24 * time.Hour
 
-	// Cents for a kWh are a tenth of the right numbers, and a day's peak is about twice the usual price.
+	// Cents for a kWh are a tenth of the right numbers, and even a sunny day has some hours near the usual price.
 	timesTooLow = 4
 	// Cents for a MWh are a hundred times the right numbers.
 	timesTooHigh = 20
@@ -89,18 +112,18 @@ func (f File) CheckUnit(series oracle.Series, marketPrice uint64) error {
 		return nil
 	}
 	bySize := slices.SortedStableFunc(slices.Values(f.Rows), func(a, b Row) int { return cmp.Compare(a.size, b.size) })
-	median, peak := bySize[len(bySize)/2], bySize[len(bySize)-1]
+	median, high := bySize[len(bySize)/2], bySize[len(bySize)*3/4] // not the peak, since one spike would hide a wrong unit
 	usual := cmp.Or(recentMean(series), marketPrice)
 	refuse := func(r Row, what, guess string) error {
-		return fmt.Errorf("line %d: the %s price of the file is read as %s per %s, but about %s is usual in this market, so the file may be %s: "+
+		return fmt.Errorf("line %d: %s of the file is read as %s per %s, but about %s is usual in this market, so the file may be %s: "+
 			"state its unit with --price-unit, such as %s or ct/kWh", r.Line, what, o.Money.Amount(strconv.FormatFloat(r.size, 'f', 0, 64)),
 			unit.Name(o.MarketUnit), o.Money.Amount(strconv.FormatUint(usual, 10)), guess, o.Unit())
 	}
 	switch {
-	case peak.size*timesTooLow < float64(usual)-float64(o.Markup):
-		return refuse(peak, "highest", "for a smaller unit, such as a kWh")
+	case high.size*timesTooLow < float64(usual)-float64(o.Markup):
+		return refuse(high, "one of the higher prices", "for a smaller unit, such as a kWh")
 	case median.size > timesTooHigh*float64(max(usual, marketPrice)):
-		return refuse(median, "median", "in cents")
+		return refuse(median, "the median price", "in cents")
 	}
 	return nil
 }
