@@ -108,3 +108,16 @@ func TestValuesAreNamed(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOpenValuesAreNotOK(t *testing.T) {
+	for want, values := range map[string]crosscheck.Values{
+		resultOK:      {Valued: 1},
+		resultPartial: {Valued: 1, Uncertain: oracle.Amount{Lo: 79_000_000}},
+		resultClosed:  {Valued: 1, Unearned: 500},
+	} {
+		m := checkedRoof(crosscheck.Comparison{Compared: 1, Values: values})
+		if r := (checkReport{Meters: []checkedMeter{m}}); m.Result != want || r.isComplete() != (want == resultOK) {
+			t.Errorf("%s, complete: %t; want %s", m.Result, r.isComplete(), want)
+		}
+	}
+}

@@ -22,7 +22,7 @@ const (
 	resultExcluded    = "excluded" // the file confirms excluded energy
 	resultClaimed     = "claimed"  // that energy, by an earlier run or by somebody else
 	resultClosed      = "closed"   // its surplus cannot be disputed
-	resultPartial     = "partial"  // ok, but for gaps, estimates or unknown prices
+	resultPartial     = "partial"  // ok, but for gaps, estimates, unknown prices or long intervals
 	resultNotCompared = "not_compared"
 )
 
@@ -169,21 +169,21 @@ func newCheckedMeter(r crosscheck.Result) checkedMeter {
 	for _, o := range r.Omitted {
 		m.NotCompared = append(m.NotCompared, notCompared{Settlement: api.Uint64(o.Settlement), Reason: o.Reason, From: o.From, To: o.To, Status: o.Status})
 	}
-	m.AtStake, m.ConfirmedKWh, m.Result = atStake.String(), kWh(confirmed), resultOf(r, m.NotCompared)
+	m.AtStake, m.ConfirmedKWh, m.Result = atStake.String(), kWh(confirmed), m.resultOf(r)
 	return m
 }
 
-func resultOf(r crosscheck.Result, omitted []notCompared) string {
+func (m checkedMeter) resultOf(r crosscheck.Result) string {
 	switch {
 	case len(r.Surpluses) > 0:
 		return resultSurplus
 	case len(r.Claims) > 0:
 		return resultExcluded
-	case r.Closed > 0:
+	case r.Closed > 0 || r.Unearned > 0:
 		return resultClosed
 	case r.Compared == 0:
 		return resultNotCompared
-	case slices.ContainsFunc(omitted, notCompared.leavesDoubt):
+	case m.leavesDoubt():
 		return resultPartial
 	case r.Disputed > 0:
 		return resultDisputed
@@ -194,10 +194,16 @@ func resultOf(r crosscheck.Result, omitted []notCompared) string {
 	}
 }
 
+// leavesDoubt reports whether the check has left out units or money within the time of the file.
+func (m checkedMeter) leavesDoubt() bool {
+	return slices.ContainsFunc(m.NotCompared, notCompared.leavesDoubt) || (m.Values != nil && m.Values.Uncertain != "0")
+}
+
 // isComplete reports whether every meter of the file was compared, as far as the file spans its held settlements.
 func (r *checkReport) isComplete() bool {
 	isLeftOut := func(m checkedMeter) bool {
-		return m.Settlements == 0 || m.ClosedKWh != "0" || slices.ContainsFunc(m.NotCompared, notCompared.leavesDoubt)
+		hasUnearned := m.Values != nil && m.Values.UnearnedKWh != "0"
+		return m.Settlements == 0 || m.ClosedKWh != "0" || hasUnearned || m.leavesDoubt()
 	}
 	// The readers drop a meter whose values are all empty.
 	mayLackMeter := r.EmptyValues > 0 && len(r.NotInFile) > 0
