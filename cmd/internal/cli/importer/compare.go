@@ -40,7 +40,7 @@ func (d *importPlan) compare(ctx context.Context, c *cli.Context, node *client.C
 		defer cancel()
 		m := meters[p.Meter]
 		if d.timeSetsPrice {
-			m.Warnings = append(m.Warnings, d.prices.gapPayments(*p, m.meter)...)
+			d.prices.checkGaps(m, p, c.Bool("accept-gaps"))
 		}
 		return none, run.compareMeter(ctx, m, p)
 	})

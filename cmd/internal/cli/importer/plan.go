@@ -60,7 +60,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 			out.Wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s "+
 				"--provider NAME --payer NAME --capacity QUANTITY --interval TIME --post", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
 		case m.Market != d.market.Market:
-			out.Wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
+			out.Wrong = fmt.Sprintf("meter %s belongs to market %s: use tallyvault %s import", n.ID, m.Market, phrase.Quote(m.Market))
 		}
 		if out.Wrong != "" {
 			continue

@@ -9,12 +9,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/advice"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -76,35 +73,6 @@ func (p *prices) worth(m api.Meter, d intake.Difference) string {
 	tariff := p.tariff(m)
 	v.add(d.Units, tariff.Price(d.From, d.To).Mean)
 	return p.amount(&v, m)
-}
-
-// gapPayments warns of the readings of a plan that will get the lowest price of their time.
-func (p *prices) gapPayments(plan intake.Plan, m api.Meter) []string {
-	var gaps []narrow.Period
-	var units uint64
-	var paid, atMean value
-	tariff := p.tariff(m)
-	for before, r := range plan.Steps() {
-		if price := tariff.Price(before.MeasuredAt, r.MeasuredAt); price.IsGap() && r.Register > before.Register {
-			grown := r.Register - before.Register
-			gaps, units = append(gaps, narrow.Period{From: before.MeasuredAt, To: r.MeasuredAt}), units+grown
-			paid.add(grown, price.UnitPrice)
-			atMean.add(grown, price.Mean)
-		}
-	}
-	if len(gaps) == 0 {
-		return nil
-	}
-	next := "Import finer values, if you can get them"
-	switch {
-	case m.IntervalMs > oracle.MaxMeanMs:
-		next = "The admins can shorten the meter's interval: " + advice.Command("meter set").With("meter", m.Meter).With("interval", "15m").With("post").String()
-	case plan.TooOld > 0:
-		next = "Intervals that are too old for the market have no reading of their own: import files sooner"
-	}
-	return []string{fmt.Sprintf("meter %s: %s in %s will be paid at the lowest price of a gap, because more than %s pass between two readings, first from %s to %s. "+
-		"That pays %s instead of %s at the mean price. %s", m.Meter, unit.Quantity(units, m.Decimals, m.Unit), phrase.Count(uint64(len(gaps)), "reading"),
-		phrase.Duration(oracle.MaxMeanMs), words.Time(gaps[0].From), words.Time(gaps[0].To), p.amount(&paid, m), p.amount(&atMean, m), next)}
 }
 
 // priceWait describes the readings that are not sent because the market has no prices for them yet.

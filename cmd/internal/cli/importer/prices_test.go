@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -58,19 +60,29 @@ func TestEnergyAboveTheCapacityIsNotLeftToALaterReading(t *testing.T) {
 func TestGapsAreNamedWithTheirMoney(t *testing.T) {
 	steps := []oracle.Step{{Until: 3 * hourMs, UnitPrice: 10_000}, {Until: 4 * hourMs, UnitPrice: 2000}, {Until: 9 * hourMs, UnitPrice: 10_000}}
 	spot := prices{market: spotMarket(9), series: oracle.Series{Start: hourMs, Steps: steps}, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
-	// Only the second reading is a gap: the third has one price.
-	gapped := planOf(2, 5000, 4, 15_000, 8, 20_000)
-	got := strings.Join(spot.gapPayments(gapped, spotRoof), "\n")
-	if !strings.Contains(got, "10 kWh in 1 reading will") || !strings.Contains(got, "pays 0.20 EUR instead of 0.60 EUR") {
-		t.Errorf("%q", got)
+	check := func(p intake.Plan, accepted bool) string {
+		m := importedMeter{Meter: "roof", meter: spotRoof}
+		spot.checkGaps(&m, &p, accepted)
+		return fmt.Sprintf("%d sent; warned %s; failed %s", len(p.Readings), m.Warnings, m.LeftOut)
 	}
-	if got := spot.gapPayments(planOf(2, 5000, 5, 5000, 6, 6000), spotRoof); got != nil {
-		t.Errorf("a gap without energy: %q", got)
+	// Only the second reading is a gap: the third has one price.
+	gapped, old := planOf(2, 5000, 4, 15_000, 8, 20_000), planOf(4, 15_000, 5, 20_000)
+	old.TooOld = 2
+	for want, got := range map[string]string{
+		`^1 sent; warned \[\]; .*10 kWh in 1 reading .*pays 0.20 EUR instead of 0.60 EUR.*not sent: 2 readings.*--accept-gaps`: check(gapped, false),
+		`^3 sent; warned .*pays 0.20 EUR instead of 0.60 EUR.*; failed \[\]`:                                                   check(gapped, true),
+		`^2 sent; warned .*import files sooner\]; failed \[\]`:                                                                 check(old, false),
+		`^2 sent; warned .*pays 0.00 EUR instead of 0.00 EUR.*; failed \[\]`:                                                   check(planOf(2, 5000, 4, 5003), false),
+		`^3 sent; warned \[\]; failed \[\]`:                                                                                    check(planOf(2, 5000, 5, 5000, 6, 6000), false),
+	} {
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%s, want %s", got, want)
+		}
 	}
 
 	spot.agreements = []api.Agreement{{Payer: "city", Provider: "sunny", Lines: []api.AgreementLine{{Market: "spot", From: 1, UnitPrice: new(api.Uint64(7000))}}}}
-	if got := spot.gapPayments(gapped, spotRoof); got != nil {
-		t.Errorf("at an agreed price: %q", got)
+	if got := check(gapped, false); got != "3 sent; warned []; failed []" {
+		t.Errorf("at an agreed price: %s", got)
 	}
 	if got := spot.worth(spotRoof, intake.Difference{From: 2 * hourMs, To: 4 * hourMs, Units: 10_000}); got != "0.70 EUR" {
 		t.Errorf("missing energy at an agreed price is worth %s", got)

@@ -32,9 +32,15 @@ func (r *comparison) returnAdvice(ctx context.Context, m api.Meter, ledger intak
 	var open []disputable
 	for _, s := range list {
 		isOpen := s.Status == fsm.StatusHeld || s.Status == fsm.StatusReceivable
-		if isOpen && s.Delta != nil && slices.Contains(numbers, uint64(s.Number)) {
-			open = append(open, disputableOf(s, r.disputes[m.Meter]))
+		if !isOpen || s.Delta == nil || !slices.Contains(numbers, uint64(s.Number)) {
+			continue
 		}
+		if s.MeanPrice {
+			return "Their time sets their value, so a dispute of these units would refund the wrong amount. " +
+				"Find the money at stake with this command, and return it with the flag --worth of dispute open:\n  " +
+				advice.Command("oracle check", "FILE").With("market", m.Market).String(), nil
+		}
+		open = append(open, disputableOf(s, r.disputes[m.Meter]))
 	}
 	return disputeAdvice(m, d, open), nil
 }
