@@ -41,6 +41,9 @@ func (r *reviewer) warnOfNewMeters(k MeterComparison, rows []fsm.MeterChange) {
 			if market, exists := k.markets[deal[2]]; exists && len(market.Oracles) == 0 {
 				texts = append(texts, NoOracle(deal[2]))
 			}
+			if text := PriceBeforeSeries(k.money, before, k.markets[before.Market], k.markets[deal[2]]); text != "" {
+				texts = append(texts, text)
+			}
 		}
 		before = api.Meter{}
 		if handsOver(ch, m) {

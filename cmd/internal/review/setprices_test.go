@@ -1,9 +1,12 @@
 package review
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -34,4 +37,19 @@ func TestDeadlineOfPrices(t *testing.T) {
 		t.Errorf("within the skew: %+v; after it: %+v", early, last)
 	}
 	s.act("do admins set_prices market=spot highest=90000 from=+300s")
+}
+
+func TestPriceOfASuccessorBeforeTheSeries(t *testing.T) {
+	euro := phrase.Money{Symbol: "EUR", Decimals: 2}
+	flat := api.Market{MarketRow: api.MarketRow{Market: "energy", Unit: "kWh", UnitPrice: 25}}
+	warning := func(price api.Uint64, lastRead int64) string {
+		spot := api.Market{MarketRow: api.MarketRow{Market: "spot", Unit: "MWh", UnitPrice: price}, Series: &api.SeriesSummary{Start: 1000}}
+		return PriceBeforeSeries(euro, api.Meter{Base: &api.Base{MeasuredAt: lastRead}}, flat, spot)
+	}
+	if got := warning(8000, 999); !strings.Contains(got, "(0.08 EUR per kWh), where market energy pays 0.25 EUR per kWh") {
+		t.Errorf("a lower price: %q", got)
+	}
+	if same, started := warning(25_000, 999), warning(8000, 1000); same != "" || started != "" {
+		t.Errorf("the same price: %q; after the start: %q", same, started)
+	}
 }

@@ -149,6 +149,20 @@ func (r *reviewer) cautionIntervals(k MeterComparison, rows []fsm.MeterChange) {
 	r.cautionRareReadings(meters)
 }
 
+// PriceBeforeSeries describes the price that the successor of a meter gets until the series of its market starts. It returns
+// "" if that is the meter's present price, or if the series has started by its last reading.
+func PriceBeforeSeries(money phrase.Money, old api.Meter, from, to api.Market) string {
+	if to.Series == nil || from.Series != nil || old.Base == nil || old.Base.MeasuredAt >= to.Series.Start {
+		return ""
+	}
+	size, isAlike := sizeOf(to.Unit, from.Unit)
+	if isAlike && scaled(uint64(to.UnitPrice), 0).Cmp(size.Mul(size, scaled(uint64(from.UnitPrice), 0))) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("until its series starts at %s, market %s pays a successor %s, where market %s pays %s: change that price, or move the meter after that time",
+		words.Time(to.Series.Start), quoted.Name(to.Market), unit.Price(money, uint64(to.UnitPrice), to.Unit), quoted.Name(from.Market), unit.Price(money, uint64(from.UnitPrice), from.Unit))
+}
+
 // ratesAfter reports whether some lines of a market pay an own price after a time, and whether some pay the market's.
 func ratesAfter(lines []oracle.Line, market string, after int64) (own, follows bool) {
 	for _, l := range lines {

@@ -161,8 +161,11 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 		if m.old.Until > m.until {
 			warnings = append(warnings, fmt.Sprintf("the end at %s is not carried over: set it on the successor with tallyvault meter retire", words.Time(m.old.Until)))
 		}
-		if m.unattended {
+		if !slices.ContainsFunc(m.to.Oracles, func(o api.OracleWeight) bool { return o.Weight > 0 }) {
 			warnings = append(warnings, review.NoOracle(market))
+		}
+		if text := review.PriceBeforeSeries(shell.KnownMoney(c), m.old, m.from, m.to); text != "" {
+			warnings = append(warnings, text)
 		}
 	}
 	slices.Sort(warnings)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strconv"
 
 	"github.com/urfave/cli/v2"
@@ -22,11 +21,11 @@ import (
 
 // move is a meter with its successor.
 type move struct {
-	old        api.Meter
-	until      int64
-	successor  fsm.MeterChange
-	done       bool
-	unattended bool // no oracle votes in the successor's market
+	old       api.Meter
+	until     int64
+	successor fsm.MeterChange
+	done      bool
+	from, to  api.Market // of the meter and of its successor
 }
 
 func (m move) retirement() []fsm.MeterChange {
@@ -113,7 +112,10 @@ func (s meterState) move(r listedMeter, there api.Meter, toSign int64) (m move, 
 	case there.Meter != "":
 		return m, fmt.Errorf("meter %s exists already: name another --successor", there.Meter)
 	}
-	m.unattended = !slices.ContainsFunc(market.Oracles, func(o api.OracleWeight) bool { return o.Weight > 0 })
+	m.to = market
+	if m.from, err = s.market(old.Market); err != nil {
+		return m, err
+	}
 	if m.until, err = s.untilOf(old, r.cells["until"], toSign); err != nil {
 		return m, err
 	}
