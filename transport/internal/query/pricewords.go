@@ -33,7 +33,7 @@ func (s State) noticedPrices(p oracle.PricesChanged) api.Happening {
 // noticedGap describes a reading that came too late for the mean of its prices.
 func (s State) noticedGap(g oracle.Gap) api.Happening {
 	return api.Happening{Headline: "Meter " + g.Meter + " had a gap", Detail: fmt.Sprintf("from %s to %s, so %s got the lowest price of that time, %s, instead of the mean of %s",
-		waiting.Date(g.From), waiting.Date(g.Until), unit.Quantity(g.Units, g.Decimals, UnitOf(s, g.Market)), s.unitPrice(g.UnitPrice, g.Market), s.Amount(Decimal(g.Mean)))}
+		waiting.Date(g.From), waiting.Date(g.Until), unit.Quantity(g.Units, g.Decimals, UnitOf(s, g.Market)), s.unitPrice(g.UnitPrice, g.Market), s.unitPrice(g.Mean, g.Market))}
 }
 
 func (s State) unitPrice(minor uint64, market string) string {

@@ -73,7 +73,7 @@ func TestReceiptsInWords(t *testing.T) {
 		{fsm.KindNotice, notice("prices", "market", "energy", "from", "1760000400000"), "The admins set the price series of market energy, which now ends on 2025-10-09 09:00 UTC"},
 		{
 			fsm.KindNotice, notice("gap", "market", "energy", "reading", "9", "meter", "roof-1", "from", "1760000400000", "until", "1760007600000", "units", "8000", "decimals", "3", "unit_price", "0", "mean", "12"),
-			"Meter roof-1 had a gap from 2025-10-09 09:00 UTC to 2025-10-09 11:00 UTC, so 8 kWh got the lowest price of that time, 0 BLOCK per kWh, instead of the mean of 12 BLOCK",
+			"Meter roof-1 had a gap from 2025-10-09 09:00 UTC to 2025-10-09 11:00 UTC, so 8 kWh got the lowest price of that time, 0 BLOCK per kWh, instead of the mean of 12 BLOCK per kWh",
 		},
 		{
 			fsm.KindThreshold, &fsm.ThresholdReceipt{Command: "set_prices", Signers: []string{"ann"}, Facts: []fsm.Field{{Name: "market", Value: "energy"}, {Name: "priced_until", Value: "1760000400000"}}},

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -263,7 +264,9 @@ func describeMovement(s State, role string, m statements.Movement, body any, out
 	case *fsm.SettlementReceipt:
 		out.Other, out.Meter, out.Settlement = otherOf(role, b.Provider, b.Payer), b.Meter, fsm.NumberKey(b.Market, b.Settlement)
 		out.Text = fmt.Sprintf("%s %s of %s, measured %s", decimalUnits(new(big.Int).SetUint64(b.Delta), b.Decimals), UnitOf(s, b.Market), b.Meter, between(b.FromMeasuredAt, b.ToMeasuredAt))
-		out.Text += s.onAverage(b)
+		if mean := s.onAverage(b); mean != "" { // the time of day sets the price
+			out.Text = fmt.Sprintf("%s of %s, measured from %s to %s%s", unit.Quantity(b.Delta, b.Decimals, UnitOf(s, b.Market)), b.Meter, waiting.Date(b.FromMeasuredAt), waiting.Date(b.ToMeasuredAt), mean)
+		}
 		if role == genesis.RoleProvider && !b.Fee.IsZero() {
 			out.Text += fmt.Sprintf("; %s less a fee of %s", s.Amount(b.Gross.String()), s.Sum(b.Fee.String()))
 		}

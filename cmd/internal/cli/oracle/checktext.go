@@ -55,7 +55,7 @@ func (r *checkReport) print(c *cli.Context) error {
 // notes describes what the table does not show.
 func (r *checkReport) notes() []string {
 	var notes []string
-	others := uint64(0)
+	var earlier, others uint64
 	for _, m := range r.Meters {
 		notes = append(notes, m.findings()...)
 		notes = append(notes, m.valueFindings(r.money)...)
@@ -67,12 +67,17 @@ func (r *checkReport) notes() []string {
 			case n.lacksPrices():
 			case n.isFaultOfFile() || m.Settlements == 0 && i == 0:
 				notes = append(notes, fmt.Sprintf("Not compared: settlement %s/%d of meter %s: %s", r.Market, n.Settlement, m.Meter, n.cause()))
+			case n.Reason == crosscheck.EarlierUnits:
+				earlier++
 			default:
 				others++
 			}
 		}
 	}
 	notes = append(words.FirstOf(notes, listedNotes), r.coarseNote()...)
+	if earlier > 0 {
+		notes = append(notes, fmt.Sprintf("Not compared: %s with units that have waited for a ceiling, or were restored.", phrase.Count(earlier, "held settlement")))
+	}
 	if others > 0 {
 		notes = append(notes, fmt.Sprintf("Not compared: %s with units from outside the time of the file.", phrase.Count(others, "other held settlement")))
 	}
