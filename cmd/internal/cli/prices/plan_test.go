@@ -100,3 +100,13 @@ func TestVoteStands(t *testing.T) {
 		t.Error("a vote that has become enough is not sent again")
 	}
 }
+
+func TestWeightsThatWaitForTheirEpochAreNamed(t *testing.T) {
+	m := market{Market: api.Market{Oracles: []api.OracleWeight{{Oracle: "olga", Weight: 1}, {Oracle: "omar", Weight: 1}}}}
+	if got := m.votesText(api.Prices{}, 0); got != "From the next epoch on, olga and omar can vote.\n" {
+		t.Error(got)
+	}
+	if got := m.newOracles(api.Prices{Votes: []api.PriceVote{{Oracle: "olga"}}}); len(got) != 1 || got[0] != "omar" {
+		t.Error(got)
+	}
+}

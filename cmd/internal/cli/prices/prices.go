@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -65,6 +66,16 @@ func (m market) needSeries() error {
 	}
 	return shell.WithAdvice(fmt.Errorf("market %s has no price series", m.id()),
 		"Name another market with --market, or let the admins begin one: tallyvault market prices set --market %s --highest PRICE --post", phrase.Quote(m.id()))
+}
+
+// newOracles returns those that have a weight, but no vote before the next epoch.
+func (m market) newOracles(p api.Prices) (names []string) {
+	for _, o := range m.Oracles {
+		if o.Weight > 0 && !slices.ContainsFunc(p.Votes, func(v api.PriceVote) bool { return v.Oracle == o.Oracle }) {
+			names = append(names, o.Oracle)
+		}
+	}
+	return names
 }
 
 // stepsOf reads the steps of a period, and the votes. With an until of 0, it reads to the end of the series.
@@ -184,10 +195,18 @@ func (in input) parse(c *cli.Context, m market) (f pricefile.File, err error) {
 func (m market) parsePrice(flag, text string) (uint64, error) {
 	price, err := entered.ParsePrice(text, m.money, m.Unit)
 	switch {
+	case err != nil && m.isPricePerKWh(text):
+		return 0, shell.Usage("--%s %s is too fine as a price for one %s. If it is for a kWh, pass %[2]s/kWh", flag, text, unit.Name(m.Unit))
 	case err != nil:
 		return 0, shell.Usage("--%s: %v", flag, err)
 	case oracle.ValidateSetPrices(oracle.Prices{From: 1}, price) != nil:
 		return 0, shell.Usage("--%s %s: this is too much for a market", flag, text)
 	}
 	return price, nil
+}
+
+// isPricePerKWh reports whether the market could hold a bare number as the price for a kWh.
+func (m market) isPricePerKWh(text string) bool {
+	_, err := entered.ParsePrice(text+"/"+unit.KWh, m.money, m.Unit)
+	return err == nil
 }

@@ -1,6 +1,7 @@
 package prices
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -119,8 +120,12 @@ func (m market) text(p api.Prices, width terminal.Width) string {
 
 // votesText lists the open vote of each oracle, and the first difference between each two of them.
 func (m market) votesText(p api.Prices, width terminal.Width) string {
+	var b strings.Builder
+	if names := m.newOracles(p); len(names) > 0 {
+		fmt.Fprintf(&b, "From the next epoch on, %s can vote.\n", phrase.List(names, "and"))
+	}
 	if len(p.Votes) == 0 {
-		return fmt.Sprintf("No oracle has a weight in this market: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n", phrase.Quote(m.id()))
+		return cmp.Or(b.String(), fmt.Sprintf("No oracle has a weight in this market: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n", phrase.Quote(m.id())))
 	}
 	votes := words.Table{Header: []string{"oracle", "weight", "open vote until", "steps"}, Right: []int{1, 3}}
 	for _, v := range p.Votes {
@@ -130,7 +135,6 @@ func (m market) votesText(p api.Prices, width terminal.Width) string {
 		}
 		votes.Rows = append(votes.Rows, []string{v.Oracle, shell.Number(v.Weight), until, strconv.Itoa(len(v.Steps))})
 	}
-	var b strings.Builder
 	b.WriteString(votes.Fit(width))
 	open := p.AsSeries().Votes
 	for i, one := range open {

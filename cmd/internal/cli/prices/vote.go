@@ -39,7 +39,8 @@ nothing if your vote stands already, so you can run it every hour.
 ` + fileHelp + `
 
 It exits with status 1 if the file contradicts the series or another oracle's vote, but still
-votes on what follows the series. At a price above the highest one, the vote ends.`,
+votes on what follows the series. At a price above the highest one, the vote ends. The status is
+also 1 if the series has ended and the file cannot extend it.`,
 		Flags:  slices.Concat([]cli.Flag{shell.MarketFlag(), lane}, fileFlags(), common),
 		Before: shell.Needs("key", "genesis"),
 		Action: vote,
@@ -92,6 +93,7 @@ func vote(c *cli.Context) error {
 	if err := b.send(); err != nil {
 		return err
 	}
+	b.checkProgress()
 	if err := b.report(); err != nil || len(b.result.Problems) == 0 {
 		return err
 	}
@@ -110,6 +112,9 @@ func (b *ballot) prepare(in input) (err error) {
 		return err
 	}
 	if !slices.ContainsFunc(b.prices.Votes, func(v api.PriceVote) bool { return v.Oracle == b.result.Oracle }) {
+		if slices.Contains(b.newOracles(b.prices), b.result.Oracle) {
+			return shell.WithAdvice(fmt.Errorf("the weight of %s in market %s applies from the next epoch on", b.result.Oracle, b.id()), "Run the same command again then.")
+		}
 		return shell.WithAdvice(fmt.Errorf("%s is no oracle with a vote in market %s", b.result.Oracle, b.id()),
 			"Pass an oracle's --key, or ask the admins for a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post", phrase.Quote(b.id()))
 	}
@@ -198,6 +203,13 @@ func (b *ballot) compare() {
 		if d, differ := firstDifference(own, v.Steps, b.prices.Series.PricedUntil); differ && v.Oracle != b.result.Oracle {
 			b.note(b.contradiction(b.file, d, "the vote of "+v.Oracle), advice)
 		}
+	}
+}
+
+// checkProgress notes a file that cannot extend a series for which readings wait. Its source may be stuck.
+func (b *ballot) checkProgress() {
+	if end := b.prices.Series.PricedUntil; b.result.Commands == 0 && b.file.Until() <= end && b.prices.Series.Awaits(b.node.Now().UnixMilli()) {
+		b.note(fmt.Sprintf("it has no prices after %s, when the series ended, so readings wait", words.Time(end)), "Check that its source still publishes prices.")
 	}
 }
 
