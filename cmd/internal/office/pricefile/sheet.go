@@ -27,11 +27,17 @@ type sheet struct {
 
 // A label is a text of a file that may state the unit of its prices.
 type label struct {
-	line    int
-	place   string // for messages
-	text    string
-	isProse bool // its words are no codes of currencies
+	line  int
+	place string // one of the constants below
+	text  string
 }
+
+// The places of labels, as messages name them.
+const (
+	inTitle  = "title"
+	inHeader = "header" // of the prices
+	inCells  = "unit"   // the columns currency and unit
+)
 
 func readSheet(content []byte, decimal string) (s sheet, err error) {
 	t, err := table.Read(content, timesIn)
@@ -47,7 +53,7 @@ func readSheet(content []byte, decimal string) (s sheet, err error) {
 		return s, err
 	}
 	s.addTitles(t.Rows[:first], header)
-	s.labels = append(s.labels, label{line: header.Line, place: "header", text: header.Cell(places[priceColumn])})
+	s.labels = append(s.labels, label{line: header.Line, place: inHeader, text: header.Cell(places[priceColumn])})
 	t.Rows = append([]table.Row{header}, t.Rows[first:]...)
 	list, err := t.Below(0, decimal)
 	if err != nil {
@@ -73,7 +79,7 @@ func readSheet(content []byte, decimal string) (s sheet, err error) {
 func (s *sheet) addTitles(above []table.Row, header table.Row) {
 	for _, r := range above {
 		if r.Line != header.Line {
-			s.labels = append(s.labels, label{line: r.Line, place: "title", text: strings.Join(r.Filled(), " "), isProse: true})
+			s.labels = append(s.labels, label{line: r.Line, place: inTitle, text: strings.Join(r.Filled(), " ")})
 		}
 	}
 }
@@ -81,7 +87,7 @@ func (s *sheet) addTitles(above []table.Row, header table.Row) {
 // addUnitColumns adds a label for each row in which the columns currency and unit change.
 func (s *sheet) addUnitColumns(header table.Row, rows []table.Row) {
 	var places []int
-	for _, c := range []table.Column{{Title: "currency"}, {Title: "unit"}} {
+	for _, c := range []table.Column{{Title: "currency", Also: []string{"währung"}}, {Title: "unit", Also: []string{"units", "einheit"}}} {
 		if at := slices.IndexFunc(header.Cells, c.Has); at >= 0 {
 			places = append(places, at)
 		}
@@ -93,7 +99,7 @@ func (s *sheet) addUnitColumns(header table.Row, rows []table.Row) {
 			cells = append(cells, r.Cell(at))
 		}
 		if text := strings.TrimSpace(strings.Join(cells, " ")); text != before {
-			s.labels, before = append(s.labels, label{line: r.Line, place: "unit", text: text}), text
+			s.labels, before = append(s.labels, label{line: r.Line, place: inCells, text: text}), text
 		}
 	}
 }

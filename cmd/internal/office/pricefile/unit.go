@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"golang.org/x/text/currency"
 
@@ -20,6 +21,8 @@ var (
 	priceUnit = lazyregexp.New(`(?i)^(.*?)\s*(?:/|_per_|\bper\b|_)\s*(.+)$`)
 	// unitInHeader finds a price for energy, as in "Price (EUR/MWh)" or price_eur_mwh, and the size alone in "price per kWh".
 	unitInHeader = lazyregexp.New(`(?i)(?:^(?:price)?|[\s_(\[])([\pL\p{Sc}]*?)[\s_]*(?:/|per\b|per_)?[\s_]*([kmg]wh)(?:$|[\s_)\]])`)
+	// unitInText finds a word before a size of energy, as in "ct (per kWh)" or "EUR je MWh".
+	unitInText = lazyregexp.New(`(?i)([\pL\p{Sc}]+)[\s(/]+(?:(?:per|je|pro)\s+)?([kmg]wh)\b`)
 
 	currencySigns = map[string]string{"€": "EUR", "euro": "EUR", "$": "USD", "£": "GBP"}
 	cents         = []string{"ct", "c", "cent", "cents", "¢", "p"}
@@ -54,23 +57,35 @@ func (o Options) powerOf(labels []label) (int, error) {
 	return n, nil
 }
 
-// powerIn is powerOf for one label. It also reports whether that names another currency or unit than the market's.
+// powerIn is powerOf for one label. It also reports whether that names another currency or unit than the market's. A size
+// without a currency counts only in the header, because elsewhere it may be that of a volume.
 func (o Options) powerIn(l label) (n int, isStated, isForeign bool) {
-	stated := unitInHeader.FindStringSubmatch(l.text)
-	if stated != nil {
+	if stated := unitInHeader.FindStringSubmatch(l.text); stated != nil && l.place == inHeader {
 		n, isStated = o.power(stated[1], stated[2])
-		isForeign = !isStated
+		return n, isStated, !isStated
 	}
-	if l.isProse {
-		return n, isStated, isForeign
+	for _, stated := range unitInText.FindAllStringSubmatch(l.text, -1) {
+		if o.isMoney(stated[1]) {
+			n, isStated = o.power(stated[1], stated[2])
+			return n, isStated, !isStated
+		}
 	}
-	for _, word := range strings.FieldsFunc(strings.ToLower(l.text), func(r rune) bool { return strings.ContainsRune(" _/()[]", r) }) {
-		_, err := currency.ParseISO(word)
-		_, isOwn := o.power(word, o.MarketUnit)
-		isOther := (err == nil || currencySigns[word] != "") && !isOwn
-		isForeign = isForeign || isOther || (stated == nil && slices.Contains(cents, word))
+	for _, word := range strings.FieldsFunc(l.text, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.Sc) }) {
+		isCode := l.place != inTitle || word == strings.ToUpper(word) // a title has ordinary words too
+		isForeign = isForeign || (isCode && o.isMoney(word) && !o.isOwnMoney(word))
 	}
-	return n, isStated, isForeign
+	return 0, false, isForeign
+}
+
+// isMoney reports whether a word names a currency or its cents. ALL is a code too, but far more often a word.
+func (o Options) isMoney(word string) bool {
+	word = strings.ToLower(word)
+	_, err := currency.ParseISO(word)
+	return (err == nil && word != "all") || currencySigns[word] != "" || slices.Contains(cents, word) || o.isOwnMoney(word)
+}
+
+func (o Options) isOwnMoney(word string) bool {
+	return strings.EqualFold(cmp.Or(currencySigns[strings.ToLower(word)], word), o.Money.Symbol)
 }
 
 // power is powerOf for a currency, which may be omitted, and a size of the market's unit.
@@ -84,7 +99,7 @@ func (o Options) power(money, size string) (int, bool) {
 	if slices.Contains(cents, money) {
 		return n - 2, ok
 	}
-	return n, ok && (money == "" || o.Money.Symbol == "" || strings.EqualFold(cmp.Or(currencySigns[money], money), o.Money.Symbol))
+	return n, ok && (money == "" || o.Money.Symbol == "" || o.isOwnMoney(money))
 }
 
 // Unit returns the unit of the market's prices, such as EUR/MWh.
