@@ -104,20 +104,26 @@ func TestValuesAreNamed(t *testing.T) {
 	if parts := commandParts(r.disputable(), 64); len(parts) != 2 || parts[0][0].Reason != oracle.FalseReading || r.isComplete() {
 		t.Errorf("complete: %t, commands: %v", r.isComplete(), parts)
 	}
+	r.Market, r.reader = "spot", "sunny"
+	const own = "tallyvault dispute open spot/7 --reason false_reading --owed 6.7kWh; tallyvault dispute open spot/7 --reason not_owed --owed 4.921kWh"
+	if got := strings.Join(r.ownDisputes(), "; "); got != own {
+		t.Error(got)
+	}
 	if got := r.unopened(m.Surpluses); got != "1 settlement, about 0.15 EUR" {
 		t.Error(got)
 	}
 }
 
 func TestOpenValuesAreNotOK(t *testing.T) {
-	for want, values := range map[string]crosscheck.Values{
-		resultOK:      {Valued: 1},
-		resultPartial: {Valued: 1, Uncertain: oracle.Amount{Lo: 79_000_000}},
-		resultClosed:  {Valued: 1, Unearned: 500},
+	for want, found := range map[string]crosscheck.Comparison{
+		"ok true":       {Compared: 1, Values: crosscheck.Values{Valued: 1}},
+		"partial false": {Compared: 1, Values: crosscheck.Values{Valued: 1, Uncertain: oracle.Amount{Lo: 79_000_000}}},
+		"closed false":  {Compared: 1, Values: crosscheck.Values{Valued: 1, Unearned: 500}},
+		"disputed true": {Compared: 1, Values: crosscheck.Values{Valued: 1, Unearned: 500}, Disputed: 877},
 	} {
-		m := checkedRoof(crosscheck.Comparison{Compared: 1, Values: values})
-		if r := (checkReport{Meters: []checkedMeter{m}}); m.Result != want || r.isComplete() != (want == resultOK) {
-			t.Errorf("%s, complete: %t; want %s", m.Result, r.isComplete(), want)
+		r := checkReport{Meters: []checkedMeter{checkedRoof(found)}}
+		if got := fmt.Sprint(r.Meters[0].Result, " ", r.isComplete()); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }

@@ -179,7 +179,7 @@ func (m checkedMeter) resultOf(r crosscheck.Result) string {
 		return resultSurplus
 	case len(r.Claims) > 0:
 		return resultExcluded
-	case r.Closed > 0 || r.Unearned > 0:
+	case r.Closed > 0, r.Unearned > 0 && r.Disputed == 0:
 		return resultClosed
 	case r.Compared == 0:
 		return resultNotCompared
@@ -202,8 +202,7 @@ func (m checkedMeter) leavesDoubt() bool {
 // isComplete reports whether every meter of the file was compared, as far as the file spans its held settlements.
 func (r *checkReport) isComplete() bool {
 	isLeftOut := func(m checkedMeter) bool {
-		hasUnearned := m.Values != nil && m.Values.UnearnedKWh != "0"
-		return m.Settlements == 0 || m.ClosedKWh != "0" || hasUnearned || m.leavesDoubt()
+		return m.Settlements == 0 || m.ClosedKWh != "0" || m.Result == resultClosed || m.leavesDoubt()
 	}
 	// The readers drop a meter whose values are all empty.
 	mayLackMeter := r.EmptyValues > 0 && len(r.NotInFile) > 0

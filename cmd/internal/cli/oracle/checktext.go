@@ -142,7 +142,9 @@ func (r *checkReport) status(c *cli.Context) error {
 		}
 	}
 	surplus, claim := r.unopened(surpluses), r.unopened(claims)
-	if surplus != "" {
+	if own := r.ownDisputes(); len(own) > 0 {
+		shell.PrintMessage(c, "Not disputed: the surplus in %s. To return your own before the deadline, run:\n  %s\n", surplus, strings.Join(own, "\n  "))
+	} else if surplus != "" {
 		shell.PrintMessage(c, "Not disputed: the surplus in %s. Pass --dispute to dispute it before the deadline.\n", surplus)
 	}
 	if claim != "" {

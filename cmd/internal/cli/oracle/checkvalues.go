@@ -3,9 +3,13 @@ package oracle
 import (
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/office/meterdata/crosscheck"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -54,6 +58,20 @@ func (m checkedMeter) surplusParts(money phrase.Money) (parts []string) {
 		parts = append(parts, money.Amount(value.String())+" for too high a mean (not_owed)")
 	}
 	return parts
+}
+
+// ownDisputes returns the commands with which a provider returns the surpluses of its meters that have mean prices.
+func (r *checkReport) ownDisputes() (commands []string) {
+	for _, m := range r.Meters {
+		if m.Values == nil || m.terms.Provider != r.reader {
+			continue
+		}
+		for _, d := range slices.Concat(commandParts(slices.Clone(m.Surpluses), 1)...) {
+			settlement := fsm.NumberKey(r.Market, uint64(d.Settlement))
+			commands = append(commands, advice.Command("dispute open", settlement).With("reason", d.Reason).With("owed", d.OwedKWh+unit.KWh).String())
+		}
+	}
+	return commands
 }
 
 // coarseNote names the money that a file with longer intervals than the steps leaves open.
