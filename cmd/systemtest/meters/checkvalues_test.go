@@ -43,7 +43,7 @@ func (s sandbox) checkValuesOfASeries() {
 	s.Expect(0, "meter register --market storage --file register.csv --counts-from "+at(0)+asAdmins)
 	s.Expect(0, "agreement set --payer city --provider sunny --market storage --ceiling 1000 --from "+at(0)+asAdmins)
 	s.write("day.csv", registers)
-	s.Expect(0, "energy import day.csv --market storage --tz UTC --values register --key sunny.key")
+	s.Expect(0, "energy import day.csv --market storage --tz UTC --values register --accept-gaps --key sunny.key")
 	for id := range reported {
 		s.Await("explain meter/"+id+" --json --key sunny.key", `settled up to register [^"]*(24|30) kWh\)?\. New readings wait`)
 	}

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
@@ -28,16 +29,24 @@ func (g *priceGaps) add(before narrow.Mark, r intake.Reading, tariff oracle.Tari
 	}
 }
 
-// checkGaps ends a plan before the first gap that costs money, unless the provider accepts that: a gap is not paid later.
-// One that no other file can fill gets only a warning.
+// costTenthOf reports whether the gaps lose more than a tenth of a value.
+func (g *priceGaps) costTenthOf(all *value) bool {
+	lost := new(big.Int).Sub(&g.atMean.sum, &g.paid.sum)
+	return lost.Mul(lost, big.NewInt(10)).Cmp(&all.sum) > 0
+}
+
+// checkGaps ends a plan before its first gap if they are costly, since a gap is not paid later. A small loss gets only a
+// warning, because readings that wait can become too old. So does a gap that no other file can fill.
 func (p *prices) checkGaps(m *importedMeter, plan *intake.Plan, accepted bool) {
 	var tooOld, coarse priceGaps
+	var all value
 	tariff := p.tariff(m.meter)
 	for before, r := range plan.Steps() {
 		if plan.TooOld > 0 && plan.Mark != nil && before.MeasuredAt == plan.Mark.MeasuredAt {
 			tooOld.add(before, r, tariff)
 		} else {
 			coarse.add(before, r, tariff)
+			all.add(r.Register-min(before.Register, r.Register), tariff.Price(before.MeasuredAt, r.MeasuredAt).Mean)
 		}
 	}
 	if tooOld.units > 0 {
@@ -50,13 +59,14 @@ func (p *prices) checkGaps(m *importedMeter, plan *intake.Plan, accepted bool) {
 	if m.meter.IntervalMs > oracle.MaxMeanMs {
 		text += ". The admins can shorten the meter's interval: " + advice.Command("meter set").With("meter", m.Meter).With("interval", "15m").With("post").String()
 	}
-	if accepted || p.amount(&coarse.paid, m.meter) == p.amount(&coarse.atMean, m.meter) {
+	if accepted || !coarse.costTenthOf(&all) || p.amount(&coarse.paid, m.meter) == p.amount(&coarse.atMean, m.meter) {
 		m.Warnings = append(m.Warnings, text)
 		return
 	}
 	n := slices.IndexFunc(plan.Readings, func(r intake.Reading) bool { return r.MeasuredAt == coarse.periods[0].To })
-	m.LeftOut = append(m.LeftOut, text, fmt.Sprintf("meter %s: not sent: %s from that gap on, because a gap is not paid later. --accept-gaps sends them at that loss",
-		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading")))
+	m.LeftOut = append(m.LeftOut, text, fmt.Sprintf("meter %s: not sent: %s from that gap on, because a gap is not paid later. "+
+		"Import finer values, or accept that loss with --accept-gaps, before %s. Later the readings become too old, and are one gap",
+		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading"), words.Time(coarse.periods[0].From+p.market.MaxReadingAgeMs)))
 	plan.Readings, m.ToSend = plan.Readings[:n], new(n)
 }
 

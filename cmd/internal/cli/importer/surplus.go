@@ -37,8 +37,8 @@ func (r *comparison) returnAdvice(ctx context.Context, m api.Meter, ledger intak
 		}
 		if s.MeanPrice {
 			return "Their time sets their value, so a dispute of these units would refund the wrong amount. " +
-				"Find the money at stake with this command, and return it with the flag --worth of dispute open:\n  " +
-				advice.Command("oracle check", "FILE").With("market", m.Market).String(), nil
+				"This command prices the file, and prints the right ones:\n  " +
+				advice.Command("oracle check", "FILE").With("market", m.Market).With("tolerance", "0%").String(), nil
 		}
 		open = append(open, disputableOf(s, r.disputes[m.Meter]))
 	}
