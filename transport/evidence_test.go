@@ -364,6 +364,10 @@ func (s *story) marketChanges(t *testing.T) {
 	}
 	s.Threshold(&fsm.RollbackMarket{Market: energy, ActivationEpoch: far})
 	var first, second api.MarketHistory
+	var prices api.Prices
+	if s.get(t, "/v1/markets/"+energy+"/prices", nil, &prices); prices.Series != nil || len(prices.Steps) > 0 {
+		t.Errorf("a market without a series has the prices %+v", prices)
+	}
 	path := "/v1/markets/" + energy + "/history"
 	s.get(t, path, url.Values{"limit": {"1"}}, &first)
 	s.get(t, path, url.Values{"after": {first.Next}}, &second)

@@ -159,7 +159,7 @@ func PriceBeforeSeries(money phrase.Money, old api.Meter, from, to api.Market) s
 	if isAlike && scaled(uint64(to.UnitPrice), 0).Cmp(size.Mul(size, scaled(uint64(from.UnitPrice), 0))) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("until its series starts at %s, market %s pays a successor %s, where market %s pays %s: change that price, or move the meter after that time",
+	return fmt.Sprintf("until its series starts at %s, market %s pays a successor %s, where market %s pays %s: move the meter after a later reading, or change that price in time",
 		words.Time(to.Series.Start), quoted.Name(to.Market), unit.Price(money, uint64(to.UnitPrice), to.Unit), quoted.Name(from.Market), unit.Price(money, uint64(from.UnitPrice), from.Unit))
 }
 

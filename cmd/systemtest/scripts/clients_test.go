@@ -33,6 +33,7 @@ var libraryCalls = []libraryCall{
 	{"sunny", "submit_reading", `"market":"energy","meter":"roof-1","register":1003500,"measured_at":$FIRST`, ""},
 	{"sunny", "submit_readings", `"market":"energy","readings":[{"meter":"roof-1","register":1004000,"measured_at":$SECOND}]`, ""},
 	{"olga", "attest", `"market":"energy","ranges":[{"from":90,"to":91,"hash":"$submit_reading"}],"rejects":[90]`, fsm.NotFound},
+	{"olga", "attest_prices", `"market":"energy","from":$FIRST,"until":[$SECOND],"unit_prices":[8000]`, fsm.InvalidTransition},
 	{"ben", "settle", `"meter":"roof-9"`, fsm.SettlementConflict},
 	{"city", "dispute", `"market":"energy","disputes":[{"settlement":90,"owed":0}],"reason":"not_owed"`, fsm.SettlementConflict},
 	{"sunny", "agree", `"market":"energy","disputes":[90]`, fsm.NotFound},

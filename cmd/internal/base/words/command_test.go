@@ -234,7 +234,6 @@ func nodeStatement() genesis.SignedNode {
 	return genesis.SignedNode{Payload: e.Payload, NodeSignature: e.Signatures[0].Sig, CosignerSignature: e.Signatures[1].Sig}
 }
 
-// An invalid node file is reported in a single line, even if it contains line ends.
 func TestHighestPriceAloneNamesNoTime(t *testing.T) {
 	set := fsm.SetPrices{ThresholdHeader: threshold, Highest: 90_000, PriceSteps: fsm.PriceSteps{Market: "spot", From: Forever}}
 	text, err := reader().Command(draft(t, "set_prices", set))
@@ -243,6 +242,7 @@ func TestHighestPriceAloneNamesNoTime(t *testing.T) {
 	}
 }
 
+// An invalid node file is reported in a single line, even if it contains line ends.
 func TestInvalidNodeFileIsReported(t *testing.T) {
 	b := fsm.ReplaceNode{ThresholdHeader: threshold, Old: "node-2", Node: nodeStatement()}
 	b.Node.CosignerSignature[1] ^= 1
