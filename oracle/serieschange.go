@@ -20,9 +20,7 @@ func (s *State) SetPrices(c Clock, p Prices, highest uint64) ([]Effect, *Refusal
 	if ref := ValidateSetPrices(p, highest); ref != nil {
 		return nil, ref
 	}
-	if len(p.Until) == 0 && b.series.Awaits(p.From) {
-		p.From = b.series.PricedUntil() // only the highest price changes
-	}
+	p.From = b.series.SetFrom(p)
 	if ref := b.checkPricesFrom(c, p.From); ref != nil {
 		return nil, ref
 	}
@@ -34,6 +32,15 @@ func (s *State) SetPrices(c Clock, p Prices, highest uint64) ([]Effect, *Refusal
 	next.Highest, next.Votes = highest, nil
 	b.series = next
 	return []Effect{PricesChanged{Prices: p}}, nil
+}
+
+// SetFrom returns the time after which the admins' prices replace the steps. Without steps, a time after the end of the
+// series means that end, so that only the highest price changes.
+func (s Series) SetFrom(p Prices) int64 {
+	if len(p.Until) == 0 && s.Awaits(p.From) {
+		return s.PricedUntil()
+	}
+	return p.From
 }
 
 // checkPricesFrom checks the time after which the admins set prices. No reading may have been measured after it.

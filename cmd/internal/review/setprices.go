@@ -93,10 +93,8 @@ func (r *reviewer) readSeriesChange(ctx context.Context, list []*fsm.SetPrices) 
 	c.usual, c.after, c.from = r.usualOf(c.market.Market, c.before), c.before, noEnd
 	for _, b := range list {
 		p := oracle.Prices(b.PriceSteps)
-		if len(p.Until) == 0 && c.after.Awaits(p.From) {
-			p.From = c.after.PricedUntil()
-		}
-		if p.Validate() != nil || c.after.Awaits(p.From) {
+		p.From = c.after.SetFrom(p)
+		if isValid := p.Validate() == nil; !isValid || c.after.Awaits(p.From) {
 			return c, false, nil
 		}
 		c.after, c.from = c.after.With(p), min(c.from, p.From)

@@ -16,7 +16,7 @@ func (c *committee) awaitClosed(ctx context.Context) error {
 	return poll(ctx, func() (bool, error) {
 		state := c.members[0].cluster.View().Oracle()
 		live, _ := state.CountOpen()
-		state.Meters("", func(m oracle.Meter) bool { live += int(m.Span.Readings); return true })
+		state.Meters("", func(m oracle.Meter) bool { live += m.Span.Readings; return true })
 		return live == 0, fmt.Errorf("%d readings are still open", live)
 	})
 }
