@@ -154,6 +154,7 @@ func TestRefusalsOfPrices(t *testing.T) {
 	}
 	for want, call := range map[string]func(s *State) *Refusal{
 		"NotFound kind=market id=water": func(s *State) *Refusal { return setPrices(s, now, Prices{Market: "water", From: 1}) },
+		"NotFound kind=market id=gas":   func(s *State) *Refusal { return votePrices(s, now, 0, Prices{Market: "gas", From: 1}) },
 		"MalformedPayload field=from":   func(s *State) *Refusal { return setPrices(s, now, quarters(0)) },
 		"MalformedPayload field=unit_prices": func(s *State) *Refusal {
 			return votePrices(s, now, 0, Prices{Market: "energy", From: end, Until: []int64{end + 1}})
@@ -369,6 +370,11 @@ func TestSeriesMergesOnlyStepsThatAreOver(t *testing.T) {
 	const merged = (MaxStepsPerCommand + 1) * quarter
 	if got := refusalText(add(at(merged-1), MaxSteps)); got != "LimitExceeded limit=price_steps max=16384" {
 		t.Errorf("before the oldest steps are over: %s", got)
+	}
+	further := quarters(morning+MaxSteps*quarter, prices[MaxSteps:]...)
+	allowed(t, votePrices(s, at(0), 0, further))
+	if ref := votePrices(s, at(0), 1, further); ref == nil || ref.Code != LimitExceeded || len(s.Series("energy").Votes) != 1 {
+		t.Errorf("the deciding vote before they are over: %v", ref)
 	}
 	allowed(t, add(at(merged), MaxSteps))
 	got := reload(t, s).Series("energy")
