@@ -22,7 +22,7 @@ var (
 	// unitInHeader finds a price for energy, as in "Price (EUR/MWh)" or price_eur_mwh, and the size alone in "price per kWh".
 	unitInHeader = lazyregexp.New(`(?i)(?:^(?:price)?|[\s_(\[])([\pL\p{Sc}]*?)[\s_]*(?:/|per\b|per_)?[\s_]*([kmg]wh)(?:$|[\s_)\]])`)
 	// unitInText finds a word before a size of energy, as in "ct (per kWh)" or "EUR je MWh".
-	unitInText = lazyregexp.New(`(?i)([\pL\p{Sc}]+)[\s(/]+(?:(?:per|je|pro)\s+)?([kmg]wh)\b`)
+	unitInText = lazyregexp.New(`(?i)([\pL\p{Sc}]+)([\s(/_]+)(?:(?:per|je|pro)[\s_]+)?([kmg]wh)\b`)
 
 	currencySigns = map[string]string{"€": "EUR", "euro": "EUR", "$": "USD", "£": "GBP"}
 	cents         = []string{"ct", "c", "cent", "cents", "¢", "p"}
@@ -65,13 +65,15 @@ func (o Options) powerIn(l label) (n int, isStated, isForeign bool) {
 		return n, isStated, !isStated
 	}
 	for _, stated := range unitInText.FindAllStringSubmatch(l.text, -1) {
-		if o.isMoney(stated[1]) {
-			n, isStated = o.power(stated[1], stated[2])
+		// A word before a slash is a currency, also if it is unknown.
+		if word, between, size := stated[1], stated[2], stated[3]; o.isMoney(word) || strings.Contains(between, "/") {
+			n, isStated = o.power(word, size)
 			return n, isStated, !isStated
 		}
 	}
-	for _, word := range strings.FieldsFunc(l.text, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.Sc) }) {
-		isCode := l.place != inTitle || word == strings.ToUpper(word) // a title has ordinary words too
+	words := strings.FieldsFunc(l.text, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.Sc) })
+	for i, word := range words {
+		isCode := l.place != inTitle || (i > 0 && strings.EqualFold(words[i-1], "in")) // a title has other initials too
 		isForeign = isForeign || (isCode && o.isMoney(word) && !o.isOwnMoney(word))
 	}
 	return 0, false, isForeign
