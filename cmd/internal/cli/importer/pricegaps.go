@@ -66,7 +66,7 @@ func (p *prices) checkGaps(m *importedMeter, plan *intake.Plan, accepted bool) {
 	n := slices.IndexFunc(plan.Readings, func(r intake.Reading) bool { return r.MeasuredAt == coarse.periods[0].To })
 	m.LeftOut = append(m.LeftOut, text, fmt.Sprintf("meter %s: not sent: %s from that gap on, because a gap is not paid later. "+
 		"Import finer values, or accept that loss with --accept-gaps, before %s. Later the readings become too old, and are one gap",
-		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading"), words.Time(coarse.periods[0].From+p.market.MaxReadingAgeMs)))
+		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading"), words.Time(coarse.periods[0].To+p.market.MaxReadingAgeMs)))
 	plan.Readings, m.ToSend = plan.Readings[:n], new(n)
 }
 

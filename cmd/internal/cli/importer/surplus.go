@@ -37,7 +37,7 @@ func (r *comparison) returnAdvice(ctx context.Context, m api.Meter, ledger intak
 		}
 		if s.MeanPrice {
 			return "Their time sets their value, so a dispute of these units would refund the wrong amount. " +
-				"This command prices the file, and prints the right ones:\n  " +
+				"This command prints the right ones. Give it a file that covers the whole settlement, and the flags with which you import it:\n  " +
 				advice.Command("oracle check", "FILE").With("market", m.Market).With("tolerance", "0%").String(), nil
 		}
 		open = append(open, disputableOf(s, r.disputes[m.Meter]))

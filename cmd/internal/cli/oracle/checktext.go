@@ -143,7 +143,8 @@ func (r *checkReport) status(c *cli.Context) error {
 	}
 	surplus, claim := r.unopened(surpluses), r.unopened(claims)
 	if own := r.ownDisputes(); len(own) > 0 {
-		shell.PrintMessage(c, "Not disputed: the surplus in %s. To return your own before the deadline, run:\n  %s\n", surplus, strings.Join(own, "\n  "))
+		shell.PrintMessage(c, "Not disputed: the surplus in %s. To return your own before the deadline, run:\n  %s\n"+
+			"After a false_reading, the next reading is paid at the old mean, so check its file too.\n", surplus, strings.Join(own, "\n  "))
 	} else if surplus != "" {
 		shell.PrintMessage(c, "Not disputed: the surplus in %s. Pass --dispute to dispute it before the deadline.\n", surplus)
 	}
