@@ -174,10 +174,11 @@ func (w *livedWeek) vote(oracle string, day int, wrong bool, status int, pattern
 	w.Expect(status, fmt.Sprintf("oracle prices %s.csv --market energy --key keys/%[1]s.key", oracle), patterns...)
 }
 
+// publish lets two oracles extend the series. The week is over, so the third one learns that its source is behind.
 func (w *livedWeek) publish(day int) {
-	for _, oracle := range priceOracles {
-		w.vote(oracle, day, false, 0)
-	}
+	w.vote("olga", day, false, 0)
+	w.vote("omar", day, false, 0)
+	w.vote("otto", day, false, 1, "Sent nothing", "when the series ended")
 }
 
 func (w *livedWeek) publishWithAWrongFile(day int) {
