@@ -64,6 +64,12 @@ func (c *Comparison) priceEntries(entries []entry, file measurement, prices *pri
 			c.Omitted = append(c.Omitted, Omission{Settlement: e.number, Reason: obstacle, From: e.from, To: e.to})
 		}
 	}
+	// The next entry has the worth of the units that were credited again, so its shortfall offsets their price.
+	for i := range entries {
+		if e := &entries[i]; e.again && e.isMean && e.omission == nil {
+			e.valued, e.dearest = entries[i+1].valued, entries[i+1].dearest
+		}
+	}
 	file.spread(all, true, func(p period, units uint64) {
 		entries[p.entry].worth = entries[p.entry].worth.Add(valueOf(units, p.price))
 	})

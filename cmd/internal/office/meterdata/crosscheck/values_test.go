@@ -197,6 +197,34 @@ func disputed(settlements []settlement, c Comparison) []settlement {
 	return settlements
 }
 
+// The first reading shows 2,000 Wh at 12,000, and they are refunded. The second one has 2,500 Wh more than the lowered
+// base, so the rules settle 2,000 of them at the old price.
+func TestUnitsThatReturnAtAnOldPrice(t *testing.T) {
+	for name, c := range map[string]struct {
+		truth []uint64
+		step  uint64 // the price of the second reading
+		want  string
+	}{
+		"they were false, and the true ones are cheap": {byQuarter(0, 2500), 1000, "2 not_owed 167; "},
+		"the true ones are as dear":                    {byQuarter(0, 2500), 12_000, ""},
+		"they were true":                               {byQuarter(2000, 500), 1000, ""},
+	} {
+		s := scene{prices: []uint64{12_000, c.step}, truth: c.truth, readings: []int{15, 30}, fileStep: 15}
+		part := func(number uint64, from int, units, price uint64) settlement {
+			return settlement{number: number, from: at(from), to: at(from + 15), units: units, price: price, mean: price, isMean: true, held: true, disputable: true, deadline: 1}
+		}
+		settlements := []settlement{part(1, 0, 2000, 12_000), part(2, 15, 2000, 12_000), part(3, 15, 500, c.step)}
+		settlements[0].addDispute(api.Dispute{Status: fsm.DisputeUpheld, Reason: oracle.FalseReading, Upheld: 2000})
+		first := s.check(settlements, usual)
+		if got := disputesOf(first); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+		if again := s.check(disputed(settlements, first), usual); len(again.Surpluses) > 0 {
+			t.Errorf("%s: a second check disputes again: %s", name, disputesOf(again))
+		}
+	}
+}
+
 func TestMergedStepsAreNoReference(t *testing.T) {
 	p := newPricing(api.Market{}, oracle.Series{Start: 1, Steps: slices.Repeat([]oracle.Step{{Until: day}}, oracle.MaxSteps)}, nil)
 	if old, later := p.obstacle(settlement{from: hour}), p.obstacle(settlement{from: day}); old != MergedPrices || later != "" {
