@@ -22,10 +22,11 @@ var (
 	// unitInHeader finds a price for energy, as in "Price (EUR/MWh)" or price_eur_mwh, and the size alone in "price per kWh".
 	unitInHeader = lazyregexp.New(`(?i)(?:^(?:price)?|[\s_(\[])([\pL\p{Sc}]*?)[\s_]*(?:/|per\b|per_)?[\s_]*([kmg]wh)(?:$|[\s_)\]])`)
 	// unitInText finds a word before a size of energy, as in "ct (per kWh)" or "EUR je MWh".
-	unitInText = lazyregexp.New(`(?i)([\pL\p{Sc}]+)([\s(/_]+)(?:(?:per|je|pro)[\s_]+)?([kmg]wh)\b`)
+	unitInText = lazyregexp.New(`(?i)([\pL\p{Sc}]+)([\s(/_.]+)(?:(?:per|je|pro)[\s_]+)?([kmg]wh)\b`)
 
-	currencySigns = map[string]string{"€": "EUR", "euro": "EUR", "$": "USD", "£": "GBP"}
+	currencySigns = map[string]string{"€": "EUR", "euro": "EUR", "euros": "EUR", "$": "USD", "£": "GBP"}
 	cents         = []string{"ct", "c", "cent", "cents", "¢", "p"}
+	noMoney       = []string{"price", "prices", "preis", "vat"} // that stand before /MWh in titles
 )
 
 // powerOf returns n if 10^n converts the prices of a file to minor units for one unit of the market.
@@ -65,15 +66,19 @@ func (o Options) powerIn(l label) (n int, isStated, isForeign bool) {
 		return n, isStated, !isStated
 	}
 	for _, stated := range unitInText.FindAllStringSubmatch(l.text, -1) {
-		// A word before a slash is a currency, also if it is unknown.
-		if word, between, size := stated[1], stated[2], stated[3]; o.isMoney(word) || strings.Contains(between, "/") {
+		word, between, size := stated[1], stated[2], stated[3]
+		isUnknownMoney := strings.Contains(between, "/") && !slices.Contains(noMoney, strings.ToLower(word))
+		if o.isMoney(word) || isUnknownMoney {
 			n, isStated = o.power(word, size)
 			return n, isStated, !isStated
 		}
 	}
 	words := strings.FieldsFunc(l.text, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.Sc) })
 	for i, word := range words {
-		isCode := l.place != inTitle || (i > 0 && strings.EqualFold(words[i-1], "in")) // a title has other initials too
+		// A title also has ordinary words, and initials such as (C).
+		isCapitals := word == strings.ToUpper(word) && !slices.Contains(cents, strings.ToLower(word))
+		isCents := i > 0 && strings.EqualFold(words[i-1], "in") && slices.Contains(cents, word)
+		isCode := l.place != inTitle || isCapitals || isCents
 		isForeign = isForeign || (isCode && o.isMoney(word) && !o.isOwnMoney(word))
 	}
 	return 0, false, isForeign
