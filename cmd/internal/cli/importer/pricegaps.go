@@ -63,10 +63,11 @@ func (p *prices) checkGaps(m *importedMeter, plan *intake.Plan, accepted bool) {
 		m.Warnings = append(m.Warnings, text)
 		return
 	}
-	n := slices.IndexFunc(plan.Readings, func(r intake.Reading) bool { return r.MeasuredAt == coarse.periods[0].To })
+	first, maxAge := coarse.periods[0], p.market.MaxReadingAgeMs
+	n := slices.IndexFunc(plan.Readings, func(r intake.Reading) bool { return r.MeasuredAt == first.To })
 	m.LeftOut = append(m.LeftOut, text, fmt.Sprintf("meter %s: not sent: %s from that gap on, because a gap is not paid later. "+
-		"Import finer values, or accept that loss with --accept-gaps, before %s. Later the readings become too old, and are one gap",
-		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading"), words.Time(coarse.periods[0].To+p.market.MaxReadingAgeMs)))
+		"Import finer values, or accept that loss with --accept-gaps. Finer values start to become too old at %s, and these readings at %s",
+		m.Meter, phrase.Count(uint64(len(plan.Readings)-n), "reading"), words.Time(first.From+maxAge), words.Time(first.To+maxAge)))
 	plan.Readings, m.ToSend = plan.Readings[:n], new(n)
 }
 

@@ -69,12 +69,12 @@ func TestGapsAreNamedWithTheirMoney(t *testing.T) {
 	gapped, old := planOf(2, 5000, 4, 15_000, 8, 20_000), planOf(4, 15_000, 5, 20_000)
 	old.TooOld = 2
 	for want, got := range map[string]string{
-		`^1 sent; warned \[\]; .*10 kWh in 1 reading .*pays 0.20 EUR instead of 0.60 EUR.*not sent: 2 readings.*--accept-gaps, before 1970-01-03 04:00`: check(gapped, false),
-		`^3 sent; warned .*pays 0.20 EUR instead of 0.60 EUR.*; failed \[\]`:                                                                            check(gapped, true),
-		`^3 sent; warned .*pays 0.02 EUR instead of 0.06 EUR.*; failed \[\]`:                                                                            check(planOf(2, 5000, 4, 6000, 5, 9000), false),
-		`^2 sent; warned .*import files sooner\]; failed \[\]`:                                                                                          check(old, false),
-		`^2 sent; warned .*pays 0.00 EUR instead of 0.00 EUR.*; failed \[\]`:                                                                            check(planOf(2, 5000, 4, 5003), false),
-		`^3 sent; warned \[\]; failed \[\]`:                                                                                                             check(planOf(2, 5000, 5, 5000, 6, 6000), false),
+		`^1 sent; warned \[\]; .*10 kWh in 1 reading .*pays 0.20 EUR instead of 0.60 EUR.*not sent: 2 readings.*--accept-gaps.*too old at 1970-01-03 02:00.*readings at 1970-01-03 04:00`: check(gapped, false),
+		`^3 sent; warned .*pays 0.20 EUR instead of 0.60 EUR.*; failed \[\]`: check(gapped, true),
+		`^3 sent; warned .*pays 0.02 EUR instead of 0.06 EUR.*; failed \[\]`: check(planOf(2, 5000, 4, 6000, 5, 9000), false),
+		`^2 sent; warned .*import files sooner\]; failed \[\]`:               check(old, false),
+		`^2 sent; warned .*pays 0.00 EUR instead of 0.00 EUR.*; failed \[\]`: check(planOf(2, 5000, 4, 5003), false),
+		`^3 sent; warned \[\]; failed \[\]`:                                  check(planOf(2, 5000, 5, 5000, 6, 6000), false),
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("%s, want %s", got, want)
