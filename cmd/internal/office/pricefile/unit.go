@@ -77,18 +77,17 @@ func (o Options) powerIn(l label) (n int, isStated, isForeign bool) {
 	for i, word := range words {
 		// A title also has ordinary words, and initials such as (C).
 		isCapitals := word == strings.ToUpper(word) && !slices.Contains(cents, strings.ToLower(word))
-		isCents := i > 0 && strings.EqualFold(words[i-1], "in") && slices.Contains(cents, word)
-		isCode := l.place != inTitle || isCapitals || isCents
+		isCode := l.place != inTitle || isCapitals || (i > 0 && strings.EqualFold(words[i-1], "in"))
 		isForeign = isForeign || (isCode && o.isMoney(word) && !o.isOwnMoney(word))
 	}
 	return 0, false, isForeign
 }
 
-// isMoney reports whether a word names a currency or its cents. ALL is a code too, but far more often a word.
+// isMoney reports whether a word names a currency or its cents. ALL and TOP are codes too, but far more often words.
 func (o Options) isMoney(word string) bool {
 	word = strings.ToLower(word)
 	_, err := currency.ParseISO(word)
-	return (err == nil && word != "all") || currencySigns[word] != "" || slices.Contains(cents, word) || o.isOwnMoney(word)
+	return (err == nil && word != "all" && word != "top") || currencySigns[word] != "" || slices.Contains(cents, word) || o.isOwnMoney(word)
 }
 
 func (o Options) isOwnMoney(word string) bool {
