@@ -76,7 +76,7 @@ func (r *checkReport) notes() []string {
 	}
 	notes = append(words.FirstOf(notes, listedNotes), r.coarseNote()...)
 	if earlier > 0 {
-		notes = append(notes, fmt.Sprintf("Not compared: %s with units that have waited for a ceiling, or were restored.", phrase.Count(earlier, "held settlement")))
+		notes = append(notes, fmt.Sprintf("Not compared: %s with units that have waited for a ceiling, or return after a dispute.", phrase.Count(earlier, "held settlement")))
 	}
 	if others > 0 {
 		notes = append(notes, fmt.Sprintf("Not compared: %s with units from outside the time of the file.", phrase.Count(others, "other held settlement")))

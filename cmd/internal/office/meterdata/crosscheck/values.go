@@ -64,15 +64,28 @@ func (c *Comparison) priceEntries(entries []entry, file measurement, prices *pri
 			c.Omitted = append(c.Omitted, Omission{Settlement: e.number, Reason: obstacle, From: e.from, To: e.to})
 		}
 	}
-	// The next entry has the worth of the units that were credited again, so its shortfall offsets their price.
-	for i := range entries {
-		if e := &entries[i]; e.again && e.isMean && e.omission == nil {
-			e.valued, e.dearest = entries[i+1].valued, entries[i+1].dearest
-		}
-	}
+	c.priceReturned(entries)
 	file.spread(all, true, func(p period, units uint64) {
 		entries[p.entry].worth = entries[p.entry].worth.Add(valueOf(units, p.price))
 	})
+}
+
+// priceReturned decides which entries of refunded units are valued. They have no worth of their own. If the units were
+// true, the shortfall of the refunded entry offsets their price, and otherwise that of the next one. So both must be valued.
+func (c *Comparison) priceReturned(entries []entry) {
+	isRefundValued := false
+	for i := range entries {
+		e := &entries[i]
+		if e.again && e.isMean && e.omission == nil {
+			e.valued, e.dearest = isRefundValued && entries[i+1].valued, entries[i+1].dearest
+			if !e.valued && e.held {
+				c.Omitted = append(c.Omitted, Omission{Settlement: e.number, Reason: EarlierUnits, From: e.from, To: e.to})
+			}
+		}
+		if e.disputed > e.revalued {
+			isRefundValued = e.valued
+		}
+	}
 }
 
 // limitSurpluses lowers the surpluses of units. Disputes refund units at the mean, so disputing all false units of cheap

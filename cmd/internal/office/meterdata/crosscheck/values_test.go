@@ -203,17 +203,20 @@ func TestUnitsThatReturnAtAnOldPrice(t *testing.T) {
 	for name, c := range map[string]struct {
 		truth []uint64
 		step  uint64 // the price of the second reading
+		flat  bool   // the first one is before the series
 		want  string
 	}{
-		"they were false, and the true ones are cheap": {byQuarter(0, 2500), 1000, "2 not_owed 167; "},
-		"the true ones are as dear":                    {byQuarter(0, 2500), 12_000, ""},
-		"they were true":                               {byQuarter(2000, 500), 1000, ""},
+		"they were false, and the true ones are cheap": {byQuarter(0, 2500), 1000, false, "2 not_owed 167; "},
+		"the true ones are as dear":                    {byQuarter(0, 2500), 12_000, false, ""},
+		"they were true":                               {byQuarter(2000, 500), 1000, false, ""},
+		"they were true, and are not valued":           {byQuarter(2000, 500), 1000, true, "2 earlier_units; "},
 	} {
 		s := scene{prices: []uint64{12_000, c.step}, truth: c.truth, readings: []int{15, 30}, fileStep: 15}
 		part := func(number uint64, from int, units, price uint64) settlement {
 			return settlement{number: number, from: at(from), to: at(from + 15), units: units, price: price, mean: price, isMean: true, held: true, disputable: true, deadline: 1}
 		}
 		settlements := []settlement{part(1, 0, 2000, 12_000), part(2, 15, 2000, 12_000), part(3, 15, 500, c.step)}
+		settlements[0].isMean = !c.flat
 		settlements[0].addDispute(api.Dispute{Status: fsm.DisputeUpheld, Reason: oracle.FalseReading, Upheld: 2000})
 		first := s.check(settlements, usual)
 		if got := disputesOf(first); got != c.want {
