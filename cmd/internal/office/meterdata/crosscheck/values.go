@@ -71,19 +71,20 @@ func (c *Comparison) priceEntries(entries []entry, file measurement, prices *pri
 }
 
 // priceReturned decides which entries of refunded units are valued. They have no worth of their own. If the units were
-// true, the shortfall of the refunded entry offsets their price, and otherwise that of the next one. So both must be valued.
+// true, the shortfall of the refunded entries offsets their price, and otherwise that of the next one. So all must be valued.
 func (c *Comparison) priceReturned(entries []entry) {
-	isRefundValued := false
+	var refunded uint64 // by valued entries, and not yet returned
 	for i := range entries {
 		e := &entries[i]
 		if e.again && e.isMean && e.omission == nil {
-			e.valued, e.dearest = isRefundValued && entries[i+1].valued, entries[i+1].dearest
+			e.valued, e.dearest = e.units <= refunded && entries[i+1].valued, entries[i+1].dearest
+			refunded = minus(refunded, e.units)
 			if !e.valued && e.held {
 				c.Omitted = append(c.Omitted, Omission{Settlement: e.number, Reason: EarlierUnits, From: e.from, To: e.to})
 			}
 		}
-		if e.disputed > e.revalued {
-			isRefundValued = e.valued
+		if e.valued {
+			refunded += minus(e.disputed, e.revalued)
 		}
 	}
 }

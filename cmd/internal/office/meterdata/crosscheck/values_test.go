@@ -212,10 +212,7 @@ func TestUnitsThatReturnAtAnOldPrice(t *testing.T) {
 		"they were true, and are not valued":           {byQuarter(2000, 500), 1000, true, "2 earlier_units; "},
 	} {
 		s := scene{prices: []uint64{12_000, c.step}, truth: c.truth, readings: []int{15, 30}, fileStep: 15}
-		part := func(number uint64, from int, units, price uint64) settlement {
-			return settlement{number: number, from: at(from), to: at(from + 15), units: units, price: price, mean: price, isMean: true, held: true, disputable: true, deadline: 1}
-		}
-		settlements := []settlement{part(1, 0, 2000, 12_000), part(2, 15, 2000, 12_000), part(3, 15, 500, c.step)}
+		settlements := []settlement{quarterAt(1, 0, 2000, 12_000), quarterAt(2, 15, 2000, 12_000), quarterAt(3, 15, 500, c.step)}
 		settlements[0].isMean = !c.flat
 		settlements[0].addDispute(api.Dispute{Status: fsm.DisputeUpheld, Reason: oracle.FalseReading, Upheld: 2000})
 		first := s.check(settlements, usual)
@@ -226,6 +223,24 @@ func TestUnitsThatReturnAtAnOldPrice(t *testing.T) {
 			t.Errorf("%s: a second check disputes again: %s", name, disputesOf(again))
 		}
 	}
+}
+
+// The rules return the true units of two refunds in one settlement, and only the second refund has a mean price.
+func TestUnitsThatReturnFromSeveralRefunds(t *testing.T) {
+	s := scene{prices: []uint64{12_000, 12_000, 1000}, truth: byQuarter(2000, 2000, 500), readings: []int{15, 30, 45}, fileStep: 15}
+	settlements := []settlement{quarterAt(1, 0, 2000, 12_000), quarterAt(2, 15, 2000, 12_000), quarterAt(3, 30, 4000, 12_000), quarterAt(4, 30, 500, 1000)}
+	settlements[0].isMean = false
+	for i := range 2 {
+		settlements[i].addDispute(api.Dispute{Status: fsm.DisputeUpheld, Reason: oracle.FalseReading, Upheld: 2000})
+	}
+	if got := disputesOf(s.check(settlements, usual)); got != "3 earlier_units; " {
+		t.Error(got)
+	}
+}
+
+// quarterAt returns a held settlement of the quarter hour after a minute.
+func quarterAt(number uint64, from int, units, price uint64) settlement {
+	return settlement{number: number, from: at(from), to: at(from + 15), units: units, price: price, mean: price, isMean: true, held: true, disputable: true, deadline: 1}
 }
 
 func TestMergedStepsAreNoReference(t *testing.T) {
