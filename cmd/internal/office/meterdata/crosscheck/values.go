@@ -73,11 +73,12 @@ func (c *Comparison) priceEntries(entries []entry, file measurement, prices *pri
 // priceReturned decides which entries of refunded units are valued. They have no worth of their own. If the units were
 // true, the shortfall of the refunded entries offsets their price, and otherwise that of the next one. So all must be valued.
 func (c *Comparison) priceReturned(entries []entry) {
-	var refunded uint64 // by valued entries, and not yet returned
+	var refunded uint64  // the most units of valued entries that can still return
+	hasUnvalued := false // units of another entry may be among them
 	for i := range entries {
 		e := &entries[i]
 		if e.again && e.isMean && e.omission == nil {
-			e.valued, e.dearest = e.units <= refunded && entries[i+1].valued, entries[i+1].dearest
+			e.valued, e.dearest = !hasUnvalued && e.units <= refunded && entries[i+1].valued, entries[i+1].dearest
 			refunded = minus(refunded, e.units)
 			if !e.valued && e.held {
 				c.Omitted = append(c.Omitted, Omission{Settlement: e.number, Reason: EarlierUnits, From: e.from, To: e.to})
@@ -85,6 +86,8 @@ func (c *Comparison) priceReturned(entries []entry) {
 		}
 		if e.valued {
 			refunded += minus(e.disputed, e.revalued)
+		} else if e.disputed > e.revalued {
+			hasUnvalued = true
 		}
 	}
 }

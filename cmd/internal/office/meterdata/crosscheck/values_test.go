@@ -238,6 +238,18 @@ func TestUnitsThatReturnFromSeveralRefunds(t *testing.T) {
 	}
 }
 
+// The first dispute is open, so the units that return are those of the second settlement, which has no mean price.
+func TestAnOpenDisputeExplainsNoReturnedUnits(t *testing.T) {
+	s := scene{prices: []uint64{1000, 12_000, 1000}, truth: byQuarter(2000, 2000, 500), readings: []int{15, 30, 45}, fileStep: 15}
+	settlements := []settlement{quarterAt(1, 0, 2000, 1000), quarterAt(2, 15, 2000, 12_000), quarterAt(3, 30, 2000, 12_000), quarterAt(4, 30, 500, 1000)}
+	settlements[1].isMean = false
+	settlements[0].addDispute(api.Dispute{Status: fsm.DisputeOpen, Reason: oracle.FalseReading, Units: 2000})
+	settlements[1].addDispute(api.Dispute{Status: fsm.DisputeUpheld, Reason: oracle.FalseReading, Upheld: 2000})
+	if got := disputesOf(s.check(settlements, usual)); got != "3 earlier_units; " {
+		t.Error(got)
+	}
+}
+
 // quarterAt returns a held settlement of the quarter hour after a minute.
 func quarterAt(number uint64, from int, units, price uint64) settlement {
 	return settlement{number: number, from: at(from), to: at(from + 15), units: units, price: price, mean: price, isMean: true, held: true, disputable: true, deadline: 1}
