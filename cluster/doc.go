@@ -31,6 +31,7 @@
 //	config.go node.go run.go datadir.go      settings, construction, start and stop, files
 //	dryrun.go                                a start that changes nothing, for the doctor
 //	submit.go forward.go pending.go          a command from any node to the leader
+//	resend.go                                the answer to a command that was sent before
 //	admission.go queue.go                    rate limits, and the order of waiting commands
 //	verify.go                                signatures in batches
 //	lead.go leadership.go logentry.go        elections; numbering and proposing entries
@@ -39,6 +40,7 @@
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
+//	flush.go                                 late cosignatures of the last checkpoint
 //	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go ready.go      reads, status, readiness
 //	health.go                                reports for the count of working nodes
