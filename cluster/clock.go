@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -43,6 +44,20 @@ type committeeClock struct {
 	calls *peerClient
 	clock func() time.Time
 	alive func(peer string) bool // whether to wait for a peer
+	judge clockJudge
+}
+
+// request returns the request for the statements of a tick.
+func (c *committeeClock) request(view *fsm.View, tick uint64) statementRequest {
+	cluster := view.Cluster()
+	return statementRequest{Cluster: hex.EncodeToString(cluster[:]), Era: view.Era(), Tick: tick}
+}
+
+// state returns this node's statement for a leader, with its doubt.
+func (c *committeeClock) state(view *fsm.View, tick uint64) clockReply {
+	s := c.signOwn(view, tick)
+	c.judge.stated(tick)
+	return clockReply{statement: s, doubt: c.judge.judge(view, time.UnixMilli(s.At)).doubts()}
 }
 
 // signOwn signs this node's clock reading for a tick.
@@ -63,38 +78,43 @@ func (c *committeeClock) answerRequest(view *fsm.View, q statementRequest) (stat
 		return statementAnswer{}, fmt.Errorf("refused to state the clock for another cluster: this is cluster %x", cluster)
 	case q.Era != view.Era():
 		return statementAnswer{}, fmt.Errorf("refused to state the clock for another era: this is era %s", view.Era())
+	case q.Compare:
+		return c.answerComparison(view), nil
 	case q.Tick <= view.Tick():
 		return statementAnswer{}, fmt.Errorf("refused to state the clock: tick %d is over", q.Tick)
 	case q.Tick-view.Tick() > maxTickDistance:
 		return statementAnswer{}, fmt.Errorf("refused to state the clock: tick %d is too far ahead of tick %d", q.Tick, view.Tick())
 	}
-	s := c.signOwn(view, q.Tick)
-	return statementAnswer{At: s.At, Rules: s.Rules, Sig: s.Sig[:]}, nil
+	own := c.state(view, q.Tick)
+	s := own.statement
+	return statementAnswer{At: s.At, Rules: s.Rules, Sig: s.Sig[:], Doubt: own.doubt}, nil
 }
 
 // collect gathers the clock statements for the next tick, this node's among them. It
 // stops when all live nodes have answered, or shortly after a majority that agrees has
 // answered. Each statement is verified first: one bad signature would make all nodes
-// refuse the entry and raise an alarm.
+// refuse the entry and raise an alarm. The error is errTimeDoubted if no node vouches for the time.
 func (c *committeeClock) collect(ctx context.Context, view *fsm.View) ([]fsm.ClockStatement, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	tick := view.Tick() + 1
-	own := c.signOwn(view, tick)
-	if !validTime(own.At) {
-		return nil, fmt.Errorf("this node's clock is out of range at %d ms after 1970; set it", own.At)
+	own := c.state(view, tick)
+	if !validTime(own.statement.At) {
+		return nil, fmt.Errorf("this node's clock is out of range at %d ms after 1970; set it", own.statement.At)
 	}
-	cluster := view.Cluster()
-	question := statementRequest{Cluster: hex.EncodeToString(cluster[:]), Era: view.Era(), Tick: tick}
-	g := clockCollection{expected: 1, all: view.RaiseDue(), allowance: int64(view.Genesis().AllowanceMs), replies: make(chan clockReply, fsm.MaxSeats)}
+	question := c.request(view, tick)
+	g := clockCollection{
+		expected: 1, all: view.RaiseDue(), first: tick == 1, allowance: int64(view.Genesis().AllowanceMs),
+		replies: make(chan clockReply, fsm.MaxSeats),
+	}
 	counted := false
 	for _, m := range view.Members() {
 		switch {
 		case m.Standing() != fsm.Active:
 			continue
 		case m.Name == c.self:
-			own.Node, counted = m.Seat, true
-			g.statements = append(g.statements, own)
+			own.statement.Node, counted = m.Seat, true
+			g.add(own)
 		default:
 			g.asked++
 			if c.alive(m.Name) {
@@ -106,7 +126,7 @@ func (c *committeeClock) collect(ctx context.Context, view *fsm.View) ([]fsm.Clo
 				if err == nil {
 					err = verifyClockStatement(view, tick, m, &s, a.Sig)
 				}
-				g.replies <- clockReply{s, err}
+				g.replies <- clockReply{statement: s, doubt: a.Doubt, err: err}
 			}()
 		}
 	}
@@ -119,17 +139,27 @@ func (c *committeeClock) collect(ctx context.Context, view *fsm.View) ([]fsm.Clo
 // A clockReply is the answer of one node.
 type clockReply struct {
 	statement fsm.ClockStatement
+	doubt     bool
 	err       error
 }
 
 // A clockCollection collects clock statements.
 type clockCollection struct {
 	statements []fsm.ClockStatement
-	asked      int   // other nodes that were sent a request
-	expected   int   // statements to expect
-	allowance  int64 // largest difference, in ms, between clocks that agree
-	all        bool  // wait for all live nodes: new rules need statements of k, not of a majority
+	asked      int     // other nodes that were sent a request
+	expected   int     // statements to expect
+	allowance  int64   // largest difference, in ms, between clocks that agree
+	all        bool    // wait for all live nodes: new rules need statements of k, not of a majority
+	first      bool    // the cluster has had no tick
+	doubting   []uint8 // seats of the nodes that doubt their statements
 	replies    chan clockReply
+}
+
+func (c *clockCollection) add(r clockReply) {
+	c.statements = append(c.statements, r.statement)
+	if r.doubt {
+		c.doubting = append(c.doubting, r.statement.Node)
+	}
 }
 
 // agree reports whether all clocks lie within the allowance, so that it hardly matters
@@ -150,7 +180,7 @@ func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 		if len(c.statements) >= max(majority, c.expected) {
 			break
 		}
-		if more == nil && !c.all && len(c.statements) >= majority && c.agree() {
+		if more == nil && !c.all && len(c.statements) >= majority && c.agree() && c.vouched() {
 			more = time.After(extraStatementDelay)
 		}
 		if needed == nil && len(c.statements) >= majority {
@@ -162,7 +192,7 @@ func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 				failed = append(failed, r.err)
 				continue
 			}
-			c.statements = append(c.statements, r.statement)
+			c.add(r)
 		case <-more:
 			missing = 1
 		case <-needed:
@@ -171,6 +201,9 @@ func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 	}
 	if len(c.statements) < majority {
 		return nil, fmt.Errorf("collect the clocks of a majority: %w", errors.Join(failed...))
+	}
+	if !c.vouched() {
+		return nil, errTimeDoubted
 	}
 	slices.SortFunc(c.statements, func(a, b fsm.ClockStatement) int { return int(a.Node) - int(b.Node) })
 	return c.statements, nil
@@ -228,6 +261,7 @@ func (n *Node) keepTime(a *appliedEntry) {
 	if r == nil || a.index <= n.consensus.replayed.Load() {
 		return
 	}
+	n.clocks.judge.judge(a.view, n.config.Clock()) // a later judgement would take the tick for younger than it is
 	at := Status{Entry: a.view.Number(), Now: a.view.Now(), Leader: n.leader(), CommitIndex: r.CommitIndex(), AppliedIndex: a.index}
 	if n.distance(at).exceeds(false, n.config.idleTick) {
 		return
@@ -257,8 +291,15 @@ func (n *Node) noteTick(median int64) {
 
 // watchClock compares this node's clock with the committee's time until ctx ends.
 func (n *Node) watchClock(ctx context.Context) {
+	if confirmed := n.config.ConfirmedTime; !confirmed.IsZero() {
+		n.clocks.judge.confirm(confirmed)
+	}
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	wait.Go(func() { n.members.runPerPeer(ctx, n.compareAfterStart) })
 	var since time.Time
 	for pause(ctx, clockCheck*n.config.timeScale()) {
+		n.judgeClock() // the wait begins also if no leader requests a statement
 		since = n.compareClocks(since, time.Now())
 	}
 }

@@ -56,6 +56,9 @@ type Config struct {
 	NameProviders bool
 	// Clock returns the wall time. Only tests and the demo replace time.Now.
 	Clock func() time.Time
+	// ConfirmedTime is the operator's word that it is at least so late at the start. The node does not doubt a clock
+	// that shows this time; see [ClockDoubt].
+	ConfirmedTime time.Time
 	// RaftTimeout is how late a heartbeat of the leader may be before a follower starts an
 	// election. Raft's other timeouts are derived from it. The default is a second;
 	// [RaftTimeoutFor] returns the value for a round trip.

@@ -118,7 +118,7 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 
 func (n *Node) newLeadership(ctx context.Context, run *raftRun) *leadership {
 	l := &leadership{
-		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.config.Clock, clocks: n.clocks,
+		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.leaderClock, clocks: n.clocks,
 		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick, roundTrip: n.guard.QuorumRoundTrip,
 		queue: newQueue(), linger: linger.New(n.config.CollectFor), ticks: make(chan *tick), tickNow: make(chan struct{}, 1),
 		window:  flight.NewWindow(workingEntries, n.guard.QuorumRoundTrip),

@@ -20,7 +20,7 @@ import (
 //
 // A leader that neglects a duty for dutyLimit is not followed for distrustFor. If the next leader does no better, the
 // fault may lie elsewhere. So the limit then doubles, until a leader has worked that long. A follower judges these duties
-// only while it reaches the leader and keeps up (lag.go).
+// only while it reaches the leader, keeps up (lag.go), and does not doubt its clock (clockdoubt.go).
 
 const (
 	// dutyCheck is the interval between two checks.
@@ -78,7 +78,7 @@ func (n *Node) watchLeader(ctx context.Context) {
 		follows := current.leader != "" && current.leader != n.self.Name
 		wasPaused := now.Sub(w.checked) > FreshStatus*n.config.timeScale()
 		linked := follows && !wasPaused && n.monitor.alive(current.leader)
-		keepsUp := !w.lag.excuses(n.observeLag(), now) && n.replica.journalComplete()
+		keepsUp := !w.lag.excuses(n.observeLag(), now) && n.replica.journalComplete() && !n.doubtsClock()
 		passed := w.advance(now, interval, linked && keepsUp, &n.forwards)
 		n.endAlarms(&w, now)
 

@@ -133,10 +133,22 @@ func (n *Node) judgeReadiness(s *Status) {
 	add(!s.ReceiptsReady, "the journal is not complete yet: %s of %s leaves", phrase.Number(s.TreeSize-s.MissingLeaves), phrase.Number(s.TreeSize))
 	add(s.hasFault(storagefault.Journal), "a part of the journal cannot be read")
 	add(s.hasFault(storagefault.OpenFile), "the node writes to a file that was deleted, moved or replaced")
-	add(s.LastTickMs < 0 || s.LastTickMs > readyTicks*n.config.idleTick.Milliseconds(), "no recent clock tick")
+	noTicks := s.LastTickMs < 0 || s.LastTickMs > readyTicks*n.config.idleTick.Milliseconds()
+	add(noTicks, "no recent clock tick")
+	if doubt := n.ClockDoubt(); !s.Behind && doubt.stopsService(noTicks) { // a node that is behind knows only an old time
+		add(true, "the node's clock is %s ahead of the last time that it knows, so it waits up to %s",
+			phrase.Rounded(doubt.Step.Milliseconds()), phrase.Rounded(doubt.Left.Milliseconds()))
+	}
 	add(len(s.Alarms) > 0, "replicated alarm: %s", strings.Join(s.Alarms, ", "))
 	add(slices.Contains(s.LocalAlarms, AlarmForward), "local alarm: %s", AlarmForward)
 	n.wasReady.Store(len(s.NotReady) == 0)
+}
+
+// stopsService reports whether a node with this doubt is not ready. A wrong clock leaves it ready while ticks arrive. But
+// the ticks that it applies after a start may be old ones from the log.
+func (d ClockDoubt) stopsService(noTicks bool) bool {
+	afterStart := d.Brief || d.ContradictedBy != ""
+	return d.Left > 0 && (noTicks || afterStart)
 }
 
 func (s Status) hasFault(part storagefault.Part) bool {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -24,10 +25,11 @@ type tick struct {
 // runTicks proposes ticks until ctx ends: at once when the leadership begins, then when
 // an item is due, when it can bring new members or rules into effect, and after idleTick. Only one
 // tick is proposed at a time, because clock statements are valid for one tick number. The first
-// tick opens the leadership for commands.
+// tick opens the leadership for commands. It closes again while no node vouches for the time.
 func (l *leadership) runTicks(ctx context.Context) {
 	var last time.Time
 	var commands uint64 // applied before the last tick
+	var doubted bool    // no node has vouched for the time since the last tick
 	for {
 		moved := l.replica.viewChanged.next()
 		view := l.replica.view.Load()
@@ -49,13 +51,19 @@ func (l *leadership) runTicks(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			l.log.Warn("could not make a tick", "error", err)
+			if !errors.Is(err, errTimeDoubted) {
+				l.log.Warn("could not make a tick", "error", err)
+			} else if !doubted {
+				doubted = true
+				l.accepting.Store(false) // no command would expire while the time stands
+				l.log.Warn("the clocks are far ahead of the committee's time, so commands wait until a node vouches for them")
+			}
 			if !pause(ctx, callPause) {
 				return
 			}
 			continue
 		}
-		last = time.Now()
+		last, doubted = time.Now(), false
 		commands = view.Commands()
 		l.timeRead.Store(&began)
 		if l.timeIsStale() {
@@ -74,8 +82,10 @@ func (l *leadership) timeIsStale() bool {
 // [Config] forward, as the demo does to make a past of weeks in seconds. The ticker sleeps by the
 // monotonic clock, which is right for a running committee: its leader must not tick more often when a
 // wall clock jumps. So it cannot notice a new time by itself. A further tick is harmless, because it
-// has clock statements of the committee like every other.
+// has clock statements of the committee like every other. Tick also confirms this node's clock, which
+// the node would doubt after such a step.
 func (n *Node) Tick() {
+	n.clocks.judge.confirm(n.config.Clock())
 	if l := n.leadership.Load(); l != nil {
 		offer(l.tickNow, struct{}{})
 	}

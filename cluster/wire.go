@@ -51,12 +51,18 @@ type statementRequest struct {
 	Cluster string `json:"cluster"`
 	Era     string `json:"era"`
 	Tick    uint64 `json:"tick"`
+	// Compare requests only the time that the node knows. Tick is 0 then, so releases before 1.4.0 refuse and sign nothing.
+	Compare bool `json:"compare,omitempty"`
 }
 
 type statementAnswer struct {
 	At    int64  `json:"at"`
 	Rules uint32 `json:"rules"` // the newest that the node knows
 	Sig   []byte `json:"sig"`
+	// Doubt reports that the node doubts the clock that it states. It is neither signed nor logged.
+	Doubt bool `json:"doubt,omitempty"`
+	// Known is the only answer to Compare: the time that the node knows, in unix ms, if it has stayed up.
+	Known int64 `json:"known,omitempty"`
 }
 
 // A cosignatureAnswer is a node's newest cosignature, on at least the requested size.

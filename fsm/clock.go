@@ -28,7 +28,7 @@ type clock struct {
 func (c clock) advance(e *Entry, allowanceMs, blockMs uint64) clock {
 	if len(e.ClockStatements) > 0 {
 		c.tick++
-		c.median = lowerMedian(e.ClockStatements)
+		c.median = LowerMedian(e.ClockStatements)
 	}
 	target := min(max(e.At, c.median), c.median+int64(allowanceMs))
 	if target <= c.now {
@@ -61,7 +61,8 @@ func (t JournalTime) After(header []byte, allowanceMs, blockMs uint64) (JournalT
 	return JournalTime{c.now, c.median, c.height, c.remainder}, nil
 }
 
-func lowerMedian(statements []ClockStatement) int64 {
+// LowerMedian returns the time that the clock statements of a tick give. There must be at least one.
+func LowerMedian(statements []ClockStatement) int64 {
 	times := make([]int64, len(statements))
 	for i, s := range statements {
 		times[i] = s.At

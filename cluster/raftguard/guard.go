@@ -72,6 +72,8 @@ type Config struct {
 	// Progress returns the number of the last entry that an honest member is sure to have applied, also while
 	// this node does not receive it.
 	Progress func() uint64
+	// Excused reports whether an honest leader may be unable to make progress now. It may be nil.
+	Excused func() bool
 	// Servers returns Raft's latest configuration. It returns false while Raft is starting.
 	Servers func() (raft.Configuration, bool)
 	// NeedsSnapshot reports whether this node lacks the state with which the log begins. It may be nil.

@@ -92,6 +92,9 @@ func (g *Guard) watchProgress(now time.Time) error {
 		l.progress, l.since = progress, now
 		return nil
 	}
+	if g.Excused != nil && g.Excused() {
+		l.since = now
+	}
 	if now.Sub(l.since) < g.IdleLimit {
 		return nil
 	}
