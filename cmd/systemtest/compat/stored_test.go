@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
@@ -34,6 +35,16 @@ func TestStoredData(t *testing.T) {
 	}
 }
 
+// startStored starts nodes that were stopped long ago. Those of the oldest release get no flag, and wait 30 s for their clocks.
+// The wait does not depend on the release, so the others confirm the time.
+func (w *world) startStored(nodes []string, commit string) []*rig.Process {
+	w.t.Helper()
+	if commit == compatibleReleases(w.t)[0] {
+		return w.startNodes(nodes)
+	}
+	return w.startNodes(nodes, "--confirm-time", time.Now().Format(time.RFC3339))
+}
+
 func checkWorld(w *world, commit string) {
 	hasFund := !isStoredWhole(commit)
 	nodes := []string{"a", "b", "c"}
@@ -46,7 +57,7 @@ func checkWorld(w *world, commit string) {
 		w.audit(node)
 	}
 
-	running := w.startNodes(nodes)
+	running := w.startStored(nodes, commit)
 	w.checkFacts()
 	w.payOneMoreReading()
 	w.sendOutboxes()
@@ -73,7 +84,7 @@ func checkEras(w *world, commit string) {
 	w.refuses(w.serve("f"), "replaced")
 
 	witness := w.start(w.serve("w", "--witness-for", "witnessed.policy"))
-	running := w.startNodes(nodes)
+	running := w.startStored(nodes, commit)
 	w.checkFacts()
 	if got, want := w.balance(), slices.Max(inJournals)+777; got != want {
 		w.t.Errorf("the payer has %d, want %d: the last deposit, of 777, is only in Raft's log", got, want)

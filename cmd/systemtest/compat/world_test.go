@@ -107,10 +107,10 @@ func (w *world) serve(node string, flags ...string) []string {
 }
 
 // startNodes starts nodes, and waits until they answer.
-func (w *world) startNodes(nodes []string) (started []*rig.Process) {
+func (w *world) startNodes(nodes []string, flags ...string) (started []*rig.Process) {
 	w.t.Helper()
 	for _, node := range nodes {
-		started = append(started, w.start(w.serve(node)))
+		started = append(started, w.start(w.serve(node, flags...)))
 	}
 	rig.Await(w.t, "the nodes", func() error {
 		_, err := output(w.command(w.tv("accounts --timeout 2s")))

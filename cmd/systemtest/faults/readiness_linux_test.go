@@ -28,6 +28,7 @@ func TestDrillsReadiness(t *testing.T) {
 	r, _ := newTestbedOnOwnDisks(t, townRules, func(g *genesis.Genesis) {
 		g.Markets[0].FeeBps = 0 // fees come minutes later, which is another week here
 	})
+	r.trustClocks()
 	w := newTownOn(r)
 	tested := w.gateReport("gate-report.json", nil)
 	w.drill("markets", w.silenceOracles)

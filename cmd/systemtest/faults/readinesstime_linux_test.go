@@ -24,6 +24,14 @@ type calendar struct {
 	often, rare steady
 }
 
+// trustClocks restarts the nodes with a confirmed time far ahead. They would otherwise wait for hours at each turn of the calendar.
+func (r *testbed) trustClocks() {
+	r.t.Helper()
+	r.restartAll(func(_ int, n *node) {
+		n.environment = append(n.environment, "TALLYVAULT_CONFIRM_TIME="+time.Now().AddDate(10, 0, 0).Format(time.RFC3339))
+	})
+}
+
 // steady is a meter with a constant load.
 type steady struct {
 	meter, provider string

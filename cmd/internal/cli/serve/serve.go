@@ -5,6 +5,7 @@ package serve
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
 	"time"
@@ -100,6 +101,7 @@ func serveFlags() []cli.Flag {
 		&cli.DurationFlag{Name: "snapshot-interval", Usage: "how often to check whether a snapshot is due (default 30s)"},
 		&cli.Uint64Flag{Name: "trailing-logs", Usage: "log entries to keep after a snapshot, for slow followers (default 10240)"},
 		&cli.DurationFlag{Name: "disk-timeout", Usage: "stop the node when one write to its directory takes longer (default 10s)"},
+		&cli.StringFlag{Name: "confirm-time", Usage: "the present `TIME` by your own watch, such as 2027-01-04T22:00:00Z; ends the wait for clocks that are far ahead of the committee's time (runbooks/clock.md)"},
 	}, shell.LogFlags()...)
 }
 
@@ -118,6 +120,22 @@ func serve(c *cli.Context) error {
 
 func peerFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "peer", Usage: "new peer address of another node, `NAME=HOST:PORT`, repeatable (default: the one in the genesis)"}
+}
+
+// confirmedTime returns the time in --confirm-time, or zero without the flag. It warns of a time after the
+// node's clock, because a mistyped year makes the node trust later jumps of that clock.
+func confirmedTime(text string, clock time.Time, log *slog.Logger) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return time.Time{}, shell.Usage("--confirm-time %q: want the present time with its zone, such as 2027-01-04T22:00:00Z or 2027-01-04T23:00:00+01:00", text)
+	}
+	if at.Sub(clock) > time.Minute {
+		log.Warn("--confirm-time is later than this node's clock; check both, because the node will trust any jump up to that time", "here", clock.UTC().Format(time.RFC3339))
+	}
+	return at, nil
 }
 
 // movedPeers returns the addresses in --peer by the name of the node.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/urfave/cli/v2"
@@ -35,6 +36,7 @@ type nodeProcess struct {
 	log            *slog.Logger
 	level          *slog.LevelVar    // of log
 	moved          map[string]string // new addresses of other nodes by name
+	confirmed      time.Time         // of --confirm-time
 	rates          ratelimit.Table
 	witnessEvery   witness.Intervals
 	opsHosts       []string // names of this machine for the ops listener
@@ -82,6 +84,9 @@ func (s *nodeProcess) readSettings(c *cli.Context) (err error) {
 		s.log = s.dry.log
 	}
 	if s.moved, err = movedPeers(c); err != nil {
+		return err
+	}
+	if s.confirmed, err = confirmedTime(c.String("confirm-time"), nodeClock()(), s.log); err != nil {
 		return err
 	}
 	if c.IsSet("tls-cert") != c.IsSet("tls-key") {
@@ -200,7 +205,7 @@ func (s *nodeProcess) openNode(c *cli.Context) error {
 		Dir: s.dir.Path, StartFiles: s.dir.Files(), Genesis: s.genesis, Join: join,
 		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
 		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Build(), Logger: s.log, Registry: s.registry,
-		Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"), DryRun: s.dry != nil,
+		ConfirmedTime: s.confirmed, Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"), DryRun: s.dry != nil,
 	}))
 	if err != nil {
 		return fmt.Errorf("opening the node: %w", err)

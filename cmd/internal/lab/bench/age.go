@@ -32,6 +32,12 @@ func measureAge(ctx context.Context, c Config, months int) (age Age, err error) 
 	if err != nil {
 		return age, fmt.Errorf("making the past: %w", err)
 	}
+	// The wait for the clocks after the long stop would count as time of the start. Older releases have no such wait.
+	if help, _ := program(c, "serve", "--help").Output(); bytes.Contains(help, []byte("--confirm-time")) {
+		for _, n := range p.nodes {
+			n.flags = append(n.flags, "--confirm-time", time.Now().Format(time.RFC3339))
+		}
+	}
 	err = p.withJobs(ctx, c, func(ctx context.Context, j jobs) error { return p.measure(ctx, j, &age) })
 	return age, err
 }
