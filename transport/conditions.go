@@ -79,7 +79,7 @@ func (srv *Server) sight() *conditions.Sight {
 	out := &conditions.Sight{
 		View: s.View, Node: node.Name(), Version: srv.config.Version, FinalSize: s.FinalSize, Status: node.Status(), Refused: node.RefusedEntries(),
 		CheckpointAt: node.CheckpointTime(), Cosigners: len(node.Cosigners()), SnapshotAt: node.SnapshotTime(), CertificateEnds: srv.identity.operatorsEnd(),
-		Clock: node.Clock(), ClockError: node.ClockError(), Disk: node.Space(), Witnesses: node.Witnesses(),
+		Clock: node.Clock(), ClockError: node.ClockError(), ClockDoubt: node.ClockDoubt(), Disk: node.Space(), Witnesses: node.Witnesses(),
 		Uncredited: func(meter string, most int) []api.Reading {
 			newest, _ := query.RejectedOf(s, meter, most) // the condition is found without them
 			return newest

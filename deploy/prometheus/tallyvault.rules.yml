@@ -11,6 +11,24 @@ groups:
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
+      - alert: TimeDoubted
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"time_doubted\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }}: Are the clocks right? The node's clock is far ahead of the committee's time, which has stood for 20 s."
+          who_can_act: "its operator"
+          next_step: "timedatectl"
+          runbook: "runbooks/clock.md#the-time-is-doubted"
+      - alert: TimeAhead
+        expr: "max by (condition) (tallyvault_condition{condition=\"time_ahead\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Are the clocks right? The committee's time is over two minutes ahead of the nodes' clocks."
+          who_can_act: "the operators"
+          next_step: "timedatectl"
+          runbook: "runbooks/clock.md#the-time-is-ahead"
       - alert: NotFinal
         expr: "max by (condition) (tallyvault_condition{condition=\"not_final\"} unless on (instance) (tallyvault_commits == 0 and on (job) sum by (job) (tallyvault_commits) >= max by (job) (tallyvault_members_needed))) > 0"
         keep_firing_for: 1m

@@ -141,6 +141,7 @@ type Sight struct {
 	SnapshotAt                    int64     // when the newest snapshot was written, in unix ms; 0 if there is none
 	Clock                         time.Time // this node's own clock
 	ClockError                    time.Duration
+	ClockDoubt                    cluster.ClockDoubt
 	// Uncredited returns a meter's last rejected or expired readings, the newest first.
 	Uncredited func(meter string, most int) []api.Reading
 	// Exclusions returns the readings of a settlement that changed the excluded total.

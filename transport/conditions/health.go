@@ -64,12 +64,21 @@ func (s *Sight) noMajority() []Finding {
 	if h.Commits || s.starting() || s.isCutOff() {
 		return nil
 	}
+	if s.waitsAfterOutage(h) {
+		return nil
+	}
 	cause := "the nodes have no leader that works and that they can call."
 	if len(h.Running) < h.Needed {
 		cause = fmt.Sprintf("this node reaches %d of %d nodes, itself included, and %d are needed. %s",
 			s.reached(), h.Members, h.Needed, Losable(h.Members, h.Needed))
 	}
 	return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: "No command is accepted: " + cause}}
+}
+
+// waitsAfterOutage reports whether the committee is complete enough, and only waits briefly for its clocks. The CLI gives
+// up during no_majority, and must go on trying during this wait.
+func (s *Sight) waitsAfterOutage(h health.Count) bool {
+	return s.ClockDoubt.Brief && s.Status.Leader != "" && len(h.Running) >= h.Needed
 }
 
 func (s *Sight) noSpareNode() []Finding {

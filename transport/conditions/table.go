@@ -27,6 +27,8 @@ const (
 
 var table = slices.Concat([]Row{
 	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes are reachable, or they cannot reach a leader", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
+	{"time_doubted", api.Critical, "Are the clocks right?", "the node's clock is far ahead of the committee's time, which has stood for 20 s", operator, "timedatectl", "clock.md#the-time-is-doubted", (*Sight).doubtedTime, quick},
+	{"time_ahead", api.Critical, "Are the clocks right?", "the committee's time is over two minutes ahead of the nodes' clocks", operators, "timedatectl", "clock.md#the-time-is-ahead", (*Sight).timeAhead, quick},
 	{"not_final", api.Critical, "Are outcomes final?", "commands or receipts wait for a checkpoint, and none came for 4 s", operators, statusCommand, "node-down.md#checkpoints-are-not-cosigned", (*Sight).notFinal, patient},
 	{"market_stalled", api.Critical, "Are readings settled?", "readings expire without a quorum, or wait for it for a quarter of their time and are in no claim", waiting.Oracles, "tallyvault reading list --status open --market OBJECT", "energy-stalled.md", (*Sight).stalledMarkets, walk},
 	{"prices_ended", api.Critical, "Do readings have a price?", "a market's price series has ended, and readings are due", waiting.OraclesOrAdmins, pricesCommand, waiting.LatePricesRunbook, (*Sight).endedPrices, walk},
