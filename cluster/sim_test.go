@@ -292,6 +292,7 @@ func (w *simWorld) conclude(l *simLoad) {
 func (w *simWorld) round(l *simLoad) {
 	w.sleep(w.around(w.pace.fault))
 	w.resetClocks()
+	w.maybeJumpClocks()
 	write := w.nextWrite(l)
 	ends := w.startFaults()
 	began := time.Now()
