@@ -198,7 +198,7 @@ func (c *committee) open(m *member, version string) (err error) {
 	m.cluster, err = cluster.New(cluster.Config{
 		Dir: m.dir, Genesis: c.Genesis, NodeKey: m.node.Ed25519(), CosignerKey: m.cosigner.Ed25519(),
 		SealingKey: m.sealing.Seed, PeerListener: m.peer, Version: version, Logger: logger, Registry: registry,
-		// A sandbox trusts the clock of its machine for good, so that it waits neither after a stop nor after a suspend.
+		// The demo trusts its clock for good, so that it waits neither for its own steps nor after a suspend.
 		Clock: c.clock.now, ConfirmedTime: c.clock.now().AddDate(100, 0, 0),
 	})
 	if err != nil {

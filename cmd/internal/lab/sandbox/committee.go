@@ -12,6 +12,10 @@ import (
 
 const genesisFile = "genesis.json"
 
+// trustClock makes a node trust this machine's clock for good, so that it waits neither after a stop nor after a suspend.
+// It is not in the node's configuration file, which a person may copy for a real node.
+const trustClock = "TALLYVAULT_CONFIRM_TIME=2200-01-01T00:00:00Z"
+
 // Committee describes the organisations of a committee, and the choices of its genesis.
 type Committee struct {
 	organisations []organisation
@@ -58,7 +62,7 @@ func (c Committee) Start(ctx context.Context, servers *Servers, addresses []tria
 		if err := servers.Shell.write(file, c.nodeSettings(i, addresses)); err != nil {
 			return err
 		}
-		if err := servers.start(o.name, "serve --config "+file, "http://"+addresses[i].Ops+"/readyz"); err != nil {
+		if err := servers.start(o.name, "serve --config "+file, "http://"+addresses[i].Ops+"/readyz", trustClock); err != nil {
 			return err
 		}
 	}
