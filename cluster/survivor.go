@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
@@ -136,10 +137,35 @@ func (s *Survivor) Replay(from string, g *genesis.Signed, progress func(done, to
 	}
 	j, err := journal.Open(s.dir.journal())
 	if err != nil {
-		return nil, err
+		return nil, explainDamage(from, err)
+	}
+	if err := verifyLeaves(j, progress); err != nil {
+		return nil, errors.Join(explainDamage(from, err), j.Close())
 	}
 	view, err := s.replay(j, g, progress)
-	return view, errors.Join(err, j.Close())
+	return view, errors.Join(explainDamage(from, err), j.Close())
+}
+
+// verifyLeaves compares all leaves with the tree, since the replay reads only those after the snapshot. It tolerates
+// corrupt outcomes and index runs, which the new nodes compute again. Verify reaches those after the tree.
+func verifyLeaves(j *journal.Journal, progress func(done, total uint64)) error {
+	err := j.Verify(progress)
+	if damaged, ok := errors.AsType[*journal.DamagedError](err); ok {
+		if part := filepath.Dir(damaged.File); part == "outcomes" || part == "index" {
+			return nil
+		}
+	}
+	return err
+}
+
+// explainDamage replaces the advice of a corrupt journal, which is for a committee that still works.
+func explainDamage(node string, err error) error {
+	damaged, ok := errors.AsType[*journal.DamagedError](err)
+	if !ok {
+		return err
+	}
+	return fmt.Errorf("the journal of this node is corrupt (%s: %s): use another node, or a backup",
+		filepath.Join(dataDir(node).journal(), damaged.File), damaged.Problem)
 }
 
 func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(done, total uint64)) (*fsm.View, error) {
