@@ -41,6 +41,7 @@ import (
 //	backup.json    when somebody last reported a backup of the journal
 //	unreadable.json the reads of the journal that fail, if there are any
 //	start.state    the state at the beginning of the era, unless it is the first one
+//	checked-start/ the result of a replay of the start, until the era begins; see CheckStore
 //	evidence/      cosignatures that contradict this node
 //	refused/       snapshots of a leader that failed verification, with the reason;
 //	               in refused/entries, log entries that all nodes refused
@@ -64,6 +65,7 @@ func (d dataDir) lastBackup() string      { return d.path("backup.json") }
 func (d dataDir) unreadable() string      { return d.path("unreadable.json") }
 func (d dataDir) start() string           { return d.path("start.state") }
 func (d dataDir) beginning() string       { return d.path("recovery.tmp") }
+func (d dataDir) checkedStart() string    { return d.path("checked-start") }
 func (d dataDir) evidence() string        { return d.path("evidence") }
 func (d dataDir) members() string         { return d.path("members.json") }
 func (d dataDir) removed() string         { return d.path("removed.json") }

@@ -58,12 +58,56 @@ func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *gene
 	if err := CheckVersions(dir); err != nil || Begun(dir) {
 		return err
 	}
+	if err := d.clearForEra(); err != nil {
+		return err
+	}
+	checked, err := s.checkIntoJournal(ctx, founding.InEra(e), []byte(e.Checkpoint), d.journal(), progress)
+	if err != nil {
+		return err
+	}
+	began, err := checked.Machine.BeginEra(e)
+	if err != nil {
+		return err
+	}
+	return d.enterEra(node, checked, began, e)
+}
+
+// BeginEra is the function [BeginEra] without a replay: it uses the result of [CheckStore.PrepareNode]. After
+// [ErrNotChecked] or an [*UnusableCheckError], call that function.
+func (c CheckStore) BeginEra(node genesis.Node, founding *genesis.Signed, e *genesis.SignedEra, s Start) error {
+	d := dataDir(c.Dir)
+	if err := CheckVersions(c.Dir); err != nil || Begun(c.Dir) {
+		return err
+	}
+	checked, err := c.ReadPrepared(founding.InEra(e), s)
+	if err != nil {
+		return err
+	}
+	// This step comes before any file changes, so that a wrong era does not cost the result.
+	began, err := checked.Machine.BeginEra(e)
+	if err != nil {
+		return err
+	}
+	if last, err := proof.ReadCheckpoint([]byte(e.Checkpoint)); err != nil || last != checked.final {
+		return c.unusable(errors.New("the era names another checkpoint than the start"))
+	}
+	if err := d.clearForEra(); err != nil {
+		return err
+	}
+	if err := durable.Move(c.journal(), d.journal()); err != nil {
+		return c.unusable(err)
+	}
+	return d.enterEra(node, checked, began, e)
+}
+
+// clearForEra marks a directory whose era is beginning, and removes the files of an interrupted attempt.
+func (d dataDir) clearForEra() error {
 	// The mark shows that the files of an interrupted call may be replaced.
 	if _, err := os.Stat(d.beginning()); errors.Is(err, fs.ErrNotExist) {
 		if err := d.checkUnused(); err != nil {
 			return err
 		}
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := os.MkdirAll(string(d), 0o700); err != nil {
 			return fmt.Errorf("create the data directory: %w", err)
 		}
 		if err := durable.Replace(d.beginning(), nil, durable.Private); err != nil {
@@ -75,14 +119,7 @@ func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *gene
 			return fmt.Errorf("begin the data of a new era again: %w", err)
 		}
 	}
-	g, err := d.rerunStart(ctx, founding, e, s, progress)
-	if err != nil {
-		return err
-	}
-	if err := d.write(owner{Cluster: g.ClusterID(), Era: g.Era(), Node: node.Name}, g.Origin()); err != nil {
-		return err
-	}
-	return os.Remove(d.beginning())
+	return nil
 }
 
 // Begun reports whether a directory has the data of a node.
@@ -91,41 +128,29 @@ func Begun(dir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// rerunStart fills the journal and writes the first state of the era. It returns the founding that is in force.
-func (d dataDir) rerunStart(ctx context.Context, founding *genesis.Signed, e *genesis.SignedEra, s Start, progress func(done, total uint64)) (*genesis.Signed, error) {
+// enterEra completes a directory whose journal has the start. began is the result of the era's file.
+func (d dataDir) enterEra(node genesis.Node, checked *CheckedStart, began *fsm.Result, e *genesis.SignedEra) error {
 	j, err := journal.Open(d.journal())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { _ = j.Close() }()
-	last, err := proof.ReadCheckpoint([]byte(e.Checkpoint))
-	if err != nil {
-		return nil, err
+	view := checked.Machine.View()
+	err = writeResult(j, began)
+	if err == nil {
+		err = j.Sync()
 	}
-	var bases snapshotBases
-	if bases.proven, err = snapshot.GenesisBase(founding.InEra(e)); err != nil {
-		return nil, err
+	if err == nil {
+		err = d.writeStart(j, view, checked.base, checked.final, []byte(e.Checkpoint))
 	}
-	machine, _, err := s.Rerun(ctx, founding.InEra(e), progress, func(r *fsm.Result) error {
-		bases.observe(r)
-		bases.promote(last.Size)
-		return writeResult(j, r)
-	})
-	if err != nil {
-		return nil, err
+	if err := errors.Join(err, j.Close()); err != nil {
+		return err
 	}
-	began, err := machine.BeginEra(e)
-	if err != nil {
-		return nil, err
+	_ = os.RemoveAll(d.checkedStart()) // another user may own it, and a node that has begun never reads it
+	g := view.Genesis()
+	if err := d.write(owner{Cluster: g.ClusterID(), Era: g.Era(), Node: node.Name}, g.Origin()); err != nil {
+		return err
 	}
-	if err := writeResult(j, began); err != nil {
-		return nil, err
-	}
-	if err := j.Sync(); err != nil {
-		return nil, err
-	}
-	view := machine.View()
-	return view.Genesis(), d.writeStart(j, view, bases.proven, last, []byte(e.Checkpoint))
+	return os.Remove(d.beginning())
 }
 
 // writeStart writes the first state of an era.

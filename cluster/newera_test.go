@@ -18,6 +18,27 @@ import (
 // sign.
 func (c *committee) recover(survivor int) {
 	c.t.Helper()
+	first := len(c.keys)
+	start, e := c.planRecovery(survivor)
+	for i, n := range e.Nodes {
+		for range 2 { // the second call changes nothing
+			if err := BeginEra(context.Background(), c.nodeDir(first+i), n, c.genesis, e, start, noProgress); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+	}
+	c.enter(e)
+}
+
+// enter makes the nodes and commands of a test those of an era.
+func (c *committee) enter(e *genesis.SignedEra) {
+	c.genesis = c.genesis.InEra(e)
+	c.era = c.genesis.Era()
+}
+
+// planRecovery returns the start from one survivor, and the signed era of three new nodes.
+func (c *committee) planRecovery(survivor int) (Start, *genesis.SignedEra) {
+	c.t.Helper()
 	check := func(err error) {
 		c.t.Helper()
 		if err != nil {
@@ -57,13 +78,7 @@ func (c *committee) recover(survivor int) {
 	for _, k := range c.keys[first:] {
 		check(e.Sign(k.node))
 	}
-	for i, n := range e.Nodes {
-		for range 2 { // the second call changes nothing
-			check(BeginEra(context.Background(), c.nodeDir(first+i), n, c.genesis, e, start, func(uint64, uint64) {}))
-		}
-	}
-	c.genesis = c.genesis.InEra(e)
-	c.era = c.genesis.Era()
+	return start, e
 }
 
 // Two of three disks are lost. Three new nodes continue with all balances, also after their restart, and with entries that

@@ -25,7 +25,7 @@ var internalLimits = []internalGroup{
 	{"weights of guesses about a file, which refuse nothing that the page allows", `cmd/internal/office/meterdata/portalcsv/... cmd/internal/office/meterdata/evidence/...
 		intervals.mostFromZero intervals.mostOfSite intervals.mostUnusual greenbutton.maxResolutions sepa.maxOtherDigits`},
 	{"defences against hostile members and damaged files; honest nodes and whole files stay below them", `cluster/raftguard/... cluster/logstore/...
-		cluster.maxClock cluster.maxLeniency cluster.maxMembersBytes cluster.maxNoteBytes cluster.maxPoll cluster.maxReceiving cluster.maxSmallBytes
+		cluster.maxCheckHead cluster.maxClock cluster.maxLeniency cluster.maxMembersBytes cluster.maxNoteBytes cluster.maxPoll cluster.maxReceiving cluster.maxSmallBytes
 		cluster.maxTickDistance cluster.uselessBurst cluster.uselessPerSecond peer.MaxEntriesBytes peer.maxAnswerBytes peer.maxUnansweredBytes
 		peer.maxFrameBytes peer.packedPerSecond peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
 		journal.maxTileLevel fsm.maxMagic fsm.maxSnapshotHeader fsm.maxSnapshotRow genesis.maxSignatureText proof.maxPath format.MaxHeader

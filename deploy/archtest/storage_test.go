@@ -12,7 +12,7 @@ import (
 // entry is a file or a directory.
 var unreportedFiles = map[string]string{
 	"they are not a part of a running node": `cluster/audit cluster/backup transport/agent transport/client
-		cluster/newera.go cluster/oldera.go cluster/survivor.go cluster/cosign/deprecated.go`,
+		cluster/checkstore.go cluster/startcheck.go cluster/newera.go cluster/oldera.go cluster/survivor.go cluster/cosign/deprecated.go`,
 	"they run at the start, where an error refuses it": `cluster/datadir.go cluster/membersfile.go cluster/versions.go`,
 	"an error ends the node": `cluster/logstore cluster/cosign cluster/members.go cluster/oldcopy.go cluster/removal.go
 		cluster/proofs.go cluster/fork.go`,

@@ -27,12 +27,14 @@ func RecoverCommand() *cli.Command {
 		Usage: "recover on new nodes after losing most of the committee",
 		Description: `New nodes continue the journal with all balances, meters, keys and the treasury. The old
 operators authorize this with the recovery sheets of their nodes. Run the subcommands in the
-order start, plan, sign and verify. Use retire for an old node that turns up later.
+order start, check, plan, sign and verify. Use retire for an old node that turns up later.
 runbooks/recover-committee.md has the whole procedure.
 
    tallyvault recover start start --genesis genesis.json \
       --journal /srv/tallyvault-backup`,
-		Subcommands: []*cli.Command{recoverStartCommand(), recoverPlanCommand(), recoverSignCommand(), recoverVerifyCommand(), recoverRetireCommand()},
+		Subcommands: []*cli.Command{
+			recoverStartCommand(), recoverCheckCommand(), recoverPlanCommand(), recoverSignCommand(), recoverVerifyCommand(), recoverRetireCommand(),
+		},
 	}
 }
 
@@ -77,10 +79,11 @@ func recoverPlan(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	view, err := start.rerun(c)
+	machine, err := start.machine(c, start.genesis)
 	if err != nil {
 		return err
 	}
+	view := machine.View()
 	steps, err := proof.ParseChain(start.Chain)
 	if err != nil {
 		return err
@@ -140,6 +143,7 @@ type startDir struct {
 	genesis *genesis.Signed // the operator's
 	final   uint64          // size of its checkpoint
 	finalAt int64           // the committee's time there, once the start was applied
+	node    *nodedir.Dir    // the operator's new node, or nil
 
 	secondHistory string // the records of the node in --old-node that the era discards
 }
@@ -160,27 +164,6 @@ func openOwnStart(c *cli.Context) (*startDir, error) {
 	return &startDir{Start: start, genesis: g, final: final}, nil
 }
 
-// rerun applies the whole start again, and returns the state at its end.
-func (s *startDir) rerun(c *cli.Context) (*fsm.View, error) {
-	machine, err := s.machine(c, s.genesis)
-	if err != nil {
-		return nil, err
-	}
-	return machine.View(), nil
-}
-
-func (s *startDir) machine(c *cli.Context, g *genesis.Signed) (*fsm.Machine, error) {
-	progress := shell.NewProgress(c)
-	defer progress.End()
-	machine, _, err := s.Rerun(c.Context, g, progress.Show, func(r *fsm.Result) error {
-		if r.FirstLeaf < s.final {
-			s.finalAt = max(s.finalAt, r.Now)
-		}
-		return nil
-	})
-	return machine, err
-}
-
 // summary describes an era, and how much of its start is proven. The start must have been applied.
 func (s *startDir) summary(e *genesis.SignedEra) string {
 	text := fmt.Sprintf("%s\nThe committee has cosigned the start up to %s.", e.Summary(), words.Time(s.finalAt))
@@ -197,7 +180,7 @@ func recoverVerifyCommand() *cli.Command {
 		Usage:     "check that a new era can begin",
 		ArgsUsage: "FILE",
 		Description: `Checks all signatures, replays the journal in --start, and begins the era in memory, as a new
-node would. It writes nothing.
+node would. It writes nothing. After "recover check", it needs no replay.
 
    tallyvault recover verify era.json --start start`,
 		Flags:  []cli.Flag{startFlag(), shell.GenesisFlag(ownGenesis), shell.TypedJSONFlag()},

@@ -30,7 +30,7 @@ var errSecondHistory = errors.New("this node has a second history, and the new e
 // checkOriginal reports whether an old node has the proof of a fork. It then refuses a start without the original history.
 func checkOriginal(old string, view *fsm.View, start *journal.Journal) (forked bool, err error) {
 	fork, err := cluster.ReadFork(old, view.Genesis().Origin(), view.PolicyAt)
-	if fork == nil || includes(start, fork.Original.Checkpoint) {
+	if fork == nil || includes(start, view, fork.Original.Checkpoint) {
 		return fork != nil, err
 	}
 	return true, shell.WithAdvice(fmt.Errorf("the committee has two histories, and the start lacks final records of the original one, which is on %s",

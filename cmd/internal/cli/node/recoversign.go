@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
@@ -29,7 +30,8 @@ func recoverSignCommand() *cli.Command {
 		Usage:     "review a new era and sign it",
 		ArgsUsage: "FILE",
 		Description: `Replays the journal in --start, shows a summary of the era, asks for confirmation, and adds
-your signature to FILE. Compare the short hash with the other signers by telephone.
+your signature to FILE. Compare the short hash with the other signers by telephone. After
+"recover check", it needs no replay.
 
 As the operator of a new node:
 
@@ -66,7 +68,7 @@ func recoverSign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	key, err := eraKey(c)
+	key, node, err := eraKey(c)
 	if err != nil {
 		return err
 	}
@@ -74,6 +76,7 @@ func recoverSign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	start.node = node
 	view, err := start.check(c, e)
 	if errors.Is(err, errSecondHistory) {
 		return cmp.Or(start.printEra(c, path, e), err)
@@ -133,20 +136,26 @@ func checkSigner(c *cli.Context) error {
 	return nil
 }
 
-// eraKey returns the key of the new node in --dir, or the one on the recovery sheet.
-func eraKey(c *cli.Context) (keyfile.Key, error) {
-	if c.IsSet("dir") {
-		return nodeKey(c)
+// eraKey returns the key of the new node in --dir with that node, or the key on the recovery sheet.
+func eraKey(c *cli.Context) (keyfile.Key, *nodedir.Dir, error) {
+	if !c.IsSet("dir") {
+		key, err := readSheet(c.String("sheet"))
+		return key, nil, err
 	}
-	return readSheet(c.String("sheet"))
+	node, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	if err != nil {
+		return keyfile.Key{}, nil, err
+	}
+	return node.Node, node, nil
 }
 
-// check applies the start again, compares its end with the era, and returns the state there.
+// check compares the end of the start with the era, and returns the state there.
 func (s *startDir) check(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error) {
-	view, err := s.rerun(c)
+	machine, err := s.machine(c, s.genesis)
 	if err != nil {
 		return nil, err
 	}
+	view := machine.View()
 	if at := (genesis.Start{Size: view.TreeSize(), Root: view.Root(), Entry: view.Number()}); at != e.Start || e.Previous != view.Era() || e.Cluster != view.Cluster() {
 		return nil, shell.WithAdvice(fmt.Errorf("the era does not continue the start in %s", c.String("start")), "Get both from the same person again.")
 	}
@@ -188,7 +197,7 @@ func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) erro
 	switch {
 	case err != nil:
 		return err
-	case includes(j, known):
+	case includes(j, view, known):
 		return nil
 	case forked:
 		return s.discardSecondHistory(c, old, view, j)
@@ -198,8 +207,9 @@ func (s *startDir) includesNode(c *cli.Context, old string, view *fsm.View) erro
 			"If a node ran from an old copy, see runbooks/recover-committee.md#two-histories.")
 }
 
-// includes reports whether a verified journal begins with the tree of a checkpoint.
-func includes(j *journal.Journal, cp proof.Checkpoint) bool {
-	root, err := j.Root(cp.Size)
-	return err == nil && root == cp.Root
+// includes reports whether the journal that led to a state begins with the tree of a checkpoint. The stored hashes came
+// with the start, so they count only as a proof under the root of the state.
+func includes(j *journal.Journal, view *fsm.View, cp proof.Checkpoint) bool {
+	path, err := j.ProveTree(view.TreeSize(), cp.Size)
+	return err == nil && tlog.CheckTree(path, int64(view.TreeSize()), view.Root(), int64(cp.Size), cp.Root) == nil
 }

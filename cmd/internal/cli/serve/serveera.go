@@ -50,9 +50,37 @@ func adopt(c *cli.Context, dir *nodedir.Dir, given *genesis.Signed) (*genesis.Si
 	if dir.DryRun {
 		return g, errEraNotBegun
 	}
+	return g, beginEra(c, dir, given, e, start)
+}
+
+// beginEra makes the data of a new node from the result of recover check, or else replays the start.
+func beginEra(c *cli.Context, dir *nodedir.Dir, founding *genesis.Signed, e *genesis.SignedEra, start cluster.Start) error {
+	store := CheckStoreOf(dir)
+	err := store.BeginEra(dir.Statement, founding, e, start)
+	if !LacksCheck(c, store, err) {
+		return err
+	}
 	progress := shell.NewProgress(c)
 	defer progress.End()
-	return g, cluster.BeginEra(c.Context, dir.Path, dir.Statement, given, e, start, progress.Show)
+	return cluster.BeginEra(c.Context, dir.Path, dir.Statement, founding, e, start, progress.Show)
+}
+
+// CheckStoreOf returns the place in which a new node keeps the result of recover check.
+func CheckStoreOf(dir *nodedir.Dir) cluster.CheckStore {
+	return cluster.CheckStore{Dir: dir.Path, Secret: dir.Node.Seed}
+}
+
+// LacksCheck reports whether err means that a store has no usable result. Unless the store is empty, it prints whether the
+// result is used.
+func LacksCheck(c *cli.Context, store cluster.CheckStore, err error) bool {
+	if unusable, ok := errors.AsType[*cluster.UnusableCheckError](err); ok {
+		shell.WarnOfInput(c, "%v.", unusable)
+		return true
+	}
+	if err == nil {
+		shell.PrintMessage(c, "Using the check in %s instead of a replay.\n", store.Path())
+	}
+	return errors.Is(err, cluster.ErrNotChecked)
 }
 
 func adoptEra(dir *nodedir.Dir, given *genesis.Signed, e *genesis.SignedEra) (*genesis.Signed, error) {
