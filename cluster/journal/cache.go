@@ -42,6 +42,24 @@ func (c *blockCache) get(id blockID) (block, bool) {
 	return e.Value.(*cachedBlock).block, true
 }
 
+// drop removes the blocks [from, to) of a sequence.
+func (c *blockCache) drop(kind byte, from, to uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for b := from; b < to; b++ {
+		if e, ok := c.byID[blockID{kind, b}]; ok {
+			c.remove(e)
+		}
+	}
+}
+
+// remove removes a block. The caller holds the lock.
+func (c *blockCache) remove(e *list.Element) {
+	cached := c.used.Remove(e).(*cachedBlock)
+	delete(c.byID, cached.id)
+	c.bytes -= len(cached.block.data)
+}
+
 // put adds a block, unless it alone exceeds the limit or is there already: two readers
 // may load the same block.
 func (c *blockCache) put(id blockID, b block) {
@@ -53,8 +71,6 @@ func (c *blockCache) put(id blockID, b block) {
 	c.byID[id] = c.used.PushFront(&cachedBlock{id, b})
 	c.bytes += len(b.data)
 	for c.bytes > c.limit {
-		oldest := c.used.Remove(c.used.Back()).(*cachedBlock)
-		delete(c.byID, oldest.id)
-		c.bytes -= len(oldest.block.data)
+		c.remove(c.used.Back())
 	}
 }

@@ -25,6 +25,7 @@
 //	outcomes/...                the same for outcome records
 //	index/NNNNNNNNNN.run        a sorted run of the index
 //	index/NNNNNNNNNN.gen        the index rows that are still in memory
+//	corrupt/                    sealed files that a repair has replaced
 //	*.tmp                       an unfinished file; Open removes it
 //
 // Leaves and outcomes are two sequences of records. The records of a sequence are numbered
@@ -89,10 +90,25 @@
 //   - A run that was merged into another is removed only after a mark that no longer names
 //     it.
 //
+// # Repair
+//
+// Only sealed and derived data is repaired, and only in a journal from [OpenForNode]. All other openings are strict,
+// because a backup has no peers. The mark and plain segments are never repaired.
+//
+//   - A sealed file that cannot be opened stays in its sequence, and each read of it fails. [Journal.Repair] writes it
+//     again from its intact blocks and a source. The tree's edge in memory proves leaves; the opening has compared that edge
+//     with the mark.
+//   - Hashes are proven from the edge downwards. Where two children do not give their parent, they are computed from below.
+//     The opening does so for the edge itself, and for a file that is short or missing.
+//   - A run that cannot be opened stays in the mark, and each look-up fails. A lost generation file becomes such a run. The
+//     owner puts all rows again, and then calls [Journal.DropRuns]. Merges skip a corrupt run.
+//
+// [Journal.Check] finds damage, and [Journal.TakeSuspects] says where to look first. Package scrub calls them.
+//
 // # Concurrency
 //
-// One goroutine writes (Append, AppendOutcomes, Put). Sync may run beside it on another
-// goroutine, and covers everything that was written before the call. Any number of
+// One goroutine writes (Append, AppendOutcomes), and any may call Put. Sync may run beside them on
+// another goroutine, and covers everything that was written before the call. Any number of
 // goroutines read. Append publishes the new Size last, so no reader sees half of an Append.
 //
 // Open starts goroutines that compress segments, write runs and merge them, and Close waits

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -57,12 +58,14 @@ func (a access) openFile(path string, flag int) (storage, error) {
 	return o, nil
 }
 
-// An overlay is a file that is only read, with changes to its end in memory. A write must not run beside a read.
+// An overlay is a file that is only read, with its changes in memory. A write must not run beside a read.
 type overlay struct {
 	name string
 	base *os.File // nil if there is no file
 	size int64    // bytes of base that count
 	tail []byte   // the bytes after them
+
+	corrected map[int64][]byte // earlier bytes that were written again, by offset
 }
 
 func (o *overlay) Name() string { return o.name }
@@ -84,18 +87,30 @@ func (o *overlay) ReadAt(b []byte, at int64) (n int, err error) {
 	if from := at + int64(n) - o.size; from >= 0 && from < int64(len(o.tail)) {
 		n += copy(b[n:], o.tail[from:])
 	}
+	for offset, data := range o.corrected {
+		if offset >= at && offset < at+int64(n) { // only whole hashes are corrected and read
+			copy(b[offset-at:n], data)
+		}
+	}
 	if n < len(b) {
 		return n, io.EOF
 	}
 	return n, nil
 }
 
-// WriteAt implements io.WriterAt for writes at the end, which are the journal's only ones.
+// WriteAt implements io.WriterAt for writes at the end and for corrected hashes, which are the journal's only ones.
 func (o *overlay) WriteAt(b []byte, at int64) (int, error) {
-	if at != o.size+int64(len(o.tail)) {
-		return 0, errors.New("a dry run can only append")
+	switch end := o.size + int64(len(o.tail)); {
+	case at == end:
+		o.tail = append(o.tail, b...)
+	case at+int64(len(b)) > end:
+		return 0, errors.New("a dry run cannot write across the end of a file")
+	default:
+		if o.corrected == nil {
+			o.corrected = map[int64][]byte{}
+		}
+		o.corrected[at] = bytes.Clone(b)
 	}
-	o.tail = append(o.tail, b...)
 	return len(b), nil
 }
 

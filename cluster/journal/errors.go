@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 )
@@ -19,7 +21,7 @@ var ErrClosed = errors.New("journal is closed")
 var ErrLocked = errors.New("journal is open in another process")
 
 // A DamagedError means that data which a mark declared durable is missing or altered.
-// It is never repaired in place: the node must be replaced by a new one.
+// A node repairs some of it; see [IsRepairable].
 type DamagedError struct {
 	File    string // relative to the journal's directory
 	Problem string
@@ -32,11 +34,26 @@ func (e *DamagedError) Error() string {
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}
+	if e.repairable() {
+		return s + "; a running node repairs this file with the help of its peers (runbooks/node-down.md#the-journal-cannot-be-read)"
+	}
 	return s + "; nothing here may be repaired or removed: keep the directory, and replace this node by a new one " +
 		"(the committee's threshold command replace_node, see runbooks/replace-node.md)"
 }
 
 func (e *DamagedError) Unwrap() error { return e.Err }
+
+// repairable reports whether the file is sealed or derived.
+func (e *DamagedError) repairable() bool {
+	return e.File == hashesName || slices.Contains([]string{sealedSuffix, runSuffix, genSuffix}, filepath.Ext(e.File))
+}
+
+// IsRepairable reports whether an error is damage of a sealed segment, of the hashes or of the index. Damage of the mark
+// or of a plain segment is not: the node must be replaced.
+func IsRepairable(err error) bool {
+	damage, damaged := errors.AsType[*DamagedError](err)
+	return damaged && damage.repairable()
+}
 
 // accessErrors say nothing about the content of a file: the operating system refused to open
 // or read it, or had no resources for it.
@@ -44,13 +61,15 @@ var accessErrors = []error{
 	fs.ErrPermission, syscall.EROFS, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM,
 }
 
+func isAccess(err error) bool {
+	return slices.ContainsFunc(accessErrors, func(cause error) bool { return errors.Is(err, cause) })
+}
+
 // orAccess returns the damage, unless its cause is a matter of access. Then the data may be
 // intact, and nobody must replace a node for it.
 func (e *DamagedError) orAccess() error {
-	for _, cause := range accessErrors {
-		if errors.Is(e.Err, cause) {
-			return fmt.Errorf("journal cannot be used: %s: %w; its data may be intact: keep it, and fix the access problem (tallyvault node doctor)", e.File, e.Err)
-		}
+	if isAccess(e.Err) {
+		return fmt.Errorf("journal cannot be used: %s: %w; its data may be intact: keep it, and fix the access problem (tallyvault node doctor)", e.File, e.Err)
 	}
 	return e
 }

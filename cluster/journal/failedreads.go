@@ -45,6 +45,8 @@ const maxFailedReads = 16
 
 // failedReads has the first failed read of each place.
 type failedReads struct {
+	observe func(FailedRead) // receives all of them
+
 	mu    sync.Mutex
 	reads []FailedRead
 }
@@ -54,10 +56,11 @@ func (f *failedReads) add(r FailedRead, err error) error {
 	damage, damaged := errors.AsType[*DamagedError](err)
 	if damaged {
 		r.File = damage.File
-	} else if !slices.ContainsFunc(accessErrors, func(cause error) bool { return errors.Is(err, cause) }) {
+	} else if !isAccess(err) {
 		return err
 	}
 	r.Err = err
+	f.observe(r)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	known := slices.ContainsFunc(f.reads, func(k FailedRead) bool { return k.Place() == r.Place() })

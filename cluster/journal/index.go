@@ -2,7 +2,6 @@ package journal
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,7 @@ type index struct {
 	dir     string
 	lay     layout
 	failure *failure
+	repairs bool          // a corrupt file ends neither the opening nor the merges
 	wake    func()        // wakes the workers
 	stopped chan struct{} // closed when the workers must end
 
@@ -63,6 +63,9 @@ func (ix *index) put(key Key, value uint64) error {
 		}
 		ix.drained.Wait()
 	}
+	if len(ix.current.rows) < ix.lay.generation { // another caller has waited too, and was first
+		return nil
+	}
 	ix.waiting = append(ix.waiting, ix.current)
 	ix.current = newGeneration(ix.lay.generation)
 	ix.wake()
@@ -92,6 +95,40 @@ func (ix *index) get(key Key) ([]uint64, error) {
 	}
 	slices.Sort(values)
 	return slices.Compact(values), nil
+}
+
+// allRuns returns the runs. The caller must not change the slice.
+func (ix *index) allRuns() []*run {
+	ix.mu.RLock()
+	defer ix.mu.RUnlock()
+	return ix.runs
+}
+
+func (ix *index) runNumbered(number uint64) *run {
+	for _, r := range ix.allRuns() {
+		if r.number == number {
+			return r
+		}
+	}
+	return nil
+}
+
+// retire takes runs out of the index, and adds one that may be nil. The next sync removes their files.
+func (ix *index) retire(old []*run, replacement *run) {
+	ix.mu.Lock()
+	defer ix.mu.Unlock()
+	var runs []*run
+	if replacement != nil {
+		runs = append(runs, replacement)
+	}
+	for _, r := range ix.runs {
+		if slices.Contains(old, r) {
+			ix.retired = append(ix.retired, r)
+		} else {
+			runs = append(runs, r)
+		}
+	}
+	ix.runs = runs
 }
 
 func (ix *index) takeNumber() uint64 {
@@ -153,31 +190,35 @@ func (ix *index) writeNext() (bool, error) {
 // mergeNext merges the runs of the lowest level that has enough of them. It reports
 // false if no level has.
 func (ix *index) mergeNext() (bool, error) {
-	ix.mu.RLock()
-	parts := mergeable(ix.runs, ix.lay.fanout)
-	ix.mu.RUnlock()
+	sound := slices.DeleteFunc(slices.Clone(ix.allRuns()), func(r *run) bool { return r.damage.Load() != nil })
+	parts := mergeable(sound, ix.lay.fanout)
 	if parts == nil {
 		return false, nil
 	}
+	err := ix.merge(parts)
+	if ix.repairs && IsRepairable(err) {
+		return true, nil // the run has remembered its damage
+	}
+	return true, err
+}
+
+func (ix *index) merge(parts []*run) error {
 	rows := uint64(0)
 	for _, r := range parts {
 		rows += r.rows
 	}
 	m, err := newMerger(parts, ix.stopped)
 	if err != nil {
-		return true, err
+		return err
 	}
 	number := ix.takeNumber()
 	path, name := ix.paths(number, runSuffix)
 	merged, err := writeRun(path, name, number, parts[0].level+1, rows, m.next)
 	if err != nil {
-		return true, err
+		return err
 	}
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
-	ix.runs = slices.DeleteFunc(append([]*run{merged}, ix.runs...), func(r *run) bool { return slices.Contains(parts, r) })
-	ix.retired = append(ix.retired, parts...)
-	return true, nil
+	ix.retire(parts, merged)
+	return nil
 }
 
 // mergeable returns fanout runs of one level, the lowest possible, or nil.
@@ -201,83 +242,7 @@ func (ix *index) close() error {
 	defer ix.mu.Unlock()
 	var errs []error
 	for _, r := range append(slices.Clone(ix.runs), ix.retired...) {
-		errs = append(errs, r.file.Close())
+		errs = append(errs, r.close())
 	}
 	return errors.Join(errs...)
-}
-
-// openMarked opens a file that the mark names.
-func (ix *index) openMarked(number uint64, suffix string) (*run, error) {
-	path, name := ix.paths(number, suffix)
-	r, err := openRun(path, name, number)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &DamagedError{File: name, Problem: "the file is missing", Err: err}
-	}
-	return r, err
-}
-
-// load opens the files that the mark names.
-func (ix *index) load(m mark) error {
-	for _, mr := range m.runs {
-		r, err := ix.openMarked(mr.number, runSuffix)
-		if err != nil {
-			return err
-		}
-		ix.runs = append(ix.runs, r)
-		ix.next = max(ix.next, mr.number+1)
-		if r.sum != mr.sum {
-			return &DamagedError{File: r.name, Problem: "the mark names another run"}
-		}
-	}
-	if m.generation == "" {
-		return nil
-	}
-	return ix.loadGeneration(m.generation)
-}
-
-// loadGeneration reads the rows of a generation file into memory. The file has the
-// format of a run.
-func (ix *index) loadGeneration(file string) error {
-	number, ok := parseNumbered(file, genSuffix)
-	if !ok {
-		return &DamagedError{File: markName, Problem: "the name of the generation file is invalid"}
-	}
-	r, err := ix.openMarked(number, genSuffix)
-	if err != nil {
-		return err
-	}
-	defer r.file.Close()
-	for it := (&runReader{run: r}); ; {
-		row, ok, err := it.read()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			break
-		}
-		ix.current.add(row)
-	}
-	ix.next = max(ix.next, number+1)
-	ix.saved = savedGeneration{file, ix.current, len(ix.current.rows)}
-	return nil
-}
-
-// leftovers returns the files that the mark does not name.
-func (ix *index) leftovers(m mark) (paths []string, err error) {
-	entries, err := readDir(ix.dir)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range entries {
-		name := e.Name()
-		number, isRun := parseNumbered(name, runSuffix)
-		_, isGen := parseNumbered(name, genSuffix)
-		named := name == m.generation ||
-			isRun && slices.ContainsFunc(m.runs, func(r markRun) bool { return r.number == number })
-		isTemp := filepath.Ext(name) == tempSuffix
-		if (isRun || isGen || isTemp) && !named {
-			paths = append(paths, filepath.Join(ix.dir, name))
-		}
-	}
-	return paths, nil
 }

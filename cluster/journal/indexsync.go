@@ -77,10 +77,10 @@ func (ix *index) remove(runs []*run, generation string) error {
 	ix.files.Lock()
 	defer ix.files.Unlock()
 	for _, r := range runs {
-		if err := r.file.Close(); err != nil {
+		if err := r.close(); err != nil {
 			return fmt.Errorf("close %s: %w", r.name, err)
 		}
-		if err := removeReplaced(r.file.Name()); err != nil {
+		if err := removeReplaced(r.path); err != nil {
 			return err
 		}
 	}

@@ -20,11 +20,13 @@ import (
 type Journal struct {
 	dir     string
 	access  access
+	repairs bool // it was opened by OpenForNode
 	lock    *flock.Flock
 	codec   *codec
 	failure failure
 
 	failedReads failedReads
+	findings    findings
 
 	leaves   *sequence
 	outcomes *sequence
@@ -112,6 +114,11 @@ func (j *Journal) compareHashes(first uint64, hashes []tlog.Hash) error {
 		return err
 	}
 	for i := range hashes {
+		if hashes[i] != stored[i] && j.repairs {
+			if stored[i], err = j.provenHash(&j.edge, subtree{0, first + uint64(i)}, nil); err != nil {
+				return err
+			}
+		}
 		if hashes[i] != stored[i] {
 			return &DivergedError{Sequence: j.leaves.name, Index: first + uint64(i)}
 		}
@@ -138,7 +145,8 @@ func (j *Journal) AppendOutcomes(first uint64, records [][]byte) error {
 		}
 		return nil
 	})
-	if err != nil {
+	// A replay goes on without a corrupt segment. The receipts of cuts state the outcomes too, and Append compares those.
+	if err != nil && !j.tolerates(err) {
 		return err
 	}
 	if err := j.outcomes.append(records[known:]); err != nil {

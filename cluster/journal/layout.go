@@ -40,6 +40,9 @@ var production = layout{
 	cacheBytes: 32 << 20,
 }
 
+// simulated is the layout of [NodeOptions.ShortSegments].
+var simulated = layout{segment: 64, block: 16, generation: 64, fanout: 4, waiting: 8, cacheBytes: 16 << 10}
+
 // Names of files and directories within a journal.
 const (
 	lockName      = "lock"
@@ -49,6 +52,7 @@ const (
 	plainSuffix   = ".plain"
 	sealedSuffix  = ".sealed"
 	runSuffix     = ".run"
+	corruptName   = "corrupt"
 	genSuffix     = ".gen"
 	tempSuffix    = durable.TempSuffix
 	numberedWidth = 10
@@ -113,31 +117,33 @@ func (j *Journal) setMark(m mark) {
 // Files returns the files that the next [Open] needs. The journal removes a file only after it has left this list.
 func (j *Journal) Files() []storagefault.File {
 	files := []storagefault.File{{Path: filepath.Join(j.dir, markName)}, writtenFile(j.hashes.file)}
+	var repair func(path string)
+	if j.repairs {
+		repair = j.suspectFile
+	}
 	for _, path := range *j.markedFiles.Load() {
-		files = append(files, storagefault.File{Path: path})
+		files = append(files, storagefault.File{Path: path, Repair: repair})
 	}
-	j.index.mu.RLock()
-	for _, r := range j.index.runs { // the next mark names them
-		files = append(files, storagefault.File{Path: r.file.Name()})
+	for _, r := range j.index.allRuns() { // the next mark names them
+		files = append(files, storagefault.File{Path: r.path, Repair: repair})
 	}
-	j.index.mu.RUnlock()
 	for _, q := range j.sequences() {
 		for _, s := range q.all() {
-			files = s.appendFile(files)
+			files = s.appendFile(files, repair)
 		}
 	}
 	return files
 }
 
 // appendFile adds the file of a segment to a list, unless the segment is closed.
-func (s *segment) appendFile(files []storagefault.File) []storagefault.File {
+func (s *segment) appendFile(files []storagefault.File, repair func(path string)) []storagefault.File {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	switch {
 	case s.plain != nil:
 		return append(files, writtenFile(s.plain.file))
 	case s.sealed != nil:
-		return append(files, storagefault.File{Path: s.sealed.path, Archived: true})
+		return append(files, storagefault.File{Path: s.sealed.path, Archived: true, Repair: repair})
 	}
 	return files
 }

@@ -35,12 +35,39 @@ func OpenReadOnly(dir string) (*Journal, error) {
 	}
 }
 
-func open(dir string, lay layout, how access) (_ *Journal, err error) {
+// NodeOptions are the settings of [OpenForNode].
+type NodeOptions struct {
+	// DryRun opens the journal like [OpenDryRun].
+	DryRun bool
+	// ShortSegments is for simulations, which have few records. No other function can open such a journal.
+	ShortSegments bool
+}
+
+// OpenForNode is [Open] for a node, which can repair its journal; see Repair in the package documentation. It
+// tolerates a corrupt or missing sealed segment or file of the index, and corrects the hashes that it needs.
+func OpenForNode(dir string, o NodeOptions) (*Journal, error) {
+	lay, how := production, writing
+	if o.ShortSegments {
+		lay = simulated
+	}
+	if o.DryRun {
+		how = dryRunning
+	}
+	return openJournal(dir, lay, how, true)
+}
+
+func open(dir string, lay layout, how access) (*Journal, error) {
+	return openJournal(dir, lay, how, false)
+}
+
+func openJournal(dir string, lay layout, how access, repairs bool) (_ *Journal, err error) {
 	codec, err := newCodec()
 	if err != nil {
 		return nil, err
 	}
-	j := &Journal{dir: dir, access: how, codec: codec}
+	j := &Journal{dir: dir, access: how, repairs: repairs, codec: codec}
+	j.findings.suspects, j.findings.repaired = map[Part]bool{}, map[string]bool{}
+	j.failedReads.observe = j.suspectRead
 	cache := newBlockCache(lay.cacheBytes)
 	j.leaves = &sequence{kind: kindLeaves, name: "leaves", lay: lay, codec: codec, cache: cache}
 	j.outcomes = &sequence{kind: kindOutcomes, name: "outcomes", lay: lay, codec: codec, cache: cache}
@@ -49,6 +76,7 @@ func open(dir string, lay layout, how access) (_ *Journal, err error) {
 		q.failed = &j.failedReads
 	}
 	j.index = newIndex(filepath.Join(dir, indexName), lay, &j.failure)
+	j.index.repairs = repairs
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("open journal: %w", err), j.release())
@@ -145,10 +173,10 @@ func (j *Journal) load() error {
 		m = emptyMark()
 	}
 	j.setMark(m)
-	if err := j.leaves.load(j.marked.leaves); err != nil {
+	if err := j.loadSequence(j.leaves, j.marked.leaves); err != nil {
 		return err
 	}
-	if err := j.outcomes.load(j.marked.outcomes); err != nil {
+	if err := j.loadSequence(j.outcomes, j.marked.outcomes); err != nil {
 		return err
 	}
 	if err := j.loadHashes(); err != nil {
@@ -157,12 +185,34 @@ func (j *Journal) load() error {
 	return j.index.load(j.marked)
 }
 
+// loadSequence opens the segments of the first count records.
+func (j *Journal) loadSequence(q *sequence, count uint64) error {
+	for number := range (count + q.lay.segment - 1) / q.lay.segment {
+		want := min(q.lay.segment, count-number*q.lay.segment)
+		s, err := q.loadSegment(number, int(want))
+		if j.tolerates(err) {
+			s, err = &segment{number: number, sealed: q.lostFile(number, err)}, nil
+			j.Suspect(Part{Kind: PartKind(q.name), Number: number})
+		}
+		if err != nil {
+			return err
+		}
+		q.segments = append(q.segments, s)
+	}
+	q.count.Store(count)
+	q.marked.Store(count)
+	return nil
+}
+
+// tolerates reports whether an error is damage that the owner of this journal repairs.
+func (j *Journal) tolerates(err error) bool { return j.repairs && IsRepairable(err) }
+
 // loadHashes opens the hash file, cuts it at the mark, and reads the tree edge: the
 // hashes on the right border of the tree. Their root must be the root in the mark.
 func (j *Journal) loadHashes() error {
 	path := filepath.Join(j.dir, hashesName)
 	flag := 0
-	if j.marked.leaves == 0 {
+	if j.marked.leaves == 0 || j.repairs {
 		flag = os.O_CREATE
 	}
 	f, err := j.access.openFile(path, flag)
@@ -170,7 +220,7 @@ func (j *Journal) loadHashes() error {
 		return (&DamagedError{File: hashesName, Problem: "the file cannot be opened", Err: err}).orAccess()
 	}
 	j.hashes = &hashFile{file: f}
-	if j.marked.leaves == 0 && j.access == writing {
+	if flag != 0 && j.access == writing {
 		// The file's name must be durable before a mark counts its first hash.
 		if err := durable.SyncDir(j.dir); err != nil {
 			return err
@@ -179,11 +229,15 @@ func (j *Journal) loadHashes() error {
 	var have int64
 	if info, err := os.Stat(path); err == nil {
 		have = info.Size()
-	} else if j.marked.leaves > 0 {
+	} else if flag == 0 {
 		return err
 	}
 	size := tlog.StoredHashCount(int64(j.marked.leaves)) * tlog.HashSize
-	if have < size {
+	if have < size && j.repairs {
+		if err := j.extendHashes(have); err != nil {
+			return err
+		}
+	} else if have < size {
 		_, leaf := tlog.SplitStoredHashIndex(have / tlog.HashSize)
 		return &DamagedError{File: hashesName, Problem: "the file ends before the mark", Index: uint64(leaf)}
 	}
@@ -191,7 +245,11 @@ func (j *Journal) loadHashes() error {
 	if err := f.Truncate(size); err != nil {
 		return err
 	}
-	return j.loadEdge()
+	err = j.loadEdge()
+	if j.tolerates(err) {
+		return j.repairEdge()
+	}
+	return err
 }
 
 func (j *Journal) loadEdge() error {
@@ -225,6 +283,9 @@ func edgeIndexes(size uint64) []int64 {
 func (j *Journal) verifyNewest() error {
 	size := j.Size()
 	_, err := j.verifySegment(size-size%j.leaves.lay.segment, size)
+	if j.tolerates(err) {
+		return j.checkPlain(j.leaves, size/j.leaves.lay.segment)
+	}
 	return err
 }
 

@@ -111,13 +111,14 @@ func TestOpenReadOnlyAtAnyMoment(t *testing.T) {
 }
 
 func TestErrorTexts(t *testing.T) {
+	const repaired = "; a running node repairs this file with the help of its peers (runbooks/node-down.md#the-journal-cannot-be-read)"
 	const remedy = "; nothing here may be repaired or removed: keep the directory, and replace this node by a new one " +
 		"(the committee's threshold command replace_node, see runbooks/replace-node.md)"
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
-		{&DamagedError{File: "hashes", Problem: "it is short", Index: 7}, "journal is corrupt: hashes: it is short (at 7)" + remedy},
+		{&DamagedError{File: "hashes", Problem: "it is short", Index: 7}, "journal is corrupt: hashes: it is short (at 7)" + repaired},
 		{&DamagedError{File: "mark", Problem: "it is gone", Err: os.ErrNotExist}, "journal is corrupt: mark: it is gone (at 0): file does not exist" + remedy},
 		{&DivergedError{Sequence: "leaves", Index: 4}, "append to journal: leaves record 4 differs from the stored one"},
 		{&GapError{Sequence: "outcomes", Have: 3, First: 5}, "append to journal: outcomes record 5 would leave a gap, the next one is 3"},

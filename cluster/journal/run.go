@@ -3,10 +3,12 @@ package journal
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"sort"
+	"sync/atomic"
 )
 
 const (
@@ -19,7 +21,8 @@ const (
 
 // A run is an immutable file of index rows, sorted and without duplicates.
 type run struct {
-	file   *os.File
+	file   *os.File // nil if it could not be opened
+	path   string
 	name   string // relative to the journal
 	number uint64
 	rows   uint64
@@ -28,6 +31,23 @@ type run struct {
 	sum    uint32
 	first  []uint64 // the first eight key bytes of each block
 	filter filter
+
+	damage atomic.Pointer[DamagedError] // the first that was found
+}
+
+// remember keeps the first damage of the run, and returns the error.
+func (r *run) remember(err error) error {
+	if damage, damaged := errors.AsType[*DamagedError](err); damaged {
+		r.damage.CompareAndSwap(nil, damage)
+	}
+	return err
+}
+
+func (r *run) close() error {
+	if r.file == nil {
+		return nil
+	}
+	return r.file.Close()
 }
 
 func (r *run) header() []byte {
@@ -54,9 +74,10 @@ func writeRun(path, name string, number uint64, level uint32, atMost uint64, nex
 	if err != nil {
 		return nil, err
 	}
-	r := &run{name: name, number: number, level: level, filter: newFilter(atMost)}
+	r := &run{path: path, name: name, number: number, level: level, filter: newFilter(atMost)}
 	if err := r.write(f, next); err != nil {
 		f.Close()
+		_ = os.Remove(f.Name()) // otherwise the next opening does
 		return nil, fmt.Errorf("write %s: %w", name, err)
 	}
 	if err := commitFile(f, path); err != nil {
@@ -130,7 +151,7 @@ func openRun(path, name string, number uint64) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &run{file: f, name: name, number: number}
+	r := &run{file: f, path: path, name: name, number: number}
 	if err := r.load(); err != nil {
 		f.Close()
 		return nil, err
@@ -208,6 +229,9 @@ func rowAt(block []byte, i int) row {
 
 // get appends the values of a key to dst.
 func (r *run) get(dst []uint64, key Key) ([]uint64, error) {
+	if r.file == nil {
+		return nil, r.damage.Load() // it may have had any key
+	}
 	if !r.filter.mayHold(key) {
 		return dst, nil
 	}
@@ -233,11 +257,14 @@ func (r *run) get(dst []uint64, key Key) ([]uint64, error) {
 }
 
 func (r *run) damaged(b uint32, what string, cause error) error {
-	return (&DamagedError{File: r.name, Problem: what, Index: uint64(b) * runBlockRows, Err: cause}).orAccess()
+	return r.remember((&DamagedError{File: r.name, Problem: what, Index: uint64(b) * runBlockRows, Err: cause}).orAccess())
 }
 
 // verify reads every block, and checks that the rows are sorted and in the filter.
 func (r *run) verify() error {
+	if r.file == nil {
+		return r.damage.Load()
+	}
 	it := &runReader{run: r}
 	var last row
 	for i := uint64(0); ; i++ {

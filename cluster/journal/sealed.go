@@ -40,6 +40,7 @@ type sealed struct {
 	lay    layout
 	blocks []sealedRow
 	codec  *codec
+	lost   error // the damage that makes the whole file useless; every read returns it
 }
 
 type sealedRow struct {
@@ -219,6 +220,9 @@ func (s *sealed) readTable(table []byte, tableAt int64) error {
 
 // read returns block b of the segment. It reuses the memory of the block done.
 func (s *sealed) read(done block, b int) (block, error) {
+	if s.lost != nil {
+		return block{}, s.lost
+	}
 	row := s.blocks[b]
 	packed := make([]byte, row.packed)
 	f, err := os.Open(s.path)

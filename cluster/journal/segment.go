@@ -39,13 +39,24 @@ func (s *segment) readPlain(lo, hi int) (b block, plain bool, err error) {
 
 // readSealed returns block b of a segment that is no longer plain.
 func (s *segment) readSealed(b int) (block, error) {
-	s.mu.RLock()
-	file := s.sealed
-	s.mu.RUnlock()
+	file := s.sealedFile()
 	if file == nil {
 		return block{}, ErrClosed
 	}
 	return file.read(block{}, b)
+}
+
+// sealedFile returns nil while the segment is plain.
+func (s *segment) sealedFile() *sealed {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.sealed
+}
+
+// hasSealedFile reports whether the segment is sealed, and its file could be opened.
+func (s *segment) hasSealedFile() bool {
+	file := s.sealedFile()
+	return file != nil && file.lost == nil
 }
 
 func (s *segment) close() error {

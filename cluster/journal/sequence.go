@@ -218,21 +218,6 @@ func (q *sequence) close() error {
 	return errors.Join(errs...)
 }
 
-// load opens the segments of the first count records.
-func (q *sequence) load(count uint64) error {
-	for number := range (count + q.lay.segment - 1) / q.lay.segment {
-		want := min(q.lay.segment, count-number*q.lay.segment)
-		s, err := q.loadSegment(number, int(want))
-		if err != nil {
-			return err
-		}
-		q.segments = append(q.segments, s)
-	}
-	q.count.Store(count)
-	q.marked.Store(count)
-	return nil
-}
-
 // loadSegment opens a segment of which the mark covers want records.
 func (q *sequence) loadSegment(number uint64, want int) (*segment, error) {
 	s := &segment{number: number}
@@ -249,11 +234,19 @@ func (q *sequence) loadSegment(number uint64, want int) (*segment, error) {
 		if err == nil {
 			return s, nil
 		}
-		if !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
+		if suffix == sealedSuffix {
+			err = asDamage(err, name, number*q.lay.segment)
+		}
+		return nil, err
 	}
-	return nil, &DamagedError{File: q.relative(number, ""), Problem: "the segment has neither a plain nor a sealed file", Index: number * q.lay.segment}
+	suffix := plainSuffix
+	if uint64(want) == q.lay.segment {
+		suffix = sealedSuffix
+	}
+	return nil, &DamagedError{File: q.relative(number, suffix), Problem: "the segment has neither a plain nor a sealed file", Index: number * q.lay.segment}
 }
 
 func (q *sequence) loadPlain(path, name string, number uint64, want int) (*plain, error) {
@@ -288,7 +281,7 @@ func (q *sequence) leftovers() (paths []string, err error) {
 		switch {
 		case isSealed && (sealed+1)*q.lay.segment > count:
 			return nil, &DamagedError{File: markName, Problem: "it is older than " + filepath.Join(q.name, e.Name()), Index: count}
-		case isTemp, isPlain && plain >= known, isPlain && q.segments[plain].sealed != nil:
+		case isTemp, isPlain && plain >= known, isPlain && q.segments[plain].hasSealedFile():
 			paths = append(paths, filepath.Join(q.dir, e.Name()))
 		}
 	}

@@ -17,6 +17,8 @@ type File struct {
 	Optional bool
 	// Archived is set for the files whose number grows with the journal. They are checked in turn.
 	Archived bool
+	// Repair is set for a file that the node can make again. It receives the path of a lost one, which is then no fault here.
+	Repair func(path string)
 }
 
 var (

@@ -73,6 +73,10 @@ func (w *Files) report(missing map[string]error) map[string]storagefault.File {
 	lost := map[string]storagefault.File{}
 	for _, f := range w.List() {
 		err := missing[f.Path]
+		if err != nil && f.Repair != nil {
+			f.Repair(f.Path)
+			continue
+		}
 		if err == nil || f.Archived && len(lost) >= maxPlaces {
 			continue
 		}
