@@ -28,6 +28,8 @@ const (
 	AlarmLocalLedger = "ledger_out_of_balance"
 	// AlarmBooks: receipts and the ledger disagree.
 	AlarmBooks = "books_disagree"
+	// AlarmJournal: a file of the journal has valid checksums over wrong leaves, so somebody has altered it.
+	AlarmJournal = "journal_altered"
 	// AlarmSnapshot: a leader sent a snapshot with an invalid proof.
 	AlarmSnapshot = "refused_snapshot"
 	// AlarmHostile: a member sent Raft a message that no honest program sends.

@@ -101,24 +101,7 @@ func (n *Node) answerCallers(o *fsm.Outcome) {
 	if !n.pending.contains(o.ID) {
 		return
 	}
-	o, err := n.standing(o)
-	if err != nil {
-		n.fail(err)
-		return
-	}
-	n.pending.resolve(o.ID, Answer{ID: o.ID, Outcome: o})
-}
-
-// standing returns the outcome that stands for a command. If o consumed nothing, another one may have taken effect.
-func (n *Node) standing(o *fsm.Outcome) (*fsm.Outcome, error) {
-	if !o.Unconsumed {
-		return o, nil
-	}
-	first, err := n.outcome(o.ID)
-	if err != nil || first == nil {
-		return o, err
-	}
-	return first, nil
+	n.pending.resolve(o.ID, n.standing(o))
 }
 
 var _ replicaHost = (*Node)(nil)

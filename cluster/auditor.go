@@ -15,7 +15,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
@@ -26,8 +25,6 @@ const (
 	auditEvery = 5 * time.Second
 	// auditSavedEvery is the number of leaves after which the auditor saves its books. It does so at a stop too.
 	auditSavedEvery = 1 << 19
-	// auditRereads is the number of old leaves that the auditor reads again with each comparison.
-	auditRereads = 1 << 14
 	// auditPatience is the number of comparisons that saved books wait for a state that has all their leaves.
 	auditPatience = 24
 	// auditProgressEvery is the number of leaves after which the auditor records its progress.
@@ -38,22 +35,18 @@ const (
 // with the ledger. It shares no totals with the state machine. So it detects errors that
 // all replicas make alike, and a ledger that was changed by faulty memory or disks.
 //
-// After a restart it continues with the books that it saved. It reads the leaves before them once more, slowly and
-// only for their hashes, so that damage or forgery is found before somebody needs them.
+// After a restart it continues with the books that it saved. The scrub checks the leaves before them.
 type auditor struct {
 	leafFollower
 	path       string // of the saved books
 	every      time.Duration
 	onCompared func(error) // receives the result of every comparison
-	fail       func(error) // ends the node if its journal cannot be read
 	log        *slog.Logger
 	storage    *storagefault.Set
 
-	books     *audit.Books  // nil before the first leaf
-	saved     uint64        // leaves in the file
-	resumed   uint64        // leaves in the file at the start
-	unchanged proof.Edge    // of those that are read again since
-	compared  atomic.Uint64 // leaves of the last comparison
+	books    *audit.Books  // nil before the first leaf
+	saved    uint64        // leaves in the file
+	compared atomic.Uint64 // leaves of the last comparison
 
 	// current is the time up to which the auditor has done its work. While it cannot work or reads its first backlog, that
 	// is the time of its last progress. So a node that has started or joined is late only if its auditor is stuck.
@@ -85,8 +78,7 @@ func (a *auditor) run(ctx context.Context) {
 			break
 		}
 		if _, unread := errors.AsType[*unreadableError](err); unread {
-			a.fail(err)
-			return
+			continue // at the same leaf, until the scrub has repaired it
 		}
 		a.onCompared(err)
 		if err != nil {
@@ -149,7 +141,7 @@ func (a *auditor) load() *tlog.Hash {
 		}
 		return nil
 	}
-	a.books, a.read, a.saved, a.resumed = saved.Books, saved.Leaves, saved.Leaves, saved.Leaves
+	a.books, a.read, a.saved = saved.Books, saved.Leaves, saved.Leaves
 	return &saved.Root
 }
 
@@ -158,16 +150,16 @@ func (a *auditor) checkBooks(stated *tlog.Hash, view *fsm.View) {
 	if stated == nil {
 		return
 	}
-	root, err := a.replica.journal.Root(a.read)
+	root, err := a.replica.journal.ProvenTree().Root(a.read)
 	if view.TreeSize() < a.read || err != nil || root != *stated {
 		a.log.Warn(booksReplaced, "reason", "they belong to another journal")
-		a.books, a.read, a.saved, a.resumed = nil, 0, 0, 0
+		a.books, a.read, a.saved = nil, 0, 0
 	}
 }
 
 // save writes the books. Without them the next start only has more to read.
 func (a *auditor) save() {
-	root, err := a.replica.journal.Root(a.read)
+	root, err := a.replica.journal.ProvenTree().Root(a.read)
 	var file bytes.Buffer
 	if err == nil {
 		err = audit.SavedBooks{Leaves: a.read, Root: root, Books: a.books}.Write(&file)
@@ -193,30 +185,7 @@ func (a *auditor) compare(ctx context.Context, view *fsm.View) error {
 		return fmt.Errorf("compare the books with the ledger at %d leaves: %w", a.read, err)
 	}
 	a.compared.Store(a.read)
-	err := a.reread()
 	a.rest(ctx, time.Since(began))
-	return err
-}
-
-// reread compares the next leaves of the saved books with the journal's tree, whose root the books state.
-func (a *auditor) reread() error {
-	from, to := a.unchanged.Size(), min(a.resumed, a.unchanged.Size()+auditRereads)
-	if from == to {
-		return nil
-	}
-	root, err := a.replica.journal.Root(to)
-	if err == nil {
-		err = a.replica.journal.Leaves(from, to, func(_ uint64, leaf []byte) error {
-			a.unchanged.Append(tlog.RecordHash(leaf))
-			return nil
-		})
-	}
-	if err != nil {
-		return &unreadableError{err}
-	}
-	if a.unchanged.Root() != root {
-		return fmt.Errorf("one of the leaves %d to %d has changed since the books recorded it", from, to-1)
-	}
 	return nil
 }
 

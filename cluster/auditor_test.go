@@ -57,22 +57,32 @@ func TestAuditorFindsWhichSideIsWrong(t *testing.T) {
 	}
 }
 
-// Unreadable leaves are a fault of the disk, not of the books: the auditor reports no
-// comparison, and the node ends.
+// Unreadable leaves are a fault of the disk, not of the books: the auditor reports no comparison, and goes on once it
+// can read them.
 func TestAuditorSeparatesUnreadableFromWrong(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
-	ahead := newHistory(t, h.c)
-	ahead.commands(h.c.deposits("elsewhere", 3)...)
-	h.r.view.Store(ahead.view()) // its leaves are not in this journal
-	var failed error
-	a := &auditor{
-		leafFollower: leafFollower{replica: h.r, share: 1}, every: time.Millisecond, fail: func(err error) { failed = err },
-		onCompared: func(err error) { t.Errorf("reported a comparison: %v", err) },
-	}
-	a.run(t.Context())
-	if _, unread := errors.AsType[*unreadableError](failed); !unread {
-		t.Errorf("the node ends with %v", failed)
-	}
+	h.commands(h.c.deposits("unreadable", 3)...)
+	path := filepath.Join(filepath.Dir(h.r.journal.Files()[0].Path), "leaves", "0000000000.plain")
+	flip(t, path, 100)
+	synctest.Test(t, func(t *testing.T) {
+		results := make(chan error, 100)
+		a := &auditor{
+			leafFollower: leafFollower{replica: h.r, share: 1}, path: filepath.Join(t.TempDir(), "audited"), every: time.Minute,
+			onCompared: func(err error) { results <- err },
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		ended := spawn(func() error { a.run(ctx); return nil })
+		sleepInBubble(10*time.Minute + time.Second)
+		if len(results) > 0 {
+			t.Errorf("reported a comparison: %v", <-results)
+		}
+		flip(t, path, 100)
+		if err := <-results; err != nil {
+			t.Errorf("after the repair: %v", err)
+		}
+		stop()
+		<-ended
+	})
 }
 
 // A node with wrong books stops signing, raises an alarm and still serves reads.
@@ -126,10 +136,9 @@ func TestAuditorKeepsItsBooks(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		var logged bytes.Buffer
 		a := &auditor{leafFollower: leafFollower{replica: of.r, share: 1}, path: path, every: time.Millisecond, log: slog.New(slog.NewTextHandler(&logged, nil))}
-		a.fail = func(err error) { t.Error(err) }
 		a.onCompared = func(err error) {
-			if resumed = a.saved; err != nil || a.compared.Load() != of.view().TreeSize() || a.unchanged.Size() != resumed {
-				t.Errorf("compared %d leaves, and read %d again: %v", a.compared.Load(), a.unchanged.Size(), err)
+			if resumed = a.saved; err != nil || a.compared.Load() != of.view().TreeSize() {
+				t.Errorf("compared %d leaves: %v", a.compared.Load(), err)
 			}
 			stop()
 		}

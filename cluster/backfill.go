@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 )
@@ -82,6 +83,8 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 				b.next++ // or a leader could keep the gap open with slow answers and new snapshots
 			}
 			return true
+		case here && errors.Is(err, journal.ErrUnreadable):
+			return false // the check of outcomes reads the leaves, and goes on when the scrub has repaired them
 		case here:
 			b.fail(fmt.Errorf("write fetched leaves to the journal: %w", err))
 			return false

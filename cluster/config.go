@@ -93,6 +93,8 @@ type Config struct {
 	dial     func(ctx context.Context, address string) (net.Conn, error)
 	idleTick time.Duration
 	liarFor  time.Duration
+	// Only tests set shortSegments, so that a short journal has sealed segments.
+	shortSegments bool
 }
 
 // peerNetwork is a PeerListener in memory, through which the tests of other packages connect their nodes.

@@ -188,7 +188,7 @@ func (n *Node) watchSnapshots(ctx context.Context) {
 		s := n.ownStatus()
 		n.snapshotBacklog.Add(storagewatch.Sample{
 			Applied: s.AppliedIndex, Snapshot: newest, Threshold: n.config.SnapshotThreshold,
-			Leaves: n.journal.Size(), CatchingUp: s.Behind || !s.ReceiptsReady,
+			Records: n.journal.Size() + n.journal.OutcomeCount(), CatchingUp: s.Behind || !s.ReceiptsReady,
 		})
 	}
 }

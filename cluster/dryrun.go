@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/raft"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/cluster/internal/scrub"
 	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
@@ -23,6 +26,9 @@ import (
 
 // maxDryRunLeaves limits the leaves that a dry run reads again, so that it takes seconds for a journal of any size.
 const maxDryRunLeaves = 1 << 20
+
+// maxDryRunParts limits the damaged parts of the journal that a dry run checks and reports.
+const maxDryRunParts = 16
 
 // A DryRunReport describes a directory that has passed [Node.DryRun].
 type DryRunReport struct {
@@ -48,6 +54,9 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 	var err error
 	switch {
 	case n.fresh:
+	case n.tailDamage() != nil:
+		n.config.Logger.Error("the newest snapshot needs a corrupt segment of the journal, so a start first fetches that from a peer", "error", n.tailDamage())
+		report.Unchecked = append(report.Unchecked, "the newest snapshot and the replay of Raft's log, because they need that segment")
 	case n.raftStore == nil:
 		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs",
 			"older records of the journal, because the node runs; an audit reads them all (runbooks/alarms.md#audit-the-journal)")
@@ -57,6 +66,7 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 	}
 	if err == nil && !n.fresh {
 		n.repeatFailedReads()
+		n.reportJournalDamage()
 	}
 	return report, err
 }
@@ -66,6 +76,21 @@ func (n *Node) repeatFailedReads() {
 	reads := storagewatch.Reads{Journal: n.journal, Path: n.dir.unreadable()}
 	for _, err := range reads.StillFailing(n.raftStore == nil) {
 		n.config.Logger.Error("a part of the journal cannot be read, so the node is not ready", "error", err)
+	}
+}
+
+// reportJournalDamage logs the damage that the opening or the node's scrub has found, and the repairs that a start makes.
+func (n *Node) reportJournalDamage() {
+	parts := append(n.journal.TakeSuspects(), scrub.Saved(n.dir.scrubbed())...)
+	slices.SortFunc(parts, journal.Part.Compare)
+	parts = slices.Compact(parts)
+	for _, p := range parts[:min(len(parts), maxDryRunParts)] {
+		if err := n.journal.Check(p); err != nil {
+			n.config.Logger.Error("a part of the journal has failed its check", "part", p.String(), "error", err)
+		}
+	}
+	for _, file := range n.journal.TakeRepairs() {
+		n.config.Logger.Warn("computing corrupt or missing hashes of the journal again", "file", file)
 	}
 }
 
@@ -115,7 +140,7 @@ func (n *Node) dryStart(ctx context.Context, report *DryRunReport) error {
 		return nil
 	}
 	if cut := view.Cut(); cut.Size > 0 {
-		err := n.finality.signer.Check(n.finality.checkpoint(cut), n.journal)
+		err := n.finality.signer.Check(n.finality.checkpoint(cut), n.journal.ProvenTree())
 		if err != nil && !errors.Is(err, cosign.ErrOlder) {
 			return err
 		}
@@ -123,7 +148,7 @@ func (n *Node) dryStart(ctx context.Context, report *DryRunReport) error {
 	return n.dryAudit(ctx, view, report)
 }
 
-// dryAudit reads the leaves that the auditor reads after a start. It ends the node if one is unreadable.
+// dryAudit reads the leaves that the auditor reads after a start. The auditor waits for the repair of an unreadable one.
 func (n *Node) dryAudit(ctx context.Context, view *fsm.View, report *DryRunReport) error {
 	a := n.auditor
 	a.checkBooks(a.load(), view)
@@ -131,13 +156,12 @@ func (n *Node) dryAudit(ctx context.Context, view *fsm.View, report *DryRunRepor
 	if view.TreeSize() <= a.read+maxDryRunLeaves {
 		err = a.compare(ctx, view)
 	}
-	for err == nil && a.unchanged.Size() < min(a.resumed, maxDryRunLeaves) {
-		err = errors.Join(a.reread(), ctx.Err())
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
-	if _, unread := errors.AsType[*unreadableError](err); unread || ctx.Err() != nil {
-		return err
+	if _, unread := errors.AsType[*unreadableError](err); !unread {
+		a.onCompared(err)
 	}
-	a.onCompared(err)
 	if view.TreeSize() > maxDryRunLeaves {
 		report.Unchecked = append(report.Unchecked, "older records of the journal, because it is long; an audit reads them all (runbooks/alarms.md#audit-the-journal)")
 	} else if err := n.journal.Verify(nil); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
@@ -36,6 +37,8 @@ type finality struct {
 	storage    *storagefault.Set
 	fail       func(error)
 	log        *slog.Logger
+	// maySignWithGap reports whether this node may sign a cut of a state although its journal is incomplete.
+	maySignWithGap func(*fsm.View) bool
 
 	cutApplied       signal // fires when a cut was applied
 	cosignatureAdded signal // fires when this node has signed
@@ -43,6 +46,8 @@ type finality struct {
 	forked           signal // fires when fork is set
 
 	fork atomic.Pointer[cosign.Fork] // nil while the committee has one history
+	// heldBack is set while a gap keeps this node from signing.
+	heldBack atomic.Bool
 
 	mu              sync.Mutex
 	ownCosignatures []ownCosignature        // the newest last
@@ -89,16 +94,18 @@ func (f *finality) run(ctx context.Context) {
 func (f *finality) sign() error {
 	view := f.replica.view.Load()
 	cut := view.Cut()
-	if cut.Size == 0 || f.hasStopped(view) || !f.replica.journalComplete() {
+	tree := f.treeToSign(view)
+	f.heldBack.Store(tree == nil)
+	if cut.Size == 0 || tree == nil || f.hasStopped(view) {
 		return nil
 	}
 	cp := f.checkpoint(cut)
 	if _, ok := f.cosignatureOf(cut.Size); ok {
 		return nil
 	}
-	cosignature, err := f.signer.Sign(cp, f.signingTime(view), f.replica.index.Load(), f.replica.journal)
-	if errors.Is(err, cosign.ErrOlder) {
-		// A replay passes cuts that were signed before the restart.
+	cosignature, err := f.signer.Sign(cp, f.signingTime(view), f.replica.index.Load(), tree)
+	if errors.Is(err, cosign.ErrOlder) || journal.IsRepairable(err) {
+		// A replay passes cuts that were signed before the restart. Corrupt hashes wait for the scrub.
 		return nil
 	}
 	if err != nil {
@@ -112,6 +119,19 @@ func (f *finality) sign() error {
 	f.mu.Unlock()
 	f.cosignatureAdded.fire()
 	return nil
+}
+
+// treeToSign returns the tree that proves that the cut of a state continues this node's last signature, or nil if the
+// node must wait for its journal. That happens after a snapshot that begins beyond the last signature.
+func (f *finality) treeToSign(view *fsm.View) cosign.Tree {
+	recent := f.replica.recent.Load()
+	if recent == nil {
+		return f.replica.journal.ProvenTree()
+	}
+	if !recent.advance(view.Cut().Size, f.signer.Last().Size) || !f.maySignWithGap(view) {
+		return nil
+	}
+	return recent
 }
 
 // hasStopped reports whether an alarm keeps this node from using its cosigning key.
@@ -181,12 +201,15 @@ func (f *finality) publish(n cosign.FinalCheckpoint) error {
 		}
 		return nil
 	}
-	root, err := f.replica.journal.Root(n.Size)
+	root, err := f.replica.journal.ProvenTree().Root(n.Size)
+	if journal.IsRepairable(err) {
+		return nil // the leader sends the note again
+	}
 	if err != nil {
 		return fmt.Errorf("publish a checkpoint of %d leaves: %w", n.Size, err)
 	}
 	if root != n.Root {
-		fork := f.verifyFork(cosign.ProveFork(n, f.published.Newest(), f.replica.journal))
+		fork := f.verifyFork(cosign.ProveFork(n, f.published.Newest(), f.replica.journal.ProvenTree()))
 		if fork != nil && fork.Second.Checkpoint == n.Checkpoint {
 			f.adoptFork(fork)
 			return nil
@@ -263,7 +286,7 @@ func (f *finality) findContradictions(note []byte) {
 	if err != nil || cp.Size > f.replica.view.Load().TreeSize() || !f.replica.journalComplete() {
 		return
 	}
-	root, err := f.replica.journal.Root(cp.Size)
+	root, err := f.replica.journal.ProvenTree().Root(cp.Size)
 	if err != nil || root == cp.Root {
 		return
 	}
@@ -312,7 +335,10 @@ func (f *finality) completeEvidence(n cosign.FinalCheckpoint) error {
 	if n.Note == nil || !f.replica.journalComplete() {
 		return nil
 	}
-	return f.evidence.Complete(n, f.replica.journal)
+	if err := f.evidence.Complete(n, f.replica.journal.ProvenTree()); !journal.IsRepairable(err) {
+		return err
+	}
+	return nil // the next checkpoint completes it
 }
 
 // recordHeader keeps the cosignatures in an applied header. Those of a far member may be on no published note.

@@ -146,17 +146,18 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 	}
 	n.forwards.remove(a.ID)
 	n.forwards.accept()
-	if !n.inJournal(a.Outcome) {
+	same, err := n.inJournal(a.Outcome)
+	switch {
+	case lacksHistory(err) && n.members.faulty() == 0:
+		return a
+	case err != nil:
+		return n.answerUnknown(a.ID, err)
+	case !same:
 		n.reportFalseAnswer(leader, a.Outcome)
 		return unknown
 	}
 	// A leader could log the command twice, and answer with the refusal of the repetition.
-	o, err := n.standing(a.Outcome)
-	if err != nil {
-		n.fail(err)
-		return unknown
-	}
-	return Answer{ID: a.ID, Outcome: o}
+	return n.standing(a.Outcome)
 }
 
 // checkRefusal checks the answer that a command was not logged. One such answer proves nothing. A leader that gives no
@@ -170,9 +171,11 @@ func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 		if n.members.faulty() == 0 {
 			return a
 		}
-		if a = n.confirmRefusal(c); a.Err == nil {
-			return a
+		if refusal := refusalOnAdmission(n.View(), c); refusal != nil {
+			return n.answerRefused(c, refusal)
 		}
+		// The leader lies or is ahead. Submit sends the command again.
+		a = Answer{ID: a.ID, Err: &UnknownOutcome{ID: a.ID}}
 	}
 	passing := isDeferred(a.Err) || isUnavailable(a.Err, reasonUnreachable)
 	n.forwards.refuse(n.termOf(leader), passing, n.View().Commands(), time.Now())
@@ -186,16 +189,6 @@ func (n *Node) knowsOutcome(ctx context.Context, o *fsm.Outcome) bool {
 		return o.Entry <= n.View().Number()
 	}
 	return n.WaitApplied(ctx, o.Entry) == nil && n.replica.journalComplete()
-}
-
-// confirmRefusal answers a command that the leader has refused on admission. If this node's state does not refuse it, the
-// leader lies or is ahead. The outcome is then unknown, and Submit sends the command again.
-func (n *Node) confirmRefusal(c *fsm.Command) Answer {
-	refusal := refusalOnAdmission(n.View(), c)
-	if refusal == nil {
-		return Answer{ID: c.Identity(), Err: &UnknownOutcome{ID: c.Identity()}}
-	}
-	return n.answerRefused(c, refusal)
 }
 
 // refusalOnAdmission returns why a leader with this state would not log a command, or nil.
@@ -213,23 +206,26 @@ func (n *Node) compareClaim(o *fsm.Outcome) {
 		return
 	}
 	// The answer to a repeated command is the outcome that stands.
-	if !n.inJournal(s.claimed) {
+	same, err := n.inJournal(s.claimed)
+	if err != nil {
+		n.failUnlessHistoryLacks(err)
+	} else if !same {
 		n.reportFalseAnswer(s.to.leader, s.claimed)
 	}
 }
 
 // inJournal reports whether the journal contains an outcome of an entry that is applied
 // here.
-func (n *Node) inJournal(o *fsm.Outcome) bool {
+func (n *Node) inJournal(o *fsm.Outcome) (bool, error) {
+	complete := n.replica.journalComplete()
 	record, err := n.journal.Outcome(o.Ordinal)
-	if err == nil {
-		return bytes.Equal(record, o.Record())
-	}
 	if _, outside := errors.AsType[*journal.RangeError](err); !outside {
-		n.fail(err)
+		return bytes.Equal(record, o.Record()), err
 	}
-	// Outcomes in a gap of the journal cannot be compared.
-	return !n.replica.journalComplete()
+	if !complete {
+		return false, ErrIncomplete
+	}
+	return false, nil
 }
 
 // reportFalseAnswer reports that the leader answered with a false outcome.

@@ -221,9 +221,9 @@ func (n *Node) unapplied(late []overdueCommand) []overdueCommand {
 	return slices.DeleteFunc(late, func(c overdueCommand) bool {
 		o, err := n.outcome(c.id)
 		if err != nil {
-			n.fail(err)
+			n.failUnlessHistoryLacks(err)
 		}
-		return o != nil
+		return o != nil || err != nil // the leader is not to blame for this node's journal
 	})
 }
 

@@ -55,6 +55,12 @@ var nodeGauges = []struct {
 	{describe("tallyvault_missing_leaves", "Leaves that the node still has to fetch from its peers."), func(_ *Node, s Status) float64 {
 		return float64(s.MissingLeaves)
 	}},
+	{describe("tallyvault_journal_corrupt_parts", "Segments and index files that are corrupt or missing, and not repaired yet."), func(_ *Node, s Status) float64 {
+		return float64(s.CorruptParts)
+	}},
+	{describe("tallyvault_scrub_age_seconds", "Time since the node last finished checking its whole journal."), func(_ *Node, s Status) float64 {
+		return float64(s.ScrubAgeMs) / 1_000
+	}},
 	{describe("tallyvault_apply_lag_seconds", "Replicated time by which this node is behind the committee."), func(_ *Node, s Status) float64 {
 		return float64(s.LagMs) / 1_000
 	}},
@@ -82,6 +88,8 @@ var nodeGauges = []struct {
 }
 
 var descStorageErrors = describe("tallyvault_storage_errors_total", "Errors of storage that the node has survived, also in repeated attempts.", "part")
+
+var descRepairs = describe("tallyvault_journal_repairs_total", "Files of the journal that the node has repaired.")
 
 // Gauges of the replicated state, equal on all nodes that are up to date.
 var (
@@ -120,6 +128,7 @@ func (c nodeCollector) Describe(out chan<- *prometheus.Desc) {
 		out <- g.desc
 	}
 	out <- descStorageErrors
+	out <- descRepairs
 	for _, d := range slices.Concat(agreementGauges, budgetGauges, []*prometheus.Desc{
 		descProviders, descScore, descConfidence, descCredits, descDisputes, descOracles, descDepth, descTreasury, descBacklog, descOverdue, descCount, descVolume, descInflow, descUtilization, descMargin,
 		descAgreements, descOwedCount, descOwed, descSetAside, descDebited, descAdmins, descThreshold, descDelay, descDelayed,
@@ -137,6 +146,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	for _, part := range storagefault.Parts() {
 		out <- prometheus.MustNewConstMetric(descStorageErrors, prometheus.CounterValue, float64(c.node.storage.Count(part)), string(part))
 	}
+	out <- prometheus.MustNewConstMetric(descRepairs, prometheus.CounterValue, float64(status.Repairs))
 	view := c.node.View()
 	collectMarkets(view, c.node.config.NameProviders, out)
 	collectTreasury(view, out)

@@ -31,7 +31,10 @@ func (s Status) Health(view *fsm.View) health.Committee {
 
 // report takes the name from the caller, because a peer could send that of another.
 func (s Status) report(node string) health.Report {
-	return health.Report{Node: node, Leader: s.Leader, Fit: len(s.NotReady) == 0 && !s.SignsNothing(), Links: s.Links}
+	return health.Report{
+		Node: node, Leader: s.Leader, Links: s.Links, Fit: len(s.NotReady) == 0 && !s.SignsNothing(),
+		VotesOnly: s.VotesOnly && !s.SignsNothing(), Incomplete: !s.HasCompleteJournal(),
+	}
 }
 
 // SignsNothing reports whether the node has found an error in its ledger. It then still serves reads.

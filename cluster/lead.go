@@ -108,7 +108,7 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 			}
 		case err := <-result:
 			n.config.Logger.Info("the leadership has ended", "term", l.term, "error", err)
-			if errors.Is(err, errReplaced) || errors.Is(err, errSteppedDown) {
+			if errors.Is(err, errReplaced) || errors.Is(err, errSteppedDown) || errors.Is(err, errLacksHistory) {
 				n.handOver(ctx, run.raft)
 			}
 			return

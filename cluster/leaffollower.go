@@ -31,16 +31,21 @@ type leafFollower struct {
 	busy    bool
 }
 
-// rest pauses after work of some length if the node is busy, or computes a digest for which finality waits. The pause
-// ends early when that is over, or when urgent returns true.
+// nodeIsBusy reports whether the node applies many entries, or computes a digest for which finality waits.
+func (r *leafFollower) nodeIsBusy() bool {
+	if since := time.Since(r.looked); since >= busyOver {
+		working := r.replica.working.total()
+		r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
+	}
+	return r.busy || r.replica.digesting.Load() > 0
+}
+
+// rest pauses after work of some length if the node is busy. The pause ends early when that is over, or when urgent
+// returns true.
 func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
 	const look = 250 * time.Millisecond
 	for left := work * (r.share - 1); ; left -= look {
-		if since := time.Since(r.looked); since >= busyOver {
-			working := r.replica.working.total()
-			r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
-		}
-		if left <= 0 || !r.busy && r.replica.digesting.Load() == 0 || r.urgent != nil && r.urgent() {
+		if !r.nodeIsBusy() || left <= 0 || r.urgent != nil && r.urgent() {
 			return ctx.Err() == nil
 		}
 		if !pause(ctx, min(left, look)) {

@@ -13,7 +13,6 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
-	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -146,7 +145,7 @@ func (n *Node) lastAppliedState() (view *fsm.View, err error) {
 	if _, err := log.GetUint64(raftTerm); errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return nil, nil
 	}
-	j, err := journal.OpenDryRun(n.dir.journal())
+	j, err := n.openJournal(true)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // keptEvery is the number of fetched records after which the journal is synced. That of a segment lets it seal each one.
@@ -40,6 +39,8 @@ func (m *missingRecords) kept() uint64 { return m.journal.Size() + m.journal.Out
 // An ownError is no fault of a peer.
 type ownError struct{ error }
 
+func (e ownError) Unwrap() error { return e.error }
+
 func own(err error) error {
 	if err == nil {
 		return nil
@@ -62,10 +63,7 @@ func (m *missingRecords) fetch(from recordSource, target *fsm.View) error {
 
 // fetchLeaves fetches the next leaves, with a proof that the target's tree continues them.
 func (m *missingRecords) fetchLeaves(from recordSource, target *fsm.View) error {
-	edge, err := journalEdge(m.journal)
-	if err != nil {
-		return own(err)
-	}
+	edge := m.journal.Edge()
 	first := edge.Size()
 	leaves, err := from.records(pathLeaves, first, target.TreeSize())
 	if err != nil {
@@ -162,23 +160,6 @@ func (m *missingRecords) writeOutcomes(records [][]byte, proven fsm.OutcomeCheck
 	m.checked = proven
 	first := m.journal.OutcomeCount()
 	return own(m.keep(m.journal.AppendOutcomes(first, records), first, first+uint64(len(records))))
-}
-
-// journalEdge returns the tree edge of the journal: the hashes on the right border of its
-// Merkle tree.
-func journalEdge(j *journal.Journal) (proof.Edge, error) {
-	size := j.Size()
-	var indexes []int64
-	for level := 62; level >= 0; level-- {
-		if size>>level&1 == 1 {
-			indexes = append(indexes, tlog.StoredHashIndex(level, int64(size>>level)-1))
-		}
-	}
-	hashes, err := j.ReadHashes(indexes)
-	if err != nil {
-		return proof.Edge{}, fmt.Errorf("read the journal's edge: %w", err)
-	}
-	return proof.NewEdge(size, hashes)
 }
 
 // indexReceipt indexes a receipt leaf by the objects that it is about.

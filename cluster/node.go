@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cluster/internal/scrub"
 	"github.com/tallyvault/tallyvault/cluster/internal/storagewatch"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
@@ -66,6 +67,7 @@ type Node struct {
 	marketMetrics   *metrics.Market
 	treasuryMetrics *metrics.Treasury
 	auditor         *auditor
+	scrubber        *scrub.Scrubber // nil in a dry run
 	epochTotals     *epochTotals
 	statements      *statementKeeper
 	economy         *economy
@@ -205,16 +207,16 @@ func (n *Node) openStores() (err error) {
 	if err := n.openLastBackup(); err != nil {
 		return err
 	}
-	openJournal, host := journal.Open, replicaHost(n)
+	host := replicaHost(n)
 	if n.config.DryRun {
-		openJournal, host = journal.OpenDryRun, dryHost{n}
+		host = dryHost{n}
 	}
 	n.raftStore, err = n.openLog()
 	running := n.config.DryRun && errors.Is(err, logstore.ErrLocked)
 	if err != nil && !running {
 		return err
 	}
-	if n.journal, err = openJournal(n.dir.journal()); err != nil {
+	if n.journal, err = n.openJournal(n.config.DryRun); err != nil {
 		return err
 	}
 	if n.journal.Recovered() && !running {
@@ -236,12 +238,15 @@ func (n *Node) openFollowers() (err error) {
 	n.marketMetrics.Begin(n.View().Oracle())
 	n.auditor = &auditor{
 		leafFollower: leafFollower{replica: n.replica, share: leafShare}, path: n.dir.audited(), every: auditEvery * n.config.timeScale(),
-		onCompared: n.booksAudited, fail: n.fail, log: n.config.Logger, storage: n.storage,
+		onCompared: n.booksAudited, log: n.config.Logger, storage: n.storage,
 	}
 	if err := n.openStatements(); err != nil {
 		return err
 	}
 	n.economy = &economy{node: n}
+	if !n.config.DryRun {
+		n.scrubber = n.newScrubber()
+	}
 	return nil
 }
 
@@ -285,7 +290,7 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 	n.finality = &finality{
 		origin: g.Origin(), members: n.members, logKey: logKey, signer: signer, published: published, signatures: signatures,
 		replica: n.replica, clock: n.config.Clock, evidence: evidence, alarms: &n.alarms, storage: n.storage,
-		fail: n.fail, log: n.config.Logger,
+		maySignWithGap: n.maySignWithGap, fail: n.fail, log: n.config.Logger,
 	}
 	return n.checkStoredProofs()
 }

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
-	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
 	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -49,7 +48,7 @@ func (n *Node) Receipt(i uint64) (Receipt, error) {
 	}
 	// The journal checks only its hashes, and a leaf that was changed together with its checksum passes the read.
 	if err == nil && tlog.CheckRecord(path, int64(checkpoint.Size), checkpoint.Root, int64(i), tlog.RecordHash(leaf)) != nil {
-		err = &journal.DamagedError{File: "leaves", Problem: "a leaf differs from its hash", Index: i}
+		err = n.journal.LeafDiffers(i)
 	}
 	if err != nil {
 		n.marketMetrics.ReceiptInvalid(leaf, metrics.DamagedProof)
@@ -110,7 +109,7 @@ func (n *Node) SealClaim(s *claim.Seal) (by claim.Signed, err error) {
 	case size > view.Cut().Size:
 		return by, ErrOtherCheckpoint
 	}
-	root, err := n.journal.Root(size)
+	root, err := n.journal.ProvenTree().Root(size)
 	if err != nil {
 		return by, err
 	}
@@ -176,13 +175,13 @@ func (n *Node) policyChain(published cosign.FinalCheckpoint) ([]proof.Step, proo
 }
 
 // savePolicyChain writes the chain beside the newest checkpoint, so that a backup can be made from the directory. Only a
-// running node can prove it, because that takes the log key. An incomplete journal makes no backup.
+// running node can prove it, because that takes the log key. An incomplete or corrupt journal makes no backup.
 func (n *Node) savePolicyChain() error {
 	steps, _, err := n.PolicyChain()
 	if err == nil {
 		err = durable.Replace(n.dir.policyChain(), proof.FormatChain(steps), durable.Private)
 	}
-	if err != nil && !errors.Is(err, ErrIncomplete) {
+	if err != nil && !lacksHistory(err) {
 		return fmt.Errorf("save the policy chain: %w", err)
 	}
 	return nil

@@ -43,9 +43,9 @@ func (n *Node) Trial() *fsm.Trial {
 // it. Until the node is ready to serve receipts, the journal is shorter than the state's.
 func (n *Node) Journal() *journal.Journal { return n.journal }
 
-// Outcome returns the outcome of a logged command, or nil if this node has none. final
-// reports that the newest published checkpoint includes the command and the receipts that
-// it caused.
+// Outcome returns the outcome of a logged command, or nil if this node has applied none. While
+// the journal has a gap, it returns [ErrIncomplete] instead of nil. final reports that the newest
+// published checkpoint includes the command and the receipts that it caused.
 //
 // The first outcome that consumed something stands. Somebody else may sign and log a
 // payload that names no signer once more, and that command may be refused; this must not
@@ -63,6 +63,7 @@ func (n *Node) Outcome(id fsm.Identity) (outcome *fsm.Outcome, final bool, err e
 }
 
 func (n *Node) outcome(id fsm.Identity) (*fsm.Outcome, error) {
+	complete := n.replica.journalComplete() // first, because the gap may close during the look-up
 	ordinals, err := n.journal.Get(commandKey(id))
 	if err != nil {
 		return nil, fmt.Errorf("look up the outcome of %s: %w", id, err)
@@ -76,6 +77,9 @@ func (n *Node) outcome(id fsm.Identity) (*fsm.Outcome, error) {
 		if o != nil && o.ID == id {
 			return o, nil
 		}
+	}
+	if !complete {
+		return nil, ErrIncomplete
 	}
 	return nil, nil
 }
@@ -101,6 +105,9 @@ func outcomeAt(j *journal.Journal, ordinal uint64) (*fsm.Outcome, error) {
 // this node has none. previous may be the outcome of an earlier reading. It saves the search if the
 // wanted one is next.
 func (n *Node) ReadingCommand(market string, number uint64, previous *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error) {
+	if !n.replica.journalComplete() { // the index would name the last command that it has
+		return nil, nil, ErrIncomplete
+	}
 	o, err := nextReadingOutcome(n.journal, market, number, previous)
 	if err == nil && o == nil {
 		o, _, err = readingOutcome(n.journal, market, number)
@@ -194,8 +201,11 @@ func (n *Node) ReadingFrames(market string, numbers []uint64, yield func(first i
 }
 
 // Refs returns the numbers of the receipt leaves about an object, in ascending order. The
-// kinds and keys are those of fsm.Ref.
+// kinds and keys are those of fsm.Ref. A journal with a gap would omit some, so the error is then [ErrIncomplete].
 func (n *Node) Refs(kind byte, key string) ([]uint64, error) {
+	if !n.replica.journalComplete() {
+		return nil, ErrIncomplete
+	}
 	leaves, err := n.journal.Get(refKey(fsm.Ref{Kind: kind, Key: key}))
 	if err != nil {
 		return nil, fmt.Errorf("look up the receipts of %c %s: %w", kind, key, err)

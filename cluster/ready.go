@@ -130,8 +130,10 @@ func (n *Node) judgeReadiness(s *Status) {
 	add(s.Leader != "" && s.Leader != n.self.Name && !n.monitor.heardWithin(s.Leader, silentAfter), "this node's calls do not reach the leader")
 	add(s.Behind, "the node is %s", s.lagText())
 	add(s.TreeSize < s.FinalSize, "the node has applied %s of the %s leaves that are final", phrase.Number(s.TreeSize), phrase.Number(s.FinalSize))
+	others := len(s.NotReady)
 	add(!s.ReceiptsReady, "the journal is not complete yet: %s of %s leaves", phrase.Number(s.TreeSize-s.MissingLeaves), phrase.Number(s.TreeSize))
 	add(s.hasFault(storagefault.Journal), "a part of the journal cannot be read")
+	ofJournal := len(s.NotReady) - others
 	add(s.hasFault(storagefault.OpenFile), "the node writes to a file that was deleted, moved or replaced")
 	noTicks := s.LastTickMs < 0 || s.LastTickMs > readyTicks*n.config.idleTick.Milliseconds()
 	add(noTicks, "no recent clock tick")
@@ -141,7 +143,8 @@ func (n *Node) judgeReadiness(s *Status) {
 	}
 	add(len(s.Alarms) > 0, "replicated alarm: %s", strings.Join(s.Alarms, ", "))
 	add(slices.Contains(s.LocalAlarms, AlarmForward), "local alarm: %s", AlarmForward)
-	n.wasReady.Store(len(s.NotReady) == 0)
+	s.VotesOnly = ofJournal > 0 && ofJournal == len(s.NotReady) && !n.finality.heldBack.Load()
+	n.wasReady.Store(len(s.NotReady) == 0 || s.VotesOnly)
 }
 
 // stopsService reports whether a node with this doubt is not ready. A wrong clock leaves it ready while ticks arrive. But

@@ -33,7 +33,7 @@ type replica struct {
 	machine *fsm.Machine
 	gap     *journalGap // not nil while the journal is behind the state
 
-	hasGap      atomic.Bool // for readers, which must not wait for the lock
+	recent      atomic.Pointer[recentTree] // not nil during a gap; for readers, which must not wait for the lock
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     stopwatch     // of the time that entries take
@@ -222,6 +222,7 @@ func (r *replica) startDigest(frozen *fsm.View) {
 // writeJournal writes an entry's leaves and outcomes. The caller holds the lock.
 func (r *replica) writeJournal(result *fsm.Result, view *fsm.View) error {
 	if r.gap != nil {
+		r.recent.Load().add(result)
 		r.gap.add(result, func() *fsm.View { return view })
 		return nil
 	}
@@ -231,12 +232,20 @@ func (r *replica) writeJournal(result *fsm.Result, view *fsm.View) error {
 
 // journalComplete reports whether the journal holds all leaves of the state. It does not wait for the entry that is
 // being applied: a gap opens before the view that causes it is stored.
-func (r *replica) journalComplete() bool { return !r.hasGap.Load() }
+func (r *replica) journalComplete() bool { return r.recent.Load() == nil }
 
 // setGap opens a gap, or closes it with nil. The caller holds the lock.
 func (r *replica) setGap(gap *journalGap) {
 	r.gap = gap
-	r.hasGap.Store(gap != nil)
+	if gap == nil {
+		r.recent.Store(nil)
+		return
+	}
+	recent := newRecentTree(gap.target.Edge())
+	for _, result := range gap.held {
+		recent.add(result)
+	}
+	r.recent.Store(recent)
 }
 
 // maxHeldBytes limits the leaves that wait in memory until the journal's gap is filled.

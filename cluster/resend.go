@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 )
@@ -29,7 +31,7 @@ func (n *Node) outcomeOf(c *fsm.Command) (*fsm.Outcome, error) {
 // answerRefused answers a command that the state would refuse before using its nonce. An
 // executed command is refused too, because its nonce is used or it is too old; its sender
 // gets the outcome again. A command with an invalid signature or an unknown key gets only
-// the refusal.
+// the refusal. Without the history to tell the two apart, the outcome is unknown.
 func (n *Node) answerRefused(c *fsm.Command, refusal *fsm.Refusal) Answer {
 	a := Answer{ID: c.Identity(), Refusal: refusal}
 	switch refusal.Code {
@@ -38,14 +40,43 @@ func (n *Node) answerRefused(c *fsm.Command, refusal *fsm.Refusal) Answer {
 	default:
 	}
 	o, err := n.outcomeOf(c)
-	if err != nil {
-		if !errors.Is(err, ErrIncomplete) {
-			n.fail(err)
-		}
-		return Answer{ID: a.ID, Err: &UnknownOutcome{ID: a.ID}}
-	}
-	if o != nil {
+	switch {
+	case o != nil:
 		return Answer{ID: a.ID, Outcome: o}
+	case err == nil:
+		return a
+	case lacksHistory(err) && n.View().Check(c) == nil:
+		return a // only its rule refuses it, so its nonce is unused
 	}
-	return a
+	return n.answerUnknown(a.ID, err)
+}
+
+// standing answers with the outcome that stands for a command. If o consumed nothing, another one may have taken effect.
+func (n *Node) standing(o *fsm.Outcome) Answer {
+	if !o.Unconsumed {
+		return Answer{ID: o.ID, Outcome: o}
+	}
+	first, err := n.outcome(o.ID)
+	if err != nil {
+		return n.answerUnknown(o.ID, err)
+	}
+	return Answer{ID: o.ID, Outcome: cmp.Or(first, o)}
+}
+
+// answerUnknown answers a command whose outcome could not be looked up. Another node may have the missing history.
+func (n *Node) answerUnknown(id fsm.Identity, err error) Answer {
+	n.failUnlessHistoryLacks(err)
+	return Answer{ID: id, Err: &UnknownOutcome{ID: id}}
+}
+
+// failUnlessHistoryLacks ends the node after a failed look-up, unless a gap or damage is the cause.
+func (n *Node) failUnlessHistoryLacks(err error) {
+	if !lacksHistory(err) {
+		n.fail(err)
+	}
+}
+
+// lacksHistory reports whether a read has failed because of a gap or of damage.
+func lacksHistory(err error) bool {
+	return errors.Is(err, ErrIncomplete) || errors.Is(err, journal.ErrUnreadable)
 }

@@ -88,7 +88,7 @@ func (r *replica) journalEndsBefore(size uint64) bool {
 func (r *replica) knownTrees(size uint64, foreign bool) ([]proof.Checkpoint, error) {
 	// This node computed the journal's leaves before it was restarted.
 	at := min(size, r.journal.Size())
-	root, err := r.journal.Root(at)
+	root, err := r.journal.ProvenTree().Root(at)
 	if err != nil {
 		return nil, fmt.Errorf("root of the journal at %d: %w", at, err)
 	}
@@ -110,7 +110,7 @@ func (r *replica) knownTrees(size uint64, foreign bool) ([]proof.Checkpoint, err
 
 // proveContinuation takes a proof from this node's journal, or fetches it from peers.
 func (r *replica) proveContinuation(size, old uint64, holds func(tlog.TreeProof) error) error {
-	path, err := r.journal.ProveTree(size, old)
+	path, err := r.journal.ProvenTree().ProveTree(size, old)
 	if _, short := errors.AsType[*journal.RangeError](err); short {
 		return r.host.fetchProof(size, old, holds)
 	}
@@ -169,7 +169,7 @@ func (r *replica) connectJournal(x *restoredState, view *fsm.View) error {
 			return fmt.Errorf("restore: write the snapshot's leaves to the journal: %w", err)
 		}
 	}
-	root, err := r.journal.Root(view.TreeSize())
+	root, err := r.journal.ProvenTree().Root(view.TreeSize())
 	if err != nil {
 		return fmt.Errorf("restore: root of the journal at %d: %w", view.TreeSize(), err)
 	}

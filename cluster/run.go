@@ -73,6 +73,8 @@ func (n *Node) run(ctx context.Context) error {
 	go n.watchSpace(running) // nothing waits for it, because it hangs with the disk
 	n.dir.removeReceived()
 	wait.Go(func() { n.watchStorage(running) })
+	n.suspectTail()
+	wait.Go(func() { n.scrubber.Run(running) })
 	server := n.peerServer()
 	server.RegisterOnShutdown(n.monitor.endStreams)
 	wait.Go(func() {
@@ -114,7 +116,12 @@ func (n *Node) run(ctx context.Context) error {
 func (n *Node) startRaft(ctx context.Context) (*raftRun, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	allowed := spawn(func() error { return n.awaitStart(ctx) })
+	allowed := spawn(func() error {
+		if err := n.awaitStart(ctx); err != nil {
+			return err
+		}
+		return n.awaitTail(ctx)
+	})
 	select {
 	case err := <-allowed:
 		if ctx.Err() != nil {
@@ -157,6 +164,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.witnessing.Run)
 	begin(func(ctx context.Context) { n.members.runPerPeer(ctx, n.followWitnessing) })
 	begin(n.watchLeader)
+	begin(n.leadOnlyWithHistory)
 	begin(n.watchClock)
 	begin(n.watchRules)
 	begin(n.watchSnapshots)

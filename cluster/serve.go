@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,10 @@ const maxReceiving = 4 * (maxSubmitBytes + 4*maxSubmit)
 // maxPoll limits how long a peer may wait for this node's cosignature, or for those of witnesses.
 const maxPoll = 5 * time.Second
 
+// servedBeforeRaft are the calls that a node serves before it takes part. They include its records, because nodes that
+// start together may need different segments from each other.
+var servedBeforeRaft = []string{pathStart, pathSigned, pathMembers, pathStatus, pathLeaves, pathOutcomes}
+
 // peerHandler serves the calls of peers. The peer port has authenticated the caller
 // before any byte of a request is read.
 func (n *Node) peerHandler() http.Handler {
@@ -44,7 +49,7 @@ func (n *Node) peerHandler() http.Handler {
 				http.Error(w, "node "+caller+" is no longer a member", n.members.refusalStatus())
 				return
 			}
-			if n.raft.Load() == nil && path != pathStart && path != pathSigned && path != pathMembers && path != pathStatus {
+			if n.raft.Load() == nil && !slices.Contains(servedBeforeRaft, path) {
 				http.Error(w, "this node does not take part yet", http.StatusServiceUnavailable)
 				return
 			}
@@ -247,7 +252,7 @@ func (n *Node) serveContinues(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return fmt.Errorf("old: %w", err)
 	}
-	path, err := n.journal.ProveTree(size, old)
+	path, err := n.journal.ProvenTree().ProveTree(size, old)
 	if err != nil {
 		return err
 	}

@@ -62,6 +62,8 @@ type Status struct {
 	Behind bool   `json:"behind,omitempty"`
 	// NotReady has the reasons of [Node.Ready].
 	NotReady []string `json:"not_ready,omitempty"`
+	// VotesOnly reports that a gap or damage in its journal is the only reason. The node votes and cosigns.
+	VotesOnly bool `json:"votes_only,omitempty"`
 	// LastTickMs is the time since the last tick was applied here, or -1 before the
 	// first.
 	LastTickMs int64 `json:"last_tick_ms"`
@@ -100,6 +102,17 @@ type Status struct {
 	AuditLag     uint64 `json:"audit_lag,omitempty"`
 	AuditLateMs  int64  `json:"audit_late_ms,omitempty"`
 	AuditStopped bool   `json:"audit_stopped,omitempty"`
+
+	// CorruptParts is the number of parts of the journal that have failed their check, and UnrepairedParts the number of
+	// those whose repair has failed. Repairs counts the files that were repaired since the start. RepairedAgoMs is the time
+	// since the last repair, and 0 if there was none.
+	CorruptParts    int    `json:"corrupt_parts,omitempty"`
+	UnrepairedParts int    `json:"unrepaired_parts,omitempty"`
+	Repairs         uint64 `json:"repairs,omitempty"`
+	RepairedAgoMs   int64  `json:"repaired_ago_ms,omitempty"`
+	// ScrubAgeMs is the time since the scrub ended its last full pass, or began its first.
+	ScrubAgeMs   int64 `json:"scrub_age_ms,omitempty"`
+	ScrubOverdue bool  `json:"scrub_overdue,omitempty"`
 
 	// Links says whether the node's calls reach each peer.
 	Links map[string]bool `json:"links,omitempty"`
@@ -153,6 +166,7 @@ func (n *Node) ownStatus() Status {
 	s.Fork = cmp.Or(n.finality.forkError(), n.contradiction().description)
 	n.describeRaft(&s)
 	n.describeStorage(&s)
+	n.describeScrub(&s)
 	n.auditor.describe(&s)
 	n.judgeReadiness(&s)
 	return s

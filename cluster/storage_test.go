@@ -213,7 +213,7 @@ func TestAuditorReportsItsLag(t *testing.T) {
 			defer h.r.mu.Unlock()
 			h.r.setGap(gap)
 		}
-		setGap(&journalGap{})
+		setGap(&journalGap{target: h.view()})
 		go a.run(t.Context())
 		if s := after(time.Hour); s.AuditLateMs != 0 || s.AuditLag != s.TreeSize {
 			t.Errorf("without a journal: %d ms, %d leaves", s.AuditLateMs, s.AuditLag)

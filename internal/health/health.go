@@ -2,7 +2,8 @@
 // and the watch on the leader all use this count, each with the reports that it has.
 //
 // A node works if it is ready, signs, and can call and be called by all other working nodes. Any of them can then
-// lead. A node without a report does not count, so missing reports can only make the reserve look smaller.
+// lead. A voter may lack a part of its journal, and so not be ready; the reserve counts voters. A node without a report
+// does not count, so missing reports can only make the reserve look smaller.
 package health
 
 import "slices"
@@ -12,6 +13,8 @@ type Report struct {
 	Node   string
 	Leader string // "" if it has none
 	Fit    bool   // it is ready, and signs
+	// VotesOnly marks a node that would be fit with a complete journal. Incomplete marks a gap or damage in the journal.
+	VotesOnly, Incomplete bool
 	// Links says whether the node's calls reach each peer. Releases before 1.3.0 do not tell their peers.
 	Links map[string]bool
 	// FromPeer marks a report that reached the reader through another node, or through its peer port.
@@ -42,7 +45,9 @@ type Count struct {
 	Members, Needed int
 	Running         []string // they report, or another node reaches them
 	Working         []string
-	Complete        bool // all running nodes have a report
+	Voters          []string // they would work with a complete journal
+	Copies          []string // they report a complete journal
+	Complete        bool     // all running nodes have a report
 	Commits         bool
 }
 
@@ -51,13 +56,13 @@ func (c Count) Spare() int {
 	if !c.Commits {
 		return 0
 	}
-	return max(len(c.Working)-c.Needed, 0)
+	return max(len(c.Voters)-c.Needed, 0)
 }
 
 // LostReserve reports whether the committee commits, and is known to have lost all its spare nodes.
 func (c Count) LostReserve() bool {
-	working := len(c.Working)
-	return c.Commits && working < c.Members && (working == c.Needed || working < c.Needed && c.Complete)
+	voters := len(c.Voters)
+	return c.Commits && voters < c.Members && (voters == c.Needed || (voters < c.Needed && c.Complete))
 }
 
 // Count counts the members.
@@ -71,11 +76,15 @@ func (c Committee) Count() Count {
 	}
 	out.Complete = len(all) == len(out.Running)
 	out.Working = linked(c.reports(func(r Report) bool { return r.Fit }))
+	out.Voters = linked(c.reports(func(r Report) bool { return r.Fit || r.VotesOnly }))
+	for _, r := range c.reports(func(r Report) bool { return !r.Incomplete }) {
+		out.Copies = append(out.Copies, r.Node)
+	}
 
 	// A leader keeps its seat only while enough nodes follow it. Of more than f nodes that claim to have one, one is honest.
 	led := c.reports(Report.HasLeader)
 	believed := len(led) > c.Faulty || slices.ContainsFunc(led, func(r Report) bool { return !r.FromPeer })
-	out.Commits = believed && len(out.Running) >= c.Needed && (len(out.Working) > 0 || c.Alarmed)
+	out.Commits = believed && len(out.Running) >= c.Needed && (len(out.Voters) > 0 || c.Alarmed)
 	return out
 }
 

@@ -18,7 +18,7 @@ type Sample struct {
 	Applied   uint64 // Raft's index of the last applied entry
 	Snapshot  uint64 // that of the newest snapshot's last entry
 	Threshold uint64 // the difference from which a snapshot is due
-	Leaves    uint64 // in the journal
+	Records   uint64 // leaves and outcomes in the journal
 	// CatchingUp is true while the node is behind or fetches its journal. It cannot take a snapshot then.
 	CatchingUp bool
 }
@@ -30,7 +30,7 @@ func (s Sample) entries() uint64 { return s.Applied - min(s.Applied, s.Snapshot)
 func (b *Backlog) Add(s Sample) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	excused := s.CatchingUp && s.Leaves > b.last.Leaves
+	excused := s.CatchingUp && s.Records > b.last.Records
 	switch {
 	case s.entries() < s.Threshold:
 		b.due = time.Time{}

@@ -72,12 +72,12 @@ func TestBacklog(t *testing.T) {
 		}{
 			{"few entries", Sample{Applied: 9}, 0},
 			{"enough entries", Sample{Applied: 10}, 0},
-			{"postponed", Sample{Applied: 50, Leaves: 1}, time.Minute},
-			{"postponed again", Sample{Applied: 90, Leaves: 2}, 2 * time.Minute},
-			{"a snapshot under load", Sample{Applied: 130, Snapshot: 100, Leaves: 3}, 0},
-			{"fetching leaves", Sample{Applied: 140, Snapshot: 100, Leaves: 4, CatchingUp: true}, 0},
-			{"no peer sends leaves", Sample{Applied: 150, Snapshot: 100, Leaves: 4, CatchingUp: true}, time.Minute},
-			{"a snapshot", Sample{Applied: 150, Snapshot: 150, Leaves: 5}, 0},
+			{"postponed", Sample{Applied: 50, Records: 1}, time.Minute},
+			{"postponed again", Sample{Applied: 90, Records: 2}, 2 * time.Minute},
+			{"a snapshot under load", Sample{Applied: 130, Snapshot: 100, Records: 3}, 0},
+			{"fetching leaves", Sample{Applied: 140, Snapshot: 100, Records: 4, CatchingUp: true}, 0},
+			{"no peer sends leaves", Sample{Applied: 150, Snapshot: 100, Records: 4, CatchingUp: true}, time.Minute},
+			{"a snapshot", Sample{Applied: 150, Snapshot: 150, Records: 5}, 0},
 		} {
 			<-time.After(time.Minute)
 			c.sample.Threshold = 10
