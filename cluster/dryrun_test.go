@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"testing/synctest"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // dryRun opens a node as the doctor does, and asks its peers.
@@ -110,30 +110,23 @@ func TestDryRunOfAnOldCopy(t *testing.T) {
 	})
 }
 
-// No opening reads the blocks of a sealed segment. The auditor does, some seconds after the start, and ends the node.
-func TestDryRunFindsWhatEndsTheAuditor(t *testing.T) {
-	testrun.FullOnly(t)
+// A dry run passes the damage with which a node starts, and reports it.
+func TestDryRunReportsDamageOfTheJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3).startAll()
-		i := c.leader()
-		sealed := filepath.Join(c.nodeDir(i), "journal", "leaves", "0000000000.sealed")
-		c.must(i, c.deposits("many", MaxSubmit)...)
-		if err := c.members[i].journal.Sync(); err != nil {
-			t.Fatal(err)
+		a := newAgedCommittee(t, 3)
+		a.stop(0)
+		var log strings.Builder
+		usual := a.change
+		a.change = func(c *Config) {
+			usual(c)
+			c.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		}
-		var data []byte
-		c.eventually("a sealed segment", func() (err error) { data, err = os.ReadFile(sealed); return err })
-		c.stop(i)
-		data[len(data)/2] ^= 1
-		if err := os.WriteFile(sealed, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, _, predicted := c.dryRun(i)
-		m := c.start(i)
-		c.members[i] = nil
-		err := m.exit(t)
-		if !errors.As(err, new(*journal.DamagedError)) || predicted == nil || !strings.Contains(err.Error(), predicted.Error()) {
-			t.Errorf("the node ends with %v, and the dry run with %v", err, predicted)
+		lost := a.segment(0, journal.PartLeaves, 1)
+		mustSucceed(t, os.Remove(lost))
+		_, _, err := a.dryRun(0)
+		mustSucceed(t, err)
+		if _, err := os.Stat(lost); err == nil || !strings.Contains(log.String(), "0000000001.sealed: the segment has neither") {
+			t.Errorf("the dry run has repaired the segment, or its log is\n%s", &log)
 		}
 	})
 }

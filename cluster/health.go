@@ -33,7 +33,7 @@ func (s Status) Health(view *fsm.View) health.Committee {
 func (s Status) report(node string) health.Report {
 	return health.Report{
 		Node: node, Leader: s.Leader, Links: s.Links, Fit: len(s.NotReady) == 0 && !s.SignsNothing(),
-		VotesOnly: s.VotesOnly && !s.SignsNothing(), Incomplete: !s.HasCompleteJournal(),
+		VotesOnly: s.VotesOnly, Incomplete: !s.HasCompleteJournal(),
 	}
 }
 

@@ -143,7 +143,7 @@ func (n *Node) judgeReadiness(s *Status) {
 	}
 	add(len(s.Alarms) > 0, "replicated alarm: %s", strings.Join(s.Alarms, ", "))
 	add(slices.Contains(s.LocalAlarms, AlarmForward), "local alarm: %s", AlarmForward)
-	s.VotesOnly = ofJournal > 0 && ofJournal == len(s.NotReady) && !n.finality.heldBack.Load()
+	s.VotesOnly = ofJournal > 0 && ofJournal == len(s.NotReady) && !n.finality.heldBack.Load() && !s.SignsNothing()
 	n.wasReady.Store(len(s.NotReady) == 0 || s.VotesOnly)
 }
 

@@ -198,7 +198,7 @@ func TestFirstOutcomeOfAnIdentityStands(t *testing.T) {
 	if o, err := fsm.ParseOutcome(second); err != nil || o.Refusal == nil || o.Unconsumed {
 		t.Fatalf("the other's command was not refused with its nonce consumed: %v, %v", o, err)
 	}
-	o, err := (&Node{journal: r.journal}).outcome(own.Identity())
+	o, err := (&Node{journal: r.journal, replica: r}).outcome(own.Identity())
 	if err != nil || o == nil || o.Ordinal != 0 || o.Refusal != nil {
 		t.Errorf("the outcome is %+v, %v", o, err)
 	}

@@ -55,6 +55,7 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
 		Cosigners: append([]string{}, srv.config.Node.Cosigners()...), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
 		SignsNothing: node.SignsNothing(), Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(),
+		Incomplete: !node.HasCompleteJournal(), VotesOnly: node.VotesOnly,
 	}
 	if space := srv.config.Node.Space(); space.Total > 0 { // not every system provides it
 		out.Disk = &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
@@ -69,7 +70,7 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 			Node: p.Name, Seen: p.Seen, AgoMs: p.Ago.Milliseconds(), Reached: p.Reached, Role: p.Status.Role,
 			Index: api.Uint64(p.Status.Entry), FinalSize: api.Uint64(p.Status.FinalSize),
 			Version: p.Status.Version, KnownRules: p.Status.KnownRules, NextRelease: p.Status.NextRelease, ClockErrorMs: p.Status.ClockErrorMs, DiskFree: api.Uint64(p.Status.DiskFree),
-			Leader: p.Status.Leader, SignsNothing: p.Status.SignsNothing(),
+			Leader: p.Status.Leader, SignsNothing: p.Status.SignsNothing(), Incomplete: p.Seen && !p.Status.HasCompleteJournal(), VotesOnly: p.Status.VotesOnly,
 			NotReady: len(p.Status.NotReady) > 0, Behind: p.Status.Behind, Lag: api.Uint64(p.Status.Lag),
 			TreeSize: api.Uint64(p.Status.TreeSize), MissingLeaves: api.Uint64(min(p.Status.MissingLeaves, p.Status.TreeSize)),
 		})

@@ -92,6 +92,8 @@ type Status struct {
 
 	PeerLinks    map[string]map[string]bool `json:"peer_links,omitempty" doc:"for each peer, whether its calls reach each other node; older releases report nothing"`
 	SignsNothing bool                       `json:"signs_nothing,omitempty" doc:"the node has found an error in its ledger, and cosigns nothing"`
+	Incomplete   bool                       `json:"incomplete,omitempty" doc:"the node's journal has a gap, or a part that cannot be read"`
+	VotesOnly    bool                       `json:"votes_only,omitempty" doc:"the node votes and cosigns, and only its incomplete journal keeps it from being ready"`
 }
 
 // Rules are the rules that the committee follows, by number, and those that follow.
@@ -140,6 +142,8 @@ type Peer struct {
 
 	Leader       string `json:"leader,omitempty" doc:"the leader that it follows"`
 	SignsNothing bool   `json:"signs_nothing,omitempty" doc:"it has found an error in its ledger, and cosigns nothing"`
+	Incomplete   bool   `json:"incomplete,omitempty" doc:"its journal has a gap, or a part that cannot be read"`
+	VotesOnly    bool   `json:"votes_only,omitempty" doc:"it votes and cosigns, and only its incomplete journal keeps it from being ready"`
 }
 
 // Digest is a hash of the replicated state.

@@ -65,7 +65,7 @@ func (s *Sight) silentNodes() (found []Finding) {
 		}
 		f := Finding{Object: m.Name, Sentence: fmt.Sprintf("%s does not answer %s.", m.Name, s.Node)}
 		if h := s.health(); h.Spare() > 0 { // otherwise a condition about the committee has the figures
-			f.Sentence += " " + Reserve(h.Members, len(h.Working), h.Needed)
+			f.Sentence += " " + Reserve(h.Members, len(h.Voters), h.Needed)
 		}
 		if p := s.Status.Peers[i]; p.Seen {
 			f.Since = s.ms() - p.Ago.Milliseconds()

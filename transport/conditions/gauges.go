@@ -26,6 +26,8 @@ var figures = []struct {
 	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 { return float64(len(waiting.ActiveMembers(s.View))) }},
 	{describe("tallyvault_members_seen", "Active members that this node reaches now, itself included."), func(s *Sight) float64 { return float64(s.reached()) }},
 	{describe("tallyvault_members_working", "Active members that are ready, sign, and reach each other in both directions, as far as this node knows."), func(s *Sight) float64 { return float64(len(s.health().Working)) }},
+	{describe("tallyvault_members_voting", "Active members that work, or that vote and cosign with an incomplete journal."), func(s *Sight) float64 { return float64(len(s.health().Voters)) }},
+	{describe("tallyvault_complete_copies", "Active members that this node reaches and that report a complete journal."), func(s *Sight) float64 { return float64(len(s.health().Copies)) }},
 	{describe("tallyvault_members_needed", "Members that must run for commands to be accepted and become final."), func(s *Sight) float64 { return float64(s.K()) }},
 	{describe("tallyvault_checkpoint_cosigners", "Cosignatures of the newest final checkpoint."), func(s *Sight) float64 { return float64(s.Cosigners) }},
 	{describe("tallyvault_checkpoint_timestamp_seconds", "Time of the newest final checkpoint; 0 before the first."), func(s *Sight) float64 { return seconds(s.CheckpointAt) }},

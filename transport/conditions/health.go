@@ -22,10 +22,16 @@ func HealthOf(members []api.Node, needed int, answers ...*api.Status) health.Cou
 	var relayed []health.Report
 	for _, s := range answers {
 		c.Alarmed = c.Alarmed || slices.Contains(s.Alarms, fsm.AlarmConservation)
-		own := health.Report{Node: s.Node, Leader: s.Leader, Fit: s.Ready && !s.SignsNothing, Links: map[string]bool{}}
+		own := health.Report{
+			Node: s.Node, Leader: s.Leader, Links: map[string]bool{},
+			Fit: s.Ready && !s.SignsNothing, VotesOnly: s.VotesOnly, Incomplete: s.Incomplete,
+		}
 		for _, p := range s.Peers {
 			if own.Links[p.Node] = p.Reached; p.Reached {
-				relayed = append(relayed, health.Report{Node: p.Node, Leader: p.Leader, Fit: !p.NotReady && !p.SignsNothing, Links: s.PeerLinks[p.Node], FromPeer: true})
+				relayed = append(relayed, health.Report{
+					Node: p.Node, Leader: p.Leader, Links: s.PeerLinks[p.Node], FromPeer: true,
+					Fit: !p.NotReady && !p.SignsNothing, VotesOnly: p.VotesOnly, Incomplete: p.Incomplete || p.MissingLeaves > 0,
+				})
 			}
 		}
 		c.Reports = append(c.Reports, own)
@@ -87,5 +93,5 @@ func (s *Sight) noSpareNode() []Finding {
 		return nil
 	}
 	return []Finding{{Object: Committee, Since: s.lastLoss(), Sentence: fmt.Sprintf(
-		"If one more node fails, no command is accepted: %d of %d nodes work, and %d are needed. %s", len(h.Working), h.Members, h.Needed, Losable(h.Members, h.Needed))}}
+		"If one more node fails, no command is accepted: %d of %d nodes work, and %d are needed. %s", len(h.Voters), h.Members, h.Needed, Losable(h.Members, h.Needed))}}
 }

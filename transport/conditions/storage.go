@@ -29,7 +29,7 @@ var failures = map[storagefault.Part]string{
 	storagefault.Certificate:      "load or renew its TLS certificate",
 	storagefault.Evidence:         "save evidence against another node",
 	storagefault.Witnessing:       "save a file about witnessed checkpoints",
-	storagefault.Notes:            "save the time of a backup, or the list of failed reads",
+	storagefault.Notes:            "save the time of a backup, the list of failed reads, or the position of its scrub",
 	storagefault.DiskSpace:        "measure its free disk space",
 }
 
@@ -103,10 +103,6 @@ func (s *Sight) lostFiles() []Finding {
 	const advice = "Do not stop or restart it while the file is missing. Its log names the file. " +
 		"The one exception: if only members.json is lost, restart the node while all others run."
 	return s.troubledNodes(advice, func(node string, status cluster.Status) trouble { return faultsOf(node, status, ofLostFiles) })
-}
-
-func (s *Sight) unreadableJournals() []Finding {
-	return s.troubledNodes(seeLog, func(node string, status cluster.Status) trouble { return faultsOf(node, status, ofJournal) })
 }
 
 func (s *Sight) storageErrors() []Finding {

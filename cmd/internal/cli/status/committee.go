@@ -22,6 +22,8 @@ type committeeStatus struct {
 	Answering       int             `json:"answering"`
 	Alive           int             `json:"alive"`               // nodes that answer here or answered another node recently
 	Working         int             `json:"working"`             // alive nodes that are ready, sign, and reach each other in both directions
+	Voters          int             `json:"voters"`              // working nodes, and those that vote and cosign with an incomplete journal
+	CompleteCopies  int             `json:"complete_copies"`     // nodes that report a journal without a gap or damage
 	Unreached       []string        `json:"unreached,omitempty"` // alive nodes that take no part, because no other node reaches them
 	CosignersNeeded int             `json:"cosigners_needed"`    // as many must run for commands to be accepted
 	Majority        int             `json:"majority"`            // the same, for programs that read the output

@@ -97,6 +97,9 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 			shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded, s.obstacle())
 		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", s.finalises(), finalityText(s.committeeStatus, now))
 		fmt.Fprintf(&b, "reserve  "+gap+"%s\n", s.reserve())
+		if width != terminal.None || s.CompleteCopies < s.Voters { // a pipe keeps the lines of a healthy committee
+			fmt.Fprintf(&b, "copies   "+gap+"%s\n", s.copies())
+		}
 		for _, j := range s.Joining {
 			fmt.Fprintf(&b, "joining  "+gap+"%s: %s\n", j.Node, j.Progress)
 		}

@@ -20,6 +20,7 @@ func (s *committeeStatus) count(members []api.Node) {
 	}
 	s.health = conditions.HealthOf(members, s.CosignersNeeded, answers...)
 	s.Alive, s.Working, s.Commits = len(s.health.Running), len(s.health.Working), s.health.Commits
+	s.Voters, s.CompleteCopies = len(s.health.Voters), len(s.health.Copies)
 	for _, m := range members {
 		switch {
 		case m.Standing != fsm.Active:
@@ -61,10 +62,16 @@ func (s committeeStatus) obstacle() string {
 	switch {
 	case !s.Commits && s.Alive-len(s.Unreached) >= s.CosignersNeeded:
 		return ", but they have no leader"
-	case s.Commits && s.Working > 0 && s.Working < s.Alive-len(s.Unreached):
-		return fmt.Sprintf(", but only %d %s known to work", s.Working, phrase.Verb(uint64(s.Working), "is", "are"))
+	case s.Commits && s.Voters > 0 && s.Voters < s.Alive-len(s.Unreached):
+		return fmt.Sprintf(", but only %d %s known to work", s.Voters, phrase.Verb(uint64(s.Voters), "is", "are"))
 	}
 	return s.butUnreached()
+}
+
+// copies counts the voters and the complete journals.
+func (s committeeStatus) copies() string {
+	return fmt.Sprintf("%d of %d nodes %s the complete journal, %d %s", s.CompleteCopies, s.Committee,
+		phrase.Verb(uint64(s.CompleteCopies), "has", "have"), s.Voters, phrase.Verb(uint64(s.Voters), "votes", "vote"))
 }
 
 // isOutdated reports whether a node does not keep up, and another one has shown the conditions of a newer state.
