@@ -58,6 +58,26 @@ func TestNewNodeCosignsBeforeItHasTheJournal(t *testing.T) {
 	})
 }
 
+// Raft's log still has every entry, but its replay would take as long as the journal is.
+func TestNewNodeOfALongJournalGetsASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval, c.shortSegments = time.Hour, true }).startAll()
+		leader := c.leader()
+		c.must(leader, c.deposits("long", longJournal*40)...)
+		c.awaitAllFinal(leader)
+		gone := c.other(leader)
+		c.stop(gone)
+		d, command := c.addReplacement(c.name(gone))
+		c.must(leader, command)
+		sleepInBubble(time.Second)
+		c.start(d)
+		c.awaitVoters(c.runningNodes()...)
+		if first, err := c.members[d].raftStore.FirstIndex(); err != nil || first == 1 {
+			t.Errorf("its log begins with entry %d: %v", first, err)
+		}
+	})
+}
+
 // The replacement of a node that has the journal waits until the new one has it too.
 func TestReplacementOfACompleteNodeWaitsForTheJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
