@@ -247,6 +247,13 @@ func (l *lookout) replace(i int) {
 // replaceBy follows the runbook for a new node with this name.
 func (l *lookout) replaceBy(i int, name string) {
 	l.t.Helper()
+	l.startReplacement(i, name)
+	l.ready()
+}
+
+// startReplacement follows it until the new node runs.
+func (l *lookout) startReplacement(i int, name string) {
+	l.t.Helper()
 	free, err := trial.FreeAddresses(3)
 	if err != nil {
 		l.t.Fatal(err)
@@ -278,5 +285,4 @@ func (l *lookout) replaceBy(i int, name string) {
 	l.units = map[string]func(){"sudo systemctl enable --now tallyvault": func() { l.control("systemctl start tallyvault", names) }}
 	l.follow("replace-node.md", "Start the new node", names)
 	l.units = units
-	l.ready()
 }
