@@ -25,6 +25,7 @@
 //	base        a state with a final digest, from which a snapshot begins.
 //	tail        the leaves of a snapshot that follow its base.
 //	gap         the part that the journal lacks up to a state from a snapshot.
+//	scrub       the check and repair of the journal's old files while the node runs.
 //
 // # Files, in reading order
 //
@@ -38,6 +39,7 @@
 //	pacing.go                                the leader's rests while a follower catches up
 //	handover.go                              the choice of the next leader
 //	tick.go clock.go                         ticks, cuts, the time of the committee
+//	clockdoubt.go                            the wait for clocks that jump ahead
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
 //	flush.go                                 late cosignatures of the last checkpoint
@@ -55,6 +57,8 @@
 //	snapshotsink.go incoming.go restore.go   snapshots from the leader,
 //	place.go                                 and their place in Raft's log
 //	backfill.go missing.go                   leaves fetched from peers
+//	recenttree.go copies.go                  cosigning and leading without the whole journal
+//	scrub.go                                 repairs of the journal
 //	members.go membersfile.go reconcile.go   members, and Raft's configuration
 //	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
@@ -98,7 +102,8 @@
 // answer. If the leader is lost between steps 3 and 5, the entry may or may not be
 // applied. Submit then looks for the outcome in this node's index and sends the same
 // command to the next leader. It returns [UnknownOutcome] only if neither helps in time.
-// Sending a command again is always safe.
+// Sending a command again is always safe. A node that lacks history, through a gap or damage,
+// answers a resend with UnknownOutcome and never with a refusal.
 //
 // # Members are not trusted
 //
@@ -157,6 +162,12 @@
 // [Node.Time] returns the node's clock within the committee's bounds. A difference of more
 // than 30 s raises [AlarmClock]; the node stays in service.
 //
+// Replicated time never goes back. So a node doubts a clock that is over a minute beyond the time
+// that it knows, for 1/30 of the excess, and a tick needs one node without doubt. Until then the
+// leader takes no commands, and followers that doubt do not blame it. After a start the doubt lasts
+// 30 s at most, unless a node that stayed up knows an earlier time. [Config.ConfirmedTime] and
+// [Node.Tick] end it.
+//
 // # Finality
 //
 // There are two cuts a second, more among large entries and in a far committee, and only if
@@ -199,6 +210,10 @@
 // files that the node needs with their paths. A node that has lost one goes on, because the committee may need its
 // vote to replace it.
 //
+// A corrupt or missing sealed segment, hash or file of the index ends neither the start nor the node. Package scrub
+// repairs it. Meanwhile the node votes and cosigns, but is not ready. Raft starts only when the tail of the newest
+// snapshot can be read.
+//
 // # Snapshots
 //
 // A snapshot consists of a base and its tail (package snapshot). The first base is genesis.
@@ -220,8 +235,10 @@
 // description, the node refuses to start ([DamagedSnapshotError]): with an older one it would
 // silently forget what it has acknowledged. An older snapshot may lack any of its files.
 //
-// The state from a snapshot may be ahead of the journal. The node then takes part in Raft,
-// but does not cosign and serves no receipts until the gap is closed. The leaves in the
+// The state from a snapshot may be ahead of the journal. The node then takes part in Raft, but
+// publishes no checkpoint and serves no history until the gap is closed. It cosigns meanwhile,
+// unless the snapshot begins after its last signature, or a change of the committee would lose a
+// copy of the journal (copies.go). As the leader it hands over to a ready node. The leaves in the
 // snapshot suffice if the journal reaches their beginning. Otherwise the node fetches the
 // missing leaves and outcomes from peers and verifies them against the root and the outcome
 // chain in the state.

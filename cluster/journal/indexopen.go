@@ -96,7 +96,7 @@ func (ix *index) leftovers(m mark) (paths []string, err error) {
 		number, isRun := parseNumbered(name, runSuffix)
 		_, isGen := parseNumbered(name, genSuffix)
 		named := name == m.generation ||
-			isRun && slices.ContainsFunc(m.runs, func(r markRun) bool { return r.number == number })
+			(isRun && slices.ContainsFunc(m.runs, func(r markRun) bool { return r.number == number }))
 		isTemp := filepath.Ext(name) == tempSuffix
 		if (isRun || isGen || isTemp) && !named {
 			paths = append(paths, filepath.Join(ix.dir, name))

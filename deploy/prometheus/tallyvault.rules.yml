@@ -97,7 +97,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: Can the nodes read their journals? A read of the journal found corruption or was denied, and still fails."
+          summary: "{{ $labels.node }}: Can the nodes read their journals? A part of the journal is corrupt, missing or inaccessible, and is not repaired yet."
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md#the-journal-cannot-be-read"
@@ -497,6 +497,24 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md#a-file-cannot-be-used"
+      - alert: JournalRepaired
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"journal_repaired\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Are the nodes' disks sound? The node has repaired a file of its journal within the last hour."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/node-down.md#the-journal-cannot-be-read"
+      - alert: ScrubLate
+        expr: "max by (condition, node) (tallyvault_condition{condition=\"scrub_late\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: Does each node check its old records? The last full check of the node's journal is older than two days, plus 5 s for each segment."
+          who_can_act: "its operator"
+          next_step: "tallyvault status"
+          runbook: "runbooks/node-down.md#the-scrub-is-late"
       - alert: SnapshotFailing
         expr: "max by (condition, node) (tallyvault_condition{condition=\"snapshot_failing\"}) > 0"
         keep_firing_for: 1m
@@ -607,6 +625,15 @@ groups:
           runbook: "runbooks/alarms.md"
       - alert: ContradictingCosignature
         expr: "max by (condition) (tallyvault_condition{condition=\"contradicting_cosignature\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Is the committee honest and healthy? The alarm is raised."
+          who_can_act: "the operators"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md"
+      - alert: JournalAltered
+        expr: "max by (condition) (tallyvault_condition{condition=\"journal_altered\"}) > 0"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:

@@ -101,7 +101,7 @@ const seeLog = "Its log has the details."
 func (s *Sight) lostFiles() []Finding {
 	// A status names no file, so the advice has the exception too.
 	const advice = "Do not stop or restart it while the file is missing. Its log names the file. " +
-		"The one exception: if only members.json is lost, restart the node while all others run."
+		"The one exception: if only members.json or journal/hashes is lost, restart the node while all others run."
 	return s.troubledNodes(advice, func(node string, status cluster.Status) trouble { return faultsOf(node, status, ofLostFiles) })
 }
 

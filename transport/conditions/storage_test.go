@@ -35,7 +35,7 @@ func TestStorageOfAPeer(t *testing.T) {
 	}{
 		{withFault(storagefault.Fault{Part: storagefault.OpenFile}), "file_lost", "acknowledged commands. Do not stop or restart it"},
 		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "its next start needs"},
-		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "if only members.json is lost, restart"},
+		{withFault(storagefault.Fault{Part: storagefault.NeededFile}), "file_lost", "if only members.json or journal/hashes is lost, restart"},
 		{cluster.Status{SnapshotOffered: 9_000, SnapshotRoom: 2_000}, "snapshot_failing", "a snapshot of 9,000 bytes or more, but its free disk space allows only 2,000"},
 		{withFault(storagefault.Fault{Part: storagefault.Journal}), "journal_unreadable", "node-b cannot read a part of its journal. Its log"},
 		{withFault(storagefault.Fault{Part: storagefault.Inbox, Cause: "input/output error"}), "storage_error", "signatures: input/output error."},
@@ -44,6 +44,10 @@ func TestStorageOfAPeer(t *testing.T) {
 		{withFault(storagefault.Fault{Part: storagefault.StoredSnapshot}), "snapshot_failing", "cannot read its newest snapshot"},
 		{cluster.Status{SnapshotOverdueMs: 360_000, SnapshotLag: 7_000}, "snapshot_failing", "due for 6 min, and its Raft log has grown by 7,000 entries"},
 		{cluster.Status{AuditLateMs: 360_000, AuditLag: 9}, "auditor_behind", "is 6 min late: 9 leaves are not compared"},
+		{cluster.Status{CorruptParts: 2}, "journal_unreadable", "It is repairing 2 parts."},
+		{cluster.Status{CorruptParts: 2, UnrepairedParts: 1}, "journal_unreadable", "It has failed to repair 1 part so far"},
+		{cluster.Status{RepairedAgoMs: 60_000}, "journal_repaired", "node-b has repaired a corrupt or missing file"},
+		{cluster.Status{ScrubOverdue: true, ScrubAgeMs: 3 * 86_400_000}, "scrub_late", "has not finished checking its whole journal for 3 d"},
 		{cluster.Status{AuditStopped: true, AuditLag: 1}, "auditor_behind", "has stopped: 1 leaf is not compared"},
 	} {
 		found := conditionsWith(t, c.status)
@@ -53,7 +57,7 @@ func TestStorageOfAPeer(t *testing.T) {
 			t.Errorf("want %q: %+v", c.sentence, found[0].Finding)
 		}
 	}
-	busy := cluster.Status{AuditLateMs: AuditDelay.Milliseconds(), AuditLag: 1 << 30, SnapshotLag: 1 << 20}
+	busy := cluster.Status{AuditLateMs: AuditDelay.Milliseconds(), AuditLag: 1 << 30, SnapshotLag: 1 << 20, RepairedAgoMs: repairShownFor.Milliseconds()}
 	if found := conditionsWith(t, busy); len(found) > 0 {
 		t.Errorf("a busy node has %+v", found)
 	}
