@@ -40,6 +40,7 @@ import (
 //	removed.json   the replacement of this node, once it has happened
 //	backup.json    when somebody last reported a backup of the journal
 //	unreadable.json the reads of the journal that fail, if there are any
+//	scrub.json     the position of the scrub, and the damage that it has found; when it is missing, the scrub begins anew
 //	start.state    the state at the beginning of the era, unless it is the first one
 //	checked-start/ the result of a replay of the start, until the era begins; see CheckStore
 //	evidence/      cosignatures that contradict this node
@@ -63,6 +64,7 @@ func (d dataDir) oldCopy() string         { return d.path("old-copy.json") }
 func (d dataDir) fork() string            { return d.path("fork.json") }
 func (d dataDir) lastBackup() string      { return d.path("backup.json") }
 func (d dataDir) unreadable() string      { return d.path("unreadable.json") }
+func (d dataDir) scrubbed() string        { return d.path("scrub.json") }
 func (d dataDir) start() string           { return d.path("start.state") }
 func (d dataDir) beginning() string       { return d.path("recovery.tmp") }
 func (d dataDir) checkedStart() string    { return d.path("checked-start") }
@@ -150,6 +152,7 @@ func CheckVersions(dir string) error {
 		{Pattern: "fork.json", Check: first},
 		{Pattern: "backup.json", Check: first},
 		{Pattern: "unreadable.json", Check: first},
+		{Pattern: "scrub.json", Check: first},
 		{Pattern: "refused/*.json", Check: first},
 		{Pattern: "refused/entries/*.json", Check: first},
 

@@ -14,8 +14,6 @@ import (
 // scrubStep is the shortest time between two parts that the scrub checks, in proportion to Raft's timeout.
 const scrubStep = time.Second
 
-func (d dataDir) scrubbed() string { return d.path("scrub.json") }
-
 // openJournal opens the node's journal, with the damage that the scrub can repair.
 func (n *Node) openJournal(dryRun bool) (*journal.Journal, error) {
 	return journal.OpenForNode(n.dir.journal(), journal.NodeOptions{DryRun: dryRun, ShortSegments: n.config.shortSegments})
