@@ -14,7 +14,7 @@ import (
 )
 
 // TempSuffix ends the name of the file that [Replace] writes first. A crash can leave it behind, and the next
-// call overwrites it.
+// call overwrites it. A [Rewriter] keeps such a file.
 const TempSuffix = ".tmp"
 
 // Private is the mode of a file that only its owner reads.
@@ -23,20 +23,27 @@ const Private fs.FileMode = 0o600
 // Replace writes a file, which may exist. After a crash the file has the old content or the new one, and the new
 // one once Replace has returned. Only one writer may replace a path at a time.
 func Replace(path string, data []byte, mode fs.FileMode) error {
-	f, err := private.OpenFile(path+TempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, Private)
-	if err == nil {
-		err = Fill(f, bytes.NewReader(data))
-	}
+	temporary := path + TempSuffix
+	err := writeSynced(temporary, data)
 	if err == nil && mode != Private {
-		err = os.Chmod(f.Name(), mode) // whatever the umask is
+		err = os.Chmod(temporary, mode) // whatever the umask is
 	}
 	if err == nil {
-		err = Rename(f.Name(), path)
+		err = Rename(temporary, path)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
+}
+
+// writeSynced creates or empties a private file, and puts the data in it on disk.
+func writeSynced(path string, data []byte) error {
+	f, err := private.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, Private)
+	if err != nil {
+		return err
+	}
+	return Fill(f, bytes.NewReader(data))
 }
 
 // Fill writes content to an open file, and then calls [Close]. It closes the file also after an error.
