@@ -47,6 +47,8 @@ import (
 //	refused/       snapshots of a leader that failed verification, with the reason;
 //	               in refused/entries, log entries that all nodes refused
 //	offered.tmp    a snapshot being received from the leader
+//
+// signed.json, checkpoint and signatures.json each have a spare with the suffix .tmp, which is never read; see [durable.Rewriter].
 type dataDir string
 
 func (d dataDir) path(name string) string { return filepath.Join(string(d), name) }

@@ -5,8 +5,10 @@ import (
 	"time"
 )
 
-// flushAfter is how long a checkpoint must stay the newest before its further cosignatures are written.
-const flushAfter = 2 * cutEvery
+// flushAfter is how long a checkpoint must stay the newest before its further cosignatures are written. It is far
+// above the gaps between the readings of a small fleet, where each checkpoint would otherwise be written twice.
+// A crash loses only cosignatures that the checkpoint does not need to be final.
+const flushAfter = 10 * time.Second
 
 // flushAtRest writes all cosignatures of a checkpoint that no other one follows, until ctx ends and once more then.
 func (f *finality) flushAtRest(ctx context.Context) {

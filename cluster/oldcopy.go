@@ -47,9 +47,8 @@ func (e *OldCopyError) Error() string {
 
 // newestSignatures holds the newest cosignature of each member that was on a published checkpoint or in the log.
 type newestSignatures struct {
-	path string
-
 	mu      sync.Mutex
+	file    *durable.Rewriter
 	of      map[string]cosignatureAnswer
 	savedAt time.Time
 }
@@ -57,7 +56,7 @@ type newestSignatures struct {
 // openNewestSignatures reads the file of an earlier run. The file helps other nodes, and loses nothing of this one.
 // So a damaged one counts as missing.
 func openNewestSignatures(path string) (*newestSignatures, error) {
-	s := &newestSignatures{path: path, of: map[string]cosignatureAnswer{}}
+	s := &newestSignatures{file: durable.NewRewriter(path), of: map[string]cosignatureAnswer{}}
 	data, err := limited.ReadSmall(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the newest signatures of the members: %w", err)
@@ -101,7 +100,7 @@ func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosigna
 	if err != nil {
 		return fmt.Errorf("save the newest signatures of the members: %w", err)
 	}
-	return durable.Replace(s.path, append(data, '\n'), durable.Private)
+	return s.file.Write(append(data, '\n'))
 }
 
 func (s *newestSignatures) get(member string) cosignatureAnswer {

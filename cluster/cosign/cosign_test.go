@@ -11,6 +11,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 const origin = "cluster/0"
@@ -172,7 +173,7 @@ func TestOpenRefuses(t *testing.T) {
 		}
 	}
 	// Every single flipped bit of a valid file.
-	if err := save(path, s.Last(), 7); err != nil {
+	if err := save(durable.NewRewriter(path), s.Last(), 7); err != nil {
 		t.Fatal(err)
 	}
 	whole, err := os.ReadFile(path)

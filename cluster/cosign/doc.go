@@ -33,7 +33,7 @@
 //
 // The sum is the SHA-256 of five lines: "tallyvault signed 2", origin, size, root and
 // the index of the last applied entry of Raft's log. A damaged file is treated like a
-// missing one.
+// missing one. The spare beside it (signed.json.tmp) is never read, because it has an older signature.
 //
 // # Newest final checkpoint
 //

@@ -22,10 +22,9 @@ type FinalCheckpoint struct {
 
 // A Publication holds the newest final checkpoint of this node.
 type Publication struct {
-	path string
-
 	writing sync.Mutex // readers do not wait for the disk
-	unsaved bool       // the file lacks cosignatures of newest
+	file    *durable.Rewriter
+	unsaved bool // the file lacks cosignatures of newest
 
 	mu     sync.Mutex
 	newest FinalCheckpoint
@@ -36,7 +35,7 @@ type Publication struct {
 // not meet the policy of its size is an error, since only damage or a file of another
 // cluster explains it.
 func OpenPublication(path string, policyAt func(size uint64) proof.Policy) (*Publication, error) {
-	p := &Publication{path: path, moved: make(chan struct{})}
+	p := &Publication{file: durable.NewRewriter(path), moved: make(chan struct{})}
 	note, err := limited.ReadSmall(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, nil
@@ -160,7 +159,7 @@ func (p *Publication) Flush() error {
 
 // save writes the file. The caller holds writing.
 func (p *Publication) save(n FinalCheckpoint) error {
-	if err := durable.Replace(p.path, n.Note, durable.Private); err != nil {
+	if err := p.file.Write(n.Note); err != nil {
 		return err
 	}
 	p.unsaved = false

@@ -61,11 +61,11 @@ const replaceNode = "this node has lost the record of its last signature and mus
 // A Signer signs the checkpoints of one origin with the node's cosigner key. Its
 // methods are safe for concurrent use.
 type Signer struct {
-	path string
 	name string // name of the key in signature lines
 	key  ed25519.PrivateKey
 
 	mu      sync.Mutex // held during the write of the file, so that signatures leave in order
+	file    *durable.Rewriter
 	signed  proof.Checkpoint
 	applied atomic.Uint64 // see Applied
 }
@@ -76,17 +76,17 @@ func CreateSignerFile(path, origin string) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return save(path, proof.Checkpoint{Origin: origin}, 0)
+	return save(durable.NewRewriter(path), proof.Checkpoint{Origin: origin}, 0)
 }
 
-func save(path string, cp proof.Checkpoint, applied uint64) error {
+func save(file *durable.Rewriter, cp proof.Checkpoint, applied uint64) error {
 	l := signerFile{Origin: cp.Origin, Size: cp.Size, Root: hex.EncodeToString(cp.Root[:]), Applied: applied}
 	l.Sum = l.sum()
 	data, err := json.Marshal(l)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return fmt.Errorf("save the last signed checkpoint: %w", err)
 	}
-	return durable.Replace(path, append(data, '\n'), durable.Private)
+	return file.Write(append(data, '\n'))
 }
 
 // OpenSigner reads the file of a signer. It returns an error if the file is missing,
@@ -113,7 +113,7 @@ func OpenSigner(path, origin, name string, key ed25519.PrivateKey) (*Signer, err
 	if l.Origin != origin {
 		return nil, fmt.Errorf("%s belongs to the journal %q, this node's journal is %q", path, l.Origin, origin)
 	}
-	s := &Signer{path: path, name: name, key: key, signed: proof.Checkpoint{Origin: origin, Size: l.Size, Root: tlog.Hash(root)}}
+	s := &Signer{file: durable.NewRewriter(path), name: name, key: key, signed: proof.Checkpoint{Origin: origin, Size: l.Size, Root: tlog.Hash(root)}}
 	s.applied.Store(l.Applied)
 	return s, nil
 }
@@ -140,7 +140,7 @@ func (s *Signer) Sign(cp proof.Checkpoint, unixSeconds, applied uint64, tree Tre
 		return proof.Cosignature{}, err
 	}
 	if cp != s.signed {
-		if err := save(s.path, cp, applied); err != nil {
+		if err := save(s.file, cp, applied); err != nil {
 			return proof.Cosignature{}, err
 		}
 		s.signed = cp

@@ -1,8 +1,8 @@
 // Package crashes shows that kill -9 never costs a node, at any step. The package holds tests only.
 //
 // The real program runs under a seccomp filter, which holds each system call that creates, writes, truncates, links,
-// unlinks, renames or syncs a file until the test lets it proceed (tracer_test.go). So the steps of libraries count like
-// our own, and the program has no hooks.
+// unlinks, renames, exchanges or syncs a file until the test lets it proceed (tracer_test.go). So the steps of libraries
+// count like our own, and the program has no hooks.
 //
 // One committee lives through its first start, steady writes with snapshots, a posted command, an orderly stop, a snapshot
 // from the leader, a new index of statements, a refused snapshot, the replacement of a node, and starts after crashes

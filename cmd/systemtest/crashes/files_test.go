@@ -5,6 +5,7 @@ package crashes
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"unique"
+
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // A file is a file or a directory in a copy. Copies share equal contents.
@@ -31,7 +34,7 @@ func readSettled(dir string) (files, error) {
 	var before files
 	for {
 		now, err := readFiles(dir)
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EWOULDBLOCK) { // a name has changed during the copy
 			before = nil
 			continue
 		}
@@ -54,11 +57,25 @@ func readFiles(dir string) (files, error) {
 		}
 		var content []byte
 		if !entry.IsDir() {
-			content, err = os.ReadFile(filepath.Join(dir, path))
+			content, err = readWithoutWaiting(filepath.Join(dir, path))
 		}
 		found[path] = file{info.Mode(), info.Sys().(*syscall.Stat_t).Ino, unique.Make(string(content))}
 		return err
 	})
+}
+
+// readWithoutWaiting reads a file. A node has a lease on a spare while it overwrites that, and an ordinary open would wait
+// for the call that the test holds. The copy then gets garbage, which a node must survive in any spare.
+func readWithoutWaiting(path string) ([]byte, error) {
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if errors.Is(err, syscall.EWOULDBLOCK) && strings.HasSuffix(path, durable.TempSuffix) {
+		return []byte("half overwritten"), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(f)
 }
 
 // writeTo fills an empty directory.

@@ -129,7 +129,9 @@ func (l *life) firstStart() {
 
 func (l *life) steadyWrites() {
 	l.begin("steady writes", nodeA, snapshotFinished, "rename raft/snapshots/*", snapshotUnlinked, "link raft/snapshots/*.tmp/image-*",
-		"unlink raft/snapshots/*.tmp/image-*", "unlink journal/index/*.gen", "sync raft/log.db.mark", logSynced, journalMarked)
+		"unlink raft/snapshots/*.tmp/image-*", "unlink journal/index/*.gen", "sync raft/log.db.mark", logSynced, journalMarked,
+		"write signed.json.tmp", "sync signed.json.tmp", "exchange signed.json.tmp", "sync after exchange signed.json.tmp",
+		"write checkpoint.tmp", "sync checkpoint.tmp", "exchange checkpoint.tmp", "sync after exchange checkpoint.tmp")
 	_, err := l.committee.RegisterPrincipal(l.t.Context(), l.client(nodeA), "city", genesis.RolePayer)
 	must(l.t, err)
 	l.facts.payer = "city"

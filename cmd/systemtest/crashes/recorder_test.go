@@ -74,7 +74,7 @@ func (r *recorder) hold(c call, proceed func()) {
 	defer proceed()
 	node, name, _ := strings.Cut(below, "/")
 	kind := c.name + " " + variable.ReplaceAllString(path.Clean(name), "*")
-	if c.name == rename {
+	if c.isRename() {
 		r.renamed[path.Dir(below)] = kind
 	}
 	if change, ok := r.renamed[below]; ok && c.name == fsync {
@@ -102,8 +102,10 @@ func (c call) inVain() bool {
 	return len(entries) > 0 || errors.Is(err, fs.ErrNotExist)
 }
 
+func (c call) isRename() bool { return c.name == rename || c.name == exchange }
+
 func (c call) isUnlinkRenameOrSync() bool {
-	return c.name == unlink || c.name == rename || c.name == fsync
+	return c.name == unlink || c.isRename() || c.name == fsync
 }
 
 // isNew reports whether a kind of step still needs a crash. Only the full run has one for every kind of write too.

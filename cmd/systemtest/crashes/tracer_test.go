@@ -33,6 +33,7 @@ const (
 	link     = "link"
 	unlink   = "unlink"
 	rename   = "rename"
+	exchange = "exchange" // a rename that swaps two names
 	fsync    = "sync"
 )
 
@@ -221,6 +222,9 @@ func (n *notification) call() (c call, changes bool) {
 		return c, false
 	}
 	traced := tracedCalls[n.number]
+	if n.number == unix.SYS_RENAMEAT2 && n.args[4]&unix.RENAME_EXCHANGE != 0 {
+		traced.name = exchange
+	}
 	where := "cwd"
 	if descriptor := int32(n.args[traced.descriptor]); descriptor != unix.AT_FDCWD {
 		where = fmt.Sprint("fd/", descriptor)

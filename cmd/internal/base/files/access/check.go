@@ -62,7 +62,7 @@ func (c *check) node() {
 	for _, name := range readFiles {
 		c.tree(filepath.Join(c.dir, name), canRead|canEnter, os.O_RDONLY)
 	}
-	// A node that was killed may leave temporary files. The next start writes to them.
+	// A node keeps spares of some files, and leaves other temporary files if it is killed. The next start writes to them.
 	temporary, _ := filepath.Glob(filepath.Join(c.dir, "*.tmp")) // the pattern is valid
 	for _, path := range temporary {
 		c.tree(path, canRead|canWrite|canEnter, os.O_RDWR)
