@@ -352,6 +352,10 @@ PROGRAM   ?= bin/tallyvault
 bench-distance: build ## measure in turns with etcd, with RTT (250ms) and BANDWIDTH (10Mbit) between the nodes, in the empty directory DIR
 	go -C cmd/internal/lab/bench/etcd run . -program '$(abspath $(PROGRAM))' -dir '$(abspath $(DIR))' -rtt '$(RTT)' -bandwidth '$(BANDWIDTH)' $(FLAGS)
 
+.PHONY: bench-writes
+bench-writes: build ## measure the bytes that a node writes to its own ext4 device, in the new directory DIR; needs root and ten minutes
+	cmd/internal/lab/bench/writes.sh bin/tallyvault '$(PROGRAM)' '$(DIR)' $(FLAGS)
+
 .PHONY: bench-compare
 bench-compare: bin/tallyvault-65fe5e51 ## measure a release of this source in turns with v1.1.1 and etcd, in the new directory DIR; takes an hour
 	$(MAKE) release RELEASES=$$(go env GOARCH) DIST=bin/measured

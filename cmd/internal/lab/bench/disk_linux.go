@@ -10,14 +10,24 @@ import (
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
-// deviceWrites returns the bytes that all processes have written to the device of a directory, with those of the file
+// deviceWrites returns the bytes that all processes have written to the devices of the nodes, with those of the file
 // system itself. It is 0 if the system does not tell. A process's own counter would add whole folios, of up to 2 MiB.
-func deviceWrites(dir string) int64 {
-	var of unix.Stat_t
-	if unix.Sync(); unix.Stat(dir, &of) != nil {
-		return 0
+func deviceWrites(nodes []*server) (total int64) {
+	unix.Sync()
+	counted := map[uint64]bool{}
+	for _, n := range nodes {
+		var of unix.Stat_t
+		if unix.Stat(n.dir, &of) == nil && !counted[of.Dev] {
+			counted[of.Dev] = true
+			total += writtenTo(of.Dev)
+		}
 	}
-	text, _ := limited.ReadSmall(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(of.Dev), unix.Minor(of.Dev)))
+	return total
+}
+
+// writtenTo returns the bytes that a block device has received, or 0.
+func writtenTo(device uint64) int64 {
+	text, _ := limited.ReadSmall(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(device), unix.Minor(device)))
 	fields := strings.Fields(string(text))
 	if len(fields) < 7 {
 		return 0

@@ -62,7 +62,8 @@
 // own requests, one every half hour, evenly spread:
 //
 //   - Kept are the leaves and outcomes of that time, compressed as in sealed segments, with hashes and index rows.
-//   - Written is what the kernel counts for the whole device, divided by the nodes. So nothing else may write to it.
+//   - Written is what the kernel counts for the nodes' whole devices, divided by the nodes. So nothing else may write to
+//     them. It depends on the file system: the script writes.sh gives each node its own ext4 with a journal.
 //     The figure for a day adds an image for each frozen state, which a short run does not see.
 //   - Memory is the most anonymous memory of any node in the second half of that time.
 //

@@ -134,7 +134,7 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 	p.config.Progress.Printf("sending at the real pace for %v", p.config.For)
 	side, stop := context.WithCancel(ctx)
 	defer stop()
-	published, sum, before, began := &finality{}, newCounts(), deviceWrites(p.config.Dir), time.Now()
+	published, sum, before, began := &finality{}, newCounts(), deviceWrites(p.cluster.nodes), time.Now()
 	go published.watch(side, p.watchers[p.leader])
 	var mu sync.Mutex
 	var senders errgroup.Group
@@ -158,7 +158,7 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 	}
 	err = senders.Wait()
 	out.Readings, out.Seconds, out.Credited = sum.accepted, time.Since(began).Seconds(), halfDay*len(p.fleet.ids)
-	out.Written = float64(deviceWrites(p.config.Dir)-before) / float64(max(sum.accepted, 1)*p.config.Nodes)
+	out.Written = float64(deviceWrites(p.cluster.nodes)-before) / float64(max(sum.accepted, 1)*p.config.Nodes)
 	addTo(p.summary.Refused, sum.refused)
 	p.summary.Readings, p.summary.Lost = sum.accepted, p.summary.Lost+sum.lost
 	final, late := published.latencies(ctx, sum.samples)
