@@ -151,9 +151,10 @@ func (s *story) approved(t *testing.T, destination string, deps ...[32]byte) [32
 // node has them.
 func (s *story) metricNames(t *testing.T) {
 	const path = "metricnames.txt"
+	ofProcess := []string{"go_", "process_", "raft_", "tallyvault_log_"} // the program around a node installs these
 	var names strings.Builder
 	for _, f := range gather(t, s.Nodes[0].Registry) { // sorted by name
-		if library, _, _ := strings.Cut(f.GetName(), "_"); !slices.Contains([]string{"go", "process", "raft"}, library) {
+		if !slices.ContainsFunc(ofProcess, func(prefix string) bool { return strings.HasPrefix(f.GetName(), prefix) }) {
 			names.WriteString(f.GetName() + "\n")
 		}
 	}

@@ -19,6 +19,9 @@ func TestSystemThreeNodes(t *testing.T) {
 	if err := metrics.InstallProcess(c.Nodes[0].Registry); err != nil {
 		t.Fatal(err)
 	}
+	if err := metrics.InstallLog(c.Nodes[0].Registry, func() uint64 { return 0 }); err != nil {
+		t.Fatal(err)
+	}
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t), figures: figures{registry: c.Nodes[0].Registry}}
 	_, document := s.do(t, http.MethodGet, c.Nodes[0].URL+"/openapi.json", "", nil)

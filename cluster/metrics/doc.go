@@ -12,7 +12,7 @@
 //   - [Node] measures one node: the time until a checkpoint is final, refused peers, and
 //     others.
 //   - [InstallProcess] exports the measurements of the Go runtime, the process and the Raft
-//     library.
+//     library, and [InstallLog] the lines that its log has dropped.
 //
 // Every label has a closed set of values. All providers share "other", unless the node names
 // them; then the first [MaxProviders] that a process counts have their own value.

@@ -103,6 +103,9 @@ func addSharedFlags(c *cli.Command, name string) {
 	}
 	c.Before = func(ctx *cli.Context) error {
 		shell.Begin(ctx)
+		if name == programName+" serve" { // this early, because a wrong setting must end a node whose log is stalled too
+			shell.QueueOutput(ctx)
+		}
 		if err := checkSystem(name); err != nil {
 			return shell.ExplainError(ctx, err)
 		}

@@ -27,7 +27,8 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		args = []string{args[0], "open"}
 	}
 	app := NewApp(args, stdin, stdout, stderr)
-	status := shell.Report(app.RunContext(ctx, FlagsFirst(app, args)), stderr)
+	status := shell.Report(app.RunContext(ctx, FlagsFirst(app, args)), app.ErrWriter)
+	shell.FlushOutput(app)
 	if doubleClick && status != shell.ExitDone && ctx.Err() == nil {
 		stop() // Ctrl-C and closing the window now end the process at once
 		keepWindow(stdin, stderr)

@@ -20,6 +20,9 @@ const None Width = 0
 
 // Size returns the present size of the terminal that shows a stream. It reports false if there is no terminal.
 func Size(stream io.Writer) (width Width, height int, ok bool) {
+	if outer, wraps := stream.(interface{ Unwrap() io.Writer }); wraps {
+		stream = outer.Unwrap()
+	}
 	file, isFile := stream.(*os.File)
 	if !isFile {
 		return None, 0, false

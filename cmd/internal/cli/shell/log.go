@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"io"
 	"log/slog"
 
 	"github.com/urfave/cli/v2"
@@ -29,15 +30,20 @@ func Logger(c *cli.Context) (*slog.Logger, *slog.LevelVar, error) {
 	}
 	level := new(slog.LevelVar)
 	level.Set(first)
-	options := &slog.HandlerOptions{Level: level, ReplaceAttr: plainErrors}
 	format, err := Choice(c, "log-format")
 	if err != nil {
 		return nil, nil, err
 	}
+	return slog.New(logHandler(format, c.App.ErrWriter, level)), level, nil
+}
+
+// logHandler returns the handler for a value of --log-format.
+func logHandler(format string, out io.Writer, level slog.Leveler) slog.Handler {
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: plainErrors}
 	if format == "json" {
-		return slog.New(slog.NewJSONHandler(c.App.ErrWriter, options)), level, nil
+		return slog.NewJSONHandler(out, options)
 	}
-	return slog.New(slog.NewTextHandler(c.App.ErrWriter, options)), level, nil
+	return slog.NewTextHandler(out, options)
 }
 
 // plainErrors writes errors in the log with the same words as those that end a command. The
