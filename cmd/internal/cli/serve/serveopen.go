@@ -194,7 +194,7 @@ func (s *nodeProcess) close() error {
 // openNode creates the node and its API server.
 func (s *nodeProcess) openNode(c *cli.Context) error {
 	s.registry = prometheus.NewRegistry()
-	if err := metrics.InstallProcess(s.registry); err != nil {
+	if err := errors.Join(metrics.InstallProcess(s.registry), metrics.InstallLog(s.registry, shell.DroppedLines(c))); err != nil {
 		return err
 	}
 	join, err := s.join(c)
