@@ -55,7 +55,7 @@ func replacesNoCopy(old string, decided uint64, active []PeerStatus) bool {
 
 // Times for a leader without a complete journal, in proportion to Raft's timeout.
 const (
-	// incompleteLeadFor is how long it keeps its seat. Most repairs take less.
+	// incompleteLeadFor is how long its journal must have been incomplete. Most repairs take less.
 	incompleteLeadFor = 5 * time.Second
 	// handOverPause follows each attempt, which interrupts the work of the committee.
 	handOverPause = 30 * time.Second

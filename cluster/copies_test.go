@@ -58,6 +58,27 @@ func TestNewNodeCosignsBeforeItHasTheJournal(t *testing.T) {
 	})
 }
 
+// With f = 1, a follower compares each answer with its own outcome, and looks up each command that reuses a nonce.
+func TestFollowerWithAGapAmongFive(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := newAgedCommittee(t, 5)
+		reading := a.registerMeter()
+		d := a.replace(a.other(a.leader()))
+		a.awaitVoters(a.runningNodes()...)
+		a.must(d, a.deposit("through the new node"))
+
+		first := reading(0)
+		a.nonces["sunnym/m-1"]--
+		answers, err := a.members[a.leader()].Submit(t.Context(), []*fsm.Command{first, reading(0)})
+		mustSucceed(t, err)
+		if o := answers[1].Outcome; o == nil || o.Refusal == nil || o.Refusal.Code != fsm.NonceReplay {
+			t.Fatalf("the second reading with one nonce: %+v", answers[1])
+		}
+		a.checkStillRun(d)
+	})
+}
+
 // Raft's log still has every entry, but its replay would take as long as the journal is.
 func TestNewNodeOfALongJournalGetsASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

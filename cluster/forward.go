@@ -144,11 +144,14 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 		n.forwards.accept()
 		return a
 	}
+	same, err := n.inJournal(a.Outcome)
+	if lacksHistory(err) && n.members.faulty() > 0 {
+		return unknown
+	}
 	n.forwards.remove(a.ID)
 	n.forwards.accept()
-	same, err := n.inJournal(a.Outcome)
 	switch {
-	case lacksHistory(err) && n.members.faulty() == 0:
+	case lacksHistory(err):
 		return a
 	case err != nil:
 		return n.answerUnknown(a.ID, err)
@@ -188,7 +191,7 @@ func (n *Node) knowsOutcome(ctx context.Context, o *fsm.Outcome) bool {
 	if n.members.faulty() == 0 {
 		return o.Entry <= n.View().Number()
 	}
-	return n.WaitApplied(ctx, o.Entry) == nil && n.replica.journalComplete()
+	return n.WaitApplied(ctx, o.Entry) == nil
 }
 
 // refusalOnAdmission returns why a leader with this state would not log a command, or nil.
@@ -218,6 +221,11 @@ func (n *Node) compareClaim(o *fsm.Outcome) {
 // here.
 func (n *Node) inJournal(o *fsm.Outcome) (bool, error) {
 	complete := n.replica.journalComplete()
+	if !complete {
+		if held := n.replica.heldOutcome(o.Ordinal); held != nil {
+			return bytes.Equal(held, o.Record()), nil
+		}
+	}
 	record, err := n.journal.Outcome(o.Ordinal)
 	if _, outside := errors.AsType[*journal.RangeError](err); !outside {
 		return bytes.Equal(record, o.Record()), err

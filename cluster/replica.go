@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -281,6 +282,21 @@ func (r *replica) gapTarget() *fsm.View {
 		return nil
 	}
 	return r.gap.target
+}
+
+// heldOutcome returns the record of an outcome that waits for the end of the gap, or nil.
+func (r *replica) heldOutcome(ordinal uint64) []byte {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.gap == nil {
+		return nil
+	}
+	for _, result := range slices.Backward(r.gap.held) {
+		if result.FirstOrdinal <= ordinal && ordinal-result.FirstOrdinal < uint64(len(result.Outcomes)) {
+			return result.Outcomes[ordinal-result.FirstOrdinal].Record()
+		}
+	}
+	return nil
 }
 
 // gapBeginning returns a check of outcomes that saves reading the journal from its first leaf, if the journal has

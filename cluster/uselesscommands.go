@@ -50,7 +50,7 @@ func (n *Node) useless(c *fsm.Command, o *fsm.Outcome) bool {
 	case fsm.NonceReplay:
 		earlier, err := n.outcome(o.ID)
 		if err != nil {
-			n.fail(err)
+			n.failUnlessHistoryLacks(err)
 		}
 		return earlier != nil
 	default:
