@@ -141,8 +141,7 @@ func (s *simAgeing) damage(i int, path string, mayRemove bool) {
 		return // a merge has removed the run
 	}
 	mustSucceed(s.t, err)
-	const version = 8 // another digit there looks like the file of a newer release
-	at := version + s.draw.IntN(len(data)-version)
+	at := s.draw.IntN(len(data))
 	if filepath.Base(path) == "hashes" {
 		at = s.draw.IntN(len(s.leaves) * tlog.HashSize) // no node writes there any more
 	}

@@ -3,7 +3,9 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/bits"
+	"os"
 	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -177,18 +179,47 @@ func (j *Journal) correctHashes(places []int64, proven []tlog.Hash) error {
 	if err := j.writable(); err != nil {
 		return err
 	}
+	wrong := map[int64]tlog.Hash{}
 	for i, hash := range proven {
-		if stored != nil && stored[i] == hash {
-			continue
+		if stored == nil || stored[i] != hash {
+			wrong[places[i]] = hash
 		}
-		if _, err := j.hashes.file.WriteAt(hash[:], places[i]*tlog.HashSize); err != nil {
-			return j.fail(fmt.Errorf("repair %s: %w", hashesName, err))
-		}
+	}
+	if err := j.writeHashes(wrong); err != nil { // nothing that was durable is lost, so the journal goes on
+		return (&DamagedError{File: hashesName, Problem: "a hash cannot be written again", Err: err}).orAccess()
 	}
 	if err := j.hashes.file.Sync(); err != nil {
 		return j.fail(fmt.Errorf("repair %s: %w", hashesName, err))
 	}
 	j.recordRepair(hashesName)
+	return nil
+}
+
+// pageHashes is the number of hashes in a page of the operating system's cache.
+var pageHashes = int64(os.Getpagesize() / tlog.HashSize)
+
+// writeHashes writes hashes by their places. If their page cannot be read, as on a bad sector, it writes all of that page:
+// the system would have to read it for a shorter write. The other hashes there are derived, and the scrub proves them later.
+func (j *Journal) writeHashes(hashes map[int64]tlog.Hash) error {
+	count := tlog.StoredHashCount(int64(j.Size()))
+	for _, place := range slices.Sorted(maps.Keys(hashes)) {
+		from, to := place, place+1
+		page := place - place%pageHashes
+		if _, err := j.hashes.read([]int64{place}); err != nil && page+pageHashes <= count {
+			from, to = page, page+pageHashes
+		}
+		var data []byte
+		for at := from; at < to; at++ {
+			hash, proven := hashes[at]
+			if !proven {
+				hash = j.deriveHash(subtreeAt(tlog.SplitStoredHashIndex(at)), nil)
+			}
+			data = append(data, hash[:]...)
+		}
+		if _, err := j.hashes.file.WriteAt(data, from*tlog.HashSize); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -228,52 +259,4 @@ func (t ProvenTree) correctEdge(size uint64) error {
 		return unreadable{err}
 	}
 	return nil
-}
-
-// extendHashes computes the end of a hash file that has only so many bytes. The opening then compares it with the mark.
-func (j *Journal) extendHashes(have int64) error {
-	first := subtreeAt(tlog.SplitStoredHashIndex(have / tlog.HashSize)).last() // the leaf that completes the first missing hash
-	edge, err := j.derivedEdge(first)
-	if err != nil {
-		return err
-	}
-	at := tlog.StoredHashIndex(0, int64(first))
-	if err := j.hashes.file.Truncate(at * tlog.HashSize); err != nil {
-		return err
-	}
-	var made []tlog.Hash
-	err = j.Leaves(first, j.Size(), func(i uint64, leaf []byte) error {
-		made = edge.AppendStored(made, tlog.RecordHash(leaf))
-		if (i+1)%j.SegmentRecords() != 0 && i+1 != j.Size() {
-			return nil
-		}
-		err := j.hashes.append(at, made)
-		at, made = at+int64(len(made)), made[:0]
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("the file %s ends early, and the node can compute it again only from intact leaves; copy those from a backup: %w", hashesName, err)
-	}
-	j.recordRepair(hashesName)
-	return j.hashes.file.Sync()
-}
-
-// derivedEdge returns a candidate for the edge of the first size leaves.
-func (j *Journal) derivedEdge(size uint64) (proof.Edge, error) {
-	var hashes []tlog.Hash
-	for _, place := range edgeIndexes(size) {
-		hashes = append(hashes, j.deriveHash(subtreeAt(tlog.SplitStoredHashIndex(place)), nil))
-	}
-	return proof.NewEdge(size, hashes)
-}
-
-// repairEdge finds the edge that has the mark's root, if a stored hash of it is wrong.
-func (j *Journal) repairEdge() (err error) {
-	if j.edge, err = j.derivedEdge(j.marked.leaves); err != nil {
-		return err
-	}
-	if j.edge.Root() != j.marked.root {
-		return &DamagedError{File: markName, Problem: "neither the hashes nor the leaves lead to its root", Index: j.marked.leaves}
-	}
-	return j.correctSubtrees(subtreesOf(&j.edge, 0)...)
 }

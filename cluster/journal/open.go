@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/durable"
-	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Open opens a journal for writing, and creates one if dir is empty or absent. It
@@ -110,17 +109,6 @@ func openJournal(dir string, lay layout, how access, repairs bool) (_ *Journal, 
 }
 
 func (j *Journal) sequences() []*sequence { return []*sequence{j.leaves, j.outcomes} }
-
-// CheckVersions returns an error if a newer release wrote a file of the journal in dir. It
-// changes nothing. The version of the mark covers the files that have no header.
-func CheckVersions(dir string) error {
-	return format.CheckDir(dir, []format.Files{
-		{Pattern: markName, Check: format.Prefixed("tallyvault-journal-mark ", format.First)},
-		{Pattern: "*/*" + plainSuffix, Check: format.Prefixed("TVPLAIN", format.First)},
-		{Pattern: "*/*" + sealedSuffix, Check: format.Prefixed("TVSEAL", format.First)},
-		{Pattern: "*/*" + runSuffix, Check: format.Prefixed("TVINDEX", format.First)},
-	}...)
-}
 
 // claim locks the journal and makes sure that there is a mark.
 func (j *Journal) claim() error {

@@ -102,8 +102,8 @@ func (j *Journal) Suspect(p Part) {
 // near them since the last call. It returns a corrupt run until that is dropped.
 func (j *Journal) TakeSuspects() []Part {
 	for _, r := range j.index.allRuns() {
-		if r.damage.Load() != nil {
-			j.Suspect(Part{Kind: PartIndex, Number: r.number})
+		if damage := r.damage.Load(); damage != nil {
+			j.Suspect(Part{Kind: PartIndex, Number: r.number, Piece: uint32(damage.Index / runBlockRows / pieceBlocks)})
 		}
 	}
 	j.findings.mu.Lock()

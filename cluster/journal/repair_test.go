@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -106,6 +108,7 @@ func TestEveryFileIsRepairedOrNamed(t *testing.T) {
 	original := makeDamageable(t)
 	damages := map[string]func(path string){
 		"flipped": func(path string) { change(t, path, func(b []byte) { b[len(b)/3] ^= 4 }) },
+		"version": func(path string) { change(t, path, func(b []byte) { b[7] ^= 2 }) },
 		"zeroed":  func(path string) { change(t, path, func(b []byte) { clear(b) }) },
 		"short":   func(path string) { must(t, os.Truncate(path, 40)) },
 		"missing": func(path string) { must(t, os.Remove(path)) },
@@ -116,6 +119,9 @@ func TestEveryFileIsRepairedOrNamed(t *testing.T) {
 	}
 	for _, name := range slices.DeleteFunc(files(t, original), func(name string) bool { return !chosen(name) }) {
 		for how, damage := range damages {
+			if how == "version" && filepath.Ext(name) == plainSuffix {
+				continue // nothing tells that from a newer release
+			}
 			t.Run(name+" "+how, func(t *testing.T) {
 				dir := copyOf(t, original)
 				damage(filepath.Join(dir, name))
@@ -180,6 +186,59 @@ func TestSegmentsAndHashesAreRepairedTogether(t *testing.T) {
 		}
 		sameFile(t, original, dir, hashesName)
 	}
+}
+
+// A badPage is a hash file whose first page can be neither read nor partly written, as on a bad sector.
+type badPage struct {
+	storage
+	bad, writable bool
+}
+
+func (p *badPage) ReadAt(b []byte, at int64) (int, error) {
+	if p.bad && at < int64(os.Getpagesize()) {
+		return 0, syscall.EIO
+	}
+	return p.storage.ReadAt(b, at)
+}
+
+func (p *badPage) WriteAt(b []byte, at int64) (int, error) {
+	if p.bad && at < int64(os.Getpagesize()) {
+		if !p.writable || at != 0 || len(b) < os.Getpagesize() {
+			return 0, syscall.EIO
+		}
+		p.bad = false
+	}
+	return p.storage.WriteAt(b, at)
+}
+
+// A bad sector is written as a whole. If even that fails, the journal goes on.
+func TestBadSectorOfHashes(t *testing.T) {
+	j := openForRepair(t, testrun.FastDir(t))
+	size := uint64(pageHashes) + 5
+	fill(t, j, size)
+	must(t, j.Sync())
+	page := &badPage{storage: j.hashes.file, bad: true}
+	j.hashes.file = page
+	if err := j.Check(Part{Kind: PartLeaves}); !IsRepairable(err) {
+		t.Errorf("with a sector that stays bad: %v", err)
+	}
+	fill(t, j, size+1)
+	page.writable = true
+	must(t, j.Check(Part{Kind: PartLeaves}))
+	expect(t, j, size+1)
+}
+
+// The opening cannot compute lost hashes over a lost segment, and says what to do.
+func TestLostHashesNeedAllSegments(t *testing.T) {
+	dir, name := makeDamageable(t), filepath.Join("leaves", numbered(2, sealedSuffix))
+	path := filepath.Join(dir, name)
+	must(t, errors.Join(os.Remove(filepath.Join(dir, hashesName)), os.Rename(path, dir+".away")))
+	_, err := openJournal(dir, tiny, writing, true)
+	if err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "copy that segment") {
+		t.Fatalf("opening: %v", err)
+	}
+	must(t, os.Rename(dir+".away", path))
+	expect(t, openForRepair(t, dir), damageSize)
 }
 
 func TestProvenTreeCorrectsItsHashes(t *testing.T) {
