@@ -135,7 +135,7 @@ func (s *Survivor) Replay(from string, g *genesis.Signed, progress func(done, to
 	if err := os.CopyFS(s.dir.journal(), os.DirFS(dataDir(from).journal())); err != nil {
 		return nil, fmt.Errorf("copy the journal from %s: %w", from, err)
 	}
-	j, err := journal.Open(s.dir.journal())
+	j, err := journal.OpenForNode(s.dir.journal(), journal.NodeOptions{})
 	if err != nil {
 		return nil, explainDamage(from, err)
 	}
@@ -143,19 +143,43 @@ func (s *Survivor) Replay(from string, g *genesis.Signed, progress func(done, to
 		return nil, errors.Join(explainDamage(from, err), j.Close())
 	}
 	view, err := s.replay(j, g, progress)
+	if err == nil {
+		err = j.Sync()
+	}
+	if err == nil {
+		err = opensStrictly(s.dir.journal())
+	}
 	return view, errors.Join(explainDamage(from, err), j.Close())
 }
 
-// verifyLeaves compares all leaves with the tree, since the replay reads only those after the snapshot. It tolerates
-// corrupt outcomes and index runs, which the new nodes compute again. Verify reaches those after the tree.
+// opensStrictly returns the error with which the readers of a start would refuse its journal, as for a lost segment of outcomes.
+func opensStrictly(dir string) error {
+	j, err := journal.OpenReadOnly(dir)
+	if err != nil {
+		return err
+	}
+	return j.Close()
+}
+
+// verifyLeaves proves all leaves of the copy and corrects its hashes, since the replay reads only those after the snapshot.
+// The new nodes compute outcomes and index again, so it ignores the outcomes, and drops corrupt runs.
 func verifyLeaves(j *journal.Journal, progress func(done, total uint64)) error {
-	err := j.Verify(progress)
-	if damaged, ok := errors.AsType[*journal.DamagedError](err); ok {
-		if part := filepath.Dir(damaged.File); part == "outcomes" || part == "index" {
-			return nil
+	var runs []journal.Part
+	for p, more := j.PartAfter(journal.Part{}); more; p, more = j.PartAfter(p) {
+		switch p.Kind {
+		case journal.PartIndex:
+			if j.Check(p) != nil {
+				runs = append(runs, p)
+			}
+		case journal.PartLeaves:
+			if err := j.Check(p); err != nil {
+				return err
+			}
+			progress(min((p.Number+1)*j.SegmentRecords(), j.Size()), j.Size())
+		case journal.PartOutcomes:
 		}
 	}
-	return err
+	return j.DropRuns(runs)
 }
 
 // explainDamage replaces the advice of a corrupt journal, which is for a committee that still works.
@@ -164,8 +188,11 @@ func explainDamage(node string, err error) error {
 	if !ok {
 		return err
 	}
-	return fmt.Errorf("the journal of this node is corrupt (%s: %s): use another node, or a backup",
-		filepath.Join(dataDir(node).journal(), damaged.File), damaged.Problem)
+	advice := "use another node, or a backup"
+	if filepath.Ext(damaged.File) == ".sealed" { // all nodes have the same
+		advice = "copy that file from another node, or " + advice
+	}
+	return fmt.Errorf("the journal of this node is corrupt (%s: %s): %s", filepath.Join(dataDir(node).journal(), damaged.File), damaged.Problem, advice)
 }
 
 func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(done, total uint64)) (*fsm.View, error) {

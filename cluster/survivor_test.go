@@ -13,7 +13,8 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 )
 
-// Old leaves of a survivor are not replayed, but their damage must refuse the start. Its index is not needed.
+// Old leaves of a survivor are not replayed, but their damage must refuse the start. Its hashes are corrected, and
+// its index is not needed.
 func TestCorruptSurvivorIsNoSource(t *testing.T) {
 	const (
 		leaves = 1<<14 + 1 // one sealed segment
@@ -21,7 +22,7 @@ func TestCorruptSurvivorIsNoSource(t *testing.T) {
 	)
 	whole := t.TempDir()
 	synctest.Test(t, func(t *testing.T) { fillJournal(t, whole, leaves, rows) })
-	for file, refused := range map[string]bool{"leaves/0000000000.sealed": true, "hashes": true, "index/*.run": false} {
+	for file, refused := range map[string]bool{"leaves/0000000000.sealed": true, "hashes": false, "index/*.run": false} {
 		dir := t.TempDir()
 		mustSucceed(t, os.CopyFS(dir, os.DirFS(whole)))
 		paths, err := filepath.Glob(filepath.Join(dir, file))
@@ -29,13 +30,16 @@ func TestCorruptSurvivorIsNoSource(t *testing.T) {
 			t.Fatalf("%s: %v, %v", file, paths, err)
 		}
 		flip(t, paths[0], 200)
-		j, err := journal.Open(dir)
+		j, err := journal.OpenForNode(dir, journal.NodeOptions{})
 		mustSucceed(t, err)
 		if j.Verify(nil) == nil {
 			t.Fatalf("%s is not corrupt", file)
 		}
 		if err := verifyLeaves(j, noProgress); (err != nil) != refused {
 			t.Errorf("%s: %v", file, err)
+		}
+		if err := j.Verify(nil); (err != nil) != refused {
+			t.Errorf("%s, afterwards: %v", file, err)
 		}
 		mustSucceed(t, j.Close())
 	}
