@@ -168,7 +168,7 @@ func TestAuditorKeepsItsBooks(t *testing.T) {
 
 func TestFollowersRestDuringADigest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := leafFollower{replica: new(replica), share: leafShare, looked: time.Now()}
+		f := leafFollower{replica: new(replica), share: leafShare, load: loadMeter{looked: time.Now()}}
 		f.replica.digesting.Add(1)
 		time.AfterFunc(900*time.Millisecond, func() { f.replica.digesting.Add(-1) })
 		began := time.Now()
@@ -191,7 +191,7 @@ func TestFollowersRestOnlyOnABusyNode(t *testing.T) {
 		{5 * time.Second, false, (leafShare - 1) * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := leafFollower{replica: new(replica), share: leafShare, urgent: func() bool { return c.urgent }, looked: time.Now()}
+			f := leafFollower{replica: new(replica), share: leafShare, urgent: func() bool { return c.urgent }, load: loadMeter{looked: time.Now()}}
 			go func() {
 				for pause(t.Context(), 100*time.Millisecond) {
 					end := f.replica.working.begin()

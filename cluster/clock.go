@@ -44,7 +44,7 @@ type committeeClock struct {
 	calls *peerClient
 	clock func() time.Time
 	alive func(peer string) bool // whether to wait for a peer
-	judge clockJudge
+	doubt doubtTracker
 }
 
 // request returns the request for the statements of a tick.
@@ -56,8 +56,8 @@ func (c *committeeClock) request(view *fsm.View, tick uint64) statementRequest {
 // state returns this node's statement for a leader, with its doubt.
 func (c *committeeClock) state(view *fsm.View, tick uint64) clockReply {
 	s := c.signOwn(view, tick)
-	c.judge.stated(tick)
-	return clockReply{statement: s, doubt: c.judge.judge(view, time.UnixMilli(s.At)).doubts()}
+	c.doubt.stated(tick)
+	return clockReply{statement: s, doubt: c.doubt.assess(view, time.UnixMilli(s.At)).doubts()}
 }
 
 // signOwn signs this node's clock reading for a tick.
@@ -261,7 +261,7 @@ func (n *Node) keepTime(a *appliedEntry) {
 	if r == nil || a.index <= n.consensus.replayed.Load() {
 		return
 	}
-	n.clocks.judge.judge(a.view, n.config.Clock()) // a later judgement would take the tick for younger than it is
+	n.clocks.doubt.assess(a.view, n.config.Clock()) // a later assessment would take the tick for younger than it is
 	at := Status{Entry: a.view.Number(), Now: a.view.Now(), Leader: n.leader(), CommitIndex: r.CommitIndex(), AppliedIndex: a.index}
 	if n.distance(at).exceeds(false, n.config.idleTick) {
 		return
@@ -292,14 +292,14 @@ func (n *Node) noteTick(median int64) {
 // watchClock compares this node's clock with the committee's time until ctx ends.
 func (n *Node) watchClock(ctx context.Context) {
 	if confirmed := n.config.ConfirmedTime; !confirmed.IsZero() {
-		n.clocks.judge.confirm(confirmed)
+		n.clocks.doubt.confirm(confirmed)
 	}
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	wait.Go(func() { n.members.runPerPeer(ctx, n.compareAfterStart) })
 	var since time.Time
 	for pause(ctx, clockCheck*n.config.timeScale()) {
-		n.judgeClock() // the wait begins also if no leader requests a statement
+		n.assessClock() // the wait begins also if no leader requests a statement
 		since = n.compareClocks(since, time.Now())
 	}
 }

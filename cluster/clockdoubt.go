@@ -43,8 +43,8 @@ type ClockDoubt struct {
 	ContradictedBy string
 }
 
-// A clockJudge decides whether this node doubts its clock. It stores nothing, so a restart begins the wait again.
-type clockJudge struct {
+// A doubtTracker decides whether this node doubts its clock. It stores nothing, so a restart begins the wait again.
+type doubtTracker struct {
 	mu sync.Mutex
 	// known is the highest replicated or confirmed time. The monotonic clock carries it on, so it is at least that late.
 	known tickTime
@@ -63,28 +63,28 @@ type clockJudge struct {
 	objector  string
 }
 
-// A replicatedTime is the part of a view that a clockJudge reads.
+// A replicatedTime is the part of a view that a doubtTracker reads.
 type replicatedTime interface {
 	Now() int64
 	Tick() uint64
 }
 
 // confirm records that it is at least so late.
-func (j *clockJudge) confirm(at time.Time) {
+func (j *doubtTracker) confirm(at time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.learn(at.UnixMilli())
 }
 
 // learn raises the known time. The caller holds the lock.
-func (j *clockJudge) learn(at int64) {
+func (j *doubtTracker) learn(at int64) {
 	if j.known.at.IsZero() || at > j.known.now().UnixMilli() {
 		j.known = tickTime{median: at, at: time.Now()}
 	}
 }
 
 // stated records that a leader has this node's statement for a tick.
-func (j *clockJudge) stated(tick uint64) {
+func (j *doubtTracker) stated(tick uint64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.asked == 0 {
@@ -93,14 +93,14 @@ func (j *clockJudge) stated(tick uint64) {
 }
 
 // contradict records that a peer has stayed up, and knows a time that is far before this node's clock.
-func (j *clockJudge) contradict(peer string, known int64) {
+func (j *doubtTracker) contradict(peer string, known int64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.objector, j.objection = peer, tickTime{median: known, at: time.Now()}
 }
 
-// A clockJudgement is the result of judging one reading of this node's clock.
-type clockJudgement struct {
+// A clockAssessment is the result for one reading of this node's clock.
+type clockAssessment struct {
 	ClockDoubt
 	known    time.Time
 	stayedUp bool
@@ -108,13 +108,13 @@ type clockJudgement struct {
 	unchecked bool
 }
 
-func (c clockJudgement) doubts() bool { return c.Left > 0 }
+func (c clockAssessment) doubts() bool { return c.Left > 0 }
 
-// judge takes over the time of a view, and judges a reading of this node's clock.
+// assess takes over the time of a view, and assesses a reading of this node's clock.
 //
 // The wait counts only the time that replicated time loses against the monotonic clock. So it never ends while the
 // others go on, and a hostile leader cannot begin it again with small steps.
-func (j *clockJudge) judge(view replicatedTime, reading time.Time) clockJudgement {
+func (j *doubtTracker) assess(view replicatedTime, reading time.Time) clockAssessment {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	now := view.Now()
@@ -122,7 +122,7 @@ func (j *clockJudge) judge(view replicatedTime, reading time.Time) clockJudgemen
 	if j.asked != 0 && view.Tick() >= j.asked {
 		j.stayedUp = true
 	}
-	result := clockJudgement{known: j.known.now(), stayedUp: j.stayedUp}
+	result := clockAssessment{known: j.known.now(), stayedUp: j.stayedUp}
 	if !farAhead(reading, result.known) {
 		j.since, j.stood = time.Time{}, tickTime{}
 		return result
@@ -154,8 +154,8 @@ func farAhead(reading, of time.Time) bool { return reading.Sub(of) > clockSlack 
 // trustedTime returns this node's clock, or the known time while the node doubts the clock.
 func (c *committeeClock) trustedTime(view *fsm.View) time.Time {
 	reading := c.clock()
-	if judged := c.judge.judge(view, reading); judged.doubts() {
-		return judged.known
+	if assessed := c.doubt.assess(view, reading); assessed.doubts() {
+		return assessed.known
 	}
 	return reading
 }
@@ -163,11 +163,11 @@ func (c *committeeClock) trustedTime(view *fsm.View) time.Time {
 // answerComparison states the time that this node knows, if it has stayed up. That is not just its clock, which may have
 // jumped ahead together with the caller's, or be set back.
 func (c *committeeClock) answerComparison(view *fsm.View) statementAnswer {
-	judged := c.judge.judge(view, c.clock())
-	if !judged.stayedUp {
+	assessed := c.doubt.assess(view, c.clock())
+	if !assessed.stayedUp {
 		return statementAnswer{}
 	}
-	return statementAnswer{Known: max(judged.known.UnixMilli(), c.trustedTime(view).UnixMilli())}
+	return statementAnswer{Known: max(assessed.known.UnixMilli(), c.trustedTime(view).UnixMilli())}
 }
 
 // vouched reports whether a node without doubt states the median, or almost as late a time. The first tick of a cluster
@@ -179,14 +179,16 @@ func (c *clockCollection) vouched() bool {
 	})
 }
 
-func (n *Node) judgeClock() clockJudgement { return n.clocks.judge.judge(n.View(), n.config.Clock()) }
+func (n *Node) assessClock() clockAssessment {
+	return n.clocks.doubt.assess(n.View(), n.config.Clock())
+}
 
 // ClockDoubt returns this node's doubt about its own clock. A node that does not take part yet has none.
 func (n *Node) ClockDoubt() ClockDoubt {
 	if n.raft.Load() == nil {
 		return ClockDoubt{}
 	}
-	return n.judgeClock().ClockDoubt
+	return n.assessClock().ClockDoubt
 }
 
 // doubtsClock reports whether this node doubts its clock. It then cannot tell whether its leader should make a tick.
@@ -199,11 +201,11 @@ func (n *Node) leaderClock() time.Time { return n.clocks.trustedTime(n.View()) }
 // compareAfterStart requests the time that a peer knows, for as long as this node's clock is ahead after its start.
 func (n *Node) compareAfterStart(ctx context.Context, peer string) {
 	for {
-		judged := n.judgeClock()
-		if judged.stayedUp {
+		assessed := n.assessClock()
+		if assessed.stayedUp {
 			return
 		}
-		if judged.unchecked && n.members.isActive(peer) {
+		if assessed.unchecked && n.members.isActive(peer) {
 			n.compareWith(ctx, peer)
 		}
 		if !pause(ctx, compareEvery) {
@@ -220,6 +222,6 @@ func (n *Node) compareWith(ctx context.Context, peer string) {
 	question.Compare = true
 	a, err := n.calls.statement(ctx, peer, question)
 	if err == nil && validTime(a.Known) && farAhead(n.config.Clock(), time.UnixMilli(a.Known)) {
-		n.clocks.judge.contradict(peer, a.Known)
+		n.clocks.doubt.contradict(peer, a.Known)
 	}
 }

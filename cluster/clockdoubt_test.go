@@ -8,28 +8,28 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// A judgedClock is a clockJudge with the replicated time that it reads.
-type judgedClock struct {
-	clockJudge
+// A assessedClock is a doubtTracker with the replicated time that it reads.
+type assessedClock struct {
+	doubtTracker
 	t    *testing.T
 	now  time.Time
 	tick uint64
 }
 
-func (c *judgedClock) Now() int64   { return c.now.UnixMilli() }
-func (c *judgedClock) Tick() uint64 { return c.tick }
+func (c *assessedClock) Now() int64   { return c.now.UnixMilli() }
+func (c *assessedClock) Tick() uint64 { return c.tick }
 
 // want judges a clock that is ahead of the test's.
-func (c *judgedClock) want(what string, ahead, left time.Duration) {
+func (c *assessedClock) want(what string, ahead, left time.Duration) {
 	c.t.Helper()
-	if got := c.judge(c, time.Now().Add(ahead)).Left; got != left {
+	if got := c.assess(c, time.Now().Add(ahead)).Left; got != left {
 		c.t.Errorf("%s: %v left, want %v", what, got, left)
 	}
 }
 
 func TestDoubtOfNodeThatStayedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &judgedClock{t: t, now: time.Now(), tick: 7}
+		c := &assessedClock{t: t, now: time.Now(), tick: 7}
 		c.stated(7)
 		const step = 3*time.Hour + clockSlack
 		c.want("a small step", clockSlack, 0)
@@ -56,7 +56,7 @@ func TestDoubtOfNodeThatStayedUp(t *testing.T) {
 
 func TestDoubtAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &judgedClock{t: t, now: time.Now(), tick: 7}
+		c := &assessedClock{t: t, now: time.Now(), tick: 7}
 		const step = 30*time.Hour + clockSlack
 		c.want("a short outage", 6*time.Minute, 10*time.Second)
 		c.want("a long outage", step, briefDoubt)
@@ -68,7 +68,7 @@ func TestDoubtAfterStart(t *testing.T) {
 		c.want("the brief wait is over", step, 0)
 		c.contradict("node-c", time.Now().UnixMilli())
 		c.want("a node that stayed up contradicts", step, time.Hour-20*time.Second)
-		if by := c.judge(c, time.Now().Add(step)).ContradictedBy; by != "node-c" {
+		if by := c.assess(c, time.Now().Add(step)).ContradictedBy; by != "node-c" {
 			t.Errorf("contradicted by %q", by)
 		}
 		c.want("the clock is set right", 0, 0)

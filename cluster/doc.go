@@ -66,6 +66,7 @@
 //	fork.go earlyreplay.go                   two histories, and the replay that proves them
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
 //	erajoin.go                               nodes that join after a recovery
+//	startcheck.go checkstore.go              one replay of a start, and its stored result
 //	wire.go calls.go serve.go                calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,

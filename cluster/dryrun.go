@@ -51,11 +51,13 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 		return DryRunReport{}, errors.New("the node was not opened for a dry run")
 	}
 	report := DryRunReport{Fresh: n.fresh}
+	if n.fresh {
+		return report, nil
+	}
 	var err error
-	switch {
-	case n.fresh:
-	case n.tailDamage() != nil:
-		n.config.Logger.Error("the newest snapshot needs a corrupt segment of the journal, so a start first fetches that from a peer", "error", n.tailDamage())
+	switch damage := n.tailDamage(); {
+	case damage != nil:
+		n.config.Logger.Error("the newest snapshot needs a corrupt segment of the journal, so a start first fetches that from a peer", "error", damage)
 		report.Unchecked = append(report.Unchecked, "the newest snapshot and the replay of Raft's log, because they need that segment")
 	case n.raftStore == nil:
 		report.Unchecked = append(report.Unchecked, "the entries of Raft's log, their replay and the index of statements, because the node runs",
@@ -64,7 +66,7 @@ func (n *Node) DryRun(ctx context.Context) (DryRunReport, error) {
 	default:
 		err = n.dryStart(ctx, &report)
 	}
-	if err == nil && !n.fresh {
+	if err == nil {
 		n.repeatFailedReads()
 		n.reportJournalDamage()
 	}

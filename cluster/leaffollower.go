@@ -25,19 +25,23 @@ type leafFollower struct {
 	share   time.Duration // see leafShare
 	urgent  func() bool   // whether somebody waits; it may be nil
 	read    uint64        // number of leaves read
+	load    loadMeter
+}
 
+// A loadMeter measures the load of a node for one goroutine.
+type loadMeter struct {
 	looked  time.Time     // at the node's load
 	working time.Duration // the time that entries had taken then
 	busy    bool
 }
 
-// nodeIsBusy reports whether the node applies many entries, or computes a digest for which finality waits.
-func (r *leafFollower) nodeIsBusy() bool {
-	if since := time.Since(r.looked); since >= busyOver {
-		working := r.replica.working.total()
-		r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
+// isBusy reports whether the node applies many entries, or computes a digest for which finality waits.
+func (m *loadMeter) isBusy(r *replica) bool {
+	if since := time.Since(m.looked); since >= busyOver {
+		working := r.working.total()
+		m.looked, m.working, m.busy = time.Now(), working, (working-m.working)*busyShare > since
 	}
-	return r.busy || r.replica.digesting.Load() > 0
+	return m.busy || r.digesting.Load() > 0
 }
 
 // rest pauses after work of some length if the node is busy. The pause ends early when that is over, or when urgent
@@ -45,7 +49,7 @@ func (r *leafFollower) nodeIsBusy() bool {
 func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
 	const look = 250 * time.Millisecond
 	for left := work * (r.share - 1); ; left -= look {
-		if !r.nodeIsBusy() || left <= 0 || r.urgent != nil && r.urgent() {
+		if !r.load.isBusy(r.replica) || left <= 0 || (r.urgent != nil && r.urgent()) {
 			return ctx.Err() == nil
 		}
 		if !pause(ctx, min(left, look)) {

@@ -20,12 +20,13 @@ func (n *Node) openJournal(dryRun bool) (*journal.Journal, error) {
 }
 
 func (n *Node) newScrubber() *scrub.Scrubber {
-	load := &leafFollower{replica: n.replica}
+	var load loadMeter
 	return scrub.New(scrub.Config{
 		Journal: n.journal, Path: n.dir.scrubbed(), Step: scrubStep * n.config.timeScale(), Peers: scrubPeers{n},
 		PutRows:  func(kind journal.PartKind, from, to uint64) error { return indexAgain(n.journal, kind, from, to) },
-		Complete: n.replica.journalComplete, Busy: load.nodeIsBusy, OnAltered: func() { n.alarms.raise(AlarmJournal) },
-		Clock: n.config.Clock, Faults: n.storage, Log: n.config.Logger,
+		Complete: n.replica.journalComplete, Busy: func() bool { return load.isBusy(n.replica) },
+		OnAltered: func() { n.alarms.raise(AlarmJournal) },
+		Clock:     n.config.Clock, Faults: n.storage, Log: n.config.Logger,
 	})
 }
 

@@ -85,7 +85,7 @@ func (l *leadership) timeIsStale() bool {
 // has clock statements of the committee like every other. Tick also confirms this node's clock, which
 // the node would doubt after such a step.
 func (n *Node) Tick() {
-	n.clocks.judge.confirm(n.config.Clock())
+	n.clocks.doubt.confirm(n.config.Clock())
 	if l := n.leadership.Load(); l != nil {
 		offer(l.tickNow, struct{}{})
 	}

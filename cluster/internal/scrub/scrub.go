@@ -1,7 +1,9 @@
 // Package scrub finds damage in the journal of a running node, and repairs it.
 //
-// One goroutine checks the parts of the journal in a circle, one a second at most. Parts in which a read has failed come
-// first. A corrupt or missing segment is fetched from peers (fetch.go), and the rows of a corrupt run of the index are
+// One goroutine checks the parts of the journal in a circle, one in three seconds, or up to one a second if it is long.
+// Parts in which a read has failed come first.
+//
+// A corrupt or missing segment is fetched from peers (fetch.go), and the rows of a corrupt run of the index are
 // computed again (index.go). Package journal proves leaves and corrects hashes. A part that cannot be repaired yet is tried
 // again, and is also checked again, because an operator may have put a copy in its place.
 //
@@ -26,6 +28,9 @@ import (
 const (
 	// shortestPass keeps the scrub from reading a short journal again and again.
 	shortestPass = 60
+	// usualPause lies between two parts, unless a pass would then take longer than usualPass: 20 hours at one step a second.
+	usualPause = 3
+	usualPass  = 72_000
 	// longestRetry limits the pause after a failed repair, which begins with one step and doubles.
 	longestRetry = 30
 )
@@ -131,35 +136,43 @@ func (s *Scrubber) checkNext() {
 	if _, more := s.Journal.PartAfter(s.progress.After); !more {
 		s.progress.After, s.progress.PassedAt = journal.Part{}, s.Clock().UnixMilli()
 	}
-	pause := shortestPass * s.Step / time.Duration(max(s.Journal.PartCount(), 1))
+	pause := pauseFor(s.Journal.PartCount(), s.Step)
 	if s.Busy() {
 		pause = max(pause, time.Since(began)*busyShare)
 	}
 	s.nextCheck = began.Add(pause)
 }
 
-// check checks a part, and reports whether it is intact.
-func (s *Scrubber) check(p journal.Part) bool {
+// pauseFor returns the time between two parts of a journal with so many. Run never takes less than one step.
+func pauseFor(parts uint64, step time.Duration) time.Duration {
+	share := step / time.Duration(max(parts, 1))
+	return max(shortestPass*share, min(usualPause*step, usualPass*share))
+}
+
+// check checks a part, and records the result.
+func (s *Scrubber) check(p journal.Part) {
 	err := s.Journal.Check(p)
-	if p.Kind == journal.PartIndex && journal.IsRepairable(err) {
-		p.Piece = 0 // the whole run is dropped
+	if errors.Is(err, journal.ErrAltered) {
+		s.OnAltered()
 	}
-	known := s.damaged[p]
-	switch {
+	switch known := s.damaged[p]; {
 	case err == nil && known != nil:
 		s.Log.Info("a part of the journal is intact again", "part", p.String())
 		s.forget(p)
 	case err != nil && known != nil:
 		known.err = err
-	case err != nil:
+	case err != nil && !s.runIsDamaged(p):
 		s.Log.Error("a part of the journal has failed its check", "part", p.String(), "error", err)
 		s.damaged[p] = &damage{err: err, limit: firstFetchLimit(s.Step)}
 		s.damageChanged()
 	}
-	if errors.Is(err, journal.ErrAltered) {
-		s.OnAltered()
-	}
-	return err == nil
+}
+
+// runIsDamaged reports whether another piece of the same run is damaged. One is enough, because the whole run is dropped.
+func (s *Scrubber) runIsDamaged(p journal.Part) bool {
+	return p.Kind == journal.PartIndex && slices.ContainsFunc(s.damagedParts(), func(other journal.Part) bool {
+		return other.Kind == p.Kind && other.Number == p.Number
+	})
 }
 
 // forget ends the damage of a part.
@@ -190,7 +203,11 @@ func (s *Scrubber) damagedParts() []journal.Part {
 func (s *Scrubber) repairSegments(ctx context.Context) {
 	for _, p := range s.damagedParts() {
 		d := s.damaged[p]
-		if d == nil || ctx.Err() != nil || time.Now().Before(d.retryAt) || s.check(p) {
+		if ctx.Err() != nil || time.Now().Before(d.retryAt) {
+			continue
+		}
+		s.check(p)
+		if s.damaged[p] == nil {
 			continue
 		}
 		err := d.err
