@@ -23,8 +23,8 @@ import (
 )
 
 // saveSignaturesEvery limits how often the newest signatures are written. A crash of all nodes loses those of the
-// last seconds, and then a copy that is as young is not detected. The file shares the next cut's sync of the directory.
-const saveSignaturesEvery = 5 * time.Second
+// last seconds, and then a copy that is as young is not detected.
+const saveSignaturesEvery = 10 * time.Second
 
 // An OldCopyError reports that a node's directory is an older copy of itself, such as a restored backup: a peer has
 // a signature of this node on a larger journal than the directory knows, or on another one.
@@ -100,7 +100,7 @@ func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosigna
 	if err != nil {
 		return fmt.Errorf("save the newest signatures of the members: %w", err)
 	}
-	return s.file.WriteLazily(append(data, '\n'))
+	return s.file.Write(append(data, '\n'))
 }
 
 func (s *newestSignatures) get(member string) cosignatureAnswer {

@@ -20,10 +20,9 @@ import (
 // makes a new file, as Replace does.
 type Rewriter struct {
 	path string
-	// ownSpare reports that the last write has succeeded. Any other spare, as that of a killed process, may still
-	// be on disk under the file's name, where a power cut would expose it half overwritten.
-	ownSpare bool
-	unsynced bool // the names of the last write may not be on disk
+	// settled reports that the last write has put both names on disk. Without that, as after a killed process, the
+	// disk may still have the spare under the file's name, and a power cut would expose a half-written spare.
+	settled bool
 }
 
 // NewRewriter returns the only writer of a file, which need not exist.
@@ -32,52 +31,32 @@ func NewRewriter(path string) *Rewriter { return &Rewriter{path: path} }
 // Write replaces the content of the file. After a crash the file has the old content or the new one, and the new
 // one once Write has returned.
 func (r *Rewriter) Write(data []byte) error {
-	if err := r.WriteLazily(data); err != nil {
-		return err
-	}
-	return r.finish(r.syncNames())
-}
-
-// WriteLazily is like Write, but a power cut can bring the old content back until the directory is synced. That
-// happens with the next write at the latest. It saves most bytes if another file in the directory is written more often.
-func (r *Rewriter) WriteLazily(data []byte) error { return r.finish(r.replace(data)) }
-
-// finish notes the result of a write, and names the file in its error.
-func (r *Rewriter) finish(err error) error {
-	r.ownSpare = err == nil
+	err := r.write(data)
+	r.settled = err == nil
 	if err != nil {
 		return fmt.Errorf("write %s: %w", r.path, err)
 	}
 	return nil
 }
 
-func (r *Rewriter) replace(data []byte) error {
-	if err := r.syncNames(); err != nil {
-		return err
-	}
+func (r *Rewriter) write(data []byte) error {
 	spare := r.path + TempSuffix
 	if err := r.fill(spare, data); err != nil {
 		return err
 	}
-	r.unsynced = true
-	if err := exchange(spare, r.path); !errors.Is(err, errors.ErrUnsupported) {
+	err := exchange(spare, r.path)
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = Move(spare, r.path)
+	}
+	if err != nil {
 		return err
 	}
-	return Move(spare, r.path)
-}
-
-// syncNames puts the names of the last write on disk.
-func (r *Rewriter) syncNames() error {
-	if !r.unsynced {
-		return nil
-	}
-	r.unsynced = false
 	return SyncDir(filepath.Dir(r.path))
 }
 
 // fill puts the data on disk under the name of the spare, in the same file if that is safe.
 func (r *Rewriter) fill(spare string, data []byte) error {
-	if r.ownSpare {
+	if r.settled {
 		if err := overwrite(spare, data); !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}

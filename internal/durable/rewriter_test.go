@@ -99,27 +99,12 @@ func TestFailedRewriteKeepsTheOldContent(t *testing.T) {
 	r := usedRewriter(t)
 	spare := r.path + TempSuffix
 	must(t, errors.Join(os.RemoveAll(spare), os.MkdirAll(filepath.Join(spare, "obstacle"), 0o700)))
-	if r.Write([]byte("third")) == nil || r.ownSpare {
+	if r.Write([]byte("third")) == nil || r.settled {
 		t.Error("the write has no error, or the next one would trust the spare")
 	}
 	wantContent(t, r.path, "second")
 	must(t, os.RemoveAll(spare))
 	rewrite(t, r, "fourth")
-}
-
-// A spare must not be overwritten while the disk may know it as the file itself.
-func TestLazyWriteIsSyncedBeforeTheNext(t *testing.T) {
-	r := usedRewriter(t)
-	must(t, r.WriteLazily([]byte("third")))
-	wantContent(t, r.path, "third")
-	dir := filepath.Dir(r.path)
-	must(t, os.Rename(dir, dir+"-away"))
-	err := r.WriteLazily([]byte("fourth"))
-	if failed, is := errors.AsType[*os.PathError](err); !is || failed.Path != dir {
-		t.Errorf("the write does not begin with the directory: %v", err)
-	}
-	must(t, os.Rename(dir+"-away", dir))
-	rewrite(t, r, "fifth")
 }
 
 func TestReadersSeeOnlyWholeContents(t *testing.T) {
