@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -13,5 +15,16 @@ func TestDeprecatedSyncInSteps(t *testing.T) {
 	}
 	if err := j.SyncInSteps(func(string) { steps++ }); err != nil || steps == 0 {
 		t.Errorf("%d steps, %v", steps, err)
+	}
+}
+
+func TestDeprecatedOpenDryRun(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "journal")
+	j, err := OpenDryRun(dir)
+	must(t, err)
+	fill(t, j, 3)
+	mustClose(t, j)
+	if _, err := os.Stat(dir); err == nil {
+		t.Error("a dry run has created the directory")
 	}
 }

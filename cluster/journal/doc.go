@@ -80,7 +80,7 @@
 // Open restores exactly the state that the mark describes. It cuts off records and hashes
 // beyond the mark, and removes plain segments, runs and temporary files that the mark does
 // not cover. Replay of Raft's log writes them again. So Open never has to guess which of
-// the writes before a crash reached the disk. [OpenDryRun] does the same in memory.
+// the writes before a crash reached the disk. A dry run does the same in memory.
 //
 // Two rules make this possible:
 //

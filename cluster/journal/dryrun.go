@@ -18,10 +18,6 @@ const (
 	dryRunning
 )
 
-// OpenDryRun opens a journal with all checks of [Open], but changes nothing in it and takes no lock. Appends are compared
-// with the stored records as usual, and new records stay in memory. Put and Sync have no effect.
-func OpenDryRun(dir string) (*Journal, error) { return open(dir, production, dryRunning) }
-
 // A storage is a plain segment or the hash file.
 type storage interface {
 	io.ReaderAt

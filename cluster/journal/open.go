@@ -36,7 +36,8 @@ func OpenReadOnly(dir string) (*Journal, error) {
 
 // NodeOptions are the settings of [OpenForNode].
 type NodeOptions struct {
-	// DryRun opens the journal like [OpenDryRun].
+	// DryRun makes all checks, but changes nothing in the journal and takes no lock. Appends are compared with the stored
+	// records as usual. New records and corrected hashes stay in memory. Put and Sync have no effect.
 	DryRun bool
 	// ShortSegments is for simulations, which have few records. No other function can open such a journal.
 	ShortSegments bool

@@ -113,7 +113,7 @@ func differing(originals map[string][]byte) error {
 		got := make([]byte, len(want))
 		_, err = f.ReadAt(got, 0)
 		if err := errors.Join(err, f.Close()); err != nil || !slices.Equal(got, want) {
-			time.Sleep(time.Second) // the comparison reads megabytes
+			<-time.After(time.Second) // the comparison reads megabytes
 			return fmt.Errorf("%s differs: %w", path, err)
 		}
 	}
@@ -134,7 +134,7 @@ func (l *lookout) measureReplacement(i int) {
 	signs := make(chan time.Time, 1)
 	go func() { // the runbook's last command waits until the node is ready
 		for l.t.Context().Err() == nil && !slices.Contains(first.Cosigners, "node-d") {
-			time.Sleep(50 * time.Millisecond)
+			<-time.After(50 * time.Millisecond)
 			first, _ = l.status(l.node)
 		}
 		signs <- time.Now()
