@@ -138,7 +138,7 @@ func (n *Node) judgeReadiness(s *Status) {
 	noTicks := s.LastTickMs < 0 || s.LastTickMs > readyTicks*n.config.idleTick.Milliseconds()
 	add(noTicks, "no recent clock tick")
 	if doubt := n.ClockDoubt(); !s.Behind && doubt.stopsService(noTicks) { // a node that is behind knows only an old time
-		add(true, "the node's clock is %s ahead of the last time that it knows, so it waits up to %s",
+		add(true, "the node's clock is %s ahead of the last time that it knows, as after an outage, so it waits up to %s",
 			phrase.Rounded(doubt.Step.Milliseconds()), phrase.Rounded(doubt.Left.Milliseconds()))
 	}
 	add(len(s.Alarms) > 0, "replicated alarm: %s", strings.Join(s.Alarms, ", "))

@@ -190,7 +190,7 @@ func explainDamage(node string, err error) error {
 	}
 	advice := "use another node, or a backup"
 	if filepath.Ext(damaged.File) == ".sealed" { // all nodes have the same
-		advice = "copy that file from another node, or " + advice
+		advice = "replace that file with the one of another node or of a backup, which loses nothing; otherwise " + advice
 	}
 	return fmt.Errorf("the journal of this node is corrupt (%s: %s): %s", filepath.Join(dataDir(node).journal(), damaged.File), damaged.Problem, advice)
 }

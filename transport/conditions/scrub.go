@@ -15,7 +15,7 @@ func (s *Sight) unreadableJournals() []Finding {
 		t := faultsOf(node, status, ofJournal)
 		switch {
 		case status.UnrepairedParts > 0:
-			t.add(0, "It has failed to repair %s so far, and keeps trying.", phrase.Count(uint64(status.UnrepairedParts), "part"))
+			t.add(0, "It has failed to repair %s so far, and keeps trying. A segment that no node has must come from a backup.", phrase.Count(uint64(status.UnrepairedParts), "part"))
 		case status.CorruptParts > 0:
 			t.add(0, "It is repairing %s.", phrase.Count(uint64(status.CorruptParts), "part"))
 		}

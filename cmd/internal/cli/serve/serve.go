@@ -33,7 +33,8 @@ start. It waits until the cluster has applied the command, catches up, and becom
       --join replace.json
 
 After most disks were lost, the new nodes need the signed era and its start directory at their
-first start. Each replays the whole journal (runbooks/recover-committee.md):
+first start. Each replays the whole journal, unless "recover check --dir" has done so
+(runbooks/recover-committee.md):
 
    tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json \
       --recovery era.json --recovery-start start
