@@ -41,6 +41,9 @@ func TestNewNodeCosignsBeforeItHasTheJournal(t *testing.T) {
 		if _, _, err := a.members[d].Outcome(old.Identity()); !errors.Is(err, ErrIncomplete) {
 			t.Errorf("an old outcome: %v", err)
 		}
+		if _, err := a.members[d].Receipt(5); !errors.Is(err, ErrIncomplete) {
+			t.Errorf("an old receipt: %v", err)
+		}
 		a.makeLead(d)
 		if answer := a.members[d].submitOnce(t.Context(), []*fsm.Command{reparse(t, old)})[0]; answer.Err == nil {
 			t.Errorf("the leader with a gap answers a resend with %+v", answer)

@@ -96,6 +96,9 @@ type Published struct {
 func (n *Node) Witnessed(size uint64) (Published, error) {
 	view, final := n.View(), n.finality.published.Newest()
 	if final.Note == nil || final.Size < size {
+		if !n.replica.journalComplete() { // it publishes nothing, although the others do
+			return Published{}, ErrIncomplete
+		}
 		return Published{}, ErrNotFinal
 	}
 	named := view.Witnessing()

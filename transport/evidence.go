@@ -248,6 +248,9 @@ func (srv *Server) checkpoint(w http.ResponseWriter, _ *http.Request) error {
 	if errors.Is(err, cluster.ErrNotWitnessed) {
 		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed})
 	}
+	if errors.Is(err, cluster.ErrIncomplete) {
+		return err
+	}
 	return writeCheckpoint(w, published.Note)
 }
 

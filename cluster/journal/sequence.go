@@ -280,7 +280,8 @@ func (q *sequence) leftovers() (paths []string, err error) {
 		_, isTemp := parseNumbered(e.Name(), sealedSuffix+tempSuffix)
 		switch {
 		case isSealed && (sealed+1)*q.lay.segment > count:
-			return nil, &DamagedError{File: markName, Problem: "it is older than " + filepath.Join(q.name, e.Name()), Index: count}
+			problem := "it is older than " + filepath.Join(q.name, e.Name()) + "; if you have copied that file there yourself, just remove it again"
+			return nil, &DamagedError{File: markName, Problem: problem, Index: count}
 		case isTemp, isPlain && plain >= known, isPlain && q.segments[plain].hasSealedFile():
 			paths = append(paths, filepath.Join(q.dir, e.Name()))
 		}

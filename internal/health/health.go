@@ -77,8 +77,11 @@ func (c Committee) Count() Count {
 	out.Complete = len(all) == len(out.Running)
 	out.Working = linked(c.reports(func(r Report) bool { return r.Fit }))
 	out.Voters = linked(c.reports(func(r Report) bool { return r.Fit || r.VotesOnly }))
-	for _, r := range c.reports(func(r Report) bool { return !r.Incomplete }) {
-		out.Copies = append(out.Copies, r.Node)
+	for _, r := range all {
+		// Any report counts here: a node before 1.4.0 states its damage only to its peers.
+		if !slices.ContainsFunc(c.Reports, func(other Report) bool { return other.Node == r.Node && other.Incomplete }) {
+			out.Copies = append(out.Copies, r.Node)
+		}
 	}
 
 	// A leader keeps its seat only while enough nodes follow it. Of more than f nodes that claim to have one, one is honest.

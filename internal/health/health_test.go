@@ -70,3 +70,14 @@ func TestANodeWithoutAReportIsNoReserve(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A node without its whole journal is a voter and a reserve, but no copy. Its peers may know that better than its own report.
+func TestVotersAndCopies(t *testing.T) {
+	c := committee("abc", 2, "")
+	c.Reports[1].Fit, c.Reports[1].VotesOnly, c.Reports[1].Incomplete = false, true, true
+	c.Reports = append(c.Reports, Report{Node: "c", Incomplete: true, FromPeer: true})
+	count := c.Count()
+	if len(count.Working) != 2 || len(count.Voters) != 3 || count.Spare() != 1 || !slices.Equal(count.Copies, []string{"a"}) {
+		t.Errorf("%+v", count)
+	}
+}

@@ -87,6 +87,9 @@ func (s *Sight) lastTick() int64 {
 }
 
 func (s *Sight) notFinal() []Finding {
+	if s.fetchesJournal() { // it publishes no checkpoint meanwhile
+		return nil
+	}
 	if s.IsFinal(s.FinalSize) || s.starting() || s.ms()-s.CheckpointAt < FinalityDelay.Milliseconds() || s.isCutOff() {
 		return nil
 	}

@@ -147,6 +147,10 @@ func TestCommittee(t *testing.T) {
 			s.CheckpointAt, s.View = now.Add(-time.Minute).UnixMilli(), uncovered
 		}, []string{"not_final"}},
 		{"nothing has ever become final", func(s *Sight) { s.CheckpointAt, s.FinalSize, s.View = 0, 0, uncovered }, []string{"not_final"}},
+		{"this node cosigns while it fetches its journal", func(s *Sight) {
+			s.CheckpointAt, s.FinalSize, s.View = 0, 0, uncovered
+			s.Status.NotReady, s.Status.VotesOnly = []string{"the journal is not complete yet"}, true
+		}, nil},
 		{"a leader's refused entries", func(s *Sight) {
 			s.Refused = []cluster.RefusedEntry{{Leaf: 4, Leader: "node-b", Reason: "it does not decode", At: now}, {Leaf: 5, Leader: "node-b"}, {Leaf: 9, Term: 3}}
 		}, []string{"refused_entry", "refused_entry"}},

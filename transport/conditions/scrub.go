@@ -10,6 +10,9 @@ import (
 // repairShownFor is the time for which a repair of the journal is a condition.
 const repairShownFor = time.Hour
 
+// fetchesJournal reports whether this node's journal has a gap.
+func (s *Sight) fetchesJournal() bool { return !s.Status.ReceiptsReady && len(s.Status.NotReady) > 0 }
+
 func (s *Sight) unreadableJournals() []Finding {
 	return s.troubledNodes(seeLog, func(node string, status cluster.Status) trouble {
 		t := faultsOf(node, status, ofJournal)

@@ -37,6 +37,6 @@ func (s *Sight) timeAhead() []Finding {
 		return nil
 	}
 	return []Finding{{Object: s.Node, Sentence: fmt.Sprintf(
-		"The committee's time is %s ahead of the nodes' clocks. No window ends, and commands may be refused, until the clocks reach %s.",
-		phrase.Rounded(ahead), time.UnixMilli(s.Now()).UTC().Format(time.RFC3339))}}
+		"On %s, the committee's time is %s ahead of the nodes' clocks. No window ends, and commands may be refused, until the clocks reach %s.",
+		s.Node, phrase.Rounded(ahead), time.UnixMilli(s.Now()).UTC().Format(time.RFC3339))}}
 }

@@ -36,7 +36,7 @@ func TestTimeAhead(t *testing.T) {
 		t.Errorf("within the tolerance: %+v", found)
 	}
 	tickAt(t, m, step.Add(-30*day))
-	const want = "The committee's time is 30 days ahead of the nodes' clocks. No window ends, and commands may be refused, until the clocks reach 2027-02-01T12:00:00Z."
+	const want = "On node-a, the committee's time is 30 days ahead of the nodes' clocks. No window ends, and commands may be refused, until the clocks reach 2027-02-01T12:00:00Z."
 	if found := (&Sight{View: m.View(), Node: "node-a"}).timeAhead(); len(found) != 1 || found[0].Object != "node-a" || found[0].Sentence != want {
 		t.Errorf("found %+v", found)
 	}

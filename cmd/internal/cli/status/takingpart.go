@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -59,7 +60,10 @@ func (s committeeStatus) butUnreached() string {
 
 // obstacle continues the count of the running nodes with what that count does not show.
 func (s committeeStatus) obstacle() string {
+	waits := func(n *nodeStatus) bool { return n.Status.Role == cluster.RoleLeader && !n.Status.Ready }
 	switch {
+	case !s.Commits && s.Alive-len(s.Unreached) >= s.CosignersNeeded && slices.ContainsFunc(answering(s.nodes), waits):
+		return ", but their leader is not ready"
 	case !s.Commits && s.Alive-len(s.Unreached) >= s.CosignersNeeded:
 		return ", but they have no leader"
 	case s.Commits && s.Voters > 0 && s.Voters < s.Alive-len(s.Unreached):
