@@ -31,7 +31,7 @@ cat >"$dir/program" <<'END'
 #!/usr/bin/env bash
 set -eu
 here=$(dirname "$0")
-if [[ $1 == serve && $3 == "$here"/run/pace/* ]]; then
+if [[ $1 == serve && ${3:-} == "$here"/run/pace/* ]]; then
 	moved=$here/$(basename "$3")/data
 	mv "$3" "$moved"
 	ln -s "$moved" "$3"
