@@ -10,11 +10,6 @@ import (
 
 // Raft's log of a later era continues the state at the era's start, which only its first nodes have computed. A node that
 // joins must therefore begin with a snapshot. Raft sends one only if its log lacks the first entry.
-//
-// A snapshot is also quicker than the log if the journal is long: the node replays only its tail before it cosigns.
-
-// longJournal is the number of segments from which a joining node gets a snapshot in any era. A tail may be as long.
-const longJournal = 16
 
 // compactPause is the pause after a snapshot for a joining node has failed.
 const compactPause = time.Second
@@ -22,20 +17,13 @@ const compactPause = time.Second
 // lacksStart reports whether this node joins a later era, and has no state of it yet.
 func (n *Node) lacksStart() bool { return n.View().Era() != n.config.Genesis.Era() }
 
-// joinerNeedsSnapshot reports whether a node is joining that must not, or should not, begin with the log's first entry.
-func (n *Node) joinerNeedsSnapshot() bool {
-	laterEra := len(n.config.Genesis.Eras()) > 0
-	long := n.journal.Size() > longJournal*n.journal.SegmentRecords()
-	return len(n.members.joining()) > 0 && (laterEra || long)
-}
-
-// compactForJoining removes the first entries of the log when such a node joins. Every node does so, since any of them
+// compactForJoining removes the first entries of a later era's log when a node joins. Every node does so, since any of them
 // may lead.
 func (n *Node) compactForJoining(ctx context.Context) {
-	for {
+	for len(n.config.Genesis.Eras()) > 0 {
 		changed := n.members.changed.next()
 		var again <-chan time.Time
-		if first, err := n.raftStore.FirstIndex(); err == nil && first == 1 && n.joinerNeedsSnapshot() {
+		if first, err := n.raftStore.FirstIndex(); err == nil && first == 1 && len(n.members.joining()) > 0 {
 			if err := n.consensus.dropFirstEntries(n.raft.Load()); err != nil {
 				n.config.Logger.Debug("could not take a snapshot for a joining node yet", "error", err)
 			}

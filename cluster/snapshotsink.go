@@ -48,6 +48,11 @@ func (k *snapshotSink) Close() error {
 		if err := k.finish(); err != nil {
 			return err
 		}
+		if j := k.store.replica.journal; j.Size() > longJournal*j.SegmentRecords() {
+			if err := k.store.log.dropFirstEntry(k.index); err != nil {
+				return err
+			}
+		}
 		return k.store.log.trim(k.index, trailingBytes)
 	}
 	x, err := k.verify()
