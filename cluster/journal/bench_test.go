@@ -191,3 +191,18 @@ func BenchmarkRead(b *testing.B) {
 	})
 	mustClose(b, j)
 }
+
+// BenchmarkCheck measures the scrub's work for one sealed segment, from the disk.
+func BenchmarkCheck(b *testing.B) {
+	j, err := OpenForNode(b.TempDir(), NodeOptions{})
+	must(b, err)
+	defer mustClose(b, j)
+	for r := rand.New(rand.NewPCG(1, 2)); j.Size() < production.segment; {
+		leaves, hashes := benchLeaves(r)
+		must(b, j.Append(j.Size(), leaves, hashes))
+	}
+	finishBackground(b, j)
+	for b.Loop() {
+		must(b, j.Check(Part{Kind: PartLeaves}))
+	}
+}

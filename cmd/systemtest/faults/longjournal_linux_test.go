@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -34,6 +35,12 @@ func TestLongJournal(t *testing.T) {
 	desk := r.desk(0)
 	load := newLoad(r, 100)
 	desk.growJournal(*journalLeaves)
+	for _, n := range r.nodes {
+		rig.AwaitWithin(t, longWork, "a snapshot has sealed the first segments", func() error {
+			_, err := os.Stat(filepath.Join(n.Dir, "journal", "leaves", "0000000008.sealed"))
+			return err
+		})
+	}
 
 	began := time.Now()
 	originals := map[string][]byte{}
@@ -54,6 +61,8 @@ func TestLongJournal(t *testing.T) {
 	r.checkReceipts()
 }
 
+var fewOpenReadings = regexp.MustCompile(`(?m)^receipt_pending_depth\{market="energy"\} \d{1,3}$`)
+
 // growJournal settles readings that share their signatures, until the journal has so many leaves.
 func (l *lookout) growJournal(leaves uint64) {
 	for {
@@ -63,12 +72,19 @@ func (l *lookout) growJournal(leaves uint64) {
 			return
 		}
 		l.must(fmt.Sprintf("tallyvault bench --target %s --genesis genesis.json --market %s --key ann.key --key ben.key "+
-			"--meters 500 --batch 1024 --per-signature 512 --for 3s", l.committee.URLs[l.node], market))
+			"--meters 1000 --batch 1024 --per-signature 512 --for 1s", l.committee.URLs[l.node], market))
+		rig.AwaitWithin(l.t, longWork, "the oracles have decided those readings", func() error {
+			metrics, err := readOps(l.nodes[l.node].Ops, "/metrics")
+			if err == nil && !fewOpenReadings.MatchString(string(metrics)) {
+				err = errors.New("thousands are open")
+			}
+			return err
+		})
 	}
 }
 
-// spoilJournal flips a bit of one segment and of one hash, and removes another segment and a run of the index. It adds
-// the content that each file must begin with afterwards.
+// spoilJournal flips a bit of one segment, removes another and zeroes some of its hashes, and removes a run of the index,
+// whose rebuild meets the flipped bit. It adds the content that each file must begin with afterwards.
 func spoilJournal(t *testing.T, dir string, node int, originals map[string][]byte) {
 	t.Helper()
 	segment := func(number int) string { return filepath.Join(dir, "leaves", fmt.Sprintf("%010d.sealed", number)) }
@@ -95,7 +111,7 @@ func spoilJournal(t *testing.T, dir string, node int, originals map[string][]byt
 	head := make([]byte, 8<<20) // the hashes of eight segments
 	_, err = hashes.ReadAt(head, 0)
 	if err == nil {
-		_, err = hashes.WriteAt(make([]byte, 8<<10), int64(len(head)-(node+1)<<19))
+		_, err = hashes.WriteAt(make([]byte, 8<<10), int64(3+node)<<20+1<<19)
 	}
 	if err := errors.Join(err, hashes.Close(), os.Remove(runs[0])); err != nil {
 		t.Fatal(err)
