@@ -1,6 +1,6 @@
 // Package logqueue passes lines to a stream whose reader may stall or disappear, without stopping their writer.
 //
-// While the stream keeps up, a write returns after the stream has its line. So a crash loses nothing, and lines to
+// While the stream keeps up, a write returns after the stream has its line. So a crash seldom loses one, and lines to
 // different streams stay in order. Otherwise lines wait in a queue, and a full queue drops its oldest ones. A line that
 // the stream refuses is dropped too. A notice with the number of dropped lines takes their place.
 package logqueue

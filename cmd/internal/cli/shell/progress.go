@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"io"
 	"os"
 
 	"github.com/schollz/progressbar/v3"
@@ -18,11 +19,15 @@ func NewProgress(c *cli.Context) *Progress { return NewProgressOf(c, "leaves") }
 
 // NewProgressOf returns a bar that counts other things than leaves.
 func NewProgressOf(c *cli.Context, things string) *Progress {
-	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
+	stream := c.App.ErrWriter
+	if queue, queued := stream.(interface{ Unwrap() io.Writer }); queued {
+		stream = queue.Unwrap()
+	}
+	if stream != os.Stderr || !OnTerminal(os.Stderr) {
 		return &Progress{page: dialogOf(c), things: things}
 	}
 	return &Progress{bar: progressbar.NewOptions64(-1,
-		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription(things),
+		progressbar.OptionSetWriter(c.App.ErrWriter), progressbar.OptionSetDescription(things),
 		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
 }
 
