@@ -3,7 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -291,12 +291,12 @@ func (r *replica) heldOutcome(ordinal uint64) []byte {
 	if r.gap == nil {
 		return nil
 	}
-	for _, result := range slices.Backward(r.gap.held) {
-		if result.FirstOrdinal <= ordinal && ordinal-result.FirstOrdinal < uint64(len(result.Outcomes)) {
-			return result.Outcomes[ordinal-result.FirstOrdinal].Record()
-		}
+	held := r.gap.held
+	i := sort.Search(len(held), func(i int) bool { return held[i].FirstOrdinal+uint64(len(held[i].Outcomes)) > ordinal })
+	if i == len(held) || ordinal < held[i].FirstOrdinal {
+		return nil
 	}
-	return nil
+	return held[i].Outcomes[ordinal-held[i].FirstOrdinal].Record()
 }
 
 // gapBeginning returns a check of outcomes that saves reading the journal from its first leaf, if the journal has

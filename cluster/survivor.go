@@ -190,7 +190,11 @@ func explainDamage(node string, err error) error {
 	}
 	advice := "use another node, or a backup"
 	if filepath.Ext(damaged.File) == ".sealed" { // all nodes have the same
-		advice = "replace that file with the one of another node or of a backup, which loses nothing; otherwise " + advice
+		source := "another node"
+		if filepath.Dir(damaged.File) == string(journal.PartLeaves) {
+			source += " or of a backup"
+		}
+		advice = "replace that file with the one of " + source + ", which loses nothing; otherwise " + advice
 	}
 	return fmt.Errorf("the journal of this node is corrupt (%s: %s): %s", filepath.Join(dataDir(node).journal(), damaged.File), damaged.Problem, advice)
 }

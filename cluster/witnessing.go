@@ -97,7 +97,7 @@ func (n *Node) Witnessed(size uint64) (Published, error) {
 	view, final := n.View(), n.finality.published.Newest()
 	if final.Note == nil || final.Size < size {
 		if !n.replica.journalComplete() { // it publishes nothing, although the others do
-			return Published{}, ErrIncomplete
+			return Published{}, fmt.Errorf("%w, so it finds the leaves %w", ErrIncomplete, ErrNotFinal)
 		}
 		return Published{}, ErrNotFinal
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -18,6 +19,8 @@ const maxGap = 4096
 type hashFile struct {
 	file storage
 	buf  []byte // scratch memory of the writer
+
+	correcting sync.Mutex // held while wrong hashes are compared and written again
 }
 
 // append writes hashes from the stored index at on.

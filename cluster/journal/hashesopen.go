@@ -31,8 +31,7 @@ func (j *Journal) extendHashes(have int64) error {
 		return err
 	})
 	if damage, damaged := errors.AsType[*DamagedError](err); damaged {
-		return fmt.Errorf("journal is corrupt: the file %s is incomplete, and computing it needs %s, which is corrupt too (%s): "+
-			"copy that segment from the journal of another node or of a backup, and start again", hashesName, damage.File, damage.Problem)
+		return lostHashesError{damage}
 	}
 	if err != nil {
 		return err
@@ -60,3 +59,13 @@ func (j *Journal) repairEdge() (err error) {
 	}
 	return j.correctSubtrees(subtreesOf(&j.edge, 0)...)
 }
+
+// A lostHashesError is the damage of a segment that keeps the opening from computing lost hashes.
+type lostHashesError struct{ segment *DamagedError }
+
+func (e lostHashesError) Error() string {
+	return fmt.Sprintf("journal is corrupt: the file %s is incomplete, and computing it needs %s, which is corrupt too (%s): "+
+		"copy that segment from the journal of another node or of a backup, and start again", hashesName, e.segment.File, e.segment.Problem)
+}
+
+func (e lostHashesError) Unwrap() error { return e.segment }

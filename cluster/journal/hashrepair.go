@@ -167,8 +167,10 @@ func (j *Journal) correctSubtrees(proven ...rootedSubtree) error {
 	return j.correctHashes(places, hashes)
 }
 
-// correctHashes writes the proven hashes that differ from the stored ones. Goroutines that do so together write the same bytes.
+// correctHashes writes the proven hashes that differ from the stored ones.
 func (j *Journal) correctHashes(places []int64, proven []tlog.Hash) error {
+	j.hashes.correcting.Lock()
+	defer j.hashes.correcting.Unlock()
 	stored, err := j.hashes.read(places)
 	if _, damaged := errors.AsType[*DamagedError](err); err != nil && !damaged {
 		return err

@@ -30,7 +30,8 @@ func (r Report) misses(peer string) bool {
 // HasLeader reports whether the node leads, or can pass commands to its leader.
 func (r Report) HasLeader() bool { return r.Leader != "" && !r.misses(r.Leader) }
 
-// A Committee has the active members and the reports about them. Only the first report of each node counts.
+// A Committee has the active members and the reports about them. Only the first report of each node counts,
+// except that any of them can show that its journal is incomplete.
 type Committee struct {
 	Members []string
 	Needed  int // k
@@ -78,7 +79,7 @@ func (c Committee) Count() Count {
 	out.Working = linked(c.reports(func(r Report) bool { return r.Fit }))
 	out.Voters = linked(c.reports(func(r Report) bool { return r.Fit || r.VotesOnly }))
 	for _, r := range all {
-		// Any report counts here: a node before 1.4.0 states its damage only to its peers.
+		// A node before 1.4.0 states its damage only to its peers.
 		if !slices.ContainsFunc(c.Reports, func(other Report) bool { return other.Node == r.Node && other.Incomplete }) {
 			out.Copies = append(out.Copies, r.Node)
 		}

@@ -143,10 +143,10 @@ func (s *Scrubber) checkNext() {
 	s.nextCheck = began.Add(pause)
 }
 
-// pauseFor returns the time between two parts of a journal with so many. Run never takes less than one step.
+// pauseFor returns the time between two parts of a journal with so many. Run sleeps in whole steps, at least one.
 func pauseFor(parts uint64, step time.Duration) time.Duration {
 	share := step / time.Duration(max(parts, 1))
-	return max(shortestPass*share, min(usualPause*step, usualPass*share))
+	return max(shortestPass*share, min(usualPause*step, usualPass*share)).Truncate(step)
 }
 
 // check checks a part, and records the result.

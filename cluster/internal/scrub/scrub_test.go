@@ -161,7 +161,7 @@ func TestFetchStopsAtItsBytes(t *testing.T) {
 }
 
 func TestPaceFollowsTheLength(t *testing.T) {
-	for parts, want := range map[uint64]time.Duration{0: time.Minute, 4: 15 * time.Second, 100: 3 * time.Second, 40_000: 1_800 * time.Millisecond} {
+	for parts, want := range map[uint64]time.Duration{0: time.Minute, 4: 15 * time.Second, 100: 3 * time.Second, 31_000: 2 * time.Second} {
 		if got := pauseFor(parts, time.Second); got != want {
 			t.Errorf("%d parts: %s, want %s", parts, got, want)
 		}
