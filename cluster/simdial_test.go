@@ -77,7 +77,7 @@ func (w *simWorld) checkReserve() {
 	for i := range w.nodes {
 		if m := w.member(i); m != nil {
 			count := m.Status().Health(m.View()).Count()
-			if count.Working = slices.DeleteFunc(count.Working, func(name string) bool { return name == w.attacking }); count.Spare() > truth {
+			if count.Voters = slices.DeleteFunc(count.Voters, func(name string) bool { return name == w.attacking }); count.Spare() > truth {
 				w.errorf("node %d lets %d nodes fail, and %d may: %+v", i, count.Spare(), truth, count)
 			}
 		}
