@@ -15,10 +15,12 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// move replaces node i by one at a new address, and waits until all nodes can prove that.
+// move replaces node i by one at a new address, and waits until all nodes can prove that. Like the runbook, it also
+// waits for Raft's configuration, before which no other node may stop.
 func (c *threeNodes) move(i int, name string) {
 	c.t.Helper()
 	changes := c.Nodes[(i+1)%3].Cluster.PolicyChanges()
+	old := c.Nodes[i].Name
 	c.Stop(i)
 	c.replaceAt(i, name, listen(c.t))
 	clear(c.clients) // they have the old address
@@ -27,6 +29,9 @@ func (c *threeNodes) move(i int, name string) {
 			steps, _, err := n.Cluster.PolicyChain()
 			return err != nil || len(steps) <= changes
 		})
+	})
+	c.Until("Raft's configuration following", func() bool {
+		return c.Logged(`step="add voter" node=`+name) && c.Logged("step=remove node="+old)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -77,6 +78,9 @@ type threeNodes struct {
 
 	mu      sync.Mutex
 	clients map[string]*client.Client // by key owner and nodes
+
+	infoMu sync.Mutex
+	info   []string // the lines that the nodes have logged at that level
 }
 
 // oneNode is a node with its API server.
@@ -296,7 +300,7 @@ func (c *threeNodes) run(i int, peer, door net.Listener) {
 	c.t.Helper()
 	n := c.Nodes[i]
 	n.Registry = prometheus.NewRegistry()
-	logger := slog.New(slog.NewTextHandler(testLog{c.t}, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.Name)
+	logger := slog.New(slog.NewTextHandler(testLog{c}, nil)).With("node", n.Name)
 	node, err := cluster.New(cluster.Config{
 		Limits: c.rates, Dir: n.dir, Genesis: c.Genesis, NodeKey: n.nodeKey, CosignerKey: n.cosignerKey, SealingKey: n.sealing,
 		Join: n.join, PeerListener: peer, Logger: logger, Registry: n.Registry, RaftTimeout: raftTimeout, Clock: c.clock,
@@ -480,10 +484,24 @@ func (c *threeNodes) Reading(nonce, register uint64, measuredAt time.Time) envel
 	return e
 }
 
-// testLog writes a node's log to the log of the test.
-type testLog struct{ t testing.TB }
+// testLog writes a node's warnings and errors to the log of the test, and keeps its other lines for [threeNodes.Logged].
+type testLog struct{ c *threeNodes }
 
 func (l testLog) Write(line []byte) (int, error) {
-	l.t.Log(strings.TrimSuffix(string(line), "\n"))
+	text := strings.TrimSuffix(string(line), "\n")
+	if _, rest, _ := strings.Cut(text, " "); !strings.HasPrefix(rest, "level=INFO ") {
+		l.c.t.Log(text)
+		return len(line), nil
+	}
+	l.c.infoMu.Lock()
+	defer l.c.infoMu.Unlock()
+	l.c.info = append(l.c.info, text)
 	return len(line), nil
+}
+
+// Logged reports whether any node has logged a line of information with this end.
+func (c *threeNodes) Logged(end string) bool {
+	c.infoMu.Lock()
+	defer c.infoMu.Unlock()
+	return slices.ContainsFunc(c.info, func(line string) bool { return strings.HasSuffix(line, end) })
 }
