@@ -439,6 +439,42 @@ func TestMergePassesACorruptRun(t *testing.T) {
 	}
 }
 
+// After a restart, the scrub checks only the pieces that it has saved. So a failed look-up must name the right one.
+func TestSuspectOfALongRunIsItsCorruptPiece(t *testing.T) {
+	const corruptBlock = pieceBlocks + 1
+	var rows []row
+	for i := range uint64((corruptBlock + 2) * runBlockRows) {
+		rows = append(rows, row{benchKey(i), i})
+	}
+	rows = sortedRows(rows)
+	path := filepath.Join(testrun.FastDir(t), "run")
+	written, err := writeRun(path, "run", 1, 0, uint64(len(rows)), sliceRows(rows))
+	must(t, err)
+	must(t, written.close())
+	change(t, path, func(b []byte) { b[runHeaderSize+corruptBlock*runBlockSize] ^= 1 })
+	start := func() *Journal {
+		r, err := openRun(path, filepath.Join(indexName, numbered(1, runSuffix)), 1)
+		must(t, err)
+		j := openForRepair(t, testrun.FastDir(t))
+		j.index.retire(nil, r)
+		return j
+	}
+
+	j := start()
+	if _, err := j.Get(rows[corruptBlock*runBlockRows+5].key); !errors.Is(err, ErrUnreadable) {
+		t.Fatalf("a look-up in the corrupt block: %v", err)
+	}
+	suspects := j.TakeSuspects()
+	if !slices.Equal(suspects, []Part{{Kind: PartIndex, Number: 1, Piece: 1}}) {
+		t.Fatalf("suspects: %#v", suspects)
+	}
+	restarted := start()
+	must(t, restarted.Check(Part{Kind: PartIndex, Number: 1}))
+	if err := restarted.Check(suspects[0]); !IsRepairable(err) {
+		t.Errorf("the suspect after a restart: %v", err)
+	}
+}
+
 // A failed read names the segments whose check repairs it.
 func TestFailedReadsMakeSuspects(t *testing.T) {
 	dir := copyOf(t, makeDamageable(t))
