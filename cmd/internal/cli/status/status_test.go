@@ -176,6 +176,15 @@ func TestStatusScreen(t *testing.T) {
 			nil,
 		},
 		{
+			"a leader that waits after a jump of its clock",
+			[]*nodeStatus{answered("node-a", 3, func(n *nodeStatus) {
+				n.Status.Role, n.Status.Ready, n.Status.Reasons = "leader", false, []string{"no recent clock tick"}
+				n.Status.Peers = []api.Peer{{Node: "node-b", Reached: true, Leader: "node-a", NotReady: true}}
+			})},
+			[]string{"commits   NO: 2 of 3 nodes are running, 2 are needed, but their leader is not ready\n"},
+			[]string{"they have no leader"},
+		},
+		{
 			"a proxy that refuses",
 			[]*nodeStatus{{URL: "https://node-a", Error: "refused", failure: wantsLogin}},
 			[]string{"! No node answers this machine: the proxy http://proxy.test wants a login", "NAME:PASSWORD"},
