@@ -167,15 +167,19 @@ func (j *Journal) correctSubtrees(proven ...rootedSubtree) error {
 	return j.correctHashes(places, hashes)
 }
 
-// correctHashes writes the proven hashes that differ from the stored ones.
+// correctHashes writes the proven hashes that differ from the stored ones. Every cosignature calls it, so the usual case
+// takes no lock: a slow read of old hashes by the scrub must not delay finality.
 func (j *Journal) correctHashes(places []int64, proven []tlog.Hash) error {
+	if stored, err := j.hashes.read(places); err == nil && slices.Equal(stored, proven) {
+		return nil
+	}
 	j.hashes.correcting.Lock()
 	defer j.hashes.correcting.Unlock()
 	stored, err := j.hashes.read(places)
 	if _, damaged := errors.AsType[*DamagedError](err); err != nil && !damaged {
 		return err
 	}
-	if slices.Equal(stored, proven) {
+	if slices.Equal(stored, proven) { // another goroutine was quicker
 		return nil
 	}
 	if err := j.writable(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -506,6 +507,42 @@ func TestFailedReadsMakeSuspects(t *testing.T) {
 			t.Errorf("%s never fails", name)
 		}
 	}
+}
+
+// A slowFile holds up the read of the first segment's hashes, as a weak sector does.
+type slowFile struct {
+	storage
+	reading, resume chan struct{}
+}
+
+func (f slowFile) ReadAt(b []byte, at int64) (int, error) {
+	if at == 0 && len(b) == int(tlog.StoredHashCount(int64(tiny.segment)))*tlog.HashSize {
+		close(f.reading)
+		<-f.resume
+	}
+	return f.storage.ReadAt(b, at)
+}
+
+// Cosigning needs the root, and must not wait for the scrub.
+func TestRootDoesNotWaitForACheck(t *testing.T) {
+	j := openForRepair(t, makeDamageable(t))
+	slow := slowFile{j.hashes.file, make(chan struct{}), make(chan struct{})}
+	j.hashes.file = slow
+	checked, rooted := make(chan error), make(chan error, 1)
+	go func() { checked <- j.Check(Part{Kind: PartLeaves}) }()
+	<-slow.reading
+	go func() {
+		_, err := j.ProvenTree().Root(j.Size())
+		rooted <- err
+	}()
+	var err error
+	select {
+	case err = <-rooted:
+	case <-time.After(time.Minute):
+		err = errors.New("the root waits for the check")
+	}
+	close(slow.resume)
+	must(t, errors.Join(err, <-checked))
 }
 
 // A dry run corrects hashes in memory alone.
