@@ -84,20 +84,63 @@ func TestFollowerWithAGapAmongFive(t *testing.T) {
 
 // Raft's log still has every entry, but its replay would take as long as the journal is.
 func TestNewNodeOfALongJournalGetsASnapshot(t *testing.T) {
+	for name, waitsAlready := range map[string]bool{"it waits for its admission": true, "the log has no snapshot yet": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval, c.shortSegments = time.Hour, true }).startAll()
+				leader := c.leader()
+				c.must(leader, c.deposits("long", longJournal*40)...)
+				c.awaitAllFinal(leader)
+				gone := c.other(leader)
+				c.stop(gone)
+				d, command := c.addReplacement(c.name(gone))
+				if waitsAlready {
+					mustSucceed(t, c.members[leader].raft.Load().Snapshot().Error())
+					c.start(d)
+					c.must(leader, command)
+				} else {
+					c.must(leader, command)
+					sleepInBubble(time.Second)
+					c.start(d)
+				}
+				c.awaitVoters(c.runningNodes()...)
+				if first, err := c.members[d].raftStore.FirstIndex(); err != nil || first == 1 {
+					t.Errorf("its log begins with entry %d: %v", first, err)
+				}
+			})
+		})
+	}
+}
+
+// After a rolling restart at f = 1, no follower can confirm the place of the leader's older snapshot.
+func TestNewNodeGetsASnapshotThatOthersCanConfirm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval, c.shortSegments = time.Hour, true }).startAll()
+		c := newCommitteeInMemory(t, 5, func(c *Config) { c.SnapshotInterval, c.TrailingLogs = time.Hour, 2 }).startAll()
 		leader := c.leader()
-		c.must(leader, c.deposits("long", longJournal*40)...)
+		c.must(leader, c.deposits("early", 10)...)
 		c.awaitAllFinal(leader)
 		mustSucceed(t, c.members[leader].raft.Load().Snapshot().Error())
+		c.must(leader, c.deposit("later"))
+		c.awaitAllFinal(leader)
+		for i := range 5 {
+			if i != leader {
+				mustSucceed(t, c.members[i].raft.Load().Snapshot().Error())
+				c.stop(i)
+				c.start(i)
+				sleepInBubble(3 * time.Second)
+			}
+		}
+		if c.leader() != leader {
+			t.Fatal("the leader has changed")
+		}
 		gone := c.other(leader)
 		c.stop(gone)
 		d, command := c.addReplacement(c.name(gone))
 		c.start(d)
 		c.must(leader, command)
-		c.awaitVoters(c.runningNodes()...)
-		if first, err := c.members[d].raftStore.FirstIndex(); err != nil || first == 1 {
-			t.Errorf("its log begins with entry %d: %v", first, err)
+		sleepInBubble(10 * time.Second)
+		if _, pending := c.members[leader].View().Pending(); pending {
+			t.Error("the replacement is still pending")
 		}
 	})
 }

@@ -56,6 +56,7 @@
 //	snapshotfiles.go snapshotstore.go        snapshots on disk, and the log beside them
 //	snapshotsink.go incoming.go restore.go   snapshots from the leader,
 //	place.go                                 and their place in Raft's log
+//	joinsnapshot.go                          the snapshot for a node that joins
 //	backfill.go missing.go                   leaves fetched from peers
 //	recenttree.go copies.go                  cosigning and leading without the whole journal
 //	scrub.go                                 repairs of the journal
@@ -65,7 +66,6 @@
 //	oldcopy.go rafthold.go                   and old copies of a directory
 //	fork.go earlyreplay.go                   two histories, and the replay that proves them
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
-//	erajoin.go                               nodes that join after a recovery
 //	startcheck.go checkstore.go              one replay of a start, and its stored result
 //	wire.go calls.go serve.go                calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,

@@ -179,9 +179,6 @@ func (g *guardedLog) deleteFront(from, to uint64) error {
 	return g.recentLog.DeleteRange(from, to)
 }
 
-// longJournal is the number of segments from which a joining node gets a snapshot. The tail of one may be as long.
-const longJournal = 16
-
 // dropFirstEntry makes Raft send a snapshot to a joining node. Otherwise the node would replay a long journal from
 // the log before it can cosign. index is the last entry of the newest snapshot.
 func (g *guardedLog) dropFirstEntry(index uint64) error {

@@ -179,7 +179,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.followConfiguration)
 	begin(n.leaveWhenReleased)
 	begin(n.watchRemoval)
-	begin(n.compactForJoining)
+	begin(n.snapshotForJoining)
 	begin(n.watchEra)
 	begin(n.auditor.run)
 	begin(n.epochTotals.run)

@@ -48,7 +48,7 @@ func (k *snapshotSink) Close() error {
 		if err := k.finish(); err != nil {
 			return err
 		}
-		if j := k.store.replica.journal; j.Size() > longJournal*j.SegmentRecords() {
+		if isLong(k.store.replica.journal) {
 			if err := k.store.log.dropFirstEntry(k.index); err != nil {
 				return err
 			}

@@ -34,7 +34,7 @@ var internalLimits = []internalGroup{
 	{"sizes of batches, caches and steps of work, and pauses between attempts; the rest follows later", `
 		intake.mostLate feed.MaxReadings cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
 		cluster.maxOwnEntries cluster.maxPatienceStep cluster.maxPlaces cluster.maxSharedBatch cluster.maxUnproven journal.filterRowsMax journal.maxGap
-		journal.maxFailedReads storagefault.maxOperations storagewatch.maxPlaces cluster.maxDryRunParts cluster/internal/scrub/...
+		journal.maxFailedReads storagefault.maxOperations storagewatch.maxPlaces cluster.maxDryRunParts cluster.longestSnapshotPause cluster/internal/scrub/...
 		ratelimit.maxBuckets statements.mostHours statements.mostSpans witness.longestPause witness.longestHearsay witness.maxAttempts
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
