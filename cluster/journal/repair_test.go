@@ -530,7 +530,11 @@ func TestRootDoesNotWaitForACheck(t *testing.T) {
 	j.hashes.file = slow
 	checked, rooted := make(chan error), make(chan error, 1)
 	go func() { checked <- j.Check(Part{Kind: PartLeaves}) }()
-	<-slow.reading
+	select {
+	case <-slow.reading:
+	case err := <-checked:
+		t.Fatalf("the check has not read the segment's hashes: %v", err)
+	}
 	go func() {
 		_, err := j.ProvenTree().Root(j.Size())
 		rooted <- err
