@@ -112,39 +112,6 @@ func TestNewNodeOfALongJournalGetsASnapshot(t *testing.T) {
 	}
 }
 
-// After a rolling restart at f = 1, no follower can confirm the place of the leader's older snapshot.
-func TestNewNodeGetsASnapshotThatOthersCanConfirm(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 5, func(c *Config) { c.SnapshotInterval, c.TrailingLogs = time.Hour, 2 }).startAll()
-		leader := c.leader()
-		c.must(leader, c.deposits("early", 10)...)
-		c.awaitAllFinal(leader)
-		mustSucceed(t, c.members[leader].raft.Load().Snapshot().Error())
-		c.must(leader, c.deposit("later"))
-		c.awaitAllFinal(leader)
-		for i := range 5 {
-			if i != leader {
-				mustSucceed(t, c.members[i].raft.Load().Snapshot().Error())
-				c.stop(i)
-				c.start(i)
-				sleepInBubble(3 * time.Second)
-			}
-		}
-		if c.leader() != leader {
-			t.Fatal("the leader has changed")
-		}
-		gone := c.other(leader)
-		c.stop(gone)
-		d, command := c.addReplacement(c.name(gone))
-		c.start(d)
-		c.must(leader, command)
-		sleepInBubble(10 * time.Second)
-		if _, pending := c.members[leader].View().Pending(); pending {
-			t.Error("the replacement is still pending")
-		}
-	})
-}
-
 // The replacement of a node that has the journal waits until the new one has it too.
 func TestReplacementOfACompleteNodeWaitsForTheJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

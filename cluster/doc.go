@@ -56,7 +56,7 @@
 //	snapshotfiles.go snapshotstore.go        snapshots on disk, and the log beside them
 //	snapshotsink.go incoming.go restore.go   snapshots from the leader,
 //	place.go                                 and their place in Raft's log
-//	joinsnapshot.go                          the snapshot for a node that joins
+//	joinsnapshot.go                          a snapshot instead of the log for a node that joins
 //	backfill.go missing.go                   leaves fetched from peers
 //	recenttree.go copies.go                  cosigning and leading without the whole journal
 //	scrub.go                                 repairs of the journal

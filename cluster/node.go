@@ -60,6 +60,7 @@ type Node struct {
 	pending         *pendingCommands
 	forwards        forwardedCommands
 	callers         statusCallers
+	followerRefused signal   // fires when a follower refuses a snapshot of this node
 	shares          sync.Map // a *memberShare for each member
 	verifier        verifier
 	limiter         *ratelimit.Limiter

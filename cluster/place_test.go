@@ -3,6 +3,8 @@ package cluster
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestPlaces(t *testing.T) {
@@ -41,4 +43,76 @@ func TestMisplacedSnapshot(t *testing.T) {
 	if kept, err := x.store.List(); err != nil || len(kept) > 0 {
 		t.Errorf("%d snapshots are kept, %v", len(kept), err)
 	}
+}
+
+// forgetfulFive returns five nodes, of which one is down and needs a snapshot. The other followers have restarted from
+// newer snapshots than the leader's, so none can confirm its place.
+func forgetfulFive(t *testing.T) (c *committee, leader, down int) {
+	c = newCommitteeInMemory(t, 5, func(c *Config) {
+		c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = defaultSnapshotInterval, 1_000, 2
+	}).startAll()
+	leader = c.leader()
+	c.must(leader, c.deposit("first"))
+	c.awaitAllFinal(leader)
+	down = c.other(leader)
+	c.stop(down)
+	sleepInBubble(time.Minute)
+	mustSucceed(t, takeSnapshot(t.Context(), c.members[leader].raft.Load()))
+	sleepInBubble(10 * time.Second)
+	for _, i := range c.runningNodes() {
+		if i != leader {
+			mustSucceed(t, takeSnapshot(t.Context(), c.members[i].raft.Load()))
+			c.stop(i)
+			c.start(i)
+			sleepInBubble(3 * time.Second)
+		}
+	}
+	if c.leader() != leader {
+		t.Fatal("the leader has changed")
+	}
+	return c, leader, down
+}
+
+func TestReturningNodeGetsASnapshotThatOthersCanConfirm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, leader, down := forgetfulFive(t)
+		want := c.members[leader].View().Number()
+		c.start(down)
+		sleepInBubble(time.Minute)
+		if got := c.members[down].View().Number(); got < want {
+			t.Errorf("it has applied %d of %d entries", got, want)
+		}
+	})
+}
+
+func TestNewNodeGetsASnapshotThatOthersCanConfirm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, leader, down := forgetfulFive(t)
+		d, command := c.addReplacement(c.name(down))
+		c.must(leader, command)
+		c.start(d)
+		sleepInBubble(time.Minute)
+		if _, pending := c.members[leader].View().Pending(); pending {
+			t.Error("the replacement is still pending")
+		}
+	})
+}
+
+// A hostile follower can refuse every snapshot.
+func TestRefusalsCauseOneSnapshotInEachInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval, c.SnapshotThreshold = time.Minute, 1_000 }).startAll()
+		leader := c.leader()
+		c.must(leader, c.deposit("first"))
+		c.awaitAllFinal(leader)
+		taken := map[int64]bool{}
+		for range 150 {
+			c.members[leader].followerRefused.fire()
+			sleepInBubble(time.Second)
+			taken[c.members[leader].SnapshotTime()] = true
+		}
+		if len(taken) != 3 {
+			t.Errorf("snapshots in two and a half intervals: %v", taken)
+		}
+	})
 }

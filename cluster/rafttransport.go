@@ -22,7 +22,7 @@ func (n *Node) newGuard() *raftguard.Guard {
 		Cluster: n.config.Genesis.Cluster, Self: n.self.Name, Key: n.config.NodeKey,
 		MaxCommandBytes: termLen + fsm.MaxEntryBytes, ElectionTimeout: n.config.RaftTimeout, IdleLimit: n.config.idleLimit(),
 		Committee: n.electorate, Term: n.raftTerm, Applied: n.lastApplied, Progress: n.progress, Servers: n.servers, NeedsSnapshot: n.lacksStart,
-		Excused: n.doubtsClock, SnapshotFile: n.snapshotFile, OnRefused: n.refused,
+		Excused: n.doubtsClock, SnapshotFile: n.snapshotFile, OnRefused: n.refused, OnSnapshotRefused: n.followerRefused.fire,
 	})
 }
 

@@ -223,13 +223,6 @@ func (s *snapshotFiles) recordNewest(id string) {
 	}
 }
 
-// newestIndex returns the last entry of the newest snapshot, or 0.
-func (s *snapshotFiles) newestIndex() uint64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.newest.index
-}
-
 // needed returns the files of the newest snapshot.
 func (s *snapshotFiles) needed() []storagefault.File {
 	s.mu.Lock()

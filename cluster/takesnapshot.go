@@ -38,6 +38,16 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 	}, nil
 }
 
+// takeSnapshot makes Raft take a snapshot now, and waits for it until ctx ends.
+func takeSnapshot(ctx context.Context, r *raft.Raft) error {
+	select {
+	case err := <-spawn(func() error { return r.Snapshot().Error() }):
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // A snapshotWriter writes one view to disk.
 type snapshotWriter struct {
 	base      snapshot.Base

@@ -83,6 +83,8 @@ type Config struct {
 	// OnRefused reports a message that the guard did not pass on. Only a [Misconduct] shows that its sender is
 	// hostile.
 	OnRefused func(member string, reason error)
+	// OnSnapshotRefused reports that a follower has received a whole snapshot of this node, and not installed it. It may be nil.
+	OnSnapshotRefused func()
 }
 
 // A Guard knows the votes, leaders and terms that were proven to this node. It outlives the runs of Raft

@@ -53,7 +53,11 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress
 	defer t.guard.sentSnapshot(string(id), s.data)
 	ended := t.guard.deliveries.keepLog(string(id), m)
 	err := s.send()
-	ended(err == nil && answer.Success)
+	installed := err == nil && answer.Success
+	ended(installed)
+	if s.answered && !installed && t.guard.OnSnapshotRefused != nil {
+		t.guard.OnSnapshotRefused()
+	}
 	if err != nil {
 		return err
 	}
@@ -75,6 +79,7 @@ type snapshotSender struct {
 	allowance transfer.Allowance
 	begun     bool      // the follower has accepted the transfer
 	broken    time.Time // when the connection broke; zero once the follower has answered again
+	answered  bool      // the follower has answered the last part
 }
 
 // send returns when the follower has answered the whole snapshot, or refused it.
@@ -205,6 +210,7 @@ func (s *snapshotSender) exchange(conn net.Conn, m *raft.InstallSnapshotRequest,
 	if err != nil && single.failed {
 		return brokenError{err}
 	}
+	s.answered = last
 	return err
 }
 
