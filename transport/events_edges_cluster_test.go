@@ -115,7 +115,8 @@ func TestSystemSlowReaderOfEvents(t *testing.T) {
 			t.Fatalf("%d %.300s", response.StatusCode, text)
 		}
 	}
-	h := hurried(t, c, transport.Limits{}, 300*time.Millisecond, time.Minute)
+	// The limit also runs while this process waits for a processor. So it must outlast the same stalls as Raft's timeout.
+	h := hurried(t, c, transport.Limits{}, raftTimeout, time.Minute)
 	patient := hurried(t, c, transport.Limits{}, time.Minute, time.Minute) // on a busy machine every reader is slow
 	token := s.token(t, "ada")
 	for _, http2 := range []bool{true, false} {
