@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -110,15 +111,17 @@ func (n *Node) checkPlace(x place) error {
 	return fmt.Errorf("no other member confirms that there were %d leaves after entry %d of term %d in Raft's log: %w", x.size, x.index, x.term, errors.Join(failed...))
 }
 
+// renewalPause limits the snapshots that a hostile follower can cause.
+const renewalPause = 30 * time.Second
+
 // renewRefusedSnapshots takes a new snapshot when a follower has refused this node's last one, until ctx ends. Members forget
-// old places when they restart, and a quiet committee takes its next snapshot only after many minutes. A hostile follower
-// causes no more snapshots than a busy committee does.
+// old places when they restart, and a quiet committee takes its next snapshot only after many minutes.
 func (n *Node) renewRefusedSnapshots(ctx context.Context) {
 	for await(ctx, n.followerRefused.next()) {
 		if err := takeSnapshot(ctx, n.raft.Load()); err != nil {
 			n.config.Logger.Debug("could not take a snapshot in the place of a refused one", "error", err)
 		}
-		if !pause(ctx, n.config.SnapshotInterval) {
+		if !pause(ctx, renewalPause) {
 			return
 		}
 	}

@@ -48,9 +48,7 @@ func TestMisplacedSnapshot(t *testing.T) {
 // forgetfulFive returns five nodes, of which one is down and needs a snapshot. The other followers have restarted from
 // newer snapshots than the leader's, so none can confirm its place.
 func forgetfulFive(t *testing.T) (c *committee, leader, down int) {
-	c = newCommitteeInMemory(t, 5, func(c *Config) {
-		c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = defaultSnapshotInterval, 1_000, 2
-	}).startAll()
+	c = newCommitteeInMemory(t, 5, func(c *Config) { c.SnapshotInterval, c.TrailingLogs = time.Hour, 2 }).startAll()
 	leader = c.leader()
 	c.must(leader, c.deposit("first"))
 	c.awaitAllFinal(leader)
@@ -99,20 +97,20 @@ func TestNewNodeGetsASnapshotThatOthersCanConfirm(t *testing.T) {
 }
 
 // A hostile follower can refuse every snapshot.
-func TestRefusalsCauseOneSnapshotInEachInterval(t *testing.T) {
+func TestRefusalsCauseFewSnapshots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval, c.SnapshotThreshold = time.Minute, 1_000 }).startAll()
+		c := newCommitteeInMemory(t, 3, func(c *Config) { c.SnapshotInterval = time.Hour }).startAll()
 		leader := c.leader()
 		c.must(leader, c.deposit("first"))
 		c.awaitAllFinal(leader)
 		taken := map[int64]bool{}
-		for range 150 {
+		for range 5 * renewalPause / 2 / time.Second {
 			c.members[leader].followerRefused.fire()
 			sleepInBubble(time.Second)
 			taken[c.members[leader].SnapshotTime()] = true
 		}
 		if len(taken) != 3 {
-			t.Errorf("snapshots in two and a half intervals: %v", taken)
+			t.Errorf("snapshots in two and a half pauses: %v", taken)
 		}
 	})
 }
