@@ -232,7 +232,7 @@
 // looks like an older honest one. Then the number of the next entry does not follow, this
 // node's next root contradicts the others', and the node ends.
 //
-// With f above 0, other members must also confirm the snapshot's place in Raft's log. If they have forgotten it, the node
+// Besides the leader, f members must confirm the snapshot's place in Raft's log. If they have forgotten it, the node
 // refuses the snapshot, and the leader takes a new one.
 //
 // Of its own snapshots a node uses only the newest. If that is unreadable or lacks a valid
