@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
@@ -63,7 +64,15 @@ machine's fully qualified name and the ports 7100 and 7200.
 NAME.key and NAME.json in the current directory. Move each private key to its owner's computer.
 
    tallyvault node init --name fund --dir /var/lib/tallyvault \
-      --with-admin ann --with-payer grant`,
+      --with-admin ann --with-payer grant
+
+--if-missing is for Ansible and containers. If DIR already holds the node that the other flags
+describe, the command changes nothing and succeeds; with --json, the field "changed" is then
+false. It refuses any other directory that is not empty. To create a node without a terminal it
+needs --recovery-sheet, which keeps the sheet out of logs.
+
+   tallyvault node init --name node-a --dir /var/lib/tallyvault \
+      --if-missing --recovery-sheet sheet.txt --json`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the node: a lower-case letter, then letters, digits, '-', '_' or '.'"},
 			shell.DisplayNameFlag("the node"),
@@ -76,6 +85,7 @@ NAME.key and NAME.json in the current directory. Move each private key to its ow
 			&cli.StringSliceFlag{Name: "with-oracle", Usage: "also create the key of an oracle, such as a verifier, with this `NAME`"},
 			&cli.StringSliceFlag{Name: "with-payer", Usage: "also create the key of a payer, such as a fund's grant, with this `NAME`"},
 			&cli.StringFlag{Name: "recovery-sheet", Usage: "write the recovery sheet to `FILE` instead of printing it"},
+			&cli.BoolFlag{Name: "if-missing", Usage: "succeed without a change if DIR already holds this node"},
 			shell.TypedJSONFlag(),
 		},
 		Before: shell.Needs("name", "dir"),
@@ -92,12 +102,33 @@ func nodeInit(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if !c.Bool("if-missing") {
+		return createNode(c, seat, people)
+	}
+	exists, err := nodedir.Exists(c.String("dir"))
+	if err != nil {
+		return err
+	}
+	if exists {
+		return confirmNode(c, seat, people)
+	}
+	// An unattended run would leave the only copy of the sheet in a log, or discard it.
+	if c.String("recovery-sheet") == "" && !shell.OnTerminal(c.App.Writer) {
+		return shell.Usage("--if-missing prints the recovery sheet of a new node only on a terminal: pass --recovery-sheet FILE")
+	}
+	return createNode(c, seat, people)
+}
+
+func createNode(c *cli.Context, seat nodedir.NodeAddresses, people []genesis.Principal) error {
+	if err := checkNoKeyFiles(people); err != nil {
+		return err
+	}
 	dir := c.String("dir")
 	passphrase, err := shell.NewPassphrase(c, "Passphrase for the keys in "+dir)
 	if err != nil {
 		return err
 	}
-	n, recovery, err := nodedir.Init(dir, seat, passphrase, rand.Reader)
+	n, recovery, err := nodedir.InitSaving(dir, seat, passphrase, rand.Reader, func(key keyfile.Key) error { return saveSheet(c, key) })
 	if err != nil {
 		return err
 	}
@@ -105,7 +136,11 @@ func nodeInit(c *cli.Context) error {
 	shell.PrintMessage(c, "Created node %s.\n  private  %s  keep it secret, with an encrypted copy\n  public   %s  send it to the person who creates the genesis\n",
 		n.Name, filepath.Join(dir, "keys"), filepath.Join(dir, "node.json"))
 	warnOfIPAddress(c, n, dir)
-	result := createdNode{nodeFacts: nodeFactsOf(n), Dir: dir, NodeFile: filepath.Join(dir, "node.json"), Principals: []createdPrincipal{}}
+	result := createdNodeOf(n, dir)
+	result.RecoverySheetFile = c.String("recovery-sheet")
+	if c.Bool("if-missing") {
+		result.Changed = new(true)
+	}
 	if !c.Bool("json") {
 		if err := shell.Printf(c, "%s", aboutNode(n, shell.OutputWidth(c))); err != nil {
 			return result.sheetLost(err)
@@ -137,11 +172,17 @@ type createdNode struct {
 	nodeFacts
 	Dir      string `json:"dir"`
 	NodeFile string `json:"node_file"`
-	// Exactly one of these two is set.
+	// Changed is set only with --if-missing.
+	Changed *bool `json:"changed,omitempty"`
+	// A new node has exactly one of these two. An unchanged node has the file, until its operator deletes it.
 	RecoverySheet     string `json:"recovery_sheet,omitempty"`
 	RecoverySheetFile string `json:"recovery_sheet_file,omitempty"`
 
 	Principals []createdPrincipal `json:"principals"`
+}
+
+func createdNodeOf(n genesis.Node, dir string) createdNode {
+	return createdNode{nodeFacts: nodeFactsOf(n), Dir: dir, NodeFile: filepath.Join(dir, "node.json"), Principals: []createdPrincipal{}}
 }
 
 type createdPrincipal struct {
@@ -155,37 +196,55 @@ type createdPrincipal struct {
 // createKeys creates the key files of people in the current directory, and adds them to the result.
 func (n *createdNode) createKeys(c *cli.Context, people []genesis.Principal) error {
 	for _, p := range people {
-		private := p.Principal + ".key"
-		if err := keys.Create(c, publickey.File{Principal: p.Principal, Role: p.Role}, private); err != nil {
+		if err := keys.Create(c, publickey.File{Principal: p.Principal, Role: p.Role}, p.Principal+".key"); err != nil {
 			return err
 		}
-		public, err := keys.PublicFileOf(private)
-		if err != nil {
+		if err := n.addPrincipal(p); err != nil {
 			return err
 		}
-		n.Principals = append(n.Principals, createdPrincipal{
-			Principal: p.Principal, Role: p.Role, KeyID: public.KeyID().String(), KeyFile: private, PublicFile: p.Principal + ".json",
-		})
 	}
 	return nil
 }
 
-// peopleOf returns the people whose keys the flags request. It checks first what could stop half of the work.
+// addPrincipal adds a person to the result. It reads only the public file, because the private key moves to its owner.
+func (n *createdNode) addPrincipal(p genesis.Principal) error {
+	private, path := p.Principal+".key", p.Principal+".json"
+	public, err := keys.PublicFileOf(private)
+	if err != nil {
+		return err
+	}
+	if public.Principal != p.Principal || public.Role != p.Role {
+		return fmt.Errorf("%s has the key of %s %s", path, public.Role, public.Principal)
+	}
+	n.Principals = append(n.Principals, createdPrincipal{
+		Principal: p.Principal, Role: p.Role, KeyID: public.KeyID().String(), KeyFile: private, PublicFile: path,
+	})
+	return nil
+}
+
+// peopleOf returns the people whose keys the flags request.
 func peopleOf(c *cli.Context) (people []genesis.Principal, err error) {
 	for _, role := range []string{genesis.RoleAdmin, genesis.RoleOracle, genesis.RolePayer} {
 		for _, name := range c.StringSlice("with-" + role) {
 			if !oracle.ValidID(name) || slices.ContainsFunc(people, func(p genesis.Principal) bool { return p.Principal == name }) {
 				return nil, shell.Usage("--with-%s %q: want a name that nobody else has: a lower-case letter, then letters, digits, '-', '_' or '.'", role, name)
 			}
-			for _, path := range []string{name + ".key", name + ".json"} {
-				if _, err := os.Lstat(path); err == nil {
-					return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Omit --with-%s, or choose another name.", role)
-				}
-			}
 			people = append(people, genesis.Principal{Principal: name, Role: role})
 		}
 	}
 	return people, nil
+}
+
+// checkNoKeyFiles rejects existing files of people, which would stop the command halfway.
+func checkNoKeyFiles(people []genesis.Principal) error {
+	for _, p := range people {
+		for _, path := range []string{p.Principal + ".key", p.Principal + ".json"} {
+			if _, err := os.Lstat(path); err == nil {
+				return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Omit --with-%s, or choose another name.", p.Role)
+			}
+		}
+	}
+	return nil
 }
 
 // nodeAddresses returns the name and the addresses of a new node. It proposes a host name

@@ -17,30 +17,40 @@ import (
 // maxSheet bounds a file with a recovery sheet.
 const maxSheet = 16 << 10
 
-// giveSheet prints the recovery sheet of a new node, or writes it to the file that
-// --recovery-sheet names. With --json, the result has the sheet. Nothing else has the key.
-func (n *createdNode) giveSheet(c *cli.Context, key keyfile.Key) error {
-	text := recoverysheet.Text(n.Name, key)
+// saveSheet writes the recovery sheet of a new node to the file that --recovery-sheet names, if any.
+func saveSheet(c *cli.Context, key keyfile.Key) error {
 	path := c.String("recovery-sheet")
-	if path == "" && c.Bool("json") {
+	if path == "" {
+		return nil
+	}
+	if err := keyfile.WriteSheet(path, recoverysheet.Text(c.String("name"), key)); err != nil {
+		return shell.WithAdvice(err, "No node was created. Pass --recovery-sheet with a new file in a directory that you can write.")
+	}
+	return nil
+}
+
+// giveSheet prints the recovery sheet of a new node, or names its file. With --json, the result
+// has the sheet. Nothing else has the key.
+func (n *createdNode) giveSheet(c *cli.Context, key keyfile.Key) error {
+	if n.RecoverySheetFile != "" {
+		shell.PrintMessage(c, "  recovery %s  print it, keep the paper away from this machine, and delete the file\n", n.RecoverySheetFile)
+		return nil
+	}
+	text := recoverysheet.Text(n.Name, key)
+	if c.Bool("json") {
 		shell.PrintMessage(c, "\nPrint or copy the recovery_sheet of this output now. The key on it is saved nowhere.\n")
 		n.RecoverySheet = text
 		return nil
 	}
-	if path == "" {
-		shell.PrintMessage(c, "\nPrint or copy this sheet now. The key on it is saved nowhere.\n\n")
-		return shell.Printf(c, "\n%s", text)
-	}
-	if err := keyfile.WriteSheet(path, text); err != nil {
-		return err
-	}
-	n.RecoverySheetFile = path
-	shell.PrintMessage(c, "  recovery %s  print it, keep the paper away from this machine, and delete the file\n", path)
-	return nil
+	shell.PrintMessage(c, "\nPrint or copy this sheet now. The key on it is saved nowhere.\n\n")
+	return shell.Printf(c, "\n%s", text)
 }
 
-// sheetLost explains a failure that kept the recovery sheet from its owner.
+// sheetLost explains a failure that kept the recovery sheet from its owner. A sheet in a file is not lost.
 func (n *createdNode) sheetLost(err error) error {
+	if n.RecoverySheetFile != "" {
+		return err
+	}
 	created := []string{n.Dir}
 	for _, p := range n.Principals {
 		created = append(created, p.KeyFile, p.PublicFile)

@@ -79,10 +79,12 @@ func ReadKey(c *cli.Context, path string) (keyfile.Signer, error) {
 	return key, err
 }
 
-// NewPassphrase returns an empty passphrase unless the flags, the environment or a page request
-// encryption.
+// WantsEncryption reports whether the flags, the environment or a page request encrypted keys.
+func WantsEncryption(c *cli.Context) bool { return c.Bool("encrypt") || HasPassphrase(c) }
+
+// NewPassphrase returns an empty passphrase unless [WantsEncryption] is true.
 func NewPassphrase(c *cli.Context, prompt string) (string, error) {
-	if !c.Bool("encrypt") && !HasPassphrase(c) {
+	if !WantsEncryption(c) {
 		return "", nil
 	}
 	passphrase, err := Passphrases(c).AskNew(prompt)

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
@@ -43,7 +44,13 @@ type NodeAddresses struct {
 // Init creates the keys and the signed node file in dir, and dir itself if it does not exist.
 // The passphrase encrypts the keys unless it is empty. Init also returns the recovery key, which
 // no file contains: the caller gives it to the operator, for paper.
-func Init(dir string, addresses NodeAddresses, passphrase string, random io.Reader) (n genesis.Node, recovery keyfile.Key, err error) {
+func Init(dir string, addresses NodeAddresses, passphrase string, random io.Reader) (genesis.Node, keyfile.Key, error) {
+	return InitSaving(dir, addresses, passphrase, random, func(keyfile.Key) error { return nil })
+}
+
+// InitSaving is [Init] for a caller that saves the recovery key. It calls save before it writes
+// any file, so that neither an error nor a crash leaves a node whose recovery key is lost.
+func InitSaving(dir string, addresses NodeAddresses, passphrase string, random io.Reader, save func(recovery keyfile.Key) error) (n genesis.Node, recovery keyfile.Key, err error) {
 	var keys [4]keyfile.Key
 	for i, kind := range []keyfile.Kind{keyfile.Ed25519, keyfile.Ed25519, keyfile.X25519, keyfile.Ed25519} {
 		if keys[i], err = keyfile.Generate(kind, random); err != nil {
@@ -62,6 +69,9 @@ func Init(dir string, addresses NodeAddresses, passphrase string, random io.Read
 	if err := prepare(dir); err != nil {
 		return genesis.Node{}, recovery, err
 	}
+	if err := save(keys[3]); err != nil {
+		return genesis.Node{}, recovery, err
+	}
 	for i, name := range []string{nodeKey, cosignerKey, sealingKey} {
 		if err := keyfile.Write(filepath.Join(dir, keysDir, name), keys[i], passphrase); err != nil {
 			return genesis.Node{}, recovery, err
@@ -76,6 +86,42 @@ func Init(dir string, addresses NodeAddresses, passphrase string, random io.Read
 		return genesis.Node{}, recovery, fmt.Errorf("writing the node file: %w", err)
 	}
 	return n, keys[3], nil
+}
+
+// Exists reports whether dir has the node file that [Init] writes last. It returns an error if
+// the node file is missing beside other files: those of an interrupted Init, or of something else.
+func Exists(dir string) (bool, error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("checking the node's directory: %w", err)
+	}
+	other := ""
+	for _, entry := range entries {
+		if entry.Name() == statementFile {
+			return true, nil
+		}
+		if other == "" && !inUnusedDir(dir, entry.Name()) {
+			other = entry.Name()
+		}
+	}
+	if other != "" {
+		return false, fmt.Errorf("%s is neither empty nor a complete node: it has %s, but no %s "+
+			"(if a genesis names this node, restore %[3]s from another operator's copy; otherwise use an empty directory)", dir, other, statementFile)
+	}
+	return false, nil
+}
+
+// inUnusedDir reports whether an entry of dir comes with a new home directory, with a new
+// file system, or from an Init that wrote no file.
+func inUnusedDir(dir, name string) bool {
+	if name == keysDir {
+		keys, err := os.ReadDir(filepath.Join(dir, keysDir))
+		return err == nil && len(keys) == 0
+	}
+	return strings.HasPrefix(name, ".") || name == "lost+found"
 }
 
 // prepare creates the directories. It rejects a directory that already contains a node.
