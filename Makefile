@@ -48,9 +48,11 @@ build: ## build the static binary, bin/tallyvault
 # machine are replaced here. (An empty GOFLAGS would mean the value of "go env -w".)
 # Symbols stay in the binary for govulncheck -mode=binary; debug information does not.
 # A name in RELEASES is SYSTEM-PROCESSOR, or only a processor for Linux.
+# IMAGES names the processors that also get a container image, which needs buildah.
 LINUX     = amd64 arm64 armv7
 DESKTOPS  = windows-amd64 windows-arm64 darwin-amd64 darwin-arm64
 RELEASES  = $(LINUX) $(DESKTOPS)
+IMAGES    =
 VERSION   = $(shell .ci/version)
 DIST      = dist
 PLATFORMS = $(foreach name,$(RELEASES),$(if $(findstring -,$(name)),,linux-)$(name))
@@ -63,12 +65,14 @@ release-env = env -u GOEXPERIMENT -u GOFIPS140 CGO_ENABLED=0 GOWORK=off GOFLAGS=
 
 .PHONY: release
 release: export SOURCE_DATE_EPOCH ?= $(shell git -c safe.directory='$(CURDIR)' log -1 --format=%ct)
-release: $(NFPM) ## build the programs for RELEASES (all of Linux, Windows and macOS), Debian packages and checksums, in dist
+release: $(NFPM) ## build the programs for RELEASES (all of Linux, Windows and macOS), Debian packages, images for IMAGES (none), the inventory and checksums, in dist
 	@[[ -n "$(VERSION)" && -n $$SOURCE_DATE_EPOCH ]] || { echo "without a clone, name the commit and its time: make release VERSION=NUMBER+COMMIT SOURCE_DATE_EPOCH=..."; exit 1; }
 	mkdir -p '$(DIST)'
 	rm -f '$(DIST)'/tallyvault-* '$(DIST)/SHA256SUMS'
 	$(foreach a,$(PLATFORMS),$(call release-env,$(a)) go build -pgo=$(call profile-of,$(a)) -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/$(call program-of,$(a))' ./cmd/tallyvault &&) true
 	$(if $(DEBS),NFPM='$(abspath $(NFPM))' deploy/debian/build '$(VERSION)' '$(DIST)' $(DEBS))
+	$(if $(IMAGES),deploy/container/build '$(VERSION)' '$(DIST)' $(IMAGES))
+	cp $(INVENTORY) '$(DIST)/tallyvault-inventory.cdx.json'
 	cd '$(DIST)' && sha256sum tallyvault-* >SHA256SUMS && cat SHA256SUMS
 
 .PHONY: profile
@@ -88,7 +92,7 @@ package-check: $(NFPM) ## run lintian on the Debian package in dist; install, us
 	NFPM='$(abspath $(NFPM))' .ci/package '$(DIST)'
 
 .PHONY: container-check
-container-check: ## build the image of the program in dist, and found a committee in it; needs root
+container-check: ## build the image of the program in dist, and bootstrap committees in it, also from the Compose file; needs root
 	.ci/container '$(DIST)'
 
 .PHONY: test
@@ -159,7 +163,7 @@ check: lint vuln test system race ## run the linters and tests of Go, without in
 
 # .ci/gate describes the report, and .ci/steps the steps.
 .PHONY: gate
-gate: ## run the ten steps of the release gate, or only STEPS; see gate-report.json
+gate: ## run the steps of the release gate, or only STEPS; see gate-report.json
 	@.ci/gate $(STEPS)
 
 .PHONY: full

@@ -24,7 +24,7 @@ jobs:
       command: .ci/run ${{ matrix.steps }}
       minutes: 60
 
-  # The two commands of README.md. The system tests need Linux.
+  # The two commands of README.md, with the Go that it names. The system tests need Linux.
   macos:
     runs-on: macos-26
     timeout-minutes: 45

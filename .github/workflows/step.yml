@@ -23,7 +23,7 @@ jobs:
           fetch-depth: 0 # the programs of releases are built from the history
       - uses: actions/setup-go@v7
         with:
-          go-version: '1.26'
+          go-version: oldstable # as in release.yml, so that the tested programs are the released ones
           check-latest: true # the newest patch
           cache-dependency-path: '**/go.sum'
       - uses: actions/download-artifact@v8

@@ -63,3 +63,41 @@ exit 1
 		t.Errorf("got %v and %q, want a failure with the test's message", err, out)
 	}
 }
+
+// Only the number in the source can be published, and only from a clean clone.
+func TestSystemTagIsTheVersion(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		".ci/tag":                    readFile(t, ".ci/tag"),
+		".ci/version":                readFile(t, ".ci/version"),
+		"internal/format/release.go": "const number = \"v2.3.4\"\n",
+		".git/HEAD":                  "",
+		"bin/git":                    "#!/bin/sh\ncase $3 in rev-parse) echo 0123456789abcdef ;; status) printf %s \"$CHANGES\" ;; esac\n",
+	} {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct{ tag, changes, refusal string }{
+		{"v2.3.4", "", ""},
+		{"v2.3.5", "", "the tag is v2.3.5, but the source is v2.3.4"},
+		{"v2.3", "", "but the source is v2.3.4"},
+		{"2.3.4", "", "but the source is v2.3.4"},
+		{"v2.3.4-rc1", "", "but the source is v2.3.4"},
+		{"v2.3.4+0123456789ab", "", "but the source is v2.3.4"},
+		{"v*", "", "but the source is v2.3.4"},
+		{"", "", "usage"},
+		{"v2.3.4", " M Makefile", "uncommitted changes"},
+	} {
+		cmd := exec.Command(filepath.Join(dir, ".ci/tag"), c.tag)
+		cmd.Env = append(cmd.Environ(), "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"), "CHANGES="+c.changes)
+		out, err := cmd.CombinedOutput()
+		if (err != nil) != (c.refusal != "") || !strings.Contains(string(out), c.refusal) {
+			t.Errorf("tag %q with changes %q: got %v and %q, want the refusal %q", c.tag, c.changes, err, out, c.refusal)
+		}
+	}
+}

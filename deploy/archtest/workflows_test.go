@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// The workflows install the newest patch of the Go in go.mod. With go-version-file they would get
-// exactly its version, and without check-latest any patch that the runner has.
+// Releases are tested and built with the older of the two supported versions of Go, which moves on when
+// the Go in go.mod leaves support. Only ci.yml keeps that one, for the commands of README.md. With
+// go-version-file a job would get its first patch, and without check-latest any patch that the runner has.
 func TestWorkflowsInstallNewestPatch(t *testing.T) {
 	minor := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(readFile(t, "go.mod"))[1]
 	files, err := filepath.Glob(filepath.Join(root, ".github/workflows/*.y*ml"))
@@ -20,20 +21,31 @@ func TestWorkflowsInstallNewestPatch(t *testing.T) {
 		name := filepath.Base(file)
 		text := readFile(t, ".github/workflows/"+name)
 		steps := strings.Split(text, "uses: actions/setup-go@")[1:]
-		if len(steps) != strings.Count(text, "runs-on:") {
-			t.Errorf("%s has a job that does not install Go", name)
+		if len(steps) != strings.Count(text, "uses: actions/checkout@") {
+			t.Errorf("%s has a job that checks out the source and does not install Go", name)
+		}
+		version := "oldstable"
+		if name == "ci.yml" {
+			version = "'" + minor + "'"
 		}
 		if moving := regexp.MustCompile(`runs-on: \S*latest`).FindString(text); moving != "" {
 			t.Errorf("%s has %q, whose packages change without notice: name a version", name, moving)
 		}
 		for _, rest := range steps {
 			step, _, _ := strings.Cut(rest, " - ")
-			for _, want := range []string{"go-version: '" + minor + "'", "check-latest: true"} {
+			for _, want := range []string{"go-version: " + version, "check-latest: true"} {
 				if !strings.Contains(step, want) {
 					t.Errorf("%s: a step with setup-go lacks %q", name, want)
 				}
 			}
 		}
+	}
+}
+
+// With either line, the commands of README.md would download another Go on most machines.
+func TestSourceNeedsNoToolchain(t *testing.T) {
+	if line := regexp.MustCompile(`(?m)^(toolchain .*|go \d+\.\d+\.[1-9].*)$`).FindString(readFile(t, "go.mod")); line != "" {
+		t.Errorf("go.mod has %q: the workflows choose the patch of a release", line)
 	}
 }
 
