@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/keyuse"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 	"github.com/tallyvault/tallyvault/internal/transfer"
 )
@@ -33,6 +34,9 @@ func (n *Node) entryApplied(a *appliedEntry) {
 	}
 	n.watchUseless(a)
 	n.epochTotals.count(r)
+	if a.entry != nil {
+		n.keyUses.Applied(a.view, a.entry.Commands, r.Outcomes)
+	}
 	for i := range r.Outcomes {
 		n.answerCallers(&r.Outcomes[i])
 	}
@@ -45,6 +49,9 @@ func (n *Node) entryApplied(a *appliedEntry) {
 		n.treasuryMetrics.Count(r, a.duration)
 	}
 }
+
+// KeyUses returns the record of the expiring keys that still sign. The node adds commands, and its API server adds reads.
+func (n *Node) KeyUses() *keyuse.Tracker { return &n.keyUses }
 
 // appliedCut records when the newest cut was applied on this node.
 type appliedCut struct {

@@ -39,6 +39,7 @@ import (
 //	members.json   the members in the newest state that this node applied; when it is missing, the node makes it again
 //	removed.json   the replacement of this node, once it has happened
 //	backup.json    when somebody last reported a backup of the journal
+//	key-activity.json violations, and uses of expiring keys; written by the API server
 //	unreadable.json the reads of the journal that fail, if there are any
 //	scrub.json     the position of the scrub, and the damage that it has found; when it is missing, the scrub begins anew
 //	start.state    the state at the beginning of the era, unless it is the first one
@@ -153,6 +154,7 @@ func CheckVersions(dir string) error {
 		{Pattern: "old-copy.json", Check: first},
 		{Pattern: "fork.json", Check: first},
 		{Pattern: "backup.json", Check: first},
+		{Pattern: "key-activity.json", Check: first},
 		{Pattern: "unreadable.json", Check: first},
 		{Pattern: "scrub.json", Check: first},
 		{Pattern: "refused/*.json", Check: first},

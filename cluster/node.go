@@ -29,6 +29,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/dryrun"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/keyuse"
 	"github.com/tallyvault/tallyvault/internal/storagefault"
 )
 
@@ -60,6 +61,7 @@ type Node struct {
 	pending         *pendingCommands
 	forwards        forwardedCommands
 	callers         statusCallers
+	keyUses         keyuse.Tracker
 	followerRefused signal   // fires when a follower refuses a snapshot of this node
 	shares          sync.Map // a *memberShare for each member
 	verifier        verifier

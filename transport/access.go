@@ -117,6 +117,7 @@ func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader
 	if err != nil {
 		return rights.Reader{}, err
 	}
+	srv.recordKeyUse(operation, r.Key)
 	if c.page != nil || operation == "tile" {
 		return r, nil // a page counts as one read, and tiles count by their bytes, in the budget of the address
 	}

@@ -10,9 +10,11 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
+const reportBackup = "report-backup"
+
 func (srv *Server) backupRoute() {
 	op := huma.Operation{
-		OperationID: "report-backup", Method: http.MethodPost, Path: "/v1/backups", Tags: []string{"cluster"},
+		OperationID: reportBackup, Method: http.MethodPost, Path: "/v1/backups", Tags: []string{"cluster"},
 		Summary: "Report that a backup of the journal is complete",
 		Description: "tallyvault backup save does so. The nodes only record the time, and raise the condition backup_old when it is too long ago. " +
 			"They cannot check whether the copy still exists.",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keyuse"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
@@ -101,6 +102,7 @@ func (srv *Server) sight() *conditions.Sight {
 			return notices, next
 		},
 		PaidBefore: query.NewInvoices(s).PaidBefore,
+		KeyUses:    func() []keyuse.Use { return node.KeyUses().Continuing(s.View, node.Time().UnixMilli()) },
 	}
 	full := query.Pauses(s, rights.Reader{All: true})
 	for i, p := range query.Pauses(s, rights.Reader{}) {

@@ -156,6 +156,7 @@
 //	pages.go                         the pages of package explorer, with the reads for them
 //	sessions.go, signin.go           the browsers that read pages with the rights of a key
 //	nodereport.go, violations.go     the node's report about itself
+//	keyactivity.go                   violations and uses of expiring keys, across restarts
 //	backups.go                       the report that a backup is complete
 //	ops.go, opshosts.go, metrics.go  the operator's listener: health, profiles, metrics, the log's level, stepping down
 //	deprecated.go                    names, a route and a member of earlier releases

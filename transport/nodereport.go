@@ -42,7 +42,7 @@ func (srv *Server) nodeReport(_ context.Context, _ rights.Reader, _ *struct{ Cre
 	}
 	return api.NodeReport{
 		Facts: srv.now().Facts(), Node: srv.config.Node.Name(), Version: srv.config.Version, Program: programSum(),
-		At: now.UnixMilli(), StartedAt: srv.violations.began.UnixMilli(), Violations: srv.violations.report(now, ended),
+		At: now.UnixMilli(), StartedAt: srv.violations.started.UnixMilli(), Violations: srv.violations.report(now, ended),
 		LedgerAudits: api.AuditCount{
 			Balanced: countOf(families, auditsBalanced),
 			Failed:   countOf(families, auditsFailed),

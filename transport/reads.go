@@ -76,7 +76,7 @@ func (srv *Server) clusterReads(g reads.Group) {
 		"Nodes that have applied the same log entry return the same digest.")
 	readLocal(srv, g, "node-report", api.GetNodeReport, srv.nodeReport, rights.Restricted,
 		"What the responding node has counted and checked about itself",
-		"It covers this node since its start, so read it from every node. It responds even while the committee accepts no commands. "+
+		"It covers this node since its start, and violations across restarts, so read it from every node. It responds even while the committee accepts no commands. "+
 			"A violation is a command that a registered key signed without permission, or a read that is reserved to other roles. "+
 			"These are not violations: a command that lacks further signatures, an expired or revoked key, a suspended provider, an unknown meter, and a wrong signature. "+
 			"Clients confirm a refusal at a second node, so one attempt can count on two.")

@@ -106,6 +106,7 @@ type Server struct {
 	missed      missed.Views
 	inbox       *inbox.Inbox // commands that wait for signatures
 	violations  *violations
+	activity    activityFile
 	times       eventTimes
 	turns       chan struct{} // one slot for each stream that is reading leaves
 	rowCost     float64       // cost of examining a row, in signature checks
@@ -138,6 +139,7 @@ func New(c Config) (*Server, error) {
 	}
 	srv := newServer(c)
 	srv.identity, srv.violations = identity, newViolations(c.Node.Clock())
+	srv.restoreActivity()
 	if err := srv.openInbox(); err != nil {
 		return nil, fmt.Errorf("open the inbox of commands that wait for signatures: %w", err)
 	}
@@ -252,6 +254,7 @@ func (srv *Server) Run(ctx context.Context, listener net.Listener) error {
 	helpers.Go(func() { srv.conditions.Run(watching) })
 	if srv.config.Node != nil {
 		helpers.Go(func() { srv.missed.Run(watching, srv.config.Node) })
+		helpers.Go(func() { srv.keepActivity(watching) })
 	}
 	helpers.Go(func() { prepareProgramSum(watching) })
 	served := make(chan error, 1)

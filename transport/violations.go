@@ -25,27 +25,29 @@ const (
 
 // hourly counts events by hour, for the present hour and the 24 before it.
 type hourly struct {
-	counts [countedHours + 1]uint64
-	hour   int // the newest one that has a count
+	Counts [countedHours + 1]uint64 `json:"counts"`
+	Hour   int                      `json:"hour"` // the newest one that has a count
 }
 
 // turnTo forgets the counts that are too old in an hour.
 func (h *hourly) turnTo(hour int) {
-	for range min(hour-h.hour, len(h.counts)) {
-		h.hour++
-		h.counts[h.hour%len(h.counts)] = 0
+	for range min(hour-h.Hour, len(h.Counts)) {
+		h.Hour++
+		h.Counts[h.Hour%len(h.Counts)] = 0
 	}
-	h.hour = max(h.hour, hour)
+	h.Hour = max(h.Hour, hour)
 }
 
-func (h *hourly) add(hour int) {
+// add counts an event, and returns the count of its hour.
+func (h *hourly) add(hour int) uint64 {
 	h.turnTo(hour)
-	h.counts[h.hour%len(h.counts)]++
+	h.Counts[h.Hour%len(h.Counts)]++
+	return h.Counts[h.Hour%len(h.Counts)]
 }
 
 func (h *hourly) sum(hour int) (sum uint64) {
 	h.turnTo(hour)
-	for _, n := range h.counts {
+	for _, n := range h.Counts {
 		sum += n
 	}
 	return sum
@@ -57,7 +59,8 @@ func (h *hourly) sum(hour int) (sum uint64) {
 // A violation counts only if the key has signed it. So nobody can accuse others, and strangers use no memory.
 // Each principal has one count and its newest violation. So a flood by one hides no others.
 type violations struct {
-	began time.Time // hour 0
+	started time.Time // of this process
+	began   time.Time // hour 0, which may be that of an earlier process
 
 	mu  sync.Mutex
 	all hourly
@@ -65,45 +68,48 @@ type violations struct {
 }
 
 type violator struct {
-	hourly
-	commands hourly         // the violations that are no reads
-	key      envelope.KeyID // of the newest command
-	newest   api.Violation
-	command  envelope.Identity // of the newest one; zero if it is a read
+	All      hourly            `json:"all"`
+	Commands hourly            `json:"commands"` // the violations that are no reads
+	Key      envelope.KeyID    `json:"key"`      // of the newest command
+	Newest   api.Violation     `json:"newest"`
+	Command  envelope.Identity `json:"command"` // of the newest one; zero if it is a read
 }
 
 func newViolations(now time.Time) *violations {
-	return &violations{began: now, by: map[string]*violator{}}
+	return &violations{started: now, began: now, by: map[string]*violator{}}
 }
 
-func (v *violations) hourOf(now time.Time) int { return int(now.Sub(v.began) / time.Hour) }
+func (v *violations) hourOf(now time.Time) int { return max(int(now.Sub(v.began)/time.Hour), 0) }
 
 // add counts a violation, unless its command is the newest one of its principal again: clients resend. Once
-// maxViolators principals have a count, those of others are only in the sum.
-func (v *violations) add(one api.Violation, command envelope.Identity, now time.Time) {
+// maxViolators principals have a count, those of others are only in the sum. It reports whether this is
+// the principal's first violation in this hour, or its first by a command.
+func (v *violations) add(one api.Violation, command envelope.Identity, now time.Time) (first bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	hour, who := v.hourOf(now), v.by[one.Principal]
-	if who != nil && who.command == command && command != (envelope.Identity{}) {
-		return
+	if who != nil && who.Command == command && command != (envelope.Identity{}) {
+		return false
 	}
 	v.all.add(hour)
 	if who == nil {
 		if len(v.by) >= maxViolators {
-			maps.DeleteFunc(v.by, func(_ string, old *violator) bool { return old.sum(hour) == 0 })
+			maps.DeleteFunc(v.by, func(_ string, old *violator) bool { return old.All.sum(hour) == 0 })
 		}
 		if len(v.by) >= maxViolators {
-			return
+			return false
 		}
-		who = &violator{hourly: hourly{hour: hour}, commands: hourly{hour: hour}}
+		who = &violator{All: hourly{Hour: hour}, Commands: hourly{Hour: hour}}
 		v.by[one.Principal] = who
 	}
-	if who.add(hour); command != (envelope.Identity{}) {
-		who.commands.add(hour)
-		who.key, _ = envelope.ParseKeyID(one.Key) // this node wrote it
+	first = who.All.add(hour) == 1
+	if command != (envelope.Identity{}) {
+		first = who.Commands.add(hour) == 1
+		who.Key, _ = envelope.ParseKeyID(one.Key) // this node wrote it
 	}
 	one.At = now.UnixMilli()
-	who.newest, who.command = one, command
+	who.Newest, who.Command = one, command
+	return first
 }
 
 // report returns the counts of the last 24 hours. They begin with a whole hour. ended reports whether a key has ended.
@@ -116,10 +122,10 @@ func (v *violations) report(now time.Time, ended func(envelope.KeyID) bool) api.
 		Since: v.began.Add(time.Duration(max(hour-countedHours, 0)) * time.Hour).UnixMilli(),
 	}
 	for _, who := range v.by {
-		if count := who.sum(hour); count > 0 {
-			who.newest.Count, who.newest.Commands = api.Uint64(count), api.Uint64(who.commands.sum(hour))
-			who.newest.Ended = who.newest.Commands > 0 && ended(who.key)
-			out.Newest = append(out.Newest, who.newest)
+		if count := who.All.sum(hour); count > 0 {
+			who.Newest.Count, who.Newest.Commands = api.Uint64(count), api.Uint64(who.Commands.sum(hour))
+			who.Newest.Ended = who.Newest.Commands > 0 && ended(who.Key)
+			out.Newest = append(out.Newest, who.Newest)
 		}
 	}
 	slices.SortFunc(out.Newest, func(a, b api.Violation) int {
@@ -129,10 +135,43 @@ func (v *violations) report(now time.Time, ended func(envelope.KeyID) bool) api.
 	return out
 }
 
+// savedViolations is the stored form of the counts.
+type savedViolations struct {
+	Began int64               `json:"began"` // unix ms
+	All   hourly              `json:"all"`
+	By    map[string]violator `json:"by"`
+}
+
+func (v *violations) saved() savedViolations {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	out := savedViolations{Began: v.began.UnixMilli(), All: v.all, By: map[string]violator{}}
+	for principal, who := range v.by {
+		out.By[principal] = *who
+	}
+	return out
+}
+
+// restore continues the counts of an earlier process. If the clock was set back, their newest hour becomes the present one.
+func (v *violations) restore(saved savedViolations) {
+	v.began = v.started.Add(-max(v.started.Sub(time.UnixMilli(saved.Began)), 0)) // keeps the monotonic clock
+	bounded := func(h hourly) hourly {
+		h.Hour = min(max(h.Hour, 0), v.hourOf(v.started))
+		return h
+	}
+	v.all = bounded(saved.All)
+	for principal, who := range saved.By {
+		who.All, who.Commands = bounded(who.All), bounded(who.Commands)
+		v.by[principal] = &who
+	}
+}
+
 // countViolation counts a violation by the owner of a key. Reads have no identity.
 func (srv *Server) countViolation(key *fsm.Key, name string, code fsm.Code, command envelope.Identity) {
 	one := api.Violation{Principal: key.Principal, Key: key.ID.String(), Command: name, Code: string(code)}
-	srv.violations.add(one, command, srv.config.Node.Clock())
+	if first := srv.violations.add(one, command, srv.config.Node.Clock()); first {
+		srv.saveActivity() // before the response, so that no crash hides the principal
+	}
 }
 
 // refusedAtDoor counts a command that this node refuses before it has checked a signature. If the reason is

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 	"time"
@@ -66,5 +67,47 @@ func TestCommandsAmongViolations(t *testing.T) {
 	got := v.report(now, func(id envelope.KeyID) bool { return id == stolen }).Newest
 	if got[0].Principal != "eve" || got[0].Count != 2 || got[0].Commands != 1 || !got[0].Ended || got[1].Commands > 0 || got[1].Ended {
 		t.Errorf("%+v", got)
+	}
+}
+
+// The counts continue in the next process, and still end after a day, also if its clock was set back.
+func TestViolationsAfterARestart(t *testing.T) {
+	began := time.UnixMilli(1_800_000_000_000)
+	valid := func(envelope.KeyID) bool { return false }
+	before := newViolations(began)
+	before.add(api.Violation{Principal: "eve", Key: envelope.KeyID{1}.String()}, envelope.Identity{1}, began.Add(5*time.Hour))
+	stored, err := json.Marshal(before.saved())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, start := range []time.Time{began.Add(6 * time.Hour), began.Add(-1_000 * time.Hour)} {
+		var saved savedViolations
+		if err := json.Unmarshal(stored, &saved); err != nil {
+			t.Fatal(err)
+		}
+		v := newViolations(start)
+		v.restore(saved)
+		v.add(api.Violation{Principal: "eve"}, envelope.Identity{1}, start) // resent
+		got := v.report(start, func(id envelope.KeyID) bool { return id == envelope.KeyID{1} })
+		if got.Count != 1 || len(got.Newest) != 1 || got.Newest[0].Commands != 1 || !got.Newest[0].Ended {
+			t.Errorf("at %s: %+v", start, got)
+		}
+		if got := v.report(start.Add(25*time.Hour), valid); got.Count != 0 || len(got.Newest) != 0 {
+			t.Errorf("a day after %s: %+v", start, got)
+		}
+	}
+}
+
+// A flood causes two writes an hour: for the first read and the first command.
+func TestFewViolationsAreSavedAtOnce(t *testing.T) {
+	now := time.Now()
+	v, writes := newViolations(now), 0
+	for i := range 120 {
+		if v.add(api.Violation{Principal: "eve"}, envelope.Identity{byte(i % 3)}, now.Add(time.Duration(i)*time.Minute)) {
+			writes++
+		}
+	}
+	if writes != 4 {
+		t.Errorf("%d writes in two hours", writes)
 	}
 }

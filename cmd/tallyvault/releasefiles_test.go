@@ -162,6 +162,7 @@ func TestNodeOfNewerRelease(t *testing.T) {
 		{"backup.json", "{", stamped},
 		{"inbox/*.json", "{", stamped},
 		{"removed.json", "", newerStamp},
+		{"key-activity.json", "", newerStamp},
 		{"evidence/a.json", "", newerStamp},
 		{"refused/a.json", "", newerStamp},
 		{"refused/entries/a.json", "", newerStamp},

@@ -30,7 +30,7 @@ var internalLimits = []internalGroup{
 		peer.maxFrameBytes peer.packedPerSecond peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
 		journal.maxTileLevel fsm.maxMagic fsm.maxSnapshotHeader fsm.maxSnapshotRow genesis.maxSignatureText proof.maxPath format.MaxHeader
 		format.maxJSON nodedir.maxStatement keyfile.maxPlain inbox.maxFile client.maxChainBody client.maxEventLine client.maxNodesBody
-		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition accounting.maxPart`},
+		agent.maxLogLine transport.maxActivityBytes transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition accounting.maxPart`},
 	{"sizes of batches, caches and steps of work, and pauses between attempts; the rest follows later", `
 		intake.mostLate feed.MaxReadings cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
 		cluster.maxOwnEntries cluster.maxPatienceStep cluster.maxPlaces cluster.maxSharedBatch cluster.maxUnproven journal.filterRowsMax journal.maxGap

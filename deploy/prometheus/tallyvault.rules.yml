@@ -578,6 +578,15 @@ groups:
           who_can_act: "its owner, and the admins, who register another key"
           next_step: "tallyvault status"
           runbook: "runbooks/keys.md#a-principals-last-key-ends"
+      - alert: OldKeyInUse
+        expr: "max by (condition) (tallyvault_condition{condition=\"old_key_in_use\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do all my programs have the new key? A rotated key still signs commands or reads, and the new key has not taken over."
+          who_can_act: "its owner, who restarts the program"
+          next_step: "tallyvault status"
+          runbook: "runbooks/keys.md#an-old-key-is-still-in-use"
       - alert: BackupOld
         expr: "max by (condition) (tallyvault_condition{condition=\"backup_old\"}) > 0"
         keep_firing_for: 1m

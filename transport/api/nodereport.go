@@ -8,7 +8,7 @@ type NodeReport struct {
 	Version       string      `json:"version"`
 	Program       string      `json:"program" doc:"SHA-256 of the running binary, hex; empty if the node cannot read it"`
 	At            int64       `json:"at" doc:"unix ms by the clock of its machine"`
-	StartedAt     int64       `json:"started_at" doc:"start of this process, unix ms by the same clock; the counts begin here"`
+	StartedAt     int64       `json:"started_at" doc:"start of this process, unix ms by the same clock; all counts but the violations begin here"`
 	Violations    Violations  `json:"violations" doc:"commands and reads by registered keys without the right to them, refused in the last 24 hours"`
 	LedgerAudits  AuditCount  `json:"ledger_audits" doc:"audits of the whole ledger by this node"`
 	ReceiptChecks CheckCount  `json:"receipt_checks" doc:"proofs of receipts that this node made from its journal"`
@@ -18,7 +18,7 @@ type NodeReport struct {
 // Violations counts commands and reads by registered keys without the right to them.
 type Violations struct {
 	Count  Uint64      `json:"count"`
-	Since  int64       `json:"since" doc:"begin of the counted time, unix ms: 24 hours ago or up to one more, since the counts are by hour; or the start of the node, if that is later"`
+	Since  int64       `json:"since" doc:"begin of the counted time, unix ms: 24 hours ago or up to one more, since the counts are by hour; or the time at which the node began to count, if that is later"`
 	Newest []Violation `json:"newest" doc:"of each principal the newest one, first those with commands, and then the newest first; at most 100"`
 }
 

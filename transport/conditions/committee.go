@@ -78,6 +78,9 @@ func (s *Sight) silentNodes() (found []Finding) {
 // starting reports whether this node does not take part yet. Then it knows nothing about the others.
 func (s *Sight) starting() bool { return s.Status.Role == cluster.RoleStopped }
 
+// mayBeOutdated reports whether the node's state may be an old one, as while it applies its log after a start.
+func (s *Sight) mayBeOutdated() bool { return len(s.Status.NotReady) > 0 }
+
 // lastTick returns when the cluster last worked, as seen from this node.
 func (s *Sight) lastTick() int64 {
 	if s.Status.LastTickMs < 0 {
@@ -259,32 +262,6 @@ func (s *Sight) oldBackup() []Finding {
 		return nil
 	}
 	return []Finding{{Object: Committee, Since: since, Sentence: fmt.Sprintf(sentence, phrase.Duration(age))}}
-}
-
-// endingKeys finds the principals whose last key ends soon.
-func (s *Sight) endingKeys() (found []Finding) {
-	notice := uint64(keyNotice.Milliseconds()) / uint64(s.Genesis().BlockMs)
-	for principal, until := range s.lastKeys() {
-		if until > s.Height()+notice {
-			continue
-		}
-		found = append(found, Finding{
-			Object: principal, Sentence: fmt.Sprintf("The last key of %s ends on %s.", principal, waiting.Date(waiting.TimeOf(s.View, until))), Records: Records{Provider: principal},
-		})
-	}
-	return sorted(found)
-}
-
-// lastKeys returns, for each principal with a valid key, the height at which the last of them ends.
-func (s *Sight) lastKeys() map[string]uint64 {
-	last := map[string]uint64{}
-	s.AscendKeys(fsm.KeyID{}, func(k *fsm.Key) bool {
-		if k.LiveAt(s.Height()) {
-			last[k.Principal] = max(last[k.Principal], k.Until)
-		}
-		return true
-	})
-	return last
 }
 
 // sorted orders findings from a map by their object.

@@ -194,6 +194,12 @@ func TestCommittee(t *testing.T) {
 		{"two nodes that know the next rules", func(s *Sight) {
 			s.Status.KnownRules, s.Status.Peers[0].Status.KnownRules, s.Status.Peers[1].Status.KnownRules = 2, 2, 1
 		}, []string{"rules_inactive"}},
+		{"a starting node that has not applied their activation yet", func(s *Sight) {
+			s.Status.KnownRules, s.Status.Peers[0].Status.KnownRules, s.Status.Peers[0].Status.Rules = 2, 2, 2
+		}, nil},
+		{"nodes that all start", func(s *Sight) {
+			s.Status.KnownRules, s.Status.Peers[0].Status.KnownRules, s.Status.NotReady = 2, 2, []string{"no recent clock tick"}
+		}, []string{"one_more_failure_stops_us"}},
 		{"one node that knows them", func(s *Sight) { s.Status.KnownRules, s.Status.Peers[0].Status.KnownRules = 2, 1 }, nil},
 		{"a node that does not know the decided rules", func(s *Sight) { s.View, s.Status.Peers[0].Status.KnownRules = raised, 1 }, []string{"node_behind"}},
 		{"a certificate that ends", func(s *Sight) { s.CertificateEnds = now.Add(13 * day).UnixMilli() }, []string{"certificate_ending"}},

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keyuse"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -114,7 +115,7 @@ func (f Found) Who() string {
 		return f.Records.Provider
 	case waiting.Payer, waiting.PayerAndAdmins, waiting.PayerOrAdmins:
 		return f.Records.Payer
-	case waiting.Oracle, waiting.OracleAndAdmins, waiting.OwnerAndAdmins, waiting.Operator:
+	case waiting.Oracle, waiting.OracleAndAdmins, waiting.KeyOwner, waiting.OwnerAndAdmins, waiting.Operator:
 		return f.Object
 	}
 	return ""
@@ -158,6 +159,8 @@ type Sight struct {
 	// Gaps returns some notices gap of a market, from a leaf on, that were written after a time. The next call continues
 	// with the leaf next.
 	Gaps func(market string, leaf uint64, since int64) (notices []*fsm.NoticeReceipt, next uint64)
+	// KeyUses returns the uses of expiring keys that no new key has taken over.
+	KeyUses func() []keyuse.Use
 
 	memory *memory
 }

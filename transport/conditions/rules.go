@@ -49,6 +49,10 @@ func (s *Sight) nodesBehind() (found []Finding) {
 // inactiveRules finds rules that the admins can activate.
 func (s *Sight) inactiveRules() []Finding {
 	next := s.Rules() + 1
+	activeOnPeer := slices.ContainsFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Status.Rules >= next })
+	if s.mayBeOutdated() || activeOnPeer {
+		return nil
+	}
 	know, behind := s.nodesKnowing(next)
 	if _, decided := s.Raise(); decided || know < s.K() {
 		return nil

@@ -29,7 +29,7 @@ var failures = map[storagefault.Part]string{
 	storagefault.Certificate:      "load or renew its TLS certificate",
 	storagefault.Evidence:         "save evidence against another node",
 	storagefault.Witnessing:       "save a file about witnessed checkpoints",
-	storagefault.Notes:            "save the time of a backup, the list of failed reads, or the position of its scrub",
+	storagefault.Notes:            "save the time of a backup, the list of failed reads, its record of keys, or the position of its scrub",
 	storagefault.DiskSpace:        "measure its free disk space",
 }
 

@@ -111,6 +111,12 @@ var table = slices.Concat([]Row{
 	{"node_behind", api.Warning, "Does every node support the protocol version?", "the node's release does not support the active or the scheduled protocol version", operator, "tallyvault rules show", "upgrade.md#a-node-is-behind", (*Sight).nodesBehind, quick},
 	{"rules_inactive", api.Warning, "Can a new protocol version be activated?", "enough nodes support a later protocol version than the active one", admins, "tallyvault rules show", "upgrade.md#4-activate-the-new-rules", (*Sight).inactiveRules, quick},
 	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal expires within seven days", waiting.OwnerAndAdmins, "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
+	{
+		"old_key_in_use", api.Warning, "Do all my programs have the new key?",
+		"a rotated key still signs commands or reads, and the new key has not taken over",
+		waiting.KeyOwner, "tallyvault key list --principal OBJECT",
+		"keys.md#an-old-key-is-still-in-use", (*Sight).oldKeysInUse, walk,
+	},
 	{"backup_old", api.Warning, "Can we recover from a disaster?", "no backup of the journal was reported for three days", waiting.AdminsOrAuditor, "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
 	{"certificate_ending", api.Warning, "Can clients still connect next week?", "the operator's TLS certificate expires within 14 days", operator, "openssl x509 -enddate -noout -in FILE", "install.md#renew-a-certificate", (*Sight).endingCertificate, quick},
 }, alarmRows())

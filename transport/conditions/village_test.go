@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/keyuse"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -30,6 +31,7 @@ type village struct {
 	t       testing.TB
 	now     int64
 	watcher *Watcher
+	keyUses keyuse.Tracker
 
 	uncredited map[string][]*fsm.ReadingReceipt // by meter, the newest first
 	settled    map[uint64][]oracle.CreditedReading
@@ -84,6 +86,7 @@ func (v *village) register(meters ...string) {
 func (v *village) sight() *Sight {
 	return &Sight{
 		View: v.View(), Clock: time.UnixMilli(v.now),
+		KeyUses:    func() []keyuse.Use { return v.keyUses.Continuing(v.View(), v.now) },
 		Exclusions: func(_ string, n uint64) []oracle.CreditedReading { return v.settled[n] },
 		Gaps: func(_ string, leaf uint64, since int64) ([]*fsm.NoticeReceipt, uint64) {
 			return slices.DeleteFunc(slices.Clone(v.gaps[leaf:]), func(n *fsm.NoticeReceipt) bool { return n.At <= since }), uint64(len(v.gaps))
@@ -100,6 +103,7 @@ func (v *village) sight() *Sight {
 func (v *village) apply(e *fsm.Entry) *fsm.Result {
 	e.Number, e.At = v.View().Number()+1, v.now
 	result := v.Apply(e.Encode(), e)
+	v.keyUses.Applied(v.View(), e.Commands, result.Outcomes)
 	for _, receipt := range result.Receipts {
 		switch b := receipt.Body.(type) {
 		case *fsm.ReadingReceipt:

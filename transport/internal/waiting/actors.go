@@ -24,6 +24,7 @@ const (
 	AdminsOrProposer = "the admins, or its proposer"
 	OracleAndAdmins  = "the oracle, and the admins, who set weights"
 	OraclesOrAdmins  = "the oracles, or the admins"
+	KeyOwner         = "its owner, who restarts the program"
 	OwnerAndAdmins   = "its owner, and the admins, who register another key"
 	PayerAndAdmins   = "the payer, and the admins, who record deposits"
 	PayerOrAdmins    = "the payer, or the admins"
