@@ -265,8 +265,7 @@ func fetchListedKeys(ctx context.Context, c *cli.Context, node *client.Client) (
 		case k.Until != nil:
 			valid = fmt.Sprintf("until height %d", *k.Until)
 			if g != nil {
-				left := int64(*k.Until-min(*k.Until, status.Height)) * int64(g.BlockMs)
-				valid = "until about " + words.Time(status.Now+left)
+				valid = "until about " + words.Time(shell.KeyExpiry(k, status))
 			}
 		}
 		list = append(list, listedKey{k, valid})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -23,6 +24,7 @@ type Service struct {
 	Log      *slog.Logger
 	Registry *prometheus.Registry
 	level    *slog.LevelVar
+	key      *keyWatch // set by Dial
 }
 
 // NewService reads the flags of [LogFlags].
@@ -36,17 +38,22 @@ func NewService(c *cli.Context) (Service, error) {
 	return Service{Log: log, Registry: registry, level: level}, nil
 }
 
-// Dial returns a client that logs when it reaches no node.
-func (s Service) Dial(c *cli.Context, key *keyfile.Signer) (*client.Client, error) {
+// Dial returns a client that logs when it reaches no node. [Service.Run] then warns when the key expires.
+func (s *Service) Dial(c *cli.Context, key *keyfile.Signer) (*client.Client, error) {
 	noMember := WhenNoMember(func(reason error) {
 		_, next := words.Cause(reason)
 		s.Log.Warn("no node of the committee responds", "error", reason, "next", next)
 	})
-	return DialWith(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: noMember}, key)
+	node, err := DialWith(c, client.Config{URLs: c.StringSlice("api"), OnNoMember: noMember}, key)
+	if err != nil {
+		return nil, err
+	}
+	s.key = &keyWatch{node: node, id: envelope.KeyID(key.ID()).String(), log: s.Log}
+	return node, nil
 }
 
 // Run runs the work until it ends or the program is stopped, and serves health checks and metrics at --ops-addr.
-func (s Service) Run(c *cli.Context, work func(context.Context) error, ready func() error) error {
+func (s *Service) Run(c *cli.Context, work func(context.Context) error, ready func() error) error {
 	var listener net.Listener
 	if address := c.String("ops-addr"); address != "" {
 		var err error
@@ -63,6 +70,10 @@ func (s Service) Run(c *cli.Context, work func(context.Context) error, ready fun
 	group.Go(func() error {
 		defer stop()
 		return work(ctx)
+	})
+	group.Go(func() error {
+		s.key.run(ctx)
+		return nil
 	})
 	if listener != nil {
 		ops := transport.OpsServer{Ready: ready, Gatherer: s.Registry, Logger: s.Log, Level: s.level, Hosts: OpsHosts(c)}
