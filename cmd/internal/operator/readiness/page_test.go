@@ -34,6 +34,12 @@ reports three gaps: an [old protocol version](upgrade.md), no admin
 [delay](approve.md#set-a-delay), and providers without a
 [registered account](markets.md#bank-accounts).
 
+Check one thing yourself: ask each market's oracles whether their
+[policy](oracle-agent.md) has a ` + "`reference`" + ` to a file or URL that the provider
+does not control. Without one, they only check that the provider's own numbers
+are plausible. The command cannot know this, because policies stay with the
+oracles, and a vote does not name its source.
+
 The rows ` + "`providers`" + `, ` + "`markets`" + `, ` + "`economics`" + ` and ` + "`governor`" + ` do not apply while
 no market has a meter. They count as green until then, so run the check again
 before the first meter earns money.

@@ -62,7 +62,7 @@ var rows = []Row{
 		"The provider repairs its gateway or its network, or the admins suspend it. The row is green once a whole day was good and all meters send.", providersDeliver,
 	},
 	{
-		"violations", "Does a key try what it may not?", "commands and reads that registered keys signed without the right to, refused in the last 24 hours, on all nodes since their start; the row names everybody, but reads and single keys do not make it red", "commands of at most one person whose key is still valid",
+		"violations", "Does a key try what it may not?", "commands and reads that registered keys signed without the right to, refused in the last 24 hours, on all nodes, also before a restart; the row names everybody, but reads and single keys do not make it red", "commands of at most one person whose key is still valid",
 		"tallyvault key list", "keys.md#a-key-exceeds-its-permissions",
 		"Talk to the owners of the keys. If it was not them, a key is stolen: revoke it. Attempts count until their key ends, for 24 hours at most.", noViolations,
 	},
