@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/private"
+	"github.com/tallyvault/tallyvault/internal/statedir"
 )
 
 // Names in the directory of a backup. A node's directory has the same names for its journal and checkpoint.
@@ -132,7 +133,7 @@ func claimGenesis(dir string, g *genesis.Signed) error {
 		return fmt.Errorf("create the backup: %w", err)
 	}
 	for _, e := range entries {
-		if e.Name() != genesisName+".tmp" && e.Name() != "lost+found" {
+		if e.Name() != genesisName+".tmp" && !statedir.IsIncidental(e.Name()) {
 			return &ForeignError{dir, fmt.Sprintf("contains %+q and is no backup", e.Name())}
 		}
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/private"
+	"github.com/tallyvault/tallyvault/internal/statedir"
 )
 
 const (
@@ -184,7 +185,7 @@ func (w *writer) open(g *genesis.Signed) (*flock.Flock, error) {
 func (w *writer) checkEmpty() error {
 	entries, err := os.ReadDir(w.dir)
 	for _, e := range entries {
-		if name := e.Name(); !Is(w.dir) && name != "lost+found" && !strings.HasPrefix(name, "encrypted-backup.") {
+		if name := e.Name(); !Is(w.dir) && !statedir.IsIncidental(name) && !strings.HasPrefix(name, "encrypted-backup.") {
 			return &backup.ForeignError{Dir: w.dir, Problem: fmt.Sprintf("contains %+q and is no encrypted backup", name)}
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/statedir"
 )
 
 // stateVariable is set by systemd to the directories in which a service may write, separated by colons.
@@ -13,7 +15,7 @@ const stateVariable = "STATE_DIRECTORY"
 // ChainFile returns the file in which the program remembers the changes of a cluster's committee, or "" if it has no
 // place for one.
 func ChainFile(genesisHash [32]byte) string {
-	return StatePath(filepath.Join("committees", hex.EncodeToString(genesisHash[:])+".chain"))
+	return StatePath(filepath.Join(statedir.Chains, hex.EncodeToString(genesisHash[:])+".chain"))
 }
 
 // StatePath returns the path of a file or folder that the program keeps between runs, or "" if it has no place for one.
