@@ -30,7 +30,7 @@ var promised = []string{
 	"energy_provider_total", "energy_pending_credits_total", "energy_active_disputes_total", "energy_settlements_total", "energy_settlement_total",
 	"energy_slashing_total", "energy_signature_failure_total", "energy_kwh_traded_total", "energy_provider_fulfillment_ms", "energy_rpc_total",
 	"energy_rpc_rate_limited_total", "energy_quorum_shortfall_total", "energy_reading_reject_total", "energy_dispute_total",
-	"energy_reputation_score", "energy_reputation_confidence", "oracle_latency_seconds", "oracle_reading_latency_seconds",
+	"energy_reputation_score", "energy_reputation_confidence", "oracle_latency_seconds", "oracle_excess_latency_seconds", "oracle_reading_latency_seconds",
 	"oracle_submission_errors_total", "oracle_active_count", "receipt_emitted_total", "receipt_pending_depth",
 	"settlement_audit_balance_total", "economics_epoch_tx_count", "economics_epoch_tx_volume_block",
 	"economics_prev_market_metrics_utilization_ppm", "economics_prev_market_metrics_provider_margin_ppm",

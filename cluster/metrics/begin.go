@@ -59,6 +59,7 @@ func (m *Market) begin(s *oracle.State) {
 		m.fulfillment.WithLabelValues(market.ID)
 		m.latency.WithLabelValues(market.ID)
 		m.latencyAlias.WithLabelValues(market.ID)
+		m.excessLatency.WithLabelValues(market.ID)
 		if !m.names {
 			m.beginProvider(market.ID, Other)
 		}

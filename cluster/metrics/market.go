@@ -36,6 +36,7 @@ type Market struct {
 	signatures       *prometheus.CounterVec
 	latency          *prometheus.HistogramVec
 	latencyAlias     *prometheus.HistogramVec
+	excessLatency    *prometheus.HistogramVec
 	submissions      *prometheus.CounterVec
 	emitted          *prometheus.CounterVec
 	invalid          *prometheus.CounterVec
@@ -73,6 +74,7 @@ func NewMarket(registry prometheus.Registerer, names bool) (*Market, error) {
 		signatures:       counter("energy_signature_failure_total", "Commands with a wrong signature or key that clients sent to this node.", "provider", "reason"),
 		latency:          histogram("oracle_latency_seconds", "Time from the acceptance of a reading to its quorum of attestations.", seconds, "market"),
 		latencyAlias:     histogram("oracle_reading_latency_seconds", "The same as oracle_latency_seconds.", seconds, "market"),
+		excessLatency:    histogram("oracle_excess_latency_seconds", "The part of oracle_latency_seconds beyond the time for which agents hold votes in the market; not in markets for claims.", seconds, "market"),
 		submissions:      counter("oracle_submission_errors_total", "Refused attestations that oracles sent to this node, by reason.", "reason"),
 		emitted:          counter("receipt_emitted_total", "Receipts written, by market; the market is none for receipts that belong to no market.", "market"),
 		proved:           prometheus.NewCounter(prometheus.CounterOpts{Name: "receipt_proofs_total", Help: "Receipts that this node proved from its journal."}),
@@ -84,7 +86,7 @@ func NewMarket(registry prometheus.Registerer, names bool) (*Market, error) {
 		begun:            map[[2]string]bool{},
 	}
 	return m, register(registry, m.settlements, m.settlementsAlias, m.traded, m.fulfillment, m.shortfall, m.rejected,
-		m.signatures, m.latency, m.latencyAlias, m.submissions, m.emitted, m.invalid, m.proved, m.disputes, m.fines)
+		m.signatures, m.latency, m.latencyAlias, m.excessLatency, m.submissions, m.emitted, m.invalid, m.proved, m.disputes, m.fines)
 }
 
 // Count counts one applied entry. Before is the state before the entry, which still has
@@ -96,9 +98,7 @@ func (m *Market) Count(r *fsm.Result, e *fsm.Entry, before *fsm.View) {
 	for i := range r.Outcomes {
 		m.outcome(&r.Outcomes[i], e.Commands[i], before)
 	}
-	for i := range r.Credited {
-		m.quorum(r.Credited[i].Market, r.Credited[i].AcceptedAt, r.Now)
-	}
+	m.credited(r, before)
 	for _, receipt := range r.Receipts {
 		m.receipt(receipt, before)
 	}
@@ -224,7 +224,7 @@ func (m *Market) closed(b *fsm.ReadingReceipt, before *fsm.View) {
 		if r, live := before.Oracle().Reading(b.Market, b.Number); live {
 			accepted = r.AcceptedAt
 		}
-		m.quorum(b.Market, accepted, b.At)
+		m.quorumTimer(b.Market, before).observe(accepted, b.At)
 	case quorumFailed:
 		meter, _ := before.Oracle().Meter(b.Meter)
 		m.shortfall.WithLabelValues(b.Market, m.provider(meter.Provider)).Inc()
@@ -232,14 +232,6 @@ func (m *Market) closed(b *fsm.ReadingReceipt, before *fsm.View) {
 	case "rejected":
 		m.rejected.WithLabelValues(b.Market, b.Reason).Inc()
 	}
-}
-
-// quorum observes the time from the acceptance of a reading to its quorum. It is 0 for
-// a reading that was accepted and closed by the same entry.
-func (m *Market) quorum(market string, acceptedAt, at int64) {
-	seconds := float64(max(at-acceptedAt, 0)) / 1_000
-	m.latency.WithLabelValues(market).Observe(seconds)
-	m.latencyAlias.WithLabelValues(market).Observe(seconds)
 }
 
 // provider returns the label value of a provider. The caller holds the lock.

@@ -3,7 +3,9 @@ package prometheus
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
@@ -23,7 +25,11 @@ type alert struct {
 	good   string   // its first value, with the step to the next one
 	carry  []string // labels of the series that the alert has too
 	absent bool     // whether it also fires if there is no such series
+	beside []input  // other series that the expression needs
 }
+
+// input is a series with its values, for promtool.
+type input struct{ series, values string }
 
 // isolated selects the nodes that know of no commits, while a quorum does. They cannot tell that from an outage.
 const isolated = "tallyvault_commits == 0 and on (job) sum by (job) (tallyvault_commits) >= max by (job) (tallyvault_members_needed)"
@@ -77,7 +83,7 @@ func alerts() []alert {
 		}
 		all = append(all, a)
 	}
-	return append(all, []alert{
+	return slices.Concat(all, []alert{
 		{
 			name: "NoNodeAnswers", severity: "critical", expr: `(sum(up{job="tallyvault"}) or vector(0)) == 0`, wait: "15s",
 			summary: "Prometheus reaches no node. Alerts about conditions resolve, although nothing is fixed.",
@@ -99,18 +105,20 @@ func alerts() []alert {
 			summary: "{{ $labels.instance }} cannot prove more than 0.1 % of its receipts in market {{ $labels.market }}.",
 			next:    "sudo tallyvault audit --genesis /etc/tallyvault/genesis.json --journal /var/lib/tallyvault/journal", actor: "its operator", runbook: "receipts-flatlining.md#receipts-do-not-verify",
 			series: "receipt_validation_errors_total", labels: []string{`market="energy"`, `reason="proof"`}, good: "0+0", bad: "5", carry: []string{testedInstance, `market="energy"`},
+			beside: []input{{`receipt_emitted_total{instance="a",market="energy"}`, "0+100x60"}},
 		},
-	}...)
+	}, serviceAlerts())
 }
 
-// latency returns an alert about the time that oracles need. Half of the readings in its test take a
-// minute.
+// latency returns an alert about the time that oracles need, beyond that for which the market lets agents hold
+// their votes. Half of the readings in its test take a minute.
 func latency(name, severity string, seconds int) alert {
 	return alert{
 		name: name, severity: severity,
-		expr:    fmt.Sprintf("max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_latency_seconds_bucket[5m])))) > %d", seconds),
-		summary: fmt.Sprintf("The 95th percentile of the time to a quorum in market {{ $labels.market }} is above %d s.", seconds), next: "tallyvault reading list --status open", actor: "the oracles", runbook: "energy-stalled.md",
-		series: "oracle_latency_seconds_bucket", labels: []string{`market="energy"`, `le="60"`}, good: "0+0", bad: "10", carry: []string{`market="energy"`},
+		expr:    fmt.Sprintf("max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_excess_latency_seconds_bucket[5m])))) > %d", seconds),
+		summary: fmt.Sprintf("The 95th percentile of the time to a quorum in market {{ $labels.market }} is more than %d s above the time for which agents hold votes.", seconds),
+		next:    "tallyvault reading list --status open", actor: "the oracles", runbook: "energy-stalled.md",
+		series: "oracle_excess_latency_seconds_bucket", labels: []string{`market="energy"`, `le="60"`}, good: "0+0", bad: "10", carry: []string{`market="energy"`},
 	}
 }
 
@@ -150,7 +158,7 @@ func rules() string {
 	return b.String()
 }
 
-// ruleTests writes a test for promtool: ten minutes are good, ten are bad, and then all is good again.
+// ruleTests writes a test for promtool: ten minutes are good, ten and those of the wait are bad, and then all is good again.
 func ruleTests() string {
 	var b strings.Builder
 	b.WriteString("rule_files: [tallyvault.rules.yml]\nevaluation_interval: 1m\ntests:\n")
@@ -163,10 +171,10 @@ func ruleTests() string {
 			labels[2] = `le="1"`
 			fmt.Fprintf(&b, "      - {series: %q, values: \"0+0x60\"}\n", a.series+"{"+strings.Join(labels, ",")+"}")
 		}
-		if a.series == "receipt_validation_errors_total" {
-			fmt.Fprintf(&b, "      - {series: %q, values: \"0+100x60\"}\n", `receipt_emitted_total{instance="a",market="energy"}`)
+		for _, other := range a.beside {
+			fmt.Fprintf(&b, "      - {series: %q, values: %q}\n", other.series, other.values)
 		}
-		fmt.Fprintf(&b, "    alert_rule_test:\n      - {eval_time: 9m, alertname: %s}\n%s      - {eval_time: 55m, alertname: %s}\n", a.name, a.fires(), a.name)
+		fmt.Fprintf(&b, "    alert_rule_test:\n      - {eval_time: 9m, alertname: %s}\n%s      - {eval_time: %dm, alertname: %s}\n", a.name, a.fires(), 55+a.waitMinutes(), a.name)
 		if a.name == "NoMajority" {
 			b.WriteString(isolatedTest + a.fires())
 		}
@@ -174,10 +182,16 @@ func ruleTests() string {
 			fmt.Fprintf(&b, "  - interval: 1m\n    alert_rule_test:\n%s", a.fires())
 		}
 	}
-	return b.String()
+	return b.String() + workingGatewaysTest
 }
 
-// fires writes the expectation that the alert fires after 15 minutes, with the labels of its series.
+// waitMinutes returns the whole minutes of the alert's wait.
+func (a alert) waitMinutes() int {
+	wait, _ := time.ParseDuration(a.wait) // 0 without one; promtool refuses a malformed one
+	return int(wait.Minutes())
+}
+
+// fires writes the expectation that the alert fires five minutes after its wait, with the labels of its series.
 func (a alert) fires() string {
 	labels, summary := "severity: "+a.severity, a.summary
 	for _, l := range a.carry {
@@ -185,8 +199,8 @@ func (a alert) fires() string {
 		labels += ", " + key + ": " + value
 		summary = strings.ReplaceAll(summary, "{{ $labels."+key+" }}", strings.Trim(value, `"`))
 	}
-	return fmt.Sprintf("      - eval_time: 15m\n        alertname: %s\n        exp_alerts:\n          - exp_labels: {%s}\n            exp_annotations: {summary: %q, who_can_act: %q, next_step: %q, runbook: %q}\n",
-		a.name, labels, summary, a.actor, a.next, "runbooks/"+a.runbook)
+	return fmt.Sprintf("      - eval_time: %dm\n        alertname: %s\n        exp_alerts:\n          - exp_labels: {%s}\n            exp_annotations: {summary: %q, who_can_act: %q, next_step: %q, runbook: %q}\n",
+		15+a.waitMinutes(), a.name, labels, summary, a.actor, a.next, "runbooks/"+a.runbook)
 }
 
 // values returns the good, the bad and again the good values. A counter stays where it is instead.
@@ -194,5 +208,5 @@ func (a alert) values() string {
 	if strings.HasSuffix(a.series, "_total") || strings.HasSuffix(a.series, "_bucket") {
 		return fmt.Sprintf("%sx9 %s+%sx9 %s0+0x40", a.good, a.bad, a.bad, a.bad)
 	}
-	return fmt.Sprintf("%sx9 %s+0x9 %sx40", a.good, a.bad, a.good)
+	return fmt.Sprintf("%sx9 %s+0x%d %sx40", a.good, a.bad, 9+a.waitMinutes(), a.good)
 }

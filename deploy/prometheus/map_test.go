@@ -26,7 +26,7 @@ var figures = map[string]figure{
 	"node_silent":               {"tallyvault_members_seen", "Is every node healthy?"},
 	"not_final":                 {"tallyvault_checkpoint_timestamp_seconds", "How long do outcomes wait to be final?"},
 	"market_stalled":            {"oracle_latency_seconds", "Are readings accepted?"},
-	"oracle_silent":             {"oracle_latency_seconds", "How long do the oracles need?"},
+	"oracle_silent":             {"oracle_excess_latency_seconds", "How long do the oracles need?"},
 	"meter_not_counting":        {"energy_reading_reject_total", "Why do readings not count?"},
 	"dispute_overdue":           {"energy_active_disputes_total", "Which disputes are open?"},
 	"treasury_stalled":          {"treasury_disbursement_overdue", "How many payments are late?"},

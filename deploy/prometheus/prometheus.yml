@@ -14,6 +14,13 @@ scrape_configs:
   - job_name: tallyvault
     static_configs:
       - targets: ["127.0.0.1:9401"]
+  # Add the ops addresses of the agents and gateways that you run. The alerts need these job names.
+  - job_name: tallyvault-agent
+    static_configs:
+      - targets: [] # such as ["127.0.0.1:9501"]
+  - job_name: tallyvault-gateway
+    static_configs:
+      - targets: [] # such as ["127.0.0.1:9601"]
 
 # Start Prometheus with --web.cors.origin=none. Otherwise every web page in your browser can read it.
 alerting:

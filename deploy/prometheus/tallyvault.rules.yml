@@ -716,20 +716,20 @@ groups:
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
       - alert: OracleSlow
-        expr: "max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_latency_seconds_bucket[5m])))) > 10"
+        expr: "max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_excess_latency_seconds_bucket[5m])))) > 10"
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is above 10 s."
+          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is more than 10 s above the time for which agents hold votes."
           who_can_act: "the oracles"
           next_step: "tallyvault reading list --status open"
           runbook: "runbooks/energy-stalled.md"
       - alert: OracleVerySlow
-        expr: "max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_latency_seconds_bucket[5m])))) > 30"
+        expr: "max by (market) (histogram_quantile(0.95, sum by (instance, market, le) (rate(oracle_excess_latency_seconds_bucket[5m])))) > 30"
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is above 30 s."
+          summary: "The 95th percentile of the time to a quorum in market {{ $labels.market }} is more than 30 s above the time for which agents hold votes."
           who_can_act: "the oracles"
           next_step: "tallyvault reading list --status open"
           runbook: "runbooks/energy-stalled.md"
@@ -760,6 +760,75 @@ groups:
           who_can_act: "its operator"
           next_step: "sudo tallyvault audit --genesis /etc/tallyvault/genesis.json --journal /var/lib/tallyvault/journal"
           runbook: "runbooks/receipts-flatlining.md#receipts-do-not-verify"
+      - alert: AgentDown
+        expr: "up{job=\"tallyvault-agent\"} == 0"
+        for: 30s
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot reach the oracle agent at {{ $labels.instance }}."
+          who_can_act: "the oracle"
+          next_step: "systemctl status tallyvault-agent"
+          runbook: "runbooks/energy-stalled.md#an-oracle-is-silent"
+      - alert: GatewayDown
+        expr: "up{job=\"tallyvault-gateway\"} == 0"
+        for: 30s
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot reach the gateway at {{ $labels.instance }}."
+          who_can_act: "the provider"
+          next_step: "systemctl status tallyvault-gateway"
+          runbook: "runbooks/gateway.md#monitor-it"
+      - alert: GatewaySourceDown
+        expr: "gateway_sources_down > 0"
+        for: 5m
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} cannot read a broker or URL."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#monitor-it"
+      - alert: GatewayMeterSilent
+        expr: "gateway_silent_meters > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has had no value of a meter for two intervals."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#monitor-it"
+      - alert: GatewayCannotSend
+        expr: "gateway_unsent_readings - gateway_unpriced_readings > 0 unless on (job, instance) increase(gateway_readings_total{stage=\"accepted\"}[5m]) > 0"
+        for: 10m
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has readings that the cluster does not accept, or cannot reach it."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#when-readings-are-not-sent"
+      - alert: GatewayWaitsForPrices
+        expr: "gateway_unpriced_readings > 0"
+        for: 15m
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has readings after the end of the price series."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#when-readings-wait-for-their-prices"
+      - alert: GatewayHoldsMeter
+        expr: "gateway_held_meters > 0"
+        for: 24h
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has held the values of a fallen counter for a day."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#when-a-counter-falls"
       # Always fires: if it does not reach you, no alert does.
       - alert: Watchdog
         expr: vector(1)

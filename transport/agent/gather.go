@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/votehold"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -27,7 +28,7 @@ func (w *marketVoter) gatherTime() time.Duration {
 // gather adds new votes to the held ones, and divides them into those to send now and those to hold, by number.
 //
 // All agents send the votes on the same readings at the same multiples of the time, so the readings close together.
-// A twentieth of the time lies in between, in which the slowest agent sees them too: it needs them for its history.
+// A margin lies in between, in which the slowest agent sees them too: it needs them for its history.
 // They send at once before open readings could reach a limit of the market.
 func (w *marketVoter) gather(fresh []ballot) (due, held []ballot) {
 	all := slices.Concat(w.held, fresh)
@@ -42,7 +43,7 @@ func (w *marketVoter) gather(fresh []ballot) (due, held []ballot) {
 			return all, nil
 		}
 	}
-	until := (w.agent.now().UnixMilli() - every/20) / every * every
+	until := w.agent.now().Add(-votehold.Margin(w.gatherTime())).UnixMilli() / every * every
 	if w.heldSince.IsZero() {
 		w.heldSince = time.Now()
 	} else if time.Since(w.heldSince) > 2*w.gatherTime() { // this machine's clock is behind

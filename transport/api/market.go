@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/internal/votehold"
 )
 
 // Facts states the position in the log at which an answer was read. Every answer made
@@ -284,8 +284,5 @@ type OneReading struct {
 // GatherTime returns for how long the agents of oracles gather their votes in a market. Where each reading is settled at
 // once, they do not.
 func GatherTime(mode string, expiryBlocks, batchIntervalBlocks uint64, blockMs int64) time.Duration {
-	if mode != oracle.ModeBatch {
-		return 0
-	}
-	return min(time.Minute, time.Duration(min(expiryBlocks, batchIntervalBlocks, 1<<20))*time.Duration(blockMs)*time.Millisecond/10)
+	return votehold.Period(mode, expiryBlocks, batchIntervalBlocks, blockMs)
 }

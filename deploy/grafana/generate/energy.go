@@ -16,9 +16,9 @@ func energy() *dashboard.DashboardBuilder {
 		}.graph(),
 		panel{
 			question: "How long do the oracles need?", at: dashboard.GridPos{X: 12, Y: top, W: 12, H: 8},
-			reading: "The 95th percentile of the time until a reading has its votes. An alert is raised at 10 s, and another one at 30 s.",
+			reading: "The 95th percentile of the time until a reading has its votes, beyond the time for which agents hold them on purpose. An alert is raised at 10 s, and another one at 30 s.",
 			runbook: "energy-stalled.md#readings-wait-for-votes", unit: seconds, limits: []limit{{10, orange}, {30, red}},
-			queries: []query{{quantile(0.95, "oracle_latency_seconds_bucket{"+oneMarket+"}", "$__rate_interval", "market, le"), "{{market}}"}},
+			queries: []query{{quantile(0.95, "oracle_excess_latency_seconds_bucket{"+oneMarket+"}", "$__rate_interval", "market, le"), "{{market}}"}},
 		}.graph(),
 		panel{
 			question: "Why do readings not count?", at: dashboard.GridPos{X: 0, Y: top + 8, W: 8, H: 8},

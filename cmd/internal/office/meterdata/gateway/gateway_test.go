@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"github.com/cloudflare/circl/sign/ed25519"
 	"go.etcd.io/bbolt"
 
@@ -204,4 +206,29 @@ func TestNotReadyWhileValuesCannotBeStored(t *testing.T) {
 	if g.tick(); g.Ready() == nil || !strings.Contains(g.Ready().Error(), "check the clock") {
 		t.Errorf("with a reading in the future: %v", g.Ready())
 	}
+}
+
+// A meter is silent after two of its intervals, which count from the gateway's start until the first value.
+func TestSilentMetersAreCounted(t *testing.T) {
+	g, err := Open(t.Context(), withSavedRoof(t))
+	must(t, err)
+	defer g.Close()
+	expect := func(when string, want float64) {
+		t.Helper()
+		g.tick()
+		var gauge dto.Metric
+		must(t, g.metrics.silent.Write(&gauge))
+		if got := gauge.GetGauge().GetValue(); got != want {
+			t.Errorf("%s: %v silent meters, want %v", when, got, want)
+		}
+	}
+	roof := g.meters["roof"]
+	interval := time.Duration(roof.terms.IntervalMs) * time.Millisecond
+	expect("at the start", 0)
+	roof.lastValueAt = time.Now().Add(-interval)
+	expect("after one interval", 0)
+	roof.lastValueAt = time.Now().Add(-2*interval - time.Second)
+	expect("after two intervals", 1)
+	g.take(event{meter: "roof", at: time.Now(), numbers: []string{"5010"}})
+	expect("after a value", 0)
 }

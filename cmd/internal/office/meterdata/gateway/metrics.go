@@ -22,6 +22,7 @@ type metrics struct {
 	lastValue                 *prometheus.GaugeVec
 	unsent, held, sourcesDown prometheus.Gauge
 	unpriced, pricedUntil     prometheus.Gauge
+	silent                    prometheus.Gauge
 }
 
 // newMetrics registers the metrics, unless the registry is nil. Counters start at zero, so that Prometheus sees the
@@ -41,6 +42,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 		unpriced:    gauge("gateway_unpriced_readings", "Unsent readings that wait because the market's price series ends before them."),
 		pricedUntil: gauge("gateway_priced_until_timestamp_seconds", "Unix time at which the price series ends, while readings wait for it; otherwise 0."),
 		held:        gauge("gateway_held_meters", "Meters whose values are held because their counter fell, or with --restarts has not counted since a fall or a jump."),
+		silent:      gauge("gateway_silent_meters", "Meters without a usable value for two intervals, and at least a minute."),
 		sourcesDown: gauge("gateway_sources_down", "Brokers and URLs that fail."),
 		lastValue: in.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "gateway_last_value_timestamp_seconds", Help: "Unix time of a meter's last usable value.",

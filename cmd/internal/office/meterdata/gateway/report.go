@@ -191,10 +191,17 @@ func (g *Gateway) priceWait() outbox.PriceWait {
 	return outbox.PriceWait{}
 }
 
+// silenceLimit returns for how long a meter may be without a value.
+func (m *served) silenceLimit() time.Duration {
+	return max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond)
+}
+
+func (m *served) isSilent() bool { return time.Since(m.lastValueAt) > m.silenceLimit() }
+
 // reportIdle reports a meter that gets no readings, although its counter has not fallen.
 func (g *Gateway) reportIdle(m *served, now int64) {
-	if limit := max(silentAfter, 2*time.Duration(m.terms.IntervalMs)*time.Millisecond); time.Since(m.lastValueAt) > limit {
-		g.warn(m.ID, "the meter has sent no value", "within", limit, "next", "check the device, the topic and the field")
+	if m.isSilent() {
+		g.warn(m.ID, "the meter has sent no value", "within", m.silenceLimit(), "next", "check the device, the topic and the field")
 	}
 	if ahead := m.datedAhead(now); ahead > 0 {
 		g.warn(m.ID, "the last reading is dated in the future, so none is stored until then", "ahead", ahead, "next", "check the clock of this machine")

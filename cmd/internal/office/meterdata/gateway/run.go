@@ -141,7 +141,7 @@ func (g *Gateway) touch(m *served) {
 }
 
 func (g *Gateway) tick() {
-	now, held := g.config.Client.Now().UnixMilli(), 0
+	now, held, silent := g.config.Client.Now().UnixMilli(), 0, 0
 	for _, m := range g.meters {
 		m.closeSilentInterval(now)
 		g.touch(m)
@@ -149,8 +149,12 @@ func (g *Gateway) tick() {
 		if m.fall != nil || m.isBehind() || m.counter != nil && m.counter.Doubt != nil {
 			held++
 		}
+		if m.isSilent() {
+			silent++
+		}
 	}
 	g.metrics.held.Set(float64(held))
+	g.metrics.silent.Set(float64(silent))
 	g.updateReady()
 }
 
