@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        steps: [lint inventory, tests, settlement-audit replay, alerts dashboards fuzz, drills, race]
+        steps: [lint inventory, tests, settlement-audit replay, alerts dashboards fuzz, drills, production, race]
     uses: ./.github/workflows/step.yml
     with:
       command: .ci/gate ${{ matrix.steps }}

@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         steps: [
-          tests, lint refusals inventory scripts, alerts dashboards fuzz drills, settlement-audit replay receipts release,
+          tests, lint refusals inventory scripts, alerts dashboards fuzz drills production, settlement-audit replay receipts release,
           race, anywhere, platforms windows, guards compat, tutorial simulation, processes networks-and-disks soak pace,
           witnesses gateways meter-data, browser, install libraries api-documents, twin,
         ]

@@ -29,7 +29,7 @@ sudo() {
 }
 tallyvault() {
 	case "$*" in
-	*'--role oracle'* | *'--role auditor'*) command tallyvault "$@" ;;
+	*'--role oracle'* | *'--role auditor'* | *'--role provider'*) command tallyvault "$@" ;;
 	*) TALLYVAULT_PASSPHRASE=secret command tallyvault "$@" ;;
 	esac
 }`
@@ -38,9 +38,14 @@ tallyvault() {
 // prepared as runbooks/install.md says. They share one working directory, which stands for the files that they exchange.
 func TestBootstrapRuns(t *testing.T) {
 	t.Parallel()
-	r := newReader(t, "curl")
+	newReader(t, "curl").bootstrap()
+}
+
+// bootstrap types the whole page, and returns the names of the operators' hosts.
+func (r *reader) bootstrap() (operators []*strings.Replacer) {
+	t := r.t
 	r.must(standIns)
-	operators := []*strings.Replacer{r.prepareHost("a", 1), r.prepareHost("b", 2), r.prepareHost("c", 3)}
+	operators = []*strings.Replacer{r.prepareHost("a", 1), r.prepareHost("b", 2), r.prepareHost("c", 3)}
 	examples, err := pages.Read(repository, bootstrapPage)
 	if err != nil {
 		t.Fatal(err)
@@ -54,6 +59,7 @@ func TestBootstrapRuns(t *testing.T) {
 		}
 	}
 	r.checkLatestProtocolVersion()
+	return operators
 }
 
 // serviceFiles matches the directories that an operator's own account may not use.
@@ -90,10 +96,23 @@ func (r *reader) prepareHost(letter string, number int) *strings.Replacer {
 		"a.example.org:7100", fmt.Sprintf("%s:710%d", pageHost, number),
 		"a.example.org:7200", fmt.Sprintf("%s:720%d", pageHost, number),
 		":9401", fmt.Sprintf(":940%d", number))
-	settings := r.findInFile("runbooks/install.md", "(?s)Write `/etc/tallyvault/node.yaml`.*?```yaml\n(.*?)```")
+	settings := r.settingsOnPage("runbooks/install.md", "/etc/tallyvault/node.yaml")
 	r.must(names.Replace("mkdir -p /etc/tallyvault && mkdir -m 0700 /var/lib/tallyvault"))
 	r.must(names.Replace("cat > /etc/tallyvault/node.yaml <<'END'\n" + settings + "ops-addr: 127.0.0.1:9401\nEND"))
 	return names
+}
+
+// settingsOnPage returns the first block after the place where a page names a file.
+func (r *reader) settingsOnPage(page, file string) string {
+	r.t.Helper()
+	block := r.findInFile(page, "(?s)`"+regexp.QuoteMeta(file)+"`.*?```\\w*\n(.*?) *```")
+	return regexp.MustCompile(`(?m)^ +`).ReplaceAllString(block, "") // a block in a list is indented
+}
+
+// commandOfUnit returns what systemd runs for a service.
+func (r *reader) commandOfUnit(service string) string {
+	r.t.Helper()
+	return r.findInFile("deploy/systemd/"+service+".service", `(?m)^ExecStart=\S*/(tallyvault .*)$`)
 }
 
 // findInFile returns the group of a regular expression in a file of the repository.
@@ -119,7 +138,7 @@ func (r *reader) enterAs(names *strings.Replacer, e pages.Example) {
 		c = *e.Console
 	}
 	if c.Typed == startNode {
-		c.Typed = r.findInFile("deploy/systemd/tallyvault.service", `(?m)^ExecStart=\S*/(tallyvault .*)$`)
+		c.Typed = r.commandOfUnit("tallyvault")
 	}
 	c.Typed, c.Output = names.Replace(c.Typed), names.Replace(c.Output)
 	e.Console = &c

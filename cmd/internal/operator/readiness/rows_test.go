@@ -285,7 +285,11 @@ func TestRows(t *testing.T) {
 		{"gate", "of another build", one(func(n *Node) { n.Report.Value.Program = "beef" }), Red, "refused: it is about another build (v1) than node-b runs"},
 		{"gate", "with changes", func(s *Snapshot) { s.Gate.Changes = true }, Red, "refused"},
 		{"gate", "a program without a hash", one(func(n *Node) { n.Report.Value.Program = "" }), Grey, "node-b"},
-		{"gate", "without public data", func(s *Snapshot) { s.Gate.Data = false }, Green, "10 of 10 steps passed, without public data"},
+		{"gate", "without public data", func(s *Snapshot) { s.Gate.Data = false }, Green, "11 of 11 steps passed, without public data"},
+		{"gate", "of a release without the step production", func(s *Snapshot) {
+			s.Gate.Steps = slices.DeleteFunc(s.Gate.Steps, func(step GateStep) bool { return step.Name == "production" })
+		}, Green, "10 of 10 steps passed"},
+		{"gate", "without production", step("production", "skipped"), Red, "production"},
 		{"gate", "a skipped step", step("fuzz", "skipped"), Red, "fuzz"},
 		{"gate", "a missing step", func(s *Snapshot) { s.Gate.Steps = s.Gate.Steps[1:] }, Red, "lint"},
 		{"gate", "a failed step of a later release", func(s *Snapshot) { s.Gate.Result = "failed" }, Red, "failed"},
