@@ -125,15 +125,6 @@ func RulesNeeded(body any) uint32 {
 	return 1
 }
 
-// AddedBy names the main things that a protocol version adds, or returns "" if this program does not know them.
-func AddedBy(rules uint32) string {
-	return map[uint32]string{
-		2: "agreements, registered accounts, budgets and the delay",
-		3: "the correction of a paid claim",
-		4: "whole bank statements, price series, and a record of who takes a transfer to the bank",
-	}[rules]
-}
-
 // cameWithRules2 reports whether rules 2 are the first that can accept a payload.
 func cameWithRules2(body any) bool {
 	switch b := body.(type) {

@@ -21,7 +21,8 @@ func Command() *cli.Command {
 		Usage: "run this node",
 		Description: `Starts the node in --dir and runs it until SIGINT or SIGTERM. The genesis must list this node's
 keys, and every node must have signed it. The first start copies --genesis into the directory,
-so later starts do not need the flag.
+so later starts do not need the flag. Once all nodes of a new cluster run, its admins activate the
+latest protocol version with "tallyvault rules raise --newest".
 
    tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json
    tallyvault serve --config /etc/tallyvault.yaml

@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 		noted[errRaised] = true
 		return true, offerRaise(j.c, stop, s.Rules.Active, needed)
 	default:
-		first = "The admins activate it: tallyvault rules raise --newest --post"
+		first = adminsRaise
 	}
 	if j.signs() {
 		return true, shell.WithAdvice(stop, "Nothing of it was signed. Run it again once that version is active. %s", first)
@@ -110,6 +111,13 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 		shell.PrintMessage(j.c, "warning: %v. %s\n", stop, first)
 	}
 	return true, nil
+}
+
+const adminsRaise = "The admins activate it: tallyvault rules raise --newest --post"
+
+// HowToRaise returns the next step towards a protocol version that is not active.
+func HowToRaise(s api.Status, needed uint32) string {
+	return cmp.Or(obstacleToRaise(s, needed), adminsRaise)
 }
 
 // obstacleToRaise says why the admins cannot activate the needed rules now, or returns "".

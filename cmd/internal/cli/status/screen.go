@@ -86,6 +86,9 @@ func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 	if len(s.Conditions)+len(s.Worries)+toSign > 0 {
 		b.WriteString("\n")
 	}
+	if width != terminal.None {
+		b.WriteString(s.safeguardsText())
+	}
 	if st := s.newest; st != nil {
 		gap := " "
 		if width != terminal.None {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 )
 
@@ -19,6 +20,8 @@ func Command() *cli.Command {
 time, who can act and the next command. The screen then shows whether the cluster accepts
 commands (commits), whether their outcomes are cosigned (finalises), and the lag, clock, disk
 and version of each node. A joining node is shown with its progress, as the members report it.
+Until the latest protocol version is active, it also lists the safeguards that are off; in a
+pipe, on standard error.
 
 --watch refreshes the screen until you press Ctrl-C. --digests also compares the state of the
 nodes, which must be identical after the same log entry.
@@ -52,6 +55,8 @@ type clusterStatus struct {
 	ToSignIncomplete bool          `json:"to_sign_incomplete,omitempty"` // more may wait at a node whose inbox was not read
 	DigestsEqual     *bool         `json:"digests_equal,omitempty"`
 
+	SafeguardsOff []missingSafeguard `json:"safeguards_off,omitempty"`
+
 	approvals []approval
 	ownLines  []string // about those that wait for the key's owner
 }
@@ -59,6 +64,7 @@ type clusterStatus struct {
 // clusterOf combines the answers of a poll.
 func clusterOf(nodes []*nodeStatus, withInbox bool) clusterStatus {
 	out := clusterStatus{Nodes: nodes, committeeStatus: committeeOf(nodes), approvals: approvalsIn(nodes)}
+	out.SafeguardsOff = missingSafeguards(out.newest)
 	allRead := out.Answering > 0 && len(knowing(nodes, readInbox)) == out.Answering
 	if own := len(out.own()); own > 0 || allRead || !withInbox {
 		out.ToSign = &own
@@ -94,7 +100,11 @@ func status(c *cli.Context) error {
 	if r := refusalOf(poller.nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
 		return r
 	}
-	if err := shell.PrintProse(c, out, out.screen(time.Now(), shell.OutputWidth(c))); err != nil {
+	width := shell.OutputWidth(c)
+	if width == terminal.None && !c.Bool("json") { // the screen in a pipe keeps its released lines
+		shell.PrintMessage(c, "%s", out.safeguardsText())
+	}
+	if err := shell.PrintProse(c, out, out.screen(time.Now(), width)); err != nil {
 		return err
 	}
 	return out.failure(c.Bool("digests"))
