@@ -39,7 +39,8 @@
 // Of n nodes, f may lie; the default is floor((n-1)/3). A checkpoint needs
 // k = floor((n+f)/2)+1 cosignatures. Any two sets of k nodes then have at least f+1 nodes
 // in common, and so at least one honest node. n=3 gives f=0 and k=2; n=5 gives f=1 and
-// k=4; n=7 gives f=2 and k=5.
+// k=4; n=7 gives f=2 and k=5. That protects cosigned outcomes. [DescribeFaulty] has the
+// limits for commands that are only accepted.
 //
 // # Second keys
 //

@@ -272,6 +272,24 @@ func TestWords(t *testing.T) {
 	}
 }
 
+// The summary states the limits of docs/guarantees.md for every size and f.
+func TestSummaryStatesByzantineLimits(t *testing.T) {
+	limits := []string{
+		"One that does can stop the cluster, or replace commands that were accepted.",
+		"cannot replace an accepted command. Two together can.\n",
+		"Two together can, if one of them leads and no other node has applied it.",
+	}
+	for _, n := range []int{3, 5, 7} {
+		s := signed(t, n)
+		for f := range DefaultFaulty(n) + 1 {
+			s.Faulty, s.Cosigners = f, CosignersFor(n, f)
+			if summary := s.Summary(); !strings.Contains(summary, limits[f]) {
+				t.Errorf("n=%d, f=%d lacks %q:\n%s", n, f, limits[f], summary)
+			}
+		}
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	s, err := Assemble(new(noise), Genesis{})
 	if err == nil {

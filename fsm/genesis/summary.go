@@ -50,13 +50,26 @@ func (s *Signed) describeCommittee(b *strings.Builder) {
 		}
 	}
 	fmt.Fprintf(b, "  Commands are accepted, and become final, while %d of %d nodes run. So %d may be down.\n", k, n, n-k)
+	fmt.Fprintf(b, "  %s\n", DescribeFaulty(s.Faulty))
 	if f == 0 {
-		fmt.Fprintf(b, "  No node may lie. One that does can stop the cluster, or replace commands that were accepted.\n")
 		fmt.Fprintf(b, "  The others notice a node that signs two histories, but cannot go on past that.\n")
 	} else {
 		fmt.Fprintf(b, "  A node that lies can refuse to work, and then counts as one that is down.\n")
 		fmt.Fprintf(b, "  Two conflicting checkpoints would require %d lying nodes.\n", f+1)
 	}
+}
+
+// DescribeFaulty states what Byzantine nodes can do to a committee with this f. The committee's size does not change
+// that: only seven nodes can have f = 2, and protecting every accepted command from two would take nine (n >= 5f-1).
+func DescribeFaulty(f uint32) string {
+	const one = "One node that lies can delay commands and mislead its callers, but cannot replace an accepted command."
+	switch f {
+	case 0:
+		return "No node may lie. One that does can stop the cluster, or replace commands that were accepted."
+	case 1:
+		return one + " Two together can."
+	}
+	return one + " Two together can, if one of them leads and no other node has applied it. They cannot replace a cosigned one."
 }
 
 func (s *Signed) describePowers(b *strings.Builder) {

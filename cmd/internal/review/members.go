@@ -76,6 +76,9 @@ func (r *reviewer) describeReserve(change memberChange, s api.Status, now api.No
 	}
 	needed := int(genesis.CosignersFor(size, faulty))
 	r.remark("Afterwards %d of %d nodes are needed for every step, so %d may be down.", needed, size, size-needed)
+	if change.faulty == nil && change.joining != len(change.leaving) { // the command does not show the f that it keeps
+		r.remark("%s", genesis.DescribeFaulty(faulty))
+	}
 	switch {
 	case len(down) == 0:
 	case change.joining != len(change.leaving):

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
@@ -29,7 +30,7 @@ func faultyAfter(faulty *uint32) string {
 	case *faulty == 0:
 		return "From then on, NO node may lie: a single dishonest one can stop the others, or replace accepted commands."
 	}
-	return fmt.Sprintf("From then on, %s may lie without harm.", phrase.Count(uint64(*faulty), "node"))
+	return fmt.Sprintf("From then on, %s may lie, within these limits. %s", phrase.Count(uint64(*faulty), "node"), genesis.DescribeFaulty(*faulty))
 }
 
 // newcomer describes a node that joins. It shows the new keys, which an admin compares with the

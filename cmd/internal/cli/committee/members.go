@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"strings"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -118,7 +120,7 @@ effect.
 	}
 }
 
-const resizeHelp = `
+var resizeHelp = `
 
 The change takes effect when all nodes of the new committee run and have caught up. The number of
 tolerated Byzantine nodes stays the same, unless you pass --faulty:
@@ -130,7 +132,17 @@ tolerated Byzantine nodes stays the same, unless you pass --faulty:
    7      0         4                      3
    7      1 or 2    5                      2
 
+` + FaultyHelp() + `
 runbooks/replace-node.md has all steps.`
+
+// FaultyHelp returns a paragraph of help for each value of --faulty.
+func FaultyHelp() string {
+	var paragraphs []string
+	for f := range genesis.DefaultFaulty(7) + 1 {
+		paragraphs = append(paragraphs, terminal.None.Paragraph(fmt.Sprintf("--faulty %d: %s", f, genesis.DescribeFaulty(f)), 95, ""))
+	}
+	return strings.Join(paragraphs, "\n")
+}
 
 func faultyFlag() cli.Flag {
 	return &cli.UintFlag{Name: "faulty", Usage: "`NUMBER` of Byzantine nodes that the new committee tolerates", DefaultText: "as before"}

@@ -30,12 +30,13 @@ func GenesisCommand() *cli.Command {
 		Description: `The genesis is the file from which a new cluster is bootstrapped. One operator creates it from
 the public files of all nodes and people. Every operator then reads its summary, compares the
 short hash with the others by telephone, and signs. The genesis is valid once all nodes have
-signed it.
+signed it. When the nodes run, the admins activate the latest protocol version.
 
    tallyvault genesis create --help
    tallyvault genesis verify genesis.json
    tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
-   tallyvault genesis merge from-a.json from-b.json --out genesis.json`,
+   tallyvault genesis merge from-a.json from-b.json --out genesis.json
+   tallyvault rules raise --newest --key ann.key --genesis genesis.json --post`,
 		Subcommands: []*cli.Command{genesisCreateCommand(), genesisVerifyCommand(), genesisSignCommand(), genesisMergeCommand(), genesisFollowCommand()},
 	}
 }
@@ -55,8 +56,11 @@ custom allows any length.
 The cluster starts with the markets energy, storage, compute and ad, with default units and
 prices. Flags such as --unit-price change the market that --market selects. With a new ID,
 --market adds a market. --for-series prepares it for prices that vary by the quarter hour. A
-market accepts readings once an oracle has a weight in it. The output shows how many oracles
-may be offline in each market.
+market accepts readings once an oracle has a weight in it. The output lists the markets that go
+live, their prices, and how many oracles may be offline in each.
+
+A price is never rounded. If a price for a kWh is finer than the currency, such as 0.0812, the
+market counts in MWh instead, at 81.20.
 
 Amounts are in euros, with two decimal places. The --asset flags, such as --asset-symbol, set
 another currency. The number of decimal places can never change.
@@ -73,6 +77,9 @@ should have a second key on paper (tallyvault key new --paper), because keys oft
       --admin-threshold 2 --market energy --unit-price 0.25 \
       --out genesis.json
 
+Three nodes have --faulty 0. Five can have 1, and seven 2.
+
+` + committee.FaultyHelp() + `
 Each FILE is the public file of a node or a person. The preset fund creates the markets mwh and
 connections instead, for monthly claims: agreements set all prices, and every oracle has
 weight 1. Verifying, contesting and deciding each have 14 days. In the profile trial,
@@ -203,7 +210,7 @@ func chooseMarkets(c *cli.Context, g *genesis.Genesis) error {
 		g.Markets = founding.FundMarkets(energy)
 		return changeMarket(c, g)
 	}
-	err := market.ApplyRowFlags(c, g.Money().Phrase(), &energy, g)
+	err := market.ApplyFoundingFlags(c, &energy, g)
 	g.Markets = founding.FundMarkets(energy)
 	return err
 }
@@ -220,7 +227,7 @@ func changeMarket(c *cli.Context, g *genesis.Genesis) error {
 		}
 		i, g.Markets = len(g.Markets), append(g.Markets, row)
 	}
-	return market.ApplyRowFlags(c, g.Money().Phrase(), &g.Markets[i], g)
+	return market.ApplyFoundingFlags(c, &g.Markets[i], g)
 }
 
 // parseWeight parses the weight of an oracle in one market or, if it names none, in all.

@@ -122,8 +122,7 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	}
 	minor := o.steps(number, int(money.Decimals)-n)
 	if strings.Contains(minor, ".") {
-		return 0, fmt.Errorf("%s has more than %s as a price for one %s%s", phrase.Escape(text),
-			phrase.Count(uint64(money.Decimals), "decimal place"), quoted.Name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
+		return 0, newFinePriceError(text, minor, money, market)
 	}
 	price, err := strconv.ParseUint(minor, 10, 64)
 	if err != nil {
@@ -132,18 +131,34 @@ func (o Origin) Price(text string, money phrase.Money, market string) (uint64, e
 	return price, words.CheckThousands(number, money)
 }
 
-// largerMarket returns the way to a market that holds a price with a fraction of a minor unit.
-func largerMarket(minor string, money phrase.Money, market string) string {
+// FinePriceError refuses a price that has a fraction of a minor unit. Its text is for a running cluster.
+type FinePriceError struct {
+	Cause string
+	// Unit is a larger unit of energy that holds the price exactly, as Price. Both are "" if there is none.
+	Unit, Price string
+}
+
+func newFinePriceError(text, minor string, money phrase.Money, market string) *FinePriceError {
+	e := &FinePriceError{Cause: fmt.Sprintf("%s has more than %s as a price for one %s", phrase.Escape(text),
+		phrase.Count(uint64(money.Decimals), "decimal place"), quoted.Name(cmp.Or(market, "unit")))}
 	for _, larger := range []string{"MWh", "GWh"} {
 		if n, ok := unit.Power(larger, market); ok && !strings.Contains(unit.Shift(minor, n), ".") {
-			return fmt.Sprintf(". A market in %[1]s holds it as %[2]s. If tallyvault market list shows none, add one:\n"+
-				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s --post\n"+
-				"  tallyvault oracle weight --market %[3]s --oracle ORACLE --weight 1 --post\n"+
-				"Register the meters in that market, or move them:\n  tallyvault meter move --meter METER --to-market MARKET --post",
-				larger, money.Plain(unit.Shift(minor, n)), strings.ToLower(larger))
+			e.Unit, e.Price = larger, money.Plain(unit.Shift(minor, n))
+			break
 		}
 	}
-	return ": round it, or add a market with a larger unit"
+	return e
+}
+
+func (e *FinePriceError) Error() string {
+	if e.Unit == "" {
+		return e.Cause + ": round it, or add a market with a larger unit"
+	}
+	return e.Cause + fmt.Sprintf(". A market in %[1]s holds it as %[2]s. If tallyvault market list shows none, add one:\n"+
+		"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s --post\n"+
+		"  tallyvault oracle weight --market %[3]s --oracle ORACLE --weight 1 --post\n"+
+		"Register the meters in that market, or move them:\n  tallyvault meter move --meter METER --to-market MARKET --post",
+		e.Unit, e.Price, strings.ToLower(e.Unit))
 }
 
 // SettleQuantities rewrites a column of quantities or prices as people type them, such as "1234.5 kWh". A cell without a

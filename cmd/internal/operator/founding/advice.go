@@ -13,9 +13,9 @@ import (
 
 // Advice explains the choices in a genesis that decide which accidents the committee
 // survives: the number of nodes that may lie, the admin threshold, second keys on paper, and
-// the weights of the oracles.
+// the weights of the oracles. It ends with the markets and prices that go live.
 func Advice(s *genesis.Signed) string {
-	return adviceOnFaulty(s) + adviceOnAdmins(s) + adviceOnOracles(s)
+	return adviceOnFaulty(s) + adviceOnAdmins(s) + adviceOnOracles(s) + adviceOnMarkets(s)
 }
 
 // LastSteps names the decisions that a genesis cannot hold, because released programs must be able to read it.
@@ -26,7 +26,7 @@ func LastSteps(s *genesis.Signed) string {
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
 	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins complete the bootstrap. One posts each command, the others approve it:
   tallyvault rules raise --newest --genesis FILE --key FILE --post
-    activates the latest protocol version: agreements, registered accounts, budgets, corrections and bank statements.
+    activates the latest protocol version, with one approval. Until then, tallyvault status lists the safeguards that are off.
   tallyvault admin rules --delay %s --genesis FILE --key FILE --post
     is optional: changes of rules, accounts and budgets, debits and corrections then wait so long, and any admin can veto them.
 `, phrase.Quote(words.Duration(delay)))
@@ -68,8 +68,9 @@ func adviceOnFaulty(s *genesis.Signed) string {
 		if chosen {
 			mark = ">"
 		}
-		fmt.Fprintf(&b, "%s f=%d, k=%d  %s may be down, and %s may lie. %s lost disks can never be replaced.\n",
-			mark, f, k, []string{"One node", "Two nodes", "Three nodes"}[n-k-1], []string{"none", "one", "two"}[f], []string{"Two", "Three", "Four"}[n-k-1])
+		fmt.Fprintf(&b, "%s f=%d, k=%d  %s may be down. %s lost disks can never be replaced.\n",
+			mark, f, k, []string{"One node", "Two nodes", "Three nodes"}[n-k-1], []string{"Two", "Three", "Four"}[n-k-1])
+		fmt.Fprintf(&b, "    %s\n", genesis.DescribeFaulty(uint32(f)))
 	}
 	b.WriteString("A node that lies can refuse to work, and then counts as one that is down.\n")
 	return b.String()

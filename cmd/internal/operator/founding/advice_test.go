@@ -92,8 +92,8 @@ func TestAdvice(t *testing.T) {
 			[]genesis.Principal{withPaperKey(t, "ann"), principal(t, "ben", "admin")},
 			[]string{
 				second + "ben",
-				"> f=1, k=4  One node may be down, and one may lie. Two lost disks can never be replaced.",
-				"  f=0, k=3  Two nodes may be down, and none may lie. Three lost disks can never be replaced.",
+				"> f=1, k=4  One node may be down. Two lost disks can never be replaced.\n    One node that lies can delay",
+				"  f=0, k=3  Two nodes may be down. Three lost disks can never be replaced.\n    No node may lie.",
 			},
 			[]string{needed},
 		},
@@ -106,8 +106,8 @@ func TestAdvice(t *testing.T) {
 		{
 			"seven nodes", 7, nil, 1,
 			[]genesis.Principal{withPaperKey(t, "ann"), withPaperKey(t, "ben")},
-			[]string{"> f=2, k=5  Two nodes may be down, and two may lie. Three lost disks", "  f=0, k=4"},
-			[]string{"f=1"},
+			[]string{"> f=2, k=5  Two nodes may be down. Three lost disks", "Two together can, if one of them leads", "  f=0, k=4"},
+			[]string{"f=1", "two may lie"},
 		},
 	}
 	for _, test := range tests {
