@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -37,6 +38,9 @@ func TestSignersSeeHowManyNodesMayBeDown(t *testing.T) {
 		want := ""
 		if tt.size > 0 {
 			want = fmt.Sprintf("  Afterwards %d of %d nodes are needed for every step, so %d may be down.\n", tt.needed, tt.size, tt.down)
+		}
+		if added, is := tt.body.(*fsm.AddNodes); is && added.Faulty == nil {
+			want += "  " + genesis.DescribeFaulty(now.Faulty) + "\n"
 		}
 		r := &reviewer{}
 		r.describeReserve(memberChangeOf(tt.body), status, now)
