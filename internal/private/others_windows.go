@@ -32,6 +32,15 @@ func Others(file *os.File) (Access, error) {
 	return othersIn(descriptor, file.Name())
 }
 
+// Secret applies the rule for secret files to an open file. On Windows it has no exceptions.
+func (Reader) Secret(file *os.File) (Access, error) { return Others(file) }
+
+// RemoveGroupRights changes nothing on Windows, where no node runs.
+func (Reader) RemoveGroupRights(string) bool { return false }
+
+// CopyRights leaves a new file as it is on Windows: private to the user.
+func CopyRights(string, *os.File) error { return nil }
+
 // lacksAccessLists reports whether a file is on a drive such as FAT or exFAT.
 func lacksAccessLists(file windows.Handle) bool {
 	var features uint32
@@ -45,7 +54,7 @@ func othersIn(descriptor *windows.SECURITY_DESCRIPTOR, path string) (Access, err
 	if err != nil {
 		return Access{}, err
 	}
-	others := Access{Remedy: []string{"icacls", path, "/inheritance:r", "/grant:r", "*" + user.String() + ":F"}}
+	others := Access{Remedy: commandLine("icacls", path, "/inheritance:r", "/grant:r", "*"+user.String()+":F")}
 	list, _, _ := descriptor.DACL() // without a list, everybody has all rights
 	if list == nil {
 		others.Use, others.Change, others.Reason = true, true, "it has no access list"
@@ -65,7 +74,7 @@ func othersIn(descriptor *windows.SECURITY_DESCRIPTOR, path string) (Access, err
 		others.Change = others.Change || entry.Mask&changeRights != 0
 		if name := nameOf(account); !slices.Contains(names, name) {
 			names = append(names, name)
-			others.Remedy = append(others.Remedy, "/remove:g", "*"+account.String())
+			others.Remedy += " " + commandLine("/remove:g", "*"+account.String())
 		}
 	}
 	others.Reason = strings.Join(names, ", ")

@@ -2,6 +2,15 @@
 //
 // On Unix the mode decides. Windows ignores modes, so there a private file gets a protected access list (DACL) at its
 // creation: it names the user and the system, and inherits nothing. Administrators count as root does on Unix.
+//
+// # Secret files
+//
+// [Reader.Secret] is the one rule for files with a key, a passphrase or a password. On Unix it refuses every right of the
+// world and of the group, with two exceptions for the group's right to read:
+//
+//   - The file belongs to root, and its group or ACL names nobody but the reader and the reader's groups. Container
+//     platforms provide secrets in this way.
+//   - The file is inside $CREDENTIALS_DIRECTORY after all symbolic links are resolved. systemd provides secrets there.
 package private
 
 import (
@@ -14,12 +23,16 @@ import (
 
 // Access is the rights of other users to a file or directory.
 type Access struct {
-	Use     bool     // they can read or change it
-	Change  bool     // they can change it
-	Own     bool     // one of them owns it; only Unix reports that
-	Unknown bool     // the drive stores no rights, as FAT on Windows
-	Reason  string   // for people: the mode, or the names of those users
-	Remedy  []string // the words of a command that makes a file private
+	Use     bool   // they can read or change it
+	Change  bool   // they can change it
+	Own     bool   // one of them owns it; only Unix reports that
+	Unknown bool   // the drive stores no rights, as FAT on Windows
+	Reason  string // for people: the mode, or the names of those users
+	Remedy  string // a command that makes the file private, or advice if it is ReadOnly
+
+	// Only [Reader.Secret] sets these, on Unix.
+	ReadOnly  bool // the file is on a read-only mount
+	Removable bool // the reader owns the file, and only the group has further rights
 }
 
 // WriteFile writes a new private file. If the path exists, it returns [fs.ErrExist]. It does not wait for the disk.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"syscall"
 )
 
 // OpenFile is [os.OpenFile]. A file that it creates is private if the mode gives others no right.
@@ -40,12 +39,12 @@ func Others(file *os.File) (Access, error) {
 		return Access{}, err
 	}
 	mode := info.Mode().Perm()
-	owner, known := info.Sys().(*syscall.Stat_t)
+	owner, _ := ownerOf(info)
 	return Access{
 		Use:    mode&0o077 != 0,
 		Change: mode&0o022 != 0,
-		Own:    known && int(owner.Uid) != os.Geteuid(),
+		Own:    owner != os.Geteuid(),
 		Reason: fmt.Sprintf("mode %04o", mode),
-		Remedy: []string{"chmod", "600", file.Name()},
+		Remedy: commandLine("chmod", privateMode(info), file.Name()),
 	}, nil
 }

@@ -8,8 +8,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 func newKey(t *testing.T, kind Kind) Key {
@@ -128,14 +126,4 @@ func bare(text string) string {
 		}
 	}
 	return rest.String()
-}
-
-func TestKeyOnADriveWithoutPermissionsNeedsAPassphrase(t *testing.T) {
-	stick := private.Access{Unknown: true}
-	if err := checkSecret("ann.key", []byte("plain"), stick); err == nil || !strings.Contains(err.Error(), "your own folder") {
-		t.Errorf("without a passphrase: %v", err)
-	}
-	if err := checkSecret("ann.key", []byte("-----BEGIN AGE ENCRYPTED FILE-----\n"), stick); err != nil {
-		t.Errorf("with a passphrase: %v", err)
-	}
 }

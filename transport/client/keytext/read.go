@@ -11,7 +11,6 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/private"
 )
 
@@ -20,7 +19,8 @@ import (
 const maxSize = 16 << 10
 
 // Read reads a key file. With secret set, it rejects a file that others than the owner can
-// read or write; set it for private keys and passphrases. Read takes mode and type from the
+// read or write; set it for private keys and passphrases. It accepts group read on a file of root whose
+// group or ACL is the process's own, and inside $CREDENTIALS_DIRECTORY. Read takes mode and type from the
 // opened file, not from the path: nobody can exchange the file in between, and a symbolic link
 // counts as its target. Windows has no such modes, so Read checks nothing there; [ReadSecret] does.
 func Read(path string, secret bool) ([]byte, error) {
@@ -54,29 +54,14 @@ func read(path string, secret bool) ([]byte, error) {
 	if !secret {
 		return content, nil
 	}
-	others, err := private.Others(file)
+	others, err := private.Process().Secret(file)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSecret(path, content, others); err != nil {
+	if err := others.Refusal(path, Encrypted(content)); err != nil {
 		return nil, err
 	}
 	return content, nil
-}
-
-// checkSecret rejects a secret that others can use. On a drive without permissions only a passphrase protects a key.
-func checkSecret(path string, content []byte, others private.Access) error {
-	if others.Unknown && !Encrypted(content) {
-		return fmt.Errorf("%s is on a drive without permissions, such as a stick with FAT, where others can read it: move it into your own folder", path)
-	}
-	if !others.Use {
-		return nil
-	}
-	var remedy []string
-	for _, word := range others.Remedy {
-		remedy = append(remedy, phrase.Quote(word))
-	}
-	return fmt.Errorf("%s can be read or changed by others (%s): make it yours alone with: %s", path, others.Reason, strings.Join(remedy, " "))
 }
 
 // ReadSigningKey reads the file of a private signing key, as tallyvault key new writes it

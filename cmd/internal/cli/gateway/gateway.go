@@ -95,6 +95,11 @@ func run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	var logins []string
+	for _, m := range meters {
+		logins = append(logins, m.Endpoint.Credentials)
+	}
+	shell.WarnOfExposedSecrets(c, logins...)
 	config := gateway.Config{
 		Market: c.String("market"), Meters: meters, Stdin: c.App.Reader, Timeout: c.Duration("timeout"),
 		// An admin runs the advised exchange, so it must not get the key of this gateway.

@@ -18,7 +18,7 @@ func Command() *cli.Command {
 		Name:        "key",
 		Usage:       "create, replace, revoke and list signing keys",
 		Description: "Every person or device that acts in a cluster is a principal: a provider, payer, oracle,\nadmin or auditor. It signs with an Ed25519 key. The private key file stays with its owner.\nThe public key file goes to the others; it contains a proof that its owner has the key.",
-		Subcommands: []*cli.Command{keyNewCommand(), keyShowCommand(), keyListCommand(), keyRotateCommand(), keyRevokeCommand(), keyRegisterCommand(), keyProveCommand()},
+		Subcommands: []*cli.Command{keyNewCommand(), keyShowCommand(), keyListCommand(), keyRotateCommand(), keyRevokeCommand(), keyRegisterCommand(), keyProveCommand(), keySetPassphraseCommand()},
 	}
 }
 

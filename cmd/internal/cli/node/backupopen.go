@@ -35,6 +35,7 @@ func openBackup(c *cli.Context, dir string, trusted *genesis.Signed) (b storedBa
 		if err != nil {
 			return b, shell.Usage("--identity: %v", err)
 		}
+		shell.WarnOfExposedSecrets(c, c.StringSlice("identity")...)
 		if b.encrypted, err = agebackup.Open(dir, identities); err != nil {
 			return b, err
 		}

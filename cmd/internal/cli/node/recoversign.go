@@ -139,6 +139,7 @@ func checkSigner(c *cli.Context) error {
 // eraKey returns the key of the new node in --dir with that node, or the key on the recovery sheet.
 func eraKey(c *cli.Context) (keyfile.Key, *nodedir.Dir, error) {
 	if !c.IsSet("dir") {
+		shell.WarnOfExposedSecrets(c, c.String("sheet"))
 		key, err := readSheet(c.String("sheet"))
 		return key, nil, err
 	}

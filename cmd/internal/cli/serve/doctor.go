@@ -83,8 +83,8 @@ func nodeDoctor(c *cli.Context) error {
 	}
 	config := doctor.Config{
 		Dir: c.String("dir"), User: user, Reads: readByNode(c), Version: format.Build(), MovedPeers: moved, OpsAddress: c.String("ops-addr"),
-		RaftTimeout: c.Duration("raft-timeout"),
-		Open:        func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
+		RaftTimeout: c.Duration("raft-timeout"), TLSKey: tlsKeyPath(c),
+		Open: func(ctx context.Context, log *slog.Logger) doctor.Opening { return openDry(ctx, c, &dryRun{user, log}) },
 	}
 	key, err := shell.OptionalKey(c)
 	if err != nil {

@@ -25,6 +25,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -109,11 +110,25 @@ func (s *nodeProcess) readSettings(c *cli.Context) (err error) {
 }
 
 func (s *nodeProcess) readKeys(c *cli.Context) (err error) {
+	if s.dry != nil { // the doctor reports permissions itself
+		s.dir, err = nodedir.OpenDry(c.String("dir"), s.dry.user, shell.Passphrases(c).Ask)
+		return err
+	}
 	if s.dir, err = nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask); err != nil {
 		return err
 	}
-	s.dir.DryRun = s.dry != nil
+	for _, path := range s.dir.Restricted {
+		s.log.Info("removed the group's permissions", "file", path)
+	}
+	if err := private.Exposure(tlsKeyPath(c)); err != nil {
+		s.log.Warn("the TLS key is not private", "error", err)
+	}
 	return nil
+}
+
+// tlsKeyPath returns the file with the key of the API's certificate.
+func tlsKeyPath(c *cli.Context) string {
+	return cmp.Or(c.String("tls-key"), nodedir.APIKeyPath(c.String("dir")))
 }
 
 func (s *nodeProcess) adoptGenesis(c *cli.Context) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/screen"
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // ShowsReviews reports whether a person reads the run, on a terminal or in a browser. A pipe gets the full description
@@ -21,6 +22,16 @@ func Preface(c *cli.Context) *screen.Review { return &stateOf(c).preface }
 // from a payload and the cluster's state is a finding of package review instead, so that every signer gets it.
 func WarnOfInput(c *cli.Context, format string, args ...any) {
 	PrintMessage(c, "%s\n", screen.Warning{Text: fmt.Sprintf(format, args...)})
+}
+
+// WarnOfExposedSecrets warns once of each file that the rule for secret files refuses. It is for the files that
+// releases accepted with any permissions.
+func WarnOfExposedSecrets(c *cli.Context, paths ...string) {
+	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+		if err := private.Exposure(path); err != nil {
+			WarnOfInput(c, "%v", err)
+		}
+	}
 }
 
 // CautionOfInput is [WarnOfInput] for a possible loss, which a person gets as a serious warning.

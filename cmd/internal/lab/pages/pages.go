@@ -44,6 +44,7 @@ func (e Example) Command() string {
 var Programs = []string{
 	"tallyvault", "curl", "go", "make", "python3", "node", "export", "cd", "bash", "apt-get", "git", "systemctl", "journalctl", "install",
 	"cp", "mkdir", "jq", "docker", "podman", "openssl", "scp", "ssh", "sudo", "chmod", "df", "echo", "timedatectl", "ip", "TALLYVAULT_PROOFS", "TALLYVAULT_TEST_FULL", "ls", "cat", "source",
+	"systemd-ask-password",
 }
 
 var (

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,9 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 // keyDir returns a directory with key files as node init creates them.
@@ -34,11 +38,12 @@ func TestPermissions(t *testing.T) {
 		{".", 0o700, OK},
 		{".", 0o755, OK},
 		{".", 0o775, Warn},
-		{"keys", 0o750, Fail},
+		{"keys", 0o770, Warn}, // the node removes group rights from its own files
+		{"keys", 0o755, Fail},
 		{"keys/node.key", 0o400, OK},
-		{"keys/node.key", 0o640, Fail},
+		{"keys/node.key", 0o660, Warn},
 		{"keys/cosigner.key", 0o604, Fail},
-		{"keys/sealing.key", 0o620, Fail},
+		{"keys/sealing.key", 0o664, Fail},
 	} {
 		dir := keyDir(t)
 		path := filepath.Join(dir, c.path)
@@ -46,7 +51,7 @@ func TestPermissions(t *testing.T) {
 			t.Fatal(err)
 		}
 		var r Report
-		r.permissions(dir)
+		r.permissions(Config{Dir: dir, User: access.Current()})
 		if r.Worst() != c.want {
 			t.Errorf("%s with %04o: %s, want %s: %+v", c.path, c.mode, r.Worst(), c.want, r.Findings)
 		}
@@ -57,6 +62,38 @@ func TestPermissions(t *testing.T) {
 			if f.State != OK && !strings.Contains(f.Do, "chmod") {
 				t.Errorf("%s: to do: %q", c.path, f.Do)
 			}
+		}
+	}
+}
+
+func TestExposedTLSKeyIsAWarning(t *testing.T) {
+	key := filepath.Join(t.TempDir(), "key.pem")
+	if err := errors.Join(os.WriteFile(key, nil, 0o600), os.Chmod(key, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	var r Report
+	r.permissions(Config{Dir: keyDir(t), User: access.Current(), TLSKey: key})
+	if r.Worst() != Warn || !strings.Contains(r.Findings[len(r.Findings)-1].Seen, "key.pem has mode 0644") {
+		t.Errorf("%+v", r.Findings)
+	}
+}
+
+func TestKeysWithoutAPassphraseAreNotedInProduction(t *testing.T) {
+	for _, c := range []struct {
+		profile     string
+		unencrypted bool
+		want        State
+	}{
+		{genesis.ProfileProduction, true, Warn},
+		{genesis.ProfileProduction, false, OK},
+		{genesis.ProfileTrial, true, OK},
+	} {
+		var r Report
+		g := &genesis.Signed{}
+		g.Profile = c.profile
+		r.passphrase(Opening{Dir: &nodedir.Dir{Path: "n1", Unencrypted: c.unencrypted}, Genesis: g})
+		if r.Worst() != c.want || (c.want == Warn && !strings.Contains(r.Findings[0].Do, "tallyvault key set-passphrase --dir n1")) {
+			t.Errorf("%+v: %+v", c, r.Findings)
 		}
 	}
 }

@@ -28,6 +28,8 @@ type Config struct {
 	// User runs the node. Reads are files outside Dir that it must be able to read.
 	User  access.User
 	Reads []string
+	// TLSKey is the file with the key of the API's certificate.
+	TLSKey string
 	// Open runs serve's own opening as a dry run, which logs to log.
 	Open func(ctx context.Context, log *slog.Logger) Opening
 	// MovedPeers contains new peer addresses of other nodes by name; see cluster.Config.
@@ -53,7 +55,7 @@ func Examine(ctx context.Context, c Config) *Report {
 		r.bad(Fail, "release", "delete and repair nothing; the release that wrote the directory can still run it", "%v", o.Err)
 		return r
 	}
-	r.permissions(c.Dir)
+	r.permissions(c)
 	r.disk(c.Dir)
 	if o.Dir != nil {
 		r.Node, r.Running = o.Dir.Statement.Name, cluster.InUse(c.Dir)
@@ -64,6 +66,7 @@ func Examine(ctx context.Context, c Config) *Report {
 		return r
 	}
 	r.ok(string(StepGenesis), "cluster %q, %s, signed by all its nodes", o.Genesis.Name, o.Genesis.ClusterID())
+	r.passphrase(o)
 	e := newExamination(r, c, o)
 	e.own(ctx, o.Sockets)
 	r.CanStart = !r.Running && o.Err == nil && !o.Partial && r.Worst() != Fail

@@ -3,16 +3,16 @@ package doctor
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/private"
 	"github.com/tallyvault/tallyvault/internal/testdisk"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
@@ -54,28 +54,45 @@ func (r *Report) files(c Config) bool {
 }
 
 // permissions checks who can use the keys. Anyone who can read them can act as the node.
-func (r *Report) permissions(dir string) {
-	for _, p := range []struct {
-		path     string
-		loose    fs.FileMode
-		grave    State
-		expected string
-	}{
-		{dir, 0o022, Warn, "700"},
-		{filepath.Join(dir, "keys"), 0o077, Fail, "700"},
-		{filepath.Join(dir, "keys", "node.key"), 0o077, Fail, "600"},
-		{filepath.Join(dir, "keys", "cosigner.key"), 0o077, Fail, "600"},
-		{filepath.Join(dir, "keys", "sealing.key"), 0o077, Fail, "600"},
-	} {
-		info, err := os.Stat(p.path)
-		switch {
-		case err != nil: // the opening reports it
-		case info.Mode().Perm()&p.loose != 0:
-			r.bad(p.grave, "permissions", fmt.Sprintf("chmod %s %s; if other people use this machine, assume that they have read the keys", p.expected, phrase.Quote(p.path)),
-				"%s has mode %04o: others can use it", p.path, info.Mode().Perm())
-		default:
-			r.ok("permissions", "%s has mode %04o", p.path, info.Mode().Perm())
+func (r *Report) permissions(c Config) {
+	if others, err := private.OthersAt(c.Dir); err == nil { // the opening reports an error
+		others.Use = others.Change // the directory itself is no secret
+		r.permission(c.Dir, others, Warn)
+	}
+	reader := c.User.Reader()
+	for i, path := range nodedir.KeyPaths(c.Dir) {
+		others, err := reader.SecretAt(path)
+		if err != nil {
+			continue
 		}
+		if isDirectory := i == 0; isDirectory && others.ReadOnly {
+			others.Use = false // Kubernetes gives the directory of a secret mode 1777, but nobody can write there
+		}
+		if others.Use && others.Removable {
+			r.bad(Warn, "permissions", others.Remedy+", or restart the node, which removes these permissions", "%s has %s: its group can use it", path, others.Reason)
+			continue
+		}
+		r.permission(path, others, Fail)
+	}
+	if others, err := reader.SecretAt(c.TLSKey); err == nil && others.Use {
+		r.permission(c.TLSKey, others, Warn)
+	}
+}
+
+// permission reports the rights of others to one path, with the given state if they can use it.
+func (r *Report) permission(path string, others private.Access, state State) {
+	if !others.Use {
+		r.ok("permissions", "%s has %s", path, others.Reason)
+		return
+	}
+	r.bad(state, "permissions", others.Remedy+"; if other people use this machine, assume that they have read the keys", "%s has %s: others can use it", path, others.Reason)
+}
+
+// passphrase notes the keys of a production node that any copy of its directory reveals.
+func (r *Report) passphrase(o Opening) {
+	if o.Dir.Unencrypted && o.Genesis.Profile == genesis.ProfileProduction {
+		r.bad(Warn, "passphrase", "tallyvault key set-passphrase --dir "+phrase.Quote(o.Dir.Path)+", then pass it to the service (runbooks/secrets.md)",
+			"the node's keys have no passphrase: anyone with a copy of the disk can act as this node")
 	}
 }
 

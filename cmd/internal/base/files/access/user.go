@@ -6,6 +6,8 @@ import (
 	"os/user"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/private"
 )
 
 // A User is an account of this machine with its groups.
@@ -21,6 +23,14 @@ func (u User) String() string {
 		return strconv.Itoa(u.UID)
 	}
 	return u.Name
+}
+
+// Reader returns the user as the reader of secret files. A process can have groups that its account lacks.
+func (u User) Reader() private.Reader {
+	if u.UID == os.Geteuid() {
+		return private.Process()
+	}
+	return private.Reader{UID: u.UID, Groups: u.groups}
 }
 
 // Current returns the user who runs this process.

@@ -6,6 +6,6 @@
 //
 // A person may also sign with a key of OpenSSH, in its file or in ssh-agent; see [Open].
 //
-// Private key files have mode 0600, are never overwritten, and are on disk when [Write]
-// returns. [Read] rejects a file that other users can read or write.
+// Private key files have mode 0600 and are on disk when [Write] returns. Only [Rewrite] replaces
+// one, with the same key. [Read] applies the rule for secret files of package private.
 package keyfile

@@ -183,7 +183,7 @@ func TestRefusesWhatOthersCanTouch(t *testing.T) {
 	if _, err := Read(link, nil); err != nil {
 		t.Errorf("a link to a private file was refused: %v", err)
 	}
-	for _, mode := range []os.FileMode{0o640, 0o620, 0o604, 0o602, 0o610, 0o666, 0o444} {
+	for _, mode := range []os.FileMode{0o660, 0o620, 0o604, 0o602, 0o610, 0o666, 0o444} {
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
 		}

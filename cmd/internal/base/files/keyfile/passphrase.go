@@ -16,11 +16,14 @@ import (
 // PassphraseEnv is the environment variable with the passphrase.
 const PassphraseEnv = "TALLYVAULT_PASSPHRASE"
 
+// ErrNoTerminal means that a passphrase needs a prompt, and the process has no terminal.
+var ErrNoTerminal = errors.New("there is no terminal to ask for a passphrase")
+
 // Passphrases reads passphrases from a file, else from the environment, else from a person
 // at the terminal. The zero value uses the environment of the process and its controlling
 // terminal.
 type Passphrases struct {
-	// File has the passphrase in its first line. Only its owner may be able to read it. It is
+	// File has the passphrase in its first line. The rule for secret files applies to it. It is
 	// optional.
 	File string
 
@@ -84,7 +87,7 @@ func (p Passphrases) atTerminal(prompts ...string) (answer string, err error) {
 	}
 	console, err := open()
 	if err != nil {
-		return "", fmt.Errorf("there is no terminal to ask for a passphrase (set %s or use --passphrase-file): %w", PassphraseEnv, err)
+		return "", fmt.Errorf("%w (set %s or use --passphrase-file): %w", ErrNoTerminal, PassphraseEnv, err)
 	}
 	defer console.Close()
 	for i, prompt := range prompts {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -22,6 +23,10 @@ type Dir struct {
 	Path                    string
 	Statement               genesis.Node
 	Node, Cosigner, Sealing keyfile.Key
+	// Unencrypted is set if a key file has no passphrase.
+	Unencrypted bool
+	// Restricted are the paths from which the opening has removed group rights.
+	Restricted []string
 	// Join is the command that admits a node which the genesis does not name.
 	Join   *Join
 	joinID fsm.Identity
@@ -50,13 +55,22 @@ func (d *Dir) read(path string, limit int) ([]byte, error) {
 	return limited.ReadFile(path, limit)
 }
 
-// Open reads the node file and the keys and checks that they match. ask returns the passphrase
-// of encrypted keys, see keyfile.Read.
+// Open reads the node file and the keys and checks that they match. First it removes group rights from
+// the keys that the node's user owns. ask returns the passphrase of encrypted keys, see keyfile.Read.
 func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
+	return open(path, keyOpener{reader: readerOf(path), askFirst: ask, askLater: ask})
+}
+
+// OpenDry is [Open] for a dry run of the node of a user. It changes no file, and sets [Dir.DryRun].
+func OpenDry(path string, user access.User, ask func(prompt string) (string, error)) (*Dir, error) {
+	return open(path, keyOpener{reader: user.Reader(), dryRun: true, askFirst: ask, askLater: ask})
+}
+
+func open(path string, keys keyOpener) (*Dir, error) {
 	if err := CheckRelease(path); err != nil {
 		return nil, err
 	}
-	d := &Dir{Path: path, unsaved: map[string][]byte{}}
+	d := &Dir{Path: path, DryRun: keys.dryRun, unsaved: map[string][]byte{}}
 	var err error
 	d.Statement, err = ReadNodeFile(filepath.Join(path, statementFile))
 	if errors.Is(err, fs.ErrPermission) {
@@ -65,28 +79,8 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the node in %s (did \"tallyvault node init\" create this directory? if node.json is corrupt, restore it from another operator's copy): %w", path, err)
 	}
-	for _, k := range []struct {
-		name   string
-		kind   keyfile.Kind
-		public [32]byte
-		into   *keyfile.Key
-	}{
-		{nodeKey, keyfile.Ed25519, d.Statement.NodeKey, &d.Node},
-		{cosignerKey, keyfile.Ed25519, d.Statement.CosignerKey, &d.Cosigner},
-		{sealingKey, keyfile.X25519, d.Statement.SealingKey, &d.Sealing},
-	} {
-		file := filepath.Join(path, keysDir, k.name)
-		key, err := keyfile.Read(file, ask)
-		if errors.Is(err, fs.ErrPermission) || OtherRelease(err) {
-			return nil, err
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%w (restore the file from a copy; a node without its keys must be replaced, see runbooks/replace-node.md)", err)
-		}
-		if key.Kind != k.kind || key.Public != k.public {
-			return nil, fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is corrupt (restore it from a copy; a node without its keys must be replaced, see runbooks/replace-node.md)", file, filepath.Join(path, statementFile))
-		}
-		*k.into = key
+	if err := d.readKeys(keys); err != nil {
+		return nil, err
 	}
 	return d, nil
 }
@@ -255,9 +249,7 @@ func (d *Dir) member(g *genesis.Signed) error {
 
 // Files returns the paths of the files that this package reads at a start. Not every node has all of them.
 func (d *Dir) Files() (paths []string) {
-	for _, name := range []string{nodeKey, cosignerKey, sealingKey} {
-		paths = append(paths, filepath.Join(d.Path, keysDir, name))
-	}
+	paths = KeyPaths(d.Path)[1:]
 	for _, name := range []string{statementFile, genesisFile, eraFile, joinFile} {
 		paths = append(paths, filepath.Join(d.Path, name))
 	}
