@@ -69,6 +69,37 @@ func TestSystemdTimer(t *testing.T) {
 	}
 }
 
+// TestSystemdCredentials has systemd read each unit with the lines that runbooks/secrets.md adds to it.
+func TestSystemdCredentials(t *testing.T) {
+	page, err := os.ReadFile("../../runbooks/secrets.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, added, _ := strings.Cut(string(page), "```ini\n")
+	added, _, _ = strings.Cut(added, "```")
+	for _, unit := range units(t) {
+		text, err := os.ReadFile(unit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(t.TempDir(), unit)
+		standIn := strings.Replace(string(text), "ExecStart=/usr/local/bin/tallyvault ", "ExecStart=/bin/true ", 1)
+		if err := os.WriteFile(path, []byte(standIn+added), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		verify := exec.Command("systemd-analyze", "verify", "--man=no", path)
+		if out, err := verify.CombinedOutput(); err != nil || strings.Contains(string(out), unit) {
+			t.Errorf("systemd-analyze verify %s: %v\n%s", unit, err, out)
+		}
+		dump := exec.Command("systemd-analyze", "verify", "--man=no", path)
+		dump.Env = append(os.Environ(), "SYSTEMD_LOG_LEVEL=debug") // prints the settings as systemd has read them
+		out, err := dump.CombinedOutput()
+		if want := "TALLYVAULT_PASSPHRASE_FILE=/run/credentials/" + unit + "/passphrase"; err != nil || !strings.Contains(string(out), want) {
+			t.Errorf("%s does not get %s: %v", unit, want, err)
+		}
+	}
+}
+
 func TestSystemdSecurity(t *testing.T) {
 	for _, unit := range units(t) {
 		out, err := exec.Command("systemd-analyze", "security", "--offline=true", "--no-pager", "--threshold="+maxExposure, "./"+unit).CombinedOutput()
