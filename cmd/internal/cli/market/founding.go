@@ -14,21 +14,18 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
-// ApplyFoundingFlags is [ApplyRowFlags] for a market of a new genesis. That has no meters yet, so it can count in a
-// larger unit if the price needs one.
+// ApplyFoundingFlags is [ApplyRowFlags] for a market of a new genesis. If its price is too fine for its unit, the
+// refusal names the flags that hold the price. A unit is permanent, so it never changes unasked.
 func ApplyFoundingFlags(c *cli.Context, m *genesis.Market, g *genesis.Genesis) error {
 	money := g.Money().Phrase()
-	if err := fitUnitToPrice(c, money, *m); err != nil {
+	if err := checkFoundingPrice(c, money, *m); err != nil {
 		return err
 	}
 	return ApplyRowFlags(c, money, m, g)
 }
 
-// fitUnitToPrice rewrites --unit and --unit-price if the price is too fine for a market in kWh. It never changes a
-// unit that the flags request, and names the flags that hold the price instead.
-func fitUnitToPrice(c *cli.Context, money phrase.Money, m genesis.Market) error {
-	text, requested := c.String("unit-price"), requestedUnit(c, m.Unit)
-	counted := cmp.Or(requested, m.Unit)
+func checkFoundingPrice(c *cli.Context, money phrase.Money, m genesis.Market) error {
+	text, counted := c.String("unit-price"), cmp.Or(requestedUnit(c, m.Unit), m.Unit)
 	_, err := entered.ParsePrice(text, money, counted)
 	fine, isFine := errors.AsType[*entered.FinePriceError](err)
 	if !isFine {
@@ -45,10 +42,7 @@ func fitUnitToPrice(c *cli.Context, money phrase.Money, m genesis.Market) error 
 	if fine.Unit == "" {
 		return shell.Usage("--unit-price: %s. Round it, or pass a larger --unit and the price for that", fine.Cause)
 	}
-	if requested != "" || m.Unit != unit.KWh {
-		return shell.Usage("--unit-price: %s. Pass --unit %s --unit-price %s, which is the same price", fine.Cause, fine.Unit, fine.Price)
-	}
-	shell.PrintMessage(c, "note: %s, so the market counts in %s, at %s. Give each meter's capacity and register with a unit, such as 5kW and 12kWh.\n\n",
+	return shell.Usage("--unit-price: %s. Pass --unit %s --unit-price %s, which is the same price. "+
+		"A bare number then counts %[2]s, so give each meter's capacity and register with a unit, such as 5kW and 12kWh",
 		fine.Cause, fine.Unit, fine.Price)
-	return errors.Join(c.Set("unit", fine.Unit), c.Set("unit-price", fine.Price))
 }

@@ -59,8 +59,8 @@ prices. Flags such as --unit-price change the market that --market selects. With
 market accepts readings once an oracle has a weight in it. The output lists the markets that go
 live, their prices, and how many oracles may be offline in each.
 
-A price is never rounded. If a price for a kWh is finer than the currency, such as 0.0812, the
-market counts in MWh instead, at 81.20.
+A price is never rounded. For one that is finer than the currency, let the market count in MWh:
+--unit MWh --unit-price 0.0812/kWh.
 
 Amounts are in euros, with two decimal places. The --asset flags, such as --asset-symbol, set
 another currency. The number of decimal places can never change.
