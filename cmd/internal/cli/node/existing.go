@@ -74,7 +74,7 @@ func differences(n genesis.Node, want nodedir.NodeAddresses) (found []string) {
 // checkKeys opens the keys as serve does, and checks that they are encrypted only if the flags request it.
 func checkKeys(c *cli.Context, dir string) error {
 	encrypted, wanted := false, shell.WantsEncryption(c)
-	_, err := nodedir.Open(dir, func(prompt string) (string, error) {
+	err := nodedir.Check(dir, func(prompt string) (string, error) {
 		encrypted = true
 		if !wanted {
 			return "", errors.New("no passphrase")

@@ -66,6 +66,12 @@ func OpenDry(path string, user access.User, ask func(prompt string) (string, err
 	return open(path, keyOpener{reader: user.Reader(), dryRun: true, askFirst: ask, askLater: ask})
 }
 
+// Check returns the error that [Open] would return, and changes no file.
+func Check(path string, ask func(prompt string) (string, error)) error {
+	_, err := open(path, keyOpener{reader: readerOf(path), dryRun: true, askFirst: ask, askLater: ask})
+	return err
+}
+
 func open(path string, keys keyOpener) (*Dir, error) {
 	if err := CheckRelease(path); err != nil {
 		return nil, err
