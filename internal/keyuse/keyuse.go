@@ -38,9 +38,10 @@ const (
 	// General is any other read or command. Each signature of a new key replaces it.
 	General Work = "general"
 
-	rotation    Work = "rotation"
-	meterPrefix      = "meter/"
+	rotation Work = "rotation"
 )
+
+const meterPrefix = "meter/"
 
 // Meter returns the meter whose readings are the work, if there is one.
 func (w Work) Meter() (meter string, is bool) { return strings.CutPrefix(string(w), meterPrefix) }
