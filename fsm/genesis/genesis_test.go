@@ -263,7 +263,7 @@ func TestPolicyRoundTrips(t *testing.T) {
 func TestWords(t *testing.T) {
 	words := signed(t, 5).Summary()
 	for _, want := range []string{
-		"n=5 nodes, f=1 may lie, k=4 must cosign", "while 4 of 5 nodes run. So 1 may be down.",
+		"n=5 nodes, f=1, k=4 must cosign", "while 4 of 5 nodes run. So 1 may be down.",
 		"No admin alone can register", "Any two admins CAN register", "No node alone can cosign", "No two nodes can cosign", "25 BLOCK per kWh", "Signed by all 5 nodes",
 	} {
 		if !strings.Contains(words, want) {

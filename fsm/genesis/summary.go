@@ -42,7 +42,7 @@ func (s *Signed) Summary() string {
 
 func (s *Signed) describeCommittee(b *strings.Builder) {
 	n, f, k := len(s.Nodes), int(s.Faulty), int(s.Cosigners)
-	fmt.Fprintf(b, "\nCommittee of n=%d nodes, f=%d may lie, k=%d must cosign:\n", n, f, k)
+	fmt.Fprintf(b, "\nCommittee of n=%d nodes, f=%d, k=%d must cosign:\n", n, f, k)
 	for _, node := range s.Nodes {
 		fmt.Fprintf(b, "  %-16s node key %s  peers %s  API %s\n", node.Name, node.KeyID(), node.PeerAddress, node.APIAddress)
 		if node.DisplayName != "" {

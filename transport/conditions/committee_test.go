@@ -245,6 +245,20 @@ func TestReportsOfHostileMembers(t *testing.T) {
 	}
 }
 
+// Of five nodes, one cannot hide that the safeguards of a later protocol version are off.
+func TestOnePeerDoesNotHideInactiveRules(t *testing.T) {
+	s := &Sight{View: newMachineOf(t, 5).View(), Node: "node-a", Status: cluster.Status{KnownRules: 2}}
+	for _, name := range []string{"node-b", "node-c", "node-d", "node-e"} {
+		s.Status.Peers = append(s.Status.Peers, cluster.PeerStatus{Name: name, Seen: true, Reached: true, Status: cluster.Status{KnownRules: 2}})
+	}
+	for i, want := range []int{1, 0} {
+		s.Status.Peers[i].Status.Rules = 2
+		if found := s.inactiveRules(); len(found) != want {
+			t.Errorf("%d peers claim the next rules: %v", i+1, found)
+		}
+	}
+}
+
 // Of five nodes one may lie. So four must run, not just a majority.
 func TestMajorityIsNotEnough(t *testing.T) {
 	view, now := newMachineOf(t, 5).View(), time.UnixMilli(1_800_000_000_000)

@@ -46,11 +46,21 @@ func (s *Sight) nodesBehind() (found []Finding) {
 	return found
 }
 
+// isActiveOnPeers reports whether more peers follow some rules than can be Byzantine, so that this node only lags.
+func (s *Sight) isActiveOnPeers(rules uint32) bool {
+	following := 0
+	for _, p := range s.Status.Peers {
+		if p.Status.Rules >= rules {
+			following++
+		}
+	}
+	return following > s.Faulty()
+}
+
 // inactiveRules finds rules that the admins can activate.
 func (s *Sight) inactiveRules() []Finding {
 	next := s.Rules() + 1
-	activeOnPeer := slices.ContainsFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Status.Rules >= next })
-	if s.mayBeOutdated() || activeOnPeer {
+	if s.mayBeOutdated() || s.isActiveOnPeers(next) {
 		return nil
 	}
 	know, behind := s.nodesKnowing(next)

@@ -204,7 +204,7 @@ var examples = map[string]example{
 	"cancel_replacement": {fsm.CancelReplacement{ThresholdHeader: threshold, Node: "node-4"}, []string{"Cancels the change in which node node-4 joins", "cannot be used again"}},
 	"add_nodes": {
 		fsm.AddNodes{ThresholdHeader: threshold, Nodes: []fsm.Newcomer{{Node: nodeStatement(), SealedLogKey: genesis.SealedKey{Node: "node-4"}}}, Faulty: new(uint32(1))},
-		[]string{"Adds 1 node", "The new node is node-4.", "node key     8a88e3dd", "1 node may lie", "all nodes of the new committee"},
+		[]string{"Adds 1 node", "The new node is node-4.", "node key     8a88e3dd", "f is 1. One node that lies can delay commands", "all nodes of the new committee"},
 	},
 	"set_witnesses": {
 		fsm.SetWitnesses{ThresholdHeader: threshold, Required: 1, Witnesses: []fsm.NamedWitness{namedWitness("one.example", 1), namedWitness("two.example", 2)}},

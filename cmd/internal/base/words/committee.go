@@ -30,7 +30,7 @@ func faultyAfter(faulty *uint32) string {
 	case *faulty == 0:
 		return "From then on, NO node may lie: a single dishonest one can stop the others, or replace accepted commands."
 	}
-	return fmt.Sprintf("From then on, %s may lie, within these limits. %s", phrase.Count(uint64(*faulty), "node"), genesis.DescribeFaulty(*faulty))
+	return fmt.Sprintf("From then on, f is %d. %s", *faulty, genesis.DescribeFaulty(*faulty))
 }
 
 // newcomer describes a node that joins. It shows the new keys, which an admin compares with the

@@ -10,7 +10,6 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
@@ -91,7 +90,7 @@ func openLogKey(c *cli.Context) (ed25519.PrivateKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	dir, err := shell.OpenNode(c, c.String("dir"))
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/recoverysheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // confirmNode is "node init --if-missing" for a directory that holds a node. It succeeds if the
@@ -25,7 +26,8 @@ func confirmNode(c *cli.Context, want nodedir.NodeAddresses, people []genesis.Pr
 		return fmt.Errorf("reading the existing node: %w", err)
 	}
 	if found := differences(n, want); len(found) > 0 {
-		return otherNode(dir, strings.Join(found, "; "))
+		return shell.WithAdvice(fmt.Errorf("%s holds a different node: %s", dir, strings.Join(found, "; ")),
+			"Pass the flags that describe this node, or choose another directory.")
 	}
 	if err := checkKeys(c, dir); err != nil {
 		return err
@@ -51,11 +53,6 @@ func confirmNode(c *cli.Context, want nodedir.NodeAddresses, people []genesis.Pr
 	return shell.Print(c, result, aboutNode(n, shell.OutputWidth(c)))
 }
 
-func otherNode(dir, difference string) error {
-	return shell.WithAdvice(fmt.Errorf("%s holds a different node: %s", dir, difference),
-		"Pass the flags that describe this node, or choose another directory.")
-}
-
 // differences lists the flags whose values are not those of the node.
 func differences(n genesis.Node, want nodedir.NodeAddresses) (found []string) {
 	for _, field := range []struct{ flag, has, want string }{
@@ -71,7 +68,8 @@ func differences(n genesis.Node, want nodedir.NodeAddresses) (found []string) {
 	return found
 }
 
-// checkKeys opens the keys as serve does, and checks that they are encrypted only if the flags request it.
+// checkKeys opens the keys as serve does. Without a passphrase, encrypted keys pass unopened: their operator may have
+// set it after the first run, and may pass it only to the service.
 func checkKeys(c *cli.Context, dir string) error {
 	encrypted, wanted := false, shell.WantsEncryption(c)
 	err := nodedir.Check(dir, func(prompt string) (string, error) {
@@ -81,17 +79,16 @@ func checkKeys(c *cli.Context, dir string) error {
 		}
 		return shell.Passphrases(c).Ask(prompt)
 	})
+	change := "To change that, run: tallyvault key set-passphrase --dir " + phrase.Quote(dir)
 	switch {
 	case encrypted && !wanted:
-		return otherNode(dir, "its keys are encrypted, but --encrypt is missing")
+		return nil
 	case errors.Is(err, keyfile.ErrPassphrase):
-		return otherNode(dir, "its keys have another passphrase")
-	case err != nil:
-		return err
-	case wanted && !encrypted:
-		return otherNode(dir, "its keys are not encrypted, but --encrypt or a passphrase was passed")
+		return shell.WithAdvice(fmt.Errorf("the node in %s exists, but its keys have another passphrase", dir), "%s", change)
+	case err == nil && wanted && !encrypted:
+		return shell.WithAdvice(fmt.Errorf("the node in %s exists, but its keys are not encrypted", dir), "%s", change)
 	}
-	return nil
+	return err
 }
 
 // remainingSheet returns path if that file still has the node's recovery sheet, and "" if there is no file.

@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	migratecmd "github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/serve"
@@ -113,7 +112,7 @@ func nodeSigningKey(c *cli.Context) (keyfile.Key, error) {
 
 // nodeKey returns the key of the node in --dir.
 func nodeKey(c *cli.Context) (keyfile.Key, error) {
-	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	dir, err := shell.OpenNode(c, c.String("dir"))
 	if err != nil {
 		return keyfile.Key{}, err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/base/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -99,7 +98,7 @@ func (s *startDir) checkForUser(c *cli.Context) (*cluster.CheckedStart, []string
 
 // checkForNode prepares the node in --dir, keeps the state for the user too, and returns the places.
 func (s *startDir) checkForNode(c *cli.Context) (*cluster.CheckedStart, []string, error) {
-	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	dir, err := shell.OpenNode(c, c.String("dir"))
 	if err != nil {
 		return nil, nil, err
 	}

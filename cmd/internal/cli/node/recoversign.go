@@ -143,7 +143,7 @@ func eraKey(c *cli.Context) (keyfile.Key, *nodedir.Dir, error) {
 		key, err := readSheet(c.String("sheet"))
 		return key, nil, err
 	}
-	node, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	node, err := shell.OpenNode(c, c.String("dir"))
 	if err != nil {
 		return keyfile.Key{}, nil, err
 	}

@@ -153,7 +153,7 @@ func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into strin
 
 // openOldNode opens the directory of a survivor, and returns the founding with which it ran.
 func openOldNode(c *cli.Context, dir string, g *genesis.Signed) (*nodedir.Dir, *genesis.Signed, error) {
-	node, err := nodedir.Open(dir, shell.Passphrases(c).Ask)
+	node, err := shell.OpenNode(c, dir)
 	if err != nil {
 		return nil, nil, err
 	}

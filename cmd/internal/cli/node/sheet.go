@@ -1,7 +1,9 @@
 package node
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 
 	"github.com/urfave/cli/v2"
 
@@ -23,7 +25,12 @@ func saveSheet(c *cli.Context, key keyfile.Key) error {
 	if path == "" {
 		return nil
 	}
-	if err := keyfile.WriteSheet(path, recoverysheet.Text(c.String("name"), key)); err != nil {
+	err := keyfile.WriteSheet(path, recoverysheet.Text(c.String("name"), key))
+	if errors.Is(err, fs.ErrExist) {
+		return shell.WithAdvice(err, "No node was created. If an interrupted run has left this sheet, it belongs to no node: delete it. "+
+			"If a node was lost or moved, the sheet is that node's: keep it elsewhere.")
+	}
+	if err != nil {
 		return shell.WithAdvice(err, "No node was created. Pass --recovery-sheet with a new file in a directory that you can write.")
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/smallfile"
@@ -16,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/private"
+	"github.com/tallyvault/tallyvault/internal/statedir"
 )
 
 // Names in a node's directory.
@@ -114,14 +114,13 @@ func Exists(dir string) (bool, error) {
 	return false, nil
 }
 
-// inUnusedDir reports whether an entry of dir comes with a new home directory, with a new
-// file system, or from an Init that wrote no file.
+// inUnusedDir reports whether an entry of dir is incidental, or left by an Init that wrote no file.
 func inUnusedDir(dir, name string) bool {
 	if name == keysDir {
 		keys, err := os.ReadDir(filepath.Join(dir, keysDir))
 		return err == nil && len(keys) == 0
 	}
-	return strings.HasPrefix(name, ".") || name == "lost+found"
+	return statedir.IsIncidental(name)
 }
 
 // prepare creates the directories. It rejects a directory that already contains a node.
