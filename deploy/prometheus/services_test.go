@@ -8,10 +8,15 @@ const (
 // serviceAlerts returns the alerts about agents and gateways, which have ops addresses of their own.
 func serviceAlerts() []alert {
 	unsent := gatewayAlert("GatewayCannotSend", "gateway_unsent_readings", "10m",
-		"has readings that the cluster does not accept, or cannot reach it", "gateway.md#when-readings-are-not-sent")
+		"cannot reach the cluster, or must keep its readings for now", "gateway.md#when-readings-are-not-sent")
 	// A busy gateway always has some readings under way.
 	unsent.expr = `gateway_unsent_readings - gateway_unpriced_readings > 0 unless on (job, instance) increase(gateway_readings_total{stage="accepted"}[5m]) > 0`
 	unsent.beside = []input{{`gateway_unpriced_readings{instance="a"}`, "0+0x80"}}
+
+	refused := gatewayAlert("GatewayLosesReadings", "gateway_readings_total", "",
+		"has had readings refused, or has dropped them from a full outbox", "gateway.md#monitor-it")
+	refused.expr = `sum by (job, instance) (increase(gateway_readings_total{stage=~"refused|dropped"}[30m])) > 0`
+	refused.labels = []string{`stage="refused"`}
 
 	return []alert{
 		{
@@ -31,6 +36,7 @@ func serviceAlerts() []alert {
 		gatewayAlert("GatewayMeterSilent", "gateway_silent_meters", "",
 			"has had no value of a meter for two intervals", "gateway.md#monitor-it"),
 		unsent,
+		refused,
 		gatewayAlert("GatewayWaitsForPrices", "gateway_unpriced_readings", "15m",
 			"has readings after the end of the price series", "gateway.md#when-readings-wait-for-their-prices"),
 		// Some inverters show zero all night.

@@ -805,10 +805,19 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The gateway at {{ $labels.instance }} has readings that the cluster does not accept, or cannot reach it."
+          summary: "The gateway at {{ $labels.instance }} cannot reach the cluster, or must keep its readings for now."
           who_can_act: "the provider"
           next_step: "sudo journalctl -u tallyvault-gateway"
           runbook: "runbooks/gateway.md#when-readings-are-not-sent"
+      - alert: GatewayLosesReadings
+        expr: "sum by (job, instance) (increase(gateway_readings_total{stage=~\"refused|dropped\"}[30m])) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has had readings refused, or has dropped them from a full outbox."
+          who_can_act: "the provider"
+          next_step: "sudo journalctl -u tallyvault-gateway"
+          runbook: "runbooks/gateway.md#monitor-it"
       - alert: GatewayWaitsForPrices
         expr: "gateway_unpriced_readings > 0"
         for: 15m
