@@ -59,7 +59,7 @@ func (s *Sight) oldKeysInUse() (found []Finding) {
 			key.ID, key.Role, key.Principal, waiting.Date(waiting.TimeOf(s.View, key.Until)), workText(use.Work), waiting.Date(use.Last)))
 	}
 	for principal, list := range sentences {
-		sentence := strings.Join(list, " ") + " Restart each program with its new key."
+		sentence := strings.Join(list, " ") + " Restart each program with the new key; a person saves it with tallyvault use --key FILE."
 		found = append(found, Finding{Object: principal, Sentence: sentence, Records: Records{Provider: principal}})
 	}
 	return sorted(found)

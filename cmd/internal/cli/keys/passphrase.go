@@ -52,13 +52,19 @@ func keySetPassphrase(c *cli.Context) error {
 	}
 	// The environment has the old passphrase, so it is no source of the new one.
 	source := keyfile.Passphrases{File: c.String("new-passphrase-file"), Getenv: func(string) string { return "" }}
-	err := set(path, shell.Passphrases(c).Ask, func() (string, error) {
+	next := func() (string, error) {
 		passphrase, err := source.AskNew("New passphrase for " + path)
 		if errors.Is(err, keyfile.ErrNoTerminal) {
 			return "", shell.Usage("there is no terminal to ask for the new passphrase: pass --new-passphrase-file")
 		}
 		return passphrase, err
-	})
+	}
+	err := set(path, shell.Passphrases(c).Ask, next)
+	// A script that is repeated finds the new passphrase already set.
+	isLocked := errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrNoTerminal)
+	if isLocked && source.File != "" && set(path, source.Ask, next) == nil {
+		err = nil
+	}
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package shell
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -19,6 +21,8 @@ const (
 	keyAdvice = "restart this program with the new key; see runbooks/keys.md#an-old-key-is-still-in-use"
 )
 
+var errKeyEnded = errors.New("the key has expired or was revoked")
+
 // A keyWatch warns while the key of a service has an end.
 type keyWatch struct {
 	node *client.Client
@@ -27,6 +31,15 @@ type keyWatch struct {
 
 	// The last lines about a coming end, and about one that has come.
 	warnedAt, endedAt time.Time
+	hasEnded          atomic.Bool
+}
+
+// ready returns an error once the key has ended, because the service can do no work then.
+func (w *keyWatch) ready() error {
+	if w.hasEnded.Load() {
+		return errKeyEnded
+	}
+	return nil
 }
 
 func (w *keyWatch) run(ctx context.Context) {
@@ -41,9 +54,12 @@ func (w *keyWatch) run(ctx context.Context) {
 func (w *keyWatch) check(ctx context.Context, now time.Time) {
 	key, err := KeyNamed(ctx, w.node, w.id)
 	ended := client.IsCode(err, string(fsm.KeyRevoked)) || (err == nil && !key.Live)
+	if ended || err == nil {
+		w.hasEnded.Store(ended)
+	}
 	switch {
 	case ended && now.Sub(w.endedAt) >= keyWarningEvery:
-		w.log.Error("the key has expired or was revoked", "key", w.id, "next", keyAdvice)
+		w.log.Error(errKeyEnded.Error(), "key", w.id, "next", keyAdvice)
 		w.endedAt = now
 	case key.Live && key.Until != nil && now.Sub(w.warnedAt) >= keyWarningEvery:
 		status, err := w.node.Status(ctx)

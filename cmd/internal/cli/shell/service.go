@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,7 +77,8 @@ func (s *Service) Run(c *cli.Context, work func(context.Context) error, ready fu
 		return nil
 	})
 	if listener != nil {
-		ops := transport.OpsServer{Ready: ready, Gatherer: s.Registry, Logger: s.Log, Level: s.level, Hosts: OpsHosts(c)}
+		canWork := func() error { return cmp.Or(s.key.ready(), ready()) }
+		ops := transport.OpsServer{Ready: canWork, Gatherer: s.Registry, Logger: s.Log, Level: s.level, Hosts: OpsHosts(c)}
 		group.Go(func() error { return ops.Run(ctx, listener) })
 	}
 	if err := group.Wait(); err != nil && c.Context.Err() == nil {

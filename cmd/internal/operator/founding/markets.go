@@ -29,6 +29,9 @@ func adviceOnMarkets(s *genesis.Signed) string {
 				"and --oracle-weight MARKET:ORACLE=WEIGHT makes only that market live.\n"
 		}
 		live += "\n"
+		if seemsMeantForKWh(m) {
+			live += fmt.Sprintf("  WARNING: that is very little. A bare --unit-price is for one %s; write a price for a kWh as 0.31/kWh.\n", m.Unit)
+		}
 	}
 	if live == "" {
 		live = "  none\n"
@@ -48,6 +51,12 @@ func whyNotLive(s *genesis.Signed, m genesis.Market) string {
 		return "no oracle"
 	}
 	return ""
+}
+
+// seemsMeantForKWh reports whether a market in a larger unit pays less than one minor unit for a kWh.
+func seemsMeantForKWh(m genesis.Market) bool {
+	n, isEnergy := unit.Power(m.Unit, unit.KWh)
+	return isEnergy && m.UnitPrice > 0 && len(strconv.FormatUint(m.UnitPrice, 10)) <= n
 }
 
 // hasDefaultPrice reports whether a market has the price of its preset, also for another size of the unit.
