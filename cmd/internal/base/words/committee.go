@@ -26,7 +26,7 @@ func addNodes(b *fsm.AddNodes) []string {
 func faultyAfter(faulty *uint32) string {
 	switch {
 	case faulty == nil:
-		return "The number of nodes that may lie stays as it is."
+		return "The tolerance of Byzantine nodes, f, stays as it is."
 	case *faulty == 0:
 		return "From then on, NO node may lie: a single dishonest one can stop the others, or replace accepted commands."
 	}

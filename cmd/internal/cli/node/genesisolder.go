@@ -51,7 +51,7 @@ func verifyOlderGenesis(c *cli.Context, file []byte) error {
 func describeOlderGenesis(g *e62c18a4.Signed) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Cluster %q (%s), profile %s, written by release %s.\nShort hash to read aloud: %s\n", g.Name, g.ClusterID(), g.Profile, e62c18a4.Number, g.ShortHash())
-	fmt.Fprintf(&b, "\nCommittee of n=%d nodes, f=%d may lie, k=%d must cosign:\n", len(g.Nodes), g.Faulty, g.Cosigners)
+	fmt.Fprintf(&b, "\nCommittee of n=%d nodes, f=%d, k=%d must cosign:\n", len(g.Nodes), g.Faulty, g.Cosigners)
 	for _, n := range g.Nodes {
 		fmt.Fprintf(&b, "  %-16s peers %s  API %s\n", n.Name, n.PeerAddress, n.APIAddress)
 	}

@@ -27,8 +27,8 @@ func saveSheet(c *cli.Context, key keyfile.Key) error {
 	}
 	err := keyfile.WriteSheet(path, recoverysheet.Text(c.String("name"), key))
 	if errors.Is(err, fs.ErrExist) {
-		return shell.WithAdvice(err, "No node was created. If an interrupted run has left this sheet, it belongs to no node: delete it. "+
-			"If a node was lost or moved, the sheet is that node's: keep it elsewhere.")
+		return shell.WithAdvice(err, "No node was created. Pass --recovery-sheet with a new file. "+
+			"Only if an interrupted run of this command has left the file, it belongs to no node: delete it.")
 	}
 	if err != nil {
 		return shell.WithAdvice(err, "No node was created. Pass --recovery-sheet with a new file in a directory that you can write.")

@@ -15,9 +15,12 @@ import (
 // adviceOnMarkets lists the markets that can move money from the start, with their prices. It marks default prices,
 // because a weight without a market makes all default markets live.
 func adviceOnMarkets(s *genesis.Signed) string {
-	var live, notes string
+	var live, notes, warnings string
 	var idle []string
 	for _, m := range s.Markets {
+		if seemsMeantForKWh(m) {
+			warnings += fmt.Sprintf("WARNING: market %s pays very little. A bare --unit-price is for one %s; write a price for a kWh as 0.31/kWh.\n", m.Market, m.Unit)
+		}
 		if reason := whyNotLive(s, m); reason != "" {
 			idle = append(idle, fmt.Sprintf("%s (%s)", m.Market, reason))
 			continue
@@ -29,9 +32,6 @@ func adviceOnMarkets(s *genesis.Signed) string {
 				"and --oracle-weight MARKET:ORACLE=WEIGHT makes only that market live.\n"
 		}
 		live += "\n"
-		if seemsMeantForKWh(m) {
-			live += fmt.Sprintf("  WARNING: that is very little. A bare --unit-price is for one %s; write a price for a kWh as 0.31/kWh.\n", m.Unit)
-		}
 	}
 	if live == "" {
 		live = "  none\n"
@@ -39,7 +39,7 @@ func adviceOnMarkets(s *genesis.Signed) string {
 	if len(idle) > 0 {
 		notes += "Not live: " + strings.Join(idle, ", ") + ".\n"
 	}
-	return "\nMarkets that go live:\n" + live + notes
+	return "\nMarkets that go live:\n" + live + notes + warnings
 }
 
 // whyNotLive returns the reason why a market moves no money, or "" if it does.

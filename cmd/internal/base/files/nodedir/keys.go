@@ -53,6 +53,15 @@ func (d *Dir) readKeys(o keyOpener) error {
 			d.Restricted = append(d.Restricted, path)
 		}
 	}
+	// All files are read before any passphrase is needed, so that a caller without one still learns of a missing key.
+	contents := map[string][]byte{}
+	for _, file := range KeyPaths(d.Path)[1:] {
+		content, err := o.read(file)
+		if err != nil {
+			return fmt.Errorf("reading the key file: %w", err)
+		}
+		contents[file] = content
+	}
 	for _, k := range []struct {
 		name   string
 		kind   keyfile.Kind
@@ -65,11 +74,7 @@ func (d *Dir) readKeys(o keyOpener) error {
 		{sealingKey, keyfile.X25519, d.Statement.SealingKey, &d.Sealing, o.askLater},
 	} {
 		file := filepath.Join(d.Path, keysDir, k.name)
-		content, err := o.read(file)
-		if err != nil {
-			return fmt.Errorf("reading the key file: %w", err)
-		}
-		key, err := o.parse(file, content, k.ask)
+		key, err := o.parse(file, contents[file], k.ask)
 		if err != nil {
 			return err
 		}
@@ -77,7 +82,7 @@ func (d *Dir) readKeys(o keyOpener) error {
 			return fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is corrupt (%s)", file, filepath.Join(d.Path, statementFile), lostKey)
 		}
 		*k.into = key
-		d.Unencrypted = d.Unencrypted || !keytext.Encrypted(content)
+		d.Unencrypted = d.Unencrypted || !keytext.Encrypted(contents[file])
 	}
 	return nil
 }
@@ -131,7 +136,10 @@ func (o *keyOpener) parse(path string, content []byte, ask func(prompt string) (
 // passphrase; the same call then completes the change.
 func SetPassphrase(path string, old func(prompt string) (string, error), next func() (string, error)) error {
 	next = sync.OnceValues(next)
-	d, err := open(path, keyOpener{reader: readerOf(path), askFirst: old, askLater: func(string) (string, error) { return next() }})
+	d, err := open(path, keyOpener{
+		reader: readerOf(path), dryRun: true, // the files keep their permissions
+		askFirst: old, askLater: func(string) (string, error) { return next() },
+	})
 	if err != nil {
 		return err
 	}
