@@ -29,6 +29,11 @@ var (
 		"90ae8178 rules_newest:32": awaitNewestRules,
 		// These meters can be posted today, but the script posts them later and needs that id.
 		"65fe5e51 lists:50": "",
+		// Today's nodes repair a corrupt hash, so their journal is unreadable only for a moment.
+		"b7c60890 storage_faults:29": awaitRepair,
+		"b7c60890 storage_faults:32": "",
+		"90ae8178 storage_faults:29": awaitRepair,
+		"90ae8178 storage_faults:32": "",
 	}
 
 	// addedWaits run before a line that would otherwise race with the nodes.
@@ -43,6 +48,8 @@ var (
 )
 
 const awaitNewestRules = `await 'follows rules \d+, the newest' tallyvault rules raise --newest --check`
+
+const awaitRepair = `await '"node-c has repaired' tallyvault status --json --api https://$API_A`
 
 // awaitMovedVote waits until Raft has moved the vote of node-c to node-d. The deposit shows that both changes are committed.
 const awaitMovedVote = `await 'command=AddVoter \S*server-id=node-d' cat node-a.log node-b.log
