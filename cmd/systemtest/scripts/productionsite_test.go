@@ -30,7 +30,6 @@ type production struct {
 	began     time.Time
 	operators []*strings.Replacer
 	phone     phone
-	backup    string // the command of the backup's timer
 }
 
 func startProduction(t *testing.T) *production {
@@ -47,8 +46,7 @@ func startProduction(t *testing.T) *production {
 	}
 	p.startGateway()
 	p.startWatch()
-	p.backup = p.setUpService("tallyvault-backup", "runbooks/backup.md", "backup", []string{"auditor.key"})
-	p.must(p.backup)
+	p.must(p.setUpService("tallyvault-backup", "runbooks/backup.md", "backup", []string{"auditor.key"}))
 	p.startPrometheus()
 	t.Logf("NOTICED all parts running, after %v", p.age())
 	return p
