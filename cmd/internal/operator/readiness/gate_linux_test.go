@@ -78,7 +78,7 @@ func TestSystemGateWritesItsReport(t *testing.T) {
 		{"all steps", "", "MAKEFLAGS=FUZZ=./fsm", 0, whole, Green, "11 of 11 steps passed Commit", "PASSED in"},
 		{"without public data", "", "TALLYVAULT_TESTDATA= SAYS=SKIPPED:TALLYVAULT_TESTDATA", 0, whole, Green, "11 of 11 steps passed, without public data", "Without public data"},
 		{"a check without its tool", "", "SAYS=SKIPPED:gcc", 3, whole, Red, "fuzz (SKIPPED:gcc)", "No release can rest on it without: fuzz"},
-		{"a failure", "", "STATUS=7", 1, whole, Red, "fuzz (it printed nothing) and race (an earlier step failed)", "make gate STEPS=fuzz"},
+		{"a failure", "", "STATUS=7", 1, whole, Red, "fuzz (it printed nothing), production (an earlier step failed) and race (an earlier step failed)", "make gate STEPS=fuzz"},
 		{"a failure beside another step", "", "DASHBOARDS=7", 1, whole, Red, "dashboards (it printed nothing), drills (an earlier step failed), fuzz (an earlier step failed)", "make gate STEPS=dashboards"},
 		{"one step", "lint", "", 0, part, Red, "names no tested program", "These steps passed: lint"},
 		{"a selection", "fuzz=./fsm gate", "", 0, part, Red, "10 of 11 steps passed These did not pass: fuzz (only ./fsm).", "without: fuzz"},
