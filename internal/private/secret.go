@@ -8,7 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// A Reader is the user for whom a secret file is meant. Windows ignores it and uses the user of the process.
+// A Reader is the user who must be able to read a secret file. Windows ignores it and uses the user of the process.
 type Reader struct {
 	UID    int
 	Groups []int // the primary group first

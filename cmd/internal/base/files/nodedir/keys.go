@@ -26,7 +26,7 @@ func KeyPaths(dir string) []string {
 // APIKeyPath returns the file with the key of the self-signed certificate, which package transport creates.
 func APIKeyPath(dir string) string { return filepath.Join(dir, "api.key") }
 
-// readerOf returns the user for whom the keys in a directory are meant. Under sudo, that is the node's user.
+// readerOf returns the user who must be able to read a node's keys: the caller, or under sudo the node's user.
 func readerOf(dir string) private.Reader {
 	if os.Geteuid() == 0 {
 		if user, err := access.OfNode(dir); err == nil {
