@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -39,6 +40,19 @@ func (c *committee) awaitFault(i int, part storagefault.Part, want bool) {
 func calmSnapshots(c *Config) {
 	calmRaft(c)
 	smallSnapshots(c)
+}
+
+// holdSnapshots keeps a node from taking its regular snapshots, until resume is called.
+func (c *committee) holdSnapshots(i int) (resume func()) {
+	m := c.members[i]
+	setThreshold := func(entries uint64) {
+		if err := m.consensus.reload(m.raft.Load(), func(s *raft.ReloadableConfig) { s.SnapshotThreshold = entries }); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	setThreshold(math.MaxUint64)
+	sleepInBubble(time.Second) // for one that has begun
+	return func() { setThreshold(m.config.SnapshotThreshold) }
 }
 
 // flip changes a byte of a file, or changes it back.
@@ -142,8 +156,16 @@ func TestFailingSnapshotsAreReported(t *testing.T) {
 		c.stop(i)
 		c.awaitSnapshot(leader, "missed")
 		c.awaitSnapshot(leader, "missed too")
+		// The leader opens its newest snapshot for the stopped follower again and again. No other may replace it meanwhile,
+		// so the follower starts only later: the leader renews a snapshot that was refused.
+		resume := c.holdSnapshots(leader)
 		kept := c.snapshots(leader)
 		flip(t, filepath.Join(filepath.Dir(kept[len(kept)-1]), snapshotState), 0)
+		c.awaitFault(leader, storagefault.StoredSnapshot, true)
+		resume()
+		c.awaitSnapshot(leader, "a whole one")
+		c.awaitFault(leader, storagefault.StoredSnapshot, false)
+
 		blocked := filepath.Join(dataDir(c.nodeDir(i)).incoming(), "in the way")
 		c.prepare = func(int, *Node) {
 			if err := os.MkdirAll(blocked, 0o700); err != nil {
@@ -151,9 +173,6 @@ func TestFailingSnapshotsAreReported(t *testing.T) {
 			}
 		}
 		c.start(i)
-		c.awaitFault(leader, storagefault.StoredSnapshot, true)
-		c.awaitSnapshot(leader, "a whole one")
-		c.awaitFault(leader, storagefault.StoredSnapshot, false)
 		c.awaitFault(i, storagefault.ReceivedSnapshot, true)
 		if err := os.RemoveAll(filepath.Dir(blocked)); err != nil {
 			t.Fatal(err)
