@@ -53,37 +53,54 @@ func (d *Dir) readKeys(o keyOpener) error {
 			d.Restricted = append(d.Restricted, path)
 		}
 	}
-	// All files are read before any passphrase is needed, so that a caller without one still learns of a missing key.
-	contents := map[string][]byte{}
-	for _, file := range KeyPaths(d.Path)[1:] {
-		content, err := o.read(file)
-		if err != nil {
+	keys := []nodeKeyFile{
+		{name: nodeKey, kind: keyfile.Ed25519, public: d.Statement.NodeKey, into: &d.Node, ask: o.askFirst},
+		{name: cosignerKey, kind: keyfile.Ed25519, public: d.Statement.CosignerKey, into: &d.Cosigner, ask: o.askLater},
+		{name: sealingKey, kind: keyfile.X25519, public: d.Statement.SealingKey, into: &d.Sealing, ask: o.askLater},
+	}
+	// Encrypted keys are opened last, so that a caller without a passphrase still learns of a missing or damaged file.
+	var encrypted []nodeKeyFile
+	for _, k := range keys {
+		var err error
+		if k.content, err = o.read(filepath.Join(d.Path, keysDir, k.name)); err != nil {
 			return fmt.Errorf("reading the key file: %w", err)
 		}
-		contents[file] = content
-	}
-	for _, k := range []struct {
-		name   string
-		kind   keyfile.Kind
-		public [32]byte
-		into   *keyfile.Key
-		ask    func(prompt string) (string, error)
-	}{
-		{nodeKey, keyfile.Ed25519, d.Statement.NodeKey, &d.Node, o.askFirst},
-		{cosignerKey, keyfile.Ed25519, d.Statement.CosignerKey, &d.Cosigner, o.askLater},
-		{sealingKey, keyfile.X25519, d.Statement.SealingKey, &d.Sealing, o.askLater},
-	} {
-		file := filepath.Join(d.Path, keysDir, k.name)
-		key, err := o.parse(file, contents[file], k.ask)
-		if err != nil {
+		if keytext.Encrypted(k.content) {
+			encrypted = append(encrypted, k)
+		} else if err := d.openKey(&o, k); err != nil {
 			return err
 		}
-		if key.Kind != k.kind || key.Public != k.public {
-			return fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is corrupt (%s)", file, filepath.Join(d.Path, statementFile), lostKey)
-		}
-		*k.into = key
-		d.Unencrypted = d.Unencrypted || !keytext.Encrypted(contents[file])
 	}
+	d.Unencrypted = len(encrypted) < len(keys)
+	for _, k := range encrypted {
+		if err := d.openKey(&o, k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A nodeKeyFile is one of a node's key files, with what the node file says about its key.
+type nodeKeyFile struct {
+	name    string
+	kind    keyfile.Kind
+	public  [32]byte
+	into    *keyfile.Key
+	ask     func(prompt string) (string, error)
+	content []byte
+}
+
+// openKey decodes a key, and stores it if it matches the node file.
+func (d *Dir) openKey(o *keyOpener, k nodeKeyFile) error {
+	file := filepath.Join(d.Path, keysDir, k.name)
+	key, err := o.parse(file, k.content, k.ask)
+	if err != nil {
+		return err
+	}
+	if key.Kind != k.kind || key.Public != k.public {
+		return fmt.Errorf("%s does not match %s: the files of two nodes are mixed, or one is corrupt (%s)", file, filepath.Join(d.Path, statementFile), lostKey)
+	}
+	*k.into = key
 	return nil
 }
 
