@@ -49,7 +49,9 @@ func TestProduction(t *testing.T) {
 
 	p.skipBackups()
 	p.awaitAlerts("BackupOld")
-	p.awaitNotifications("backup_old raised")
+	p.awaitNotifications("backup_old raised", "node_silent cleared (node-c)")
+	p.must(p.backup)
+	p.awaitNotifications("backup_old cleared")
 }
 
 // checkSilence checks that all parts run and are monitored, and that nothing has asked for a person so far.

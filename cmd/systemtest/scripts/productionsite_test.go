@@ -30,6 +30,7 @@ type production struct {
 	began     time.Time
 	operators []*strings.Replacer
 	phone     phone
+	backup    string // the command of the backup's timer
 }
 
 func startProduction(t *testing.T) *production {
@@ -46,7 +47,8 @@ func startProduction(t *testing.T) *production {
 	}
 	p.startGateway()
 	p.startWatch()
-	p.must(p.setUpService("tallyvault-backup", "runbooks/backup.md", "backup", []string{"auditor.key"}))
+	p.backup = p.setUpService("tallyvault-backup", "runbooks/backup.md", "backup", []string{"auditor.key"})
+	p.must(p.backup)
 	p.startPrometheus()
 	t.Logf("NOTICED all parts running, after %v", p.age())
 	return p
