@@ -25,7 +25,7 @@ func meterExchangeCommand() *cli.Command {
 last reading of the old device be settled: energy that it counted later is never paid. Then pass
 the value and the time at which the new device began. runbooks/register.md has all steps.
 
-   tallyvault meter exchange --meter roof-1 --register 0.2 --measured-at 2026-11-23T10:00:00Z \
+   tallyvault meter exchange --meter roof-1 --register 0.2kWh --measured-at 2026-11-23T10:00:00Z \
       --key ann.key --genesis genesis.json --post
 
 If a company claims the meter by month, do not submit a reading manually: its register may not be
