@@ -29,21 +29,21 @@ func (e *UnfinishedError) Error() string {
 	return "the input has ended, but " + strings.Join(e.Reasons, "; ")
 }
 
-// finish sends what the gateway has after the end of the input.
-func (g *Gateway) finish(ctx context.Context) error {
+// sendRest sends what the gateway has after the end of the input, and returns the number of unsent readings.
+func (g *Gateway) sendRest(ctx context.Context) (unsent int, err error) {
 	deadline := g.config.Client.Now().Add(g.config.Timeout).UnixMilli()
-	unsent, err := g.drain(ctx, deadline)
-	if err != nil {
-		return err
+	if unsent, err = g.drain(ctx, deadline); err != nil || unsent > 0 {
+		return unsent, err
 	}
-	if unsent == 0 { // an exchange may have been approved since the last run
-		if err := g.refreshFalls(ctx); err != nil {
-			return err
-		}
-		if unsent, err = g.drain(ctx, deadline); err != nil {
-			return err
-		}
+	if err := g.refreshFalls(ctx); err != nil { // an exchange may have been approved since the last run
+		return 0, err
 	}
+	return g.drain(ctx, deadline)
+}
+
+// result returns an error unless the cluster has accepted all values. The outbox must have stopped, because it reports
+// a refusal only after the reading has ceased to count as unsent.
+func (g *Gateway) result(unsent int) error {
 	if err := g.whyStopped(); err != nil {
 		return SettingsError{err}
 	}

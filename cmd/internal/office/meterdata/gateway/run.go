@@ -32,14 +32,20 @@ func (g *Gateway) Run(ctx context.Context) error {
 		defer close(ended)
 		return listen(running, g.feeds, g.config.Client.Now, events)
 	})
-	group.Go(func() error {
+	inputEnded, unsent := false, 0
+	group.Go(func() (err error) {
 		defer stop()
 		if err := g.serve(running, events, ended); err != nil || running.Err() != nil {
 			return err
 		}
-		return g.finish(running)
+		inputEnded = true
+		unsent, err = g.sendRest(running)
+		return err
 	})
-	return group.Wait()
+	if err := group.Wait(); err != nil || !inputEnded {
+		return err
+	}
+	return g.result(unsent)
 }
 
 // serve handles events until the sources have ended, or all meters are stopped. Only this goroutine uses the meters.

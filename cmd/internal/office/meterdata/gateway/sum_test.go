@@ -45,7 +45,7 @@ func TestAStoppedGatewayNamesTheExchange(t *testing.T) {
 		if !strings.Contains(advice, "meter exchange --meter roof --register 5.31 ") || g.Ready() == nil || stored {
 			t.Errorf("advice %q, ready: %v, stored: %t", advice, g.Ready(), stored)
 		}
-		if _, is := errors.AsType[SettingsError](g.finish(t.Context())); !is {
+		if _, is := errors.AsType[SettingsError](g.result(0)); !is {
 			t.Error("the gateway does not fail")
 		}
 		must(t, errors.Join(err, g.Close()))
