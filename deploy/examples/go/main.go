@@ -9,6 +9,7 @@
 // reports invalid lines and skips them. It ends if it cannot store a measurement because the disk or
 // the outbox is full. It can be killed at any time and started again with the same or more input:
 // no measurement is lost or counted twice. With --wait it ends when all measurements are final.
+// Only the printed lines show which of them were refused or rejected; the exit status does not.
 package main
 
 import (

@@ -58,7 +58,8 @@ func (d *Dir) readKeys(o keyOpener) error {
 		{name: cosignerKey, kind: keyfile.Ed25519, public: d.Statement.CosignerKey, into: &d.Cosigner, ask: o.askLater},
 		{name: sealingKey, kind: keyfile.X25519, public: d.Statement.SealingKey, into: &d.Sealing, ask: o.askLater},
 	}
-	// Encrypted keys are opened last, so that a caller without a passphrase still learns of a missing or damaged file.
+	// Encrypted keys are opened last, so that a caller without a passphrase still learns of a missing file,
+	// or of a wrong one that is not encrypted.
 	var encrypted []nodeKeyFile
 	for _, k := range keys {
 		var err error
