@@ -38,6 +38,9 @@ const patience = 20 * time.Second
 // realRaftTimeout is Raft's timeout on real clocks. It is long, so that a busy machine causes no election.
 const realRaftTimeout = 3 * time.Second
 
+// termAheadFor is how long a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
+const termAheadFor = 20 * realRaftTimeout
+
 // TestMain runs more tests at once than there are processors: those on real clocks mostly wait for elections.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(maxCommittees)); err != nil {
@@ -439,7 +442,7 @@ func skipIfShort(t *testing.T) {
 func (c *committee) eventually(what string, ask func() error) {
 	c.t.Helper()
 	if c.net == nil {
-		c.eventuallyIn(20*realRaftTimeout, what, ask) // an election takes two or three timeouts, and may end in a tie
+		c.eventuallyIn(termAheadFor+20*realRaftTimeout, what, ask) // an election takes two or three timeouts, and may end in a tie
 		return
 	}
 	c.eventuallyIn(patience, what, ask)

@@ -33,11 +33,14 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// patience limits every wait of a test.
+// patience limits every wait of a test, apart from the time for a node that is a term ahead.
 const patience = 60 * time.Second
 
 // raftTimeout is long, so that a busy machine causes no election.
 const raftTimeout = 3 * time.Second
+
+// termAheadFor is how long a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
+const termAheadFor = 20 * raftTimeout
 
 // running has a place for each committee, and working for each test that uses its committee. The other
 // committees only wait for their first election or for their nodes to stop.
@@ -381,17 +384,18 @@ func (c *threeNodes) awaitReady() {
 	}
 }
 
-// Until waits until a condition holds, within the patience of a test.
+// Until waits until a condition holds, which may need an election and all nodes.
 func (c *threeNodes) Until(what string, done func() bool) {
 	c.t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	end := time.After(patience)
+	const limit = termAheadFor + patience
+	end := time.After(limit)
 	for !done() {
 		select {
 		case <-tick.C:
 		case <-end:
-			c.t.Fatalf("waited %s for %s", patience, what)
+			c.t.Fatalf("waited %s for %s", limit, what)
 		}
 	}
 }
