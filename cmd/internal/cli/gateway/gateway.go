@@ -43,9 +43,10 @@ supplies the value for an empty cell or a missing column.
 
 If a counter falls, the gateway holds its values. Once it counts again, the gateway prints
 the command for an exchange, or with --restarts continues by itself.
-When standard input ends, the exit status is 0 if the cluster has accepted all readings,
-1 if a value was skipped or refused, and 3 if readings stay in the outbox. The gateway does
-not wait for the oracles, which can still reject an accepted reading.
+When standard input ends, the exit status is 1 if there was no value, or if one was skipped,
+held, refused or may not count. Otherwise it is 3 if readings stay in the outbox, and 0 if
+the cluster has accepted all. The gateway does not wait for the oracles, so they can still
+reject a reading after status 0.
 runbooks/gateway.md has recipes for Tasmota, Shelly, Home Assistant, P1 and Modbus.`, m.Market),
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: m.Market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},

@@ -18,7 +18,7 @@ import (
 // finishEvery is the pause between two checks for unsent readings after the end of the input.
 const finishEvery = 100 * time.Millisecond
 
-// UnfinishedError lists the values of an ended input that the cluster has not accepted.
+// UnfinishedError lists the values of an ended input that are unsent, were left out or may not count.
 type UnfinishedError struct {
 	Reasons []string
 	// OnlyUnsent means that all values are in the outbox, and the next run sends them.
@@ -41,8 +41,8 @@ func (g *Gateway) sendRest(ctx context.Context) (unsent int, err error) {
 	return g.drain(ctx, deadline)
 }
 
-// result returns an error unless the cluster has accepted all values. The outbox must have stopped, because it reports
-// a refusal only after the reading has ceased to count as unsent.
+// result returns an error if a value is unsent, was left out or may not count. The outbox must have stopped, because it
+// reports a refusal only after the reading has ceased to count as unsent.
 func (g *Gateway) result(unsent int) error {
 	if err := g.whyStopped(); err != nil {
 		return SettingsError{err}

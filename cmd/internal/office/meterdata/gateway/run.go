@@ -20,7 +20,7 @@ const (
 )
 
 // Run stores and sends readings until ctx ends. If all input ends before, it sends the rest, and returns an
-// [*UnfinishedError] unless the cluster has accepted all values.
+// [*UnfinishedError] if a value is unsent, was left out or may not count.
 func (g *Gateway) Run(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
