@@ -38,7 +38,7 @@ const patience = 20 * time.Second
 // realRaftTimeout is Raft's timeout on real clocks. It is long, so that a busy machine causes no election.
 const realRaftTimeout = 3 * time.Second
 
-// termAheadFor is how long a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
+// termAheadFor is the least time for which a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
 const termAheadFor = 20 * realRaftTimeout
 
 // TestMain runs more tests at once than there are processors: those on real clocks mostly wait for elections.

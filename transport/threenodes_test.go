@@ -33,13 +33,13 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// patience limits every wait of a test, apart from the time for a node that is a term ahead.
+// patience limits every wait of a test; Until adds termAheadFor.
 const patience = 60 * time.Second
 
 // raftTimeout is long, so that a busy machine causes no election.
 const raftTimeout = 3 * time.Second
 
-// termAheadFor is how long a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
+// termAheadFor is the least time for which a leader ignores a node that a close election has left a term ahead (raftguard's settledAfter).
 const termAheadFor = 20 * raftTimeout
 
 // running has a place for each committee, and working for each test that uses its committee. The other
@@ -384,7 +384,7 @@ func (c *threeNodes) awaitReady() {
 	}
 }
 
-// Until waits until a condition holds, which may need an election and all nodes.
+// Until waits until a condition holds, which may need a node that is a term ahead.
 func (c *threeNodes) Until(what string, done func() bool) {
 	c.t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
