@@ -21,7 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-//go:embed pages/*.html
+//go:embed pages/*.html pages/parts/*.html
 var files embed.FS
 
 //go:embed explorer.js
@@ -159,7 +159,7 @@ var parsedTemplates = sync.OnceValue(func() map[string]*template.Template {
 	for _, row := range pages {
 		names = append(names, row.name)
 	}
-	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/fund.html"))
+	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts/*.html"))
 	templates := map[string]*template.Template{}
 	for _, name := range names {
 		templates[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))

@@ -25,7 +25,7 @@ func PaymentFile(ctx context.Context, c Config, id string) ([]byte, error) {
 	if v.err != nil {
 		return nil, v.err
 	}
-	page, err := template.ParseFS(files, "pages/file.html", "pages/parts.html", "pages/payment.html")
+	page, err := template.ParseFS(files, "pages/file.html", "pages/parts/*.html", "pages/payment.html")
 	if err != nil {
 		return nil, fmt.Errorf("reading the template: %w", err)
 	}

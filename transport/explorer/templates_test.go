@@ -48,7 +48,7 @@ func TestTemplatesNameOnlyWhatTheirViewsHave(t *testing.T) {
 			continue
 		}
 		// The shared templates change when they first run, so the test parses its own.
-		set := template.Must(template.ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/fund.html", "pages/"+name+".html"))
+		set := template.Must(template.ParseFS(files, "pages/frame.html", "pages/parts/*.html", "pages/"+name+".html"))
 		typeWalk{t: t, set: set}.enter("frame", reflect.TypeOf(view))
 	}
 }
