@@ -35,6 +35,7 @@ const (
 	GetOutcome Route[Outcome]         = "/v1/commands/{id}"
 	GetPending Route[PendingCommands] = "/v1/pending"
 
+	GetDelivered       Route[Delivered]        = "/v1/energy/delivered"
 	GetEnergySummary   Route[EnergySummary]    = "/v1/energy/summary"
 	GetGovernor        Route[Governor]         = "/v1/governor"
 	GetMarkets         Route[Markets]          = "/v1/markets"

@@ -22,8 +22,6 @@ type delivery struct {
 	Chart, Prices template.HTML
 }
 
-const chartDays = 30
-
 // delivered describes the days of a market or meter. It returns nil if there are none.
 func (f frame) delivered(days api.MarketDays) *delivery {
 	if len(days.Days) == 0 {

@@ -1,0 +1,42 @@
+package explorer
+
+import (
+	"os"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/transport/internal/zone"
+)
+
+// zoneCookie has the name of the browser's time zone. The script sets it.
+const zoneCookie = "tallyvault-zone"
+
+// zone returns the name of the reader's time zone: that of her browser, or else of her own computer, or else UTC.
+func (v *visit) zone() string {
+	if cookie, err := v.request.Cookie(zoneCookie); err == nil && isZone(cookie.Value) {
+		return cookie.Value
+	}
+	if c := v.pages.config; c.Own && c.Clock().Location() == time.Local {
+		if name := computerZone(); isZone(name) {
+			return name
+		}
+	}
+	return time.UTC.String()
+}
+
+func isZone(name string) bool {
+	_, err := zone.Load(name)
+	return err == nil
+}
+
+// computerZone returns the name of this computer's time zone, or "" if it does not tell.
+func computerZone() string {
+	name, set := os.LookupEnv("TZ")
+	if !set {
+		name, _ = os.Readlink("/etc/localtime") // Windows has none
+	}
+	if _, below, isFile := strings.Cut(name, "zoneinfo/"); isFile {
+		return below
+	}
+	return strings.TrimPrefix(name, ":")
+}
