@@ -62,7 +62,7 @@ func TestWithdrawalThatWasNotSent(t *testing.T) {
 	contains(t, text, "Recall or pay 20.00 EUR to “City, AT61” for city, which were not sent before a recovery")
 	failed := left
 	failed.Reference = "wire 1"
-	if got := (frame{}).TransferState(left).Word + ", " + (frame{}).TransferState(failed).Word; got != "Not sent, To be transferred again" {
+	if got := (frame{}).TransferState(left).Word + ", " + (frame{}).TransferState(failed).Word; got != "To be ordered, Returned" {
 		t.Error(got)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -123,34 +122,5 @@ func TestReceiptsOfANewerRelease(t *testing.T) {
 	for want, e := range map[string]api.TreasuryEvent{"tax = 7": grown, "kind = &#34;levy": notice} {
 		a["/v1/receipts/5"] = api.OneReceipt{Receipt: e.Receipt}
 		contains(t, a.page(t, "/journal/5"), notUnderstood, want)
-	}
-}
-
-func TestButtonsOfATransfer(t *testing.T) {
-	anyForm := func(command string, _ api.Reader) (Button, bool) { return Button{Title: command}, true }
-	const iban = "Acme, AT611904300234573201"
-	for _, test := range []struct {
-		transfer api.Withdrawal
-		rules    uint32
-		first    string
-	}{
-		{api.Withdrawal{State: "requested", Payee: iban}, 3, "payouts --post"},
-		{api.Withdrawal{State: "requested", Payee: "account 5"}, 3, "payouts --by-hand --post"},
-		{api.Withdrawal{State: "failed", Payee: iban}, 3, "payouts --retry --post"},
-		{api.Withdrawal{State: "failed", NotSent: true, ID: "1f"}, 3, "recall 1f --post"},
-		{api.Withdrawal{State: "unknown", Reference: "r"}, 3, "record-payout --statement FILE --post"},
-		{api.Withdrawal{State: "sent", Reference: "r"}, 4, "record-statement FILE --post"},
-		{api.Withdrawal{State: "unknown"}, 3, ""},
-		{api.Withdrawal{State: "paid", Reference: "r"}, 3, ""},
-	} {
-		node := answers{string(api.GetStatus): api.Status{Rules: api.Rules{Active: test.rules}}}
-		f := frame{Token: "t", visit: New(Config{ButtonFor: anyForm, Read: node.read}).visit(httptest.NewRequest(http.MethodGet, "/", nil))}
-		first := ""
-		if list := f.transferButtons(&test.transfer); len(list) > 0 {
-			first = strings.TrimPrefix(list[0].Button, "tallyvault treasury ")
-		}
-		if first != test.first {
-			t.Errorf("%+v: the first button is for %q, want %q", test.transfer, first, test.first)
-		}
 	}
 }

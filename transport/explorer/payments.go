@@ -92,19 +92,27 @@ var paymentStates = map[treasury.Status]state{
 	treasury.Cancelled: {Word: "Stopped"}, treasury.Expired: {Word: "Expired"}, treasury.RolledBack: {Word: "Rolled back"},
 }
 
-// transferStates are the words for where the money of a bank transfer is.
-var transferStates = map[string]state{
-	treasury.Requested.String(): {"To be transferred", "wait"}, treasury.Failed.String(): {"To be transferred again", "wait"},
-	treasury.Sent.String(): {"Sent; has it arrived?", "wait"}, treasury.Unknown.String(): {"Sent; has it arrived?", "wait"},
-	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Recalled"}, api.StateOwed: {"Owed", "no"},
-}
+// The stages of a bank transfer.
+var (
+	toOrder        = state{"To be ordered", "wait"}
+	awaitsApproval = state{"Waiting for approval", "wait"}
+	approved       = state{"Approved, not taken", "wait"}
+	taken          = state{Word: "Taken to the bank"}
+	paid           = state{"Paid", "ok"}
+	returned       = state{"Returned", "no"}
+)
 
-var cameBack = state{"Came back", "no"}
+// transferStates are the words for the states of a bank transfer. A payment does not say whether its transfer is taken.
+var transferStates = map[string]state{
+	treasury.Requested.String(): toOrder, treasury.Failed.String(): returned,
+	treasury.Sent.String(): {"Transfer approved", "wait"}, treasury.Unknown.String(): {"Result unknown", "wait"},
+	treasury.Paid.String(): paid, treasury.Recalled.String(): {Word: "Recalled"}, api.StateOwed: {"Owed", "no"},
+}
 
 // State says where a payment is. A status of a newer release is its own word.
 func (f frame) State(d api.Disbursement) state {
 	if d.Returned() != nil {
-		return cameBack
+		return returned
 	}
 	if d.Transfer != nil {
 		return transferState(d.Transfer.State, d.Transfer.Reference)
@@ -125,11 +133,15 @@ func (f frame) OpenVotes(d api.Disbursement) []api.HouseTally {
 
 // TransferState says where the money of a withdrawal or a debit is.
 func (f frame) TransferState(w api.Withdrawal) state {
-	if w.Returned != nil {
-		return cameBack
-	}
-	if w.Debit && w.State == treasury.Paid.String() {
+	switch {
+	case w.Returned != nil:
+		return returned
+	case w.Debit && w.State == treasury.Paid.String():
 		return state{Word: "Debited"}
+	case w.State == treasury.Sent.String() && w.TakenBy == "":
+		return approved
+	case w.State == treasury.Sent.String():
+		return taken
 	}
 	return transferState(w.State, w.Reference)
 }
@@ -144,7 +156,7 @@ func (f frame) Take(w api.Withdrawal) string {
 
 func transferState(name, reference string) state {
 	if name == treasury.Failed.String() && reference == "" { // a recovery has left it
-		return state{"Not sent", "wait"}
+		return toOrder
 	}
 	return cmp.Or(transferStates[name], state{Word: label(name)})
 }

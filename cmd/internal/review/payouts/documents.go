@@ -3,11 +3,13 @@ package payouts
 import (
 	"maps"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/internal/bankname"
 )
 
 // AnyList is the document of the transfers that people make. All lists count as one: a list is a view of those that
 // still wait, and people write it repeatedly.
-const AnyList = "list"
+const AnyList = bankname.AnyList
 
 // Documents has the transfers that one computer has written, by their references in [Normal] form.
 type Documents map[string]Written

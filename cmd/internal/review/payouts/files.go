@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -22,18 +23,16 @@ func PairsOf(agreements []api.Agreement) Pairs {
 	pairs := Pairs{}
 	for _, a := range agreements {
 		n := claim.Name{Payer: a.Payer, Provider: a.Provider}
-		pairs[validClaim.FindStringSubmatch(n.Reference(1))[3]] = n
+		_, pair := bankname.ClaimOf(n.Reference(1))
+		pairs[pair] = n
 	}
 	return pairs
 }
 
 // ClaimOf returns the claim that a reference pays.
 func (p Pairs) ClaimOf(reference string) (n claim.Name, known bool) {
-	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
-	if parts == nil {
-		return n, false
-	}
-	n, known = p[parts[3]]
+	_, pair := bankname.ClaimOf(reference)
+	n, known = p[pair]
 	n.Month, _ = MonthOf(reference)
 	return n, known
 }
@@ -47,11 +46,11 @@ func (p Pairs) Compare(a, b string) int {
 
 // MonthOf returns the month in the reference of a claim.
 func MonthOf(reference string) (month claim.Month, isClaim bool) {
-	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
-	if parts == nil {
+	text, _ := bankname.ClaimOf(reference)
+	if text == "" {
 		return 0, false
 	}
-	month, err := claim.ParseMonth("20" + parts[1] + "-" + parts[2])
+	month, err := claim.ParseMonth(text)
 	return month, err == nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -142,4 +143,4 @@ func (t Transfer) order(reference string) sepa.Transfer {
 }
 
 // Euros reports whether amounts are cents.
-func Euros(money phrase.Money) bool { return money.Symbol == "EUR" && money.Decimals == 2 }
+func Euros(money phrase.Money) bool { return bankname.Euros(money) }

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/lazyregexp"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -90,11 +91,8 @@ func Normal(reference string) string {
 	return strings.ToLower(strings.Join(strings.Fields(Encode(reference)), " "))
 }
 
-// The times in the IDs of files and of lists.
-const (
-	idTime   = "20060102-150405"
-	listTime = "060102"
-)
+// listTime is the layout of the time in the ID of a list.
+const listTime = "060102"
 
 // ClaimPrefix begins the references of claims, and the IDs of their files.
 const ClaimPrefix = "TVC"
@@ -102,27 +100,21 @@ const ClaimPrefix = "TVC"
 // ShortField is the length of the field for a reference in MT940.
 const ShortField = 16
 
-// The grammar of all names that this program gives to a bank. The package's documentation has an example of each.
+// The names that this program gives to a bank besides those of [bankname]. The package's documentation has an example of each.
 const (
-	fileForm      = `TV-([0-9]{8}-[0-9]{6})-[0-9A-F]{4}`
-	listForm      = `TV[0-9]{6}[0-9A-F]{4}`
 	claimFileForm = `TVC-[0-9A-F]{24}`
-	claimForm     = `TVC([0-9]{2})(0[1-9]|1[0-2])([0-9A-F]{8})-[0-9]{2}`
 	// cutForms are the first [ShortField] characters of these. Those of a list's reference mention its ID.
 	cutForms = `TV-[0-9]{8}-[0-9]{4}|TVC-[0-9A-F]{12}|TVC[0-9]{4}[0-9A-F]{8}`
 )
 
 var (
-	validID        = lazyregexp.New(`^` + fileForm + `$`)
-	validList      = lazyregexp.New(`^` + listForm + `$`)
 	validClaimFile = lazyregexp.New(`^` + claimFileForm + `$`)
-	validClaim     = lazyregexp.New(`^` + claimForm + `$`)
-	anyName        = lazyregexp.New(`\b((` + fileForm + `|` + listForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + claimForm + `|` + cutForms + `)\b`)
+	anyName        = lazyregexp.New(`\b((` + bankname.FileForm + `|` + bankname.ListForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + bankname.ClaimForm + `|` + cutForms + `)\b`)
 )
 
 // NewID returns the ID of a file of transfers.
 func NewID(now time.Time, random uint16) string {
-	return fmt.Sprintf("TV-%s-%04X", now.UTC().Format(idTime), random)
+	return fmt.Sprintf("TV-%s-%04X", now.UTC().Format(bankname.FileTime), random)
 }
 
 // NewListID returns the ID of a list of transfers that people make. Its references have 17 characters, since
@@ -138,13 +130,16 @@ func IsFile(id string) bool {
 }
 
 // IsList reports whether an ID is that of a list.
-func IsList(id string) bool { return validList.MatchString(strings.ToUpper(id)) }
+func IsList(id string) bool { return bankname.IsList(id) }
 
 // IsClaimFile reports whether an ID is a [FileID]: that of claims, or of the rest of another file.
 func IsClaimFile(id string) bool { return validClaimFile.MatchString(strings.ToUpper(id)) }
 
 // IsClaim reports whether a reference is that of a claim's payment.
-func IsClaim(reference string) bool { return validClaim.MatchString(strings.ToUpper(reference)) }
+func IsClaim(reference string) bool {
+	month, _ := bankname.ClaimOf(reference)
+	return month != ""
+}
 
 // IsReference reports whether a name of this program is the whole reference of one transfer.
 func IsReference(name string) bool { return FileOf(name) != "" || IsClaim(name) }
@@ -161,11 +156,8 @@ func Mentioned(text string) string {
 
 // TimeOf returns the time of an ID.
 func TimeOf(id string) (at time.Time, err error) {
-	parts := validID.FindStringSubmatch(strings.ToUpper(id))
-	if parts != nil {
-		at, err = time.Parse(idTime, parts[1])
-	}
-	if parts == nil || err != nil {
+	at, isFile := bankname.TimeOf(id)
+	if !isFile {
 		return at, fmt.Errorf("%q is no file of transfers: want an ID such as TV-20261223-221530-3F9A", id)
 	}
 	return at, nil
@@ -175,13 +167,4 @@ func TimeOf(id string) (at time.Time, err error) {
 func Reference(id string, i int) string { return fmt.Sprintf("%s-%04d", id, i+1) }
 
 // FileOf returns the ID of the file or list with which a reference begins, or "". [InFiles] also knows those of claims.
-func FileOf(reference string) string {
-	i := strings.LastIndexByte(reference, '-')
-	if i < 0 {
-		return ""
-	}
-	if !IsFile(reference[:i]) && !IsList(reference[:i]) {
-		return ""
-	}
-	return strings.ToUpper(reference[:i])
-}
+func FileOf(reference string) string { return bankname.FileOf(reference) }

@@ -1,0 +1,154 @@
+package explorer
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// A transferJob is a bank transfer with its next step. All pages describe a transfer through it.
+type transferJob struct {
+	api.Withdrawal
+	Link    string // its page
+	Stage   state
+	Title   string // the job, or "" once the transfer has ended
+	Line    string // how it stands
+	Warning string
+
+	Actor    string // who can act, or "" if nobody has to
+	IsMine   bool   // the reader can
+	IsPosted bool   // a posted command decides about it, so it has no job of its own
+
+	Buttons []*suggestion // the reader's, the usual one first
+	Command *suggestion   // the usual step for a reader without buttons, or nil
+}
+
+// maxApprovals bounds the orders whose signers a page reads.
+const maxApprovals = 3
+
+// transferJobs describes some withdrawals.
+func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJob) {
+	approvals := map[api.Moment]string{} // the transfers of one order share their moment
+	for _, w := range list {
+		j := transferJob{Withdrawal: w, Link: f.transferLink(w), Stage: f.TransferState(w)}
+		if !isOpen(w) {
+			jobs = append(jobs, j)
+			continue
+		}
+		if _, known := approvals[w.Changed]; !known && j.Stage == approved && len(approvals) < maxApprovals {
+			approvals[w.Changed] = v.approvers(f, w)
+		}
+		j.Actor, j.IsMine, j.Warning = waiting.Admins, f.isAdmin(), f.Doubt(w)
+		j.describe(f, approvals[w.Changed])
+		if j.Stage == approved && f.Reader.Everything {
+			j.Warning = strings.TrimSpace(v.doubtOfTake(w) + " " + j.Warning)
+		}
+		if f.isProposed(v.posted(f), api.KindWithdrawal, w.ID) {
+			j.awaitApproval()
+		} else {
+			j.offer(f, v.transferSteps(f, w))
+		}
+		jobs = append(jobs, j)
+	}
+	return jobs
+}
+
+// isOpen reports whether a transfer is still to be made, or to be confirmed by the bank.
+func isOpen(w api.Withdrawal) bool {
+	return slices.Contains(strings.Split(openTransfers(), ","), w.State)
+}
+
+// transferLink returns the page of a transfer. That to a payee is a part of its payment's page.
+func (f frame) transferLink(w api.Withdrawal) string {
+	if isOpen(w) && treasury.AccountID(w.Account).IsPayee() {
+		return f.object(api.KindDisbursement, w.ID)
+	}
+	return f.object(api.KindWithdrawal, w.ID)
+}
+
+// describe words the job of an open transfer. approvers is "" if they are unknown.
+func (j *transferJob) describe(f frame, approvers string) {
+	transfer := "the transfer to " + f.Owner(j.Withdrawal)
+	switch {
+	case j.State == treasury.Requested.String():
+		j.Title, j.Line = "Order "+transfer, "The admins have not ordered it yet."
+	case j.NotSent:
+		j.Title, j.Line = "Recall or order "+transfer, "It was open at a recovery, and its owner may have cancelled it."
+	case j.State == treasury.Failed.String():
+		j.Title, j.Line = "Repeat "+transfer, "The bank has not paid it, or it came back."
+	case j.Reference == "":
+		j.Title, j.Line = "Look for "+transfer+" in the bank's statement", "A recovery may have lost the record of its payment."
+	case j.State == treasury.Unknown.String():
+		j.Title, j.Line = "Record whether "+transfer+" arrived", "Its result is not known."
+	case j.TakenBy != "":
+		j.Title, j.Line = "Record whether "+transfer+" arrived", "Taken to the bank by "+f.Person(j.TakenBy)+"."
+	case approvers != "":
+		j.Title, j.Line = "Take "+transfer+" to the bank", "Approved by "+approvers+". Not taken."
+	default:
+		j.Title, j.Line = "Take "+transfer+" to the bank", "Approved. Not taken."
+	}
+	if j.HeldBack {
+		j.Title = "Decide whether the bank has paid " + transfer
+	}
+}
+
+// awaitApproval describes a transfer about which a command is posted.
+func (j *transferJob) awaitApproval() {
+	j.IsPosted = true
+	if j.Stage == toOrder {
+		j.Stage, j.Line = awaitsApproval, ""
+	}
+	j.Line = strings.TrimSpace(j.Line + " A command about it waits for approval.")
+}
+
+// offer gives the reader her buttons, or else the first command.
+func (j *transferJob) offer(f frame, steps []*suggestion) {
+	if len(steps) > 0 && f.Reader.Everything && !f.HasButtons() {
+		j.Command = steps[0]
+	}
+	j.Buttons = buttons(slices.Clone(steps)...)
+}
+
+// approvers names the admins who have ordered an approved transfer, or returns "".
+func (v *visit) approvers(f frame, w api.Withdrawal) string {
+	found, _ := try(v, explainName.Of(api.KindWithdrawal, w.ID), stale()) // the line is true without the names
+	if found.Receipt == nil {
+		return ""
+	}
+	content, _ := receipt.Parse(found.Receipt.Body)
+	if order, is := content.Body.(*fsm.WithdrawalReceipt); is && order.Action == "payout" && order.By != "" {
+		return f.Together(strings.Split(order.By, ","))
+	}
+	return ""
+}
+
+// doubtOfTake warns if an admin can have a transfer without a take, or returns "".
+func (v *visit) doubtOfTake(w api.Withdrawal) string {
+	const ask = "A file may exist already, so ask the other admins first: "
+	if !w.NotTaken {
+		return ask + "this cluster records no takes before protocol version 4."
+	}
+	if since := v.takesSince(); since == 0 || w.Changed.At <= since {
+		return ask + "the payout may be older than protocol version 4."
+	}
+	return ""
+}
+
+// takesSince returns a time at which the cluster had takes, or 0 if it finds none. No index has the activation of a
+// protocol version, so this looks behind the admins' last decision. A failed read only keeps the warning.
+func (v *visit) takesSince() int64 {
+	const searched = 4000 // leaves; a node examines a few more for one page
+	decisions, _ := try(v, api.GetReceiptList, stale("about", "command "+fsm.TypeRaiseRules.String(), "limit", "1"))
+	for _, decision := range decisions.Receipts {
+		found, _ := try(v, api.GetReceiptList, stale("kind", fsm.KindRules, "before", decimalText(decision.Leaf+searched), "limit", "1"))
+		if len(found.Receipts) > 0 && found.Receipts[0].Leaf > decision.Leaf {
+			return found.Receipts[0].At
+		}
+	}
+	return 0
+}

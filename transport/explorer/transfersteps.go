@@ -1,0 +1,132 @@
+package explorer
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/internal/bankname"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// transferSteps returns the commands for an open bank transfer, the usual one first.
+func (v *visit) transferSteps(f frame, w api.Withdrawal) []*suggestion {
+	isOrdered := w.State == treasury.Sent.String() || w.State == treasury.Unknown.String()
+	switch {
+	case !f.Reader.Everything && isOrdered:
+		return nil
+	case !f.Reader.Everything:
+		return []*suggestion{f.Command("tallyvault treasury cancel-withdrawal %s", w.ID)}
+	case w.HeldBack:
+		return []*suggestion{f.labelled("Decide the line", waiting.DecideLine)}
+	case !isOrdered:
+		return f.orderSteps(w)
+	case w.Reference == "": // a recovery has lost the record, and its runbook applies
+		return nil
+	}
+	record := []*suggestion{
+		f.labelled("Record the statement", waiting.RecordStatement(v.rules())),
+		f.Command("tallyvault treasury record-payout %s --reference %s --result RESULT --post", w.ID, w.Reference),
+	}
+	switch {
+	case w.State == treasury.Unknown.String():
+		return record
+	case w.TakenBy == "":
+		return slices.Concat(v.downloads(f, w), record)
+	}
+	return slices.Concat(record, v.downloads(f, w))
+}
+
+// orderSteps returns the commands for a transfer that is requested, or has failed.
+func (f frame) orderSteps(w api.Withdrawal) []*suggestion {
+	title, command := "Order the transfer", "tallyvault treasury payouts"
+	if w.State == treasury.Failed.String() {
+		title, command = "Order it again", command+" --retry"
+	}
+	if len(treasury.IBANs(w.Payee)) == 0 {
+		command += " --by-hand"
+	}
+	order, recall := f.labelled(title, command+" --post"), f.Command("tallyvault treasury recall %s --post", w.ID)
+	if w.NotSent {
+		return []*suggestion{recall, order}
+	}
+	return []*suggestion{order, recall}
+}
+
+// downloads returns the commands that write the file or the list of an approved transfer. There is none for a reference
+// that the admins have chosen. The order of a claim does not say which of the two the bank gets.
+func (v *visit) downloads(f frame, w api.Withdrawal) (list []*suggestion) {
+	add := func(kind string, command advice.Line) {
+		title := "Download the " + kind
+		switch w.TakenBy {
+		case "":
+		case f.Reader.Principal:
+			title += " again"
+		default:
+			title, command = "Take over the "+kind, command.With("take-from", w.TakenBy)
+		}
+		if kind == "file" {
+			if iban := v.payingAccount(f); iban != "" {
+				command = command.With("iban", iban)
+			}
+		}
+		list = append(list, f.labelled(title, command.With("out", "FILE").String()))
+	}
+	id := cmp.Or(w.Document, bankname.FileOf(w.Reference))
+	month, _ := bankname.ClaimOf(w.Reference)
+	switch {
+	case bankname.IsList(id):
+		add("list", advice.Command("treasury payouts").With("format", "csv").With("again", id))
+	case id != "" && id != bankname.AnyList:
+		add("file", advice.Command("treasury payouts").With("format", "sepa").With("again", id))
+	case month != "":
+		if id == "" && bankname.Euros(f.money) && len(treasury.IBANs(w.Payee)) > 0 {
+			add("file", advice.Command("claim pay").With("month", month).With("format", "sepa"))
+		}
+		add("list", advice.Command("claim pay").With("month", month))
+	}
+	return list
+}
+
+// payingAccount returns the IBAN of the recent statements for a form, or "" unless they have exactly one. It only
+// saves typing, so a failed read is no gap.
+func (v *visit) payingAccount(f frame) string {
+	if !f.AdminActs() {
+		return ""
+	}
+	recent, _ := try(v, api.GetBankLines, stale("from", f.now.UTC().AddDate(0, -3, 0).Format(time.DateOnly), "limit", "200"))
+	accounts := bankAccounts(recent.Lines)
+	if len(accounts) != 1 || len(treasury.IBANs(accounts[0])) != 1 {
+		return ""
+	}
+	return accounts[0]
+}
+
+func bankAccounts(lines []api.BankLine) (accounts []string) {
+	for _, line := range lines {
+		if !slices.Contains(accounts, line.BankAccount) {
+			accounts = append(accounts, line.BankAccount)
+		}
+	}
+	return accounts
+}
+
+// labelled is [frame.Suggestion] with words of its own on the button.
+func (f frame) labelled(title, command string) *suggestion {
+	out := f.Suggestion(command)
+	if out.Button != "" {
+		out.Button = title
+	}
+	return out
+}
+
+// undecidedLines reads the lines of the recorded statements that wait for a decision.
+func (v *visit) undecidedLines(f frame) api.BankLines {
+	if !f.Reader.Everything || v.rules() < waiting.RulesWithLines {
+		return api.BankLines{}
+	}
+	return newer(v, api.GetBankLines, stale("state", string(treasury.LineUndecided), "limit", "100"))
+}
