@@ -41,7 +41,7 @@ const (
 
 // FineReceipt states that a fine was imposed on a provider, or that the provider paid for one.
 type FineReceipt struct {
-	ReceiptHead `doc:"A fine was imposed on a provider after a dispute about a false reading, or money of the provider paid for its fines."`
+	ReceiptHead `doc:"A fine was imposed on a provider after a dispute about a false reading or an agreed refund, or money of the provider paid for its fines."`
 	Provider    string `json:"provider"`
 	Asset       string `json:"asset"`
 	Market      string `json:"market,optional" doc:"of the dispute for which the fine was imposed"`

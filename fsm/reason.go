@@ -117,7 +117,7 @@ var reasonTable = map[Code][]Reason{
 	},
 	InsufficientFunds: {
 		{"receivables", "The payer owes settlements, and cannot withdraw money before they are paid.", "Deposit what is missing: tallyvault explain PAYER shows how much."},
-		{"fines", "The provider owes fines for false readings.", "Withdraw at most the balance without the amount owed."},
+		{"fines", "The provider owes fines after disputes.", "Withdraw at most the balance without the amount owed."},
 		{treasury.ReasonLostPayout, "The account owes a debit, a correction, or a payout that a recovery has lost.", "Wait until the account has that amount: it is then debited. Deposit only money that the bank has received. Cancelled withdrawals count too."},
 		{"bond", "The bond of a dispute is higher than the balance.", "Ask an oracle to open the dispute, since it needs no bond. Otherwise deposit the difference, or dispute fewer settlements."},
 		{"open_readings", "A part of the money is owed for readings that are not settled yet.", "Withdraw at most the balance without the amount owed."},

@@ -12,7 +12,7 @@ const (
 	ByWithdrawal  = "withdrawal"  // the provider has requested it
 	ByPayout      = "payout"      // the admins have paid the provider under another reference than a claim's
 	ByDebit       = "debit"       // the admins have booked money that is gone
-	ByFine        = "fine"        // for a false reading
+	ByFine        = "fine"        // for a false reading, or an agreed refund
 	ByBond        = "bond"        // of a dispute that is open or lost
 	ByCorrection  = "correction"  // of another claim, which lacked the payable money
 	ByOverpayment = "overpayment" // of another claim

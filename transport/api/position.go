@@ -29,7 +29,7 @@ type PositionTotals struct {
 	Measured   string `json:"measured" doc:"about what the open readings earn if the oracles accept them"`
 	Disputed   string `json:"disputed" doc:"the part of the held amounts that open disputes concern"`
 	Refunded   string `json:"refunded" doc:"held amounts that went back to payers after disputes"`
-	Fined      string `json:"fined" doc:"all fines for false readings"`
+	Fined      string `json:"fined" doc:"all fines after disputes"`
 	FinesOwed  string `json:"fines_owed" doc:"the part of them that is not paid yet; what comes in pays it first"`
 }
 

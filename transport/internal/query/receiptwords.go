@@ -54,7 +54,7 @@ func (s State) event(r rights.Reader, body any) api.Happening {
 		if b.Imposed.IsZero() {
 			return api.Happening{Headline: s.name(b.Provider) + " paid", Amount: b.Paid.String(), Detail: "for its fines"}
 		}
-		return api.Happening{Headline: s.name(b.Provider) + " was fined", Amount: b.Imposed.String(), Detail: "for a false reading"}
+		return api.Happening{Headline: s.name(b.Provider) + " was fined", Amount: b.Imposed.String(), Detail: "after dispute " + fsm.NumberKey(b.Market, b.Dispute)}
 	case *fsm.DisbursementReceipt:
 		return s.paymentStep(b)
 	case *fsm.WithdrawalReceipt:

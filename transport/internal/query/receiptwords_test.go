@@ -57,7 +57,7 @@ func TestReceiptsInWords(t *testing.T) {
 		{fsm.KindRelease, &fsm.ReleaseReceipt{Provider: "sunny", Market: "energy", Settlement: 12, Net: ten}, "sunny can withdraw what it earned with settlement energy/12"},
 		{fsm.KindReading, &fsm.ReadingReceipt{Meter: "roof-1", Number: 3, Status: "baseline"}, "Meter roof-1 counts from reading 3 on"},
 		{fsm.KindDispute, &fsm.DisputeReceipt{Opener: "city", Meter: "roof-1", Status: fsm.DisputeOpen, Gross: ten}, "city opened a dispute about a settlement of meter roof-1"},
-		{fsm.KindFine, &fsm.FineReceipt{Provider: "sunny", Imposed: ten}, "sunny was fined for a false reading"},
+		{fsm.KindFine, &fsm.FineReceipt{Provider: "sunny", Market: "energy", Dispute: 3, Imposed: ten}, "sunny was fined after dispute energy/3"},
 		{fsm.KindFine, &fsm.FineReceipt{Provider: "sunny", Paid: ten}, "sunny paid for its fines"},
 		{fsm.KindEvidence, &fsm.EvidenceReceipt{Oracle: "oracle-a", Market: "energy", Number: 7}, "Oracle oracle-a contradicted itself on reading energy/7"},
 		{fsm.KindPause, &fsm.PauseReceipt{By: "ann", Reason: "a false invoice"}, "ann paused payments and gave the reason: a false invoice"},
