@@ -98,5 +98,8 @@ func (srv *Server) setCookie(w http.ResponseWriter, secret string, life time.Dur
 
 func (srv *Server) readerRights(ctx context.Context, r rights.Reader, _ *struct{ Credentials }) (api.Reader, error) {
 	s := srv.stateFor(ctx)
-	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(s.View), Uses: query.Uses(s, r)}, nil
+	return api.Reader{
+		Principal: r.Principal, DisplayName: s.DisplayName(r.Principal), Role: r.Role,
+		Everything: r.All, Treasury: r.ReadsTreasury(s.View), Uses: query.Uses(s, r),
+	}, nil
 }

@@ -11,6 +11,7 @@ type AdminRules struct {
 	Facts
 	Threshold   uint32           `json:"threshold" doc:"how many admins must sign"`
 	Admins      []string         `json:"admins" doc:"the admins who can sign; empty unless the caller is an admin or an auditor"`
+	Names       []Name           `json:"names,omitempty" doc:"those of these admins who have a display name"`
 	DelayEpochs Uint64           `json:"delay_epochs" doc:"wait of set_treasury, set_admin_rules, set_account, debit, set_budget and correct; 0 for none"`
 	DelayMs     int64            `json:"delay_ms" doc:"the same as a time, while the cluster runs"`
 	Waiting     []WaitingCommand `json:"waiting" doc:"in the order in which they take effect. Providers and payers get those about their own account"`

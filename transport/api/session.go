@@ -7,11 +7,12 @@ import (
 
 // Reader is the owner of the key with which a request reads.
 type Reader struct {
-	Principal  string `json:"principal,omitempty" doc:"absent without a token"`
-	Role       string `json:"role,omitempty"`
-	Everything bool   `json:"everything" doc:"whether the caller may read all records"`
-	Treasury   bool   `json:"treasury" doc:"whether the caller may read disbursements and the totals of the treasury"`
-	Uses       Uses   `json:"uses,omitzero" doc:"only in a fund, and for a caller who may read records"`
+	Principal   string `json:"principal,omitempty" doc:"absent without a token"`
+	DisplayName string `json:"display_name,omitempty" doc:"name for people, beside the id" example:"Green Credit Union"`
+	Role        string `json:"role,omitempty"`
+	Everything  bool   `json:"everything" doc:"whether the caller may read all records"`
+	Treasury    bool   `json:"treasury" doc:"whether the caller may read disbursements and the totals of the treasury"`
+	Uses        Uses   `json:"uses,omitzero" doc:"only in a fund, and for a caller who may read records"`
 }
 
 // Uses names the parts that a fund uses. It is zero for other clusters, and from nodes of older releases.

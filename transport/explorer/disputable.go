@@ -21,11 +21,11 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 	if !f.HasButtons() || !isDisputable(s, waits) {
 		return nil
 	}
-	meters := allowed(v, api.GetMeters, stale("meter", s.Meter)).Meters
-	if len(meters) == 0 {
+	m, known := v.meterWithParties(s.Meter)
+	if !known {
 		return nil
 	}
-	m, name := meters[0], fsm.NumberKey(s.Market, uint64(s.Number))
+	name := fsm.NumberKey(s.Market, uint64(s.Number))
 	out := &disputable{Credited: f.Units(*s.Delta, m.Decimals, m.Unit)}
 	if s.ExcludedAfter > s.ExcludedBefore {
 		excluded := s.ExcludedAfter - s.ExcludedBefore

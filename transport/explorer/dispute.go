@@ -32,7 +32,7 @@ func disputePage(v *visit) any {
 	if i := slices.IndexFunc(why.Waits, func(w api.Wait) bool { return w.For == api.WaitDispute }); i >= 0 {
 		out.Wait = &why.Waits[i]
 	}
-	out.Frame.names = v.namesOf(out.Dispute.Meter)
+	v.meterWithParties(out.Dispute.Meter)
 	out.Unit = v.unit(market)
 	out.Posted = f.isProposed(f.Pending, api.KindDispute, market+"/"+number)
 	return out

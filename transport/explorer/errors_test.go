@@ -47,7 +47,7 @@ func TestNoPageAfterAFailedRead(t *testing.T) {
 				t.Errorf("%s without %s: status %d: %s", path, busy, w.Code, visible(w.Body.String()))
 			}
 			for _, later := range a.reads[slices.Index(a.reads, busy)+1:] {
-				if !slices.Contains([]string{"/v1/reader", "/v1/asset", "/v1/conditions"}, later) { // the frame of the refusal
+				if !slices.Contains([]string{"/v1/reader", "/v1/asset", "/v1/admin-rules", "/v1/conditions"}, later) { // the frame of the refusal
 					t.Errorf("%s reads %s after %s has failed", path, later, busy)
 				}
 			}

@@ -46,7 +46,7 @@ func marketPage(v *visit) any {
 	}
 	out.Market = market
 	out.Frame.blockMs = allowed(v, api.GetStatus, nil).BlockMs
-	out.Frame.know(allowed(v, api.GetTreasuryRules, stale()))
+	allowed(v, api.GetTreasuryRules, stale()) // for the names of the signers, which older nodes state only there
 	out.Series = v.series(out.Frame, market)
 	out.Delivered = out.Frame.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
 	if s, known := v.steadiness(name)[name]; known {

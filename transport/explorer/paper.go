@@ -154,7 +154,10 @@ func (v *visit) knownOf(leaf string) Known {
 		known.Unit = v.unit(market)
 	}
 	if b, is := content.Body.(*fsm.SettlementReceipt); is {
-		known.Names, known.Mean = v.namesOf(b.Meter), v.market(b.Market).Series.Governs(b.ToMeasuredAt)
+		known.Mean = v.market(b.Market).Series.Governs(b.ToMeasuredAt)
+		if m, is := v.meterWithParties(b.Meter); is {
+			known.Names = map[string]string{m.Provider: m.ProviderDisplayName, m.Payer: m.PayerDisplayName}
+		}
 	}
 	return known
 }

@@ -31,7 +31,6 @@ func paymentPage(v *visit) any {
 	d := read(v, api.GetDisbursement.Of(id), stale())
 	out := paymentView{Frame: v.frame("Treasury", d.Title), Payment: d}
 	rules := read(v, api.GetTreasuryRules, stale())
-	out.Frame.know(rules)
 	out.Why = read(v, explainName.Of(api.KindDisbursement, id), stale())
 	history := read(v, api.GetTreasuryTimeline, stale("disbursement", id))
 	past, err := readStory(out.Frame, slices.Concat(history.Events, history.Returns))

@@ -12,27 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// know remembers the names of those who vote, for answers that have only their ids.
-func (f *frame) know(rules api.TreasuryRules) {
-	f.names = map[string]string{}
-	for _, h := range rules.Houses {
-		for _, m := range h.Members {
-			f.names[m.Principal] = m.DisplayName
-		}
-	}
-}
-
-// Person returns the name of somebody for people, or the id.
-func (f frame) Person(id string) string { return cmp.Or(f.names[id], id) }
-
-// Names returns the id of somebody who has a name for people, to write it beside that name.
-func (f frame) Names(id string) string {
-	if f.names[id] == "" {
-		return ""
-	}
-	return id
-}
-
 // people writes names such as admin/ann as a list.
 func (f frame) people(ids []string, last string) string {
 	names := make([]string, 0, len(ids))

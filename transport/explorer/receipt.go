@@ -62,7 +62,7 @@ func receiptPage(v *visit) any {
 	switch b := content.Body.(type) {
 	case nil:
 	case *fsm.SettlementReceipt:
-		out.Frame.names = v.namesOf(b.Meter)
+		v.meterWithParties(b.Meter)
 		present := newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale())
 		out.Sum, out.Facts = out.Frame.settlement(b, v.market(b.Market), present.Cut)
 		out.Disputable = v.disputable(out.Frame, &present.Settlement, out.Why.Waits)
@@ -81,16 +81,6 @@ func receiptPage(v *visit) any {
 
 // notUnderstood labels the parts of a receipt that a newer release has added.
 const notUnderstood = "Not supported by this release"
-
-// namesOf returns the names of the provider and the payer of a meter, by id, if they have any.
-func (v *visit) namesOf(meter string) map[string]string {
-	meters := allowed(v, api.GetMeters, stale("meter", meter))
-	if len(meters.Meters) == 0 {
-		return nil
-	}
-	m := meters.Meters[0]
-	return map[string]string{m.Provider: m.ProviderDisplayName, m.Payer: m.PayerDisplayName}
-}
 
 // indented writes JSON with line breaks.
 func indented(body json.RawMessage) (string, error) {

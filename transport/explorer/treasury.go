@@ -77,7 +77,6 @@ func treasuryPage(v *visit) any {
 	out.Balance = read(v, api.GetTreasuryBalance, stale())
 	out.Summary = read(v, api.GetTreasurySummary, stale())
 	out.Rules = read(v, api.GetTreasuryRules, stale())
-	out.Frame.know(out.Rules)
 	out.Chart = v.course(out.Frame, 190, true)
 	out.Months = v.flowMonths(out.Balance.Accrued)
 	out.readWaiting(v)

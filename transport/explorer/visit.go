@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	pathpkg "path"
+	"reflect"
 	"slices"
 	"time"
 
@@ -28,6 +29,7 @@ type visit struct {
 	pages   *Pages
 	request *http.Request
 	reads   *readahead.Reads[answer]
+	known   displayNames
 	outcome
 }
 
@@ -47,7 +49,7 @@ type answer struct {
 }
 
 func (p *Pages) visit(r *http.Request) *visit {
-	return &visit{pages: p, request: r, reads: readahead.New[answer](r.Context())}
+	return &visit{pages: p, request: r, reads: readahead.New[answer](r.Context()), known: displayNames{}}
 }
 
 // run runs the code of a page. The reader's own program may be far from the nodes, so there the code runs several
@@ -186,6 +188,7 @@ func try[T any](v *visit, route api.Route[T], query url.Values) (T, error) {
 	} else if err := json.Unmarshal(body, &out); err != nil {
 		return none, fmt.Errorf("reading the response to %s: %w", route, err)
 	}
+	v.known.learn(reflect.ValueOf(out))
 	return out, nil
 }
 
@@ -233,7 +236,7 @@ func stale(pairs ...string) url.Values {
 func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
 	f := frame{visit: v, Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
-	f.complete = c.Complete
+	f.complete, f.names = c.Complete, v.known
 	if c.FormToken != nil {
 		f.Token = c.FormToken(v.request)
 	}
@@ -245,6 +248,9 @@ func (v *visit) frame(here, title string) frame {
 		f.money.Decimals = g.Asset.Decimals // they never change, so no node needs to be believed
 	}
 	f.provisional = v.reads.Missing()
+	if f.Reader.Everything || f.provisional {
+		newer(v, api.GetAdminRules, stale()) // for the admins' names
+	}
 	objects := pageObjects(v.request)
 	if c.Notice != nil {
 		notice, posted := c.Notice(v.request, v.request.URL.Query().Get(noticeParameter))
@@ -282,8 +288,8 @@ type frame struct {
 	prefix   string
 	money    phrase.Money
 	now      time.Time
-	blockMs  int64             // 0 if unknown
-	names    map[string]string // of people, by id
+	blockMs  int64 // 0 if unknown
+	names    displayNames
 	// provisional is set in a run that lacks the reader or the money. See [visit.run].
 	provisional bool
 	File        bool // the page is a file of its own

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -111,6 +112,11 @@ func AdminRules(s State, r rights.Reader, _ *Input) (api.AdminRules, error) {
 	}
 	if r.All {
 		out.Admins = append(out.Admins, s.Admins()...)
+	}
+	for _, admin := range out.Admins {
+		if name := s.DisplayName(admin); name != "" {
+			out.Names = append(out.Names, api.Name{Object: genesis.RoleAdmin + "/" + admin, DisplayName: name})
+		}
 	}
 	s.OweRows(len(delayed))
 	for _, d := range delayed {
