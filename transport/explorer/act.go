@@ -69,7 +69,7 @@ func (p *Pages) ShowContent(w http.ResponseWriter, r *http.Request, status int, 
 	v := p.visit(r)
 	var out contentView
 	v.run(func() {
-		out.Frame = v.frame(tasks, title)
+		out.Frame = v.frame("", title)
 		out.Drawn = v.draw(out.Frame, content)
 	})
 	if v.err != nil {
@@ -77,9 +77,6 @@ func (p *Pages) ShowContent(w http.ResponseWriter, r *http.Request, status int, 
 	}
 	p.write(w, status, "content", out)
 }
-
-// tasks is the entry of the menu for the reader's forms.
-const tasks = "Tasks"
 
 func (v *visit) draw(f frame, content Content) template.HTML {
 	if content == nil {

@@ -18,7 +18,7 @@ import (
 func (v *visit) fundFrame(here, title string) frame {
 	f := v.frame(here, title)
 	if !f.IsFund() {
-		f.Here = "Providers"
+		f.Here = members
 	}
 	return f
 }

@@ -51,7 +51,7 @@ func findPage(v *visit) any {
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
-		out.Disputable = v.disputable(out.Frame, found.Settlement, found.Waits)
+		out.Disputable = v.disputable(out.Frame, found.Settlement, found.Waits) // that of a reading
 		if w := found.Withdrawal; w != nil {
 			out.Frame.Pending = v.postedOn(out.Frame, api.KindWithdrawal+"/"+w.ID)
 		}

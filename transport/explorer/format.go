@@ -21,7 +21,7 @@ func (f frame) List(list any) listOf { return listOf{f, list} }
 // Navigation lists the entries at the top of each page: those that the reader may open, and the cluster uses.
 func (f frame) Navigation() []choice { return f.entries(true) }
 
-// OtherPages lists the entries that a fund leaves out of its menu, for the end of each page.
+// OtherPages lists the entries that the menu leaves out, for the end of each page.
 func (f frame) OtherPages() []choice { return f.entries(false) }
 
 func (f frame) entries(used bool) (out []choice) {
@@ -31,16 +31,14 @@ func (f frame) entries(used bool) (out []choice) {
 		opens, used bool
 	}{
 		{"Now", "/", true, true},
-		{tasks, ActPath, f.HasButtons(), true},
 		{"Claims", "/claims", f.IsFund(), true},
 		{"Agreements", "/agreements", f.IsFund(), true},
-		{"Treasury", "/treasury", r.Treasury, f.showsTreasury()},
-		{"Providers", "/providers", r.Everything || r.Role == api.KindProvider, true},
-		{"Payers", "/payers", r.Everything || r.Role == api.KindPayer, true},
 		{"Markets", "/markets", r.Everything || r.Principal != "", f.ShowsGateways()},
-		{"People", "/people", r.Everything || r.Principal != "", true},
+		{members, "/members", r.Everything || r.Principal != "", true},
+		{"Treasury", "/treasury", r.Treasury, f.showsTreasury()},
 		{"Journal", "/journal", true, true},
 		{"Nodes", "/nodes", true, true},
+		{"All forms", ActPath, f.HasButtons(), false},
 	} {
 		if e.opens && e.used == used {
 			out = append(out, choice{Name: e.name, Link: f.Link(e.path)})
@@ -51,7 +49,7 @@ func (f frame) entries(used bool) (out []choice) {
 
 // Party names a provider or payer, with a link if the reader may open its page.
 func (f frame) Party(kind, name string) choice {
-	out := choice{Name: name}
+	out := choice{Name: f.Person(name)}
 	if f.Reader.Everything || f.Reader.Role == kind && f.Reader.Principal == name {
 		out.Link = f.object(kind, name)
 	}

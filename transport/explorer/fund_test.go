@@ -77,15 +77,15 @@ var unknownParameter = &api.Problem{Status: http.StatusBadRequest, Code: string(
 
 func TestFirstPageOfEachRoleInAFund(t *testing.T) {
 	whole := []string{
-		"Now Claims Agreements Providers Payers People Journal Nodes", "Other pages: Treasury · Markets", "further claims 300.01 EUR Still owed 15.00 EUR",
+		"Now Claims Agreements Members Journal Nodes", "Other pages: Markets · Treasury", "further claims 300.01 EUR Still owed 15.00 EUR",
 		"Paid 50.00 EUR 0.30 EUR overpaid", "ceilings 45.00 EUR of 300.00 EUR and 1 agreement without a ceiling",
 	}
 	for who, wanted := range map[[2]string][]string{
 		{"ann", "admin"}:     whole,
 		{"ada", "auditor"}:   whole,
-		{"grant", "payer"}:   {"Now Claims Agreements Payers People Journal", "The fund still owes 15.00 EUR. 300.00 EUR are left"},
-		{"sola", "provider"}: {"Now Claims Agreements Providers People Journal", "Money from the fund Still owed 15.00 EUR"},
-		{"vera", "oracle"}:   {"Now Claims Agreements People Journal", "Verdicts Waiting for a verdict 9.00 EUR"},
+		{"grant", "payer"}:   {"Now Claims Agreements Members Journal", "The fund still owes 15.00 EUR. 300.00 EUR are left"},
+		{"sola", "provider"}: {"Now Claims Agreements Members Journal", "Money from the fund Still owed 15.00 EUR"},
+		{"vera", "oracle"}:   {"Now Claims Agreements Members Journal", "Verdicts Waiting for a verdict 9.00 EUR"},
 	} {
 		text := fundPage(fundAnswers(who[0], who[1]), "/")
 		contains(t, text, wanted...)

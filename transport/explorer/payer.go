@@ -32,7 +32,7 @@ type payerMeter struct {
 
 func payerPage(v *visit) any {
 	name := v.request.PathValue("payer")
-	out := payerView{Frame: v.frame("Payers", name)}
+	out := payerView{Frame: v.frame(members, name)}
 	out.Position = read(v, api.GetPayerPosition.Of(name), stale())
 	out.Deals = v.deals(out.Frame, api.KindPayer, name)
 	statement := v.statement(name)

@@ -44,6 +44,7 @@ func (v *visit) posted(f frame) []Posted {
 // sharedPages has the objects of the pages that show several.
 var sharedPages = map[string][]string{
 	"/treasury": {"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"},
+	"/members":  {"key/", "keyring/", "weight/"},
 	"/people":   {"key/", "keyring/", "weight/"},
 	"/nodes":    {"setting/committee", "protocol/", "node/"},
 }

@@ -38,7 +38,7 @@ type month struct {
 
 func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
-	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
+	out := providerView{ID: name, earnings: v.earnings(v.frame(members, name), name)}
 	out.Deals = v.deals(out.Frame, api.KindProvider, name)
 	out.Fund = v.fund(out.Frame, "", name)
 	statement := v.statementFrom(name, "1970-01-01") // the ledger's totals mix earnings with payments from the treasury

@@ -1,7 +1,6 @@
 package explorer
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"html/template"
@@ -32,11 +31,9 @@ type receiptView struct {
 	Moved   []fsm.ReceiptLeg
 	Text    string // the receipt as it is in the journal, with line breaks
 
+	Standing   *standing // of a settlement
 	Disputable *disputable
 }
-
-// sumLine is a line of a calculation. The last one is the result.
-type sumLine struct{ Name, Note, Amount string }
 
 // fact is one property of a receipt.
 type fact struct {
@@ -65,7 +62,12 @@ func receiptPage(v *visit) any {
 		v.meterWithParties(b.Meter)
 		present := newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale())
 		out.Sum, out.Facts = out.Frame.settlement(b, v.market(b.Market), present.Cut)
+		name := fsm.NumberKey(b.Market, b.Settlement)
+		out.Facts = append(out.Facts, fact{Name: "Settlement", Value: name, Link: out.Frame.object(api.KindSettlement, name)})
 		out.Disputable = v.disputable(out.Frame, &present.Settlement, out.Why.Waits)
+		if present.Meter != "" { // otherwise the reader may not know its state
+			out.Standing = new(out.Frame.standing(present.Settlement, out.Why))
+		}
 	case *fsm.NoticeReceipt:
 		out.Facts, out.Steps = out.Frame.notice(v, b)
 	default:
@@ -100,36 +102,6 @@ func (v *visit) market(name string) api.Market {
 
 // unit returns the unit of a market, or "" for readers who may not know the market.
 func (v *visit) unit(market string) string { return v.market(market).Unit }
-
-// settlement lists how the amount was computed, its payer and its provider.
-func (f frame) settlement(s *fsm.SettlementReceipt, market api.Market, cut *api.Cut) ([]sumLine, []fact) {
-	exact := func(n uint64) string { return unit.Quantity(n, s.Decimals, market.Unit) }
-	price := f.Price(api.Uint64(s.UnitPrice), cmp.Or(market.Unit, "unit"))
-	if market.Series.Governs(s.ToMeasuredAt) {
-		price += " on average"
-	}
-	sum := []sumLine{
-		{"Delivered", exact(s.Delta) + " at " + price, f.Amount(s.Gross.String())},
-		{"Fee of the treasury", f.Percent(s.FeeBps), f.Amount("-" + s.Fee.String())},
-		{"For " + f.Person(s.Provider), "", f.Amount(s.Net.String())},
-	}
-	facts := []fact{
-		{Name: "Provider", Value: f.Person(s.Provider), Link: f.Party(api.KindProvider, s.Provider).Link},
-		{Name: "Payer", Value: f.Person(s.Payer), Link: f.Party(api.KindPayer, s.Payer).Link},
-		{Name: "Meter", Value: s.Meter, Link: f.object(api.KindMeter, s.Meter)},
-		{Name: "Counted from", Value: exact(s.FromRegister) + ",", Time: f.Time(s.FromMeasuredAt)},
-		{Name: "up to", Value: exact(s.ToRegister) + ",", Time: f.Time(s.ToMeasuredAt)},
-		{Name: "Readings", Value: phrase.Number(s.Readings.Count)},
-		{Name: "Rules", Value: "of market " + s.Market, Link: f.Link("/markets/" + s.Market)},
-	}
-	for _, part := range cutParts(cut) {
-		facts = append(facts, fact{Name: "Cut by the agreement", Value: exact(uint64(part.Units)) + " " + part.Words})
-	}
-	if len(s.Oracles) > 0 {
-		facts = append(facts, fact{Name: "Checked by", Value: strings.Join(s.Oracles, ", ") + "; weight " + phrase.Number(s.Required) + " had to accept each reading"})
-	}
-	return sum, facts
-}
 
 // notice lists the facts of a notice, and the steps that it states. The facts of a cut are register units.
 func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact, steps []stepRow) {
@@ -204,7 +176,9 @@ func (f frame) fact(name, value string) fact {
 	out := fact{Name: label(name), Value: value}
 	switch name {
 	case api.KindProvider, api.KindPayer:
-		out.Link = f.Party(name, value).Link
+		out.Value, out.Link = f.Person(value), f.Party(name, value).Link
+	case "by", "opener", "proposer", "principal", "oracle", "signers":
+		out.Value = f.Together(strings.Split(strings.ReplaceAll(value, ", ", ","), ","))
 	case "meter", "market", "disbursement", "withdrawal", "key", api.KindAgreement:
 		out.Link = f.object(name, value)
 	case "account", "destination":

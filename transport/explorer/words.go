@@ -87,6 +87,7 @@ func (f frame) lines(text string) []string {
 var objectPages = map[string]string{
 	api.KindDisbursement: "/payments/", api.KindProvider: "/providers/", api.KindPayer: "/payers/", api.KindReceipt: "/journal/", api.KindMeter: "/meters/",
 	api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/", api.KindAgreement: "/agreements/",
+	api.KindSettlement: "/settlements/",
 }
 
 // object returns the page of an object that answers name, such as node-a, energy/17 or disbursement/ID.

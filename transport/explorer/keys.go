@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxKeyPages bounds the reads of the page People. The API orders keys by ID, so each view needs all of them.
+	// maxKeyPages bounds the reads for the list of keys. The API orders keys by ID, so each view needs all of them.
 	maxKeyPages = 30
 
 	principalsShown = 25 // of each role
@@ -28,8 +28,8 @@ var roleFilters = []filter{
 	{"Providers", genesis.RoleProvider},
 }
 
-type peopleView struct {
-	Frame   frame
+// keyList is the part of the page Members that has the keys of each principal.
+type keyList struct {
 	Search  string
 	Filters []choice
 	Roles   []roleList
@@ -46,15 +46,14 @@ type roleList struct {
 }
 
 type principal struct {
-	Name, DisplayName, Role string
-	Valid, Ended            []api.Key // the newest first
-	Earlier                 int       // ended keys that are omitted
+	Name, Role   string
+	Valid, Ended []api.Key // the newest first
+	Earlier      int       // ended keys that are omitted
 }
 
-func peoplePage(v *visit) any {
+func (v *visit) keyList(f frame) *keyList {
 	query := v.request.URL.Query()
-	f := v.frame("People", "People")
-	out := peopleView{Frame: f, Search: strings.TrimSpace(query.Get("name")), status: read(v, api.GetStatus, nil)}
+	out := &keyList{Search: strings.TrimSpace(query.Get("name")), status: read(v, api.GetStatus, nil)}
 	out.Filters = f.filters("/people", "role", query.Get("role"), roleFilters)
 	out.Delayed = slices.DeleteFunc(newer(v, api.GetAdminRules, stale()).Waiting, func(w api.WaitingCommand) bool {
 		return !strings.HasPrefix(w.Command, "register_") && !strings.HasPrefix(w.Command, "revoke_")
@@ -64,7 +63,7 @@ func peoplePage(v *visit) any {
 		if chosen := query.Get("role"); chosen != "" && chosen != role.Value {
 			continue
 		}
-		if list := out.list(role, keys, query.Get("after")); list.Total > 0 {
+		if list := out.list(f, role, keys, query.Get("after")); list.Total > 0 {
 			out.Roles = append(out.Roles, list)
 		}
 	}
@@ -86,8 +85,8 @@ func (v *visit) keys() (keys []api.Key) {
 }
 
 // list returns the principals of a role that match the search, and whose names follow after.
-func (p peopleView) list(role filter, keys []api.Key, after string) roleList {
-	owned, search := map[string][]api.Key{}, strings.ToLower(p.Search)
+func (l *keyList) list(f frame, role filter, keys []api.Key, after string) roleList {
+	owned, search := map[string][]api.Key{}, strings.ToLower(l.Search)
 	for _, k := range keys {
 		if k.Role == role.Value && strings.Contains(strings.ToLower(k.Principal+" "+k.DisplayName), search) {
 			owned[k.Principal] = append(owned[k.Principal], k)
@@ -97,7 +96,7 @@ func (p peopleView) list(role filter, keys []api.Key, after string) roleList {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(owned)), func(name string) bool { return name <= after })
 	if len(names) > principalsShown {
 		names = names[:principalsShown]
-		out.More = p.Frame.nextPage("/people", "after", names[principalsShown-1], url.Values{"role": {role.Value}, "name": {p.Search}})
+		out.More = f.nextPage("/people", "after", names[principalsShown-1], url.Values{"role": {role.Value}, "name": {l.Search}})
 	}
 	for _, name := range names {
 		out.Principals = append(out.Principals, principalOf(owned[name]))
@@ -106,7 +105,7 @@ func (p peopleView) list(role filter, keys []api.Key, after string) roleList {
 }
 
 func principalOf(keys []api.Key) principal {
-	out := principal{Name: keys[0].Principal, DisplayName: keys[0].DisplayName, Role: keys[0].Role}
+	out := principal{Name: keys[0].Principal, Role: keys[0].Role}
 	slices.SortStableFunc(keys, func(a, b api.Key) int { return cmp.Compare(b.From, a.From) })
 	for _, k := range keys {
 		switch {
@@ -122,6 +121,6 @@ func principalOf(keys []api.Key) principal {
 }
 
 // Expiry returns the earliest time of a future height, in unix ms.
-func (p peopleView) Expiry(height api.Uint64) int64 {
-	return p.status.Now + int64(height-min(height, p.status.Height))*p.status.BlockMs
+func (l *keyList) Expiry(height api.Uint64) int64 {
+	return l.status.Now + int64(height-min(height, l.status.Height))*l.status.BlockMs
 }

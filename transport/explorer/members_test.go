@@ -76,14 +76,25 @@ func TestPeopleWithThousandsOfProviders(t *testing.T) {
 	contains(t, actingPage(a, keys, "/people"), "could not read all keys")
 }
 
-func TestASettlementOffersDisputesUntilItsRelease(t *testing.T) {
-	a := peopleAnswers("sunny", "provider")
-	a["/v1/meters"] = api.Meters{Meters: []api.Meter{{Decimals: 3, Unit: "kWh"}}}
-	s := api.Settlement{Market: "energy", Number: 7, Delta: new(api.Uint64(1_200_000)), ExcludedBefore: 1000, ExcludedAfter: 3125}
-	for wait, want := range map[string]bool{api.WaitWindow: true, api.WaitFunds: true, api.WaitDispute: false} {
-		a["/v1/explain/it"] = api.Explanation{Object: "settlement/energy/7", Settlement: &s, Waits: []api.Wait{{For: wait}}}
-		if page := actingPage(a, nil, "/find?q=it"); strings.Contains(page, "energy/7 --owed &#39;1202.125 kWh&#39; --reason excluded") != want {
-			t.Errorf("%s: want %t for the button: %s", wait, want, visible(page))
+func TestMembersHasProvidersPayersAndKeys(t *testing.T) {
+	keys := []api.Key{{Key: "c1", Principal: "sunny", Role: "provider", Live: true}}
+	a := peopleAnswers("ann", "admin")
+	a[string(api.GetProviders)] = api.Providers{Providers: []api.Provider{{Provider: "sunny", DisplayName: "Sunny Roofs", Active: true, Available: "41250"}}}
+	a[string(api.GetPayers)] = api.Payers{Count: 1, Payers: []api.Payer{{Payer: "city", Balance: "0", Receivable: "1200"}}}
+	has := func(path string) [3]bool {
+		page := actingPage(a, keys, path)
+		contains(t, page, "<h1>Members</h1>", `aria-current="page">Members<`)
+		return [3]bool{strings.Contains(page, "412.50 EUR"), strings.Contains(page, "owes 12.00 EUR"), strings.Contains(page, ">c1<")}
+	}
+	for path, want := range map[string][3]bool{"/members": {true, true}, "/providers": {true}, "/payers": {false, true}, "/people": {2: true}} {
+		if got := has(path); got != want {
+			t.Errorf("%s has the provider, the payer and the key: %v, want %v", path, got, want)
+		}
+	}
+	for role, want := range map[string][3]bool{"provider": {true, false, true}, "payer": {false, true, true}, "oracle": {2: true}} {
+		a["/v1/reader"] = api.Reader{Principal: "sunny", Role: role}
+		if got := has("/members"); got != want {
+			t.Errorf("a %s sees the provider, the payer and the key: %v, want %v", role, got, want)
 		}
 	}
 }
