@@ -91,7 +91,7 @@ func TestWithoutScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	do(t, ctx, chromedp.Navigate(shared.pagesOf(t, admin)))
-	click(t, ctx, "/providers")
+	click(t, ctx, "/members")
 	click(t, ctx, "/providers/"+provider)
 	shown, err := chromedp.Run(ctx, chromedp.Text(chromedp.CSS("main")))
 	if err != nil {

@@ -24,14 +24,14 @@ var questions = []struct {
 }{
 	{
 		provider, "Where is my money?",
-		[]string{"/providers", "/providers/" + provider},
+		[]string{"/members", "/providers/" + provider},
 		`[\d,]+\.\d\d EUR earned in all`,
 		"explain provider/" + provider, `([\d,]+\.\d\d) EUR available, ([\d,]+\.\d\d) held`,
 	},
-	{provider, "Did my readings count?", []string{"/providers", "/providers/" + provider}, `\d kWh[\s\S]*?(Counted|Being checked|Earned nothing|Not reporting)`, "", ""},
+	{provider, "Did my readings count?", []string{"/members", "/providers/" + provider}, `\d kWh[\s\S]*?(Counted|Being checked|Earned nothing|Not reporting)`, "", ""},
 	{
 		payer, "How long does my money last?",
-		[]string{"/payers", "/payers/" + payer},
+		[]string{"/members", "/payers/" + payer},
 		`the money lasts for (more than )?\d+ \w+`,
 		"explain payer/" + payer, `has ([\d,]+\.\d\d) EUR`,
 	},
