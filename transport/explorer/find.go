@@ -21,8 +21,7 @@ type findView struct {
 	More  string   // says that others fit too
 	Why   string   // if there is none
 
-	Disputable *disputable
-	Buttons    []*suggestion // for a withdrawal, which has no page of its own
+	Buttons []*suggestion // for a withdrawal, which has no page of its own
 }
 
 // maxFound bounds the names that contain the words of a reader.
@@ -51,7 +50,6 @@ func findPage(v *visit) any {
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
 		}
-		out.Disputable = v.disputable(out.Frame, found.Settlement, found.Waits) // that of a reading
 		if w := found.Withdrawal; w != nil {
 			out.Frame.Pending = v.postedOn(out.Frame, api.KindWithdrawal+"/"+w.ID)
 		}
@@ -93,9 +91,15 @@ type elsewhere struct{ page string }
 // Error implements error.
 func (e *elsewhere) Error() string { return "see " + e.page }
 
-// Page returns the page of the found object, or "".
+// Page returns the page of the found object, or "". That of a settled reading is the page of its settlement.
 func (f findView) Page() string {
-	if kind, name, _ := strings.Cut(f.Found.Object, "/"); objectPages[kind] != "" {
+	object := f.Found.Object
+	for _, related := range f.Found.Related {
+		if f.Found.Reading != nil && strings.HasPrefix(related, api.KindSettlement+"/") {
+			object = related
+		}
+	}
+	if kind, name, _ := strings.Cut(object, "/"); objectPages[kind] != "" {
 		return f.Frame.object(kind, name)
 	}
 	return ""

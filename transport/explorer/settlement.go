@@ -120,7 +120,7 @@ func (f frame) settlement(s *fsm.SettlementReceipt, market api.Market, cut *api.
 	}
 	sum := []sumLine{
 		{"Delivered", exact(s.Delta) + " at " + price, f.Amount(s.Gross.String())},
-		{"Fee of the treasury", f.Percent(s.FeeBps), f.Amount("-" + s.Fee.String())},
+		{"Fee of the treasury", f.Percent(s.FeeBps), f.Amount(difference("0", s.Fee.String()))},
 		{"For " + f.Person(s.Provider), "", f.Amount(s.Net.String())},
 	}
 	facts := []fact{

@@ -57,3 +57,9 @@ func TestASettlementOffersDisputesUntilItsRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestASettledReadingLeadsToItsSettlement(t *testing.T) {
+	a := peopleAnswers("ann", "admin")
+	a["/v1/explain/it"] = api.Explanation{Object: "reading/energy/9", Reading: &api.Reading{}, Related: []string{"meter/barn", "settlement/energy/7"}}
+	contains(t, actingPage(a, nil, "/find?q=it"), `<a href="/settlements/energy/7">See Other`)
+}
