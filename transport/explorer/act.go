@@ -54,6 +54,8 @@ type Visitor struct {
 	Rules func() uint32
 	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
 	Names func(kind string) []string
+	// Known returns what a node says about a meter or a market, by the flag that takes the value.
+	Known func(kind, name string) map[string]Fact
 	// Payments describes the newest disbursements that are under way, by their short IDs.
 	Payments func() map[string]string
 }
@@ -84,7 +86,11 @@ func (v *visit) draw(f frame, content Content) template.HTML {
 	}
 	hasClaims := func() bool { return f.IsFund() || len(newer(v, api.GetAgreements, stale("limit", "1")).Agreements) > 0 }
 	payments := func() map[string]string { return v.paymentTitles(f) }
-	drawn, err := content(Visitor{Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now, HasClaims: hasClaims, Rules: v.rules, Names: v.names, Payments: payments})
+	known := func(kind, name string) map[string]Fact { return v.facts(f, kind, name) }
+	drawn, err := content(Visitor{
+		Reader: f.Reader, Prefix: f.prefix, Token: f.Token, Now: f.now,
+		HasClaims: hasClaims, Rules: v.rules, Names: v.names, Known: known, Payments: payments,
+	})
 	if err != nil {
 		v.lack("a part of itself", err)
 		return ""

@@ -1,9 +1,13 @@
 package explorer
 
 import (
+	"cmp"
+	"net/url"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // suggestion is a text of a node that should be a command. One node that lies could otherwise make a reader
@@ -34,6 +38,25 @@ func (f frame) offer(command string) *suggestion {
 		out.HasForm, out.Button, out.Link = hasForm, button.Title, f.Link(button.Path)
 	}
 	return out
+}
+
+// Actions returns the buttons for some commands, and for the forms that a page always has. These get the objects
+// that the address of the page names.
+func (f frame) Actions(page string, first ...*suggestion) []*suggestion {
+	if !f.HasButtons() || f.visit.pages.config.ButtonsOn == nil {
+		return nil
+	}
+	objects, request := url.Values{}, f.visit.request
+	for _, kind := range []string{api.KindMeter, oracle.KindMarket, api.KindProvider, api.KindPayer} {
+		if name := cmp.Or(request.PathValue(kind), request.URL.Query().Get(kind)); name != "" {
+			objects.Set(kind, name)
+		}
+	}
+	list := buttons(first...)
+	for _, b := range f.visit.pages.config.ButtonsOn(page, objects, f.Reader) {
+		list = append(list, &suggestion{HasForm: true, Button: b.Title, Link: f.Link(b.Path)})
+	}
+	return list
 }
 
 // buttons returns those of some commands for which the reader has a button.

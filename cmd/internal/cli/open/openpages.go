@@ -102,7 +102,8 @@ func (o *ownPages) connect(c *cli.Context) error {
 	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	var pages http.Handler
 	if o.actions != nil {
-		config.FormToken, config.ButtonFor, config.Notice = o.guard.FormToken, desk.ButtonFor, o.actions.Notice
+		config.FormToken, config.Notice = o.guard.FormToken, o.actions.Notice
+		config.ButtonFor, config.ButtonsOn = desk.ButtonFor, desk.ButtonsOn
 		pages = o.actions.Handler(explorer.New(config))
 	} else {
 		pages = explorer.New(config)

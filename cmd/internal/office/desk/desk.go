@@ -106,7 +106,7 @@ func (d *Desk) Handler(pages *explorer.Pages) http.Handler {
 	mux, path := http.NewServeMux(), d.prefix+explorer.ActPath
 	for pattern, serve := range map[string]func(http.ResponseWriter, *http.Request, *explorer.Pages) *api.Problem{
 		"POST " + path: d.begin, "GET " + path + "/{id}": d.show, "POST " + path + "/{id}": d.answer,
-		"GET " + path: d.showTasks, "GET " + d.prefix + formPath + "{form}": d.showNewForm, "GET " + path + "/{id}/files/{number}": d.download,
+		"GET " + path: d.showAllForms, "GET " + d.prefix + formPath + "{form}": d.showNewForm, "GET " + path + "/{id}/files/{number}": d.download,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			why := d.Check(w, r, maxForm)
@@ -122,7 +122,7 @@ func (d *Desk) Handler(pages *explorer.Pages) http.Handler {
 	return mux
 }
 
-var unknownForm = &api.Problem{Status: http.StatusBadRequest, Cause: "There is no such form.", Recovery: "Nothing was signed. The page Tasks has all of yours."}
+var unknownForm = &api.Problem{Status: http.StatusBadRequest, Cause: "There is no such form.", Recovery: "Nothing was signed. The link All forms, at the end of each page, lists yours."}
 
 // begin starts the action of a form.
 func (d *Desk) begin(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
@@ -258,5 +258,5 @@ func (d *Desk) download(w http.ResponseWriter, r *http.Request, _ *explorer.Page
 		_, _ = w.Write(file.Content) // the browser may have gone
 		return nil
 	}
-	return &api.Problem{Status: http.StatusGone, Cause: "This file is no longer kept.", Recovery: "Repeat its task to get it again."}
+	return &api.Problem{Status: http.StatusGone, Cause: "This file is no longer kept.", Recovery: "Repeat its form to get it again."}
 }

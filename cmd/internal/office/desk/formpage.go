@@ -51,18 +51,42 @@ func ButtonFor(command string, reader api.Reader) (button explorer.Button, hasFo
 	return button, hasForm
 }
 
+// ButtonsOn is [explorer.Config.ButtonsOn].
+func ButtonsOn(page string, objects url.Values, reader api.Reader) (buttons []explorer.Button) {
+	for _, f := range forms.OnPage(page, objects) {
+		if isOffered(f.Form, reader) {
+			buttons = append(buttons, buttonTo(f))
+		}
+	}
+	return buttons
+}
+
+// isOffered reports whether a form is for the reader's role, and of use in her cluster.
+func isOffered(f forms.Form, reader api.Reader) bool {
+	return f.IsFor(reader.Role) && (reader.Uses.Claims || !f.IsAboutClaims())
+}
+
+// wordedFor returns a form in the words of the reader's cluster.
+func wordedFor(reader api.Reader, f forms.Form) forms.Form {
+	if reader.Uses.Claims {
+		return f.InFund()
+	}
+	return f
+}
+
 type tasksPage struct {
 	explorer.Visitor
 	Groups [][]forms.Form
 }
 
-// showTasks lists the forms for the reader's role.
-func (d *Desk) showTasks(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
-	pages.ShowContent(w, r, http.StatusOK, "Tasks", func(v explorer.Visitor) (template.HTML, error) {
+// showAllForms lists the forms for the reader's role.
+func (d *Desk) showAllForms(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
+	pages.ShowContent(w, r, http.StatusOK, "All forms", func(v explorer.Visitor) (template.HTML, error) {
 		rules := v.Rules()
 		own := slices.DeleteFunc(forms.All(), func(f forms.Form) bool {
-			return f.Group == "" || !f.IsFor(v.Reader.Role) || !f.IsCurrent(rules) || (f.IsAboutClaims() && !v.HasClaims())
+			return f.Group == "" || !isOffered(f, v.Reader) || !f.IsCurrent(rules)
 		})
+		own = words.Each(own, func(f forms.Form) forms.Form { return wordedFor(v.Reader, f) })
 		return render("tasks", tasksPage{v, words.GroupBy(own, func(f forms.Form) string { return f.Group })})
 	})
 	return nil
@@ -83,6 +107,7 @@ type input struct {
 	Value, Mistake string
 	Names          []string          // to choose from
 	Titles         map[string]string // of those names that are IDs
+	Known          explorer.Fact
 }
 
 func (d *Desk) showNewForm(w http.ResponseWriter, r *http.Request, pages *explorer.Pages) *api.Problem {
@@ -117,9 +142,13 @@ func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.
 	}
 	pages.ShowContent(w, r, status, f.Title, func(v explorer.Visitor) (template.HTML, error) {
 		page := empty
-		page.Visitor = v
-		for _, field := range f.FieldsFor(f.Values) {
+		page.Visitor, page.Form = v, wordedFor(v.Reader, f.Form)
+		known := knownFor(f, v)
+		for _, field := range page.FieldsFor(f.Values) {
 			in := d.inputOf(f, field, v)
+			if in.Known = known[field.Name]; in.Value == "" && mistake == nil {
+				in.Value = in.proposal()
+			}
 			if mistake != nil && mistake.Field == field.Name {
 				in.Mistake = mistake.Text
 			}
@@ -132,6 +161,27 @@ func (d *Desk) showForm(w http.ResponseWriter, r *http.Request, pages *explorer.
 		}
 		return render("form", page)
 	})
+}
+
+// knownFor returns what the cluster knows about the object of a form, by field.
+func knownFor(f forms.Prefilled, v explorer.Visitor) map[string]explorer.Fact {
+	for _, field := range f.Fields {
+		if name := f.Values.Get(field.Name); field.Kind == forms.Given && name != "" {
+			return v.Known(field.Name, name)
+		}
+	}
+	return nil
+}
+
+// proposal returns the value with which an empty field begins. An optional one stays empty, and so changes nothing.
+func (in input) proposal() string {
+	switch {
+	case !in.IsRequired():
+		return ""
+	case len(in.Names) == 1 && in.Suggests == in.Name:
+		return in.Names[0]
+	}
+	return in.Known.Value
 }
 
 func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor) input {

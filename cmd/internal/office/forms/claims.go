@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// The headings of the page Tasks.
+// The headings of the page All forms.
 const (
 	groupMonth   = "The month"
 	groupPaying  = "Pay"

@@ -38,6 +38,9 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 	f := &Filled{Form: form, Values: url.Values{}, uploaded: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
 	for _, field := range form.FieldsFor(values) {
 		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() && field.Kind != Secret {
+			if unicode.IsDigit(rune(value[len(value)-1])) {
+				value += values.Get(field.Name + "-unit") // the label has named it
+			}
 			f.Values.Set(field.Name, value)
 		}
 	}

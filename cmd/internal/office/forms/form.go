@@ -21,10 +21,13 @@ type Form struct {
 	Next  string // the form for that, if it is hers
 	// Example shows the first rows of its sheet.
 	Example [][]string
+	// FundAbout and FundExample, if set, take the place of About and Example where claims are used.
+	FundAbout   string
+	FundExample [][]string
 
 	// Roles get a button for it. The verb and the cluster decide what a key may do.
 	Roles []string
-	// Group is its heading on the page Tasks. Without one, only the pages of objects lead to it.
+	// Group is its heading on the page All forms. Without one, only the pages of objects lead to it.
 	Group string
 	// Rules is the protocol version that it needs. Once that of Successor is active, that form is offered in its place.
 	Rules     uint32
@@ -91,10 +94,11 @@ func (f Field) offers(value string) bool {
 	return slices.ContainsFunc(f.Options, func(o Option) bool { return o.Value == value })
 }
 
-// All returns all forms, in the order of the page Tasks.
+// All returns all forms, in the order of the page All forms.
 func All() []Form {
 	return slices.Concat(companyForms(), verifierForms(), decidingForms(), payingForms(), moneyForms(), lineForms(), bankRowForms(),
-		treasuryForms(), agreementForms(), peopleForms(), reportForms(), keyForms(), disputeForms(), decisionForms())
+		treasuryForms(), treasuryRuleForms(), agreementForms(), meterForms(), marketForms(), peopleForms(),
+		reportForms(), keyForms(), disputeForms(), decisionForms())
 }
 
 // Named returns the form with an id.
@@ -120,9 +124,6 @@ func (f Form) IsCurrent(rules uint32) bool { return f.Rules <= rules && f.At(rul
 
 // IsFor reports whether a role gets a button for the form.
 func (f Form) IsFor(role string) bool { return slices.Contains(f.Roles, role) }
-
-// IsAboutClaims reports whether only a fund has use for the form.
-func (f Form) IsAboutClaims() bool { return strings.HasPrefix(f.Words, "claim ") }
 
 // FieldsFor returns the fields that count beside some values.
 func (f Form) FieldsFor(values url.Values) []Field {

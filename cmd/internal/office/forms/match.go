@@ -33,7 +33,8 @@ func Match(command string) (found []Prefilled) {
 
 // placeholders stand in printed commands for the values that the reader must fill in.
 var placeholders = []string{
-	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "IBAN", "MONTH", "NAME", "NUMBER", "REASON", "REFERENCE", "RESULT", "SETTLEMENT", "TEXT", "WITHDRAWAL",
+	"ACCOUNT", "ADDRESS", "AMOUNT", "DAY", "FILE", "FIRST_VALUE", "IBAN", "MONTH", "NAME", "NUMBER", "REASON", "REFERENCE", "REGISTER",
+	"RESULT", "SETTLEMENT", "TEXT", "TIME", "WITHDRAWAL",
 }
 
 // valuesIn returns the values that a command gives to the fields, and whether it is this form's command.

@@ -7,8 +7,13 @@ import (
 func agreementForms() []Form {
 	return []Form{{
 		ID: "agreements", Title: "Set agreements from a sheet", Group: groupSetUp, Roles: admins, Then: approval,
-		About: "The rows replace all lines of their payer and company. With a key file and an account, they also register the company.",
+		About: "An agreement gives a payer and a provider a price of their own. The rows replace all lines between these two.",
 		Example: [][]string{
+			{"payer", "provider", "market", "from", "until", "price"},
+			{"city", "sunny", "energy", "2026-11-01", "2027-10-31", "0.12"},
+		},
+		FundAbout: "The rows replace all lines of their payer and company. With a key file and an account, they also register the company.",
+		FundExample: [][]string{
 			{"payer", "provider", "market", "from", "until", "price", "ceiling", "key file", "account"},
 			{"grant", "sola", "mwh", "2026-11-01", "2027-10-31", "0.1250/kWh", "120000.00", "sola.json", "Sola Ltd, Example Bank, account 0001"},
 			{"grant", "sola", "connections", "2026-11-01", "2027-10-31", "350.00", "120000.00", "", ""},
@@ -16,24 +21,15 @@ func agreementForms() []Form {
 		Words: "agreement set --post", Fields: []Field{
 			{Name: "sheet", Label: "Sheet of agreements", Kind: File, Use: Argument},
 			{Name: "named", Label: "Files that the sheet names", Hint: "Public key files and contracts. Select them all together.", Kind: Files, Use: Aside, Optional: true},
-			{Name: "meters", Label: "Sheet of meters", Hint: "The task Register meters has an example.", Kind: File, Optional: true},
+			{Name: "meters", Label: "Sheet of meters", Hint: "The form Register meters from a sheet has an example.", Kind: File, Optional: true},
 			{Name: "tz", Seldom: true},
 		},
-	}, {
-		ID: "meters", Title: "Register meters from a sheet", Group: groupSetUp, Roles: admins, Then: approval,
-		About: "This also changes registered meters. A house is a meter that counts to 1.",
-		Example: [][]string{
-			{"meter", "market", "provider", "payer", "capacity", "interval", "decimals", "counts from", "start", "highest"},
-			{"m-000123", "mwh", "sola", "grant", "2kW", "1h", "6", "2026-11-01", "0", ""},
-			{"house-17", "connections", "sola", "grant", "1", "1h", "0", "2026-11-01", "0", "1"},
-		},
-		Words: "meter set --post", Fields: []Field{{Name: "file", Label: "Sheet of meters", Kind: File}, {Name: "tz", Seldom: true}},
 	}, {
 		ID: "amend", Title: "Amend the agreement", Roles: admins, Then: approval,
 		About: "All that you leave empty stays. Change your sheet of agreements too, or it will put the old values back.",
 		Words: "agreement set --post", Fields: []Field{
 			{Name: "payer", Label: "Payer", Kind: Given},
-			{Name: "provider", Label: "Company", Kind: Given},
+			{Name: "provider", Label: "Provider", Kind: Given},
 			{Name: "ceiling", Label: "Ceiling", Hint: "An amount, or none", Optional: true},
 			{Name: "until", Label: "Last day", Hint: "Such as 2027-10-31, now or none", Optional: true},
 		},
@@ -50,33 +46,33 @@ var publicKey = Field{Name: "public", Label: "Their public key file", Hint: "The
 
 func peopleForms() []Form {
 	role := Field{Name: "role", Label: "Role", Kind: Choice, Use: Aside, Options: []Option{
-		{genesis.RoleProvider, "Company (provider)"},
-		{genesis.RoleOracle, "Verifier (oracle)"},
+		{genesis.RoleProvider, "Provider"},
+		{genesis.RoleOracle, "Oracle"},
 		{genesis.RolePayer, "Payer"},
 		{genesis.RoleAuditor, "Auditor"},
 		{genesis.RoleAdmin, "Admin"},
 	}}
 	return []Form{{
-		ID: "register", Title: "Register a person or a company", Group: groupSetUp, Roles: admins, Then: approval,
+		ID: "register", Title: "Register a member", Group: groupSetUp, Roles: admins, Then: approval,
 		About: compare,
 		Words: "{role} register --post", Fields: []Field{role, publicKey},
 	}, {
-		ID: "weight", Title: "Give a verifier a vote", Group: groupSetUp, Roles: admins, Then: approval,
-		About: "A new verifier needs a weight in each market. It counts from the next epoch.",
+		ID: "weight", Title: "Give an oracle a vote", Group: groupSetUp, Roles: admins, Then: approval,
+		About: "A new oracle needs a weight in each market. It counts from the next epoch.",
 		Words: "oracle weight --post", Fields: []Field{
-			{Name: "oracle", Label: "Verifier"},
+			{Name: "oracle", Label: "Oracle"},
 			{Name: "market", Label: "Market", Suggests: "market"},
-			{Name: "weight", Label: "Weight", Hint: "Usually 1. With 0, the verifier has no vote."},
+			{Name: "weight", Label: "Weight", Hint: "Usually 1. With 0, the oracle has no vote."},
 		},
 	}, {
 		ID: "account", Title: "Register a bank account", Group: groupSetUp, Roles: admins, Then: approval,
 		About: "Money leaves only to this account. Confirm it with its owner over a second channel.",
 		Words: "account set --post", Fields: []Field{
-			{Name: "object", Label: "Company or payer", Use: Argument, Suggests: "party"},
+			{Name: "object", Label: "Provider or payer", Use: Argument, Suggests: "party"},
 			{Name: "address", Label: "Holder and account", Hint: "Such as: Sola Ltd, AT61 1904 3002 3457 3201", Use: Argument},
 		},
 	}, {
-		ID: "remove", Title: "Remove a person or a company", Roles: admins, Then: approval,
+		ID: "remove", Title: "Remove a member", Roles: admins, Then: approval,
 		About: "This revokes all their keys and ends their votes. Their records and money remain.",
 		Words: "{role} remove --post", Fields: []Field{object("Name"), role},
 	}}

@@ -1,0 +1,128 @@
+package explorer
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/internal/span"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+)
+
+// A Fact is what a node says about a value that a form asks for.
+type Fact struct {
+	Value string // to propose
+	Note  string // such as the present value
+	Unit  string // in which people enter it, for the label
+	// Suffix makes a bare number one of that unit, if the subcommand would read it in another.
+	Suffix string
+}
+
+// facts is [Visitor.Known]. It only saves typing, so a failed read is no gap.
+func (v *visit) facts(f frame, kind, name string) map[string]Fact {
+	switch kind {
+	case api.KindMeter:
+		if found, _ := try(v, api.GetMeters, stale("meter", name)); len(found.Meters) == 1 {
+			return f.knownOfMeter(found.Meters[0], v.sinceBase(found.Meters[0]))
+		}
+	case oracle.KindMarket:
+		list, _ := try(v, api.GetMarkets, stale())
+		if m, exists := marketIn(list, name); exists {
+			return map[string]Fact{"unit-price": f.knownPrice(m)}
+		}
+	}
+	return nil
+}
+
+func (f frame) knownPrice(m api.Market) Fact {
+	price := Fact{Note: "It is " + f.Price(m.UnitPrice, m.Unit) + " now.", Unit: f.money.Symbol + " per " + f.ShownUnit(m.Unit)}
+	if f.HasBegun(m) {
+		price.Note = "This market has a price series, which this price does not change."
+	}
+	if shownPower(m.Unit) > 0 {
+		price.Suffix = "/" + unit.KWh
+	}
+	return price
+}
+
+// knownOfMeter takes the readings since the meter's base, the oldest first.
+func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
+	register := Fact{Unit: f.ShownUnit(m.Unit)}
+	if shownPower(m.Unit) > 0 {
+		register.Suffix = unit.KWh
+	}
+	// propose returns the value and the time of the first of some readings.
+	propose := func(list []api.Base, note string) (value, at Fact) {
+		if value = register; len(list) > 0 {
+			value.Value = unit.Shift(unit.Plain(uint64(list[0].Register), m.Decimals), shownPower(m.Unit))
+			at.Value = time.UnixMilli(list[0].MeasuredAt).UTC().Format(time.RFC3339Nano)
+			note += " The value above is from its first reading: compare it with the device."
+		}
+		value.Note = strings.TrimSpace(note)
+		return value, at
+	}
+	var start, oldDevice string
+	if m.Base != nil {
+		base := f.counter(m.Base.Register, m.Decimals, m.Unit) + ", at " + waiting.Date(m.Base.MeasuredAt) + "."
+		start, oldDevice = "The meter starts at "+base, "The old device is counted up to "+base
+	}
+	out := map[string]Fact{
+		"capacity": {Note: "It is " + f.Units(m.Capacity, m.Decimals, m.Unit) + " an hour now.", Suffix: register.Suffix},
+		"interval": {Note: "It is " + span.Exact(m.IntervalMs) + " now."},
+	}
+	out["start"], out["counts-from"] = propose(readings, start)
+	out["register"], out["measured-at"] = propose(ofNewDevice(m, readings), oldDevice)
+	if m.Until != 0 {
+		out["until"] = Fact{Note: "It counts until " + waiting.Date(m.Until) + "."}
+	}
+	return out
+}
+
+// sinceBase reads the rejected and expired readings after the base of a meter, the oldest first. It returns none
+// unless it has all: a later one in place of the first would forfeit the units between them.
+func (v *visit) sinceBase(m api.Meter) (list []api.Base) {
+	const mostReads = 20
+	base, before := cmp.Or(m.Base, new(api.Base)), ""
+	for range mostReads {
+		page, err := try(v, api.GetMeterReadings.Of(m.Meter), stale("before", before, "limit", "500"))
+		if err != nil {
+			return nil
+		}
+		before = page.Next
+		for _, r := range page.Readings {
+			switch {
+			case r.Paid != nil, r.Status == string(oracle.Baseline):
+				before = "" // the base is from this reading or later
+			case r.Register != nil && r.MeasuredAt > base.MeasuredAt:
+				list = append(list, api.Base{Register: *r.Register, MeasuredAt: r.MeasuredAt})
+			}
+		}
+		if before == "" {
+			slices.SortFunc(list, func(a, b api.Base) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
+			return list
+		}
+	}
+	return nil
+}
+
+// ofNewDevice returns the last readings, if they begin below the meter's base and rise as one device can.
+// So a false value before them is not among them.
+func ofNewDevice(m api.Meter, readings []api.Base) []api.Base {
+	for i := len(readings) - 1; i > 0; i-- {
+		earlier, later := readings[i-1], readings[i]
+		most := oracle.MostUnits(uint64(m.Capacity), max(later.MeasuredAt-earlier.MeasuredAt, time.Hour.Milliseconds()), math.MaxInt64)
+		if later.Register < earlier.Register || uint64(later.Register-earlier.Register) > most {
+			readings = readings[i:]
+			break
+		}
+	}
+	if len(readings) == 0 || m.Base == nil || readings[0].Register >= m.Base.Register {
+		return nil
+	}
+	return readings
+}
