@@ -1,7 +1,9 @@
 package query
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"fmt"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -228,7 +230,7 @@ func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
 	out := api.Disbursement{
 		ID: d.ID.String(), Sequence: api.Uint64(d.Sequence), Status: d.Status.String(), Proposer: d.Proposer, Asset: treasury.Asset, Content: treasury.ID(d.Content).String(),
 		Reserved: d.Reserved, Confirmed: d.Confirmed, Proposed: momentOf(d.Proposed), Opened: momentOf(d.Opened), Queued: momentOf(d.Queued),
-		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: endingWords[d.Ending], Due: s.due(d.Due),
+		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: resultOf(s, d.Ending, d.Failure.Detail, d.Failure.Subject), Due: s.due(d.Due),
 		Failure: failureOf(s, d.Failure), Transfer: transferOf(s, d.ID, d.Status.String(), string(d.Body.Destination)), Next: []string{},
 	}
 	addBody(&out, d.Body)
@@ -278,9 +280,34 @@ var endingWords = map[string]string{
 	treasury.EndQuorum:    "a group of voters did not reach the required share",
 	treasury.EndUnopened:  "no vote was opened in time",
 	treasury.EndGrace:     "it could not be paid in time",
-	treasury.EndError:     "an error ended it",
+	treasury.EndError:     "it was cancelled, since it could not be carried out",
 	treasury.EndWindow:    "the money belongs to the recipient, and the rollback window has ended",
-	treasury.EndCommittee: "the committee rolled it back, and the money returned to the treasury",
+	treasury.EndCommittee: "the admins rolled it back, and the money returned to the treasury",
+}
+
+// dependencyEnds say how a payment ended on which another one depends.
+var dependencyEnds = map[treasury.Status]string{
+	treasury.RolledBack: "was rolled back", treasury.Cancelled: "was stopped", treasury.Rejected: "was rejected", treasury.Expired: "has expired",
+}
+
+// resultOf explains how a disbursement ended. The detail and the subject are those of its last failure.
+func resultOf(s State, ending, detail, subject string) string {
+	if ending != treasury.EndError {
+		return endingWords[ending]
+	}
+	switch detail {
+	case treasury.DetailEnded:
+		end := "has ended unpaid"
+		if first, err := s.Disbursement(subject); err == nil { // the state forgets old ones
+			end = cmp.Or(dependencyEnds[first.Status], end)
+		}
+		return fmt.Sprintf("it was cancelled, since the payment %.12s had to come first and %s", subject, end)
+	case treasury.DetailCycle:
+		return "it was cancelled, since it and other payments would wait for each other"
+	case treasury.DetailDepth, treasury.DetailGraph:
+		return "it was cancelled, since too many payments had to come first"
+	}
+	return endingWords[ending]
 }
 
 // canVote names those who can still vote.

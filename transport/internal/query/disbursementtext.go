@@ -93,8 +93,10 @@ func ForgottenDisbursement(s State, id string) (api.Disbursement, error) {
 	out := api.Disbursement{
 		ID: id, Status: last.Status, Proposer: last.Proposer, ProposerName: s.DisplayName(last.Proposer), DestinationName: s.ownerName(last.Destination), Title: last.Title, Destination: last.Destination, Asset: last.Asset,
 		Amount: last.Amount.String(), Content: treasury.ID(last.Content).String(), Asked: termsOf(treasury.Terms{}),
-		Ended: &api.Moment{At: last.At, Height: api.Uint64(last.Height)}, Ending: last.Ending, Result: endingWords[last.Ending], Next: []string{}, Transfer: transferOf(s, treasury.ID(identity), last.Status, last.Destination),
+		Ended: &api.Moment{At: last.At, Height: api.Uint64(last.Height)}, Ending: last.Ending, Next: []string{}, Transfer: transferOf(s, treasury.ID(identity), last.Status, last.Destination),
 	}
+	failure := fieldsOf(last.Facts)
+	out.Result = resultOf(s, last.Ending, failure["detail"], failure["subject"])
 	proposed, _, err := s.Node.Outcome(identity)
 	if err != nil || proposed == nil {
 		return out, err
