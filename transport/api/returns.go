@@ -23,6 +23,14 @@ func (d Disbursement) Returned() *Return {
 	return d.Transfer.Returned
 }
 
+// LatestAt returns the time of the latest step of a withdrawal, which can be its return, in unix ms.
+func (w Withdrawal) LatestAt() int64 {
+	if w.Returned != nil {
+		return max(w.Changed.At, w.Returned.At)
+	}
+	return w.Changed.At
+}
+
 // MarkAddress sets NewAddress and CameBack of an open withdrawal, from the earlier transfers in a list.
 func (w *Withdrawal) MarkAddress(history []Withdrawal) {
 	w.NewAddress, w.CameBack = true, ""

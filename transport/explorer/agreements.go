@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -190,8 +191,21 @@ func (c *claimView) readTakes(v *visit) {
 	c.Takes = map[string]string{}
 	sent := stale("state", treasury.Sent.String(), "account", string(treasury.Provider(c.Claim.Provider)))
 	for _, w := range allowed(v, api.GetWithdrawals, sent).Withdrawals {
-		c.Takes[w.ID] = w.TakeClause()
+		c.Takes[w.ID] = cmp.Or(w.TakeClause(), "not taken")
 	}
+}
+
+// ReadsTransfers reports whether the reader may open the pages of the claim's transfers.
+func (c claimView) ReadsTransfers() bool {
+	return c.Frame.Party(api.KindProvider, c.Claim.Provider).Link != ""
+}
+
+// ClaimWord writes a stage of a claim, or the title of an amount. The API calls a transfer sent once it is approved.
+func (f frame) ClaimWord(word string) string {
+	if strings.EqualFold(word, api.ClaimSent) {
+		return "Ordered"
+	}
+	return f.Capital(word)
 }
 
 // struckShown is the number of struck rows on one page.

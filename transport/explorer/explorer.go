@@ -105,6 +105,8 @@ var pages = []struct {
 	{"/treasury", "treasury", treasuryPage},
 	{"/payments", "payments", paymentsPage},
 	{"/payments/{id}", "payment", paymentPage},
+	{"/transfers", "transfers", transfersPage},
+	{"/transfers/{id}", "transfer", transferPage},
 	{"/markets", "markets", marketsPage},
 	{"/markets/{market}", "market", marketPage},
 	{"/disputes/{market}/{number}", "dispute", disputePage},

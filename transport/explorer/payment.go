@@ -3,7 +3,9 @@ package explorer
 import (
 	"net/http"
 	"slices"
+	"strings"
 
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -19,8 +21,7 @@ type paymentView struct {
 	Before  []api.Disbursement // payments that wait for this one
 	Repeat  []api.Disbursement // the payment that repeats it, after its transfer came back
 
-	Withdrawal *api.Withdrawal // of its open bank transfer, if the page has buttons or shows its take
-	Buttons    []*suggestion   // for that transfer
+	Transfer *transferJob // nil until it has one, and for a reader who may not read transfers
 }
 
 // maxNamed bounds the related payments whose titles a page reads.
@@ -36,16 +37,17 @@ func paymentPage(v *visit) any {
 	past, err := readStory(out.Frame, slices.Concat(history.Events, history.Returns))
 	v.fail(err)
 	out.Houses = housesOf(d, rules, past.votes)
+	if d.Transfer != nil {
+		if found := allowed(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); found.Withdrawal != nil {
+			out.Transfer = &v.transferJobs(out.Frame, *found.Withdrawal)[0]
+			past.steps = inOrder(past.steps, v.takes(*found.Withdrawal))
+		}
+	}
 	out.Steps = append(past.steps, out.future()...)
 	out.After = v.named(d.Deps)
 	out.Before = v.named(d.Dependents)
 	if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
 		out.Repeat = v.named([]string{back.PaidAgainBy})
-	}
-	if (out.Frame.HasButtons() || out.Frame.Reader.Everything) && out.Transfer() != nil {
-		if transfer := part(v, explainName.Of(api.KindWithdrawal, id), stale(), http.StatusNotFound); transfer != nil {
-			out.Withdrawal, out.Buttons = transfer.Withdrawal, out.Frame.transferButtons(transfer.Withdrawal)
-		}
 	}
 	return out
 }
@@ -69,15 +71,17 @@ func (v *visit) named(ids []string) (out []api.Disbursement) {
 // Lead says where the payment is, and who can act.
 func (p paymentView) Lead() string {
 	d := p.Payment
-	if w := p.Transfer(); w != nil {
-		return "It is final. The money " + w.Sentence + "."
+	if j := p.Transfer; j != nil && j.Title != "" {
+		return "The payment is final, and its bank transfer is open. " + j.Line
 	}
 	if t := d.Transfer; t != nil && t.State == treasury.Recalled.String() {
 		return "It was not paid. The admins have recalled it, and the money is back in the treasury."
 	} else if d.Returned() != nil {
 		return "The bank transfer with the reference " + t.Reference + " came back."
-	} else if t != nil {
+	} else if t != nil && t.State == treasury.Paid.String() {
 		return "The bank transfer with the reference " + t.Reference + " arrived."
+	} else if t != nil {
+		return "The payment is final, and its bank transfer is open. " + p.Frame.State(d.Disbursement).Word + "."
 	}
 	if d.Waits == nil {
 		return sentence.Of(d.Result)
@@ -136,14 +140,27 @@ func (p paymentView) Stop() *stop {
 	return nil
 }
 
-// Transfer returns what is still to be done for the bank transfer, or nil.
-func (p paymentView) Transfer() *api.Wait {
-	for i, w := range p.Why.Waits {
-		if w.For == api.WaitPayout {
-			return &p.Why.Waits[i]
-		}
+// RepeatSteps returns how to pay again what came back or was recalled, or nil. After a partial return only the admin
+// knows what the payee lacks, so the amount stays open.
+func (p paymentView) RepeatSteps() []*suggestion {
+	d, f, back := p.Payment, p.Frame, p.Payment.Returned()
+	isRecalled := d.Transfer != nil && d.Transfer.State == treasury.Recalled.String()
+	if len(p.Repeat) > 0 || (back == nil && !isRecalled) {
+		return nil
 	}
-	return nil
+	repeat := advice.Command("treasury submit").With("repeats", d.ID).With("open")
+	if !f.HasButtons() {
+		return []*suggestion{f.Suggestion(repeat.String())}
+	}
+	if isRecalled || back.Amount == d.Amount {
+		repeat = repeat.With("amount", f.money.Plain(d.Amount))
+	}
+	form := f.Suggestion(repeat.With("title", d.Title).String())
+	if form.Button == "" { // a title can look like a flag
+		form = f.Suggestion(repeat.String())
+	}
+	_, payee, _ := strings.Cut(d.Destination, "/")
+	return buttons(form, f.labelled("Correct the bank account", f.Command("tallyvault treasury set-payee %s --address ADDRESS --post", payee).Text))
 }
 
 // future returns the present step and those to come, as far as they are certain.
@@ -160,8 +177,8 @@ func (p paymentView) future() (out []step) {
 		}
 		out = append(out, here)
 	}
-	if w := p.Transfer(); w != nil {
-		out = append(out, step{Class: "here", Title: "The bank transfer", Lines: []string{"It " + w.Sentence + "."}})
+	if j := p.Transfer; j != nil && j.Title != "" {
+		out = append(out, j.step())
 	}
 	if e := d.Earliest; e != nil {
 		held := step{Class: "later", At: e.Executed.At, Title: "The money is held for " + p.Frame.Recipient(d.Disbursement), Lines: []string{"At the earliest. Enough admins together can still roll it back."}}

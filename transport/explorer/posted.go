@@ -43,10 +43,11 @@ func (v *visit) posted(f frame) []Posted {
 
 // sharedPages has the objects of the pages that show several.
 var sharedPages = map[string][]string{
-	"/treasury": {"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"},
-	"/members":  {"key/", "keyring/", "weight/"},
-	"/people":   {"key/", "keyring/", "weight/"},
-	"/nodes":    {"setting/committee", "protocol/", "node/"},
+	"/treasury":  {"account/treasury", "setting/treasury", "setting/admins", "disbursement/", "payee/", "budget/", "house/", "pause/"},
+	"/members":   {"key/", "keyring/", "weight/"},
+	"/people":    {"key/", "keyring/", "weight/"},
+	"/transfers": {"withdrawal/"},
+	"/nodes":     {"setting/committee", "protocol/", "node/"},
 }
 
 // pageObjects returns the objects that a page shows. A name that ends with a slash stands for all of its kind.

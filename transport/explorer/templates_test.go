@@ -35,6 +35,8 @@ var views = map[string]any{
 	"receipt":    receiptView{},
 	"refused":    refusedView{},
 	"signin":     signInView{},
+	"transfer":   transferView{},
+	"transfers":  transfersView{},
 	"treasury":   treasuryView{},
 }
 

@@ -1,10 +1,12 @@
 package explorer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -18,6 +20,7 @@ type transferJob struct {
 	Stage   state
 	Title   string // the job, or "" once the transfer has ended
 	Line    string // how it stands
+	Advice  string // for its own page, or ""
 	Warning string
 
 	Actor    string // who can act, or "" if nobody has to
@@ -35,8 +38,9 @@ const maxApprovals = 3
 func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJob) {
 	approvals := map[api.Moment]string{} // the transfers of one order share their moment
 	for _, w := range list {
-		j := transferJob{Withdrawal: w, Link: f.transferLink(w), Stage: f.TransferState(w)}
+		j := transferJob{Withdrawal: w, Link: f.TransferLink(w), Stage: f.TransferState(w)}
 		if !isOpen(w) {
+			j.describeEnd(f)
 			jobs = append(jobs, j)
 			continue
 		}
@@ -63,8 +67,8 @@ func isOpen(w api.Withdrawal) bool {
 	return slices.Contains(strings.Split(openTransfers(), ","), w.State)
 }
 
-// transferLink returns the page of a transfer. That to a payee is a part of its payment's page.
-func (f frame) transferLink(w api.Withdrawal) string {
+// TransferLink returns the page of a transfer. That to a payee is a part of its payment's page.
+func (f frame) TransferLink(w api.Withdrawal) string {
 	if isOpen(w) && treasury.AccountID(w.Account).IsPayee() {
 		return f.object(api.KindDisbursement, w.ID)
 	}
@@ -95,12 +99,53 @@ func (j *transferJob) describe(f frame, approvers string) {
 	if j.HeldBack {
 		j.Title = "Decide whether the bank has paid " + transfer
 	}
+	if f.isAdmin() {
+		j.Advice = j.advice(f)
+	}
+}
+
+// advice says what an admin must know about the buttons of an open transfer.
+func (j *transferJob) advice(f frame) string {
+	month, _ := bankname.ClaimOf(j.Reference)
+	switch {
+	case j.HeldBack:
+		return ""
+	case j.Stage == toOrder || j.Stage == returned:
+		return "One order covers all transfers that are ready. Another admin approves it, and then its file is here."
+	case j.Stage == approved && month+bankname.FileOf(j.Reference) == "":
+		return "No file has this transfer. Make it once in your online banking, with its reference in the text."
+	case j.Stage == approved:
+		return "The download has all transfers of its order. Give it to the bank only once."
+	case j.Stage == taken && j.TakenBy != f.Reader.Principal:
+		return f.Person(j.TakenBy) + " has its file. Take it over only if the bank confirms that it never got it."
+	}
+	return "The bank's statement shows whether it arrived."
+}
+
+// describeEnd words a transfer that is not open. An owner whose money came back can ask for it again.
+func (j *transferJob) describeEnd(f frame) {
+	switch back := j.Returned; {
+	case back != nil:
+		j.Line = "It came back after it was recorded as paid."
+		amount := cmp.Or(back.Amount, j.Amount)
+		if _, owner, _ := strings.Cut(j.Account, "/"); owner == f.Reader.Principal && !f.Reader.Everything {
+			j.Buttons = buttons(f.labelled("Ask for it again", f.Command("tallyvault treasury withdraw --amount %s", f.money.Plain(amount)).Text))
+		}
+	case j.State == api.StateOwed:
+		j.Line = "It is booked as soon as the account can cover it."
+	case j.State == treasury.Recalled.String():
+		j.Line = "It was cancelled, and the money is back in its account."
+	case j.Debit:
+		j.Line = "It is booked."
+	case j.State == treasury.Paid.String():
+		j.Line = "The bank has paid it."
+	}
 }
 
 // awaitApproval describes a transfer about which a command is posted.
 func (j *transferJob) awaitApproval() {
-	j.IsPosted = true
-	if j.Stage == toOrder {
+	j.IsPosted, j.Advice = true, ""
+	if j.Stage == toOrder || j.Stage == returned {
 		j.Stage, j.Line = awaitsApproval, ""
 	}
 	j.Line = strings.TrimSpace(j.Line + " A command about it waits for approval.")

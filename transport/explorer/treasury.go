@@ -22,8 +22,6 @@ type treasuryView struct {
 	Summary      api.TreasurySummary
 	Chart        template.HTML
 	Waiting      []waitingGroup
-	Withdrawals  []api.Withdrawal
-	Transfers    bool // there are more withdrawals
 	Rules        api.TreasuryRules
 	Admins       api.AdminRules // without a threshold if the node is of an older release
 	Owed, Debits []api.Withdrawal
@@ -80,8 +78,6 @@ func treasuryPage(v *visit) any {
 	out.Chart = v.course(out.Frame, 190, true)
 	out.Months = v.flowMonths(out.Balance.Accrued)
 	out.readWaiting(v)
-	open := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200"))
-	out.Withdrawals, out.Transfers = open.Withdrawals, open.Next != ""
 	out.BankDays = v.rules() >= waiting.RulesWithLines
 	out.Admins = newer(v, api.GetAdminRules, stale())
 	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals

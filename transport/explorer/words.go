@@ -86,7 +86,7 @@ func (f frame) lines(text string) []string {
 // objectPages are the kinds of objects that have pages of their own.
 var objectPages = map[string]string{
 	api.KindDisbursement: "/payments/", api.KindProvider: "/providers/", api.KindPayer: "/payers/", api.KindReceipt: "/journal/", api.KindMeter: "/meters/",
-	api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/", api.KindAgreement: "/agreements/",
+	api.KindWithdrawal: "/transfers/", api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/", api.KindAgreement: "/agreements/",
 	api.KindSettlement: "/settlements/",
 }
 

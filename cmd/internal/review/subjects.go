@@ -129,6 +129,12 @@ func ObjectsOf(c *fsm.Command) (objects []string) {
 		objects = append(objects, "keyring/"+b.Principal)
 	case *fsm.Deposit:
 		objects = append(objects, api.KindAccount+"/"+b.Account)
+	case *fsm.RecordStatement:
+		for _, line := range b.Lines {
+			for _, m := range withdrawalSubjects(words.Each(line.Bookings, func(k fsm.Booking) [32]byte { return k.Withdrawal })) {
+				objects = append(objects, m.kind+"/"+m.id)
+			}
+		}
 	case *fsm.Correct:
 		objects = append(objects, api.KindAgreement+"/"+b.Payer+"/"+b.Provider)
 	}

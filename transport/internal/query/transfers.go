@@ -70,12 +70,13 @@ type withdrawalsInput struct {
 	ListInput
 	Account string `query:"account" maxLength:"128" doc:"only the withdrawals of this account that were requested last, the newest first, without further pages"`
 	State   string `query:"state" maxLength:"60" doc:"one state, or several separated by commas: requested, sent, unknown, failed, paid, recalled"`
+	Latest  bool   `query:"latest" doc:"only those that changed or came back last, the latest first, without further pages"`
 }
 
 func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawals, error) {
 	var out api.Withdrawals
 	p := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
-	if in.Account != "" {
+	if in.Account != "" || in.Latest {
 		p.left = math.MaxInt // the newest ones are known only after the walk
 	}
 	var after treasury.ID
@@ -92,15 +93,27 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 		if !r.ReadsAccount(w.Account) || in.State != "" && !slices.Contains(states, w.State) || in.Account != "" && string(w.Account) != in.Account {
 			return p.skip()
 		}
+		if in.Latest && len(out.Withdrawals) == 2*in.Limit {
+			out.Withdrawals = latestOf(out.Withdrawals, in.Limit)
+			s.OweRows(in.Limit)
+		}
 		return p.add(w.ID.String(), WithdrawalOf(s, w))
 	})
 	s.OweRows(p.skipped)
-	if in.Account != "" {
+	if in.Latest {
+		out.Withdrawals = latestOf(out.Withdrawals, in.Limit)
+	} else if in.Account != "" {
 		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
 		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
 	}
 	MarkOpen(s, out.Withdrawals)
 	return out, nil
+}
+
+// latestOf returns so many withdrawals with the latest steps, the latest first.
+func latestOf(list []api.Withdrawal, most int) []api.Withdrawal {
+	slices.SortStableFunc(list, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
+	return list[:min(len(list), most)]
 }
 
 // MarkOpen adds to the open withdrawals what follows from earlier transfers. If there is an open

@@ -70,7 +70,7 @@ func replacement() []Field {
 }
 
 func fileID(example string) Field {
-	return Field{Name: "again", Label: "ID", Hint: "The reference of one of its transfers without the last number, such as " + example}
+	return Field{Name: "again", Label: "ID", Hint: "The page of each of its transfers fills it in. It looks like " + example}
 }
 
 // sepaChecks returns the fields with which a payment leaves out the accounts that a SEPA file cannot have.
@@ -100,6 +100,10 @@ func moneyForms() []Form {
 		Words: "treasury withdraw", Fields: []Field{
 			amount, {Name: "payee", Label: "Holder and bank account", Hint: "Leave it empty if the admins have registered your account.", Optional: true},
 		},
+	}, {
+		ID: "cancel-withdrawal", Title: "Cancel your request", Roles: parties,
+		About: "The money returns to your account immediately.",
+		Words: "treasury cancel-withdrawal", Fields: []Field{object("Withdrawal")},
 	}}
 }
 
@@ -137,6 +141,7 @@ func bankRowForms() []Form {
 }
 
 func treasuryForms() []Form {
+	open := Field{Name: "open", Label: "Open the vote now", Hint: "Otherwise it stays a draft.", Kind: Switch}
 	return []Form{{
 		ID: "propose", Title: "Propose a payment from the treasury", Group: groupMoney, Roles: admins,
 		About: "The members of the treasury then vote on this disbursement.",
@@ -155,7 +160,16 @@ func treasuryForms() []Form {
 				Name: "after", Label: "Comes after", Optional: true, Suggests: "disbursement",
 				Hint: "A payment that must be final first. Pick it from the list that appears as you type its title, or enter IDs with commas between them.",
 			},
-			{Name: "open", Label: "Open the vote now", Hint: "Otherwise it stays a draft.", Kind: Switch},
+			open,
+		},
+	}, {
+		ID: "repeat", Title: "Repeat the payment", Roles: admins,
+		About: "This proposes it again with the same invoice, to the bank account that the payee has now. It can be repeated only once.",
+		Words: "treasury submit", Fields: []Field{
+			{Name: "repeats", Label: "The payment that came back or was recalled", Kind: Given},
+			{Name: "title", Label: "Purpose", Optional: true},
+			{Name: "amount", Label: "Amount", Hint: "If less came back than was paid, enter what the payee still lacks.", Optional: true},
+			open,
 		},
 	}}
 }

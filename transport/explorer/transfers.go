@@ -1,0 +1,88 @@
+package explorer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/advice"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// transfersView is the queue of all bank transfers, with the bank's lines that wait for a decision.
+type transfersView struct {
+	Frame     frame
+	Stages    []transferStage
+	Open      int
+	Next      string // address of the page with further open transfers
+	Lines     api.BankLines
+	Decisions []*suggestion // one for each bank account with such lines
+	Records   []*suggestion
+}
+
+// transferStage is the transfers that stand alike.
+type transferStage struct {
+	state
+	Jobs []transferJob
+}
+
+// Bounds of the queue: its open transfers, the ended ones among which it looks for returns, and the paid ones that it shows.
+const openShown, endedRead, paidShown = 200, 200, 10
+
+// bankCommands are the multisig commands that the queue lists while they are posted.
+var bankCommands = []fsm.Type{fsm.TypePayout, fsm.TypeRecordPayout, fsm.TypeRecall, fsm.TypeRecordStatement, fsm.TypeDeposit, fsm.TypeDebit}
+
+func transfersPage(v *visit) any {
+	f := v.frame("Treasury", "Bank transfers")
+	f.Pending = slices.DeleteFunc(slices.Clone(v.posted(f)), func(p Posted) bool {
+		return !slices.ContainsFunc(bankCommands, func(t fsm.Type) bool { return t.String() == p.Command })
+	})
+	open := read(v, api.GetWithdrawals, stale("state", openTransfers(), "after", v.request.URL.Query().Get("after"), "limit", decimalText(openShown)))
+	slices.SortStableFunc(open.Withdrawals, func(a, b api.Withdrawal) int {
+		return cmp.Or(cmp.Compare(a.Changed.At, b.Changed.At), cmp.Compare(a.Reference, b.Reference))
+	})
+	out := transfersView{Frame: f, Open: len(open.Withdrawals), Next: f.nextPage("/transfers", "after", open.Next, nil)}
+	out.Stages = byStage(v.transferJobs(f, slices.Concat(open.Withdrawals, v.endedTransfers())...))
+	out.Lines = v.undecidedLines(f)
+	for _, account := range bankAccounts(out.Lines.Lines) {
+		decide := advice.Command("treasury record-statement").With("bank-account", account).With("post")
+		out.Decisions = append(out.Decisions, f.labelled("Decide the lines of "+account, decide.String()))
+	}
+	out.Records = buttons(f.Command(waiting.RecordStatement(v.rules())),
+		f.Command("tallyvault deposit --account ACCOUNT --amount AMOUNT --reference TEXT --post"))
+	return out
+}
+
+// endedTransfers reads the latest transfers that were paid, and those among them that came back.
+func (v *visit) endedTransfers() (list []api.Withdrawal) {
+	query := stale("state", treasury.Paid.String(), "latest", "true", "limit", decimalText(endedRead))
+	if _, err := try(v, api.GetWithdrawals, query); isRefusedFilter(err) { // an older node has them only by ID
+		query.Del("latest")
+	}
+	ended, arrived := read(v, api.GetWithdrawals, query).Withdrawals, 0
+	slices.SortStableFunc(ended, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
+	for _, w := range ended {
+		if w.Returned != nil {
+			list = append(list, w)
+		} else if !w.Debit && arrived < paidShown {
+			list, arrived = append(list, w), arrived+1
+		}
+	}
+	return list
+}
+
+// byStage groups transfers in the order of their way. Rare stages stand before the ends.
+func byStage(jobs []transferJob) []transferStage {
+	stages := []transferStage{{state: toOrder}, {state: awaitsApproval}, {state: approved}, {state: taken}, {state: returned}, {state: paid}}
+	for _, j := range jobs {
+		i := slices.IndexFunc(stages, func(s transferStage) bool { return s.state == j.Stage })
+		if i < 0 {
+			i = len(stages) - 2
+			stages = slices.Insert(stages, i, transferStage{state: j.Stage})
+		}
+		stages[i].Jobs = append(stages[i].Jobs, j)
+	}
+	return slices.DeleteFunc(stages, func(s transferStage) bool { return len(s.Jobs) == 0 })
+}
