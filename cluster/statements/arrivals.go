@@ -90,6 +90,7 @@ func (w *Writer) Arrive(height uint64, at int64, readings []oracle.SubmitReading
 			return err
 		}
 		s.inEpoch(epoch).add(r.MeasuredAt, terms.intervalMs, at)
+		s.unsettled = append(s.unsettled, point{r.MeasuredAt, r.Register})
 	}
 	return nil
 }

@@ -12,6 +12,13 @@
 // which the account pays it. Until then, for the units that an agreement cuts, and for gaps in a market with a price series,
 // there are only notices.
 //
+// # Energy
+//
+// [Energy] counts by the time of measuring, for the days of any time zone. A settlement is divided by its readings, and
+// the step between two readings evenly by time. Restored units go to the readings that excluded them. A refund takes the
+// highest units of its settlement. A meter's figures come from its settlements, and the others from sums of the same
+// parts, so they agree to the unit and the cent.
+//
 // # The file
 //
 // The index is a bbolt file beside the journal. It contains nothing that the journal lacks, and no
@@ -35,7 +42,10 @@
 //	hours      market, hour of measuring,     the same sums
 //	           epoch of the settlement
 //	arrivals   provider, epoch                how long its commands took
-//	services   meter, 0                       its base, and the times that its newest readings cover
+//	services   meter, 0                       its base, the times that its newest readings cover, its unsettled registers
+//	measured   meter, settlement              units at each of its readings, units and money after refunds
+//	quarters   market, provider or payer,     units, price and fee of each quarter of an hour
+//	           day of measuring, decimals, market
 //	readings   provider or meter, day, leaf   nothing: the leaf closed readings of it
 //	notices    account, day, leaf             nothing: the leaf is a notice about the account
 //	claims     pair, month of measuring       the sums of package claim by meter and market, and the leaves of the proof

@@ -23,7 +23,7 @@ import (
 const (
 	formatPrefix  = "tallyvault statements "
 	formatVersion = 10
-	formatLayout  = 6
+	formatLayout  = 7
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.

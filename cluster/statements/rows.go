@@ -62,6 +62,8 @@ const (
 	bucketClaims
 	bucketTurnovers
 	bucketPayments
+	bucketMeasured
+	bucketQuarters
 )
 
 func (b bucket) key(key []byte) []byte {

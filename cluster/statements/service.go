@@ -16,6 +16,7 @@ const mostSpans = 64
 type service struct {
 	epoch      uint64
 	now, older Delivery
+	unsettled  []point // registers of accepted readings, which the receipt of their settlement will lack
 }
 
 // inEpoch returns the delivery for a change in an epoch.
@@ -163,7 +164,7 @@ func (s *service) encode() []byte {
 			last = c.to
 		}
 	}
-	return out
+	return appendPoints(out, s.unsettled)
 }
 
 func decodeService(_, value []byte) (service, error) {
@@ -177,6 +178,7 @@ func decodeService(_, value []byte) (service, error) {
 			one.covered = append(one.covered, span{from, last, d.signed()})
 		}
 	}
+	s.unsettled = d.points()
 	return s, d.err
 }
 

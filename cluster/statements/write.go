@@ -55,6 +55,7 @@ type Writer struct {
 	accounts  map[string]*account
 	sums      map[rowID]keptRow
 	spreads   map[hours]*spread
+	revisions map[deal][]revision
 	turnovers map[string]*turnoverDay // by account of the ledger
 	agreed    map[string]bool         // whether a pair has an agreement
 	debits    map[fsm.Identity]bool   // those of this write
@@ -65,7 +66,7 @@ func newWriter(stored *Reader, facts Facts) (w *Writer, err error) {
 	w = &Writer{
 		stored: stored, facts: facts,
 		accounts: map[string]*account{}, sums: map[rowID]keptRow{}, turnovers: map[string]*turnoverDay{},
-		agreed: map[string]bool{}, debits: map[fsm.Identity]bool{}, spreads: map[hours]*spread{},
+		agreed: map[string]bool{}, debits: map[fsm.Identity]bool{}, spreads: map[hours]*spread{}, revisions: map[deal][]revision{},
 	}
 	if w.progress, err = kept(w, bucketProgress, progressKey, zero[progress], decodeProgress); err != nil {
 		return nil, err
@@ -141,6 +142,7 @@ func (w *Writer) add(leaf uint64, body any) error {
 	if err := errors.Join(
 		w.addToTerms(body), w.listReadings(body, day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
 		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body), w.addToClaim(leaf, body), w.addToLedger(leaf, day, body, legs),
+		w.addToEnergy(body),
 	); err != nil {
 		return err
 	}
@@ -307,7 +309,7 @@ func (w *Writer) put(in bucket, key, value []byte) {
 
 // flush stores all rows that have changed.
 func (w *Writer) flush() error {
-	if err := w.addSpreads(); err != nil {
+	if err := errors.Join(w.addSpreads(), w.addRevisions()); err != nil {
 		return err
 	}
 	for _, a := range w.accounts {

@@ -20,6 +20,13 @@ func RegisterQueries(srv Server) {
 }
 
 func marketReads(g Group) {
+	readWaiting(g, "delivered", api.GetDelivered, query.Delivered,
+		rights.KeyHolders.Described("Admins and auditors. Providers and payers read their own figures and meters, and oracles their markets with the meters."),
+		"The units that count for a market, provider, payer or some meters, by the day and month of measuring",
+		"Settled and restored units count, less refunded and corrected ones; rehearsals do not. Pass exactly one of market, provider, payer and meters.",
+		"A settlement is divided by its readings, and only the step between two readings that spans midnight evenly by time, without losing a register unit or a cent.",
+		"The money follows the units, at the settlement's mean price. Restored units belong to the readings that excluded them, and a refund takes the highest units of its settlement.",
+		"Units that a later reading credits, such as those that waited below a ceiling, belong to that reading. Meters times days can be at most 4,000.")
 	Read(g, "energy-summary", api.GetEnergySummary, query.EnergySummary, rights.KeyHolders.Described("Every registered key. The figures of a market are shown to its oracles, admins and auditors."),
 		"Open readings, pending credits, disputes and oracles of every market, and the number of providers")
 	readWaiting(g, "governor", api.GetGovernor, query.Governor, rights.KeyHolders.Described("The oracles of each market, admins and auditors."),
@@ -28,7 +35,7 @@ func marketReads(g Group) {
 	Read(g, "markets", api.GetMarkets, query.Markets, rights.AnyKey, "The markets and their parameters")
 	readWaiting(g, "market-days", api.GetMarketDays, query.MarketDays, rights.KeyHolders.Described("The oracles of the market, admins and auditors."),
 		"What was delivered in a market on each day, and its price",
-		"Days are in UTC. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
+		"These are the days of settlement in UTC, without disputes; /v1/energy/delivered has the days of measuring. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
 	Read(g, "market-history", api.GetMarketHistory, query.MarketHistory, rights.AnyKey,
 		"The changes of a market's parameters: who decided them, when, and with which receipt")
 	Read(g, "market-prices", api.GetMarketPrices, query.Prices, rights.AnyKey,
@@ -49,7 +56,7 @@ func marketReads(g Group) {
 func readingReads(g Group) {
 	readWaiting(g, "meter-days", api.GetMeterDays, query.MeterDays, rights.OfMeters,
 		"What a meter delivered on each day, and its price",
-		"Days are in UTC. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
+		"These are the days of settlement in UTC, without disputes; /v1/energy/delivered has the days of measuring. Days with no settlement (real or rehearsed) and no rejected reading are omitted.")
 	readWaiting(g, "meter-readings", api.GetMeterReadings, query.MeterReadings, rights.OfMeters,
 		"The closed readings of a meter, the newest first, with what each earned or why it earned nothing",
 		"A page contains whole settlements, so it can be longer than the limit. /v1/readings has the open ones.")
