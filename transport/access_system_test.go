@@ -187,7 +187,7 @@ func (s *story) objectsByRole(t *testing.T) {
 	debit := fsm.DebitID("fee 1").String()
 	delayed := readAs[api.AdminRules](t, s, "windy", "/v1/admin-rules").Waiting[0].ID // the change of its address
 	s.shownOnlyTo(t, deal, meterB, "/v1/meters", "/v1/meters?meter="+meterB, "/v1/names?text=meter", "/v1/explain/"+meterB, "/v1/explain/meter/"+meterB,
-		"/v1/meters/"+meterB+"/readings", "/v1/meters/"+meterB+"/days", "/v1/meters/"+meterB+"/settlements",
+		"/v1/meters/"+meterB+"/readings", "/v1/meters/"+meterB+"/days", "/v1/energy/delivered?meters="+meterB, "/v1/meters/"+meterB+"/settlements",
 		"/v1/settlements?market=energy", "/v1/disputes?market=energy", "/v1/disputes?market=energy&ended=true", "/v1/disputes/energy/2", claim+"/rows")
 	s.shownOnlyTo(t, deal, "windy", "/v1/providers/windy/reputation", "/v1/agreements", "/v1/agreements/town/windy", "/v1/explain/town/windy",
 		"/v1/explain/agreement/town/windy", "/v1/claims", claim)

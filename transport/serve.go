@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/pacing"
+	"github.com/tallyvault/tallyvault/transport/internal/zone"
 )
 
 // maxRefusedRequests is the number of requests refused for lack of a budget after which a
@@ -80,7 +81,7 @@ func (srv *Server) holdAnswer(address netip.Prefix, paced *pacing.Answer, length
 // site can make a signed-in browser send such text: with a link, or in a query that the page repeats when it reloads itself.
 // Those pages stay unpacked. No site can make a client send its token.
 func acceptedCodings(r *http.Request) string {
-	signedIn := r.Header.Get("Cookie") != ""
+	signedIn := len(r.Cookies()) > len(r.CookiesNamed(zone.Cookie))
 	if signedIn && (fromOtherSite(r) || r.URL.RawQuery != "") {
 		return ""
 	}

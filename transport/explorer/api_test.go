@@ -87,7 +87,7 @@ func newInventedAPI(t *testing.T) *inventedAPI {
 	return a
 }
 
-var fromTheIndex = regexp.MustCompile(`^/v1/(statements/|claims|governor|provider-service|energy/summary|(meters|markets)/.*/(days|readings))`)
+var fromTheIndex = regexp.MustCompile(`^/v1/(statements/|claims|governor|provider-service|energy/summary|energy/delivered|(meters|markets)/.*/(days|readings))`)
 
 // read is the Read of a [Config].
 func (a *inventedAPI) read(_ context.Context, path string, query url.Values) ([]byte, error) {

@@ -5,75 +5,102 @@ import (
 	"html"
 	"html/template"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/zone"
 )
 
-// delivery is what a market or meter delivered in the last thirty days, in figures and as charts.
+// delivery is the section of a page with the last thirty days.
 type delivery struct {
-	Day           string // the last whole day, or today if there is none before
-	Units, Worth  string
-	Whole         *delivery // the thirty days, if there are several with deliveries
-	Rejected      string    // how many readings earned nothing, or ""
-	Chart, Prices template.HTML
+	energy
+	Rejected string // how many readings earned nothing, or ""
 }
 
-// delivered describes the days of a market or meter. It returns nil if there are none.
-func (f frame) delivered(days api.MarketDays) *delivery {
-	if len(days.Days) == 0 {
-		return nil
-	}
-	today := f.now.UTC()
-	byDay, rejected := map[string]api.MarketDay{}, uint64(0)
-	out := delivery{Day: "yesterday"}
-	for _, d := range days.Days {
-		byDay[d.Day] = d
+// delivered describes a count. The days of settlement add the readings that earned nothing.
+func delivered(count energy, settled api.MarketDays) delivery {
+	out, rejected := delivery{energy: count}, uint64(0)
+	for _, d := range settled.Days {
 		rejected += uint64(d.Rejected)
 	}
 	if rejected > 0 {
 		out.Rejected = phrase.Count(rejected, "reading")
 	}
-	shown, known := byDay[today.AddDate(0, 0, -1).Format(time.DateOnly)]
-	if !known {
-		shown, out.Day = days.Days[len(days.Days)-1], "on "+days.Days[len(days.Days)-1].Day
-		if shown.Day == today.Format(time.DateOnly) {
-			out.Day = "today until now"
-		}
-	}
-	out.Units, out.Worth = f.Measured(shown.Units, days.Unit), f.Amount(shown.Gross)
-	if len(days.Days) < 2 {
-		return &out // one bar says less than its figure
-	}
-	units, worth := sumOf(days.Days)
-	out.Whole = &delivery{Units: f.Measured(units, days.Unit), Worth: f.Amount(worth)}
-	out.Chart, out.Prices = f.dayCharts(days.Unit, byDay)
-	return &out
+	return out
 }
 
-// dayCharts draws the units and the money of each day.
-func (f frame) dayCharts(unit string, byDay map[string]api.MarketDay) (units, prices template.HTML) {
-	var delivered, worth []bar
-	for i := chartDays - 1; i >= 0; i-- {
-		day, class := f.now.UTC().AddDate(0, 0, -i), "s4"
-		if i == 0 {
-			class = "s1" // not over yet
-		}
-		d := byDay[day.Format(time.DateOnly)]
-		title := day.Format("2 January") + ": nothing"
-		if d.Day != "" {
-			title = day.Format("2 January") + ": " + phrase.Quantity(d.Units, unit) + ", " + f.Amount(d.Gross)
-		}
-		delivered = append(delivered, bar{title: title, class: class, value: float(d.Units)})
-		worth = append(worth, bar{name: day.Format("2 Jan"), title: title, class: class, value: float(d.Gross)})
+// A headline is the figure of one day or month.
+type headline struct {
+	When string
+	figure
+}
+
+// Headline returns yesterday, or else the newest day or month with a figure, or else nil.
+func (s energySeries) Headline() *headline {
+	ago := 1
+	for next := 0; !s.figure(s.day(ago)).Some && next < chartDays; next++ {
+		ago = next
 	}
-	units = bars(delivered, 120, "Delivered on each of the last 30 days, in "+unit, func(n float64) string {
-		return phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), unit)
+	if shown := s.figure(s.day(ago)); shown.Some {
+		return &headline{s.dayName(ago), shown}
+	}
+	for _, m := range slices.Backward(s.Months) {
+		if first, err := time.Parse(monthLayout, m.Period); err == nil {
+			return &headline{"in " + first.Format("January 2006"), s.figure(m)}
+		}
+	}
+	return nil
+}
+
+// dayName names a day. If the settled readings of a meter end within it, it says when.
+func (s energySeries) dayName(ago int) string {
+	date := s.today.AddDate(0, 0, -ago)
+	name := "on " + date.Format("2 January")
+	switch ago {
+	case 0:
+		return "today so far"
+	case 1:
+		name = "yesterday"
+	}
+	if until := time.UnixMilli(s.Until); zone.Date(until, s.in).Equal(date) {
+		name += " until " + until.In(s.in).Format("15:04")
+	}
+	return name
+}
+
+// Chart draws the units of each day. It is empty if there are none.
+func (s energySeries) Chart() template.HTML {
+	list := s.dayBars(chartDays, unitsOf)
+	return bars(list, 120, "Delivered on each of the last 30 days, in "+s.Unit, func(n float64) string {
+		return phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), s.Unit)
 	})
-	return units, bars(worth, 70, "What it was worth on each of these days", f.axis)
+}
+
+func unitsOf(p api.DeliveredPeriod) string { return p.Units }
+
+// dayBars returns a bar for each of the last days, the oldest first.
+func (s energySeries) dayBars(count int, value func(api.DeliveredPeriod) string) (list []bar) {
+	for ago := count - 1; ago >= 0; ago-- {
+		date, day := s.today.AddDate(0, 0, -ago), s.day(ago)
+		b := bar{name: date.Format("2 Jan"), title: date.Format("2 January") + ": nothing", class: "s4", value: float(value(day))}
+		if shown := s.figure(day); shown.Some {
+			b.title = date.Format("2 January") + ": " + shown.Units + ", " + shown.Worth
+		}
+		if ago == 0 {
+			b.class = "s1" // not over yet
+		}
+		list = append(list, b)
+	}
+	return list
+}
+
+// Prices draws the money of each day.
+func (s energySeries) Prices() template.HTML {
+	return bars(s.dayBars(chartDays, s.money), 70, "What it was worth on each of these days", s.frame.axis)
 }
 
 // axis writes minor units at the axis of a chart.
@@ -82,29 +109,24 @@ func (f frame) axis(minor float64) string {
 	return strings.TrimSuffix(f.money.Number(whole.String()), "."+strings.Repeat("0", int(f.money.Decimals)))
 }
 
-// week draws the last seven days of a meter without an axis. A day on which all readings earned nothing has an
+// sparks draws the last seven days of a meter without an axis. A day without units on which readings were rejected has an
 // outline.
-func (f frame) week(days api.MarketDays) template.HTML {
-	byDay, top := map[string]api.MarketDay{}, 0.0
-	for _, d := range days.Days {
-		byDay[d.Day] = d
-		top = max(top, float(d.Units))
-	}
+func (s energySeries) sparks(settled []api.MarketDay) template.HTML {
+	list := s.dayBars(weekDays, unitsOf)
+	top := highest(list)
 	if top == 0 {
 		return ""
 	}
-	var list []bar
-	said := []string{}
-	for i := 6; i >= 0; i-- {
-		d := byDay[f.now.UTC().AddDate(0, 0, -i).Format(time.DateOnly)]
-		day := bar{title: "nothing", class: "s4", value: float(d.Units)}
+	var said []string
+	for i := range list {
+		day, words := s.day(weekDays-1-i), "nothing"
 		switch {
-		case day.value > 0:
-			day.title = phrase.Quantity(d.Units, days.Unit)
-		case d.Rejected > 0:
-			day = bar{title: "nothing counted", class: "sx", value: top / 3}
+		case list[i].value > 0:
+			words, list[i].class = phrase.Quantity(day.Units, s.Unit), "s4"
+		case slices.ContainsFunc(settled, func(d api.MarketDay) bool { return d.Day == day.Period && d.Rejected > 0 }):
+			words, list[i] = "nothing counted", bar{class: "sx", value: top / 3}
 		}
-		said, list = append(said, day.title), append(list, day)
+		said = append(said, words)
 	}
 	return sparks(list, 28, "The last 7 days: "+strings.Join(said, ", "))
 }

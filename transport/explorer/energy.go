@@ -1,14 +1,11 @@
 package explorer
 
 import (
-	"html/template"
 	"math/big"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/zone"
@@ -47,6 +44,11 @@ func (v *visit) energy(f frame, kind, name string) energy {
 	return v.readEnergy(f, kind == api.KindProvider, kind, name, "months", decimalText(shownMonths))
 }
 
+// energyOfMeters reads the count of some meters. Further parameters follow as pairs.
+func (v *visit) energyOfMeters(f frame, meters []string, parameters ...string) energy {
+	return v.readEnergy(f, false, append(parameters, "meters", strings.Join(meters, ","))...)
+}
+
 // readEnergy reads a count in the reader's zone. Parameters of the API follow as pairs.
 func (v *visit) readEnergy(f frame, net bool, parameters ...string) (out energy) {
 	query := stale(append(parameters, "zone", v.zone())...)
@@ -77,7 +79,7 @@ func (s energySeries) Week() figure { return s.lastDays(weekDays) }
 func (s energySeries) Whole() figure { return s.lastDays(chartDays) }
 
 func (s energySeries) month(date time.Time) figure {
-	return s.figure(periodIn(s.Months, date.Format("2006-01")))
+	return s.figure(periodIn(s.Months, date.Format(monthLayout)))
 }
 
 func (s energySeries) lastDays(count int) figure {
@@ -102,6 +104,14 @@ func periodIn(list []api.DeliveredPeriod, name string) api.DeliveredPeriod {
 	return api.DeliveredPeriod{Period: name, Units: "0", Gross: "0", Net: "0"}
 }
 
+// MoneyName says whether the money has the fee in it.
+func (s energySeries) MoneyName() string {
+	if s.net {
+		return "Earned"
+	}
+	return "Worth"
+}
+
 func (s energySeries) money(p api.DeliveredPeriod) string {
 	if s.net {
 		return p.Net
@@ -122,28 +132,4 @@ func (s energySeries) figure(periods ...api.DeliveredPeriod) figure {
 	}
 	text := strings.TrimSuffix(strings.TrimRight(units.FloatString(oracle.MaxDecimals), "0"), ".")
 	return figure{Units: s.frame.Measured(text, s.Unit), Worth: s.frame.Amount(worth), Some: units.Sign() != 0 || worth != "0"}
-}
-
-// Chart draws the units of each day. It is empty if there are none.
-func (s energySeries) Chart() template.HTML {
-	list := s.dayBars(chartDays, func(p api.DeliveredPeriod) string { return p.Units })
-	return bars(list, 120, "Delivered on each of the last 30 days, in "+s.Unit, func(n float64) string {
-		return phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), s.Unit)
-	})
-}
-
-// dayBars returns a bar for each of the last days, the oldest first.
-func (s energySeries) dayBars(count int, value func(api.DeliveredPeriod) string) (list []bar) {
-	for ago := count - 1; ago >= 0; ago-- {
-		date, day := s.today.AddDate(0, 0, -ago), s.day(ago)
-		b := bar{name: date.Format("2 Jan"), title: date.Format("2 January") + ": nothing", class: "s4", value: float(value(day))}
-		if shown := s.figure(day); shown.Some {
-			b.title = date.Format("2 January") + ": " + shown.Units + ", " + shown.Worth
-		}
-		if ago == 0 {
-			b.class = "s1" // not over yet
-		}
-		list = append(list, b)
-	}
-	return list
 }

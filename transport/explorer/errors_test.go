@@ -112,10 +112,10 @@ func TestErrorsSayWhatFailed(t *testing.T) {
 
 // Small quantities of a large unit are added up before they are rounded.
 func TestDeliveredInSmallUnits(t *testing.T) {
-	f := frame{now: time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)}
-	found := f.delivered(api.MarketDays{Unit: "PBh", Days: []api.MarketDay{{Day: "2026-12-22", Units: "0.0333", Gross: "1"}, {Day: "2026-12-23", Units: "0.0333", Gross: "1"}}})
-	if found.Units != "33.3 TBh" || found.Whole.Units != "66.6 TBh" {
-		t.Errorf("%s yesterday, %s in all", found.Units, found.Whole.Units)
+	s := energySeries{today: time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC), in: time.UTC}
+	s.Unit, s.Days = "PBh", []api.DeliveredPeriod{{Period: "2026-12-22", Units: "0.0333", Gross: "1"}, {Period: "2026-12-23", Units: "0.0333", Gross: "1"}}
+	if s.Headline().Units != "33.3 TBh" || s.Whole().Units != "66.6 TBh" {
+		t.Errorf("%s yesterday, %s in all", s.Headline().Units, s.Whole().Units)
 	}
 }
 

@@ -132,6 +132,16 @@
     events.addEventListener('error', () => { events.close(); stopped(); again(pause); });
     again(silence);
   };
+
+  // The server counts days in the zone that this cookie names. A page that used another one is fetched again, once.
+  const zone = format({}).resolvedOptions().timeZone;
+  const cookie = `tallyvault-zone=${zone}`;
+  if (zone && !document.cookie.split('; ').includes(cookie)) {
+    document.cookie = `${cookie}; path=/; max-age=31536000; samesite=lax`;
+    changed = [...document.querySelectorAll('[data-zone]')].some((used) => used.getAttribute('data-zone') !== zone);
+    refresh();
+  }
+
   // Pages without "as of" show nothing that changes.
   if (document.querySelector('.asof')) {
     connect();

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/span"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -14,7 +15,7 @@ type marketView struct {
 	Frame      frame
 	Market     api.Market
 	Series     *seriesView
-	Delivered  *delivery
+	Delivered  delivery
 	Steady     *steadiness
 	Idle       meterList // meters that earn nothing, with the counts of all
 	Oracles    []oracleRow
@@ -48,7 +49,9 @@ func marketPage(v *visit) any {
 	out.Frame.blockMs = allowed(v, api.GetStatus, nil).BlockMs
 	allowed(v, api.GetTreasuryRules, stale()) // for the names of the signers, which older nodes state only there
 	out.Series = v.series(out.Frame, market)
-	out.Delivered = out.Frame.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
+	if out.Frame.ShowsGateways() {
+		out.Delivered = delivered(v.energy(out.Frame, oracle.KindMarket, name), allowed(v, api.GetMarketDays.Of(name), stale()))
+	}
 	if s, known := v.steadiness(name)[name]; known {
 		out.Steady = &s
 	}

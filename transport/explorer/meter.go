@@ -39,6 +39,7 @@ func metersPage(v *visit) any {
 		filters = append(filters, "idle", "true")
 	}
 	out.Meters = v.meters(out.Frame, filters...)
+	out.Meters.readEnergy(v, out.Frame)
 	out.Next = out.Frame.nextPage("/meters", "after", out.Meters.Next, same)
 	return out
 }
@@ -66,7 +67,7 @@ type meterView struct {
 	Market     api.Market
 	Priced     *meterPrices
 	Agreement  api.Agreement // of its parties, with only the lines of its market
-	Delivered  *delivery
+	Delivered  delivery
 	Conditions []api.Condition
 	Open       []readingRow // the newest first; only on the first page
 	Closed     []readingRow
@@ -100,7 +101,12 @@ func meterPage(v *visit) any {
 	if !out.First {
 		return out
 	}
-	out.Delivered = out.Frame.delivered(allowed(v, api.GetMeterDays.Of(id), stale()))
+	months := 0
+	if !out.Frame.ShowsGateways() { // a claim can come long after its month
+		months = shownMonths
+	}
+	count := v.energyOfMeters(out.Frame, []string{id}, "months", decimalText(months))
+	out.Delivered = delivered(count, allowed(v, api.GetMeterDays.Of(id), stale()))
 	out.readPresent(v, markets)
 	return out
 }

@@ -3,6 +3,7 @@ package explorer
 import (
 	"html/template"
 	"net/url"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
@@ -18,7 +19,8 @@ type meterRow struct {
 	Last     int64  // when the newest reading was measured; 0 if there is none
 	Register string // that it showed
 	fate
-	Week template.HTML // what the meter delivered on the last seven days
+	Week  template.HTML // what the meter delivered on the last seven days
+	Month figure        // and in this month; only on the page of a payer
 }
 
 // fate says in words what became of a reading, and how to colour the word.
@@ -29,6 +31,7 @@ type meterList struct {
 	Rows   []meterRow
 	Counts api.MeterCounts // of all pages
 	Next   string          // the next page begins after this name
+	Zone   string          // of the days and months in the rows, or "" if they have none
 }
 
 const metersShown = 50 // on one page
@@ -52,7 +55,7 @@ func (v *visit) tryMeters(filters ...string) (api.Meters, error) {
 
 func (f frame) meterList(found api.Meters) (out meterList) {
 	for _, m := range found.Meters {
-		row := meterRow{Meter: m, Week: f.week(api.MarketDays{Unit: m.Unit, Days: m.Days})}
+		row := meterRow{Meter: m}
 		row.describe(f)
 		out.Rows = append(out.Rows, row)
 	}
@@ -62,10 +65,33 @@ func (f frame) meterList(found api.Meters) (out meterList) {
 	return out
 }
 
+// readEnergy adds what each meter delivered.
+func (l *meterList) readEnergy(v *visit, f frame) {
+	if len(l.Rows) == 0 || !f.ShowsGateways() {
+		return
+	}
+	var ids []string
+	for _, m := range l.Rows {
+		ids = append(ids, m.Meter.Meter)
+	}
+	months := 0
+	if v.request.PathValue(api.KindPayer) != "" {
+		months = 1
+	}
+	count := v.energyOfMeters(f, ids, "days", decimalText(weekDays), "months", decimalText(months))
+	l.Zone = count.Zone
+	for _, s := range count.Series {
+		if i := slices.Index(ids, s.Meter); i >= 0 {
+			l.Rows[i].Week, l.Rows[i].Month = s.sparks(l.Rows[i].Days), s.Month()
+		}
+	}
+}
+
 // metersOf reads the meters of a provider or payer for its page, and returns the address of the page with the
 // next ones.
 func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string) {
 	out = v.meters(f, kind, name, "after", v.request.URL.Query().Get("after"))
+	out.readEnergy(v, f)
 	if out.Next != "" {
 		next = f.object(kind, name) + "?" + url.Values{"after": {out.Next}}.Encode() + "#meters"
 	}

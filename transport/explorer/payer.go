@@ -10,24 +10,18 @@ import (
 )
 
 type payerView struct {
-	Frame    frame
-	Position api.PayerPosition
-	Fund     *fund
-	Deals    deals
-	Months   []month // the newest first
-	Chart    template.HTML
-	Deposits []api.Movement // the newest first
-	Meters   []payerMeter
-	Counts   api.MeterCounts // of all its meters
+	Frame     frame
+	Position  api.PayerPosition
+	Fund      *fund
+	Deals     deals
+	Months    []month // the newest first
+	Chart     template.HTML
+	Deposits  []api.Movement // the newest first
+	Meters    meterList
+	Delivered delivery
 	// MoreMeters is the address of the page with the next ones.
 	MoreMeters string
 	Conditions []api.Condition // on which the payer can act
-}
-
-// payerMeter is a meter with its cost in this month.
-type payerMeter struct {
-	meterRow
-	Cost *api.StatementMeter // nil if it cost nothing yet
 }
 
 func payerPage(v *visit) any {
@@ -42,14 +36,15 @@ func payerPage(v *visit) any {
 	if out.Frame.provisional || !out.Frame.ShowsGateways() {
 		return out
 	}
-	out.Months = months(statement, func(m *month, s api.StatementSum) {
+	out.Delivered.energy = v.energy(out.Frame, api.KindPayer, name)
+	out.Months = months(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
 		m.Amount = difference(m.Amount, earned(s))
 		if s.Reason == "deposit" {
 			m.Out = total(m.Out, s.In)
 		}
 	})
 	out.Chart = out.Frame.bars(out.Months, "Spent each month. The table below has the figures.")
-	out.readMeters(v, name)
+	out.Meters, out.MoreMeters = v.metersOf(out.Frame, api.KindPayer, name)
 	out.Conditions = v.conditionsFor(name)
 	return out
 }
@@ -78,22 +73,6 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 	return out[:min(len(out), most)]
 }
 
-// readMeters reads a page of meters and what each cost in this month.
-func (p *payerView) readMeters(v *visit, name string) {
-	after := v.request.URL.Query().Get("after")
-	list, more := v.metersOf(p.Frame, api.KindPayer, name)
-	p.Counts, p.MoreMeters = list.Counts, more
-	// The costs are by name too, without the meters that cost nothing.
-	costs := allowed(v, api.GetStatementMeters.Of(name), stale("after", after, "limit", decimalText(metersShown)))
-	for _, m := range list.Rows {
-		row := payerMeter{meterRow: m}
-		if i := slices.IndexFunc(costs.Meters, func(c api.StatementMeter) bool { return c.Meter == m.Meter.Meter }); i >= 0 {
-			row.Cost = &costs.Meters[i]
-		}
-		p.Meters = append(p.Meters, row)
-	}
-}
-
 // Lead says how long the money lasts.
 func (p payerView) Lead() string { return p.Frame.lasting(p.Position, p.Deals.Owes) }
 
@@ -112,9 +91,4 @@ func (f frame) lasting(p api.PayerPosition, owes string) string {
 		return "How long the money lasts is known after the first settlements."
 	}
 	return "At the present rate the money lasts for " + f.Lasts(p.LastsMs) + "."
-}
-
-// Spent writes what a meter cost, without its sign.
-func (f frame) Spent(m api.StatementMeter) string {
-	return f.Amount(difference("0", total(m.Amount, m.Refunds)))
 }

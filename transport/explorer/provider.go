@@ -3,6 +3,7 @@ package explorer
 import (
 	"cmp"
 	"html/template"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type providerView struct {
 	Earned     string // since the beginning, or "" if the statement could not be read
 	Fund       *fund
 	Deals      deals
+	Delivered  delivery
 	Meters     meterList
 	MoreMeters string      // address of the page with the next ones
 	Idle       []api.Meter // some of those that earn nothing
@@ -34,6 +36,7 @@ type month struct {
 	Out               string // withdrawn by a provider, or paid in by a payer
 	Granted           string // paid to a provider by the treasury
 	Debited           string
+	Units             []string // measured in it, one for each unit
 }
 
 func providerPage(v *visit) any {
@@ -52,7 +55,8 @@ func providerPage(v *visit) any {
 	if statement.Account != "" {
 		out.Earned = earned(statement.Sums...)
 	}
-	out.Months = months(statement, func(m *month, s api.StatementSum) {
+	out.Delivered.energy = v.energy(out.Frame, api.KindProvider, name)
+	out.Months = months(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
 		m.Amount = total(m.Amount, earned(s))
 		switch s.Reason {
 		case "disbursement":
@@ -61,7 +65,6 @@ func providerPage(v *visit) any {
 			m.Out = total(m.Out, difference(s.Out, s.In))
 		}
 	})
-	out.Months = out.Months[:min(len(out.Months), shownMonths)]
 	out.Chart = out.Frame.bars(out.Months, "Earned each month. The table below has the figures.")
 	return out
 }
@@ -96,23 +99,36 @@ func (v *visit) statementFrom(account, from string) api.Statement {
 	return allowed(v, api.GetStatement.Of(account), stale("from", from, "limit", "1"))
 }
 
-// months converts the months of a statement. add adds a sum to its month.
-func months(s api.Statement, add func(*month, api.StatementSum)) []month {
-	var out []month
-	for _, stated := range slices.Backward(s.Months) {
-		first, err := time.Parse("2006-01", stated.Period)
+// months returns the newest months in which money was booked or units were measured. add adds a sum to its month.
+func months(s api.Statement, count energy, add func(*month, api.StatementSum)) (out []month) {
+	sums := map[string][]api.StatementSum{}
+	for _, series := range count.Series {
+		for _, measured := range series.Months {
+			sums[measured.Period] = nil
+		}
+	}
+	for _, stated := range s.Months {
+		sums[stated.Period] = stated.Sums
+	}
+	for _, period := range slices.Backward(slices.Sorted(maps.Keys(sums))) {
+		first, err := time.Parse(monthLayout, period)
 		if err != nil {
 			continue
 		}
 		m := month{Name: first.Format("January 2006"), From: first.Format(time.DateOnly), Until: first.AddDate(0, 1, 0).Format(time.DateOnly), Amount: "0", Out: "0", Granted: "0"}
-		for _, sum := range stated.Sums {
+		for _, sum := range sums[period] {
 			if add(&m, sum); sum.Reason == "debit" {
 				m.Debited = total(m.Debited, difference(sum.Out, sum.In))
 			}
 		}
+		for _, series := range count.Series {
+			if shown := series.month(first); shown.Some {
+				m.Units = append(m.Units, shown.Units)
+			}
+		}
 		out = append(out, m)
 	}
-	return out
+	return out[:min(len(out), shownMonths)]
 }
 
 // bars draws months.

@@ -8,12 +8,9 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/zone"
 )
 
-// zoneCookie has the name of the browser's time zone. The script sets it.
-const zoneCookie = "tallyvault-zone"
-
 // zone returns the name of the reader's time zone: that of her browser, or else of her own computer, or else UTC.
 func (v *visit) zone() string {
-	if cookie, err := v.request.Cookie(zoneCookie); err == nil && isZone(cookie.Value) {
+	if cookie, err := v.request.Cookie(zone.Cookie); err == nil && isZone(cookie.Value) {
 		return cookie.Value
 	}
 	if c := v.pages.config; c.Own && c.Clock().Location() == time.Local {

@@ -8,6 +8,9 @@ import (
 	_ "time/tzdata" // Machines without a time zone database need the zones too.
 )
 
+// Cookie has the name of a browser's time zone. The script of the pages sets it.
+const Cookie = "tallyvault-zone"
+
 // form keeps other files of the system's database from being read as a zone, such as localtime.
 var form = regexp.MustCompile(`^[A-Z][\w+-]{0,31}(/[A-Z][\w+-]{0,31}){0,2}$`)
 
