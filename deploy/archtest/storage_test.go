@@ -11,7 +11,7 @@ import (
 // unreportedFiles are the sources of a node that use files and report no fault, by the reason why they need not. An
 // entry is a file or a directory.
 var unreportedFiles = map[string]string{
-	"they are not a part of a running node": `cluster/audit cluster/backup transport/agent transport/client
+	"they are not a part of a running node": `cluster/audit cluster/backup transport/agent transport/client transport/explorer/zone.go
 		cluster/checkstore.go cluster/startcheck.go cluster/newera.go cluster/oldera.go cluster/survivor.go cluster/cosign/deprecated.go`,
 	"they run at the start, where an error refuses it": `cluster/datadir.go cluster/membersfile.go cluster/versions.go`,
 	"an error ends the node": `cluster/logstore cluster/cosign cluster/members.go cluster/oldcopy.go cluster/removal.go

@@ -165,6 +165,8 @@ func (a *inventedAPI) invent(s *schema, member string, depth int) any {
 		return json.RawMessage(a.receipt())
 	case member == "next" && s.Type == "string": // otherwise a list would have no end
 		return ""
+	case member == "zone":
+		return "Asia/Kathmandu"
 	case member == "period":
 		return "2026-11-03"
 	case len(s.Enum) > 0:

@@ -33,7 +33,10 @@ func computerZone() string {
 		name, _ = os.Readlink("/etc/localtime") // Windows has none
 	}
 	if _, below, isFile := strings.Cut(name, "zoneinfo/"); isFile {
-		return below
+		name = below
+	}
+	if name == "Etc/UTC" {
+		return time.UTC.String()
 	}
 	return strings.TrimPrefix(name, ":")
 }
