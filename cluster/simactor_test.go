@@ -54,6 +54,9 @@ func (a *simActor) sign(name string, body any, signers ...string) *fsm.Command {
 			header.Lane = "m/" + reading.Meter
 		}
 		key := envelope.KeyIDOf(a.people[signers[0]].Public().(ed25519.PublicKey))
+		if _, many := body.(*fsm.SubmitReadings); many {
+			header.Signer = (*[16]byte)(&key)
+		}
 		a.nonce = max(a.nonce, a.view.Lane(key, header.Lane)) + 1
 		header.Nonce = a.nonce
 		reflect.ValueOf(body).Elem().FieldByName("Header").Set(reflect.ValueOf(header))
