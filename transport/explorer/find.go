@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -20,8 +18,6 @@ type findView struct {
 	Many  []result // if the words stand for several objects, or are a part of their names
 	More  string   // says that others fit too
 	Why   string   // if there is none
-
-	Buttons []*suggestion // for a withdrawal, which has no page of its own
 }
 
 // maxFound bounds the names that contain the words of a reader.
@@ -46,12 +42,8 @@ func findPage(v *visit) any {
 	switch {
 	case err == nil:
 		out.Found, out.Frame.Title = &found, objectName(found.Object)
-		out.Buttons = out.Frame.transferButtons(found.Withdrawal)
 		if page := out.Page(); page != "" {
 			v.fail(&elsewhere{page})
-		}
-		if w := found.Withdrawal; w != nil {
-			out.Frame.Pending = v.postedOn(out.Frame, api.KindWithdrawal+"/"+w.ID)
 		}
 	case refused && no.Fields["objects"] != "":
 		same := v.results(out.Frame, strings.Split(no.Fields["objects"], ", "))
@@ -105,26 +97,10 @@ func (f findView) Page() string {
 	return ""
 }
 
-// hasButtonsFor reports whether buttons take the place of the command that ends a wait.
-func (f findView) hasButtonsFor(w api.Wait) bool {
-	return w.For == api.WaitPayout && len(f.Buttons) > 0
-}
-
-// Lead describes the object. A node's sentence about an open transfer has a command, so a reader with buttons gets another one.
-func (f findView) Lead() string {
-	w := f.Found.Withdrawal
-	if w == nil || !slices.ContainsFunc(f.Found.Waits, f.hasButtonsFor) {
-		return f.Found.Sentence
-	}
-	return fmt.Sprintf("%s to %s, for %s.", f.Frame.Amount(w.Amount), quoted.Text(w.Payee), f.Frame.Owner(*w))
-}
-
 // Waits lists what the object waits for. The sentence above has most of it.
 func (f findView) Waits() (list []api.Wait) {
 	for _, w := range f.Found.Waits {
-		if f.hasButtonsFor(w) {
-			w.Do = ""
-		} else if strings.Contains(f.Found.Sentence, w.Sentence) {
+		if strings.Contains(f.Found.Sentence, w.Sentence) {
 			w.Sentence = ""
 		}
 		if w.Sentence != "" || len(w.Who) > 0 {

@@ -146,14 +146,6 @@ func (f frame) TransferState(w api.Withdrawal) state {
 	return transferState(w.State, w.Reference)
 }
 
-// Take says who has a transfer that waits for the bank, to those who read all transfers.
-func (f frame) Take(w api.Withdrawal) string {
-	if !f.Reader.Everything {
-		return ""
-	}
-	return w.TakeClause()
-}
-
 func transferState(name, reference string) state {
 	if name == treasury.Failed.String() && reference == "" { // a recovery has left it
 		return toOrder
