@@ -24,7 +24,7 @@ func TestSystemPagesFollowWhatAFundUses(t *testing.T) {
 	})
 	v := views{&story{threeNodes: c, web: insecure(t)}, t, map[string]browser{}, new(uint64)}
 	v.raiseRules()
-	v.page("ada", "/", "There is no agreement yet.", "Other pages: Treasury · Markets", "not: Free to spend", "not: Newest receipts")
+	v.page("ada", "/", "There is no agreement yet.", "Other pages: Treasury · Markets", "not: free to spend", "not: Payers hold")
 
 	meter := fsm.MeterRow{Meter: meterA, Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1}
 	v.Threshold(&fsm.RegisterMeters{Market: energy, Meters: []fsm.MeterRow{meter}})
@@ -41,7 +41,7 @@ func TestSystemPagesFollowWhatAFundUses(t *testing.T) {
 	v.page("windy", "/", "There is no claim yet.", "not: 500 BLOCK")
 
 	v.Threshold(&fsm.Deposit{Account: "treasury", Asset: "BLOCK", Amount: fsm.Amount{Lo: 7}, Reference: "gift"})
-	v.page("ada", "/", money, "Free to spend 7 BLOCK", "Other pages: Markets")
+	v.page("ada", "/", money, "free to spend 7 BLOCK", "Other pages: Markets")
 	if uses := readAs[api.Reader](t, v.story, "windy", "/v1/reader").Uses; uses != (api.Uses{Claims: true}) {
 		t.Errorf("a provider reads %+v", uses)
 	}
@@ -51,6 +51,6 @@ func TestSystemPagesFollowWhatAFundUses(t *testing.T) {
 	v.accepted(t, "windy", "m/"+meterB, &fsm.SubmitReading{
 		Market: "heat", Meter: meterB, MeasuredAt: base.UnixMilli(), Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
 	})
-	v.page("ada", "/", money, "Delivered in 7 days", "Newest receipts", "not: Other pages")
-	v.page("windy", "/", "Where your money is", "not: Money from the fund")
+	v.page("ada", "/", money, "Energy in 7 days", "Payers hold", "not: Other pages")
+	v.page("windy", "/", "This month", "not: Money from the fund")
 }

@@ -41,9 +41,9 @@ func TestSystemLosses(t *testing.T) {
 	v.condition(api.MeterNotCounting, readers, "18.000 kWh")
 	v.explain("sunny", "roof", "overdue", "18.000 kWh", "wait", "not: exchange")
 	v.page("sunny", "/meters/roof", "Units wait", "lower than before", "is not paid for 6.000 kWh")
-	for _, path := range []string{"/", "/providers/sunny"} {
-		v.page("sunny", path, "is not paid for 6.000 kWh", "city disputes", "18.000 kWh")
-	}
+	v.page("sunny", "/providers/sunny", "is not paid for 6.000 kWh", "city disputes", "18.000 kWh")
+	v.page("sunny", "/", "2 things wait for you", "is not paid for 6.000 kWh", "Answer the dispute of city", "send the admins your evidence",
+		"Excluded by the oracles", "The last reading of meter roof did not count", "18 kWh")
 	v.page("city", "/payers/city", "repeated exclusions")
 	v.page("carol", "/", "repeated exclusions")
 	v.page("windy", "/", "not: Meter roof")

@@ -147,7 +147,7 @@ func TestSystemViewsOfAnAgreement(t *testing.T) {
 	v.hidden("town", "city/sunny")
 	_, none := v.as(t, "sunny", "/v1/explain/town/sunny")
 	expectText(t, "a pair without an agreement", decode[api.Problem](t, none).Fields["kind"], api.KindAgreement)
-	v.page("sunny", "/", "Waiting for others", "Agreement city/sunny: Only 200 BLOCK")
+	v.page("sunny", "/", "for others. Agreement city/sunny Only 200 BLOCK")
 
 	v.deliver(t, "sunny", meterA, 12_500, base.Add(2*time.Hour))
 	v.condition("agreement_near_ceiling", "")
@@ -304,7 +304,7 @@ func TestSystemViewsOfOwedMoney(t *testing.T) {
 	v.condition("payer_without_money", "carol ada city", "lacks 45 BLOCK for 1 settlement")
 	v.condition("payout_owed", everybody, "1 lost payout or debit is owed.", `payer/city owes 270 BLOCK (reference "wrong 2")`)
 	v.page("sunny", "/", "not: 270")
-	v.page("city", "/", "The account payer/city owes 270 BLOCK", "The payer, and the admins, who record deposits tallyvault explain payer/city")
+	v.page("city", "/", "The account payer/city owes 270 BLOCK", "Who can act: the payer, and the admins, who record deposits. What to do tallyvault explain payer/city")
 	v.page("city", "/payers/city", "The account owes 270 BLOCK for payouts or debits, and providers wait for 25 BLOCK",
 		"another one debit of city, reference wrong 2 270 BLOCK Owed", "<i>wrong</i> deposit debit of city, reference wrong 1 5,099,950 BLOCK Debited", "Paid in Debited Spent")
 
@@ -366,7 +366,7 @@ func TestSystemViewsOfATransfer(t *testing.T) {
 	v := viewsOf(t)
 	w := v.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 600}, Payee: "<i>Stranger</i>, GB29"}).ID
 	const isNew = "account is new: its owner has never been paid there"
-	v.page("carol", "/", "Transfer 600 BLOCK to “<i>Stranger</i>, GB29” for sunny The "+isNew)
+	v.page("carol", "/", "Order the transfer to sunny", "To “<i>Stranger</i>, GB29”.", "600 BLOCK", "The "+isNew)
 	v.page("carol", "/treasury", "<i>Stranger</i>, GB29 for sunny The "+isNew)
 	v.explain("carol", "withdrawal/"+w, "requested", isNew)
 	v.Threshold(&fsm.SetAccount{Principal: "sunny", Address: "Sunny, AT61"})
@@ -374,5 +374,5 @@ func TestSystemViewsOfATransfer(t *testing.T) {
 	id, _ := decodeID(t, w)
 	v.Threshold(&fsm.Recall{Withdrawals: [][32]byte{id}})
 	v.explain("sunny", "withdrawal/"+w, "recalled", "was recalled by alice and bob, and the money is back in the account provider/sunny")
-	v.page("carol", "/", "not: Transfer 600")
+	v.page("carol", "/", "not: the transfer to sunny")
 }

@@ -59,7 +59,7 @@ func TestWithdrawalThatWasNotSent(t *testing.T) {
 	text := firstPage(t, api.Reader{Principal: "ann", Role: "admin", Everything: true}, answers{
 		"/v1/conditions": api.Conditions{}, "/v1/nodes": api.Nodes{}, "/v1/treasury/withdrawals": api.Withdrawals{Withdrawals: []api.Withdrawal{left}},
 	})
-	contains(t, text, "Recall or pay 20.00 EUR to “City, AT61” for city, which were not sent before a recovery")
+	contains(t, text, "Recall or order the transfer to city It was open at a recovery, and its owner may have cancelled it. 20.00 EUR")
 	failed := left
 	failed.Reference = "wire 1"
 	if got := (frame{}).TransferState(left).Word + ", " + (frame{}).TransferState(failed).Word; got != "To be ordered, Returned" {

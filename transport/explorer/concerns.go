@@ -14,8 +14,6 @@ type concern struct {
 	Objects []string
 	Others  []api.Condition // whose sentences say something else than the first one
 	Link    string          // the page of the object, or ""
-	Warning string          // a sentence that its reader must not miss, or ""
-	Until   int64           // when it ends without anybody, or 0
 }
 
 // commandWaiting is the condition of a command that waits for the admins' delay.
@@ -60,7 +58,7 @@ func (f frame) remedyOf(c api.Condition) *suggestion {
 		if payer, provider, isOne := strings.Cut(c.Object, "/"); isOne {
 			return f.Command("tallyvault agreement set --payer %s --provider %s --ceiling AMOUNT --post", payer, provider)
 		}
-	case "payer_low":
+	case "payer_low", "payer_without_money":
 		return f.Command("tallyvault deposit --account payer/%s --amount AMOUNT --reference TEXT --post", c.Object)
 	case commandWaiting:
 		return f.Command("tallyvault command veto %s --reason REASON", c.Object)

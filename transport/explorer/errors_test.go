@@ -120,9 +120,9 @@ func TestDeliveredInSmallUnits(t *testing.T) {
 }
 
 func TestVerbsFitTheirNumbers(t *testing.T) {
-	one, two := []concern{{}}, []concern{{}, {}}
+	one, two := jobList{{Urgent: true}}, jobList{{Urgent: true}, {Urgent: true}}
 	for got, want := range map[string]string{
-		nowView{Urgent: one}.Verdict(): "One thing needs somebody now.", nowView{Urgent: two}.Verdict(): "2 things need somebody now.",
+		nowView{Jobs: one}.Verdict(): "One thing needs somebody now.", nowView{Jobs: two}.Verdict(): "2 things need somebody now.",
 		marketView{Market: api.Market{MarketRow: api.MarketRow{Stage: "live"}}, Conditions: make([]api.Condition, 2)}.Lead(): "2 things need somebody.",
 	} {
 		if got != want {

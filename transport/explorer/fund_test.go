@@ -90,7 +90,7 @@ func TestFirstPageOfEachRoleInAFund(t *testing.T) {
 		text := fundPage(fundAnswers(who[0], who[1]), "/")
 		contains(t, text, wanted...)
 		contains(t, text, "70.00 EUR were accepted in a rehearsal", "November 2026", "All 2 months")
-		lacks(t, text, "Newest receipts", "Where your money is", "could not read", "partial")
+		lacks(t, text, "Payers hold", "This month", "could not read", "partial")
 	}
 }
 
@@ -120,7 +120,7 @@ func TestAClaimStandsForManyDisputes(t *testing.T) {
 	a["/v1/energy/summary"] = api.EnergySummary{Markets: []api.MarketSummary{{Market: "mwh", OpenDisputes: singleDisputes + 1}}}
 	a["/v1/disputes"] = api.Disputes{Disputes: make([]api.Dispute, singleDisputes+1)}
 	a["/v1/claims"] = api.ClaimList{Claims: []api.Claim{{Payer: "grant", Provider: "sola", Month: "2026-11", Amounts: api.ClaimAmounts{Contested: "60"}}}}
-	contains(t, fundPage(a, "/"), "One thing waits for you.", "Waiting for you Decide the disputes about 0.60 EUR in claim grant/sola/2026-11")
+	contains(t, fundPage(a, "/"), "One thing waits for you.", "Decide the disputes in claim grant/sola/2026-11 0.60 EUR")
 }
 
 func TestChartKeepsThePlaceOfAMonthWithoutAClaim(t *testing.T) {

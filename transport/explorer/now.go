@@ -2,43 +2,33 @@ package explorer
 
 import (
 	"cmp"
-	"html/template"
-	"math/big"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// nowView is the first page: the money of a provider or payer, what waits for somebody, and an overview of the
-// rest for the others.
+// nowView is the first page: one list of what waits for somebody, and below it the reader's figures.
 type nowView struct {
 	Frame        frame
-	Urgent       []concern
-	Mine, Others []concern // what waits for the reader, and for others
-	Earnings     *earnings // if the reader is a provider
-	Payer        *api.PayerPosition
-	payerOwes    string // for lost payouts and debits
-	Fund         *fund
+	Jobs         jobList
 	manyDisputes bool // claims stand for their disputes
-	committee
-	Balance     *api.TreasuryBalance
-	Chart       template.HTML
-	Payments    []api.Disbursement
-	Posted      []Posted
-	Claims      []api.Claim // the newest; in a fund, only unfinished ones
-	Receipts    []api.ListedReceipt
-	Older       string // the journal goes on from here
-	Markets     []marketWeek
-	MoreMarkets bool        // there are more
-	Payers      []api.Payer // those whose money ends first
+	nodes        committee
+	down         []string // nodes
+
+	Figures []keyFigure // for those who are neither provider nor payer
+	Own     *ownView    // for those who are
+	Fund    *fund
 }
 
-// marketWeek is a market in the overview.
-type marketWeek struct {
-	api.Market
-	Units, Gross string // delivered in a week
-	Open         api.Uint64
+// keyFigure is a sum that leads to its page.
+type keyFigure struct {
+	Name, Link, Value string
+	Note              string
+	Warns             bool // the note does
 }
 
 func nowPage(v *visit) any {
@@ -46,30 +36,23 @@ func nowPage(v *visit) any {
 	if out.Frame.provisional {
 		return nil // the reads depend on the reader's role, and nodes count refused ones against her
 	}
-	found := read(v, api.GetConditions, nil)
-	critical := slices.IndexFunc(found.Conditions, func(c api.Condition) bool { return c.Severity != api.Critical })
-	if critical < 0 {
-		critical = len(found.Conditions)
-	}
-	out.Urgent = out.Frame.Concerns(found.Conditions[:critical])
+	conditions := read(v, api.GetConditions, nil).Conditions
+	markets := allowed(v, api.GetMarkets, stale()).Markets
 	if out.personal() {
-		out.readOwn(v)
-		out.readMoney(v)
+		out.Own = v.own(out.Frame)
 	} else {
-		out.readMoney(v)
+		out.nodes, _ = v.committee()
 		out.readPosted(v)
 		out.readTransfers(v)
-		out.readMarkets(v)
-		if out.Frame.ShowsGateways() {
-			out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
-		}
-		out.committee, _ = v.committee()
+		out.readLines(v)
+		out.readEnergy(v, markets)
 	}
+	out.readTreasury(v)
+	out.readPayers(v)
+	out.readDisputes(v, markets)
 	out.readClaims(v)
-	out.addConditions(found.Conditions[critical:])
-	if out.Frame.ShowsGateways() {
-		out.Receipts, out.Older = v.receipts("", "", 8)
-	}
+	out.addConditions(v, conditions)
+	out.findDown(conditions)
 	return out
 }
 
@@ -78,100 +61,103 @@ func (n *nowView) personal() bool {
 	return n.Frame.Reader.Role == api.KindProvider || n.Frame.Reader.Role == api.KindPayer
 }
 
-func (n *nowView) readOwn(v *visit) {
-	if n.Frame.Reader.Role == api.KindProvider {
-		own := v.earnings(n.Frame, n.Frame.Reader.Principal)
-		n.Earnings = &own
+// readEnergy adds the figure of the first market for energy, or else of the first one.
+func (n *nowView) readEnergy(v *visit, markets []api.Market) {
+	if len(markets) == 0 || !n.Frame.ShowsGateways() {
 		return
 	}
-	own := read(v, api.GetPayerPosition.Of(n.Frame.Reader.Principal), stale())
-	n.Payer, n.payerOwes = &own, v.account(api.KindPayer, n.Frame.Reader.Principal).OwedPayouts
-}
-
-// readMoney reads the treasury's part of the page.
-func (n *nowView) readMoney(v *visit) {
-	if !n.Frame.Reader.Treasury || !n.Frame.showsTreasury() {
-		return
-	}
-	if n.Balance = part(v, api.GetTreasuryBalance, stale()); n.Balance == nil {
-		return
-	}
-	n.Chart = v.course(n.Frame, 110, false)
-	n.Payments = allowed(v, api.GetDisbursements, stale("status", livePayments, "limit", "50")).Disbursements
-	n.addVotes()
-}
-
-// shownConcerns is the number of open disputes and transfers from which on the page reads no more of them.
-const shownConcerns = 100
-
-// singleDisputes is the most disputes of a market that a fund lists one by one. A contest opens one for each row.
-const singleDisputes = 3
-
-// marketsShown is the number of markets in the overview.
-const marketsShown = 8
-
-// readMarkets reads what each market delivered in the last seven days.
-func (n *nowView) readMarkets(v *visit) {
-	markets := part(v, api.GetMarkets, stale())
-	if markets == nil {
-		return
-	}
-	progress := v.progress()
-	for _, m := range markets.Markets {
-		switch open := progress[m.Market].OpenDisputes; {
-		case open > singleDisputes && !n.Frame.ShowsGateways():
-			n.manyDisputes = true
-		case open > 0 && len(n.Mine)+len(n.Others) < shownConcerns:
-			n.readDisputes(v, m.Market)
-		}
-		if !n.Frame.ShowsGateways() {
-			continue
-		}
-		if n.MoreMarkets = len(n.Markets) == marketsShown; n.MoreMarkets {
-			continue
-		}
-		row := marketWeek{Market: m, Open: progress[m.Market].OpenReadings}
-		days := part(v, api.GetMarketDays.Of(m.Market), stale("days", "7"))
-		if days == nil {
-			continue // a row without figures says nothing
-		}
-		row.Units, row.Gross = sumOf(days.Days)
-		n.Markets = append(n.Markets, row)
+	m := markets[max(0, slices.IndexFunc(markets, func(m api.Market) bool {
+		_, isEnergy := unit.Power(unit.KWh, m.Unit)
+		return isEnergy
+	}))]
+	if series := v.energy(n.Frame, oracle.KindMarket, m.Market).Series; len(series) > 0 {
+		week := series[0].Week()
+		n.Figures = append(n.Figures, keyFigure{
+			Name: label(m.Market) + " in 7 days", Link: n.Frame.object(oracle.KindMarket, m.Market), Value: week.Units, Note: week.Worth,
+		})
 	}
 }
 
-// sumOf adds up what was delivered on some days, and what it was worth.
-func sumOf(days []api.MarketDay) (units, gross string) {
-	sum, worth := new(big.Rat), "0"
-	for _, d := range days {
-		if n, ok := new(big.Rat).SetString(d.Units); ok {
-			sum.Add(sum, n)
-		}
-		worth = total(worth, d.Gross)
+// readTreasury adds the treasury's figure and its votes.
+func (n *nowView) readTreasury(v *visit) {
+	f := n.Frame
+	if !f.Reader.Treasury || !f.showsTreasury() {
+		return
 	}
-	return sum.FloatString(12), worth
+	balance := part(v, api.GetTreasuryBalance, stale())
+	if balance == nil {
+		return
+	}
+	payments := allowed(v, api.GetDisbursements, stale("status", livePayments, "limit", "50"))
+	n.addVotes(payments.Disbursements)
+	free := keyFigure{Name: "Treasury, free to spend", Link: f.Link("/treasury"), Value: f.Amount(f.Spendable(balance.TreasuryMoney))}
+	if f.Some(balance.SetAside) {
+		free.Note, free.Warns = f.Amount(balance.SetAside)+" set aside for owed money", true
+	} else if count := len(payments.Disbursements); count > 0 && payments.Next == "" {
+		free.Note = f.Count(count, "payment") + " under way"
+	}
+	n.Figures = append(n.Figures, free)
 }
+
+// readPayers adds the money of all payers, and names the one whose money ends within a day.
+func (n *nowView) readPayers(v *visit) {
+	const day = 24 * 60 * 60 * 1000
+	f := n.Frame
+	if !f.Reader.Everything || !f.ShowsGateways() {
+		return
+	}
+	list := allowed(v, api.GetPayers, stale("soonest", "true", "limit", "1"))
+	if len(list.Payers) == 0 {
+		return
+	}
+	held := keyFigure{Name: "Payers hold", Link: f.Link("/payers"), Value: f.Amount(list.Balance)}
+	if first := list.Payers[0]; first.LastsMs != nil && *first.LastsMs <= day {
+		held.Note, held.Warns = f.Person(first.Payer)+": "+f.Lasts(first.LastsMs)+" left", true
+	}
+	n.Figures = append(n.Figures, held)
+}
+
+// findDown finds the nodes that do not answer. A member hears of them only once the committee has stopped.
+func (n *nowView) findDown(conditions []api.Condition) {
+	if outage := n.Frame.Outage; outage != nil && outage.Condition == api.NodeCutOff {
+		return // the fault may be that of the answering node
+	} else if outage == nil && n.personal() {
+		return
+	}
+	for _, c := range conditions {
+		if c.Condition == "node_silent" {
+			n.down = append(n.down, c.Object)
+		}
+	}
+	for _, m := range n.nodes.Members { // the condition comes some seconds later
+		if m.Standing == "active" && m.Peer != nil && m.Peer.Seen && !m.Peer.Reached {
+			n.down = append(n.down, m.Node.Node)
+		}
+	}
+	n.down = slices.Compact(slices.Sorted(slices.Values(n.down)))
+}
+
+// IsBad reports whether the page begins with trouble.
+func (n nowView) IsBad() bool { return len(n.down)+len(n.Jobs.urgent()) > 0 }
 
 // Verdict is the first sentence of the page.
 func (n nowView) Verdict() string {
 	switch {
-	case len(n.Urgent) > 0:
-		return needSomebody(len(n.Urgent)) + " now."
-	case n.personal() && n.fundSentence() != "":
-		return n.fundSentence()
-	case n.personal() && !n.Frame.ShowsGateways():
-		return "This page is incomplete."
-	case n.Earnings != nil && n.Earnings.Available():
-		return n.Frame.Amount(n.Earnings.Position.Totals.Available) + " can be paid out now."
-	case n.Earnings != nil:
-		return n.Earnings.Unavailable()
-	case n.Payer != nil:
-		return n.Frame.Amount(n.Payer.Balance) + " are left."
-	case len(n.Mine) > 0:
+	case len(n.down) == 1:
+		return "Node " + n.down[0] + " is down."
+	case len(n.down) > 1:
+		return "Nodes " + phrase.List(n.down, "and") + " are down."
+	case len(n.Jobs.urgent()) > 0:
+		return needSomebody(len(n.Jobs.urgent())) + " now."
+	case n.Own != nil && n.Frame.ShowsGateways():
+		return n.Own.verdict()
+	case n.Own != nil:
+		return cmp.Or(n.fundSentence(), "This page is incomplete.")
+	case len(n.Jobs.mine()) > 0:
 		return n.waits()
 	case len(n.Frame.Gaps()) > 0:
 		return "This page is incomplete."
-	case len(n.Others) > 0:
+	case len(n.Jobs) > 0:
 		return "Nothing is urgent."
 	}
 	return "All is well."
@@ -179,20 +165,34 @@ func (n nowView) Verdict() string {
 
 // Lead is the sentence below it.
 func (n nowView) Lead() string {
-	switch {
-	case len(n.Urgent) > 0:
-		return "Each has its next command. What is recorded already is not lost."
-	case n.Payer != nil:
-		return n.Frame.lasting(*n.Payer, n.payerOwes) + " " + n.waits()
-	case n.Earnings != nil && n.Frame.Some(n.Earnings.Owes) && !n.Frame.ShowsGateways():
-		return "You owe " + n.Frame.Amount(n.Earnings.Owes) + " for corrections, payouts or debits. " + n.waits()
-	case n.Earnings != nil:
+	const safe = "What is recorded already is not lost."
+	switch urgent := len(n.Jobs.urgent()); {
+	case urgent > 0 && len(n.down) > 0:
+		return needSomebody(urgent) + " now. " + safe
+	case urgent > 0:
+		return safe
+	case len(n.down) > 0:
+		return n.nodesSentence() + n.waits()
+	case n.Own != nil:
+		return n.Own.lead() + n.waits()
+	case len(n.Jobs.mine()) == 0 && len(n.Frame.Gaps()) > 0:
 		return n.waits()
 	}
-	if said := n.fundSentence(); said != "" {
-		return said + " " + n.waitsForOthers()
+	return n.nodesSentence() + n.fundSentence()
+}
+
+// nodesSentence counts the working nodes, if the reader may know them. It ends with a space.
+func (n nowView) nodesSentence() string {
+	c := n.nodes
+	switch {
+	case c.Tally == "":
+		return ""
+	case c.Working == c.Active && c.Active > 1:
+		return "All " + n.Frame.Count(c.Active, "node") + " work. "
 	}
-	return n.ending() + n.waitsForOthers()
+	works := phrase.Verb(uint64(c.Working), "works", "work")
+	needed := decimalText(c.Needed) + " " + phrase.Verb(uint64(c.Needed), "is", "are") + " needed. "
+	return decimalText(c.Working) + " of " + n.Frame.Count(c.Active, "node") + " " + works + ", and " + needed
 }
 
 // fundSentence sums up the claims, if they are all that the cluster pays.
@@ -203,42 +203,15 @@ func (n nowView) fundSentence() string {
 	return n.Fund.Sentence()
 }
 
-// waits counts what waits for the reader.
-func (n nowView) waits() string {
-	if len(n.Frame.Gaps()) > 0 {
-		return atLeast(n.Mine, "you")
-	}
-	if len(n.Mine) == 0 {
-		return "Nothing waits for you."
-	}
-	return things(len(n.Mine)) + " " + phrase.Verb(uint64(len(n.Mine)), "waits", "wait") + " for you."
-}
+func (n nowView) waits() string { return n.Frame.waitFor(n.Jobs.mine(), "you") }
 
-func (n nowView) waitsForOthers() string {
-	if len(n.Frame.Gaps()) > 0 {
-		return atLeast(n.Others, "others")
-	}
-	if len(n.Others) == 0 {
-		return "Nobody else has to do anything."
-	}
-	return things(len(n.Others)) + " " + phrase.Verb(uint64(len(n.Others)), "waits", "wait") + " for others."
-}
+// WaitsForOthers is the heading of the folded jobs.
+func (n nowView) WaitsForOthers() string { return n.Frame.waitFor(n.Jobs.Others(), "others") }
 
-// atLeast counts what waits for somebody, on a page with gaps.
-func atLeast(known []concern, whom string) string {
-	if len(known) == 0 {
-		return "It is not known whether something waits for " + whom + "."
-	}
-	n := uint64(len(known))
-	return "At least " + phrase.Count(n, "thing") + " " + phrase.Verb(n, "waits", "wait") + " for " + whom + "."
-}
-
-// ending names the payer whose money ends within a day.
-func (n nowView) ending() string {
-	const day = 24 * 60 * 60 * 1000
-	if len(n.Payers) == 0 || n.Payers[0].LastsMs == nil || *n.Payers[0].LastsMs > day {
-		return ""
-	}
-	first := n.Payers[0]
-	return "The money of " + cmp.Or(first.DisplayName, first.Payer) + " lasts for only " + n.Frame.Lasts(first.LastsMs) + ". "
+// Unfolds reports whether the reader needs the jobs of others: she only watches, or has just handed one on, or one
+// has a warning.
+func (n nowView) Unfolds() bool {
+	onlyWatches := n.Frame.Reader.Principal == "" || n.Frame.Reader.Role == genesis.RoleAuditor
+	warns := slices.ContainsFunc(n.Jobs.Others(), func(j job) bool { return len(j.Warnings) > 0 })
+	return onlyWatches || warns || len(n.down) > 0 || n.Frame.Notice != ""
 }

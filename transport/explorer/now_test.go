@@ -55,7 +55,7 @@ func contains(t *testing.T, text string, wanted ...string) {
 // someTrouble is a full disk, a silent meter of sunny, and the money of city, which ends soon.
 func someTrouble() api.Conditions {
 	return api.Conditions{Conditions: []api.Condition{
-		{Condition: "disk_low", Severity: api.Warning, Object: "node-a", Who: "node-a", Sentence: "The disk of node-a is almost full.", Actor: "its operator"},
+		{Condition: "disk_low", Severity: api.Warning, Object: "node-a", Who: "node-a", Sentence: "The disk of node-a is almost full.", Actor: "its operator", Command: "df -h DIR"},
 		{Condition: "meter_silent", Severity: api.Warning, Object: "roof", Market: "energy", Who: "sunny", WhoName: "Sunny Roofs", Sentence: "Meter roof is silent.", Actor: "the provider"},
 		{Condition: "payer_low", Severity: api.Warning, Object: "city", Who: "city", WhoName: "City of Harbour", Sentence: "The money of city ends soon.", Actor: "the payer"},
 	}}
@@ -65,10 +65,10 @@ func someTrouble() api.Conditions {
 func TestFirstPageOfAProviderAndAPayer(t *testing.T) {
 	position := api.Position{Provider: "sunny", Active: true, Totals: api.PositionTotals{Available: "123456", Held: "700", Measured: "0", Credited: "9", PaidOut: "0", Receivable: "0"}}
 	provider := firstPage(t, api.Reader{Principal: "sunny", Role: api.KindProvider}, answers{"/v1/conditions": someTrouble(), "/v1/providers/sunny/position": position})
-	contains(t, provider, "1,234.56 EUR can be paid out now. One thing waits for you.", "Held 7.00 EUR", "Waiting for you Meter roof is silent.")
+	contains(t, provider, "1,234.56 EUR can be paid out now. One thing waits for you.", "Meter roof is silent Open", "treasury withdraw --amount 1234.56")
 	lasts := int64(3 * 24 * 60 * 60 * 1000)
 	payer := firstPage(t, api.Reader{Principal: "city", Role: api.KindPayer}, answers{"/v1/conditions": someTrouble(), "/v1/payers/city/position": api.PayerPosition{Payer: "city", Balance: "5000", Receivable: "0", LastsMs: &lasts}})
-	contains(t, payer, "50.00 EUR are left. At the present rate the money lasts for 3 days. One thing waits for you.", "Waiting for you The money of city ends soon.", "Waiting for others Meter roof is silent. Sunny Roofs")
+	contains(t, payer, "50.00 EUR are left. At the present rate the money lasts for 3 days. One thing waits for you.", "The money of city ends soon", "One thing waits for others. Meter roof is silent Who can act: Sunny Roofs.")
 	if strings.Contains(provider+payer, "disk") {
 		t.Errorf("the page is about machines:\n%s\n%s", provider, payer)
 	}
@@ -79,11 +79,11 @@ func TestFirstPageShowsClaims(t *testing.T) {
 		return api.ClaimList{Claims: []api.Claim{{Payer: "grant", Provider: "sunny", Month: "2026-11", Monthly: true, Stage: stage, Sentence: "It waits.", Actor: "they"}}}
 	}
 	verifier := firstPage(t, api.Reader{Principal: "vera", Role: "oracle"}, answers{"/v1/conditions": api.Conditions{}, "/v1/nodes": api.Nodes{}, "/v1/claims": claims(api.ClaimVerifying)})
-	contains(t, verifier, "Waiting for you Claim grant/sunny/2026-11: It waits.", "Claims All claims sunny, 2026-11 Verifying")
+	contains(t, verifier, "One thing waits for you.", "Claim grant/sunny/2026-11 It waits.")
 	company := firstPage(t, api.Reader{Principal: "sunny", Role: api.KindProvider}, answers{
 		"/v1/conditions": api.Conditions{}, "/v1/claims": claims(api.ClaimPayable), "/v1/providers/sunny/position": api.Position{Provider: "sunny", Totals: api.PositionTotals{Available: "5"}},
 	})
-	if contains(t, company, "Waiting for others Claim", "Do not withdraw"); strings.Contains(company, "treasury withdraw") {
+	if contains(t, company, "waits for others. Claim", "Do not withdraw"); strings.Contains(company, "treasury withdraw") {
 		t.Errorf("the page suggests a withdrawal:\n%s", company)
 	}
 }
@@ -97,16 +97,16 @@ func TestFirstPageOfAnAdmin(t *testing.T) {
 	text := firstPage(t, api.Reader{Principal: "ann", Role: "admin", Everything: true, Treasury: true}, answers{
 		"/v1/conditions": someTrouble(), "/v1/nodes": api.Nodes{}, "/v1/treasury/balance": api.TreasuryBalance{}, "/v1/treasury/course": api.TreasuryCourse{},
 		"/v1/treasury/disbursements": api.Disbursements{Disbursements: []api.Disbursement{vote("Roof", "ann", "ben"), vote("Cables", "ben")}},
-		"/v1/treasury/withdrawals":   api.Withdrawals{Withdrawals: []api.Withdrawal{{ID: "1", State: "requested", Account: "provider/sunny", Amount: "900", Payee: "Stranger, GB29", NewAddress: true}, {ID: "2", State: "sent", Account: "payee/acme", Amount: "100", Payee: "Acme, AT61"}}},
-		"/v1/markets":                api.Markets{Markets: []api.Market{{MarketRow: api.MarketRow{Market: "energy"}}}},
+		"/v1/treasury/withdrawals":   api.Withdrawals{Withdrawals: []api.Withdrawal{{ID: "1", State: "requested", Account: "provider/sunny", Amount: "900", Payee: "Stranger, GB29", NewAddress: true}, {ID: "2", State: "sent", Account: "payee/acme", Amount: "100", Payee: "Acme, AT61", Reference: "P1", TakenBy: "ben"}}},
+		"/v1/markets":                api.Markets{Markets: []api.Market{{MarketRow: api.MarketRow{Market: "energy", Unit: "kWh"}}}},
 		"/v1/energy/summary":         api.EnergySummary{Markets: []api.MarketSummary{{Market: "energy", OpenDisputes: 1}}},
-		"/v1/disputes":               api.Disputes{Disputes: []api.Dispute{{Market: "energy", Number: 1, Opener: "city", Gross: "458", Meter: "roof"}}},
+		"/v1/disputes":               api.Disputes{Disputes: []api.Dispute{{Market: "energy", Number: 1, Opener: "city", Gross: "458", Meter: "roof", Units: 143, Decimals: 1}}},
 		"/v1/payers":                 api.Payers{Payers: []api.Payer{{Payer: "city", DisplayName: "City of Harbour", Balance: "5", Receivable: "0", LastsMs: &lasts}}},
 	})
-	contains(t, text, "4 things wait for you. The money of City of Harbour lasts for only 13 hours. 4 things wait for others.",
-		"Decide the dispute of city about 4.58 EUR for meter roof", "Transfer 9.00 EUR to “Stranger, GB29” for sunny The account is new: its owner has never been paid there",
-		"Record whether 1.00 EUR arrived at “Acme, AT61” for acme", "Vote on “Roof”, 5.00 EUR to acme",
-		"Waiting for others Vote on “Cables”, 5.00 EUR to acme Ben can still vote.")
+	mine, others, _ := strings.Cut(text, "4 things wait for others.")
+	contains(t, mine, "4 things wait for you.", "Decide the dispute of City of Harbour Meter roof, 14.3 kWh. 4.58 EUR", "Vote on “Roof” To acme. 5.00 EUR",
+		"Order the transfer to sunny The admins have not ordered it yet. To “Stranger, GB29”. The account is new: its owner has never been paid there", "Record whether the transfer to acme arrived Taken to the bank by ben.")
+	contains(t, others, "Vote on “Cables” To acme. Who can act: ben.", "Who can act: node-a. What to do df -h DIR", "City of Harbour: 13 hours left")
 }
 
 func TestVotesNeeded(t *testing.T) {

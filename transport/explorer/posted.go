@@ -2,12 +2,9 @@ package explorer
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // Posted is a command that waits for signatures, or several that were posted together. Each node has only a part of the
@@ -102,13 +99,7 @@ func (f frame) seesAllPosted() bool {
 	return f.Reader.Everything && f.visit.pages.config.ReadPosted != nil && len(f.visit.gaps) == 0
 }
 
-// readPosted adds the commands that wait for signatures.
-func (n *nowView) readPosted(v *visit) {
-	n.Posted = v.posted(n.Frame)
-	for _, p := range n.Posted {
-		first, _, _ := strings.Cut(p.Words, "\n")
-		c := concern{Link: "#posted-" + p.ID}
-		c.Sentence, c.Actor = fmt.Sprintf("Approve or decline: %.160s", first), waiting.Admins
-		n.add(p.Waits, c)
-	}
+// pays reports whether the command orders a transfer to a provider, and the reader has not declined it.
+func (p Posted) pays(provider string) bool {
+	return p.Command == "payout" && p.MayDecline && p.belongsTo("principal/"+provider)
 }

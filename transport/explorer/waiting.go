@@ -1,32 +1,26 @@
 package explorer
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// named are conditions about votes, bank transfers and disputes, which the first page lists one by one.
-var named = []string{"vote_lapsing", "payout_unrecorded", "payout_not_sent", "dispute_overdue", api.ProviderDisputed}
-
-// shownPayments bounds the payments in the overview.
-const shownPayments = 6
-
-// add lists something that waits for the reader or for others.
-func (n *nowView) add(mine bool, c concern) {
-	if mine {
-		c.Actor = ""
-		n.Mine = append(n.Mine, c)
-	} else {
-		n.Others = append(n.Others, c)
-	}
-}
+const (
+	// listedJobs bounds the transfers, and the disputes of a market, that have rows of their own.
+	listedJobs = 20
+	// mostJobs is the number of jobs from which on the page reads no further disputes.
+	mostJobs = 100
+	// singleDisputes is the most disputes of a market that a fund lists one by one. A contest opens one for each row.
+	singleDisputes = 3
+)
 
 // isAdmin reports whether the reader can take the decisions of admins.
 func (f frame) isAdmin() bool { return f.Reader.Role == genesis.RoleAdmin }
@@ -40,30 +34,68 @@ func (f frame) canAct(d api.Disbursement) bool {
 	return slices.Contains(waiting.Actors(d, func() []string { return admins }), f.Reader.Principal)
 }
 
+// readPosted adds the commands that wait for signatures, in the order in which they can be approved.
+func (n *nowView) readPosted(v *visit) {
+	for _, p := range v.posted(n.Frame) {
+		first, _, _ := strings.Cut(p.Words, "\n")
+		j := job{Title: sentence.Unfinished(fmt.Sprintf("%.160s", first)), Line: p.Standing, Mine: p.Waits, Posted: &p}
+		if p.Waits {
+			j.Title = "Approve or decline: " + j.Title
+		}
+		n.Jobs.add(j)
+	}
+}
+
+// addUnlessPosted adds a job, unless a posted command does it. The row of that command then gets its link and warnings.
+func (n *nowView) addUnlessPosted(j job, kind, name string) {
+	for i, row := range n.Jobs {
+		if row.Posted == nil || !n.Frame.isProposed([]Posted{*row.Posted}, kind, name) {
+			continue
+		}
+		for _, warning := range j.Warnings {
+			if len(row.Posted.Objects) > 2 { // more than a transfer and its owner
+				warning = j.Title + ". " + warning
+			}
+			row.Warnings = append(row.Warnings, warning)
+		}
+		if row.covers, row.Link = append(row.covers, j.Object), j.Link; len(row.covers) > 1 {
+			row.Link = "" // the review has them all
+		}
+		n.Jobs[i] = row
+		return
+	}
+	n.Jobs.add(j)
+}
+
+// paymentObject names a payment and its transfer, which have the same ID.
+func paymentObject(id string) string { return api.KindDisbursement + "/" + id }
+
 // addVotes adds the payments that wait for people.
-func (n *nowView) addVotes() {
-	for _, d := range n.Payments {
+func (n *nowView) addVotes(payments []api.Disbursement) {
+	f := n.Frame
+	for _, d := range payments {
 		if d.Waits == nil {
 			continue
 		}
-		payment := "“" + d.Title + "”, " + n.Frame.Amount(d.Amount) + " to " + n.Frame.Recipient(d)
-		c := concern{Link: n.Frame.Link("/payments/" + d.ID)}
-		if d.Waits.Until != nil {
-			c.Until = d.Waits.Until.At
+		j := job{
+			Object: paymentObject(d.ID), Link: f.object(api.KindDisbursement, d.ID),
+			Line: "To " + f.Recipient(d) + ".", Amount: f.Amount(d.Amount), Mine: f.canAct(d),
 		}
-		switch d.Waits.For {
+		if d.Waits.Until != nil {
+			j.Until = d.Waits.Until.At
+		}
+		switch title := "“" + d.Title + "”"; d.Waits.For {
 		case treasury.WaitVotes:
-			c.Sentence, c.Actor = "Vote on "+payment, n.Frame.WaitLines(d.Waits).Rest
+			j.Title, j.Verb, j.Actor = "Vote on "+title, "Vote", f.Together(d.Waits.Missing)
 		case treasury.WaitOpening:
-			c.Sentence, c.Actor = "Open the vote on "+payment, n.Frame.Proposer(d)
+			j.Title, j.Verb, j.Actor = "Open the vote on "+title, "Open the vote", f.Proposer(d)
 		case treasury.WaitConfirmation:
-			c.Sentence, c.Actor = "Confirm "+payment, "two admins other than "+n.Frame.Proposer(d)
+			j.Title, j.Verb, j.Actor = "Confirm "+title, "Confirm", "two admins other than "+f.Proposer(d)
 		default:
 			continue
 		}
-		n.add(n.Frame.canAct(d), c)
+		n.Jobs.add(j)
 	}
-	n.Payments = n.Payments[:min(len(n.Payments), shownPayments)]
 }
 
 // readTransfers adds the bank transfers that admins must make or record.
@@ -71,27 +103,48 @@ func (n *nowView) readTransfers(v *visit) {
 	if !n.Frame.Reader.Everything {
 		return
 	}
-	for _, w := range allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "20")).Withdrawals {
-		c := concern{Link: n.Frame.object(api.KindWithdrawal, w.ID), Warning: n.Frame.Doubt(w)}
-		c.Actor, c.Since = waiting.Admins, w.Changed.At
-		// The bank gets the address, which can name somebody else than the owner of the money.
-		amount, to := n.Frame.Amount(w.Amount), "“"+w.Payee+"” for "+n.Frame.Owner(w)
-		switch {
-		case w.State == "sent" || w.State == "unknown":
-			c.Sentence = "Record whether " + amount + " arrived at " + to
-			if take := w.TakeClause(); take != "" {
-				c.Sentence += " (" + take + ")"
-			}
-			if steps := n.Frame.transferButtons(&w); len(steps) > 0 {
-				c.Command = steps[0].Text
-			}
-		case w.NotSent:
-			c.Sentence = "Recall or pay " + amount + " to " + to + ", which were not sent before a recovery"
-		default:
-			c.Sentence = "Transfer " + amount + " to " + to
-		}
-		n.add(n.Frame.isAdmin(), c)
+	list := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", decimalText(listedJobs)))
+	for _, t := range v.transferJobs(n.Frame, list.Withdrawals...) {
+		n.addUnlessPosted(n.Frame.transferRow(t), api.KindWithdrawal, t.ID)
 	}
+	if list.Next != "" {
+		n.Jobs.add(n.Frame.adminsJob("More transfers wait", n.Frame.Link("/transfers")))
+	}
+}
+
+// adminsJob begins a job for the admins.
+func (f frame) adminsJob(title, link string) job {
+	return job{Title: title, Link: link, Mine: f.isAdmin(), Actor: waiting.Admins}
+}
+
+// transferRow converts a transfer. Its page has the other buttons, and the commands.
+func (f frame) transferRow(t transferJob) job {
+	j := job{
+		Object: paymentObject(t.ID), Link: t.Link, Title: t.Title, Line: t.Line, Amount: f.Amount(t.Amount),
+		Mine: t.IsMine, Actor: t.Actor,
+	}
+	if t.Warning != "" { // the address can name somebody else than the owner of the money
+		j.Line, j.Warnings = j.Line+" To “"+t.Payee+"”.", []string{t.Warning}
+	}
+	if t.IsMine && len(t.Buttons) > 0 {
+		j.Step = t.Buttons[0]
+	}
+	return j
+}
+
+// readLines adds one job for the undecided lines of bank statements.
+func (n *nowView) readLines(v *visit) {
+	list := v.undecidedLines(n.Frame)
+	if len(list.Lines) == 0 {
+		return
+	}
+	count := n.Frame.Count(len(list.Lines), "line")
+	if list.Next != "" {
+		count = "more than " + count
+	}
+	j := n.Frame.adminsJob("Decide "+count+" of the bank's statement", n.Frame.Link("/transfers#lines"))
+	j.Line, j.Verb = "A debit holds back the transfers that it may be.", "Decide"
+	n.Jobs.add(j)
 }
 
 // transferButtons returns the reader's buttons for an open bank transfer, the usual one first.
@@ -119,19 +172,49 @@ func (f frame) transferButtons(w *api.Withdrawal) []*suggestion {
 	return nil
 }
 
-// readDisputes adds the open disputes of a market.
-func (n *nowView) readDisputes(v *visit, market string) {
-	for _, d := range v.disputes("market", market, "limit", "20") {
-		if n.Frame.isProposed(n.Posted, api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number))) { // that has its own row
+// readDisputes adds the open disputes that the reader may read.
+func (n *nowView) readDisputes(v *visit, markets []api.Market) {
+	f := n.Frame
+	var progress map[string]api.MarketSummary // a member reads her disputes of each market instead
+	if !n.personal() {
+		progress = v.progress()
+	}
+	for _, m := range markets {
+		if !n.personal() && progress[m.Market].OpenDisputes == 0 {
 			continue
 		}
-		c := concern{Link: n.Frame.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}
-		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Frame.Amount(d.Gross)+" for meter "+d.Meter, waiting.Admins, d.OpenedAt
-		n.add(n.Frame.isAdmin(), c)
+		var list api.Disputes
+		if len(n.Jobs) < mostJobs {
+			list = allowed(v, api.GetDisputes, stale("market", m.Market, "limit", decimalText(listedJobs)))
+		}
+		if len(list.Disputes) > singleDisputes && !f.ShowsGateways() {
+			n.manyDisputes = true
+			continue
+		}
+		for _, d := range list.Disputes {
+			n.addUnlessPosted(n.disputeJob(d, m.Unit), api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))
+		}
+		if list.Next != "" {
+			n.Jobs.add(f.adminsJob("More disputes wait in market "+m.Market, f.Link("/markets/"+m.Market)))
+		}
 	}
 }
 
-// readClaims reads the claims, and adds those that wait for somebody. Transfers and single disputes have their own rows.
+// disputeJob is the admins' decision, or the answer of a party who has not agreed.
+func (n *nowView) disputeJob(d api.Dispute, unit string) job {
+	f, name := n.Frame, fsm.NumberKey(d.Market, uint64(d.Number))
+	dispute := "the dispute of " + f.Person(d.Opener)
+	j := f.adminsJob("Decide "+dispute, f.object(api.KindDispute, name))
+	j.Object, j.Verb, j.Amount, j.Since = api.KindDispute+"/"+name, "Decide", f.Amount(d.Gross), d.OpenedAt
+	j.Line = "Meter " + d.Meter + ", " + f.Units(d.Units, d.Decimals, unit) + "."
+	if me := f.Reader.Principal; n.personal() && me != d.Opener && !slices.Contains(d.Agreed, me) {
+		j.Title, j.Verb, j.Mine = "Answer "+dispute, "Answer", true
+		j.Line += " " + sentence.Of(fsm.DisputeClaim(d.Reason))
+	}
+	return j
+}
+
+// readClaims reads the claims, and adds those that wait for somebody.
 func (n *nowView) readClaims(v *visit) {
 	var payer, provider string
 	switch n.Frame.Reader.Role {
@@ -147,98 +230,47 @@ func (n *nowView) readClaims(v *visit) {
 			Cause: "It lists what waits in the newest " + decimalText(claimsShown) + ".", Recovery: "The totals are complete, and the page Claims has the others.",
 		})
 	}
-	n.Claims = list.Claims
-	for _, one := range n.Claims {
-		mine, waits := map[string]bool{
-			api.ClaimVerifying: n.Frame.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Frame.Reader.Principal == one.Provider, api.ClaimPayable: n.Frame.isAdmin(),
-		}[one.Stage]
-		isContested := one.Stage == api.ClaimContested || n.Frame.Some(one.Amounts.Contested) // other rows may still be verified
-		if n.manyDisputes && isContested {
-			c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
-			c.Sentence, c.Actor = "Decide the disputes about "+n.Frame.Amount(one.Amounts.Contested)+" in claim "+one.Name(), waiting.Admins
-			n.add(n.Frame.isAdmin(), c)
-		}
-		if waits {
-			c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
-			c.Sentence, c.Actor = "Claim "+one.Name()+": "+one.Sentence, one.Actor
-			if mine && n.Frame.offer(one.Command).Button != "" {
-				c.Command = one.Command
-			}
-			n.add(mine, c)
-		}
-		n.addUnseenStep(one)
+	for _, one := range list.Claims {
+		n.addClaim(one)
 	}
-	n.Claims = n.Claims[:min(len(n.Claims), 6)]
 }
 
-// addUnseenStep adds a step of the reader for which the cluster does not wait, and which she could therefore miss.
-func (n *nowView) addUnseenStep(one api.Claim) {
-	c := concern{Link: n.Frame.Link("/claims/" + one.Name())}
-	list := n.Frame.Command("tallyvault claim pay %s --out FILE", one.Name())
-	sent := slices.IndexFunc(one.Payments, func(p api.ClaimPayment) bool { return p.State == treasury.Sent.String() })
-	switch {
-	case list.Button != "" && sent >= 0:
-		c.Sentence = "Check at the bank whether transfer " + one.Payments[sent].Reference + " of claim " + one.Name() + " was made. If not, one admin makes it once"
-		c.Command = list.Text
-	case one.Stage == api.ClaimHeld && n.Frame.Reader.Principal == one.Provider && n.Frame.Some(one.Amounts.Struck) && n.Frame.Some(one.Amounts.Held):
-		c.Sentence = "Check the " + n.Frame.Amount(one.Amounts.Struck) + " that were struck out of claim " + one.Name() + ". " + one.Sentence
+// addClaim adds what a claim waits for. Its transfers and single disputes have their own rows.
+func (n *nowView) addClaim(one api.Claim) {
+	f, amounts := n.Frame, one.Amounts
+	isOwn := f.Reader.Principal == one.Provider
+	claim := job{Object: "claim/" + one.Name(), Link: f.Link("/claims/" + one.Name()), Line: one.Sentence, Actor: one.Actor}
+	isContested := one.Stage == api.ClaimContested || f.Some(amounts.Contested) // other rows may still be verified
+	if n.manyDisputes && isContested {
+		j := f.adminsJob("Decide the disputes in claim "+one.Name(), claim.Link)
+		j.Object, j.Verb, j.Amount = claim.Object, "Decide", f.Amount(amounts.Contested)
+		n.Jobs.add(j)
+	}
+	claim.Title, claim.Amount = "Claim "+one.Name(), f.Amount(amounts.Claimed)
+	if step := f.offer(one.Command); step.Button != "" {
+		claim.Step = step
+	}
+	switch one.Stage {
+	case api.ClaimVerifying:
+		claim.Mine = f.Reader.Role == genesis.RoleOracle
+	case api.ClaimReturned:
+		claim.Mine = isOwn
+	case api.ClaimPayable:
+		claim.Mine, claim.Amount = f.isAdmin(), f.Amount(one.Payable)
+		if slices.ContainsFunc(n.Jobs, func(j job) bool { return j.Posted != nil && j.Posted.pays(one.Provider) }) {
+			return
+		}
+	case api.ClaimHeld: // the cluster does not wait for a contest, so she could miss it
+		if !isOwn || !f.Some(amounts.Struck) || !f.Some(amounts.Held) {
+			return
+		}
+		claim.Title, claim.Amount = "Check what was struck out of claim "+one.Name(), f.Amount(amounts.Struck)
+		claim.Mine, claim.Step = true, nil
 	default:
 		return
 	}
-	n.add(true, c)
-}
-
-// addConditions adds what the nodes have noticed. A provider or payer reads only about its own affairs.
-func (n *nowView) addConditions(list []api.Condition) {
-	var mine, others []api.Condition
-	for _, c := range list {
-		own := c.Who != "" && c.Who == n.Frame.Reader.Principal
-		switch {
-		case n.Frame.Reader.Everything && n.isListed(c):
-		case n.personal() && !own && !n.concernsParty(c):
-		case own || n.actsByRole(c):
-			c.Who, c.WhoName, c.Actor = "", "", ""
-			mine = append(mine, c)
-		default:
-			others = append(others, c)
-		}
+	if !claim.Mine {
+		claim.Step = nil
 	}
-	slices.SortStableFunc(others, func(a, b api.Condition) int { return cmp.Compare(rank(a), rank(b)) })
-	n.Mine, n.Others = append(n.Mine, n.Frame.Concerns(mine)...), append(n.Others, n.Frame.Concerns(others)...)
-}
-
-// actsByRole reports whether the reader can act on a condition as an admin or oracle.
-func (n *nowView) actsByRole(c api.Condition) bool {
-	switch c.Condition {
-	case api.MeterStalled:
-		return n.Frame.Reader.Role == genesis.RoleOracle
-	case api.ExclusionsRepeated:
-		return n.Frame.isAdmin()
-	}
-	return c.Who == "" && n.Frame.isAdmin() && waiting.ForAdmins(c.Actor)
-}
-
-// isListed reports whether the objects of a condition have rows of their own.
-func (n *nowView) isListed(c api.Condition) bool {
-	if c.Condition == "dispute_overdue" && n.manyDisputes {
-		return false
-	}
-	return slices.Contains(named, c.Condition)
-}
-
-// concernsParty reports whether a condition matters to the provider or payer who reads, although others must act. Nodes send
-// her only her own agreements, commands and withdrawals.
-func (n *nowView) concernsParty(c api.Condition) bool {
-	return c.Market != "" || strings.Contains(c.Object, "/") || slices.Contains([]string{"paused", commandWaiting, "payout_not_sent"}, c.Condition)
-}
-
-// rank puts waiting commands and money that ends soon first, and the machines last.
-func rank(c api.Condition) int {
-	switch {
-	case c.Condition == "payer_low" || c.Condition == commandWaiting:
-		return 0
-	case waiting.ForOperators(c.Actor):
-		return 2
-	}
-	return 1
+	n.Jobs.add(claim)
 }

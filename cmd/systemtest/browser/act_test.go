@@ -158,7 +158,7 @@ func (p *person) sign(texts ...string) string {
 	if shown := p.awaitWork(); strings.Contains(shown, "Details and receipts") {
 		p.landed, _, _ = strings.Cut("/"+p.place(), "?")
 		if strings.Contains(shown, postedForAll) {
-			includes(p.t, shown, "Commands that wait for signatures")
+			includes(p.t, shown, "Signed by ") // the page lists the command
 		}
 		look(p.t, p.tab, "act/notice"+p.landed, 1280, "light")
 		p.follow("#notice a")
@@ -239,11 +239,11 @@ func approveAndDecline(t *testing.T, s *site, ann, ben *person) {
 
 	// A command that its reader has signed takes a question too, since it may take effect.
 	posted := s.typed(t, "deposit --account treasury --amount 7.00 --reference late --key ann.key --post --yes")
-	ann.sees("/", "Credit 7.00 USD")
+	ann.sees("/treasury", "Credit 7.00 USD")
 	value[bool](t, ann.tab, `document.querySelector("button[value=decline]").outerHTML = '<button name="verb" value="approve" formnovalidate>Send</button>'; true`)
 	ann.enter("#posted summary", kb.Enter)
 	ann.press("approve", "You have signed this before")
-	ben.sees("/", "Credit 7.00 USD")
+	ben.sees("/treasury", "Credit 7.00 USD")
 	ben.enter("#posted summary", kb.Enter)
 	ben.enter("input[name=reason]", "no")
 	ben.press("decline", "What you decline")

@@ -104,7 +104,7 @@ func recallFailedWithdrawal(s scene) {
 	grant.signsAlone("withdraw", "Requests a payout of 90.00 EUR")
 	s.shows("accounts", `payer/grant +210.00`)
 
-	ann.goesTo("/", "Transfer 90.00 EUR")
+	ann.goesTo("/", "Order the transfer to grant")
 	ann.seesNoCommand()
 	ann.look("withdrawal")
 	ann.begin("payouts")
@@ -114,7 +114,7 @@ func recallFailedWithdrawal(s scene) {
 	s.fileHas(file, `TV\w+-0001`, `90\.00`, "Grant, account 5")
 
 	ben, list := s.arrives("ben"), s.find(`(TV\w+)-0001`, string(awaitFile(s.t, file)))
-	ben.goesTo("/", "(taken by ann")
+	ben.sees("/", "Taken to the bank by ann")
 	ben.task("payouts-list", "again", list)
 	ben.press("payouts-list", "ann has taken", "More options")
 	ben.task("payouts-list", "again", list)
@@ -122,7 +122,7 @@ func recallFailedWithdrawal(s scene) {
 	ben.fill("not-at-bank", " ", "take-from", "ann")
 	s.fileHas(ben.downloads("payouts-list"), `TV\w+-0001`)
 
-	page := ann.goesTo("/", "Record whether 90.00 EUR arrived")
+	page := ann.goesTo("/", "Record whether the transfer to grant arrived")
 	ann.sees(page, "The transfer is taken by ben")
 	ann.begin("record-result", "result", "Failed")
 	s.decides(ann, "record-result", "failed: 90.00 EUR from payer/grant")

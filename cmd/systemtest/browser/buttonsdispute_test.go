@@ -44,7 +44,7 @@ func disputeAndAgree(s scene) {
 	grant.begin("dispute", "owed", "70 kWh", "note", "ten days dark")
 	grant.signsAlone("dispute", "only 70,000 register units are owed")
 
-	sola.sees("/", "Disputes")
+	sola.sees("/", "Answer the dispute of grant")
 	sola.follow(`a[href*="/disputes/"]`, "ten days dark")
 	page := sola.place()
 	sola.signsAlone("agree", `"ten days dark" (dispute`)
@@ -89,13 +89,14 @@ func disputeAndDecide(s scene) {
 		ann.goesTo("", "Back to the page")
 	}
 
-	page := ann.goesTo("/", "40.00 EUR for meter tana-1")
+	ann.sees("/", "Meter tana-1, 40 kWh", "Meter tana-2, 40 kWh", "40.00 EUR")
+	page := ann.goesTo("/", "Decide the dispute of ann")
 	ann.enter("main summary", kb.Enter)
 	ann.fill("upheld", "15 kWh")
 	s.decides(ann, "uphold-part", "the opener is right about 15 kWh")
 	ann.sees(page, "right about 15 kWh, a part of the disputed 40.00 EUR", "The admins decided", "Back to the payer\n15.00 EUR")
 
-	page = ann.goesTo("/", "40.00 EUR for meter tana-2")
+	page = ann.goesTo("/", "Decide the dispute of ann")
 	ann.fill("note", "the meter was right")
 	s.decides(ann, "dismiss", "is dismissed")
 	if shown := ann.sees(page, "ann was not right about 40.00 EUR", "the meter was right"); strings.Contains(shown, "stays held") {

@@ -41,7 +41,7 @@ func proposeAndReject(s scene) {
 	ann := s.arrives("ann")
 	ann.task("propose", "to", "grant", "amount", "12.50", "title", "--yes <b>Cake</b>", "memo", "No. 7", "open", " ")
 	ann.signsAlone("propose", `12.50 EUR to payer/grant: "--yes <b>Cake</b>"`)
-	page := ann.goesTo("/", "Vote on “--yes <b>Cake</b>”, 12.50 EUR")
+	page := ann.goesTo("/", "Vote on “--yes <b>Cake</b>”")
 	ann.signsAlone("vote-against", "Votes AGAINST")
 	s.by("ben", "treasury vote --verdict reject "+filepath.Base(page))
 	s.shows("treasury list", "rejected.*Cake")

@@ -192,7 +192,7 @@ func (m *fundMonth) verify() {
 
 func (m *fundMonth) contest() {
 	rows := m.tana.fetches("rows")
-	m.tana.sees("/", "Check the 100.00 EUR that were struck out")
+	m.tana.sees("/", "Check what was struck out", "100.00 EUR")
 	m.tana.task("contest-sheet", "note", "photos sent", "sheet", editSheet(m.t, rows, func(row sheetRow) {
 		if row["Reason"] == "not_working" {
 			row["Contest"] = "x"
@@ -258,11 +258,14 @@ func (m *fundMonth) transfer(cautions ...string) (reference string) {
 	m.ann.begin("transfers", "ending", "CSV")
 	m.ann.sends("transfers", "There is no download.", "have not approved 330.00 EUR")
 	m.ben.sees("/", "Approve or decline")
-	m.ben.begin("pay")
+	if now := m.ben.sees(""); strings.Contains(now, "The admins can pay") {
+		m.t.Errorf("a posted payout is listed twice:\n%s", now)
+	}
+	m.ben.task("pay", "month", m.month)
 	m.ben.sends("pay", "Nothing was signed.", "Posted before: 1 transfer")
 
 	m.ben.approves(append(cautions, "330.00 EUR")...)
-	m.ben.sees("/", "Check at the bank whether transfer TVC", "Record a bank statement", "Download the list of transfers")
+	m.ben.sees("/", "Take the transfer to", "Download the")
 	m.ann.begin("transfers")
 	list := textOfFile(m.t, m.ann.fetches("transfers"))
 	includes(m.t, list, "330.00", "Tana Power Ltd")

@@ -42,7 +42,7 @@ var questions = []struct {
 		`for it\n.*\d`,
 		"treasury list --status finalized", `^[^"]*?([0-9a-f]{64})`,
 	},
-	{admin, "What is broken?", nil, `All is well|Nothing is urgent|(One|\d+) things? (needs?|waits?)`, "", ""},
+	{admin, "What is broken?", nil, `All is well|Nothing is urgent|is down|(One|\d+) things? (needs?|waits?)`, "", ""},
 	{admin, "Which node is silent?", []string{"/nodes"}, `\d of 3 nodes works?[\s\S]*node-c\s+(reachable|unreachable)`, "", ""},
 	{admin, "How can I prove it?", []string{"/journal", `/journal/\d+`}, `receipt verify receipt-\d+\.tlog-proof`, "", ""},
 }

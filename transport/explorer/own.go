@@ -1,0 +1,148 @@
+package explorer
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// ownView is the part of the first page about the reader's own account.
+type ownView struct {
+	Frame     frame
+	Link      string // her page
+	Energy    energy
+	Earnings  *earnings // of a provider
+	Unpaid    []unpaid
+	Payer     *api.PayerPosition
+	payerOwes string // for lost payouts and debits
+}
+
+// unpaid are units for which a provider has got nothing.
+type unpaid struct {
+	Cause, Prospect string
+	Units, Worth    string // either can be unknown
+	Link            string
+}
+
+func (v *visit) own(f frame) *ownView {
+	name := f.Reader.Principal
+	out := &ownView{Frame: f, Link: f.object(f.Reader.Role, name)}
+	if f.ShowsGateways() {
+		out.Energy = v.energy(f, f.Reader.Role, name)
+	}
+	if f.Reader.Role == api.KindPayer {
+		out.Payer, out.payerOwes = new(read(v, api.GetPayerPosition.Of(name), stale())), v.account(api.KindPayer, name).OwedPayouts
+		return out
+	}
+	out.Earnings = new(v.earnings(f, name))
+	if f.ShowsGateways() {
+		out.readUnpaid(v)
+	}
+	return out
+}
+
+// readUnpaid finds the units that the provider's meters have counted, and that have earned nothing.
+func (o *ownView) readUnpaid(v *visit) {
+	f, position := o.Frame, o.Earnings.Position
+	for _, m := range position.Markets {
+		if float(m.ExcludedUnits) > 0 {
+			o.Unpaid = append(o.Unpaid, unpaid{
+				Cause: "Excluded by the oracles", Prospect: "Of all months, on your present devices. A dispute can claim them while their settlement is held.",
+				Units: f.Measured(m.ExcludedUnits, m.Unit),
+			})
+		}
+	}
+	list := allowed(v, api.GetMeters, stale("provider", f.Reader.Principal, "details", "true", "limit", decimalText(metersShown)))
+	for _, m := range list.Meters {
+		o.addMeter(m)
+	}
+	if f.Some(position.Totals.Receivable) {
+		o.Unpaid = append(o.Unpaid, unpaid{
+			Cause: "A payer has no money", Prospect: "They are paid after its next deposit.",
+			Units: v.receivableUnits(f, list.Meters), Worth: f.Amount(position.Totals.Receivable),
+		})
+	}
+	if list.Next != "" {
+		o.Unpaid = append(o.Unpaid, unpaid{Cause: "Further meters", Prospect: "This list has your first " + decimalText(metersShown) + " meters.", Link: o.Link + "#meters"})
+	}
+}
+
+// addMeter adds the units of a meter that wait above a ceiling, or in a reading that earned nothing.
+func (o *ownView) addMeter(m api.Meter) {
+	f, link := o.Frame, o.Frame.object(api.KindMeter, m.Meter)
+	if m.Waiting > 0 {
+		o.Unpaid = append(o.Unpaid, unpaid{
+			Cause: "Meter " + m.Meter + " is above the ceiling of its agreement", Prospect: "They wait until the admins raise it.", Link: link,
+			Units: f.Units(m.Waiting, m.Decimals, m.Unit), Worth: f.Amount(m.WaitingGross),
+		})
+	}
+	switch {
+	case hasRestarted(m):
+		o.Unpaid = append(o.Unpaid, unpaid{
+			Cause: "Meter " + m.Meter + " started again", Prospect: "It earns nothing until the admins record the new device.", Link: link,
+			Units: "up to " + f.Units(*m.Closed.Register, m.Decimals, m.Unit),
+		})
+	case isUncredited(m) && *m.Closed.Register > m.Base.Register+m.Waiting:
+		o.Unpaid = append(o.Unpaid, unpaid{
+			Cause: "The last reading of meter " + m.Meter + " did not count", Prospect: sentence.Of(m.Closed.Cause), Link: link,
+			Units: f.Units(*m.Closed.Register-m.Base.Register-m.Waiting, m.Decimals, m.Unit),
+		})
+	}
+}
+
+// isUncredited reports whether the last closed reading of a meter is newer than all that count.
+func isUncredited(m api.Meter) bool {
+	return m.Closed != nil && m.Closed.Register != nil && m.Base != nil && m.Closed.MeasuredAt > m.Base.MeasuredAt
+}
+
+// hasRestarted reports whether that reading is lower than the last one that counts.
+func hasRestarted(m api.Meter) bool { return isUncredited(m) && *m.Closed.Register < m.Base.Register }
+
+// receivableUnits writes the units of the settlements that wait for a deposit, or "" if they are not all known or
+// not of one kind.
+func (v *visit) receivableUnits(f frame, meters []api.Meter) string {
+	position := read(v, api.GetProviderPosition.Of(f.Reader.Principal), stale("limit", "1000"))
+	type scale struct {
+		unit     string
+		decimals uint8
+	}
+	sums := map[scale]api.Uint64{}
+	for _, s := range position.Lines {
+		if s.Status != "receivable" {
+			continue
+		}
+		at := slices.IndexFunc(meters, func(m api.Meter) bool { return m.Meter == s.Meter })
+		if at < 0 || s.Delta == nil {
+			return ""
+		}
+		sums[scale{meters[at].Unit, meters[at].Decimals}] += *s.Delta
+	}
+	if position.Next != "" || len(sums) != 1 {
+		return ""
+	}
+	only := slices.Collect(maps.Keys(sums))[0]
+	return f.Units(sums[only], only.decimals, only.unit)
+}
+
+func (o *ownView) verdict() string {
+	switch {
+	case o.Payer != nil:
+		return o.Frame.Amount(o.Payer.Balance) + " are left."
+	case o.Earnings.Available():
+		return o.Frame.Amount(o.Earnings.Position.Totals.Available) + " can be paid out now."
+	}
+	return o.Earnings.Unavailable()
+}
+
+// lead continues the verdict. It is empty, or ends with a space.
+func (o *ownView) lead() string {
+	switch f := o.Frame; {
+	case o.Payer != nil:
+		return f.lasting(*o.Payer, o.payerOwes) + " "
+	case f.Some(o.Earnings.Owes) && !f.ShowsGateways():
+		return "You owe " + f.Amount(o.Earnings.Owes) + " for corrections, payouts or debits. "
+	}
+	return ""
+}
