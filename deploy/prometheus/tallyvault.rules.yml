@@ -263,6 +263,15 @@ groups:
           who_can_act: "the payer, or the admins"
           next_step: "tallyvault dispute open --help"
           runbook: "runbooks/energy-stalled.md#a-meter-has-repeated-exclusions"
+      - alert: StartTooLow
+        expr: "max by (condition) (tallyvault_condition{condition=\"start_too_low\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do I pay for a device's past? A meter's first reading is above its start by more than its capacity allows since then, or in a day, and the money is not released yet; not for claims."
+          who_can_act: "the payer, or the admins"
+          next_step: "tallyvault dispute open --help"
+          runbook: "runbooks/energy-stalled.md#a-start-is-too-low"
       - alert: MeterStalled
         expr: "max by (condition) (tallyvault_condition{condition=\"meter_stalled\"}) > 0"
         keep_firing_for: 1m

@@ -14,6 +14,7 @@ const (
 
 	UnitsExcluded      = "units_excluded"      // its provider can still dispute excluded units
 	ExclusionsRepeated = "exclusions_repeated" // its payer can still dispute the other units
+	StartTooLow        = "start_too_low"       // its first reading is far above its start
 	MeterStalled       = "meter_stalled"       // oracles disagree on its readings, or abstain
 	ProviderDisputed   = "provider_disputed"   // a settlement of it is disputed; the object is the dispute
 )

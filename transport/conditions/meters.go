@@ -58,10 +58,16 @@ func (s *Sight) notCounting(m oracle.Meter, lost uint64) Finding {
 
 // backlog returns the backlog of a meter, and whether it reflects the meter's newest readings.
 func (s *Sight) backlog(m oracle.Meter) (b waiting.Backlog, read bool) {
+	closed, read := s.uncredited(m)
+	return waiting.BacklogOf(s.View, m, closed), read
+}
+
+// uncredited returns a meter's last rejected or expired readings, the newest first, and whether they are up to date.
+func (s *Sight) uncredited(m oracle.Meter) (closed []waiting.Uncredited, read bool) {
 	if m.Uncredited == 0 {
-		return b, true
+		return nil, true
 	}
-	closed, read := s.memory.uncredited.get(m.ID, version{m.BaseMeasuredAt, m.Uncredited}, func() []waiting.Uncredited {
+	return s.memory.uncredited.get(m.ID, version{m.BaseMeasuredAt, m.Uncredited}, func() []waiting.Uncredited {
 		switch {
 		case s.Uncredited != nil:
 			return waiting.UncreditedOf(s.Uncredited(m.ID, waiting.BacklogReadings)...)
@@ -71,7 +77,6 @@ func (s *Sight) backlog(m oracle.Meter) (b waiting.Backlog, read bool) {
 		}
 		return nil
 	})
-	return waiting.BacklogOf(s.View, m, closed), read
 }
 
 // silentMeters finds meters whose readings have stopped.

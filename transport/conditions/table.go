@@ -67,6 +67,12 @@ var table = slices.Concat([]Row{
 		"energy-stalled.md#a-meter-has-repeated-exclusions", (*Sight).suspectMeters, survey,
 	},
 	{
+		api.StartTooLow, api.Warning, "Do I pay for a device's past?",
+		"a meter's first reading is above its start by more than its capacity allows since then, or in a day, and the money is not released yet; not for claims",
+		waiting.PayerOrAdmins, "tallyvault dispute open --help",
+		lowStartRunbook, (*Sight).lowStarts, survey,
+	},
+	{
 		api.MeterStalled, api.Warning, "Do the oracles decide on every meter?",
 		"oracles disagree on a reading or pass it over for a quarter of its time, or fail to agree on excluded units; not for claims",
 		waiting.Oracles, "tallyvault oracle explain --decision-log FILE --meter OBJECT",

@@ -59,7 +59,7 @@ func (s *submission) isClaimable(m api.Meter, line int) bool {
 			"Leave the row out, and send hourly readings with a gateway or an import. For claims, ask the admins for a market without a price series",
 			m.Meter, m.Market, words.Time(s.markets[m.Market].Series.Start))
 	case m.Base == nil:
-		s.Problem(line, "meter %s has no start. The admins set it: tallyvault meter set --meter %s --start 0 --counts-from DAY --post", m.Meter, phrase.Quote(m.Meter))
+		s.Problem(line, "meter %s has no start. The admins set it: tallyvault meter set --meter %s --start REGISTER --counts-from DAY --post", m.Meter, phrase.Quote(m.Meter))
 	case s.endOf(m) <= s.beginningOf(m):
 		s.Problem(line, "meter %s does not count in %s: it was registered for a later time, or retired before", m.Meter, s.name.Month)
 	case s.returned[m.Meter] != 0:

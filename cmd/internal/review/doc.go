@@ -55,6 +55,7 @@
 //	members.go                 the nodes that may be down after a change of the committee
 //	raise.go                   the nodes that new rules stop, and the wait for their activation
 //	markets.go                 markets and meters, with marketstate.go, meters.go, meterterms.go, meterfacts.go and exchange.go
+//	meterstarts.go             a start far below the first reading
 //	pricecuts.go, behind.go    lower prices and rehearsals, and the meters whose backlog they reach
 //	readings.go                a reading that claims a history, and excluded units
 //	votes.go, disputes.go      votes and decisions, with the reads in claimstate.go

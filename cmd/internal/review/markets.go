@@ -123,6 +123,9 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	if len(list) == 1 {
 		r.stated[r.list[0].Body()] = k.changesOf(list[0])
 	}
+	if err := r.warnOfStarts(ctx, k, list); err != nil {
+		return err
+	}
 	return r.revertedMeters(ctx, k, list)
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -84,8 +83,12 @@ func StatedCause(r *fsm.ReadingReceipt) string {
 const disagreement = "oracles excluded different numbers of units, and no total had enough votes"
 
 func startAdvice(m oracle.Meter) string {
-	return "the admins can set its start: tallyvault meter set --meter " + phrase.Quote(m.ID) +
-		" --start REGISTER --counts-from TIME --post"
+	return "the admins can set its start: " + StartCommand(m.ID)
+}
+
+// StartCommand returns the command that sets the start of a meter.
+func StartCommand(meter string) string {
+	return advice.Command("meter set").With("meter", meter).With("start", "REGISTER").With("counts-from", "TIME").With("post").String()
 }
 
 // ExchangeCommand returns the command that starts the register of a meter anew.

@@ -40,7 +40,7 @@ meter has credited a reading, or with the baseline if "meter register" added it.
 
    tallyvault meter set --meter roof-1 --meter roof-2 --capacity 12kW --key ann.key --genesis genesis.json --post
    tallyvault meter set --meter roof-3 --provider sunny --payer city --capacity 5kW \
-      --start 1200.5kWh --counts-from 2026-11-01 --key ann.key --genesis genesis.json --post
+      --start REGISTER --counts-from DAY --key ann.key --genesis genesis.json --post
    tallyvault meter set --file meters.csv --key ann.key --genesis genesis.json --post
 
 With --start, the first reading is paid from this register on. Without it, that reading is the

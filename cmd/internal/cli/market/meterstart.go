@@ -14,7 +14,7 @@ import (
 )
 
 func startFlag() cli.Flag {
-	return &cli.StringFlag{Name: "start", Usage: "register at --counts-from, such as 1200.5kWh"}
+	return &cli.StringFlag{Name: "start", Usage: "register that the device showed at --counts-from, with its unit; all above it is paid"}
 }
 
 func (l meterList) hasStart() bool {

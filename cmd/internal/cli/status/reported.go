@@ -17,6 +17,7 @@ var ownAdvice = map[string]string{
 	"recover-committee.md#compare-the-bank-statement":    "tallyvault treasury withdrawals",
 	"recover-committee.md#a-lost-payout-is-owed":         "tallyvault explain OBJECT",
 	"energy-stalled.md#a-meter-sends-and-nothing-counts": "tallyvault explain meter/OBJECT",
+	"energy-stalled.md#the-first-readings-expired":       "tallyvault meter set --meter OBJECT --start REGISTER --counts-from TIME --post",
 	"register.md#exchange-a-meter":                       "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
 }
 

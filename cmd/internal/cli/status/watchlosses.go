@@ -10,7 +10,7 @@ import (
 // isLoss reports whether a condition is about the money of a meter.
 func isLoss(c api.Condition) bool {
 	return slices.Contains([]string{
-		api.MeterNotCounting, api.MeterStalled, api.UnitsExcluded, api.ExclusionsRepeated, api.ProviderDisputed,
+		api.MeterNotCounting, api.MeterStalled, api.UnitsExcluded, api.ExclusionsRepeated, api.ProviderDisputed, api.StartTooLow,
 	}, c.Condition)
 }
 
