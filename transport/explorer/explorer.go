@@ -58,8 +58,8 @@ type Config struct {
 	// if the command's form is for other people. The menu then also leads to [ActPath], for a list of the reader's forms.
 	ButtonFor func(command string, reader api.Reader) (button Button, hasForm bool)
 	// ButtonsOn, if set, returns the buttons that a page such as "meter" always has for a browser which can act.
-	// The objects are the names in its address, by their kind.
-	ButtonsOn func(page string, objects url.Values, reader api.Reader) []Button
+	// The objects are the names in its address, by their kind. Rules reads the active protocol version.
+	ButtonsOn func(page string, objects url.Values, reader api.Reader, rules func() uint32) []Button
 	// Notice, if set, returns the outcome of an action for the top of a page, or nil. See [Pages.Return].
 	// If its commands still wait, it also returns their objects, and the page lists them.
 	Notice func(r *http.Request, action string) (notice Content, posted []string)

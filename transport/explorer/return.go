@@ -36,8 +36,8 @@ func (p *Pages) Return(w http.ResponseWriter, r *http.Request, a Action, objects
 	http.Redirect(w, r, own.String(), http.StatusSeeOther)
 }
 
-// pageAfter prefers the page of a new payment, then the object's page on which the action began. The first page is
-// the last choice, since it lists all posted commands.
+// pageAfter prefers the page of a new payment, then the object's page on which the action began. A list on which it
+// began is the last choice. For the list of forms, that is the first page, which has all posted commands.
 func (v *visit) pageAfter(a Action, objects []string) string {
 	if len(a.Outcomes) > 0 && a.Outcomes[0].Result[api.KindDisbursement] != "" {
 		return objectPages[api.KindDisbursement] + a.Outcomes[0].Result[api.KindDisbursement]
@@ -46,7 +46,10 @@ func (v *visit) pageAfter(a Action, objects []string) string {
 	if strings.Count(back, "/") > 1 || back == "/find" || sharedPages[back] != nil {
 		return a.Back
 	}
-	return cmp.Or(v.pageOf(objects), "/")
+	if strings.HasPrefix(back, ActPath) {
+		a.Back = "/"
+	}
+	return cmp.Or(v.pageOf(objects), a.Back)
 }
 
 // pageOf returns the page of the most specific object that is the only one of its kind, or "". The object of

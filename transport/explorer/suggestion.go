@@ -53,7 +53,7 @@ func (f frame) Actions(page string, first ...*suggestion) []*suggestion {
 		}
 	}
 	list := buttons(first...)
-	for _, b := range f.visit.pages.config.ButtonsOn(page, objects, f.Reader) {
+	for _, b := range f.visit.pages.config.ButtonsOn(page, objects, f.Reader, f.visit.rules) {
 		list = append(list, &suggestion{HasForm: true, Button: b.Title, Link: f.Link(b.Path)})
 	}
 	return list

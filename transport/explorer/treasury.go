@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -193,6 +194,9 @@ func (t treasuryView) Stopped() (out []string) {
 		end := "."
 		if p.Reason != "" {
 			end = ": " + sentence.End(p.Reason)
+		}
+		if t.Frame.HasButtons() {
+			p.Ends, _, _ = strings.Cut(p.Ends, ": "+advice.Program)
 		}
 		out = append(out, said+end+" The pause ends "+p.Ends+".")
 	}

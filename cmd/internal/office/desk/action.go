@@ -49,6 +49,7 @@ type view struct {
 	review    screen.Review // of the last question about a signature
 	agreed    bool          // a question had a yes. A check can still prevent the signature
 	again     bool          // the review had a yes before
+	cancelled bool          // she has pressed Cancel in a review
 	unticked  bool          // the last answer lacked a tick
 	objects   []string      // of the signed commands
 	rows      []words.Rows

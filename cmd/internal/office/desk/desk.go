@@ -4,8 +4,8 @@
 // the terminal, it waits, and a page shows its review. A second form answers. So the browser never has the key or the
 // bytes to sign, and nothing can change between the question and the signature.
 //
-// A plain success returns to the page of its object, with a notice. A refused value returns to its form. Each other
-// outcome has a page of its own.
+// A plain success and a cancelled review return to the page of their object, with a notice. A refused value returns to
+// its form. Each other outcome has a page of its own.
 //
 // Uploads and downloads stay in memory: uploads until the verb ends, and downloads until the next action begins.
 //
@@ -207,7 +207,7 @@ func (d *Desk) show(w http.ResponseWriter, r *http.Request, pages *explorer.Page
 	switch mistake := now.mistake(); {
 	case mistake != nil:
 		d.showForm(w, r, pages, now.form, now.Back, mistake)
-	case now.isPlainSuccess() && !r.URL.Query().Has("details"):
+	case now.isPlain() && !r.URL.Query().Has("details"):
 		if now.review.Claim != "" {
 			now.Back = "/claims/" + now.review.Claim
 		}

@@ -32,9 +32,10 @@ type rig struct {
 	sending chan struct{} // a verb ends when it is closed
 	lines   chan forms.Line
 	verb    func(context.Context, *Action, forms.Line) int
-	role    string // of the reader; without one, no node answers
-	rules   uint32 // the active protocol version
-	refusal error  // of each read
+	role    string            // of the reader; without one, no node answers
+	rules   uint32            // the active protocol version
+	refusal error             // of each read
+	answers map[string]string // by the path of a read
 }
 
 func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return r.verb(ctx, a, line) }
@@ -45,12 +46,15 @@ func (*rig) Complete(command string) string {
 
 func (*rig) Usage(_ []string, flag string) string { return "the help of " + flag }
 
-func (r *rig) read(context.Context, string, url.Values) ([]byte, error) {
+func (r *rig) read(_ context.Context, path string, _ url.Values) ([]byte, error) {
 	if r.refusal != nil {
 		return nil, r.refusal
 	}
 	if r.role == "" {
 		return nil, explorer.ErrNoAnswer
+	}
+	if answer, has := r.answers[path]; has {
+		return []byte(answer), nil
 	}
 	return fmt.Appendf(nil, `{"role":%q,"rules":{"active":%d}}`, r.role, r.rules), nil
 }
@@ -73,7 +77,10 @@ func newRig(t *testing.T) *rig {
 		return 0
 	}
 	t.Cleanup(r.desk.Close)
-	r.handler = r.desk.Handler(explorer.New(explorer.Config{Prefix: prefix, Own: true, Clock: time.Now, Read: r.read, FormToken: r.desk.FormToken, Notice: r.desk.Notice}))
+	r.handler = r.desk.Handler(explorer.New(explorer.Config{
+		Prefix: prefix, Own: true, Clock: time.Now, Read: r.read, FormToken: r.desk.FormToken, Notice: r.desk.Notice,
+		ButtonFor: ButtonFor, ButtonsOn: ButtonsOn,
+	}))
 	w := httptest.NewRecorder()
 	r.desk.Admit(w)
 	r.cookie, _ = http.ParseSetCookie(w.Header().Get("Set-Cookie"))

@@ -151,7 +151,7 @@ func (a *Action) answer(form url.Values) (open bool) {
 			a.view.agreed, a.view.again, a.view.unticked = true, true, false
 			a.unsigned = phrase.Escape(a.view.review.Terminal(true))
 		default:
-			a.stopped = true
+			a.stopped, a.view.cancelled = true, answer == "cancel"
 		}
 		a.view.State, a.view.aboutFile = explorer.ActionRuns, aboutFile{}
 		a.answers <- form

@@ -52,9 +52,10 @@ func ButtonFor(command string, reader api.Reader) (button explorer.Button, hasFo
 }
 
 // ButtonsOn is [explorer.Config.ButtonsOn].
-func ButtonsOn(page string, objects url.Values, reader api.Reader) (buttons []explorer.Button) {
+func ButtonsOn(page string, objects url.Values, reader api.Reader, rules func() uint32) (buttons []explorer.Button) {
 	for _, f := range forms.OnPage(page, objects) {
-		if isOffered(f.Form, reader) {
+		isOfAllVersions := f.Rules == 0 && f.Successor == ""
+		if isOffered(f.Form, reader) && (isOfAllVersions || f.IsCurrent(rules())) {
 			buttons = append(buttons, buttonTo(f))
 		}
 	}

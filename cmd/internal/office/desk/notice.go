@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
-// A notice is the short form of a plain success, above the page of its object.
+// A notice is the short form of a plain outcome, above the page of its object.
 type notice struct {
 	Outcome, Subject, Notes, Link string
 	Steps                         []step
@@ -25,6 +25,11 @@ func (v view) isPlainSuccess() bool {
 	return v.State == explorer.ActionDone && v.agreed && !needsAttention
 }
 
+// isPlain reports whether a notice says all about an outcome.
+func (v view) isPlain() bool {
+	return v.isPlainSuccess() || (v.State == explorer.ActionStopped && v.cancelled)
+}
+
 // routine matches the messages that only repeat the headline of an outcome. A notice keeps all others.
 var routine = regexp.MustCompile(`(?m)^(accepted: .*(\n  .*)*; command \w+|\w+ \w+ waits for \d+ more admins?\.|declined: .*)$\n?`)
 
@@ -35,7 +40,7 @@ func (d *Desk) Notice(r *http.Request, id string) (content explorer.Content, pos
 		return nil, nil
 	}
 	v := a.await(r.Context(), 0)
-	if !v.isPlainSuccess() {
+	if !v.isPlain() {
 		return nil, nil
 	}
 	if len(v.Outcomes) == 0 {
@@ -43,9 +48,11 @@ func (d *Desk) Notice(r *http.Request, id string) (content explorer.Content, pos
 	}
 	v.Headline = v.headline()
 	return func(visitor explorer.Visitor) (template.HTML, error) {
-		return render("notice", notice{
-			Outcome: v.Summary(), Subject: v.subject(), Notes: routine.ReplaceAllString(v.Messages, ""),
-			Link: d.prefix + explorer.ActPath + "/" + id + "?details", Steps: v.detailsFor(visitor).Steps,
-		})
+		n := notice{Outcome: v.Summary(), Subject: "You cancelled", Steps: v.detailsFor(visitor).Steps}
+		if !v.cancelled {
+			n.Subject, n.Notes = v.subject(), routine.ReplaceAllString(v.Messages, "")
+			n.Link = d.prefix + explorer.ActPath + "/" + id + "?details"
+		}
+		return render("notice", n)
 	}, posted
 }

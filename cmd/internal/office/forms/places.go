@@ -14,6 +14,7 @@ var places = map[string][]string{
 	"provider":   {"add-meter", "account", "agreements"},
 	"payer":      {"add-meter", "account", "agreements", "reverse"},
 	"treasury":   {"propose", "payee", "deposit", "reverse", "pause"},
+	"transfers":  {"deposit-statement", "debit", "reopen-line", "void-line"},
 	"agreements": {"agreements", "meters"},
 	"claims": {
 		"template", "submit", "request-sample", "answer-sample", "draw-sample", "visits", "sign-sheet", "approve-claim",
