@@ -2,6 +2,7 @@ package statements
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"sort"
 
 	"lukechampine.com/uint128"
@@ -29,28 +30,34 @@ func (c curve) at(t int64) uint64 {
 		return c.last().units
 	default:
 		from, to := c[next-1], c[next]
-		return from.units + share(uint128.From64(to.units-from.units), uint64(t-from.at), uint64(to.at-from.at)).Lo
+		return from.units + share64(to.units-from.units, uint64(t-from.at), uint64(to.at-from.at))
 	}
 }
 
 // scaled returns a curve of the same shape that ends with other units.
 func (c curve) scaled(units uint64) (out curve) {
 	for _, p := range c {
-		out = append(out, point{p.at, share(uint128.From64(units), p.units, c.last().units).Lo})
+		out = append(out, point{p.at, share64(units, p.units, c.last().units)})
 	}
 	return out
 }
 
 // share returns n x part / whole, rounded down, for a part that is at most the whole.
 func share(n uint128.Uint128, part, whole uint64) uint128.Uint128 {
-	switch {
-	case part == 0:
-		return uint128.Zero
-	case n.Hi == 0:
-		return n.Mul64(part).Div64(whole)
+	if n.Hi == 0 || part == 0 {
+		return uint128.From64(share64(n.Lo, part, whole))
 	}
 	each, rest := n.QuoRem64(whole)
-	return each.Mul64(part).Add(uint128.From64(rest).Mul64(part).Div64(whole))
+	return each.Mul64(part).Add64(share64(rest, part, whole))
+}
+
+func share64(n, part, whole uint64) uint64 {
+	high, low := bits.Mul64(n, part)
+	if high|low == 0 {
+		return 0 // the whole may be 0 too
+	}
+	quotient, _ := bits.Div64(high, low, whole)
+	return quotient
 }
 
 // curvesOf returns the units that a settlement counts, and those that it excludes, which are nil if there are none.

@@ -171,7 +171,10 @@ func (r *revision) spread(days map[Day]*quarters) {
 		for i := t % dayMs / quarterMs; i < quartersPerDay && t <= last; i++ {
 			t += quarterMs
 			next := until(t)
-			q[i], reached = q[i].plus(next.minus(reached)), next
+			for k := range next { // in place, since a month has 3,000 quarters
+				q[i][k] = q[i][k].AddWrap(next[k].SubWrap(reached[k]))
+			}
+			reached = next
 		}
 	}
 }

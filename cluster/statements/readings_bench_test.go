@@ -12,6 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
+var settlementPlan = strict.Compile(fsm.SettlementReceipt{})
+
 // A load is meters that send a reading in each interval, and settle some of them together.
 type load struct {
 	name                            string
@@ -34,7 +36,7 @@ func (l load) write(w *Writer, at Position, round int) (Position, error) {
 		count := min(round, l.each)
 		delta := register(round) - register(round-count)
 		gross := delta * 12 / 1_000
-		err = errors.Join(err, w.Add(at.Leaves, strict.Encode(fsm.SettlementReceipt{
+		err = errors.Join(err, w.Add(at.Leaves, settlementPlan.Append(nil, &fsm.SettlementReceipt{
 			ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindSettlement, At: now, Height: uint64(round)}, Market: "energy", Settlement: at.Leaves + 1, Status: fsm.StatusHeld,
 			Meter: meter, Provider: fmt.Sprint("member-", i%l.providers), Payer: "city", Asset: "BLOCK",
 			Readings:     fsm.CitedReadings{Count: uint64(count), List: make([]fsm.SettledReading, count)},
