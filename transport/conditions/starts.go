@@ -71,7 +71,7 @@ func (s *Sight) heldAboveStart(m oracle.Meter, set oracle.Settlement, ends uint6
 	}
 	var held disputable
 	held.add(set, set.Gross, ends)
-	f := Finding{Sentence: fmt.Sprintf("Meter %s was credited %s for %s with its first %s, far above its start of %s. If the start is wrong, dispute %s.",
+	f := Finding{Sentence: fmt.Sprintf("Meter %s was credited %s for %s with only %s since its start of %s. If the start is wrong, dispute %s.",
 		m.ID, waiting.Units(s.View, m, set.Delta), s.amount(set.Gross), phrase.Count(set.Count, "reading"),
 		waiting.Units(s.View, m, set.FromRegister), s.deadline(held))}
 	if set.Number > 0 {

@@ -86,23 +86,24 @@ func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
 // sinceBase reads the rejected and expired readings after the base of a meter, the oldest first. It returns none
 // unless it has all: a later one in place of the first would forfeit the units between them.
 func (v *visit) sinceBase(m api.Meter) (list []api.Base) {
-	const mostReads = 20
+	const mostReads = 50
 	base, before := cmp.Or(m.Base, new(api.Base)), ""
+	settlements := map[api.Uint64]bool{}
 	for range mostReads {
-		page, err := try(v, api.GetMeterReadings.Of(m.Meter), stale("before", before, "limit", "500"))
+		page, err := try(v, api.GetMeterReadings.Of(m.Meter), stale("before", before, "limit", "200"))
 		if err != nil {
 			return nil
 		}
 		before = page.Next
 		for _, r := range page.Readings {
 			switch {
-			case r.Paid != nil, r.Status == string(oracle.Baseline):
-				before = "" // the base is from this reading or later
+			case r.Paid != nil:
+				settlements[r.Paid.Settlement] = true
 			case r.Register != nil && r.MeasuredAt > base.MeasuredAt:
 				list = append(list, api.Base{Register: *r.Register, MeasuredAt: r.MeasuredAt})
 			}
 		}
-		if before == "" {
+		if before == "" || len(settlements) > 1 { // the last batch can be settled after later readings were rejected
 			slices.SortFunc(list, func(a, b api.Base) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
 			return list
 		}

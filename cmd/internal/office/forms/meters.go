@@ -16,11 +16,12 @@ func meterForms() []Form {
 		About: "Its first reading sets the start: what the device counted before is not paid.",
 		Then:  approval + " Then the provider connects its gateway.",
 		Words: "meter register --post", Fields: []Field{
-			{Name: "meter", Label: "Name of the meter", Hint: "It begins with a letter and has no spaces, such as roof-7. Its gateway sends under this name."},
+			{Name: "meter", Label: "Name of the meter", Hint: "In lower case and without spaces, such as roof-7. Its gateway sends under this name."},
 			{Name: "provider", Label: "Provider, who is paid", Suggests: "provider"},
 			{Name: "payer", Label: "Payer", Suggests: "payer"},
 			{Name: "market", Label: "Market", Suggests: "market"},
-			capacity, interval, folded(countsFrom), folded(start), {Name: "decimals", Seldom: true},
+			capacity, interval, folded(countsFrom), folded(start),
+			{Name: "decimals", Seldom: true},
 		},
 	}, {
 		ID: "meters", Title: "Register meters from a sheet", Group: groupSetUp, Roles: admins, Then: approval,

@@ -10,7 +10,7 @@ func treasuryRuleForms() []Form {
 		About: "Somebody outside whom the treasury may pay, such as an installer. Confirm the account with its owner over a second channel.",
 		Then:  approval + " Then you can propose payments to this name.",
 		Words: "treasury set-payee --post", Fields: []Field{
-			{Name: "object", Label: "Short name", Hint: "It begins with a letter and has no spaces, such as acme.", Use: Argument},
+			{Name: "object", Label: "Short name", Hint: "In lower case and without spaces, such as acme.", Use: Argument},
 			{Name: "address", Label: "Holder and account", Hint: "The holder's name, a comma, and the IBAN."},
 		},
 	}, {
