@@ -24,7 +24,7 @@ func TestSystemPagesFollowWhatAFundUses(t *testing.T) {
 	})
 	v := views{&story{threeNodes: c, web: insecure(t)}, t, map[string]browser{}, new(uint64)}
 	v.raiseRules()
-	v.page("ada", "/", "There is no agreement yet.", "Other pages: Treasury · Markets", "not: free to spend", "not: Payers hold")
+	v.page("ada", "/", "There is no agreement yet.", "Other pages: Markets · Treasury", "not: free to spend", "not: Payers hold")
 
 	meter := fsm.MeterRow{Meter: meterA, Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1}
 	v.Threshold(&fsm.RegisterMeters{Market: energy, Meters: []fsm.MeterRow{meter}})

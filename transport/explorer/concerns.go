@@ -81,6 +81,10 @@ func (f frame) pageOf(c api.Condition) string {
 		}
 	case api.ClaimOverdue:
 		return f.Link("/claims")
+	case "paused", "treasury_without_money":
+		if f.Reader.Treasury && !strings.Contains(c.Runbook, "recover") { // after a recovery, its runbook comes first
+			return f.Link("/treasury")
+		}
 	case commandWaiting:
 		if f.Reader.Treasury {
 			return f.Link("/treasury#delayed")

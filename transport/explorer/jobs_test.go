@@ -178,7 +178,10 @@ func TestAMemberSeesHerMonthAndWhatIsUnpaid(t *testing.T) {
 	period := func(name string) []api.DeliveredPeriod {
 		return []api.DeliveredPeriod{{Period: name, Units: "14.5", Gross: "400", Net: "380"}}
 	}
-	a[string(api.GetDelivered)] = api.Delivered{Zone: "UTC", Series: []api.DeliveredSeries{{Unit: "kWh", Months: period("2025-10"), Days: period("2025-10-08")}}}
+	a[string(api.GetDelivered)] = api.Delivered{Zone: "UTC", Series: []api.DeliveredSeries{
+		{Unit: "GBh", Months: []api.DeliveredPeriod{{Period: "2025-10", Units: "7", Gross: "9", Net: "8"}}},
+		{Unit: "kWh", Months: period("2025-10"), Days: period("2025-10-08")},
+	}}
 	a["/v1/meters"] = api.Meters{Meters: []api.Meter{restarted(), {Meter: "barn", Unit: "kWh", Decimals: 1, Waiting: 25, WaitingGross: "70"}}}
 	a["/v1/providers/sunny/position"] = api.Position{
 		Provider: "sunny", Totals: api.PositionTotals{Available: "0", Receivable: "120"},
@@ -190,7 +193,8 @@ func TestAMemberSeesHerMonthAndWhatIsUnpaid(t *testing.T) {
 		},
 	}
 	page := signedIn(aProvider, a, nil)
-	contains(t, wordsOf(page), "Delivered 14.5 kWh Earned 3.80 EUR", "is held. 300 kWh", "new device. up to 9.3 kWh", "raise it. 2.5 kWh 0.70 EUR", "next deposit. 4.5 kWh 1.20 EUR")
+	contains(t, wordsOf(page), "Delivered 14.5 kWh Earned 3.80 EUR", "count GBh: 7 GBh for 0.08 EUR",
+		"is held. 300 kWh", "new device. up to 9.3 kWh", "raise it. 2.5 kWh 0.70 EUR", "next deposit. 4.5 kWh 1.20 EUR")
 	if charts := strings.Count(page, `class="chart`); charts != 1 {
 		t.Errorf("%d charts", charts)
 	}
@@ -208,4 +212,40 @@ func TestATitleDividesNoQuotation(t *testing.T) {
 			t.Errorf("%s: %q, %q", text, title, rest)
 		}
 	}
+}
+
+func TestEachPayerWithoutMoneyHasHerOwnDeposit(t *testing.T) {
+	empty := func(payer string) api.Condition {
+		return api.Condition{
+			Condition: "payer_without_money", Severity: api.Critical, Object: payer, Who: payer,
+			Actor: waiting.PayerAndAdmins, Sentence: "Payer " + payer + " lacks money.",
+		}
+	}
+	a := quietCluster()
+	a["/v1/conditions"] = conditionsOf(empty("city"), empty("town"))
+	page := signedIn(anAdmin, a, nil)
+	contains(t, page, "2 things need somebody now.", `href="/payers/city"`, `href="/payers/town"`)
+	if buttons := strings.Count(page, `href="/act/new/form"`); buttons != 2 {
+		t.Errorf("%d buttons:\n%s", buttons, wordsOf(page))
+	}
+}
+
+func TestAPostedEndOfAPauseTakesItsRow(t *testing.T) {
+	a := quietCluster()
+	a["/v1/conditions"] = conditionsOf(api.Condition{Condition: "paused", Object: "treasury", Actor: waiting.Admins, Sentence: "Payments are paused."})
+	voter := anAdmin
+	voter.Treasury = true
+	contains(t, signedIn(voter, a, nil), `<a href="/treasury">Payments are paused</a>`)
+	end := Posted{ID: "5a", Words: "End the pause.", Objects: []string{"pause/all"}, Waits: true, MayDecline: true}
+	contains(t, signedIn(voter, a, nil, end), "One thing waits for you.", "Approve or decline: End the pause")
+}
+
+func TestAnOverdueDisputeWarns(t *testing.T) {
+	a := quietCluster()
+	a["/v1/energy/summary"] = api.EnergySummary{Markets: []api.MarketSummary{{Market: "energy", OpenDisputes: 1}}}
+	a["/v1/disputes"] = api.Disputes{Disputes: []api.Dispute{{Market: "energy", Number: 1, Opener: "city", Gross: "5", Overdue: 50}}}
+	a["/v1/status"] = api.Status{Height: 49}
+	lacks(t, signedIn(anAdmin, a, nil), "overdue")
+	a["/v1/status"] = api.Status{Height: 50}
+	contains(t, signedIn(anAdmin, a, nil), "One thing waits for you.", "It is overdue.")
 }

@@ -31,9 +31,12 @@ func (n *nowView) addConditions(v *visit, list []api.Condition) {
 	}
 	for _, c := range n.Frame.Concerns(mine) {
 		j := n.Frame.conditionJob(c, true)
-		if c.Condition.Condition == "rules_inactive" {
+		switch c.Condition.Condition {
+		case "rules_inactive":
 			n.addUnlessPosted(j, "protocol", "")
-		} else {
+		case "paused":
+			n.addUnlessPosted(j, "pause", "")
+		default:
 			n.Jobs.add(j)
 		}
 	}
@@ -53,6 +56,10 @@ func kindOf(c api.Condition) string {
 		if c.Object != conditions.Committee {
 			return api.KindDisbursement
 		}
+	case "payer_low", "payer_without_money":
+		if c.Object == c.Who {
+			return api.KindPayer
+		}
 	case api.ProviderDisputed:
 		if strings.Contains(c.Object, "/") {
 			return api.KindDispute
@@ -64,8 +71,15 @@ func kindOf(c api.Condition) string {
 // addAbout adds the condition of an object, which may have a row already.
 func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 	f := n.Frame
-	j := f.conditionJob(concern{Condition: c, Link: f.object(kind, c.Object)}, n.actsOn(c))
+	one := f.Concerns([]api.Condition{c})[0]
+	if kind != api.KindDisbursement || f.Reader.Treasury {
+		one.Link = f.object(kind, c.Object)
+	}
+	j := f.conditionJob(one, n.actsOn(c))
 	j.Object = kind + "/" + c.Object
+	if c.Condition == api.MeterSilent {
+		j.Since = 0 // its sentence has that
+	}
 	row := n.Jobs.find(j.Object)
 	switch {
 	case kind == api.KindDispute && row != nil && !j.Mine: // the row says enough to the opener
@@ -75,9 +89,6 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 		row.Notes = append(row.Notes, fineAndDeadline)
 	case kind == api.KindDisbursement && row != nil && (row.Mine || !j.Mine || row.Posted != nil):
 		row.Warnings = append(row.Warnings, f.Named(c.Sentence))
-	case kind == api.KindDisbursement && !f.Reader.Treasury:
-		j.Link = ""
-		n.Jobs.add(j)
 	case c.Condition == api.MeterNotCounting && c.Actor == waiting.Admins:
 		v.describeRestart(f, &j, c.Object)
 		n.addUnlessPosted(j, kind, c.Object)
@@ -113,7 +124,7 @@ func (v *visit) describeRestart(f frame, j *job, meter string) {
 	}
 	m := idle[at]
 	j.Title = "Meter " + meter + " of " + f.Person(m.Provider) + " started again"
-	j.Line = "Was it replaced? It earns nothing meanwhile."
+	j.Line, j.Since = "Was it replaced? It earns nothing meanwhile.", 0
 	j.Amount = "up to " + f.Units(*m.Closed.Register, m.Decimals, m.Unit)
 }
 

@@ -17,7 +17,8 @@ type nowView struct {
 	Jobs         jobList
 	manyDisputes bool // claims stand for their disputes
 	nodes        committee
-	down         []string // nodes
+	status       *api.Status // nil for a member
+	down         []string    // nodes
 
 	Figures []keyFigure // for those who are neither provider nor payer
 	Own     *ownView    // for those who are
@@ -41,7 +42,7 @@ func nowPage(v *visit) any {
 	if out.personal() {
 		out.Own = v.own(out.Frame)
 	} else {
-		out.nodes, _ = v.committee()
+		out.nodes, out.status = v.committee()
 		out.readPosted(v)
 		out.readTransfers(v)
 		out.readLines(v)

@@ -68,7 +68,7 @@ func TestFirstPageOfAProviderAndAPayer(t *testing.T) {
 	contains(t, provider, "1,234.56 EUR can be paid out now. One thing waits for you.", "Meter roof is silent Open", "treasury withdraw --amount 1234.56")
 	lasts := int64(3 * 24 * 60 * 60 * 1000)
 	payer := firstPage(t, api.Reader{Principal: "city", Role: api.KindPayer}, answers{"/v1/conditions": someTrouble(), "/v1/payers/city/position": api.PayerPosition{Payer: "city", Balance: "5000", Receivable: "0", LastsMs: &lasts}})
-	contains(t, payer, "50.00 EUR are left. At the present rate the money lasts for 3 days. One thing waits for you.", "The money of city ends soon", "One thing waits for others. Meter roof is silent Who can act: Sunny Roofs.")
+	contains(t, payer, "50.00 EUR are left. At the present rate the money lasts for 3 days. One thing waits for you.", "The money of city ends soon Open", "One thing waits for others. Meter roof is silent Who can act: Sunny Roofs.")
 	if strings.Contains(provider+payer, "disk") {
 		t.Errorf("the page is about machines:\n%s\n%s", provider, payer)
 	}

@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -31,6 +32,7 @@ func (v *visit) own(f frame) *ownView {
 	out := &ownView{Frame: f, Link: f.object(f.Reader.Role, name)}
 	if f.ShowsGateways() {
 		out.Energy = v.energy(f, f.Reader.Role, name)
+		slices.SortStableFunc(out.Energy.Series, func(a, b energySeries) int { return cmp.Compare(turnover(b), turnover(a)) })
 	}
 	if f.Reader.Role == api.KindPayer {
 		out.Payer, out.payerOwes = new(read(v, api.GetPayerPosition.Of(name), stale())), v.account(api.KindPayer, name).OwedPayouts
@@ -41,6 +43,14 @@ func (v *visit) own(f frame) *ownView {
 		out.readUnpaid(v)
 	}
 	return out
+}
+
+// turnover is the money of all months of a series. The largest one has the chart.
+func turnover(s energySeries) (sum float64) {
+	for _, month := range s.Months {
+		sum += float(month.Gross)
+	}
+	return sum
 }
 
 // readUnpaid finds the units that the provider's meters have counted, and that have earned nothing.

@@ -35,7 +35,22 @@ func (v *visit) posted(f frame) []Posted {
 	if a.err != nil {
 		v.lack("all commands that wait for signatures", a.err)
 	}
-	return a.posted
+	posted := slices.Clone(a.posted)
+	for i := range posted {
+		posted[i].Standing = f.withSigners(posted[i].Standing)
+	}
+	return posted
+}
+
+// withSigners gives the signers at the start of [Posted.Standing] their display names.
+func (f frame) withSigners(standing string) string {
+	const signedBy = "Signed by "
+	first, rest, hasRest := strings.Cut(standing, "; ")
+	signers, isSigned := strings.CutPrefix(first, signedBy)
+	if !hasRest || !isSigned {
+		return standing
+	}
+	return signedBy + f.Together(strings.Split(signers, ", ")) + "; " + rest
 }
 
 // sharedPages has the objects of the pages that show several.
@@ -75,7 +90,7 @@ func (v *visit) postedOn(f frame, objects ...string) []Posted {
 	if len(objects) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(v.posted(f)), func(p Posted) bool { return !slices.ContainsFunc(objects, p.belongsTo) })
+	return slices.DeleteFunc(v.posted(f), func(p Posted) bool { return !slices.ContainsFunc(objects, p.belongsTo) })
 }
 
 func (p Posted) belongsTo(object string) bool {

@@ -2,6 +2,7 @@ package explorer
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -34,13 +35,16 @@ func (f frame) canAct(d api.Disbursement) bool {
 	return slices.Contains(waiting.Actors(d, func() []string { return admins }), f.Reader.Principal)
 }
 
+// missingSigners matches the count of signatures in [Posted.Standing]. The review has it for the one who signs next.
+var missingSigners = regexp.MustCompile(`^([^;]*); waits for \d+ more admins?`)
+
 // readPosted adds the commands that wait for signatures, in the order in which they can be approved.
 func (n *nowView) readPosted(v *visit) {
 	for _, p := range v.posted(n.Frame) {
 		first, _, _ := strings.Cut(p.Words, "\n")
 		j := job{Title: sentence.Unfinished(fmt.Sprintf("%.160s", first)), Line: p.Standing, Mine: p.Waits, Posted: &p}
 		if p.Waits {
-			j.Title = "Approve or decline: " + j.Title
+			j.Title, j.Line = "Approve or decline: "+j.Title, missingSigners.ReplaceAllString(j.Line, "$1")
 		}
 		n.Jobs.add(j)
 	}
@@ -205,8 +209,11 @@ func (n *nowView) disputeJob(d api.Dispute, unit string) job {
 	f, name := n.Frame, fsm.NumberKey(d.Market, uint64(d.Number))
 	dispute := "the dispute of " + f.Person(d.Opener)
 	j := f.adminsJob("Decide "+dispute, f.object(api.KindDispute, name))
-	j.Object, j.Verb, j.Amount, j.Since = api.KindDispute+"/"+name, "Decide", f.Amount(d.Gross), d.OpenedAt
+	j.Object, j.Verb, j.Amount = api.KindDispute+"/"+name, "Decide", f.Amount(d.Gross)
 	j.Line = "Meter " + d.Meter + ", " + f.Units(d.Units, d.Decimals, unit) + "."
+	if n.status != nil && n.status.Height >= d.Overdue {
+		j.Warnings = []string{"It is overdue. Without a decision, the disputer loses the claim."}
+	}
 	if me := f.Reader.Principal; n.personal() && me != d.Opener && !slices.Contains(d.Agreed, me) {
 		j.Title, j.Verb, j.Mine = "Answer "+dispute, "Answer", true
 		j.Line += " " + sentence.Of(fsm.DisputeClaim(d.Reason))

@@ -23,7 +23,8 @@ func TestFirstPageIsOneList(t *testing.T) {
 	s.typed(t, "treasury payouts --by-hand"+byAnn)
 	s.typed(t, "deposit --account payer/"+payer+" --amount 250.00 --reference january"+byAnn)
 	ben := arrive(t, s, "keys/admin-ben")
-	shown := ben.sees("/", "5 things wait for you.", "All 3 nodes work.", "Vote on", "Decide the dispute", "started again", "Payers hold")
+	shown := ben.sees("/", "5 things wait for you.", "All 3 nodes work.", "Signed by Ann Miller.", "Energy in 7 days",
+		"Vote on", "Decide the dispute", "started again", "Payers hold")
 	if strings.Contains(shown, "Order the transfer") || strings.Contains(shown, "tallyvault ") {
 		t.Errorf("the page repeats a posted payout, or has a command:\n%s", shown)
 	}
