@@ -232,10 +232,13 @@ func TestEachPayerWithoutMoneyHasHerOwnDeposit(t *testing.T) {
 
 func TestAPostedEndOfAPauseTakesItsRow(t *testing.T) {
 	a := quietCluster()
-	a["/v1/conditions"] = conditionsOf(api.Condition{Condition: "paused", Object: "treasury", Actor: waiting.Admins, Sentence: "Payments are paused."})
+	a["/v1/conditions"] = conditionsOf(api.Condition{
+		Condition: "paused", Object: "treasury", Actor: waiting.Admins,
+		Sentence: "Payments are paused. The pause ends when 2 admins sign: tallyvault treasury unpause --scope all --post.",
+	})
 	voter := anAdmin
 	voter.Treasury = true
-	contains(t, signedIn(voter, a, nil), `<a href="/treasury">Payments are paused</a>`)
+	contains(t, signedIn(voter, a, nil), `<a href="/treasury">Payments are paused</a>`, "when 2 admins sign.")
 	end := Posted{ID: "5a", Words: "End the pause.", Objects: []string{"pause/all"}, Waits: true, MayDecline: true}
 	contains(t, signedIn(voter, a, nil, end), "One thing waits for you.", "Approve or decline: End the pause")
 }
@@ -248,4 +251,14 @@ func TestAnOverdueDisputeWarns(t *testing.T) {
 	lacks(t, signedIn(anAdmin, a, nil), "overdue")
 	a["/v1/status"] = api.Status{Height: 50}
 	contains(t, signedIn(anAdmin, a, nil), "One thing waits for you.", "It is overdue.")
+}
+
+func TestALowStartWaitsForAdminsAndThePayer(t *testing.T) {
+	a := quietCluster()
+	a["/v1/conditions"] = conditionsOf(api.Condition{
+		Condition: api.StartTooLow, Object: "roof", Market: "energy", Who: "city", Actor: waiting.PayerOrAdmins, Sentence: "Meter roof was credited 900 kWh.",
+	})
+	for _, reader := range []api.Reader{anAdmin, aPayer} {
+		contains(t, signedIn(reader, a, nil), "One thing waits for you.", `href="/meters/roof"`)
+	}
 }

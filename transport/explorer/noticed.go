@@ -48,7 +48,7 @@ func (n *nowView) addConditions(v *visit, list []api.Condition) {
 // kindOf returns the kind of a condition's object, if that can have a row of its own.
 func kindOf(c api.Condition) string {
 	switch c.Condition {
-	case api.MeterNotCounting, api.UnitsExcluded, api.ExclusionsRepeated, api.MeterStalled, api.MeterSilent, "meter_has_gaps":
+	case api.MeterNotCounting, api.UnitsExcluded, api.ExclusionsRepeated, api.MeterStalled, api.MeterSilent, api.StartTooLow, "meter_has_gaps":
 		if c.Object != c.Who && c.Object != conditions.Committee { // those only count further objects
 			return api.KindMeter
 		}
@@ -101,6 +101,9 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 func (f frame) conditionJob(c concern, mine bool) job {
 	j := job{Link: c.Link, Since: c.Since, Mine: mine, Urgent: c.Severity == api.Critical, Actor: cmp.Or(c.WhoName, c.Who, c.Actor)}
 	j.Title, j.Line = firstClause(f.Named(c.Sentence))
+	if words, _, hasCommand := strings.Cut(j.Line, ": tallyvault treasury unpause "); hasCommand && f.HasButtons() {
+		j.Line = words + "." // the treasury's page has the button
+	}
 	for _, other := range c.Others {
 		j.Alike = append(j.Alike, f.Named(other.Sentence))
 	}
@@ -147,18 +150,18 @@ func (n *nowView) actsOn(c api.Condition) bool {
 		return true
 	case c.Condition == api.MeterStalled:
 		return n.Frame.Reader.Role == genesis.RoleOracle
-	case c.Condition == api.ExclusionsRepeated:
+	case c.Condition == api.ExclusionsRepeated || c.Condition == api.StartTooLow:
 		return n.Frame.isAdmin()
 	}
 	return c.Who == "" && n.Frame.isAdmin() && waiting.ForAdmins(c.Actor)
 }
 
-// rank puts what is urgent first, then waiting commands and money that ends soon, and the machines last.
+// rank puts what is urgent first, then what can soon cost money, and the machines last.
 func rank(c api.Condition) int {
 	switch {
 	case c.Severity == api.Critical:
 		return 0
-	case c.Condition == "payer_low" || c.Condition == commandWaiting:
+	case c.Condition == "payer_low" || c.Condition == commandWaiting || c.Condition == api.StartTooLow:
 		return 1
 	case waiting.ForOperators(c.Actor):
 		return 3
