@@ -73,6 +73,10 @@ func marketForms() []Form {
 			{Name: "market", Label: "Market", Kind: Given},
 			{Name: "unit-price", Label: "New price", Hint: "Write cents after a decimal point."},
 			{Name: "activation-in", Label: "Not before", Hint: "Such as 14d, to give notice. Otherwise it applies as soon as possible.", Optional: true},
+			{
+				Name: "from-start", Label: "It is the market's first price (--from-start)", Kind: Switch,
+				Hint: "It then applies immediately, also to earlier readings. This is possible until the market credits one.",
+			},
 		},
 	}}
 }
