@@ -27,6 +27,9 @@ type Fact struct {
 func (v *visit) facts(f frame, kind, name string) map[string]Fact {
 	switch kind {
 	case api.KindMeter:
+		if name == "" {
+			return v.factsOfNewMeter()
+		}
 		if found, _ := try(v, api.GetMeters, stale("meter", name)); len(found.Meters) == 1 {
 			return f.knownOfMeter(found.Meters[0], v.sinceBase(found.Meters[0]))
 		}
@@ -37,6 +40,24 @@ func (v *visit) facts(f frame, kind, name string) map[string]Fact {
 		}
 	}
 	return nil
+}
+
+// factsOfNewMeter proposes the market and the payer that the first meters have in common.
+func (v *visit) factsOfNewMeter() map[string]Fact {
+	found, _ := try(v, api.GetMeters, stale("limit", decimalText(metersShown)))
+	if len(found.Meters) == 0 {
+		return nil
+	}
+	market, payer := found.Meters[0].Market, found.Meters[0].Payer
+	for _, m := range found.Meters {
+		if m.Market != market {
+			market = ""
+		}
+		if m.Payer != payer {
+			payer = ""
+		}
+	}
+	return map[string]Fact{oracle.KindMarket: {Value: market}, api.KindPayer: {Value: payer}}
 }
 
 func (f frame) knownPrice(m api.Market) Fact {
@@ -61,7 +82,7 @@ func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
 		if value = register; len(list) > 0 {
 			value.Value = unit.Shift(unit.Plain(uint64(list[0].Register), m.Decimals), shownPower(m.Unit))
 			at.Value = time.UnixMilli(list[0].MeasuredAt).UTC().Format(time.RFC3339Nano)
-			note += " The value above is from its first reading: compare it with the device."
+			note = "This is from its first reading: compare it with the device. " + note
 		}
 		value.Note = strings.TrimSpace(note)
 		return value, at

@@ -92,7 +92,7 @@ func TestButtonsCarryTheObjectsOfTheirPage(t *testing.T) {
 	r.has(r.page(prefix+"/providers/sunny"), "new/add-meter?provider=sunny", "new/account?object=sunny")
 	r.has(r.page(prefix+"/meters?payer=city"), "new/add-meter?payer=city")
 	r.has(r.page(prefix+"/treasury"), "new/unpause?scope=all", "!treasury unpause")
-	r.has(r.page(prefix+formPath+"add-meter"), `name="payer" value="city"`, `name="provider" value=""`, `name="start" value=""`)
+	r.has(r.page(prefix+formPath+"add-meter"), `name="payer" value="city"`, `name="market" value="energy"`, `name="provider" value=""`, `name="start" value=""`)
 	r.has(r.page(prefix+formPath+"change-meter?meter=roof"), `name="capacity" value=""`, "It is 8 kWh an hour now.")
 	r.has(newCooperative(t, "provider", false).page(prefix+"/meters/roof"), "!"+formPath, "!tallyvault ")
 }
