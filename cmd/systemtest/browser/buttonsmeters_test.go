@@ -23,7 +23,7 @@ func (p *person) beginsOn(page, button, form string, fields ...string) {
 func addChangeAndRetire(s scene) {
 	s.byAdmins("provider register " + s.newKey("sola", "--principal sola --role provider"))
 	ann := s.arrives("ann")
-	ann.beginsOn("/markets/mwh", "Add a meter", "add-meter", "meter", "roof", "capacity", "8 kW", "interval", "1h")
+	ann.beginsOn("/markets/mwh", "Add a meter", "add-meter", "meter", "roof", "capacity", "8 kW", "interval", "1h", "decimals", "6")
 	s.decides(ann, "add-meter", "8 kWh")
 	ann.landedOn("markets/mwh")
 
