@@ -436,7 +436,26 @@ func (s *waitingStory) ids(t *testing.T) {
 		}
 	}
 	s.Threshold(&fsm.Payout{Withdrawal: [32]byte(mustHex(t, withdrawal)), Reference: "SEPA 9 $(id)"})
-	s.explained(t, "sepa%209%20$(id)", "sent", `^Withdrawal .* was sent with reference "SEPA 9 \$\(id\)"; the admins must record whether it arrived; next: tallyvault treasury record-payout [0-9a-f]{64} --reference 'SEPA 9 \$\(id\)' --result paid --post`)
+	s.explained(t, "sepa%209%20$(id)", "sent", `^Withdrawal .* is approved with reference "SEPA 9 \$\(id\)"; one admin makes the transfer, and the admins must record whether it arrived; next: tallyvault treasury record-payout [0-9a-f]{64} --reference 'SEPA 9 \$\(id\)' --result paid --post`)
+	s.latestWithdrawal(t)
+}
+
+// latestWithdrawal: a list of the latest ones looks beyond its limit.
+func (s *waitingStory) latestWithdrawal(t *testing.T) {
+	for range 3 {
+		s.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 1}, Payee: "IBAN 2"})
+	}
+	var all, latest api.Withdrawals
+	s.get(t, "/v1/treasury/withdrawals", nil, &all)
+	s.get(t, "/v1/treasury/withdrawals", url.Values{"latest": {"true"}, "limit": {"1"}}, &latest)
+	if len(latest.Withdrawals) != 1 || latest.Next != "" {
+		t.Fatalf("%+v", latest)
+	}
+	for _, w := range all.Withdrawals {
+		if w.LatestAt() > latest.Withdrawals[0].LatestAt() {
+			t.Errorf("%+v is later than %+v", w, latest.Withdrawals[0])
+		}
+	}
 }
 
 // pause: everybody learns since when payments are paused and how that ends. Only readers of the

@@ -306,7 +306,7 @@ func TestSystemViewsOfOwedMoney(t *testing.T) {
 	v.page("sunny", "/", "not: 270")
 	v.page("city", "/", "The account payer/city owes 270 BLOCK", "Who can act: the payer, and the admins, who record deposits. What to do tallyvault explain payer/city")
 	v.page("city", "/payers/city", "The account owes 270 BLOCK for payouts or debits, and providers wait for 25 BLOCK",
-		"another one debit of city, reference wrong 2 270 BLOCK Owed", "<i>wrong</i> deposit debit of city, reference wrong 1 5,099,950 BLOCK Debited", "Paid in Debited Spent")
+		"Debit of city another one Reference wrong 2 270 BLOCK Owed", "Debit of city <i>wrong</i> deposit Reference wrong 1 5,099,950 BLOCK Debited", "Paid in Debited Spent")
 
 	v.Threshold(&fsm.Debit{Account: "provider/windy", Amount: fsm.Amount{Lo: 1_001}, Reference: "fee 1", Note: "fee"})
 	v.page("windy", "/", "Nothing can be paid out while 1,001 BLOCK are owed.", "not: Get paid")
@@ -367,7 +367,8 @@ func TestSystemViewsOfATransfer(t *testing.T) {
 	w := v.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 600}, Payee: "<i>Stranger</i>, GB29"}).ID
 	const isNew = "account is new: its owner has never been paid there"
 	v.page("carol", "/", "Order the transfer to sunny", "To “<i>Stranger</i>, GB29”.", "600 BLOCK", "The "+isNew)
-	v.page("carol", "/treasury", "<i>Stranger</i>, GB29 for sunny The "+isNew)
+	v.page("carol", "/transfers", "To be ordered sunny <i>Stranger</i>, GB29", "The "+isNew)
+	v.page("sunny", "/transfers/"+w, "Transfer to sunny", "600 BLOCK", "sunny asked for a payout", "not: "+isNew)
 	v.explain("carol", "withdrawal/"+w, "requested", isNew)
 	v.Threshold(&fsm.SetAccount{Principal: "sunny", Address: "Sunny, AT61"})
 	v.page("carol", "/", `The registered account is another one: "Sunny, AT61"`)

@@ -3,9 +3,7 @@ package explorer
 import (
 	"net/http"
 	"slices"
-	"strings"
 
-	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -138,29 +136,6 @@ func (p paymentView) Stop() *stop {
 		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Frame.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
 	}
 	return nil
-}
-
-// RepeatSteps returns how to pay again what came back or was recalled, or nil. After a partial return only the admin
-// knows what the payee lacks, so the amount stays open.
-func (p paymentView) RepeatSteps() []*suggestion {
-	d, f, back := p.Payment, p.Frame, p.Payment.Returned()
-	isRecalled := d.Transfer != nil && d.Transfer.State == treasury.Recalled.String()
-	if len(p.Repeat) > 0 || (back == nil && !isRecalled) {
-		return nil
-	}
-	repeat := advice.Command("treasury submit").With("repeats", d.ID).With("open")
-	if !f.HasButtons() {
-		return []*suggestion{f.Suggestion(repeat.String())}
-	}
-	if isRecalled || back.Amount == d.Amount {
-		repeat = repeat.With("amount", f.money.Plain(d.Amount))
-	}
-	form := f.Suggestion(repeat.With("title", d.Title).String())
-	if form.Button == "" { // a title can look like a flag
-		form = f.Suggestion(repeat.String())
-	}
-	_, payee, _ := strings.Cut(d.Destination, "/")
-	return buttons(form, f.labelled("Correct the bank account", f.Command("tallyvault treasury set-payee %s --address ADDRESS --post", payee).Text))
 }
 
 // future returns the present step and those to come, as far as they are certain.

@@ -100,6 +100,9 @@ func (f frame) titled(action, by string) step {
 	words := linesOf(sentence.Steps[action])
 	out := step{Title: words.First}
 	if by != "" {
+		if isResult := action == "paid" || action == "failed" || action == "unknown"; isResult {
+			out.Title += ", recorded"
+		}
 		out.Title += " by " + f.people(strings.Split(by, ","), "and")
 	}
 	if words.Rest != "" {

@@ -102,5 +102,8 @@ func inOrder(lists ...[]step) []step {
 
 // step returns the job of an open transfer as the present step of a timeline.
 func (j transferJob) step() step {
-	return step{Class: "here", Title: j.Stage.Word, Lines: []string{j.Line}}
+	if j.IsPosted {
+		return step{Class: "here", Title: "A command about it waits for approval"}
+	}
+	return step{Class: "here", Title: j.Title, Lines: []string{"Who can act: " + j.Actor + "."}}
 }

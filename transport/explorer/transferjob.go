@@ -47,6 +47,7 @@ func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJo
 		if _, known := approvals[w.Changed]; !known && j.Stage == approved && len(approvals) < maxApprovals {
 			approvals[w.Changed] = v.approvers(f, w)
 		}
+		w.NewAddress = w.NewAddress && j.Stage != taken // its download has warned of that
 		j.Actor, j.IsMine, j.Warning = waiting.Admins, f.isAdmin(), f.Doubt(w)
 		j.describe(f, approvals[w.Changed])
 		if j.Stage == approved && f.Reader.Everything {
@@ -167,7 +168,7 @@ func (v *visit) approvers(f frame, w api.Withdrawal) string {
 	}
 	content, _ := receipt.Parse(found.Receipt.Body)
 	if order, is := content.Body.(*fsm.WithdrawalReceipt); is && order.Action == "payout" && order.By != "" {
-		return f.Together(strings.Split(order.By, ","))
+		return f.Together(slices.Sorted(strings.SplitSeq(order.By, ",")))
 	}
 	return ""
 }

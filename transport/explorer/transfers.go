@@ -2,6 +2,7 @@ package explorer
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -44,11 +45,18 @@ func transfersPage(v *visit) any {
 		return cmp.Or(cmp.Compare(a.Changed.At, b.Changed.At), cmp.Compare(a.Reference, b.Reference))
 	})
 	out := transfersView{Frame: f, Open: len(open.Withdrawals), Next: f.nextPage("/transfers", "after", open.Next, nil)}
-	out.Stages = byStage(v.transferJobs(f, slices.Concat(open.Withdrawals, v.endedTransfers())...))
+	ended := v.transferJobs(f, v.endedTransfers()...)
+	v.addRepeats(f, ended)
+	out.Stages = byStage(slices.Concat(v.transferJobs(f, open.Withdrawals...), ended))
 	out.Lines = v.undecidedLines(f)
-	for _, account := range bankAccounts(out.Lines.Lines) {
+	accounts := bankAccounts(out.Lines.Lines)
+	for _, account := range accounts {
+		title := "Decide the lines"
+		if len(accounts) > 1 {
+			title += " of " + account
+		}
 		decide := advice.Command("treasury record-statement").With("bank-account", account).With("post")
-		out.Decisions = append(out.Decisions, f.labelled("Decide the lines of "+account, decide.String()))
+		out.Decisions = append(out.Decisions, f.labelled(title, decide.String()))
 	}
 	out.Records = buttons(f.Command(waiting.RecordStatement(v.rules())),
 		f.Command("tallyvault deposit --account ACCOUNT --amount AMOUNT --reference TEXT --post"))
@@ -71,6 +79,22 @@ func (v *visit) endedTransfers() (list []api.Withdrawal) {
 		}
 	}
 	return list
+}
+
+// addRepeats says of the latest payments that came back whether they are paid again. A list of withdrawals omits that.
+func (v *visit) addRepeats(f frame, jobs []transferJob) {
+	left := maxNamed
+	for i, j := range jobs {
+		if j.Returned == nil || !treasury.AccountID(j.Account).IsPayee() || left == 0 {
+			continue
+		}
+		left--
+		d := allowed(v, api.GetDisbursement.Of(j.ID), stale(), http.StatusNotFound).Disbursement
+		if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
+			jobs[i].Line += " Another payment repeats it."
+		}
+		jobs[i].IsMine, jobs[i].Buttons = f.isAdmin(), buttons(f.RepeatSteps(d)...)
+	}
 }
 
 // byStage groups transfers in the order of their way. Rare stages stand before the ends.

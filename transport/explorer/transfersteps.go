@@ -3,6 +3,7 @@ package explorer
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/internal/advice"
@@ -54,6 +55,29 @@ func (f frame) orderSteps(w api.Withdrawal) []*suggestion {
 		return []*suggestion{recall, order}
 	}
 	return []*suggestion{order, recall}
+}
+
+// RepeatSteps returns how to pay again what came back or was recalled, or nil. After a partial return only the admin
+// knows what the payee lacks, so the amount stays open.
+func (f frame) RepeatSteps(d api.Disbursement) []*suggestion {
+	back := d.Returned()
+	isRecalled := d.Transfer != nil && d.Transfer.State == treasury.Recalled.String()
+	if canRepeat := back != nil && back.PaidAgainBy == ""; !canRepeat && !isRecalled {
+		return nil
+	}
+	repeat := advice.Command("treasury submit").With("repeats", d.ID).With("open")
+	if !f.HasButtons() {
+		return []*suggestion{f.Suggestion(repeat.String())}
+	}
+	if isRecalled || back.Amount == d.Amount {
+		repeat = repeat.With("amount", f.money.Plain(d.Amount))
+	}
+	form := f.Suggestion(repeat.With("title", d.Title).String())
+	if form.Button == "" { // a title can look like a flag
+		form = f.Suggestion(repeat.String())
+	}
+	_, payee, _ := strings.Cut(d.Destination, "/")
+	return buttons(form, f.labelled("Correct the bank account", f.Command("tallyvault treasury set-payee %s --address ADDRESS --post", payee).Text))
 }
 
 // downloads returns the commands that write the file or the list of an approved transfer. There is none for a reference

@@ -76,7 +76,7 @@ func treasuryPage(v *visit) any {
 	out.Balance = read(v, api.GetTreasuryBalance, stale())
 	out.Summary = read(v, api.GetTreasurySummary, stale())
 	out.Rules = read(v, api.GetTreasuryRules, stale())
-	out.Chart = v.course(out.Frame, 190, true)
+	out.Chart = v.course(out.Frame)
 	out.Months = v.flowMonths(out.Balance.Accrued)
 	out.readWaiting(v)
 	out.BankDays = v.rules() >= waiting.RulesWithLines
@@ -249,27 +249,24 @@ const longestMark = 40
 // courseClasses are the colours of free, reserved, held and leaving money.
 var courseClasses = []string{"s1", "s2", "s3", "s4"}
 
-// course draws the treasury's money over time: only what is free, or all of it.
-func (v *visit) course(f frame, height float64, all bool) template.HTML {
+// course draws the treasury's money over time.
+func (v *visit) course(f frame) template.HTML {
 	past := read(v, api.GetTreasuryCourse, stale())
 	if len(past.Moments) == 0 {
 		return ""
 	}
 	first, last := past.Moments[0], past.Moments[len(past.Moments)-1]
 	chart := areas{
-		classes: courseClasses[:1], until: past.Now, height: height, width: 650, value: f.axis,
+		classes: courseClasses, until: past.Now, height: 190, width: 1050, value: f.axis,
 		label: "Free money of the treasury over " + span.Rounded(past.Now-first.At) + ": " + f.Amount(first.Free) + " at first, " + f.Amount(last.Free) + " now",
 	}
-	if all {
-		chart.classes, chart.width = courseClasses, 1050
-		chart.label += ". Above it: reserved, held and leaving money; the figures beside the chart are those of now"
-	}
+	chart.label += ". Above it: reserved, held and leaving money; the figures beside the chart are those of now"
 	paid := map[string]bool{} // the others are still here, or came back
 	for _, m := range past.Moments {
 		paid[m.Disbursement] = m.Step == api.MoneyPaid || m.Step == api.MoneyFinal
 	}
 	for _, m := range past.Moments {
-		l := level{at: m.At, parts: []float64{float(m.Free), float(m.Reserved), float(m.Held), float(m.Leaving)}[:len(chart.classes)]}
+		l := level{at: m.At, parts: []float64{float(m.Free), float(m.Reserved), float(m.Held), float(m.Leaving)}}
 		if m.Step == api.MoneyReserved && paid[m.Disbursement] {
 			l.size, l.mark = float(m.Amount), "−"+f.short(m.Amount)
 			if len(m.Title) <= longestMark {

@@ -151,31 +151,6 @@ func (n *nowView) readLines(v *visit) {
 	n.Jobs.add(j)
 }
 
-// transferButtons returns the reader's buttons for an open bank transfer, the usual one first.
-func (f frame) transferButtons(w *api.Withdrawal) []*suggestion {
-	if w == nil || !f.HasButtons() {
-		return nil
-	}
-	pay, repeat := f.Command("tallyvault treasury payouts --post"), f.Command("tallyvault treasury payouts --retry --post")
-	if len(treasury.IBANs(w.Payee)) == 0 {
-		pay, repeat = f.Command("tallyvault treasury payouts --by-hand --post"), f.Command("tallyvault treasury payouts --retry --by-hand --post")
-	}
-	recall := f.Command("tallyvault treasury recall %s --post", w.ID)
-	isSent := w.State == treasury.Sent.String() || w.State == treasury.Unknown.String()
-	switch {
-	case w.State == treasury.Requested.String():
-		return buttons(pay, recall)
-	case w.State == treasury.Failed.String() && w.NotSent:
-		return buttons(recall, repeat)
-	case w.State == treasury.Failed.String():
-		return buttons(repeat, recall)
-	case isSent && w.Reference != "": // without one, a recovery has lost the record, and its runbook applies
-		return buttons(f.Command(waiting.RecordStatement(f.visit.rules())),
-			f.Command("tallyvault treasury record-payout %s --reference %s --result RESULT --post", w.ID, w.Reference))
-	}
-	return nil
-}
-
 // readDisputes adds the open disputes that the reader may read.
 func (n *nowView) readDisputes(v *visit, markets []api.Market) {
 	f := n.Frame

@@ -125,6 +125,15 @@ func TestCommandsAboutKeysBelongToAKeyring(t *testing.T) {
 	}
 }
 
+func TestAStatementBelongsToTheTransfersThatItPays(t *testing.T) {
+	s := stageAfter(t, "wait 1s")
+
+	text := "record_statement bank_account=giro lines=[day=2027-03-02 amount=700 bookings=[kind=paid amount=700 account=payee/acme reference=P1 withdrawal=W1]]"
+	if got := ObjectsOf(must(command.Parse(s.unsigned("ann", text)))); len(got) != 1 || !strings.HasPrefix(got[0], "withdrawal/") {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestObjectsOfAPaymentFollowItsWait(t *testing.T) {
 	own := []string{"disbursement/d", "withdrawal/d"}
 	for wait, more := range map[string][]string{

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/chromedp/chromedp/kb"
 )
 
 // The first scenes use the forms that protocol version 4 replaces.
@@ -22,6 +20,7 @@ func TestButtonsForTheBank(t *testing.T) {
 	fund.raise(t, "", 4)
 	fund.play(t, "a wrong deposit", reverseWrongDeposit)
 	fund.play(t, "a failed withdrawal", recallFailedWithdrawal)
+	fund.play(t, "a cancelled withdrawal", cancelWithdrawal)
 	fund.play(t, "a wrong correction", dropCorrection)
 }
 
@@ -104,7 +103,7 @@ func recallFailedWithdrawal(s scene) {
 	grant.signsAlone("withdraw", "Requests a payout of 90.00 EUR")
 	s.shows("accounts", `payer/grant +210.00`)
 
-	ann.goesTo("/", "Order the transfer to grant")
+	page := ann.goesTo("/", "Order the transfer to grant")
 	ann.seesNoCommand()
 	ann.look("withdrawal")
 	ann.begin("payouts")
@@ -114,23 +113,32 @@ func recallFailedWithdrawal(s scene) {
 	s.fileHas(file, `TV\w+-0001`, `90\.00`, "Grant, account 5")
 
 	ben, list := s.arrives("ben"), s.find(`(TV\w+)-0001`, string(awaitFile(s.t, file)))
-	ben.sees("/", "Taken to the bank by ann")
+	ben.sees("/", "Taken to the bank by ann.")
 	ben.task("payouts-list", "again", list)
 	ben.press("payouts-list", "ann has taken", "More options")
-	ben.task("payouts-list", "again", list)
-	ben.enter("main summary", kb.Enter)
-	ben.fill("not-at-bank", " ", "take-from", "ann")
+	ben.sees(page, "ann has its file")
+	ben.begin("payouts-list", "not-at-bank", " ")
 	s.fileHas(ben.downloads("payouts-list"), `TV\w+-0001`)
 
-	page := ann.goesTo("/", "Record whether the transfer to grant arrived")
-	ann.sees(page, "The transfer is taken by ben")
+	ann.goesTo("/", "Record whether the transfer to grant arrived")
+	ann.sees(page, "Taken to the bank by ben.")
 	ann.begin("record-result", "result", "Failed")
 	s.decides(ann, "record-result", "failed: 90.00 EUR from payer/grant")
-	ann.sees(page, "did not arrive")
+	ann.sees(page, "The bank has not paid it")
 	ann.seesNoCommand()
 	ann.begin("recall")
 	s.decides(ann, "recall", "Takes back 1 withdrawal")
 	s.shows("accounts", `payer/grant +300.00`)
+}
+
+func cancelWithdrawal(s scene) {
+	s.by("grant", "treasury withdraw --amount 12.00 --payee Grant,~account~6")
+	grant := s.arrives("grant")
+	grant.sees("transfers", "To be ordered", "12.00 EUR")
+	page := grant.goesTo("payers/grant", "Transfer to grant")
+	grant.begin("cancel-withdrawal")
+	grant.signsAlone("cancel-withdrawal", "12.00 EUR")
+	grant.sees(page, "It was cancelled", "Grant, account 6", "took back its request")
 }
 
 // listedTransfer lets a payer withdraw 80.00 EUR, and an admin download the list. It returns the transfer's reference.

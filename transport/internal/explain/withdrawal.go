@@ -133,6 +133,8 @@ func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 		return "waits for the admins to record a reference and make the bank transfer under it", pay
 	case w.State == treasury.Failed:
 		return "waits for another bank transfer: the one with reference " + reference + " did not arrive", retry
+	case w.State == treasury.Sent && w.Taken.By == "":
+		return "is approved with reference " + reference + "; one admin makes the transfer, and the admins must record whether it arrived", record
 	case w.State == treasury.Sent:
 		return "was sent with reference " + reference + "; the admins must record whether it arrived", record
 	case w.State == treasury.Unknown && w.Reference == "":

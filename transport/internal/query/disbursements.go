@@ -230,7 +230,7 @@ func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
 	out := api.Disbursement{
 		ID: d.ID.String(), Sequence: api.Uint64(d.Sequence), Status: d.Status.String(), Proposer: d.Proposer, Asset: treasury.Asset, Content: treasury.ID(d.Content).String(),
 		Reserved: d.Reserved, Confirmed: d.Confirmed, Proposed: momentOf(d.Proposed), Opened: momentOf(d.Opened), Queued: momentOf(d.Queued),
-		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: resultOf(s, d.Ending, d.Failure.Detail, d.Failure.Subject), Due: s.due(d.Due),
+		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: resultOf(d.Ending, d.Failure.Detail, d.Failure.Subject, s.Disbursement), Due: s.due(d.Due),
 		Failure: failureOf(s, d.Failure), Transfer: transferOf(s, d.ID, d.Status.String(), string(d.Body.Destination)), Next: []string{},
 	}
 	addBody(&out, d.Body)
@@ -291,14 +291,14 @@ var dependencyEnds = map[treasury.Status]string{
 }
 
 // resultOf explains how a disbursement ended. The detail and the subject are those of its last failure.
-func resultOf(s State, ending, detail, subject string) string {
+func resultOf(ending, detail, subject string, find func(id string) (*treasury.Disbursement, error)) string {
 	if ending != treasury.EndError {
 		return endingWords[ending]
 	}
 	switch detail {
 	case treasury.DetailEnded:
 		end := "has ended unpaid"
-		if first, err := s.Disbursement(subject); err == nil { // the state forgets old ones
+		if first, err := find(subject); err == nil { // the state forgets old ones
 			end = cmp.Or(dependencyEnds[first.Status], end)
 		}
 		return fmt.Sprintf("it was cancelled, since the payment %.12s had to come first and %s", subject, end)

@@ -96,7 +96,7 @@ func ForgottenDisbursement(s State, id string) (api.Disbursement, error) {
 		Ended: &api.Moment{At: last.At, Height: api.Uint64(last.Height)}, Ending: last.Ending, Next: []string{}, Transfer: transferOf(s, treasury.ID(identity), last.Status, last.Destination),
 	}
 	failure := fieldsOf(last.Facts)
-	out.Result = resultOf(s, last.Ending, failure["detail"], failure["subject"])
+	out.Result = resultOf(last.Ending, failure["detail"], failure["subject"], s.Disbursement)
 	proposed, _, err := s.Node.Outcome(identity)
 	if err != nil || proposed == nil {
 		return out, err

@@ -111,8 +111,11 @@ func treasuryPayouts(c *cli.Context) error {
 // PayingAccount returns the bank account of the committee.
 func PayingAccount(c *cli.Context) (sepa.Account, error) {
 	if !c.IsSet("holder") || !c.IsSet("iban") {
-		return sepa.Account{}, shell.WithAdvice(shell.Usage("--holder and --iban must be given: the file names the bank account that pays"),
-			"Save them once: tallyvault use --holder NAME --iban IBAN")
+		err := shell.Usage("--holder and --iban must be given: the file names the bank account that pays")
+		if shell.InPage(c) {
+			return sepa.Account{}, err
+		}
+		return sepa.Account{}, shell.WithAdvice(err, "Save them once: tallyvault use --holder NAME --iban IBAN")
 	}
 	a, err := sepa.NewAccount(c.String("holder"), c.String("iban"), c.String("bic"), c.String("holder-address"))
 	if err != nil {

@@ -45,13 +45,13 @@ func payingForms() []Form {
 			{Name: "holder-address", Seldom: true},
 		},
 	}, {
-		ID: "payouts-list", Title: "Download a list by its ID", Group: groupPaying, Roles: admins,
-		About: "For withdrawals and repeated transfers. Make each transfer once." + takes,
+		ID: "payouts-list", Title: "Download the list of an order", Group: groupPaying, Roles: admins,
+		About: "It has the transfers that were approved together. Make each of them once." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=csv", Out: "{again}.csv", OnlyReads: true, Fields: append([]Field{fileID("TV2612233F9A")}, replacement()...),
 	}, {
-		ID: "payouts-sepa", Title: "Download a SEPA file by its ID", Group: groupPaying, Roles: admins,
-		About: "The same in euros, as a file for the bank. Upload it only once." + takes,
+		ID: "payouts-sepa", Title: "Download the SEPA file of an order", Group: groupPaying, Roles: admins,
+		About: "It has the transfers that were approved together. Upload it to the bank only once." + takes,
 		Then:  "When the bank has paid, record its statement.", Next: "record-statement",
 		Words: "treasury payouts --format=sepa", Out: "{again}.xml", OnlyReads: true,
 		Fields: slices.Concat([]Field{fileID("TV-20261223-221530-3F9A")}, payingAccount(), replacement()),
