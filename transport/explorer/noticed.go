@@ -84,9 +84,7 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 	switch {
 	case kind == api.KindDispute && row != nil && !j.Mine: // the row says enough to the opener
 	case kind == api.KindDispute && row != nil:
-		_, rest, _ := strings.Cut(c.Sentence, " of settlement ") // names before that can have full stops
-		_, fineAndDeadline, _ := strings.Cut(rest, ". ")
-		row.Notes = append(row.Notes, fineAndDeadline)
+		row.Line = f.Named(c.Sentence) // it also has the fine and the deadline
 	case kind == api.KindDisbursement && row != nil && (row.Mine || !j.Mine || row.Posted != nil):
 		row.Warnings = append(row.Warnings, f.Named(c.Sentence))
 	case c.Condition == api.MeterNotCounting && c.Actor == waiting.Admins:
@@ -100,10 +98,10 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 // conditionJob converts a condition. It has a command only if no form and no page does its work.
 func (f frame) conditionJob(c concern, mine bool) job {
 	j := job{Link: c.Link, Since: c.Since, Mine: mine, Urgent: c.Severity == api.Critical, Actor: cmp.Or(c.WhoName, c.Who, c.Actor)}
-	j.Title, j.Line = firstClause(f.Named(c.Sentence))
-	if words, _, hasCommand := strings.Cut(j.Line, ": tallyvault treasury unpause "); hasCommand && f.HasButtons() {
-		j.Line = words + "." // the treasury's page has the button
+	if words, _, hasCommand := strings.Cut(c.Sentence, ": tallyvault treasury unpause "); hasCommand && f.HasButtons() {
+		c.Sentence = words + "." // the treasury's page has the button
 	}
+	j.Title, j.Line = firstClause(f.Named(c.Sentence))
 	for _, other := range c.Others {
 		j.Alike = append(j.Alike, f.Named(other.Sentence))
 	}
@@ -161,7 +159,7 @@ func rank(c api.Condition) int {
 	switch {
 	case c.Severity == api.Critical:
 		return 0
-	case c.Condition == "payer_low" || c.Condition == commandWaiting || c.Condition == api.StartTooLow:
+	case slices.Contains([]string{"payer_low", commandWaiting, api.StartTooLow, api.UnitsExcluded}, c.Condition):
 		return 1
 	case waiting.ForOperators(c.Actor):
 		return 3

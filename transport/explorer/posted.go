@@ -43,12 +43,12 @@ func (v *visit) posted(f frame) []Posted {
 }
 
 // withSigners gives the signers at the start of [Posted.Standing] their display names.
-func (f frame) withSigners(standing string) string {
+func (f frame) withSigners(sentence string) string {
 	const signedBy = "Signed by "
-	first, rest, hasRest := strings.Cut(standing, "; ")
+	first, rest, hasRest := strings.Cut(sentence, "; ")
 	signers, isSigned := strings.CutPrefix(first, signedBy)
 	if !hasRest || !isSigned {
-		return standing
+		return sentence
 	}
 	return signedBy + f.Together(strings.Split(signers, ", ")) + "; " + rest
 }
