@@ -20,8 +20,9 @@ func meterForms() []Form {
 			{Name: "provider", Label: "Provider, who is paid", Suggests: "provider"},
 			{Name: "payer", Label: "Payer", Suggests: "payer"},
 			{Name: "market", Label: "Market", Suggests: "market"},
-			capacity, interval, folded(countsFrom), folded(start),
-			{Name: "decimals", Seldom: true},
+			capacity, interval,
+			{Name: "decimals", Label: "Decimal places", Hint: "A market of MWh needs them: 6 for a meter that counts Wh.", Optional: true},
+			folded(countsFrom), folded(start),
 		},
 	}, {
 		ID: "meters", Title: "Register meters from a sheet", Group: groupSetUp, Roles: admins, Then: approval,
