@@ -135,6 +135,8 @@ func TestAnswersArePackedUnlessAnotherSiteCanSteerThem(t *testing.T) {
 		{"", "session=1", "same-origin", coding.Zstd},
 		{"", "session=1", "cross-site", ""},
 		{"?q=guess", "session=1", "same-origin", ""},
+		{"?q=guess", "tallyvault-zone=UTC", "same-origin", coding.Zstd},
+		{"?q=guess", "tallyvault-zone=UTC; session=1", "same-origin", ""},
 	} {
 		r := httptest.NewRequest(http.MethodGet, "/openapi.json"+c.query, http.NoBody)
 		r.Header = http.Header{"Accept-Encoding": {"gzip", "zstd"}, "Cookie": {c.cookie}, "Sec-Fetch-Site": {c.site}}
