@@ -151,13 +151,13 @@ func (s *story) pages(t *testing.T) {
 		t.Errorf("the page of the treasury lacks %s", money.Amount(balance.Current))
 	}
 
-	var days api.MarketDays
-	s.get(t, "/v1/markets/energy/days", nil, &days)
-	if len(days.Days) == 0 {
-		t.Error("no day of the market has a settlement")
+	var delivered api.Delivered
+	s.get(t, "/v1/energy/delivered", url.Values{"market": {energy}}, &delivered)
+	if len(delivered.Series) != 1 || len(delivered.Series[0].Days) == 0 {
+		t.Fatalf("no day of the market has units: %+v", delivered)
 	}
-	for _, d := range days.Days[max(0, len(days.Days)-1):] {
-		if want := phrase.Quantity(d.Units, days.Unit); !strings.Contains(auditor["/markets/energy"], want) {
+	for _, d := range delivered.Series[0].Days {
+		if want := phrase.Quantity(d.Units, delivered.Series[0].Unit); !strings.Contains(auditor["/markets/energy"], want) {
 			t.Errorf("the page of the market lacks %s", want)
 		}
 	}

@@ -9,11 +9,12 @@ type Delivered struct {
 
 // DeliveredSeries has the days and months of one unit or meter. Those without units or money are omitted.
 type DeliveredSeries struct {
-	Meter  string            `json:"meter,omitempty" doc:"only if the request names meters"`
-	Unit   string            `json:"unit"`
-	Until  int64             `json:"until,omitempty" doc:"of a meter: its newest measurement that is settled, unix ms"`
-	Days   []DeliveredPeriod `json:"days" doc:"the oldest first"`
-	Months []DeliveredPeriod `json:"months" doc:"the oldest first"`
+	Meter   string            `json:"meter,omitempty" doc:"only if the request names meters"`
+	Markets []string          `json:"markets,omitempty" doc:"those that are added up, by name; absent for a meter"`
+	Unit    string            `json:"unit"`
+	Until   int64             `json:"until,omitempty" doc:"of a meter: its newest measurement that is settled, unix ms"`
+	Days    []DeliveredPeriod `json:"days" doc:"the oldest first"`
+	Months  []DeliveredPeriod `json:"months" doc:"the oldest first"`
 }
 
 // DeliveredPeriod adds up the settled and restored units of a day or month, less the refunded ones.

@@ -22,6 +22,7 @@ type energy struct {
 type energySeries struct {
 	api.DeliveredSeries
 	Zone  string
+	Name  string // its markets, if the count has several units
 	frame frame
 	in    *time.Location
 	today time.Time // a [zone.Date]
@@ -64,7 +65,11 @@ func (v *visit) readEnergy(f frame, net bool, parameters ...string) (out energy)
 	}
 	out.Zone = found.Zone
 	for _, s := range found.Series {
-		out.Series = append(out.Series, energySeries{DeliveredSeries: s, Zone: found.Zone, frame: f, in: in, today: zone.Date(f.now, in), net: net})
+		series := energySeries{DeliveredSeries: s, Zone: found.Zone, frame: f, in: in, today: zone.Date(f.now, in), net: net}
+		if len(found.Series) > 1 {
+			series.Name = strings.Join(s.Markets, ", ")
+		}
+		out.Series = append(out.Series, series)
 	}
 	return out
 }

@@ -50,7 +50,7 @@ func energyPage(t *testing.T, path, browserZone string, series ...api.DeliveredS
 // oneDay has the units of 30 November, and those of October.
 func oneDay(unit string) api.DeliveredSeries {
 	return api.DeliveredSeries{
-		Meter: "energy", Unit: unit,
+		Meter: "energy", Unit: unit, Markets: []string{"of-" + unit},
 		Days:   []api.DeliveredPeriod{{Period: "2026-11-30", Units: "9.27", Gross: "111", Net: "110"}},
 		Months: []api.DeliveredPeriod{{Period: "2026-10", Units: "314", Gross: "3768", Net: "3730"}, {Period: "2026-11", Units: "9.27", Gross: "111", Net: "110"}},
 	}
@@ -82,7 +82,8 @@ func TestADayThatIsSettledInPartSaysSo(t *testing.T) {
 
 func TestMonthsHaveEachUnitApart(t *testing.T) {
 	text, _ := energyPage(t, "/providers/energy", "UTC", oneDay("kWh"), oneDay("GJ"))
-	contains(t, text, "In 30 days 9.27 kWh Earned 1.10 EUR", "In 30 days 9.27 GJ", "November 2026 9.27 kWh 9.27 GJ", "October 2026 314 kWh 314 GJ",
+	contains(t, text, "In 30 days 9.27 kWh Earned 1.10 EUR", "In of-GJ Delivered today so far 9.27 GJ",
+		"November 2026 9.27 kWh of-kWh 9.27 GJ of-GJ", "October 2026 314 kWh of-kWh 314 GJ of-GJ",
 		"Money is in the month of its booking, in UTC")
 }
 

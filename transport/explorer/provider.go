@@ -36,8 +36,10 @@ type month struct {
 	Out               string // withdrawn by a provider, or paid in by a payer
 	Granted           string // paid to a provider by the treasury
 	Debited           string
-	Units             []string // measured in it, one for each unit
+	Units             []monthUnits // measured in it, one for each unit
 }
+
+type monthUnits struct{ Units, Markets string }
 
 func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
@@ -123,7 +125,7 @@ func months(s api.Statement, count energy, add func(*month, api.StatementSum)) (
 		}
 		for _, series := range count.Series {
 			if shown := series.month(first); shown.Some {
-				m.Units = append(m.Units, shown.Units)
+				m.Units = append(m.Units, monthUnits{shown.Units, series.Name})
 			}
 		}
 		out = append(out, m)

@@ -129,9 +129,10 @@ func (c calendar) ofMeters(s State, r rights.Reader, index *statements.Reader, i
 
 // ofUnits returns a series for each unit of a market, provider or payer.
 func (c calendar) ofUnits(s State, index *statements.Reader, in *deliveredInput) (out []api.DeliveredSeries, err error) {
-	byUnit := map[string][][]statements.Energy{}
+	byUnit, markets := map[string][][]statements.Energy{}, map[string][]string{}
 	add := func(market string, days []statements.Energy) {
-		byUnit[UnitOf(s, market)] = append(byUnit[UnitOf(s, market)], days)
+		unit := UnitOf(s, market)
+		byUnit[unit], markets[unit] = append(byUnit[unit], days), append(markets[unit], market)
 		s.OweRows(len(days))
 	}
 	if in.Market != "" {
@@ -141,7 +142,8 @@ func (c calendar) ofUnits(s State, index *statements.Reader, in *deliveredInput)
 	}
 	out = []api.DeliveredSeries{}
 	for _, unit := range slices.Sorted(maps.Keys(byUnit)) {
-		out = append(out, c.series(api.DeliveredSeries{Unit: unit}, byUnit[unit]...))
+		slices.Sort(markets[unit])
+		out = append(out, c.series(api.DeliveredSeries{Unit: unit, Markets: slices.Compact(markets[unit])}, byUnit[unit]...))
 	}
 	return out, err
 }
