@@ -151,6 +151,10 @@ func (s *story) pages(t *testing.T) {
 		t.Errorf("the page of the treasury lacks %s", money.Amount(balance.Current))
 	}
 
+	var days api.MarketDays
+	if s.get(t, "/v1/markets/energy/days", nil, &days); len(days.Days) == 0 {
+		t.Error("no day of the market has a settlement")
+	}
 	var delivered api.Delivered
 	s.get(t, "/v1/energy/delivered", url.Values{"market": {energy}}, &delivered)
 	if len(delivered.Series) != 1 || len(delivered.Series[0].Days) == 0 {
