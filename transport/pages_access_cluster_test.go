@@ -305,7 +305,7 @@ func TestSystemPagesWithoutMajority(t *testing.T) {
 	// "Out of date" alone may be left from the first election, and the next check would end it.
 	s.Until("the node to notice it", func() bool {
 		_, text := ada.open(t, "/")
-		return strings.Contains(text, "Out of date.") && strings.Contains(text, "this node reaches 1 of 3 nodes")
+		return strings.Contains(text, "Out of date.") && strings.Contains(text, "This node reaches 1 of 3 nodes")
 	})
 	// A read that waits for a leader ends with a refusal, and so would its page.
 	for path, text := range ada.crawl(t, http.StatusOK) {
