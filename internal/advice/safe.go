@@ -14,7 +14,10 @@ var (
 		"--principal", "--reference", "--register", "--result", "--retry", "--scope", "--stage", "--status", "--to",
 	}
 	// safePairs are flags with their only value. A node must not choose an amount, or a file to overwrite.
-	safePairs = []string{"--amount AMOUNT", "--decision-log FILE", "--out FILE", "--reason excluded", "--statement FILE"}
+	safePairs = []string{
+		"--amount AMOUNT", "--counts-from TIME", "--decision-log FILE", "--out FILE", "--owed NUMBER", "--reason excluded",
+		"--reason not_owed", "--start REGISTER", "--statement FILE",
+	}
 )
 
 // IsSafe reports whether a page may offer a node's text for copying: it is one simple command with known flags.
