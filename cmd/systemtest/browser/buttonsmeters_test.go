@@ -30,7 +30,7 @@ func addChangeAndRetire(s scene) {
 	ann.beginsOn("/meters/roof", "Change the meter", "change-meter", "capacity", "9")
 	s.decides(ann, "change-meter", "9 kWh")
 	ann.landedOn("meters/roof")
-	s.shows("meter show roof", `(?s)9 kWh.*interval +1 h`)
+	s.shows("meter show roof", `(?s)9 kWh.*interval +60 min`)
 
 	ann.beginsOn("/meters/roof", "Correct the start", "start-meter", "start", "900.5", "counts-from", "2h ago")
 	s.decides(ann, "start-meter", "900.5 kWh")
