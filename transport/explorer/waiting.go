@@ -221,7 +221,7 @@ func (n *nowView) readClaims(v *visit) {
 func (n *nowView) addClaim(one api.Claim) {
 	f, amounts := n.Frame, one.Amounts
 	isOwn := f.Reader.Principal == one.Provider
-	claim := job{Object: "claim/" + one.Name(), Link: f.Link("/claims/" + one.Name()), Line: one.Sentence, Actor: one.Actor}
+	claim := job{Object: "claim/" + one.Name(), Link: f.Link("/claims/" + one.Name()), Line: f.Named(one.Sentence), Actor: f.Named(one.Actor)}
 	isContested := one.Stage == api.ClaimContested || f.Some(amounts.Contested) // other rows may still be verified
 	if n.manyDisputes && isContested {
 		j := f.adminsJob("Decide the disputes in claim "+one.Name(), claim.Link)
