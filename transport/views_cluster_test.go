@@ -357,8 +357,8 @@ func TestSystemViewsOfTheTreasury(t *testing.T) {
 	short := v.explain("ada", "disbursement/"+v.approved(10), "queued", "5,000 BLOCK are set aside for owed payouts and debits").Waits[0]
 	expectText(t, "the missing money", []string{short.Need, short.Have, short.Short}, "[5010 349 4661]")
 	v.condition("treasury_without_money", everybody, "The first 5,000 BLOCK are set aside")
-	v.page("carol", "/treasury", "0 BLOCK can be spent. 5,000 BLOCK are set aside", "large fee debit of the treasury, reference fee 2 5,000 BLOCK Owed",
-		"bank fee debit of the treasury, reference fee 1 20 BLOCK Debited", "All recipients 200 BLOCK of 300 BLOCK were paid in the last", "100 BLOCK remain")
+	v.page("carol", "/treasury", "0 BLOCK can be spent. 5,000 BLOCK are set aside", "Debit of the treasury large fee Reference fee 2 5,000 BLOCK Owed",
+		"Debit of the treasury bank fee Reference fee 1 20 BLOCK Debited", "All recipients 200 BLOCK of 300 BLOCK were paid in the last", "100 BLOCK remain")
 }
 
 // A gateway's key withdraws money to a stranger. The admins read the account that the bank would get.
