@@ -27,7 +27,7 @@ func (s *story) pagePaths(t *testing.T, paid, withdrawal string) []string {
 	paths = append(paths, "/agreements", "/agreements/city/sunny", "/agreements/town/windy", "/journal?kind=notice")
 	paths = append(paths, "/", "/meters", "/meters/"+meterA, "/meters/"+meterB, "/disputes/energy/1", "/disputes/energy/2", "/claims", "/people", explorer.TreasuryFile)
 	paths = append(paths, "/journal/1", "/papers/1", "/proofs/1", "/find?q=WIRE-OF-WINDY")
-	paths = append(paths, "/transfers", "/transfers/"+withdrawal)
+	paths = append(paths, "/transfers", "/transfers/"+withdrawal, "/members", "/settlements/energy/1", "/settlements/energy/2")
 	for _, path := range s.claims("") {
 		paths = append(paths, strings.TrimPrefix(path, "/v1"))
 	}

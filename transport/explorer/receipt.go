@@ -179,8 +179,10 @@ func (f frame) fact(name, value string) fact {
 		out.Value, out.Link = f.Person(value), f.Party(name, value).Link
 	case "by", "opener", "proposer", "principal", "oracle", "signers":
 		out.Value = f.Together(strings.Split(strings.ReplaceAll(value, ", ", ","), ","))
-	case "meter", "market", "disbursement", "withdrawal", "key", api.KindAgreement:
+	case "meter", "market", "disbursement", "key", api.KindAgreement:
 		out.Link = f.object(name, value)
+	case api.KindWithdrawal: // a debit that is delayed or dropped has no page, and the search says so
+		out.Link = f.Link("/find?q=" + template.URLQueryEscaper(name+"/"+value))
 	case "account", "destination":
 		out.Link = f.Account(value)
 	case "amount", "used", "ceiling", "corrected", "opening", "closing":
