@@ -230,7 +230,7 @@ func (m *fundMonth) rotate() {
 	m.tana.task("rows", "month", m.month)
 	m.tana.fetches("rows")
 	m.tana.leavesNoTrace(customerName)
-	m.tana = m.tana.startAgain("with the permissions of tana", "This browser can act")
+	m.tana = m.tana.startAgain("with the permissions of Tana Power Ltd", "This browser can act")
 }
 
 func (m *fundMonth) pay() {
