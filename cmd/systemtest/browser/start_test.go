@@ -132,7 +132,7 @@ func TestFirstStart(t *testing.T) {
 	ben.signs("approve", "tana", accepted)
 
 	company.sees("", "You are registered.") // the page loads again by itself
-	company = company.startAgain("with the permissions of tana", "This browser can act")
+	company = company.startAgain("with the permissions of Tana Power Ltd", "This browser can act")
 
 	s.shell(t, "TALLYVAULT_SETTINGS_DIR="+company.settings, "TALLYVAULT_PASSPHRASE="+passphrase).Expect(0, "key rotate --overlap 0s --yes --wait-final")
 	company = company.startAgain("This key is no longer valid.")
