@@ -63,6 +63,15 @@ func TestSilentMeterStillShowsItsCatchUp(t *testing.T) {
 	v.expect(api.MeterSilent, "8.000 kWh for about 200", "not lost")
 }
 
+func TestAFallThatIsImportedLateReachesTheAdmins(t *testing.T) {
+	v := newVillage(t, nil)
+	v.decide(accept, 9_000)
+	v.decide(accept, 100, 200, 300)
+	v.tick(600)
+	v.expect(api.MeterSilent, "has sent nothing")
+	v.expect(api.MeterNotCounting, "meter exchange --meter roof")
+}
+
 func TestHourlyUpdatesRaiseNothing(t *testing.T) {
 	v := newVillage(t, nil)
 	for i := range uint64(24) {

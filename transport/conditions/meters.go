@@ -26,10 +26,15 @@ func (s *Sight) metersNotCounting() []Finding {
 		if m.Uncredited == 0 && lost == 0 {
 			return Finding{}, false
 		}
-		if s.hasEnded(m) || s.missingReadings(m) >= missing || claim.IsClaimed(s.View, m) {
+		if s.hasEnded(m) || claim.IsClaimed(s.View, m) {
 			return Finding{}, false
 		}
 		f := s.notCounting(m, lost)
+		// A silent meter has its own condition. But a meter whose readings are imported late is always silent, and only
+		// the admins can record its new device.
+		if s.missingReadings(m) >= missing && f.Advice.Actor != admins {
+			return Finding{}, false
+		}
 		return f, f.Sentence != ""
 	})
 }
