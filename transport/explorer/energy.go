@@ -45,9 +45,10 @@ func (v *visit) energy(f frame, kind, name string) energy {
 	return v.readEnergy(f, kind == api.KindProvider, kind, name, "months", decimalText(shownMonths))
 }
 
-// energyOfMeters reads the count of some meters. Further parameters follow as pairs.
+// energyOfMeters reads the count of some meters. As in their readings, only a payer sees the money with the fee.
+// Further parameters follow as pairs.
 func (v *visit) energyOfMeters(f frame, meters []string, parameters ...string) energy {
-	return v.readEnergy(f, false, append(parameters, "meters", strings.Join(meters, ","))...)
+	return v.readEnergy(f, !f.Paying, append(parameters, "meters", strings.Join(meters, ","))...)
 }
 
 // readEnergy reads a count in the reader's zone. Parameters of the API follow as pairs.

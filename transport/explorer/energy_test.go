@@ -58,15 +58,16 @@ func oneDay(unit string) api.DeliveredSeries {
 
 func TestDaysAreThoseOfTheReader(t *testing.T) {
 	for browserZone, wanted := range map[string][]string{
-		"Europe/Berlin": {"Delivered yesterday 9.27 kWh Worth 1.11 EUR", "measuring, in Europe/Berlin"},
+		"Europe/Berlin": {"Delivered yesterday 9.27 kWh", "measuring, in Europe/Berlin"},
 		"":              {"Delivered today so far 9.27 kWh", "measuring, in UTC"},
 		"../Berlin":     {"measuring, in UTC"},
 		"America/Nuuk":  {"measuring, in UTC"}, // the node does not know it
 	} {
-		for _, path := range []string{"/meters/energy", "/markets/energy", "/payers/energy"} {
+		for path, money := range map[string]string{"/meters/energy": "Earned 1.10 EUR", "/markets/energy": "Worth 1.11 EUR", "/payers/energy": "Worth 1.11 EUR"} {
 			text, markup := energyPage(t, path, browserZone, oneDay("kWh"))
-			contains(t, markup, "<title>30 November: 9.27 kWh, 1.11 EUR</title>")
-			contains(t, text, append(wanted, "In 30 days 9.27 kWh Worth 1.11 EUR", "spans midnight evenly by time")...)
+			_, amount, _ := strings.Cut(money, " ")
+			contains(t, markup, "<title>30 November: 9.27 kWh, "+amount+"</title>")
+			contains(t, text, append(wanted, "In 30 days 9.27 kWh "+money, "spans midnight evenly by time")...)
 		}
 	}
 }

@@ -3,7 +3,9 @@ package explorer
 import (
 	"cmp"
 	"net/url"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -37,7 +39,18 @@ func (f frame) offer(command string) *suggestion {
 		button, hasForm := f.visit.pages.config.ButtonFor(command, f.Reader)
 		out.HasForm, out.Button, out.Link = hasForm, button.Title, f.Link(button.Path)
 	}
+	if object, explains := strings.CutPrefix(command, "tallyvault explain "); explains && f.HasButtons() {
+		out.HasForm = true
+		if !f.isAbout(object) {
+			out.Button, out.Link = "Open", f.Link("/find?q="+url.QueryEscape(object))
+		}
+	}
 	return out
+}
+
+// isAbout reports whether this is the page of an object, given with or without its kind.
+func (f frame) isAbout(object string) bool {
+	return slices.ContainsFunc(pageObjects(f.visit.request), func(own string) bool { return path.Base(own) == path.Base(object) })
 }
 
 // Actions returns the buttons for some commands, and for the forms that a page always has. These get the objects
