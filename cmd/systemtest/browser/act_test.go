@@ -129,6 +129,10 @@ func (p *person) enter(selector, text string) {
 func (p *person) press(button string, texts ...string) string {
 	p.t.Helper()
 	p.tabTo("button[value=" + button + "]")
+	const invalid = `document.activeElement.formNoValidate ? "" : document.activeElement.form.querySelector(":invalid")?.name ?? ""`
+	if field := value[string](p.t, p.tab, invalid); field != "" {
+		p.t.Fatalf("the browser does not send the form, because of the field %s:\n%s", field, p.sees(""))
+	}
 	_, err := chromedp.RunResponse(p.tab, chromedp.KeyEvent(kb.Enter))
 	must(p.t, err)
 	return p.sees("", texts...)
