@@ -67,6 +67,7 @@ func TestAFallThatIsImportedLateReachesTheAdmins(t *testing.T) {
 	v := newVillage(t, nil)
 	v.decide(accept, 9_000)
 	v.decide(accept, 100, 200, 300)
+	v.expect(api.MeterSilent)
 	v.tick(600)
 	v.expect(api.MeterSilent, "has sent nothing")
 	v.expect(api.MeterNotCounting, "meter exchange --meter roof")

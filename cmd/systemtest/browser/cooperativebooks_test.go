@@ -73,9 +73,9 @@ func (b *energyBooks) inThisMonth(row energyRow) bool { return row.daysAgo < b.t
 type energy int
 
 func (e energy) String() string { return fmt.Sprintf("%d kWh", int(e)) }
-func (e energy) gross() cents { return cents(e) * centsPerKWh }
-func (e energy) fee() cents   { return e.gross() * feePercent / 100 }
-func (e energy) net() cents   { return e.gross() - e.fee() }
+func (e energy) gross() cents   { return cents(e) * centsPerKWh }
+func (e energy) fee() cents     { return e.gross() * feePercent / 100 }
+func (e energy) net() cents     { return e.gross() - e.fee() }
 
 type cents int
 
