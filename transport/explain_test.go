@@ -438,6 +438,7 @@ func (s *waitingStory) ids(t *testing.T) {
 	s.Threshold(&fsm.Payout{Withdrawal: [32]byte(mustHex(t, withdrawal)), Reference: "SEPA 9 $(id)"})
 	s.explained(t, "sepa%209%20$(id)", "sent", `^Withdrawal .* is approved with reference "SEPA 9 \$\(id\)"; one admin makes the transfer, and the admins must record whether it arrived; next: tallyvault treasury record-payout [0-9a-f]{64} --reference 'SEPA 9 \$\(id\)' --result paid --post`)
 	s.latestWithdrawal(t)
+	s.returnedWithdrawal(t, withdrawal, "SEPA 9 $(id)")
 }
 
 // latestWithdrawal: a list of the latest ones looks beyond its limit.
@@ -455,6 +456,20 @@ func (s *waitingStory) latestWithdrawal(t *testing.T) {
 		if w.LatestAt() > latest.Withdrawals[0].LatestAt() {
 			t.Errorf("%+v is later than %+v", w, latest.Withdrawals[0])
 		}
+	}
+}
+
+// returnedWithdrawal: the list of returns has no other withdrawals, however new they are.
+func (s *waitingStory) returnedWithdrawal(t *testing.T, id, reference string) {
+	s.Threshold(&fsm.RecordPayout{Withdrawal: [32]byte(mustHex(t, id)), Reference: reference, Result: "paid"})
+	for _, deposit := range []string{"return of " + reference, "return of SEPA", "sales"} {
+		s.Threshold(&fsm.Deposit{Account: "provider/sunny", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: deposit})
+	}
+	s.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 1}, Payee: "IBAN 2"})
+	var list api.Withdrawals
+	s.get(t, "/v1/treasury/withdrawals", url.Values{"returned": {"true"}}, &list)
+	if len(list.Withdrawals) != 1 || list.Withdrawals[0].ID != id || list.Withdrawals[0].Returned == nil {
+		t.Errorf("%+v", list)
 	}
 }
 

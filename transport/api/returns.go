@@ -12,7 +12,7 @@ type Return struct {
 	Amount      string `json:"amount,omitempty" doc:"minor units; absent, like at and leaf, while the node lacks the receipt"`
 	At          int64  `json:"at,omitempty" doc:"when it was recorded, unix ms"`
 	Leaf        Uint64 `json:"leaf,omitempty" doc:"its receipt: /v1/receipts/{leaf}"`
-	PaidAgainBy string `json:"paid_again_by,omitempty" doc:"the open or paid disbursement that repeats the payment; omitted in lists"`
+	PaidAgainBy string `json:"paid_again_by,omitempty" doc:"the open or paid disbursement that repeats the payment; omitted in lists, except that of returned withdrawals"`
 }
 
 // Returned returns the deposit that has brought the disbursement's bank transfer back, or nil.
@@ -29,6 +29,11 @@ func (w Withdrawal) LatestAt() int64 {
 		return max(w.Changed.At, w.Returned.At)
 	}
 	return w.Changed.At
+}
+
+// AwaitsRepeat reports whether a payment to a payee came back, and no disbursement is known to repeat it.
+func (w Withdrawal) AwaitsRepeat() bool {
+	return w.Returned != nil && w.Returned.PaidAgainBy == "" && treasury.AccountID(w.Account).IsPayee()
 }
 
 // MarkAddress sets NewAddress and CameBack of an open withdrawal, from the earlier transfers in a list.

@@ -29,8 +29,9 @@ type transferStage struct {
 	Jobs []transferJob
 }
 
-// Bounds of the queue: its open transfers, the ended ones among which it looks for returns, and the paid ones that it shows.
-const openShown, endedRead, paidShown = 200, 200, 10
+// Bounds of the queue: its open transfers, the paid and the returned ones that it reads, and those of each that it shows
+// although they need nobody.
+const openShown, endedRead, endedShown = 200, 200, 10
 
 // bankCommands are the multisig commands that the queue lists while they are posted.
 var bankCommands = []fsm.Type{fsm.TypePayout, fsm.TypeRecordPayout, fsm.TypeRecall, fsm.TypeRecordStatement, fsm.TypeDeposit, fsm.TypeDebit}
@@ -63,37 +64,55 @@ func transfersPage(v *visit) any {
 	return out
 }
 
-// endedTransfers reads the latest transfers that were paid, and those among them that came back.
+// endedTransfers reads the returned payments that nobody has repeated, and the latest of the other returns and paid transfers.
 func (v *visit) endedTransfers() (list []api.Withdrawal) {
-	query := stale("state", treasury.Paid.String(), "latest", "true", "limit", decimalText(endedRead))
-	if _, err := try(v, api.GetWithdrawals, query); isRefusedFilter(err) { // an older node has them only by ID
-		query.Del("latest")
+	returns := v.paidTransfers("returned")
+	if len(returns) == endedRead && !slices.ContainsFunc(returns, func(w api.Withdrawal) bool { return !w.AwaitsRepeat() }) {
+		v.lack("all payments that came back", &api.Problem{
+			Cause: "It lists the latest " + decimalText(endedRead) + " that nobody has repeated.", Recovery: "Further ones follow once these are repeated.",
+		})
 	}
-	ended, arrived := read(v, api.GetWithdrawals, query).Withdrawals, 0
-	slices.SortStableFunc(ended, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
-	for _, w := range ended {
-		if w.Returned != nil {
+	otherReturns, arrived := 0, 0
+	for _, w := range returns {
+		if w.AwaitsRepeat() {
 			list = append(list, w)
-		} else if !w.Debit && arrived < paidShown {
+		} else if w.Returned != nil && otherReturns < endedShown {
+			list, otherReturns = append(list, w), otherReturns+1
+		}
+	}
+	for _, w := range v.paidTransfers("latest") {
+		if w.Returned == nil && !w.Debit && arrived < endedShown {
 			list, arrived = append(list, w), arrived+1
 		}
 	}
 	return list
 }
 
-// addRepeats says of the latest payments that came back whether they are paid again. A list of withdrawals omits that.
+// paidTransfers reads paid transfers with a filter, the latest first. An older node lacks it, and has them only by ID.
+func (v *visit) paidTransfers(filter string) []api.Withdrawal {
+	query := stale("state", treasury.Paid.String(), filter, "true", "limit", decimalText(endedRead))
+	if _, err := try(v, api.GetWithdrawals, query); isRefusedFilter(err) {
+		query.Del(filter)
+	}
+	list := read(v, api.GetWithdrawals, query).Withdrawals
+	slices.SortStableFunc(list, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
+	return list
+}
+
+// addRepeats gives the latest payments that came back their buttons, or says that they are paid again.
 func (v *visit) addRepeats(f frame, jobs []transferJob) {
 	left := maxNamed
 	for i, j := range jobs {
-		if j.Returned == nil || !treasury.AccountID(j.Account).IsPayee() || left == 0 {
-			continue
+		back := j.Returned
+		if j.AwaitsRepeat() && left > 0 {
+			left--
+			d := allowed(v, api.GetDisbursement.Of(j.ID), stale(), http.StatusNotFound).Disbursement
+			jobs[i].IsMine, jobs[i].Buttons = f.isAdmin(), buttons(f.RepeatSteps(d)...)
+			back = d.Returned() // the list of an older node names no repeat
 		}
-		left--
-		d := allowed(v, api.GetDisbursement.Of(j.ID), stale(), http.StatusNotFound).Disbursement
-		if back := d.Returned(); back != nil && back.PaidAgainBy != "" {
+		if back != nil && back.PaidAgainBy != "" {
 			jobs[i].Line += " Another payment repeats it."
 		}
-		jobs[i].IsMine, jobs[i].Buttons = f.isAdmin(), buttons(f.RepeatSteps(d)...)
 	}
 }
 

@@ -26,7 +26,7 @@ func adminsPage(t *testing.T, a answers, path string, withdrawals ...api.Withdra
 		if path != string(api.GetWithdrawals) {
 			return a.read(ctx, path, query)
 		}
-		if query.Has("latest") { // as a node of an older release does
+		if query.Has("latest") || query.Has("returned") { // as a node of an older release does
 			return nil, &api.Problem{Status: http.StatusBadRequest, Code: string(fsm.MalformedPayload)}
 		}
 		hasOtherState := func(w api.Withdrawal) bool { return !strings.Contains(query.Get("state"), w.State) }
@@ -112,4 +112,17 @@ func TestRepeatOfAReturnedPayment(t *testing.T) {
 			t.Errorf("%s: the button has %q, want %q", name, got, test.want)
 		}
 	}
+}
+
+func TestAReturnedPaymentStaysUntilItIsRepeated(t *testing.T) {
+	list := []api.Withdrawal{
+		{ID: "1a", State: "paid", Account: "payee/owed", Returned: &api.Return{At: 1}},
+		{ID: "1b", State: "paid", Account: "payee/repeated", Returned: &api.Return{At: 2, PaidAgainBy: "1c"}},
+	}
+	for range endedShown {
+		list = append(list, api.Withdrawal{State: "paid", Account: "provider/sunny", Returned: &api.Return{At: 3}})
+	}
+	page := adminsPage(t, paymentAnswers(), "/transfers", list...)
+	contains(t, page, ">owed</a>")
+	lacks(t, page, ">repeated</a>")
 }

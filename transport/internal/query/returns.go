@@ -1,6 +1,10 @@
 package query
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -32,6 +36,48 @@ func ReturnOf(s State, w *treasury.Withdrawal) *api.Return {
 	return out
 }
 
+// returnedWithdrawals finds the transfers that came back by the references of their deposits. Those that still need a
+// repeat come first, so that no later return hides them.
+func returnedWithdrawals(s State, isWanted func(*treasury.Withdrawal) bool, most int) ([]api.Withdrawal, error) {
+	var found []*treasury.Withdrawal
+	s.DepositReferences(claim.ReturnOf, func(deposit string) bool {
+		payout, isReturn := strings.CutPrefix(deposit, claim.ReturnOf)
+		s.Book().References(payout, func(reference string, w *treasury.Withdrawal) bool {
+			latest, _ := treasury.NormalizeReference(w.Reference)
+			if isReturn && reference == payout && latest == payout && isWanted(w) {
+				found = append(found, w)
+			}
+			return false
+		})
+		s.OweRows(1)
+		return isReturn
+	})
+	if err := s.ChargeRows(receiptRows * len(found)); err != nil {
+		return nil, err
+	}
+	var open, ended []api.Withdrawal
+	for _, w := range found {
+		shown := WithdrawalOf(s, w)
+		if shown.Returned == nil {
+			continue
+		}
+		if err := addRepeatOf(s, w, shown.Returned); err != nil {
+			return nil, err
+		}
+		if shown.AwaitsRepeat() {
+			open = append(open, shown)
+		} else {
+			ended = append(ended, shown)
+		}
+	}
+	list := []api.Withdrawal{}
+	for _, part := range [][]api.Withdrawal{open, ended} {
+		slices.SortStableFunc(part, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
+		list = append(list, part...)
+	}
+	return list[:min(len(list), most)], nil
+}
+
 // isReversed reports whether a debit, booked or owed, takes back the deposit with a normal reference.
 func isReversed(s State, deposit string) (reversed bool) {
 	s.Book().References(claim.ReturnOf+deposit, func(reference string, w *treasury.Withdrawal) bool {
@@ -43,11 +89,20 @@ func isReversed(s State, deposit string) (reversed bool) {
 
 // ReturnWithRepeat is [ReturnOf] for a transfer to a payee. It also names the disbursement that pays it again.
 func ReturnWithRepeat(s State, w *treasury.Withdrawal) (*api.Return, error) {
-	transfer := &api.BankTransfer{At: w.Changed.At, Returned: ReturnOf(s, w)}
-	if err := addRepeat(s, &api.Disbursement{ID: w.ID.String(), Destination: string(w.Account), Transfer: transfer}); err != nil {
+	back := ReturnOf(s, w)
+	if err := addRepeatOf(s, w, back); err != nil {
 		return nil, err
 	}
-	return transfer.Returned, nil
+	return back, nil
+}
+
+// addRepeatOf is addRepeat for the return of a withdrawal. Only a payment to a payee is repeated.
+func addRepeatOf(s State, w *treasury.Withdrawal, back *api.Return) error {
+	if !w.Account.IsPayee() {
+		return nil
+	}
+	transfer := &api.BankTransfer{At: w.Changed.At, Returned: back}
+	return addRepeat(s, &api.Disbursement{ID: w.ID.String(), Destination: string(w.Account), Transfer: transfer})
 }
 
 // addRepeat names the disbursement that pays a returned one again, unless that has ended without a payment.

@@ -3,8 +3,8 @@ package query
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -68,17 +68,15 @@ func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error)
 
 type withdrawalsInput struct {
 	ListInput
-	Account string `query:"account" maxLength:"128" doc:"only the withdrawals of this account that were requested last, the newest first, without further pages"`
-	State   string `query:"state" maxLength:"60" doc:"one state, or several separated by commas: requested, sent, unknown, failed, paid, recalled"`
-	Latest  bool   `query:"latest" doc:"only those that changed or came back last, the latest first, without further pages"`
+	Account  string `query:"account" maxLength:"128" doc:"only the withdrawals of this account that were requested last, the newest first, without further pages"`
+	State    string `query:"state" maxLength:"60" doc:"one state, or several separated by commas: requested, sent, unknown, failed, paid, recalled"`
+	Latest   bool   `query:"latest" doc:"only those whose state changed last, the latest first, without further pages"`
+	Returned bool   `query:"returned" doc:"only those that came back after they were paid, without further pages: first the payments that no disbursement repeats, and then the latest"`
 }
 
 func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawals, error) {
 	var out api.Withdrawals
 	p := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
-	if in.Account != "" || in.Latest {
-		p.left = math.MaxInt // the newest ones are known only after the walk
-	}
 	var after treasury.ID
 	if in.After != "" {
 		if err := envelope.ParseHex(after[:], in.After); err != nil {
@@ -89,31 +87,50 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 	if err != nil {
 		return out, err
 	}
-	s.Book().Withdrawals(after, func(w *treasury.Withdrawal) bool {
-		if !r.ReadsAccount(w.Account) || in.State != "" && !slices.Contains(states, w.State) || in.Account != "" && string(w.Account) != in.Account {
-			return p.skip()
-		}
-		if in.Latest && len(out.Withdrawals) == 2*in.Limit {
-			out.Withdrawals = latestOf(out.Withdrawals, in.Limit)
-			s.OweRows(in.Limit)
-		}
-		return p.add(w.ID.String(), WithdrawalOf(s, w))
-	})
-	s.OweRows(p.skipped)
-	if in.Latest {
-		out.Withdrawals = latestOf(out.Withdrawals, in.Limit)
-	} else if in.Account != "" {
-		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
-		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
+	isWanted := func(w *treasury.Withdrawal) bool {
+		hasState := in.State == "" || slices.Contains(states, w.State)
+		return hasState && r.ReadsAccount(w.Account) && (in.Account == "" || string(w.Account) == in.Account)
+	}
+	switch {
+	case in.Returned:
+		out.Withdrawals, err = returnedWithdrawals(s, isWanted, in.Limit)
+	case in.Latest || in.Account != "":
+		out.Withdrawals, err = latestWithdrawals(s, in, after, isWanted)
+	default:
+		s.Book().Withdrawals(after, func(w *treasury.Withdrawal) bool {
+			if !isWanted(w) {
+				return p.skip()
+			}
+			return p.add(w.ID.String(), WithdrawalOf(s, w))
+		})
+		s.OweRows(p.skipped)
 	}
 	MarkOpen(s, out.Withdrawals)
-	return out, nil
+	return out, err
 }
 
-// latestOf returns so many withdrawals with the latest steps, the latest first.
-func latestOf(list []api.Withdrawal, most int) []api.Withdrawal {
-	slices.SortStableFunc(list, func(a, b api.Withdrawal) int { return cmp.Compare(b.LatestAt(), a.LatestAt()) })
-	return list[:min(len(list), most)]
+// latestWithdrawals examines all withdrawals, and describes only those that changed last, or were requested last.
+func latestWithdrawals(s State, in *withdrawalsInput, after treasury.ID, isWanted func(*treasury.Withdrawal) bool) ([]api.Withdrawal, error) {
+	if err := s.ChargeRows(s.Book().CountWithdrawals()); err != nil {
+		return nil, err
+	}
+	at := func(w *treasury.Withdrawal) int64 { return w.Requested.At }
+	if in.Latest {
+		at = func(w *treasury.Withdrawal) int64 { return w.Changed.At }
+	}
+	var latest []*treasury.Withdrawal
+	s.Book().Withdrawals(after, func(w *treasury.Withdrawal) bool {
+		place := sort.Search(len(latest), func(i int) bool { return at(latest[i]) < at(w) })
+		if place < in.Limit && isWanted(w) {
+			latest = slices.Insert(latest[:min(len(latest), in.Limit-1)], place, w)
+		}
+		return true
+	})
+	list := []api.Withdrawal{}
+	for _, w := range latest {
+		list = append(list, WithdrawalOf(s, w))
+	}
+	return list, nil
 }
 
 // MarkOpen adds to the open withdrawals what follows from earlier transfers. If there is an open
