@@ -30,6 +30,7 @@
 // The rows, with numbers in big-endian order:
 //
 //	progress                                  leaves read, log entry, replicated time, the entry's commands about meters
+//	           protocol version               the leaf of its activation
 //	accounts   name                           number of the account
 //	terms      meter                          its provider, payer, capacity and interval
 //	debits     id of a withdrawal             nothing: a debit makes it

@@ -61,3 +61,16 @@ func (r *Reader) Began(first, last uint64) ([]int64, error) {
 	}
 	return out, err
 }
+
+func activationKey(rules uint32) []byte { return order.AppendUint32([]byte("rules "), rules) }
+
+// Activation returns the leaf with the receipt that has activated a protocol version.
+func (r *Reader) Activation(rules uint32) (leaf uint64, found bool, err error) {
+	value, err := r.get(bucketProgress, activationKey(rules))
+	if err != nil || value == nil {
+		return 0, false, err
+	}
+	d := decoderOf(value)
+	leaf = d.uint()
+	return leaf, true, d.err
+}

@@ -47,3 +47,21 @@ func TestBeginningsOfEpochs(t *testing.T) {
 		}
 	}
 }
+
+func TestEachActivationIsKept(t *testing.T) {
+	x := index(t)
+	add(t, x, 1, []any{&fsm.RulesReceipt{Rules: 3}, &fsm.RulesReceipt{Rules: 4}, &fsm.RulesReceipt{Rules: 5}})
+	err := x.Read(func(r *Reader) error {
+		if _, found, _ := r.Activation(6); found {
+			t.Error("version 6 has an activation")
+		}
+		leaf, found, err := r.Activation(4)
+		if leaf != 1 || !found {
+			t.Errorf("version 4 has the leaf %d, %v", leaf, found)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

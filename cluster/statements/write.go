@@ -120,7 +120,7 @@ func (w *Writer) Add(leaf uint64, text []byte) error {
 		return nil
 	}
 	switch fsm.ReceiptKind(text) {
-	case "", fsm.KindCut, fsm.KindPolicy, fsm.KindRules, fsm.KindEvidence, fsm.KindPause:
+	case "", fsm.KindCut, fsm.KindPolicy, fsm.KindEvidence, fsm.KindPause:
 		return nil
 	}
 	kind, body, err := fsm.ParseReceipt(text)
@@ -134,6 +134,10 @@ func (w *Writer) Add(leaf uint64, text []byte) error {
 }
 
 func (w *Writer) add(leaf uint64, body any) error {
+	if r, is := body.(*fsm.RulesReceipt); is {
+		w.put(bucketProgress, activationKey(r.Rules), appendUints(nil, leaf))
+		return nil
+	}
 	legs, err := audit.Transfers(body)
 	if err != nil {
 		return err

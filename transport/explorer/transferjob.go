@@ -179,22 +179,9 @@ func (v *visit) doubtOfTake(w api.Withdrawal) string {
 	if !w.NotTaken {
 		return ask + "this cluster records no takes before protocol version 4."
 	}
-	if since := v.takesSince(); since == 0 || w.Changed.At <= since {
+	found, _ := try(v, api.GetReceiptList, stale("about", "protocol "+decimalText(waiting.RulesWithLines))) // a failed read keeps the warning
+	if len(found.Receipts) == 0 || w.Changed.At <= found.Receipts[0].At {
 		return ask + "the payout may be older than protocol version 4."
 	}
 	return ""
-}
-
-// takesSince returns a time at which the cluster had takes, or 0 if it finds none. No index has the activation of a
-// protocol version, so this looks behind the admins' last decision. A failed read only keeps the warning.
-func (v *visit) takesSince() int64 {
-	const searched = 4000 // leaves; a node examines a few more for one page
-	decisions, _ := try(v, api.GetReceiptList, stale("about", "command "+fsm.TypeRaiseRules.String(), "limit", "1"))
-	for _, decision := range decisions.Receipts {
-		found, _ := try(v, api.GetReceiptList, stale("kind", fsm.KindRules, "before", decimalText(decision.Leaf+searched), "limit", "1"))
-		if len(found.Receipts) > 0 && found.Receipts[0].Leaf > decision.Leaf {
-			return found.Receipts[0].At
-		}
-	}
-	return 0
 }

@@ -85,16 +85,12 @@ func TestOnlyTheTakerGetsHerFileAgain(t *testing.T) {
 }
 
 func TestWarningOfAFileWithoutATake(t *testing.T) {
-	const decided, activated = 1000, 2000
+	const activated = 2000
 	read := func(ctx context.Context, path string, query url.Values) ([]byte, error) {
-		if path != string(api.GetReceiptList) {
+		if query.Get("about") != "protocol 4" {
 			return atVersion(4).read(ctx, path, query)
 		}
-		found := api.ListedReceipt{Leaf: 7, At: decided}
-		if query.Get("kind") == "rules" {
-			found = api.ListedReceipt{Leaf: 9, At: activated}
-		}
-		return json.Marshal(api.Receipts{Receipts: []api.ListedReceipt{found}})
+		return json.Marshal(api.Receipts{Receipts: []api.ListedReceipt{{Leaf: 9, At: activated}}})
 	}
 	for _, test := range []struct {
 		name     string

@@ -154,7 +154,7 @@ func treasuryReads(g Group) {
 }
 
 func evidenceReads(g Group) {
-	Read(g, "receipt-list", api.GetReceiptList, query.ReceiptList, rights.OfReceipts,
+	readWaiting(g, "receipt-list", api.GetReceiptList, query.ReceiptList, rights.OfReceipts,
 		"Receipts, the newest first, each in one sentence",
 		"A page with fewer receipts than the limit, or with none, can have a next page.")
 }
