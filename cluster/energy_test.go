@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 	_ "time/tzdata"
@@ -350,5 +352,37 @@ func TestEnergyIsThatOfTheReadings(t *testing.T) {
 	}
 	if len(reached) < 7 && testrun.Full() {
 		t.Errorf("the histories have only %v", reached)
+	}
+}
+
+// Settlements that span months end a write early, also within a log entry. The next write goes on from there.
+func TestLongStepsAreIndexedInSeveralWrites(t *testing.T) {
+	t.Parallel()
+	const count = 200
+	h := newEnergyHistory(t, 3, map[string]bool{}) // in real time
+	from, until := h.at-95*24*time.Hour.Milliseconds(), h.at-time.Hour.Milliseconds()
+	meters := &fsm.RegisterMeters{Market: "energy"}
+	var baselines, readings []fsm.ReadingRow
+	for i := range count {
+		id := fmt.Sprint("barn-", i)
+		meters.Meters = append(meters.Meters, fsm.MeterRow{Meter: id, Provider: "sunny", Payer: "city", Capacity: 1 << 40, IntervalMs: 60_000, CountsFrom: from})
+		baselines = append(baselines, fsm.ReadingRow{Meter: id, MeasuredAt: from})
+		readings = append(readings, fsm.ReadingRow{Meter: id, Register: 7, MeasuredAt: until})
+	}
+	h.send("register_meters", meters)
+	h.attest(fsm.Attest{}, baselines...)
+	h.attest(fsm.Attest{}, readings...)
+
+	view := h.history.view()
+	end := statements.Position{Leaves: view.TreeSize(), Entry: view.Number()}
+	if at, err := h.keeper.write(t.Context(), statements.FactsOf(view.Genesis()), end); err != nil || at.Leaves >= end.Leaves {
+		t.Fatalf("the first write reaches %+v of %+v: %v", at, end, err)
+	}
+	var units big.Int
+	err := errors.Join(h.keeper.follow(t.Context(), view), h.keeper.index.Read(func(r *statements.Reader) error {
+		return r.MarketEnergy("energy", []int64{0, 2 * until}, func(_ string, all []statements.Energy) { units.Add(&units, all[0].Units) })
+	}))
+	if want := fmt.Sprint(7*count, strings.Repeat("0", statements.MarketDecimals)); err != nil || units.String() != want {
+		t.Errorf("the market has %s, want %s: %v", &units, want, err)
 	}
 }

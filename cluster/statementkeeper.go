@@ -21,7 +21,7 @@ const (
 	// statementsLeaves is the number of new leaves for which the index is written without a request.
 	// So the disk has few writes, and a request never has to wait for more leaves than that.
 	statementsLeaves = 16_384
-	// statementsBatch is the number of leaves that one write to the index covers.
+	// statementsBatch is the most leaves that one write to the index covers.
 	statementsBatch = 65_536
 	// statementsWait is how long a request waits for the index.
 	statementsWait = 2 * time.Second
@@ -160,6 +160,9 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 	return nil
 }
 
+// errWriteIsFull ends a batch early.
+var errWriteIsFull = errors.New("the write is full")
+
 // write adds the next batch of the leaves before a position.
 func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end statements.Position) (next statements.Position, err error) {
 	err = k.index.Write(facts, func(w *statements.Writer, at statements.Position) (statements.Position, error) {
@@ -172,10 +175,18 @@ func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end
 		if err != nil {
 			return next, err
 		}
-		return next, k.readTo(ctx, next.Leaves, func(i uint64, leaf []byte) error {
+		err = k.readTo(ctx, next.Leaves, func(i uint64, leaf []byte) error {
+			if w.IsFull() {
+				next = statements.Position{Leaves: i, Entry: at.Entry}
+				return errWriteIsFull
+			}
 			k.reached.Store(i)
 			return errors.Join(w.Add(i, leaf), arrivals.add(w, i, leaf))
 		})
+		if errors.Is(err, errWriteIsFull) {
+			k.read, err = next.Leaves, nil
+		}
+		return next, err
 	})
 	return next, err
 }

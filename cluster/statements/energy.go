@@ -10,8 +10,11 @@ import (
 )
 
 const (
-	// EnergyDays is the age, in days, up to which the index has the [Energy] of markets, providers and payers.
+	// EnergyDays is the most days before its last reading over which a settlement adds to the [Energy] of its market,
+	// provider and payer. No read goes further back.
 	EnergyDays = 400
+	// daysPerWrite bounds the memory of a write: each day of a settlement can change three rows of some hundred bytes.
+	daysPerWrite = 16_384
 
 	// The days of all time zones begin with a quarter of an hour.
 	quarterMs      = hourMs / 4
@@ -122,9 +125,14 @@ func (w *Writer) replaceMeasured(m *measured, next measured, market, provider, p
 		d.accounts[i] = a.id
 	}
 	w.revisions[d] = append(w.revisions[d], revision{*m, next})
+	first, last := next.times()
+	w.spannedDays += min((last-first)/dayMs, EnergyDays)
 	*m = next
 	return nil
 }
+
+// IsFull reports whether the write should end, because its settlements span so many days.
+func (w *Writer) IsFull() bool { return w.spannedDays >= daysPerWrite }
 
 // addRevisions adds the settlements and refunds of a write to the rows of quarters. It unpacks one deal at a time,
 // since a write can have thousands.

@@ -118,6 +118,24 @@ func TestEnergyOfALongStep(t *testing.T) {
 	}
 }
 
+func TestLongStepsFillAWrite(t *testing.T) {
+	for span, want := range map[int64]uint64{hourMs: 1_000, 365 * dayMs: daysPerWrite/364 + 1} {
+		var added uint64
+		err := index(t).Write(facts, func(w *Writer, at Position) (Position, error) {
+			for ; added < 1_000 && !w.IsFull(); added++ {
+				r := night(added+1, func(r *fsm.SettlementReceipt) { r.FromMeasuredAt = r.ToMeasuredAt - span })
+				if err := w.add(added, r); err != nil {
+					return at, err
+				}
+			}
+			return at, nil
+		})
+		if err != nil || added != want {
+			t.Errorf("a write takes %d settlements of %d ms, want %d: %v", added, span, want, err)
+		}
+	}
+}
+
 func TestPointsSurviveTheirEncoding(t *testing.T) {
 	points := []point{{midnight, math.MaxUint64}, {midnight - 7, 0}, {midnight + hourMs, 5}, {midnight + 2*hourMs, 4}}
 	d := decoderOf(appendPoints(nil, points))

@@ -60,6 +60,8 @@ type Writer struct {
 	agreed    map[string]bool         // whether a pair has an agreement
 	debits    map[fsm.Identity]bool   // those of this write
 	rows      []row                   // they wait until flush
+
+	spannedDays int64 // whole days of the revisions
 }
 
 func newWriter(stored *Reader, facts Facts) (w *Writer, err error) {
