@@ -53,7 +53,11 @@ func (v *visit) energyOfMeters(f frame, meters []string, parameters ...string) e
 
 // readEnergy reads a count in the reader's zone. Parameters of the API follow as pairs.
 func (v *visit) readEnergy(f frame, net bool, parameters ...string) (out energy) {
-	query := stale(append(parameters, "zone", v.zone())...)
+	place := v.zone()
+	if !f.ShowsGateways() {
+		place = time.UTC.String() // as the months of claims
+	}
+	query := stale(append(parameters, "zone", place)...)
 	_, err := try(v, api.GetDelivered, query)
 	if isRefusedFilter(err) { // the node does not know the zone
 		query.Del("zone")
