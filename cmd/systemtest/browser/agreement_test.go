@@ -42,7 +42,7 @@ func TestAgreementsAndDelays(t *testing.T) {
 		}
 	}
 
-	if _, debt := get(t, pages+"find?q=wrong-1"); !strings.Contains(debt, "is owed since") {
+	if _, debt := get(t, pages+"find?q=wrong-1"); !strings.Contains(debt, "It is booked as soon as the account can cover it") {
 		t.Errorf("the owed debit is not found:\n%s", debt)
 	}
 

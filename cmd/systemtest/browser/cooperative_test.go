@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/chromedp"
+
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
@@ -43,6 +46,9 @@ func TestCooperativeWithoutATerminal(t *testing.T) {
 		t: t, site: s, ann: founderStarts(t, s, "ann"), ben: founderStarts(t, s, "ben"),
 		books: energyBooks{today: time.Date(year, month, day, 0, 0, 0, 0, zone)},
 	}
+	// The script of an earlier test may have told all ports of this host the browser's zone.
+	_, err := chromedp.Call(c.ann.tab, network.DeleteCookies, network.DeleteCookiesParams{Name: "tallyvault-zone", URL: c.ann.pages})
+	must(t, err)
 	for _, step := range []func(){
 		c.setPrice, c.admitMembers, c.addMeters, c.recordDeposits,
 		c.deliver, c.checkEnergy, c.exchangeDevice, c.checkEnergy, c.dispute, c.checkEnergy,

@@ -261,7 +261,8 @@ func (m *fundMonth) transfer(cautions ...string) (reference string) {
 	if now := m.ben.sees(""); strings.Contains(now, "The admins can pay") {
 		m.t.Errorf("a posted payout is listed twice:\n%s", now)
 	}
-	m.ben.task("pay", "month", m.month)
+	m.ben.sees(m.claimPage)
+	m.ben.begin("pay")
 	m.ben.sends("pay", "Nothing was signed.", "Posted before: 1 transfer")
 
 	m.ben.approves(append(cautions, "330.00 EUR")...)

@@ -35,10 +35,10 @@ var questions = []struct {
 		`the money lasts for (more than )?\d+ \w+`,
 		"explain payer/" + payer, `has ([\d,]+\.\d\d) EUR`,
 	},
-	{admin, "What do we pay, and why does it wait?", []string{"/payments"}, `Vote open|Approved|Draft`, "treasury list", `"([^"]+)"`},
+	{admin, "What do we pay, and why does it wait?", []string{"/treasury", "/payments"}, `Vote open|Approved|Draft`, "treasury list", `"([^"]+)"`},
 	{
 		admin, "Who voted for this payment?",
-		[]string{"/payments", `/payments\?status=finalized`, `/payments/\w{8,}`},
+		[]string{"/treasury", `/payments\?status=finalized`, `/payments/\w{8,}`},
 		`for it\n.*\d`,
 		"treasury list --status finalized", `^[^"]*?([0-9a-f]{64})`,
 	},
