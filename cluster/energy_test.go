@@ -364,7 +364,7 @@ func TestLongStepsAreIndexedInSeveralWrites(t *testing.T) {
 	meters := &fsm.RegisterMeters{Market: "energy"}
 	var baselines, readings []fsm.ReadingRow
 	for i := range count {
-		id := fmt.Sprint("barn-", i)
+		id := fmt.Sprintf("barn-%03d", i)
 		meters.Meters = append(meters.Meters, fsm.MeterRow{Meter: id, Provider: "sunny", Payer: "city", Capacity: 1 << 40, IntervalMs: 60_000, CountsFrom: from})
 		baselines = append(baselines, fsm.ReadingRow{Meter: id, MeasuredAt: from})
 		readings = append(readings, fsm.ReadingRow{Meter: id, Register: 7, MeasuredAt: until})
