@@ -23,7 +23,7 @@ const perKind = 4
 
 var (
 	references = regexp.MustCompile(`<a [^>]*href="([^"]+)"`)
-	objects    = regexp.MustCompile(`^/(markets|providers|payers|payments|journal|papers|proofs|meters|agreements)/.+`)
+	objects    = regexp.MustCompile(`^/(markets|providers|payers|payments|journal|papers|proofs|meters|agreements|settlements|transfers)/.+`)
 	values     = regexp.MustCompile(`=[^&]*`)
 )
 
