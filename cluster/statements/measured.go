@@ -146,16 +146,21 @@ func (w *Writer) addRefund(r *fsm.DisputeReceipt) error {
 	if err != nil || !m.exists() {
 		return err
 	}
+	next := *m
+	next.units -= min(m.units, r.Upheld)
+	next.gross, next.fee = lessOrZero(m.gross, r.Refund), lessOrZero(m.fee, RefundedFee(r))
+	return w.replaceMeasured(m, next, r.Market, r.Provider, r.Payer)
+}
+
+// RefundedFee returns the treasury's part of the refund of an upheld dispute.
+func RefundedFee(r *fsm.DisputeReceipt) fsm.Amount {
 	fee := share(r.Fee, r.Upheld, r.Units)
 	for _, l := range r.Legs {
 		if l.From == string(treasury.ProviderHeld(r.Provider)) && l.To == string(treasury.Payer(r.Payer)) {
 			fee = lessOrZero(r.Refund, l.Amount)
 		}
 	}
-	next := *m
-	next.units -= min(m.units, r.Upheld)
-	next.gross, next.fee = lessOrZero(m.gross, r.Refund), lessOrZero(m.fee, fee)
-	return w.replaceMeasured(m, next, r.Market, r.Provider, r.Payer)
+	return fee
 }
 
 func lessOrZero(a, b fsm.Amount) fsm.Amount {

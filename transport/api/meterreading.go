@@ -16,6 +16,19 @@ type ReadingMoney struct {
 	Gross      string `json:"gross" doc:"price with the fee, minor units"`
 	Net        string `json:"net" doc:"for the provider, minor units"`
 	Cut        *Cut   `json:"cut,omitempty" doc:"the units that an agreement took out of it"`
+
+	FromRegister *Uint64    `json:"from_register,omitempty" doc:"the register from which it counts"`
+	Excluded     Uint64     `json:"excluded,omitempty" doc:"register units that the oracles excluded from it"`
+	Revisions    []Revision `json:"revisions,omitempty" doc:"what disputes have changed since, the oldest first"`
+}
+
+// Revision is what an upheld dispute or a correction has added to a settlement, or taken out of it.
+type Revision struct {
+	Dispute  Uint64 `json:"dispute" doc:"its number in the market"`
+	Restored bool   `json:"restored,omitempty" doc:"excluded units count after all; otherwise units were refunded"`
+	Units    string `json:"units" doc:"in the unit of the market" example:"24.8"`
+	Gross    string `json:"gross" doc:"their price with the fee, minor units"`
+	Net      string `json:"net" doc:"the provider's part of it, minor units"`
 }
 
 // MeterReadings is a page of the closed readings of a meter.

@@ -29,6 +29,8 @@ type Settlement struct {
 	ReleaseHeight  *Uint64   `json:"release_height,omitempty" doc:"height at which its dispute window ends"`
 	Disputed       string    `json:"disputed,omitempty" doc:"part of the gross that open disputes concern; the rest is released on time"`
 	Refunded       string    `json:"refunded,omitempty" doc:"part of the gross that the payer got back after disputes"`
+	DisputedUnits  Uint64    `json:"disputed_units,omitempty" doc:"the register units of disputed"`
+	RefundedUnits  Uint64    `json:"refunded_units,omitempty" doc:"the register units of refunded; absent once it is released and has no open dispute"`
 	Corrected      string    `json:"corrected,omitempty" doc:"part of the gross that corrections clawed back after its release, collected or not"`
 	ToRelease      string    `json:"to_release,omitempty" doc:"what the provider gets when the dispute window ends: the net amount without that part"`
 	Disputes       uint32    `json:"disputes,omitempty" doc:"number of open disputes"`

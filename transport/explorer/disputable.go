@@ -26,14 +26,15 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 		return nil
 	}
 	name := fsm.NumberKey(s.Market, uint64(s.Number))
-	out := &disputable{Credited: f.Units(*s.Delta, m.Decimals, m.Unit)}
+	credited := *s.Delta - min(*s.Delta, s.RefundedUnits)
+	out := &disputable{Credited: f.Units(credited, m.Decimals, m.Unit)}
 	if s.ExcludedAfter > s.ExcludedBefore {
 		excluded := s.ExcludedAfter - s.ExcludedBefore
 		out.Excluded = f.Units(excluded, m.Decimals, m.Unit)
 		all := typable(uint64(*s.Delta+excluded), m)
 		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
 	}
-	if *s.Delta > 0 {
+	if credited > 0 {
 		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
 	}
 	if out.Buttons = buttons(out.Buttons...); len(out.Buttons) == 0 {

@@ -83,7 +83,12 @@ type readingRow struct {
 	Amount string // of its settlement, at the newest reading of it
 	Link   string // to that settlement
 	Leaf   *api.Uint64
+	// Revisions are those of that settlement.
+	Revisions []revision
 }
+
+// revision is what a dispute has added to a settlement, or taken out of it.
+type revision struct{ Words, Amount, Link string }
 
 func meterPage(v *visit) any {
 	id, before := v.request.PathValue("meter"), v.request.URL.Query().Get("before")
@@ -115,7 +120,7 @@ func meterPage(v *visit) any {
 func (f frame) closed(page api.MeterReadings) []readingRow {
 	out := make([]readingRow, 0, len(page.Readings))
 	why, said := "", map[api.Uint64]bool{} // the reason above, and the settlements that have a row with their amount
-	for _, r := range page.Readings {
+	for i, r := range page.Readings {
 		row := readingRow{At: r.MeasuredAt, fate: f.fate(r, page.Unit)}
 		if r.Register != nil {
 			row.Register = f.counter(*r.Register, page.Decimals, page.Unit)
@@ -131,6 +136,12 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 				if r.Paid.Readings > 1 {
 					row.Why += " with " + phrase.Count(uint64(r.Paid.Readings)-1, "reading") + " before it"
 				}
+				row.Why += f.origin(page, i)
+				for _, change := range r.Paid.Revisions {
+					one := f.revision(change, page.Unit)
+					one.Link = f.object(api.KindDispute, page.Market+"/"+decimalText(change.Dispute))
+					row.Revisions = append(row.Revisions, one)
+				}
 			}
 			said[r.Paid.Settlement] = true
 		} else if row.Why == why {
@@ -141,6 +152,32 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 		out = append(out, row)
 	}
 	return out
+}
+
+// origin continues the text about the settlement of a reading with what the rows below it do not show.
+func (f frame) origin(page api.MeterReadings, newest int) (text string) {
+	paid := page.Readings[newest].Paid
+	var below *api.Uint64 // the register under the oldest reading of the settlement
+	for i := newest; i+1 < len(page.Readings); i++ {
+		if p := page.Readings[i].Paid; p != nil && p.Settlement == paid.Settlement {
+			below = page.Readings[i+1].Register
+		}
+	}
+	if from := paid.FromRegister; from != nil && (below == nil || *below != *from) {
+		text += ", counted from " + f.counter(*from, page.Decimals, page.Unit)
+	}
+	if paid.Excluded > 0 {
+		text += "; the oracles excluded " + f.Units(paid.Excluded, page.Decimals, page.Unit)
+	}
+	return text
+}
+
+func (f frame) revision(r api.Revision, unit string) revision {
+	units, amount := f.Measured(r.Units, unit), f.settled(api.ReadingMoney{Gross: r.Gross, Net: r.Net})
+	if r.Restored {
+		return revision{Words: units + " restored after a dispute", Amount: "+" + amount}
+	}
+	return revision{Words: units + " refunded after a dispute", Amount: "-" + amount}
 }
 
 // readPresent reads the open readings of the meter, its market and agreement, and what needs somebody.

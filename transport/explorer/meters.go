@@ -188,9 +188,13 @@ func (f frame) paid(p api.ReadingMoney, unit string) string {
 	}
 	switch p.Status {
 	case "receivable":
-		return text + ", which the payer still owes"
+		text += ", which the payer still owes"
 	case "rehearsal":
-		return text + ", in a rehearsal: no money moves"
+		text += ", in a rehearsal: no money moves"
+	}
+	for _, r := range p.Revisions {
+		one := f.revision(r, unit)
+		text += "; " + one.Words + ", " + one.Amount
 	}
 	return text
 }

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -110,30 +113,31 @@ func isUncredited(m api.Meter) bool {
 // hasRestarted reports whether that reading is lower than the last one that counts.
 func hasRestarted(m api.Meter) bool { return isUncredited(m) && *m.Closed.Register < m.Base.Register }
 
-// receivableUnits writes the units of the settlements that wait for a deposit, or "" if they are not all known or
-// not of one kind.
+// receivableUnits writes the units of the settlements that wait for a deposit, or "" if they are not all known.
 func (v *visit) receivableUnits(f frame, meters []api.Meter) string {
 	position := read(v, api.GetProviderPosition.Of(f.Reader.Principal), stale("limit", "1000"))
-	type scale struct {
-		unit     string
-		decimals uint8
+	if position.Next != "" {
+		return ""
 	}
-	sums := map[scale]api.Uint64{}
+	sums := map[string]string{} // by unit, with the most decimals that a meter can have
 	for _, s := range position.Lines {
 		if s.Status != "receivable" {
 			continue
 		}
 		at := slices.IndexFunc(meters, func(m api.Meter) bool { return m.Meter == s.Meter })
-		if at < 0 || s.Delta == nil {
+		taken := s.DisputedUnits + s.RefundedUnits
+		isOlderNode := taken == 0 && s.Disputed+s.Refunded != ""
+		if at < 0 || s.Delta == nil || isOlderNode {
 			return ""
 		}
-		sums[scale{meters[at].Unit, meters[at].Decimals}] += *s.Delta
+		m, owed := meters[at], *s.Delta-min(*s.Delta, taken)
+		sums[m.Unit] = total(sums[m.Unit], unit.Shift(unit.Plain(uint64(owed), m.Decimals), oracle.MaxDecimals))
 	}
-	if position.Next != "" || len(sums) != 1 {
-		return ""
+	var said []string
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		said = append(said, f.Measured(unit.Shift(sums[name], -oracle.MaxDecimals), name))
 	}
-	only := slices.Collect(maps.Keys(sums))[0]
-	return f.Units(sums[only], only.decimals, only.unit)
+	return strings.Join(said, " and ")
 }
 
 func (o *ownView) verdict() string {

@@ -97,6 +97,8 @@ func (f frame) standing(s api.Settlement, why api.Explanation) standing {
 		return standing{state: state{Word: "A rehearsal: no money moves"}}
 	case waitFor(api.WaitDispute) >= 0:
 		return standing{state: state{"Waits for the end of a dispute", "wait"}}
+	case f.Some(s.Refunded) && s.Refunded == s.Gross:
+		return standing{state: state{Word: "Refunded in full after a dispute"}}
 	case waitFor(api.WaitFunds) >= 0:
 		return standing{
 			state:   state{"Unpaid, because " + f.Person(s.Payer) + " lacks money", "no"},

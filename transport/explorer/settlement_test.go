@@ -58,6 +58,18 @@ func TestASettlementOffersDisputesUntilItsRelease(t *testing.T) {
 	}
 }
 
+func TestASettlementSaysWhatARefundHasLeft(t *testing.T) {
+	page := func(units api.Uint64, gross string, waits ...api.Wait) string {
+		a, path := settlementAnswers("city", "payer", waits...), string(api.GetSettlement.Of("energy", 7))
+		one := a[path].(api.OneSettlement)
+		one.Gross, one.RefundedUnits, one.Refunded = "30000", units, gross
+		a[path] = one
+		return actingPage(a, nil, "/settlements/energy/7")
+	}
+	contains(t, page(1_180_000, "29500", api.Wait{For: api.WaitFunds}), "It credits <b>20 kWh</b>")
+	contains(t, page(0, "30000"), "Refunded in full")
+}
+
 func TestASettledReadingLeadsToItsSettlement(t *testing.T) {
 	a := peopleAnswers("ann", "admin")
 	a["/v1/explain/it"] = api.Explanation{Object: "reading/energy/9", Reading: &api.Reading{}, Related: []string{"meter/barn", "settlement/energy/7"}}

@@ -143,11 +143,15 @@ func paidBy(s State, body any) (out *api.ReadingMoney, err error) {
 	out = &api.ReadingMoney{
 		Settlement: api.Uint64(b.Settlement), Status: statusReleased, Readings: api.Uint64(b.Readings.Count),
 		Units: decimalUnits(fsm.Amount{Lo: b.Delta}.Big(), b.Decimals), Gross: b.Gross.String(), Net: b.Net.String(),
+		FromRegister: new(api.Uint64(b.FromRegister)), Excluded: api.Uint64(b.ExcludedAfter - min(b.ExcludedAfter, b.ExcludedBefore)),
 	}
 	if b.Status == fsm.StatusRehearsal {
 		out.Status = b.Status
 	} else if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
 		out.Status = settlementOf(s, live).Status
+	}
+	if out.Revisions, err = revisionsOf(s, b); err != nil {
+		return out, err
 	}
 	out.Cut, _, err = CutOf(s, b.Market, b.Settlement)
 	return out, err

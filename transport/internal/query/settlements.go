@@ -72,10 +72,10 @@ func settlementOf(s State, set oracle.Settlement) api.Settlement {
 		Disputes: set.Disputes, Restores: api.Uint64(set.Restores), Agreed: set.Agreed, MeanPrice: s.Oracle().Series(set.Market).Governs(set.ToMeasuredAt),
 	}
 	if set.Disputed.Units > 0 {
-		out.Disputed = set.Disputed.Gross.String()
+		out.Disputed, out.DisputedUnits = set.Disputed.Gross.String(), api.Uint64(set.Disputed.Units)
 	}
 	if set.Refunded.Units > 0 {
-		out.Refunded = set.Refunded.Gross.String()
+		out.Refunded, out.RefundedUnits = set.Refunded.Gross.String(), api.Uint64(set.Refunded.Units)
 	}
 	if !set.Released {
 		out.ToRelease = set.Rest().Net().String()
@@ -124,6 +124,7 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 	if live, open := s.Oracle().Settlement(in.Market, in.number()); open {
 		now := settlementOf(s, live)
 		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
+		out.DisputedUnits, out.RefundedUnits = now.DisputedUnits, now.RefundedUnits
 		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight)
 	}
 	out.Refunded = unlessZero(history.Refunded)
