@@ -307,6 +307,7 @@ type Withdrawal struct {
 	Document    string `json:"document,omitempty" doc:"ID of that admin's file or list"`
 	NotTaken    bool   `json:"not_taken,omitempty" doc:"the withdrawal is sent, and no admin has taken its transfer although the protocol version has takes; the bank may have it all the same"`
 	HeldBack    bool   `json:"held_back,omitempty" doc:"the withdrawal is open, and an undecided debit of the bank may have paid it; until that is decided, it gets no reference and no take"`
+	HeldBy      string `json:"held_by,omitempty" enum:"set_account,debit,correct" doc:"the withdrawal is open, and no file gets it while this command waits for the admins' delay"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
 

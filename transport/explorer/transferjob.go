@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/bankname"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -37,6 +39,7 @@ const maxApprovals = 3
 // transferJobs describes some withdrawals.
 func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJob) {
 	approvals := map[api.Moment]string{} // the transfers of one order share their moment
+	iban := sync.OnceValue(func() string { return v.payingAccount(f) })
 	for _, w := range list {
 		j := transferJob{Withdrawal: w, Link: f.TransferLink(w), Stage: f.TransferState(w)}
 		if !isOpen(w) {
@@ -53,10 +56,11 @@ func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJo
 		if j.Stage == approved && f.Reader.Everything {
 			j.Warning = strings.TrimSpace(v.doubtOfTake(w) + " " + j.Warning)
 		}
+		j.Warning = strings.TrimSpace(sentence.Of(waiting.Hold(w)) + " " + j.Warning)
 		if f.isProposed(v.posted(f), api.KindWithdrawal, w.ID) {
 			j.awaitApproval()
 		} else {
-			j.offer(f, v.transferSteps(f, w))
+			j.offer(f, v.transferSteps(f, w, iban))
 		}
 		jobs = append(jobs, j)
 	}
@@ -66,6 +70,13 @@ func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJo
 // isOpen reports whether a transfer is still to be made, or to be confirmed by the bank.
 func isOpen(w api.Withdrawal) bool {
 	return slices.Contains(strings.Split(openTransfers(), ","), w.State)
+}
+
+// isHeld reports whether a transfer is yet to be taken to the bank, and no file can have it.
+func isHeld(w api.Withdrawal) bool {
+	awaitsFile := w.State == treasury.Sent.String() && w.TakenBy == "" && w.Reference != ""
+	awaitsOrder := w.State == treasury.Requested.String() || w.State == treasury.Failed.String()
+	return (awaitsFile || awaitsOrder) && waiting.IsHeld(w)
 }
 
 // TransferLink returns the page of a transfer. That to a payee is a part of its payment's page.
@@ -99,6 +110,8 @@ func (j *transferJob) describe(f frame, approvers string) {
 	}
 	if j.HeldBack {
 		j.Title = "Decide whether the bank has paid " + transfer
+	} else if isHeld(j.Withdrawal) {
+		j.Title = "Check why " + transfer + " is held back"
 	}
 	if f.isAdmin() {
 		j.Advice = j.advice(f)
@@ -111,6 +124,10 @@ func (j *transferJob) advice(f frame) string {
 	switch {
 	case j.HeldBack:
 		return ""
+	case isHeld(j.Withdrawal) && j.Stage == approved:
+		return "Its order has no download meanwhile. Wait until the hold has ended, or record the transfer as failed if the bank does not have it."
+	case isHeld(j.Withdrawal):
+		return "No order covers it meanwhile. Wait until the hold has ended, or cancel the transfer."
 	case j.Stage == toOrder || j.Stage == returned:
 		return "One order covers all transfers that are ready. Another admin approves it, and then its file is here."
 	case j.Stage == approved && month+bankname.FileOf(j.Reference) == "":

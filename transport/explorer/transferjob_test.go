@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,6 +55,8 @@ func TestFirstButtonOfATransfer(t *testing.T) {
 		{api.Withdrawal{State: "sent", Reference: claimed, Payee: "account 5"}, 4, "claim pay --month 2026-11 --out FILE"},
 		{api.Withdrawal{State: "sent", Reference: sepaID + "-0001", TakenBy: "ann", Document: sepaID}, 4, "treasury record-statement FILE --post"},
 		{api.Withdrawal{State: "sent", Reference: sepaID + "-0001", HeldBack: true}, 4, "treasury record-statement --post"},
+		{api.Withdrawal{State: "sent", ID: "1f", Reference: claimed, HeldBy: "set_account"}, 4, "treasury record-payout 1f --reference " + claimed + " --result RESULT --post"},
+		{api.Withdrawal{State: "requested", ID: "1f", AccountOwes: "5"}, 4, "treasury recall 1f --post"},
 		{api.Withdrawal{State: "unknown"}, 3, ""},
 		{api.Withdrawal{State: "paid", Reference: "r"}, 3, ""},
 	} {
@@ -118,5 +121,22 @@ func TestAPostedOrderWaitsForApproval(t *testing.T) {
 	job := jobOf(api.Withdrawal{ID: "1f", State: "requested", Payee: acmeAccount}, Config{Read: atVersion(4).read, ReadPosted: posted})
 	if !job.IsPosted || job.Stage != awaitsApproval || len(job.Buttons) > 0 {
 		t.Errorf("%+v", job)
+	}
+}
+
+func TestAHeldTransferSaysWhyAndHasNoDownload(t *testing.T) {
+	for why, w := range map[string]api.Withdrawal{
+		"Another bank account": {HeldBy: "set_account"},
+		"cannot cover":         {HeldBy: "debit"},
+		"owes money":           {AccountOwes: "5"},
+		"repeats the payment":  {DuplicateOf: "2f"},
+		"is another one":       {Registered: "Acme, DE89370400440532013000"},
+	} {
+		w.State, w.Account, w.Payee, w.Reference = "sent", "provider/acme", acmeAccount, sepaID+"-0001"
+		job := jobOf(w, Config{Read: atVersion(4).read})
+		downloads := slices.ContainsFunc(job.Buttons, func(s *suggestion) bool { return strings.Contains(s.Link, "--again") })
+		if downloads || !strings.Contains(job.Warning, why) || !strings.HasSuffix(job.Title, "is held back") {
+			t.Errorf("%s: %+v", why, job)
+		}
 	}
 }

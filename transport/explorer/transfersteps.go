@@ -13,8 +13,8 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// transferSteps returns the commands for an open bank transfer, the usual one first.
-func (v *visit) transferSteps(f frame, w api.Withdrawal) []*suggestion {
+// transferSteps returns the commands for an open bank transfer, the usual one first. iban returns the paying account.
+func (v *visit) transferSteps(f frame, w api.Withdrawal, iban func() string) []*suggestion {
 	isOrdered := w.State == treasury.Sent.String() || w.State == treasury.Unknown.String()
 	switch {
 	case !f.Reader.Everything && isOrdered:
@@ -28,17 +28,17 @@ func (v *visit) transferSteps(f frame, w api.Withdrawal) []*suggestion {
 	case w.Reference == "": // a recovery has lost the record, and its runbook applies
 		return nil
 	}
-	record := []*suggestion{
-		f.labelled("Record the statement", waiting.RecordStatement(v.rules())),
-		f.Command("tallyvault treasury record-payout %s --reference %s --result RESULT --post", w.ID, w.Reference),
-	}
+	statement := f.labelled("Record the statement", waiting.RecordStatement(v.rules()))
+	result := f.Command("tallyvault treasury record-payout %s --reference %s --result RESULT --post", w.ID, w.Reference)
 	switch {
-	case w.State == treasury.Unknown.String():
-		return record
+	case isHeld(w):
+		return []*suggestion{result, statement}
+	case w.State == treasury.Unknown.String() || waiting.IsHeld(w):
+		return []*suggestion{statement, result}
 	case w.TakenBy == "":
-		return slices.Concat(v.downloads(f, w), record)
+		return append(f.downloads(w, iban), statement, result)
 	}
-	return slices.Concat(record, v.downloads(f, w))
+	return append([]*suggestion{statement, result}, f.downloads(w, iban)...)
 }
 
 // orderSteps returns the commands for a transfer that is requested, or has failed.
@@ -51,6 +51,9 @@ func (f frame) orderSteps(w api.Withdrawal) []*suggestion {
 		command += " --by-hand"
 	}
 	order, recall := f.labelled(title, command+" --post"), f.Command("tallyvault treasury recall %s --post", w.ID)
+	if isHeld(w) {
+		return []*suggestion{recall}
+	}
 	if w.NotSent {
 		return []*suggestion{recall, order}
 	}
@@ -82,7 +85,7 @@ func (f frame) RepeatSteps(d api.Disbursement) []*suggestion {
 
 // downloads returns the commands that write the file or the list of an approved transfer. There is none for a reference
 // that the admins have chosen. The order of a claim does not say which of the two the bank gets.
-func (v *visit) downloads(f frame, w api.Withdrawal) (list []*suggestion) {
+func (f frame) downloads(w api.Withdrawal, iban func() string) (list []*suggestion) {
 	add := func(kind string, command advice.Line) {
 		title := "Download the " + kind
 		switch w.TakenBy {
@@ -92,10 +95,8 @@ func (v *visit) downloads(f frame, w api.Withdrawal) (list []*suggestion) {
 		default:
 			title, command = "Take over the "+kind, command.With("take-from", w.TakenBy)
 		}
-		if kind == "file" {
-			if iban := v.payingAccount(f); iban != "" {
-				command = command.With("iban", iban)
-			}
+		if kind == "file" && iban() != "" {
+			command = command.With("iban", iban())
 		}
 		list = append(list, f.labelled(title, command.With("out", "FILE").String()))
 	}

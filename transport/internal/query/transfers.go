@@ -160,6 +160,7 @@ func MarkOpen(s State, list []api.Withdrawal) {
 	for _, w := range open {
 		w.MarkAddress(slices.Concat(history[treasury.AccountID(w.Account)], recalled))
 		w.DuplicateOf, w.Purpose = duplicateOf(s, w.ID), invoices.purposeOf(w.ID)
+		w.HeldBy = waiting.DelayedHold(s.View, *w)
 	}
 }
 

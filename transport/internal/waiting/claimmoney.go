@@ -116,10 +116,7 @@ func (s claimStage) payable() {
 // isHeldBack reports whether signers would stop the transfer of an amount, which needs some of the provider's balance. It
 // then adds the cause and the next step.
 func (s claimStage) isHeldBack(amount, needed fsm.Amount, address string) bool {
-	var delayed []*fsm.Command
-	for _, d := range s.v.Delayed() {
-		delayed = append(delayed, d.Command)
-	}
+	delayed := delayedCommands(s.v)
 	provider := s.v.Called(s.name.Provider)
 	owes := s.v.Book().Owed(s.account())
 	left, taker := claim.AfterDebits(string(s.account()), Balance(s.v, s.account()).Big(), delayed)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/invoice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -79,6 +80,43 @@ func RecordStatement(rules uint32) string {
 	return "tallyvault treasury record-statement FILE --post"
 }
 
+// DelayedHold returns the type of a command in the admins' delay that holds an open withdrawal back, or "".
+func DelayedHold(v *fsm.View, w api.Withdrawal) string {
+	delayed, holder := delayedCommands(v), treasury.AccountID(w.Account).Holder()
+	if left, debit := claim.AfterDebits(string(holder), Balance(v, holder).Big(), delayed); left.Sign() < 0 {
+		return debit.Type.String()
+	}
+	if change := claim.Replacement(w.Account, w.Payee, delayed); change != nil {
+		return change.Type.String()
+	}
+	return ""
+}
+
+func delayedCommands(v *fsm.View) (list []*fsm.Command) {
+	for _, d := range v.Delayed() {
+		list = append(list, d.Command)
+	}
+	return list
+}
+
+// Hold returns a clause about why no file gets an open withdrawal, or "". It omits what [TransferWarnings] has.
+func Hold(w api.Withdrawal) string {
+	switch {
+	case w.DuplicateOf != "":
+		return fmt.Sprintf("it repeats the payment %.12s, for which no return counts any more", w.DuplicateOf)
+	case w.AccountOwes != "":
+		return "its account owes money, and pays nothing until that has ended"
+	case w.HeldBy == fsm.TypeSetAccount.String():
+		return "another bank account of its owner waits for the admins' delay"
+	case w.HeldBy != "":
+		return "a debit or correction that its account cannot cover waits for the admins' delay"
+	}
+	return ""
+}
+
+// IsHeld reports whether the books or its address keep an open withdrawal out of every file.
+func IsHeld(w api.Withdrawal) bool { return Hold(w) != "" || addressHold(w) != "" }
+
 // TransferWarnings returns clauses about all that an admin should doubt before she pays an open withdrawal.
 func TransferWarnings(w api.Withdrawal) (clauses []string) {
 	if w.HeldBack {
@@ -94,13 +132,21 @@ func TransferWarnings(w api.Withdrawal) (clauses []string) {
 	return clauses
 }
 
-// AddressWarning returns a clause about the address of an open withdrawal that an admin should doubt, or "".
-func AddressWarning(w api.Withdrawal) string {
+func addressHold(w api.Withdrawal) string {
 	switch {
 	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 		return fmt.Sprintf("the registered account is another one: %+q", w.Registered)
 	case w.Registered == "" && treasury.AccountID(w.Account).IsPayee() && w.State != treasury.Paid.String() && w.State != api.StateOwed:
 		return "the payee is no longer registered, so the transfer is held back"
+	}
+	return ""
+}
+
+// AddressWarning returns a clause about the address of an open withdrawal that an admin should doubt, or "".
+func AddressWarning(w api.Withdrawal) string {
+	switch hold := addressHold(w); {
+	case hold != "":
+		return hold
 	case w.CameBack != "":
 		return fmt.Sprintf("the last transfer to this account, %+q, came back or failed, so ask its owner first", w.CameBack)
 	case w.NewAddress && w.Registered != "":

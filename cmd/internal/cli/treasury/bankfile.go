@@ -212,14 +212,17 @@ func (w *writer) plan(ctx context.Context, id string, list []payouts.Recorded) (
 // leaveApart names the transfers that are not ready. One that is held stops the others too.
 func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 	wait := "Wait until the hold is lifted, or record that transfer as failed."
-	for _, t := range apart {
-		if t.MayBePaid() {
-			w.leaveOut("%s: %s", payouts.Describe(t.Withdrawal, w.bank.Money), t.Why())
-			wait = "Take the step above."
-			continue
+	if slices.ContainsFunc(apart, payouts.Transfer.MayBePaid) {
+		wait = "Take the step above."
+	}
+	rows := words.Rows{Title: "Not in the file", List: words.Each(apart, w.apartRow)}
+	if len(apart) > 0 && shell.ListInPage(w.c, rows) {
+		w.left = errLeftOut
+	} else {
+		for _, row := range rows.List {
+			lines := words.Each(row.Steps, func(s words.Step) string { return strings.TrimSpace(s.Text + " " + s.Command) })
+			w.leaveOut("%s: %s", row.Subject, strings.Join(lines, "\n  "))
 		}
-		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
-			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
 	}
 	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
 		next := "Or name only the other claims."
@@ -229,6 +232,16 @@ func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"), "%s %s", wait, next)
 	}
 	return nil
+}
+
+// apartRow says why a transfer is not ready, and what an admin can do.
+func (w *writer) apartRow(t payouts.Transfer) words.Row {
+	row := words.Row{Subject: payouts.Describe(t.Withdrawal, w.bank.Money), Steps: shell.StepsIn(t.Why())}
+	if !t.MayBePaid() {
+		record := fmt.Sprintf("tallyvault treasury record-payout %s --reference %s --result failed --post", phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
+		row.Steps = append(row.Steps, words.Step{Text: "If the bank does not have it, you can record:", Command: record})
+	}
+	return row
 }
 
 func (w *writer) leaveOut(format string, args ...any) {
