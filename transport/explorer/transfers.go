@@ -50,7 +50,7 @@ func transfersPage(v *visit) any {
 	v.addRepeats(f, ended)
 	out.Stages = byStage(slices.Concat(v.transferJobs(f, open.Withdrawals...), ended))
 	out.Lines = v.undecidedLines(f)
-	accounts := bankAccounts(out.Lines.Lines)
+	accounts := bankAccounts(v.withoutProposed(f, out.Lines.Lines))
 	for _, account := range accounts {
 		title := "Decide the lines"
 		if len(accounts) > 1 {

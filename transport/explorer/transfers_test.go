@@ -126,3 +126,13 @@ func TestAReturnedPaymentStaysUntilItIsRepeated(t *testing.T) {
 	contains(t, page, ">owed</a>")
 	lacks(t, page, ">repeated</a>")
 }
+
+func TestAPostedDecisionEndsTheJobOfItsLines(t *testing.T) {
+	a := quietCluster()
+	a[string(api.GetStatus)] = api.Status{Rules: api.Rules{Active: 4}}
+	a[string(api.GetBankLines)] = api.BankLines{Lines: []api.BankLine{{Line: "fee"}, {Line: "gift"}}}
+	decision := Posted{ID: "5a", Objects: []string{"line/fee"}, Waits: true, MayDecline: true}
+	contains(t, signedIn(anAdmin, a, nil, decision), "Decide 1 line ")
+	decision.Objects = append(decision.Objects, "line/gift")
+	lacks(t, signedIn(anAdmin, a, nil, decision), "Decide ")
+}

@@ -155,3 +155,9 @@ func (v *visit) undecidedLines(f frame) api.BankLines {
 	}
 	return newer(v, api.GetBankLines, stale("state", string(treasury.LineUndecided), "limit", "100"))
 }
+
+// withoutProposed omits the lines that a posted command decides.
+func (v *visit) withoutProposed(f frame, lines []api.BankLine) []api.BankLine {
+	posted := v.posted(f)
+	return slices.DeleteFunc(slices.Clone(lines), func(line api.BankLine) bool { return f.isProposed(posted, "line", line.Line) })
+}

@@ -139,6 +139,7 @@ func (f frame) transferRow(t transferJob) job {
 // readLines adds one job for the undecided lines of bank statements.
 func (n *nowView) readLines(v *visit) {
 	list := v.undecidedLines(n.Frame)
+	list.Lines = v.withoutProposed(n.Frame, list.Lines)
 	if len(list.Lines) == 0 {
 		return
 	}

@@ -129,7 +129,7 @@ func TestAStatementBelongsToTheTransfersThatItPays(t *testing.T) {
 	s := stageAfter(t, "wait 1s")
 
 	text := "record_statement bank_account=giro lines=[day=2027-03-02 amount=700 bookings=[kind=paid amount=700 account=payee/acme reference=P1 withdrawal=W1]]"
-	if got := ObjectsOf(must(command.Parse(s.unsigned("ann", text)))); len(got) != 1 || !strings.HasPrefix(got[0], "withdrawal/") {
+	if got := ObjectsOf(must(command.Parse(s.unsigned("ann", text)))); len(got) != 2 || got[0] != "line/2027-03-02 giro -700 0" || !strings.HasPrefix(got[1], "withdrawal/") {
 		t.Errorf("%q", got)
 	}
 }

@@ -131,6 +131,9 @@ func ObjectsOf(c *fsm.Command) (objects []string) {
 		objects = append(objects, api.KindAccount+"/"+b.Account)
 	case *fsm.RecordStatement:
 		for _, line := range b.Lines {
+			if n := line.Line(b.BankAccount); n.State != treasury.LineUndecided {
+				objects = append(objects, "line/"+n.Key())
+			}
 			for _, m := range withdrawalSubjects(words.Each(line.Bookings, func(k fsm.Booking) [32]byte { return k.Withdrawal })) {
 				objects = append(objects, m.kind+"/"+m.id)
 			}

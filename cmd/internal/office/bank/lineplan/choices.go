@@ -27,7 +27,10 @@ func (p *planner) explain(row *Row) {
 	}
 	row.Advice = r.OtherVerb()
 	offer := func(items, meaning string) {
-		row.Choices = append(row.Choices, doubt.With(DecideFlag, p.nameOf(row)+"="+items).Means(meaning))
+		choice := doubt.With(DecideFlag, p.nameOf(row)+"="+items).Means(meaning)
+		if !slices.ContainsFunc(row.Choices, func(other doubt.Answer) bool { return slices.Equal(other.Flags, choice.Flags) }) {
+			row.Choices = append(row.Choices, choice)
+		}
 	}
 	if rest := row.rest().Sign(); rest == 0 || (rest > 0) != row.stated.Credit {
 		p.explainKept(row, offer)
@@ -46,7 +49,7 @@ func (p *planner) explain(row *Row) {
 	if row.stated.Credit && len(p.Ledger.Accounts) <= mostChoices {
 		accounts = append(accounts, slices.DeleteFunc(slices.Sorted(slices.Values(p.Ledger.Accounts)), func(a string) bool { return slices.Contains(accounts, a) })...)
 	}
-	for _, account := range slices.Compact(accounts) {
+	for _, account := range accounts {
 		offer(account, meaningOfAccount(row, account))
 	}
 	offer(itemNoted, "it is no money of the books, such as a move between your own accounts")

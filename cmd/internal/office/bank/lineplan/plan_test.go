@@ -193,6 +193,16 @@ func TestReturns(t *testing.T) {
 	})
 }
 
+func TestEachChoiceIsOfferedOnce(t *testing.T) {
+	c := funded(t)
+	c.sent("acme", "700", first)
+	c.record(camt("5000", "5 -700 B1 [payee/acme] "+first))
+	choices := c.record(camt("4300", "7 +700 B2 [payee/acme] "+first)).Undecided()[0].Choices
+	if strings.Count(fmt.Sprint(choices), "it brings back") != 1 {
+		t.Errorf("the choices are %v", choices)
+	}
+}
+
 func TestOneLineWithSeveralBookings(t *testing.T) {
 	c := funded(t)
 	c.sent("acme", "100", first)
