@@ -17,6 +17,11 @@ type Posted struct {
 	MayDecline  bool
 	Objects     []string // to which it belongs, such as disbursement/ID, dispute/energy/5 or principal/sunny
 	Disputes    []string // that it decides, such as energy/5; Objects can name them instead
+
+	// With Signers, the pages word the standing themselves, from these parts.
+	Signers []string // their ids
+	Missing int      // further signatures that it needs
+	Remarks string   // sentences: who has declined, and the deadline
 }
 
 // posted reads the commands that wait for signatures, oldest first.
@@ -36,21 +41,24 @@ func (v *visit) posted(f frame) []Posted {
 		v.lack("all commands that wait for signatures", a.err)
 	}
 	posted := slices.Clone(a.posted)
-	for i := range posted {
-		posted[i].Standing = f.withSigners(posted[i].Standing)
+	for i, p := range posted {
+		posted[i].Standing = f.signatures(p, true)
 	}
 	return posted
 }
 
-// withSigners gives the signers at the start of [Posted.Standing] their display names.
-func (f frame) withSigners(sentence string) string {
-	const signedBy = "Signed by "
-	first, rest, hasRest := strings.Cut(sentence, "; ")
-	signers, isSigned := strings.CutPrefix(first, signedBy)
-	if !hasRest || !isSigned {
-		return sentence
+// signatures words the standing of a command with the names of its signers, and if wanted with the number of missing ones.
+func (f frame) signatures(p Posted, withMissing bool) string {
+	if len(p.Signers) == 0 {
+		return p.Standing
 	}
-	return signedBy + f.Together(strings.Split(signers, ", ")) + "; " + rest
+	text := "Signed by " + f.Together(p.Signers)
+	if p.Missing == 0 {
+		text += "; has all signatures"
+	} else if withMissing {
+		text += "; waits for " + f.Count(p.Missing, "more admin")
+	}
+	return strings.TrimSpace(text + ". " + p.Remarks)
 }
 
 // sharedPages has the objects of the pages that show several.

@@ -41,3 +41,11 @@ func TestAPaymentShowsItsPostedRollback(t *testing.T) {
 		}
 	}
 }
+
+func TestStandingOfAPostedCommand(t *testing.T) {
+	p := Posted{ID: "5a", Signers: []string{"ann", "eve"}, Missing: 1, Remarks: "It ends soon."}
+	contains(t, signedIn(anAdmin, quietCluster(), nil, p), "Signed by ann and eve; waits for 1 more admin. It ends soon.")
+	p.Waits = true
+	contains(t, signedIn(anAdmin, quietCluster(), nil, p), "Signed by ann and eve. It ends soon.")
+	contains(t, signedIn(anAdmin, quietCluster(), nil, Posted{ID: "5a", Standing: "As its program says."}), "As its program says.")
+}

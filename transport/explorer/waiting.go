@@ -2,7 +2,6 @@ package explorer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -35,16 +34,13 @@ func (f frame) canAct(d api.Disbursement) bool {
 	return slices.Contains(waiting.Actors(d, func() []string { return admins }), f.Reader.Principal)
 }
 
-// missingSigners matches the count of signatures in [Posted.Standing]. The review has it for the one who signs next.
-var missingSigners = regexp.MustCompile(`^([^;]*); waits for \d+ more admins?`)
-
 // readPosted adds the commands that wait for signatures, in the order in which they can be approved.
 func (n *nowView) readPosted(v *visit) {
 	for _, p := range v.posted(n.Frame) {
 		first, _, _ := strings.Cut(p.Words, "\n")
 		j := job{Title: sentence.Unfinished(fmt.Sprintf("%.160s", first)), Line: p.Standing, Mine: p.Waits, Posted: &p}
 		if p.Waits {
-			j.Title, j.Line = "Approve or decline: "+j.Title, missingSigners.ReplaceAllString(j.Line, "$1")
+			j.Title, j.Line = "Approve or decline: "+j.Title, n.Frame.signatures(p, false) // her review has the count
 		}
 		n.Jobs.add(j)
 	}

@@ -119,10 +119,11 @@ func (m *postedMemory) posted(ctx context.Context, money phrase.Money) ([]explor
 func (m *postedMemory) withDeadlines(ctx context.Context) []explorer.Posted {
 	lookup := review.Lookup{Node: m.access.node, Genesis: m.access.genesis}
 	return words.Each(m.groups, func(g signing.Group) explorer.Posted {
+		remarks := append(words.Each(g.Declines, func(line string) string { return line + "." }), lookup.Deadline(ctx, g.Commands...).String())
 		return explorer.Posted{
 			ID: g.ID, Command: g.Command, Words: phrase.Escape(strings.Join(g.Does, "\n")),
-			Standing: g.Standing + " " + lookup.Deadline(ctx, g.Commands...).String(),
-			Waits:    g.Waits, MayDecline: g.MayDecline, Objects: g.Objects,
+			Signers: words.Each(g.Commands[0].Signers, words.Line), Missing: g.Commands[0].Missing(), Remarks: strings.Join(remarks, " "),
+			Waits: g.Waits, MayDecline: g.MayDecline, Objects: g.Objects,
 		}
 	})
 }

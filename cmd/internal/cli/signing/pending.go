@@ -271,7 +271,7 @@ func (r pendingRow) text(group []client.Pending, in client.Inbox, width terminal
 type Group struct {
 	ID, Command string
 	Does        []string // its first lines
-	Standing    string   // without the deadline, which can move while the commands stay the same
+	Declines    []string // who has declined, and why
 	Waits       bool     // for the reader: for her signature, or to be sent
 	MayDecline  bool
 	Objects     []string // as [review.ObjectsOf] names them
@@ -341,13 +341,9 @@ func groupOf(ctx context.Context, node *client.Client, group []client.Listed, lo
 	return g
 }
 
-// setStanding describes the signatures and decisions, and what the reader can do.
+// setStanding describes the decisions, and what the reader can do.
 func (g *Group) setStanding(group []client.Pending, reader string, maySign bool) {
-	g.Commands = group
-	g.Standing = review.Signatures(group[0])
-	for _, line := range declinesOf(group) {
-		g.Standing += " " + line + "."
-	}
+	g.Commands, g.Declines = group, declinesOf(group)
 	for _, p := range group {
 		if maySign && !p.DeclinedBy(reader) {
 			g.MayDecline = true
