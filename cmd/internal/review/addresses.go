@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -28,7 +29,7 @@ func addressIn[B any](address func(*B) string) func(*reviewer) {
 // checkAddress says why no file for the bank can pay to an address, or how a file changes its name, while its owner
 // can still correct it.
 func (r *reviewer) checkAddress(address string) {
-	isPaidByHand := r.money().Symbol != "" && !payouts.Euros(r.money())
+	isPaidByHand := r.money().Symbol != "" && !bankname.Euros(r.money())
 	if address == "" || payouts.IsCorrection(address) || (isPaidByHand && !claim.IsMistyped(address)) {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
@@ -118,7 +119,7 @@ func (w *writer) writeNewest(ctx context.Context, files [][]payouts.Recorded, al
 			w.leaveOut("%s, recorded for a manual transfer.", transfers)
 		case hasFile && !slices.ContainsFunc(file, bySEPA):
 			w.nameManual(file)
-		case newest == nil && !payouts.IsList(id):
+		case newest == nil && !bankname.IsList(id):
 			newest = file
 		default:
 			w.leaveOut("%s, recorded by another command. If the bank does not have that yet: %s", transfers, againCommand(id))

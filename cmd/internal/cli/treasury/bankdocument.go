@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 )
 
@@ -175,14 +176,14 @@ func (w *writer) writeList(ctx context.Context, id string, all []payouts.Recorde
 		return err
 	}
 	manual := slices.DeleteFunc(slices.Clone(list), func(r payouts.Recorded) bool { return !r.IsManual() })
-	if payouts.Euros(w.bank.Money) && len(manual) > 0 && len(manual) < len(list) {
+	if bankname.Euros(w.bank.Money) && len(manual) > 0 && len(manual) < len(list) {
 		shell.WarnOfInput(w.c, "this list also has transfers that SEPA can make. If anybody writes their file, use only this list: %s", payCommand(manual))
 	}
-	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != payouts.AnyList }); len(listed) > 0 {
+	if listed := slices.DeleteFunc(list, func(r payouts.Recorded) bool { return w.memory.Of(r.Reference) != bankname.AnyList }); len(listed) > 0 {
 		shell.WarnOfInput(w.c, "an earlier list has %s too. Check which of them you have made.", namesOf(listed))
 	}
-	document := payouts.AnyList
-	if payouts.IsList(id) {
+	document := bankname.AnyList
+	if bankname.IsList(id) {
 		document = id
 	}
 	if err := w.handOut(document, ready, func() error { return put(ready) }); err != nil {

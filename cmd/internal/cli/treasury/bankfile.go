@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -86,7 +87,7 @@ func withWriter(c *cli.Context, work func(context.Context, *writer) error) error
 // writeAgain writes the file or the list with an ID.
 func writeAgain(c *cli.Context, id string) error {
 	switch _, undated := payouts.TimeOf(id); {
-	case c.String("format") != formatSEPA && !payouts.IsList(id) && !payouts.IsClaimFile(id):
+	case c.String("format") != formatSEPA && !bankname.IsList(id) && !payouts.IsClaimFile(id):
 		return shell.Usage("--again writes a file for the bank: add --format sepa. The ID of a list looks like TV2612233F9A")
 	case c.String("format") == formatSEPA && undated != nil && !payouts.IsClaimFile(id):
 		return shell.Usage("--again: %v", undated)
@@ -123,7 +124,7 @@ func (w *writer) prefixOf(id string) string {
 	}
 	switch {
 	case len(references) > 0 && !payouts.IsClaim(references[0]): // it may be the rest of a file of withdrawals
-		return payouts.FileOf(references[0]) + "-"
+		return bankname.FileOf(references[0]) + "-"
 	case payouts.IsClaimFile(id):
 		return payouts.ClaimPrefix
 	}
@@ -148,7 +149,7 @@ func withReferences(all []payouts.Recorded, references []string) (list []payouts
 func (w *writer) writeFile(ctx context.Context, id string, list []payouts.Recorded) error {
 	waiting := waitingOf(list)
 	if !w.bank.ByHand {
-		if !payouts.Euros(w.bank.Money) {
+		if !bankname.Euros(w.bank.Money) {
 			return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for manual transfers.")
 		}
 		w.nameManual(list)

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -137,7 +138,7 @@ func (w *writer) checkWithheld(list []payouts.Recorded) error {
 }
 
 func documentWords(document string) string {
-	if payouts.Kind(document) == payouts.AnyList {
+	if payouts.Kind(document) == bankname.AnyList {
 		return "a list of manual transfers"
 	}
 	return "the SEPA file " + document
@@ -172,8 +173,8 @@ func (w *writer) take(document string, list []payouts.Transfer) error {
 
 // checkOut refuses an --out that exists, since no command takes a take back. It may be an earlier list with this content.
 func (w *writer) checkOut(document string, list []payouts.Transfer) error {
-	isNew := func(t payouts.Transfer) bool { return w.memory.Of(t.Withdrawal.Reference) != payouts.AnyList }
-	if !shell.WritesFile(w.c) || (payouts.Kind(document) == payouts.AnyList && !slices.ContainsFunc(list, isNew)) {
+	isNew := func(t payouts.Transfer) bool { return w.memory.Of(t.Withdrawal.Reference) != bankname.AnyList }
+	if !shell.WritesFile(w.c) || (payouts.Kind(document) == bankname.AnyList && !slices.ContainsFunc(list, isNew)) {
 		return nil
 	}
 	if _, err := shell.Files(w.c).Stat(w.c.String("out")); err == nil {

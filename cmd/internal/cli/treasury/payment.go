@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -110,7 +111,7 @@ func ownReferences(results signing.Results) (own []string) {
 	for _, r := range results {
 		for i, reference := range referencesIn([]envelope.Envelope{r.Command}) {
 			refused := slices.ContainsFunc(r.Outcome.Refused, func(rows api.RefusedReadings) bool { return slices.Contains(rows.Positions, i) })
-			if payouts.FileOf(reference) != "" || r.Outcome.Accepted && !refused {
+			if bankname.FileOf(reference) != "" || r.Outcome.Accepted && !refused {
 				own = append(own, reference)
 			}
 		}
@@ -121,7 +122,7 @@ func ownReferences(results signing.Results) (own []string) {
 // isComplete reports whether written transfers leave nothing unpaid, whatever was refused. An owner may cancel her
 // withdrawal in a file, and a repeated command may have expired since it took effect.
 func isComplete(reference string, resumed bool) bool {
-	id := payouts.FileOf(reference)
+	id := bankname.FileOf(reference)
 	return payouts.IsFile(id) || id != "" && resumed
 }
 
@@ -147,7 +148,7 @@ func resumeAdvice(saved string, signed []envelope.Envelope) string {
 	if saved != "" {
 		return "Run the same command again: it continues with " + saved + "."
 	}
-	if id := payouts.FileOf(referencesIn(signed)[0]); id != "" {
+	if id := bankname.FileOf(referencesIn(signed)[0]); id != "" {
 		return "If the references are recorded, this writes the list: " + againCommand(id)
 	}
 	return "Run the same command again: the cluster accepts the reference of a claim once."
@@ -198,7 +199,7 @@ func (p Payment) interrupted(c *cli.Context, saved string) (signed []envelope.En
 	if slices.ContainsFunc(references, func(reference string) bool { return bytes.Contains(file, []byte(reference)) }) {
 		return nil, os.Remove(saved) // only the removal was interrupted
 	}
-	shell.PrintMessage(c, "Continuing with the transfers of %s, which an earlier run has signed.\n", cmp.Or(payouts.FileOf(references[0]), saved))
+	shell.PrintMessage(c, "Continuing with the transfers of %s, which an earlier run has signed.\n", cmp.Or(bankname.FileOf(references[0]), saved))
 	return signed, nil
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -60,7 +61,7 @@ func recordPayouts(c *cli.Context) error {
 		if len(references) == 0 {
 			return nil
 		}
-		return writeAgain(c, payouts.FileOf(references[0]))
+		return writeAgain(c, bankname.FileOf(references[0]))
 	}
 	owns := func(rows []fsm.PayoutRow) (bool, error) { return ownsPayouts(c, rows) }
 	if err := (Payment{Plan: plan, Write: write, Owns: owns}).Run(c); err != nil || !signing.ModeOf(c).Post {
@@ -74,9 +75,9 @@ func recordPayouts(c *cli.Context) error {
 func ownsPayouts(c *cli.Context, rows []fsm.PayoutRow) (bool, error) {
 	p, err := readPayouts(c)
 	return !slices.ContainsFunc(rows, func(row fsm.PayoutRow) bool {
-		id, w := payouts.FileOf(row.Reference), p.bank.Open[fsm.Identity(row.Withdrawal).String()]
+		id, w := bankname.FileOf(row.Reference), p.bank.Open[fsm.Identity(row.Withdrawal).String()]
 		retries := w.State == treasury.Failed.String() && w.Reference != row.Reference
-		return id == "" || payouts.IsList(id) != p.bank.ByHand || retries && !p.bank.Retry
+		return id == "" || bankname.IsList(id) != p.bank.ByHand || retries && !p.bank.Retry
 	}), err
 }
 
@@ -99,7 +100,7 @@ func (p pendingPayouts) isWritten(c *cli.Context, out string) (bool, error) {
 
 // againCommand returns the command that writes recorded transfers.
 func againCommand(id string) string {
-	if payouts.IsList(id) {
+	if bankname.IsList(id) {
 		return "tallyvault treasury payouts --format csv --again " + phrase.Quote(id) + " --out FILE"
 	}
 	return "tallyvault treasury payouts --format sepa --again " + phrase.Quote(id) + " --out FILE"
@@ -110,7 +111,7 @@ func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, e
 	if err := shell.Connected(p.addTexts)(c); err != nil {
 		return nil, err
 	}
-	if !payouts.Euros(p.bank.Money) && !p.bank.ByHand {
+	if !bankname.Euros(p.bank.Money) && !p.bank.ByHand {
 		return nil, shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.bank.Money.Amount("1250")),
 			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2 --post")
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -48,7 +49,7 @@ func ReadBank(ctx context.Context, c *cli.Context, node *client.Client) (bank pa
 		return bank, err
 	}
 	bank.Retry, bank.NoAddress = c.Bool("retry"), c.String("holder-address") == ""
-	bank.ByHand = c.Bool("by-hand") || !payouts.Euros(money) && c.String("format") != formatSEPA
+	bank.ByHand = c.Bool("by-hand") || !bankname.Euros(money) && c.String("format") != formatSEPA
 	if bank.Own, err = ownIBAN(c); err != nil {
 		return bank, err
 	}
@@ -90,7 +91,7 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 // addFiles groups recorded transfers by their file, the newest first.
 func (p *pendingPayouts) addFiles(list []api.Withdrawal, ofClaims map[string]string) {
 	for _, w := range list {
-		id := cmp.Or(payouts.FileOf(w.Reference), payouts.TakenFile(w), ofClaims[payouts.Normal(w.Reference)])
+		id := cmp.Or(bankname.FileOf(w.Reference), payouts.TakenFile(w), ofClaims[payouts.Normal(w.Reference)])
 		i := slices.IndexFunc(p.Files, func(f payoutFile) bool { return f.ID == id })
 		if i < 0 {
 			i = len(p.Files)

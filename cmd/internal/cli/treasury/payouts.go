@@ -10,8 +10,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/table"
-	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 )
 
 func treasuryPayoutsCommand() *cli.Command {
@@ -79,7 +79,7 @@ func treasuryPayouts(c *cli.Context) error {
 		return err
 	}
 	switch mode, bank := signing.ModeOf(c), format == formatSEPA; {
-	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
+	case bank && (c.Bool("by-hand") || bankname.IsList(c.String("again"))):
 		return shell.Usage("manual transfers are in a list, not in a file for the bank: use --format csv or text")
 	case c.IsSet("again") && !mode.Post && !mode.DryRun:
 		return writeAgain(c, strings.ToUpper(c.String("again")))

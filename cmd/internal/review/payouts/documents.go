@@ -7,16 +7,13 @@ import (
 	"github.com/tallyvault/tallyvault/internal/bankname"
 )
 
-// AnyList is the document of the transfers that people make. All lists count as one: a list is a view of those that
-// still wait, and people write it repeatedly.
-const AnyList = bankname.AnyList
-
-// Documents has the transfers that one computer has written, by their references in [Normal] form.
+// Documents has the transfers that one computer has written, by their references in [Normal] form. All lists count as
+// one document: a list is a view of the transfers that still wait, and people write it repeatedly.
 type Documents map[string]Written
 
 // Written is a transfer as it is in its document.
 type Written struct {
-	Document string `json:"document"` // the ID of a SEPA file, or [AnyList]
+	Document string `json:"document"` // the ID of a SEPA file, or [bankname.AnyList]
 	Position int    `json:"position"`
 	// After a recovery, a lost reference can be recorded again with other terms.
 	Amount string `json:"amount"`
@@ -30,7 +27,7 @@ func (d Documents) Of(reference string) string { return d[Normal(reference)].Doc
 
 // File returns the ID of the SEPA file with a reference, or "".
 func (d Documents) File(reference string) string {
-	if id := d.Of(reference); id != AnyList {
+	if id := d.Of(reference); id != bankname.AnyList {
 		return id
 	}
 	return ""

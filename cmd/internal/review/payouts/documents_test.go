@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 )
 
 func transfersTo(providers ...string) []Transfer {
@@ -11,7 +12,7 @@ func transfersTo(providers ...string) []Transfer {
 }
 
 func TestAFileKeepsItsContent(t *testing.T) {
-	d := Documents{}.With("first", "AT61", transfersTo("sola", "kivu")).With(AnyList, "", transfersTo("mwanga"))
+	d := Documents{}.With("first", "AT61", transfersTo("sola", "kivu")).With(bankname.AnyList, "", transfersTo("mwanga"))
 	if id, list := d.SameFile(transfersTo("kivu", "sola")); id != "first" || list[0].Withdrawal.Account != "provider/sola" {
 		t.Errorf("in another order: %q, %v", id, list)
 	}
@@ -26,7 +27,7 @@ func TestAFileKeepsItsContent(t *testing.T) {
 	if first, second := d.From("first"), d.From("second"); first != "" || second != "DE89" {
 		t.Errorf("the void file is for %q, and the new one for %q", first, second)
 	}
-	for provider, want := range map[string]string{"sola": "second", "kivu": "", "mwanga": AnyList} {
+	for provider, want := range map[string]string{"sola": "second", "kivu": "", "mwanga": bankname.AnyList} {
 		if got := d.Of(claimOf(provider).Reference(1)); got != want {
 			t.Errorf("after a replacement, %s is in %q", provider, got)
 		}

@@ -72,7 +72,7 @@ func (r Recorded) IsManual() bool { return IsClaim(r.Reference) && SEPAProblem(r
 // Latest returns the transfer that has repeated a failed one, or else the same.
 func (r Recorded) Latest() Recorded {
 	if latest := Normal(r.Withdrawal.Reference); latest != r.Reference {
-		r.Reference, r.File = latest, FileOf(latest)
+		r.Reference, r.File = latest, bankname.FileOf(latest)
 	}
 	return r
 }
@@ -84,7 +84,7 @@ func (r Recorded) Latest() Recorded {
 func InFiles(list []api.Payout, pairs Pairs) []Recorded {
 	var all, claims []Recorded
 	for _, p := range list {
-		r := Recorded{Payout: p, File: FileOf(p.Reference)}
+		r := Recorded{Payout: p, File: bankname.FileOf(p.Reference)}
 		r.Claim, _ = pairs.ClaimOf(p.Reference)
 		if id := p.Withdrawal.ID; IsClaim(p.Reference) && (id == fsm.PayoutID(p.Reference).String() || id == fsm.LostPayoutID(p.Reference).String()) {
 			claims = append(claims, r)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -58,12 +59,12 @@ func TestPlan(t *testing.T) {
 func TestReferences(t *testing.T) {
 	id := NewID(time.Date(2026, 12, 23, 23, 15, 30, 0, time.FixedZone("", 3600)), 0x3f9a)
 	reference := Reference(id, 399)
-	if id != "TV-20261223-221530-3F9A" || reference != "TV-20261223-221530-3F9A-0400" || FileOf(strings.ToLower(reference)) != id {
+	if id != "TV-20261223-221530-3F9A" || reference != "TV-20261223-221530-3F9A-0400" || bankname.FileOf(strings.ToLower(reference)) != id {
 		t.Errorf("%s %s", id, reference)
 	}
 	for _, other := range []string{"", "wire 7", "TV-1-2", id, "tv-20261399-221530-3f9a-0001"} {
-		if FileOf(other) != "" {
-			t.Errorf("%q belongs to %s", other, FileOf(other))
+		if bankname.FileOf(other) != "" {
+			t.Errorf("%q belongs to %s", other, bankname.FileOf(other))
 		}
 	}
 }
@@ -97,7 +98,7 @@ func TestPlanByHand(t *testing.T) {
 		t.Errorf("%+v\n%+v", ready, apart)
 	}
 	id := NewListID(time.Date(2026, 12, 23, 22, 0, 0, 0, time.UTC), 0x3f9a)
-	if reference := Reference(id, 0); reference != "TV2612233F9A-0001" || FileOf(reference) != id || !IsList(id) || Mentioned("ACH "+reference+" Acme") != reference {
+	if reference := Reference(id, 0); reference != "TV2612233F9A-0001" || bankname.FileOf(reference) != id || !bankname.IsList(id) || Mentioned("ACH "+reference+" Acme") != reference {
 		t.Error(reference)
 	}
 }

@@ -111,7 +111,7 @@ func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 		t.Cents = sepa.MaxCents + 1
 	}
 	switch err := t.order(Reference("", 0)).Check(); {
-	case !b.ByHand && !Euros(b.Money):
+	case !b.ByHand && !bankname.Euros(b.Money):
 		t.Problem = "SEPA transfers euros only"
 	case !b.ByHand && err != nil:
 		t.Problem = err.Error()
@@ -141,6 +141,3 @@ func ProblemByHand(w api.Withdrawal) string {
 func (t Transfer) order(reference string) sepa.Transfer {
 	return sepa.Transfer{Reference: reference, To: t.To, Cents: t.Cents, Text: t.Text}
 }
-
-// Euros reports whether amounts are cents.
-func Euros(money phrase.Money) bool { return bankname.Euros(money) }

@@ -129,9 +129,6 @@ func IsFile(id string) bool {
 	return err == nil
 }
 
-// IsList reports whether an ID is that of a list.
-func IsList(id string) bool { return bankname.IsList(id) }
-
 // IsClaimFile reports whether an ID is a [FileID]: that of claims, or of the rest of another file.
 func IsClaimFile(id string) bool { return validClaimFile.MatchString(strings.ToUpper(id)) }
 
@@ -142,7 +139,7 @@ func IsClaim(reference string) bool {
 }
 
 // IsReference reports whether a name of this program is the whole reference of one transfer.
-func IsReference(name string) bool { return FileOf(name) != "" || IsClaim(name) }
+func IsReference(name string) bool { return bankname.FileOf(name) != "" || IsClaim(name) }
 
 // Mentioned returns the first reference of this program in a text, in upper case. Without one, it returns the first
 // ID or beginning of a name, or "".
@@ -165,6 +162,3 @@ func TimeOf(id string) (at time.Time, err error) {
 
 // Reference returns the reference of a transfer, counted from 0.
 func Reference(id string, i int) string { return fmt.Sprintf("%s-%04d", id, i+1) }
-
-// FileOf returns the ID of the file or list with which a reference begins, or "". [InFiles] also knows those of claims.
-func FileOf(reference string) string { return bankname.FileOf(reference) }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -24,15 +25,15 @@ func (t Takes) Of(reference string) fsm.Take { return t[Normal(reference)] }
 
 // Kind returns the name that a take's document has among [Documents].
 func Kind(document string) string {
-	if IsList(document) {
-		return AnyList
+	if bankname.IsList(document) {
+		return bankname.AnyList
 	}
 	return document
 }
 
 // TakenFile returns the ID of the SEPA file into which an admin has taken a withdrawal's latest transfer, or "".
 func TakenFile(w api.Withdrawal) string {
-	if Kind(w.Document) == AnyList {
+	if Kind(w.Document) == bankname.AnyList {
 		return ""
 	}
 	return w.Document

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -19,7 +20,7 @@ func TestHandovers(t *testing.T) {
 	}{
 		{"A", "F", 400, "<nil> [A];"},
 		{"D", "F", 400, ""},
-		{"E", AnyList, 400, ""},
+		{"E", bankname.AnyList, 400, ""},
 		{"D", "G", 400, "&{ben F} [D];"},
 		{"CB", "F", 400, "&{ann F} [B C];"},
 		{"CB", "F", 1, "&{ann F} [B];&{ann F} [C];"},

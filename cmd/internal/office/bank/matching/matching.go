@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/office/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/review/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/bankname"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -330,7 +331,7 @@ func newMatcher(l Ledger) *matcher {
 
 // fileOf returns the ID of the file or list of a payout, or "".
 func (m *matcher) fileOf(p *Record) string {
-	return cmp.Or(p.File, m.Files[normal(p.Reference)], payouts.FileOf(p.Reference))
+	return cmp.Or(p.File, m.Files[normal(p.Reference)], bankname.FileOf(p.Reference))
 }
 
 // The signs of movements.
