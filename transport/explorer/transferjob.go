@@ -8,7 +8,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/bankname"
-	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -56,7 +55,9 @@ func (v *visit) transferJobs(f frame, list ...api.Withdrawal) (jobs []transferJo
 		if j.Stage == approved && f.Reader.Everything {
 			j.Warning = strings.TrimSpace(v.doubtOfTake(w) + " " + j.Warning)
 		}
-		j.Warning = strings.TrimSpace(sentence.Of(waiting.Hold(w)) + " " + j.Warning)
+		if hold := waiting.Hold(w); hold != "" && isHeld(w) {
+			j.Warning = strings.TrimSpace("It is held back: " + hold + ". " + j.Warning)
+		}
 		if f.isProposed(v.posted(f), api.KindWithdrawal, w.ID) {
 			j.awaitApproval()
 		} else {

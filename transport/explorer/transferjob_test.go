@@ -126,7 +126,7 @@ func TestAPostedOrderWaitsForApproval(t *testing.T) {
 
 func TestAHeldTransferSaysWhyAndHasNoDownload(t *testing.T) {
 	for why, w := range map[string]api.Withdrawal{
-		"Another bank account": {HeldBy: "set_account"},
+		"another bank account": {HeldBy: "set_account"},
 		"cannot cover":         {HeldBy: "debit"},
 		"owes money":           {AccountOwes: "5"},
 		"repeats the payment":  {DuplicateOf: "2f"},

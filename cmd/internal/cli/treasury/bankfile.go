@@ -217,7 +217,8 @@ func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 		wait = "Take the step above."
 	}
 	rows := words.Rows{Title: "Not in the file", List: words.Each(apart, w.apartRow)}
-	if len(apart) > 0 && shell.ListInPage(w.c, rows) {
+	inPage := len(apart) > 0 && shell.ListInPage(w.c, rows)
+	if inPage {
 		w.left = errLeftOut
 	} else {
 		for _, row := range rows.List {
@@ -227,7 +228,9 @@ func (w *writer) leaveApart(id string, apart []payouts.Transfer) error {
 	}
 	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
 		next := "Or name only the other claims."
-		if id != "" {
+		if id != "" && inPage {
+			next = "Then download it again."
+		} else if id != "" {
 			next = "Then: " + againCommand(id)
 		}
 		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"), "%s %s", wait, next)

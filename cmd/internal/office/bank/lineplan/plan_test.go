@@ -196,8 +196,7 @@ func TestReturns(t *testing.T) {
 func TestEachChoiceIsOfferedOnce(t *testing.T) {
 	c := funded(t)
 	c.sent("acme", "700", first)
-	c.record(camt("5000", "5 -700 B1 [payee/acme] "+first))
-	choices := c.record(camt("4300", "7 +700 B2 [payee/acme] "+first)).Undecided()[0].Choices
+	choices := c.record(table("4300", "7 +700 B2 RETURN "+first)).Undecided()[0].Choices
 	if strings.Count(fmt.Sprint(choices), "it brings back") != 1 {
 		t.Errorf("the choices are %v", choices)
 	}
