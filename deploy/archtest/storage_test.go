@@ -11,7 +11,7 @@ import (
 // unreportedFiles are the sources of a node that use files and report no fault, by the reason why they need not. An
 // entry is a file or a directory.
 var unreportedFiles = map[string]string{
-	"they are not a part of a running node": `cluster/audit cluster/backup transport/agent transport/client transport/explorer/zone.go
+	"they are not a part of a running node": `cluster/audit cluster/backup transport/agent transport/client
 		cluster/checkstore.go cluster/startcheck.go cluster/newera.go cluster/oldera.go cluster/survivor.go cluster/cosign/deprecated.go`,
 	"they run at the start, where an error refuses it": `cluster/datadir.go cluster/membersfile.go cluster/versions.go`,
 	"an error ends the node": `cluster/logstore cluster/cosign cluster/members.go cluster/oldcopy.go cluster/removal.go
@@ -19,7 +19,8 @@ var unreportedFiles = map[string]string{
 	"package storagewatch reports their errors": `cluster/journal cluster/incoming.go cluster/snapshotfiles.go cluster/tailreference.go`,
 	"their only caller reports their errors": `cluster/statements/index.go cluster/witness/rests.go transport/certificate.go
 		transport/inbox/item.go`,
-	"the file is the program, not its storage": `transport/nodereport.go`,
+	"the file is the program, not its storage":                                       `transport/nodereport.go`,
+	"only tallyvault open reads the file, which names the time zone of its computer": `transport/explorer/zone.go`,
 }
 
 // No error of a running node's storage may end in the log alone.
