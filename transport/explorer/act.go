@@ -54,8 +54,7 @@ type Visitor struct {
 	Rules func() uint32
 	// Names returns the first ids of the providers, payers or markets that she may read, by their kind.
 	Names func(kind string) []string
-	// Known returns what a node says about a meter or a market, by the flag that takes the value. A meter without
-	// a name is a new one.
+	// Known returns what a node says about a meter or a market, by the flag that takes the value.
 	Known func(kind, name string) map[string]Fact
 	// Payments describes the newest disbursements that are under way, by their short IDs.
 	Payments func() map[string]string

@@ -19,7 +19,7 @@ type Fact struct {
 	Value string // to propose
 	Note  string // such as the present value
 	Unit  string // in which people enter it, for the label
-	// Suffix makes a bare number one of that unit, if the subcommand would read it in another.
+	// Suffix gives a number that unit, since the subcommand may read a bare one in another.
 	Suffix string
 }
 
@@ -27,9 +27,6 @@ type Fact struct {
 func (v *visit) facts(f frame, kind, name string) map[string]Fact {
 	switch kind {
 	case api.KindMeter:
-		if name == "" {
-			return v.factsOfNewMeter()
-		}
 		if found, _ := try(v, api.GetMeters, stale("meter", name)); len(found.Meters) == 1 {
 			return f.knownOfMeter(found.Meters[0], v.sinceBase(found.Meters[0]))
 		}
@@ -42,41 +39,18 @@ func (v *visit) facts(f frame, kind, name string) map[string]Fact {
 	return nil
 }
 
-// factsOfNewMeter proposes the market and the payer that the first meters have in common.
-func (v *visit) factsOfNewMeter() map[string]Fact {
-	found, _ := try(v, api.GetMeters, stale("limit", decimalText(metersShown)))
-	if len(found.Meters) == 0 {
-		return nil
-	}
-	market, payer := found.Meters[0].Market, found.Meters[0].Payer
-	for _, m := range found.Meters {
-		if m.Market != market {
-			market = ""
-		}
-		if m.Payer != payer {
-			payer = ""
-		}
-	}
-	return map[string]Fact{oracle.KindMarket: {Value: market}, api.KindPayer: {Value: payer}}
-}
-
 func (f frame) knownPrice(m api.Market) Fact {
-	price := Fact{Note: "It is " + f.Price(m.UnitPrice, m.Unit) + " now.", Unit: f.money.Symbol + " per " + f.ShownUnit(m.Unit)}
+	shown := f.ShownUnit(m.Unit)
+	price := Fact{Note: "It is " + f.Price(m.UnitPrice, m.Unit) + " now.", Unit: f.money.Symbol + " per " + shown, Suffix: "/" + shown}
 	if f.HasBegun(m) {
 		price.Note = "This market has a price series, which this price does not change."
-	}
-	if shownPower(m.Unit) > 0 {
-		price.Suffix = "/" + unit.KWh
 	}
 	return price
 }
 
 // knownOfMeter takes the readings since the meter's base, the oldest first.
 func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
-	register := Fact{Unit: f.ShownUnit(m.Unit)}
-	if shownPower(m.Unit) > 0 {
-		register.Suffix = unit.KWh
-	}
+	register := Fact{Unit: f.ShownUnit(m.Unit), Suffix: " " + f.ShownUnit(m.Unit)}
 	// propose returns the value and the time of the first of some readings.
 	propose := func(list []api.Base, note string) (value, at Fact) {
 		if value = register; len(list) > 0 {
@@ -93,7 +67,7 @@ func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
 		start, oldDevice = "The meter starts at "+base, "The old device is counted up to "+base
 	}
 	out := map[string]Fact{
-		"capacity": {Note: "It is " + f.Units(m.Capacity, m.Decimals, m.Unit) + " an hour now.", Suffix: register.Suffix},
+		"capacity": {Note: "It is " + f.Units(m.Capacity, m.Decimals, m.Unit) + " an hour now.", Unit: register.Unit + " an hour", Suffix: register.Suffix},
 		"interval": {Note: "It is " + span.Exact(m.IntervalMs) + " now."},
 	}
 	out["start"], out["counts-from"] = propose(readings, start)

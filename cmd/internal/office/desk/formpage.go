@@ -170,9 +170,6 @@ func knownFor(f forms.Prefilled, v explorer.Visitor) map[string]explorer.Fact {
 		if name := f.Values.Get(field.Name); field.Kind == forms.Given && name != "" {
 			return v.Known(field.Name, name)
 		}
-		if field.Name == api.KindMeter && field.Kind == forms.Text {
-			return v.Known(api.KindMeter, "")
-		}
 	}
 	return nil
 }

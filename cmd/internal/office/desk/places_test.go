@@ -92,8 +92,8 @@ func TestButtonsCarryTheObjectsOfTheirPage(t *testing.T) {
 	r.has(r.page(prefix+"/providers/sunny"), "new/add-meter?provider=sunny", "new/account?object=sunny")
 	r.has(r.page(prefix+"/meters?payer=city"), "new/add-meter?payer=city")
 	r.has(r.page(prefix+"/treasury"), "new/unpause?scope=all", "!treasury unpause")
-	r.has(r.page(prefix+formPath+"add-meter"), `name="payer" value="city"`, `name="market" value="energy"`, `name="provider" value=""`, `name="start" value=""`)
-	r.has(r.page(prefix+formPath+"change-meter?meter=roof"), `name="capacity" value=""`, "It is 8 kWh an hour now.")
+	r.has(r.page(prefix+formPath+"add-meter"), `name="payer" value="city"`, `name="market" value=""`, `name="provider" value=""`, `name="start" value=""`)
+	r.has(r.page(prefix+formPath+"change-meter?meter=roof"), `name="capacity" value=""`, "It is 8 kWh an hour now.", "Capacity (kWh an hour)")
 	r.has(newCooperative(t, "provider", false).page(prefix+"/meters/roof"), "!"+formPath, "!tallyvault ")
 }
 
@@ -153,7 +153,7 @@ func TestTheFormProposesTheFirstValueOfTheNewDevice(t *testing.T) {
 
 func TestAPriceIsEnteredForAKWh(t *testing.T) {
 	r := newCooperative(t, "admin", false)
-	r.has(r.page(prefix+formPath+"price?market=energy"), "(EUR per kWh)", "It is 0.12 EUR per kWh now.", "!unit-price-unit")
+	r.has(r.page(prefix+formPath+"price?market=energy"), "(EUR per kWh)", "It is 0.12 EUR per kWh now.", `name="unit-price-unit" value="/kWh"`)
 	r.has(r.page(prefix+formPath+"price?market=mwh"), "(EUR per kWh)", "0.0812 EUR per kWh", `name="unit-price-unit" value="/kWh"`)
 	r.verb = func(_ context.Context, _ *Action, line forms.Line) int {
 		r.lines <- line

@@ -28,6 +28,9 @@ var (
 // SplitQuantity separates a number from the unit after it, if there is one.
 func SplitQuantity(text string) (number, typed string) { return unit.Split(text) }
 
+// NamesDivisor reports whether a price says which quantity it is for, as "0.12 EUR/kWh" does.
+func NamesDivisor(price string) bool { return divisor.MatchString(price) }
+
 // sizeOf returns n if a typed unit is 10^n times the unit of a market. No unit means that of the market.
 func sizeOf(typed, market string) (int, error) {
 	n, ok := unit.Power(cmp.Or(typed, market), market)

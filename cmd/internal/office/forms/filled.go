@@ -10,7 +10,9 @@ import (
 	"unicode"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/files/userfiles"
+	"github.com/tallyvault/tallyvault/cmd/internal/office/entered"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // A Line is a command line without the flags for the cluster and the key.
@@ -38,8 +40,8 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 	f := &Filled{Form: form, Values: url.Values{}, uploaded: url.Values{}, Files: userfiles.NewMemory(maxFiles)}
 	for _, field := range form.FieldsFor(values) {
 		if value := strings.TrimSpace(values.Get(field.Name)); value != "" && !field.IsUpload() && field.Kind != Secret {
-			if unicode.IsDigit(rune(value[len(value)-1])) {
-				value += values.Get(field.Name + "-unit") // the label has named it
+			if field.lacksUnit(value) {
+				value += values.Get(field.Name + "-unit") // a page sends it if the label has a unit
 			}
 			f.Values.Set(field.Name, value)
 		}
@@ -55,6 +57,9 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 				return f, &Mistake{field.Name, field.Title() + ": the two differ, so type both again."}
 			}
 		}
+		if field.lacksUnit(f.Values.Get(field.Name)) {
+			return f, &Mistake{field.Name, field.Title() + ": this has no unit, so write one after the number."}
+		}
 		if err := f.add(field, uploads[field.Name]); err != nil {
 			return f, &Mistake{field.Name, field.Title() + ": " + sentence.End(err.Error())}
 		}
@@ -63,6 +68,18 @@ func Read(form Form, values url.Values, uploads map[string][]*multipart.FileHead
 		f.Line.Words = append(f.Line.Words, "--out="+plainName(form.expand(form.Out, f.Values)))
 	}
 	return f, nil
+}
+
+// lacksUnit reports whether a value of the field depends on a unit of quantity that it does not name.
+func (f Field) lacksUnit(value string) bool {
+	number, typed := unit.Split(value)
+	if !unit.IsNumber(value) || strings.Trim(number, "0.") == "" {
+		return false
+	}
+	if f.Measure == Price {
+		return !entered.NamesDivisor(value)
+	}
+	return f.Measure == Quantity && typed == ""
 }
 
 // add adds the words of one field to the line.

@@ -66,11 +66,22 @@ const (
 	Aside // it stands in [Form.Words] or [Form.Out], or another file names it
 )
 
+// Measure marks the fields whose number means nothing without a unit of quantity. That is the one which the person
+// writes, or else the one in the label. If the label names none, she must write one.
+type Measure int
+
+// The measures of fields.
+const (
+	Quantity Measure = iota + 1
+	Price
+)
+
 // A Field is a value that a person gives.
 type Field struct {
 	Name, Label, Hint string
 	Kind              Kind
 	Use               Use
+	Measure           Measure
 	Optional          bool
 	Seldom            bool     // it is optional, and folded away. Without a label it has the words of its flag
 	Unless            string   // a field whose value makes this one needless

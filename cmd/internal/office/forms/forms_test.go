@@ -72,6 +72,30 @@ func TestFormsBecomeCommandLines(t *testing.T) {
 	}
 }
 
+func TestANumberHasItsOwnUnitOrThatOfTheLabel(t *testing.T) {
+	const price, meter = "market=mwh&unit-price-unit=/kWh&unit-price=", "meter=roof&provider=sunny&payer=city&market=mwh&"
+	for _, test := range []struct{ id, query, want string }{
+		{"price", price + "0.12", "--unit-price=0.12/kWh"},
+		{"price", price + "0.12+EUR", "--unit-price=0.12 EUR/kWh"},
+		{"price", price + "120+EUR+per+MWh", "--unit-price=120 EUR per MWh"},
+		{"price", "market=mwh&unit-price=0.12+EUR", "New price: this has no unit"},
+		{"change-meter", "meter=roof&capacity-unit=+kWh&capacity=9", "--capacity=9 kWh"},
+		{"change-meter", "meter=roof&capacity-unit=+kWh&capacity=9+m3", "--capacity=9 m3"},
+		{"add-meter", meter + "capacity=8", "Capacity: this has no unit"},
+		{"add-meter", meter + "capacity=8kW&start=1046.9", "Start: this has no unit"},
+		{"add-meter", meter + "capacity=8kW&start=0", "--start=0"},
+	} {
+		f, err := fill(test.id, test.query)
+		got := f.Line.Words[len(f.Line.Words)-1]
+		if err != nil {
+			got, _, _ = strings.Cut(err.Error(), ",")
+		}
+		if got != test.want {
+			t.Errorf("%s: %q, want %q", test.query, got, test.want)
+		}
+	}
+}
+
 func TestMistakesNameTheirField(t *testing.T) {
 	var many []string
 	for i := range maxSamples + 1 {

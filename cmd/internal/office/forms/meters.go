@@ -6,9 +6,12 @@ const notRead = "READ IT"
 // meterForms add meters and change their terms. A start is never proposed, except from the meter's own readings.
 func meterForms() []Form {
 	meter := Field{Name: "meter", Label: "Meter", Kind: Given}
-	capacity := Field{Name: "capacity", Label: "Capacity", Hint: "The most that it can count in an hour, with its unit, such as 8 kW."}
+	capacity := Field{Name: "capacity", Label: "Capacity", Measure: Quantity, Hint: "The most that it can count in an hour, with its unit, such as 8 kW."}
 	interval := Field{Name: "interval", Label: "Time between readings", Hint: "Such as 15m or 1h.", Optional: true}
-	start := Field{Name: "start", Label: "Start", Hint: "What the device showed when its units began to count. Everything above it is paid."}
+	start := Field{
+		Name: "start", Label: "Start", Measure: Quantity,
+		Hint: "What the device showed when its units began to count, with its unit, such as kWh. Everything above it is paid.",
+	}
 	countsFrom := Field{Name: "counts-from", Label: "Counts from", Hint: "A day or a time in UTC, as YYYY-MM-DD or YYYY-MM-DDTHH:MM:SSZ."}
 	until := Field{Name: "until", Label: "Last day", Hint: "As YYYY-MM-DD, in UTC. Leave it empty to retire the meter now.", Optional: true}
 	return []Form{{
@@ -45,7 +48,7 @@ func meterForms() []Form {
 			"Let the old device's last reading count first: what it counted later is never paid.",
 		Words: "meter exchange --post", Fields: []Field{
 			meter,
-			{Name: "register", Label: "First value of the new device", Hint: "Everything above it is paid."},
+			{Name: "register", Label: "First value of the new device", Measure: Quantity, Hint: "Everything above it is paid."},
 			{Name: "measured-at", Label: "When it showed this value", Hint: "In UTC, as YYYY-MM-DDTHH:MM:SSZ, or such as 2h ago."},
 		},
 	}, {
@@ -72,7 +75,7 @@ func marketForms() []Form {
 		About: "The other rules of the market stay, and so do the prices of agreements. The review shows from when it applies.",
 		Words: "market set --post", Fields: []Field{
 			{Name: "market", Label: "Market", Kind: Given},
-			{Name: "unit-price", Label: "New price", Hint: "Write cents after a decimal point."},
+			{Name: "unit-price", Label: "New price", Measure: Price, Hint: "Write cents after a decimal point."},
 			{Name: "activation-in", Label: "Not before", Hint: "Such as 14d, to give notice. Otherwise it applies as soon as possible.", Optional: true},
 			{
 				Name: "from-start", Label: "It is the market's first price (--from-start)", Kind: Switch,
