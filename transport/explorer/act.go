@@ -49,6 +49,8 @@ type Visitor struct {
 	Token  string     // for forms
 	Now    time.Time
 	// HasClaims reports whether the cluster is a fund, or has an agreement that she may read.
+	//
+	// Deprecated: Use the Uses of Reader, which the menu follows too.
 	HasClaims func() bool
 	// Rules returns the active protocol version, or 0 if no node answers.
 	Rules func() uint32
