@@ -156,7 +156,7 @@ var rows = map[fsm.Type]row{
 	// Money that enters or leaves.
 	fsm.TypeWithdraw: {
 		doubts:   addressIn(func(b *fsm.Withdraw) string { return b.Payee }),
-		cautions: checks{(*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
+		cautions: checks{(*reviewer).uncoveredWithdrawals, (*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
 	},
 	fsm.TypeCancelWithdrawal: byID,
 	fsm.TypeTakeTransfers:    {guard: (*reviewer).guardTakes, cautions: checks{(*reviewer).takeOvers}, cautionsSender: true},

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -8,9 +9,41 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
+
+// uncoveredWithdrawals warns of a request for more than the signer has. No node tries a command with one signature.
+func (r *reviewer) uncoveredWithdrawals(ctx context.Context) error {
+	owner, err := r.signersKey(ctx)
+	if err != nil {
+		return err
+	}
+	accounts, err := client.ReadAll(ctx, r.Node, api.GetAccounts, nil)
+	at := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == owner.Role+"/"+owner.Principal })
+	if at < 0 {
+		return err
+	}
+	balance, err := decimal.Amount(accounts[at].Balance)
+	if err != nil {
+		return err
+	}
+	owed, err := decimal.Amount(cmp.Or(accounts[at].Owed, "0"))
+	if err != nil {
+		return err
+	}
+	var free fsm.Amount
+	if balance.Cmp(owed) > 0 {
+		free = balance.Sub(owed)
+	}
+	for _, b := range bodies[fsm.Withdraw](r) {
+		if b.Amount.Cmp(free) > 0 {
+			r.add(Warning, "only %s can be withdrawn now, so the cluster would refuse this. Ask for less.", r.money().Amount(free.String()))
+		}
+	}
+	return nil
+}
 
 // sameWithdrawals names another open withdrawal of the signer with the same amount.
 func (r *reviewer) sameWithdrawals(ctx context.Context) error {
