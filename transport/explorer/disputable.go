@@ -35,7 +35,9 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
 	}
 	if credited > 0 {
-		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
+		out.Buttons = append(out.Buttons,
+			f.Command("tallyvault dispute open %s --owed NUMBER --reason false_reading", name),
+			f.Command("tallyvault dispute open %s --owed NUMBER --reason not_owed", name))
 	}
 	if out.Buttons = buttons(out.Buttons...); len(out.Buttons) == 0 {
 		return nil
