@@ -2,11 +2,11 @@ package explorer
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/meterstart"
 	"github.com/tallyvault/tallyvault/internal/span"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -39,9 +39,17 @@ func (v *visit) facts(f frame, kind, name string) map[string]Fact {
 	return nil
 }
 
+// typedUnit is [frame.ShownUnit] as a subcommand reads it.
+func typedUnit(of string) string {
+	if shownPower(of) > 0 {
+		return unit.KWh
+	}
+	return of
+}
+
 func (f frame) knownPrice(m api.Market) Fact {
-	shown := f.ShownUnit(m.Unit)
-	price := Fact{Note: "It is " + f.Price(m.UnitPrice, m.Unit) + " now.", Unit: f.money.Symbol + " per " + shown, Suffix: "/" + shown}
+	price := Fact{Note: "It is " + f.Price(m.UnitPrice, m.Unit) + " now.", Unit: f.money.Symbol + " per " + f.ShownUnit(m.Unit)}
+	price.Suffix = "/" + typedUnit(m.Unit)
 	if f.HasBegun(m) {
 		price.Note = "This market has a price series, which this price does not change."
 	}
@@ -49,12 +57,12 @@ func (f frame) knownPrice(m api.Market) Fact {
 }
 
 // knownOfMeter takes the readings since the meter's base, the oldest first.
-func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
-	register := Fact{Unit: f.ShownUnit(m.Unit), Suffix: " " + f.ShownUnit(m.Unit)}
+func (f frame) knownOfMeter(m api.Meter, readings []meterstart.Reading) map[string]Fact {
+	register := Fact{Unit: f.ShownUnit(m.Unit), Suffix: " " + typedUnit(m.Unit)}
 	// propose returns the value and the time of the first of some readings.
-	propose := func(list []api.Base, note string) (value, at Fact) {
+	propose := func(list []meterstart.Reading, note string) (value, at Fact) {
 		if value = register; len(list) > 0 {
-			value.Value = unit.Shift(unit.Plain(uint64(list[0].Register), m.Decimals), shownPower(m.Unit))
+			value.Value = unit.Shift(unit.Plain(list[0].Register, m.Decimals), shownPower(m.Unit))
 			at.Value = time.UnixMilli(list[0].MeasuredAt).UTC().Format(time.RFC3339Nano)
 			note = "This is from its first reading: compare it with the device. " + note
 		}
@@ -62,16 +70,20 @@ func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
 		return value, at
 	}
 	var start, oldDevice string
+	var ofNewDevice []meterstart.Reading
 	if m.Base != nil {
 		base := f.counter(m.Base.Register, m.Decimals, m.Unit) + ", at " + waiting.Date(m.Base.MeasuredAt) + "."
 		start, oldDevice = "The meter starts at "+base, "The old device is counted up to "+base
+		ofNewDevice = meterstart.OfNewDevice(uint64(m.Capacity), uint64(m.Base.Register), readings)
 	}
 	out := map[string]Fact{
 		"capacity": {Note: "It is " + f.Units(m.Capacity, m.Decimals, m.Unit) + " an hour now.", Unit: register.Unit + " an hour", Suffix: register.Suffix},
 		"interval": {Note: "It is " + span.Exact(m.IntervalMs) + " now."},
 	}
 	out["start"], out["counts-from"] = propose(readings, start)
-	out["register"], out["measured-at"] = propose(ofNewDevice(m, readings), oldDevice)
+	first, at := propose(ofNewDevice, "")
+	at.Note = oldDevice // beside the value, people would take it for the one to enter
+	out["register"], out["measured-at"] = first, at
 	if m.Until != 0 {
 		out["until"] = Fact{Note: "It counts until " + waiting.Date(m.Until) + "."}
 	}
@@ -80,7 +92,7 @@ func (f frame) knownOfMeter(m api.Meter, readings []api.Base) map[string]Fact {
 
 // sinceBase reads the rejected and expired readings after the base of a meter, the oldest first. It returns none
 // unless it has all: a later one in place of the first would forfeit the units between them.
-func (v *visit) sinceBase(m api.Meter) (list []api.Base) {
+func (v *visit) sinceBase(m api.Meter) (list []meterstart.Reading) {
 	const mostReads = 50
 	base, before := cmp.Or(m.Base, new(api.Base)), ""
 	settlements := map[api.Uint64]bool{}
@@ -95,30 +107,13 @@ func (v *visit) sinceBase(m api.Meter) (list []api.Base) {
 			case r.Paid != nil:
 				settlements[r.Paid.Settlement] = true
 			case r.Register != nil && r.MeasuredAt > base.MeasuredAt:
-				list = append(list, api.Base{Register: *r.Register, MeasuredAt: r.MeasuredAt})
+				list = append(list, meterstart.Reading{Register: uint64(*r.Register), MeasuredAt: r.MeasuredAt})
 			}
 		}
 		if before == "" || len(settlements) > 1 { // the last batch can be settled after later readings were rejected
-			slices.SortFunc(list, func(a, b api.Base) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
+			slices.SortFunc(list, func(a, b meterstart.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
 			return list
 		}
 	}
 	return nil
-}
-
-// ofNewDevice returns the last readings, if they begin below the meter's base and rise as one device can.
-// So a false value before them is not among them.
-func ofNewDevice(m api.Meter, readings []api.Base) []api.Base {
-	for i := len(readings) - 1; i > 0; i-- {
-		earlier, later := readings[i-1], readings[i]
-		most := oracle.MostUnits(uint64(m.Capacity), max(later.MeasuredAt-earlier.MeasuredAt, time.Hour.Milliseconds()), math.MaxInt64)
-		if later.Register < earlier.Register || uint64(later.Register-earlier.Register) > most {
-			readings = readings[i:]
-			break
-		}
-	}
-	if len(readings) == 0 || m.Base == nil || readings[0].Register >= m.Base.Register {
-		return nil
-	}
-	return readings
 }

@@ -45,7 +45,7 @@
 //	proposals.go               payments for their proposers and voters, with invoices.go, recurring.go and dependencies.go
 //	handpayments.go            debits of the bank that may have paid a proposal
 //	payees.go                  payments that came back, and the open payments of a changed payee
-//	withdrawals.go             requests that may pay twice
+//	withdrawals.go             requests that may pay twice, or lack the money
 //	addresses.go               bank accounts that change, wait, or cannot be paid to
 //	deposits.go, returns.go    deposits that may be recorded already, or that bring a transfer back
 //	statements.go, bookings.go the lines of a bank statement, and their bookings
@@ -55,7 +55,7 @@
 //	members.go                 the nodes that may be down after a change of the committee
 //	raise.go                   the nodes that new rules stop, and the wait for their activation
 //	markets.go                 markets and meters, with marketstate.go, meters.go, meterterms.go, meterfacts.go and exchange.go
-//	meterstarts.go             a start far below the first reading
+//	meterstarts.go             a start, or a new device's first value, far from the first reading
 //	pricecuts.go, behind.go    lower prices and rehearsals, and the meters whose backlog they reach
 //	readings.go                a reading that claims a history, and excluded units
 //	votes.go, disputes.go      votes and decisions, with the reads in claimstate.go

@@ -56,10 +56,7 @@ func (r *reviewer) heldReadings(k MeterComparison, b *fsm.RebaseMeter, price uin
 	if m.Base == nil || !market.Series.Governs(b.MeasuredAt) || b.MeasuredAt-m.Base.MeasuredAt < m.IntervalMs {
 		return
 	}
-	stake := ""
-	if !k.isAgreed(m) { // an agreement has its own prices
-		stake = k.atStake(m, api.Uint64(oracle.MostUnits(uint64(m.Capacity), b.MeasuredAt-m.Base.MeasuredAt, market.MaxGapMs)), price)
-	}
+	stake := k.atMarketsPrice(m, api.Uint64(oracle.MostUnits(uint64(m.Capacity), b.MeasuredAt-m.Base.MeasuredAt, market.MaxGapMs)), price)
 	r.add(Caution, "The gateway of meter %s may still HOLD READINGS after %s that waited for their price. This rebase closes them for good.%s "+
 		"Let it send them first: tallyvault explain meter/%s", m.Meter, words.Time(m.Base.MeasuredAt), stake, phrase.Quote(m.Meter))
 }
@@ -77,30 +74,73 @@ func (r *reviewer) unpricedRebase(ctx context.Context, c *fsm.Command) string {
 		market.Market, words.Time(market.Series.PricedUntil), b.Meter, phrase.Quote(market.Market))
 }
 
+// catchUps returns the accepted units that do not fit the capacity yet, for some meters of one market. It counts the
+// readings up to the Until of each.
+func (r *reviewer) catchUps(ctx context.Context, meters []api.Meter) (map[string]api.Uint64, error) {
+	periods, counted, units := map[string]narrow.Period{}, map[string]api.Uint64{}, map[string]api.Uint64{}
+	for _, m := range meters {
+		if m.Base != nil {
+			periods[m.Meter] = narrow.Period{From: m.Base.MeasuredAt + 1, To: m.Until}
+			counted[m.Meter] = m.Base.Register + m.Waiting
+		}
+	}
+	err := narrow.EachRejected(ctx, r.Node, meters[0].Market, periods, func(one api.Reading) {
+		if one.Reason == string(oracle.OverCapacity) && one.Register != nil && *one.Register > counted[one.Meter] {
+			units[one.Meter] = max(units[one.Meter], *one.Register-counted[one.Meter])
+		}
+	})
+	return units, err
+}
+
 // exchangedCatchUp cautions of accepted units that do not fit the capacity yet, because a rebase forfeits them.
 func (r *reviewer) exchangedCatchUp(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter, price uint64) error {
 	m := k.meters[b.Meter]
-	if m.Base == nil {
-		return nil
-	}
-	from := m.Base.Register + m.Waiting
-	highest := from
-	spans := map[string]narrow.Period{m.Meter: {From: m.Base.MeasuredAt + 1, To: b.MeasuredAt}}
-	err := narrow.EachRejected(ctx, r.Node, m.Market, spans, func(one api.Reading) {
-		if one.Reason == string(oracle.OverCapacity) && one.Register != nil {
-			highest = max(highest, *one.Register)
-		}
-	})
-	if highest > from {
-		stake := ""
-		if !k.isAgreed(m) { // an agreement has its own prices
-			stake = k.atStake(m, highest-from, price)
-		}
+	m.Until = b.MeasuredAt
+	waiting, err := r.catchUps(ctx, []api.Meter{m})
+	if units := waiting[m.Meter]; units > 0 {
 		r.add(Caution, "This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s.%s "+
 			"Let a later reading of the old register credit them first: tallyvault explain meter/%s",
-			QuantityOf(m, highest-from), m.Meter, stake, phrase.Quote(m.Meter))
+			QuantityOf(m, units), m.Meter, k.atMarketsPrice(m, units, price), phrase.Quote(m.Meter))
 	}
 	return err
+}
+
+// retiredCatchUps is exchangedCatchUp for the meters that get an end. A successor takes these units over.
+func (r *reviewer) retiredCatchUps(ctx context.Context, k MeterComparison, rows []fsm.MeterChange) error {
+	var ending []api.Meter
+	for _, ch := range rows {
+		m, known := k.meters[ch.Meter]
+		if until := Unless(ch.Until, m.Until); known && until != nil && *until != 0 && !handsOver(ch, m) {
+			m.Until = *until
+			ending = append(ending, m)
+		}
+	}
+	var texts []string
+	for _, group := range words.GroupBy(ending, func(m api.Meter) string { return m.Market }) {
+		waiting, err := r.catchUps(ctx, group)
+		if err != nil {
+			return err
+		}
+		for _, m := range group {
+			if units := waiting[m.Meter]; units > 0 {
+				texts = append(texts, k.retiredCatchUp(m, units))
+			}
+		}
+	}
+	for _, text := range words.FirstOf(texts, words.ShownProblems) {
+		r.add(Caution, "%s", text)
+	}
+	return nil
+}
+
+func (k MeterComparison) retiredCatchUp(m api.Meter, units api.Uint64) string {
+	stake := ""
+	if market := k.markets[m.Market]; market.Series == nil {
+		stake = k.atMarketsPrice(m, units, uint64(market.UnitPrice))
+	}
+	return fmt.Sprintf("This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s, "+
+		"unless a reading that is measured by its end credits them.%s This says when they fit: tallyvault explain meter/%s",
+		QuantityOf(m, units), m.Meter, stake, phrase.Quote(m.Meter))
 }
 
 // exchangedClaims adds the cautions of a rebase, if its meter has an agreement.
@@ -144,4 +184,12 @@ func (k MeterComparison) exchangeCautions(m api.Meter, lines []oracle.Line, b *f
 
 func (k MeterComparison) atStake(m api.Meter, units api.Uint64, price uint64) string {
 	return words.AtStake(k.money, oracle.PriceOf(uint64(units), price, m.Decimals).Big())
+}
+
+// atMarketsPrice is atStake, or "" for a meter whose agreement has its own prices.
+func (k MeterComparison) atMarketsPrice(m api.Meter, units api.Uint64, price uint64) string {
+	if k.isAgreed(m) {
+		return ""
+	}
+	return k.atStake(m, units, price)
 }

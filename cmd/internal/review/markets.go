@@ -126,6 +126,9 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	if err := r.warnOfStarts(ctx, k, list); err != nil {
 		return err
 	}
+	if err := r.retiredCatchUps(ctx, k, list); err != nil {
+		return err
+	}
 	return r.revertedMeters(ctx, k, list)
 }
 
@@ -141,6 +144,9 @@ func (r *reviewer) rebases(ctx context.Context) error {
 			return err
 		}
 		r.heldReadings(k, b, price)
+		if err := r.warnOfFirstValue(ctx, k, b, price); err != nil {
+			return err
+		}
 		if err := r.exchangedCatchUp(ctx, k, b, price); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/base/narrow"
 	"github.com/tallyvault/tallyvault/cmd/internal/base/words"
@@ -113,4 +114,53 @@ func (k MeterComparison) lowStart(m api.Meter, first *api.Base) string {
 		text += k.atStake(m, units, uint64(market.UnitPrice))
 	}
 	return text + " Sign only if the device showed this start then. A new meter needs none: its first reading sets it."
+}
+
+// warnOfFirstValue compares the first value of a new device with its first rejected reading.
+func (r *reviewer) warnOfFirstValue(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter, price uint64) error {
+	m, entered := k.meters[b.Meter], api.Uint64(b.Register)
+	first, err := r.firstOfNewDevice(ctx, m, b.MeasuredAt)
+	if first == nil {
+		return err
+	}
+	shown := api.Uint64(first.Register)
+	var units api.Uint64
+	var effect string
+	switch usual := oracle.MostUnits(uint64(m.Capacity), m.IntervalMs, math.MaxInt64); {
+	case entered > shown:
+		units, effect = entered-shown, "that it counts up to this value are NEVER PAID"
+	case uint64(shown-entered) > usual:
+		units, effect = shown-entered, "below that reading are PAID TOO, as soon as they fit the capacity"
+	default:
+		return nil
+	}
+	r.add(Warning, "the new device of meter %s showed %s at %s, but its first value is given as %s. The %s %s.%s Sign only if the new device showed this value.",
+		m.Meter, QuantityOf(m, shown), words.Time(first.MeasuredAt), QuantityOf(m, entered), QuantityOf(m, units), effect, k.atMarketsPrice(m, units, price))
+	return nil
+}
+
+// firstOfNewDevice returns the first rejected reading of a meter's new device, or nil. If that device counts above the
+// old one, only the time of the exchange tells their readings apart.
+func (r *reviewer) firstOfNewDevice(ctx context.Context, m api.Meter, exchanged int64) (*meterstart.Reading, error) {
+	if m.Base == nil {
+		return nil, nil
+	}
+	var readings []meterstart.Reading
+	periods := map[string]narrow.Period{m.Meter: {From: m.Base.MeasuredAt + 1, To: math.MaxInt64}}
+	err := narrow.EachRejected(ctx, r.Node, m.Market, periods, func(one api.Reading) {
+		if one.Register != nil {
+			readings = append(readings, meterstart.Reading{Register: uint64(*one.Register), MeasuredAt: one.MeasuredAt})
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(readings, func(a, b meterstart.Reading) int { return cmp.Compare(a.MeasuredAt, b.MeasuredAt) })
+	if own := meterstart.OfNewDevice(uint64(m.Capacity), uint64(m.Base.Register), readings); len(own) > 0 {
+		return &own[0], nil
+	}
+	if i := slices.IndexFunc(readings, func(one meterstart.Reading) bool { return one.MeasuredAt >= exchanged }); i >= 0 {
+		return &readings[i], nil
+	}
+	return nil, nil
 }

@@ -221,13 +221,18 @@ func countsFrom(c *cli.Context) (int64, error) {
 	if !c.IsSet("counts-from") {
 		return usualCountsFrom(c)
 	}
-	from, err := timeIn(c, "counts-from", time.Now(), 0)
+	return timeInUTC(c, "counts-from", time.Now())
+}
+
+// timeInUTC is like [timeIn], and also reads a day or a time without a zone. The default is now.
+func timeInUTC(c *cli.Context, flag string, now time.Time) (int64, error) {
+	at, err := timeIn(c, flag, now, now.UnixMilli())
 	if err != nil { // Released scripts rely on the forms of timeIn.
-		if from, err = (&entered.Calendar{Now: time.Now()}).Begin(c.String("counts-from")); err != nil {
-			return 0, shell.Usage("--counts-from %q: %v", c.String("counts-from"), err)
+		if at, err = (&entered.Calendar{Now: now}).Begin(c.String(flag)); err != nil {
+			return 0, shell.Usage("--%s %q: %v", flag, c.String(flag), err)
 		}
 	}
-	return from, nil
+	return at, nil
 }
 
 // usualCountsFrom is countsFrom without the flag. Clusters for trials accept archives.

@@ -36,7 +36,7 @@ With --reason rollover it does the same for a register that wrapped around to ze
 		Flags: signing.ThresholdFlags(
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
 			&cli.StringFlag{Name: "register", Usage: "first value of the new register, in the unit of the market or such as 0.2kWh"},
-			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: 2026-11-23T10:00:00Z, or \"1h ago\" (default: now)"},
+			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: \"2026-11-23 10:00\" in UTC, 2026-11-23T10:00:00+03:00, or \"1h ago\" (default: now)"},
 			shell.ChoiceFlag(cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`REASON`, a new device or a register that wrapped around"}, oracle.RebaseSwap, oracle.RebaseRollover),
 		),
 		Before: shell.Needs("meter", "register", "genesis"),
@@ -75,7 +75,7 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 	if err != nil {
 		return b, shell.Usage("--register %v", err)
 	}
-	at, err := timeIn(c, "measured-at", node.Now(), node.Now().UnixMilli())
+	at, err := timeInUTC(c, "measured-at", node.Now())
 	if err != nil {
 		return b, err
 	}

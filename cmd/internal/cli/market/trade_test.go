@@ -1,8 +1,11 @@
 package market
 
 import (
+	"flag"
 	"testing"
 	"time"
+
+	"github.com/urfave/cli/v2"
 )
 
 func TestMeasuredAt(t *testing.T) {
@@ -21,5 +24,17 @@ func TestMeasuredAt(t *testing.T) {
 		if got, err := pastTime("measured-at", text, now); !got.Equal(want) || (err == nil) == want.IsZero() {
 			t.Errorf("%q: %s, %v", text, got, err)
 		}
+	}
+}
+
+func TestATimeWithoutAZoneIsInUTC(t *testing.T) {
+	flags := flag.NewFlagSet("exchange", flag.ContinueOnError)
+	flags.String("measured-at", "", "")
+	if err := flags.Set("measured-at", "2027-01-06 18:00"); err != nil {
+		t.Fatal(err)
+	}
+	at, err := timeInUTC(cli.NewContext(nil, flags, nil), "measured-at", time.Now())
+	if want := time.Date(2027, 1, 6, 18, 0, 0, 0, time.UTC); err != nil || at != want.UnixMilli() {
+		t.Errorf("%d, %v; want %v", at, err, want)
 	}
 }

@@ -12,8 +12,12 @@ func meterForms() []Form {
 		Name: "start", Label: "Start", Measure: Quantity,
 		Hint: "What the device showed when its units began to count, with its unit, such as kWh. Everything above it is paid.",
 	}
-	countsFrom := Field{Name: "counts-from", Label: "Counts from", Hint: "A day or a time in UTC, as YYYY-MM-DD or YYYY-MM-DDTHH:MM:SSZ."}
-	until := Field{Name: "until", Label: "Last day", Hint: "As YYYY-MM-DD, in UTC. Leave it empty to retire the meter now.", Optional: true}
+	countsFrom := Field{Name: "counts-from", Label: "Counts from", Hint: "A day or a time in UTC, as YYYY-MM-DD or YYYY-MM-DD HH:MM."}
+	until := Field{
+		Name: "until", Label: "Last day",
+		Hint: "As YYYY-MM-DD, in UTC. If the meter still sends, choose a day by whose end the other admins will have signed, " +
+			"since a later reading makes this fail. If it has stopped, you can write now.",
+	}
 	return []Form{{
 		ID: "add-meter", Title: "Add a meter", Group: groupSetUp, Roles: admins,
 		About: "Its first reading sets the start: what the device counted before is not paid.",
@@ -43,13 +47,16 @@ func meterForms() []Form {
 		},
 		Words: "meter set --post", Fields: []Field{{Name: "file", Label: "Sheet of meters", Kind: File}, {Name: "tz", Seldom: true}},
 	}, {
-		ID: "exchange", Title: "Record the new meter", Roles: admins, Then: approval,
-		About: "After the device was replaced, the meter counts on from the first value of the new one. " +
+		ID: "exchange", Title: "Exchange the device", Roles: admins, Then: approval,
+		About: "After an exchange, the meter counts on from the first value of the new one. " +
 			"Let the old device's last reading count first: what it counted later is never paid.",
 		Words: "meter exchange --post", Fields: []Field{
 			meter,
-			{Name: "register", Label: "First value of the new device", Measure: Quantity, Hint: "Everything above it is paid."},
-			{Name: "measured-at", Label: "When it showed this value", Hint: "In UTC, as YYYY-MM-DDTHH:MM:SSZ, or such as 2h ago."},
+			{
+				Name: "register", Label: "First value of the new device", Measure: Quantity,
+				Hint: "What its own display showed, not the last value of the old one. It is paid for what it counts from there.",
+			},
+			{Name: "measured-at", Label: "When it showed this value", Hint: "In UTC, as YYYY-MM-DD HH:MM, or such as 2h ago."},
 		},
 	}, {
 		ID: "change-meter", Title: "Change the meter", Roles: admins, Then: approval,

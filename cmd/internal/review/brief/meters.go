@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/span"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // metering describes the commands about one market or one meter.
@@ -31,11 +32,16 @@ func (w Writer) metering(body any) []item {
 		})
 	case *fsm.RebaseMeter:
 		s := w.scaleOfMeter(b.Meter)
-		return one(item{
-			headline: "Restart meter " + name(b.Meter) + " at " + s.of(b.Register), plural: "Restart %s meters",
+		it := item{
+			headline: "Exchange the device of meter " + name(b.Meter) + ", and count from " + s.of(b.Register), plural: "Exchange %s devices",
 			lead:  "The difference from the old register is never paid.",
-			facts: facts("Measured", words.Time(b.MeasuredAt), "Reason", text(b.Reason)), reported: s.report(),
-		})
+			facts: facts("Measured", words.Time(b.MeasuredAt)), reported: s.report(),
+		}
+		if b.Reason != oracle.RebaseSwap {
+			it.headline, it.plural = "Restart meter "+name(b.Meter)+" at "+s.of(b.Register), "Restart %s meters"
+			it.facts = append(it.facts, facts("Reason", text(b.Reason))...)
+		}
+		return one(it)
 	}
 	return nil
 }
