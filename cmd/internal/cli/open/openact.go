@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/base/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/desk"
 	"github.com/tallyvault/tallyvault/cmd/internal/office/forms"
@@ -83,6 +84,13 @@ func (v verbs) Usage(verb []string, flag string) string {
 		}
 	}
 	return ""
+}
+
+// HasSaved implements [desk.Program].
+func (v verbs) HasSaved(flag string) bool {
+	c := v.pages.present.Load().c
+	saved, err := settings.ReadSaved()
+	return err == nil && len(saved.Values(flag)) > 0 && shell.IsSavedGenesis(c, saved, c.String("genesis"))
 }
 
 // Complete implements [desk.Program].

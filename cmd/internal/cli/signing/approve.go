@@ -106,7 +106,10 @@ func commandApprove(c *cli.Context) error {
 			switch {
 			case isDoomed:
 				ids := doomedIDs(group, doomed)
-				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be fixed, decline it: %s\n", strings.Join(ids, ", "), doomed, howToDecline(ids))
+				shell.PrintMessage(c, "NOT approved: %s: %v\n", strings.Join(ids, ", "), doomed)
+				if !shell.InPage(c) || len(ids) < len(group) { // a page has a button, which declines all
+					shell.PrintMessage(c, "  If it cannot be fixed, decline it: %s\n", howToDecline(ids))
+				}
 				if len(ids) < len(group) {
 					shell.PrintMessage(c, "The rest of the batch is NOT approved either. Approve it after that.\n")
 				}

@@ -206,6 +206,10 @@ func (d details) stepsAfter(v view) []step {
 		}
 	case v.State == explorer.ActionRefused && v.Signed && slices.Contains(v.form.Verb(v.form.Values), "--post"):
 		return []step{{Text: "What you have signed may be posted all the same, and can then be approved.", Button: "See what waits", Link: d.Prefix + "/"}}
+	case v.State == explorer.ActionRefused && !v.Signed && v.form.ID == "approve":
+		decline, _ := forms.Named("decline")
+		link := d.Prefix + buttonTo(forms.Prefilled{Form: decline, Values: v.form.Values}).Path
+		return []step{{Text: "If it still waits and cannot be fixed, take it off your list.", Button: "Decline", Link: link}}
 	case !v.Signed && len(v.form.Roles) > 0:
 		values := url.Values{"back": {v.Back}}
 		maps.Copy(values, v.form.Values)

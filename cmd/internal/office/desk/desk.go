@@ -55,6 +55,8 @@ type Program interface {
 	Run(ctx context.Context, a *Action, line forms.Line) int
 	// Usage returns the help for a flag of a verb.
 	Usage(verb []string, flag string) string
+	// HasSaved reports whether "tallyvault use" has saved a value for a flag.
+	HasSaved(flag string) bool
 	// Complete returns a command as the person must type it in her shell.
 	Complete(command string) string
 }

@@ -34,6 +34,7 @@ type rig struct {
 	verb    func(context.Context, *Action, forms.Line) int
 	role    string            // of the reader; without one, no node answers
 	rules   uint32            // the active protocol version
+	saved   bool              // each flag has a saved value
 	refusal error             // of each read
 	answers map[string]string // by the path of a read
 }
@@ -43,6 +44,8 @@ func (r *rig) Run(ctx context.Context, a *Action, line forms.Line) int { return 
 func (*rig) Complete(command string) string {
 	return strings.Replace(command, "explain", "explain --key ann.key", 1)
 }
+
+func (r *rig) HasSaved(string) bool { return r.saved }
 
 func (*rig) Usage(_ []string, flag string) string { return "the help of " + flag }
 

@@ -187,6 +187,9 @@ func (in input) proposal() string {
 
 func (d *Desk) inputOf(f forms.Prefilled, field forms.Field, v explorer.Visitor) input {
 	in := input{Field: field, Value: f.Values.Get(field.Name), Names: namesFor(field.Suggests, v)}
+	if field.Saved {
+		in.Optional = d.program.HasSaved(field.Name)
+	}
 	if field.Label == "" {
 		in.Label, in.Hint = field.Title(), d.program.Usage(f.Verb(f.Values), field.Name)
 	}

@@ -180,10 +180,36 @@ func TestCancelReturnsToThePageOfTheObject(t *testing.T) {
 	for back, heading := range map[string]string{"/meters/roof": "<h1>roof", "/meters?market=energy": "<h1>Meters"} {
 		form := r.form("retire-meter")
 		form.Set("meter", "roof")
+		form.Set("until", "now")
 		form.Set("back", back)
 		path, answer := r.ask(r.request(act, form))
 		answer.Set("answer", "cancel")
 		r.send(r.request(path, answer))
 		r.has(r.page(path), heading, "Nothing was signed.", "You cancelled.", "Back to the form", "!receipts")
+	}
+}
+
+func TestThePayingAccountIsOptionalOnlyIfItIsSaved(t *testing.T) {
+	const optional, required = `paying account <span class="soft">(optional)`, `name="iban" value="" autocomplete="off" required`
+	r := newCooperative(t, "admin", false)
+	r.has(r.page(prefix+formPath+"payouts-sepa"), required, "!"+optional)
+	r.saved = true
+	r.has(r.page(prefix+formPath+"payouts-sepa"), optional, "!"+required)
+}
+
+func TestARefusedApprovalOffersToDecline(t *testing.T) {
+	r := newCooperative(t, "admin", false)
+	r.verb = func(context.Context, *Action, forms.Line) int { return 1 }
+	form := r.form("approve")
+	form.Set("object", "c0ffee")
+	r.has(r.page(r.send(r.request(act, form)).Header().Get("Location")), `new/decline?object=c0ffee">Decline`, "!Back to the form")
+}
+
+func TestADisputeHasAFormForEachReason(t *testing.T) {
+	for reason, form := range map[string]string{"false_reading": "dispute-false?", "not_owed": "dispute?"} {
+		button, _ := ButtonFor("tallyvault dispute open energy/1 --owed NUMBER --reason "+reason, api.Reader{Role: "payer"})
+		if !strings.HasPrefix(button.Path, formPath+form) {
+			t.Errorf("%s leads to %q", reason, button.Path)
+		}
 	}
 }

@@ -74,9 +74,9 @@ func readingOptions(flags ...string) []Field {
 
 // payingAccount returns the fields of a SEPA file. They are optional, since "tallyvault use" may have saved them.
 func payingAccount() []Field {
-	const hint = "A SEPA file needs it, unless this computer has saved it."
+	const hint = "A SEPA file needs it. An empty field stands for the one that this computer has saved, if any."
 	return append([]Field{
-		{Name: "holder", Label: "Holder of the paying account", Hint: hint, Optional: true},
-		{Name: "iban", Label: "IBAN of the paying account", Hint: hint, Optional: true},
+		{Name: "holder", Label: "Holder of the paying account", Hint: hint, Optional: true, Saved: true},
+		{Name: "iban", Label: "IBAN of the paying account", Hint: hint, Optional: true, Saved: true},
 	}, seldom("bic", "holder-address")...)
 }

@@ -84,6 +84,7 @@ type Field struct {
 	Measure           Measure
 	Optional          bool
 	Seldom            bool     // it is optional, and folded away. Without a label it has the words of its flag
+	Saved             bool     // it is optional only if "tallyvault use" has saved its value
 	Unless            string   // a field whose value makes this one needless
 	Options           []Option // of a choice; the first is the usual one
 	Suggests          string   // the kind of object whose names the browser proposes
