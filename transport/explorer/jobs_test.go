@@ -262,3 +262,18 @@ func TestALowStartWaitsForAdminsAndThePayer(t *testing.T) {
 		contains(t, signedIn(reader, a, nil), "One thing waits for you.", `href="/meters/roof"`)
 	}
 }
+
+func TestALongListSaysWhatItLeavesOut(t *testing.T) {
+	a := quietCluster()
+	a["/v1/energy/summary"] = api.EnergySummary{Markets: []api.MarketSummary{{Market: "energy", OpenDisputes: 1}}}
+	a["/v1/conditions"] = conditionsOf(
+		api.Condition{Condition: "dispute_overdue", Object: "committee", Actor: waiting.Admins, Sentence: "1 dispute is overdue."},
+		api.Condition{Condition: "vote_lapsing", Object: "7a", Sentence: "The vote on the roof lapses."},
+	)
+	a[string(api.GetTreasuryBalance)] = api.TreasuryBalance{}
+	a[string(api.GetDisbursements)] = api.Disbursements{Page: api.Page{Next: "50"}}
+	voter := anAdmin
+	voter.Treasury = true
+	contains(t, signedIn(voter, a, nil, make([]Posted, mostJobs)...),
+		"More disputes may wait", "1 dispute is overdue", "More payments may wait for a vote", "The vote on the roof lapses")
+}

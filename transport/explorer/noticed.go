@@ -135,7 +135,9 @@ func (n *nowView) shows(c api.Condition) bool {
 	case n.personal(): // nodes send her only her own meters, agreements, commands and withdrawals
 		isHers := c.Market != "" || strings.Contains(c.Object, "/") || n.actsOn(c)
 		return isHers || slices.Contains([]string{"paused", commandWaiting, "payout_not_sent"}, c.Condition)
-	case c.Condition == "dispute_overdue" && n.manyDisputes:
+	case c.Condition == "dispute_overdue" && (n.manyDisputes || n.moreDisputes):
+		return true
+	case c.Condition == "vote_lapsing" && n.morePayments:
 		return true
 	}
 	return !n.Frame.Reader.Everything || !slices.Contains(counted, c.Condition)

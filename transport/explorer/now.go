@@ -16,6 +16,8 @@ type nowView struct {
 	Frame        frame
 	Jobs         jobList
 	manyDisputes bool // claims stand for their disputes
+	moreDisputes bool // some have no row
+	morePayments bool // some were not read
 	nodes        committee
 	status       *api.Status // nil for a member
 	down         []string    // nodes
@@ -62,6 +64,10 @@ func (n *nowView) personal() bool {
 	return n.Frame.Reader.Role == api.KindProvider || n.Frame.Reader.Role == api.KindPayer
 }
 
+func (n *nowView) onlyWatches() bool {
+	return n.Frame.Reader.Principal == "" || n.Frame.Reader.Role == genesis.RoleAuditor
+}
+
 // readEnergy adds the figure of the first market for energy, or else of the first one.
 func (n *nowView) readEnergy(v *visit, markets []api.Market) {
 	if len(markets) == 0 || !n.Frame.ShowsGateways() {
@@ -91,6 +97,9 @@ func (n *nowView) readTreasury(v *visit) {
 	}
 	payments := allowed(v, api.GetDisbursements, stale("status", livePayments, "limit", "50"))
 	n.addVotes(payments.Disbursements)
+	if n.morePayments = payments.Next != ""; n.morePayments {
+		n.Jobs.add(job{Title: "More payments may wait for a vote", Link: f.Link("/payments"), Mine: !n.onlyWatches()})
+	}
 	free := keyFigure{Name: "Treasury, free to spend", Link: f.Link("/treasury"), Value: f.Amount(f.Spendable(balance.TreasuryMoney))}
 	if f.Some(balance.SetAside) {
 		free.Note, free.Warns = f.Amount(balance.SetAside)+" set aside for owed money", true
@@ -212,7 +221,6 @@ func (n nowView) WaitsForOthers() string { return n.Frame.waitFor(n.Jobs.Others(
 // Unfolds reports whether the reader needs the jobs of others: she only watches, or has just handed one on, or one
 // has a warning.
 func (n nowView) Unfolds() bool {
-	onlyWatches := n.Frame.Reader.Principal == "" || n.Frame.Reader.Role == genesis.RoleAuditor
 	warns := slices.ContainsFunc(n.Jobs.Others(), func(j job) bool { return len(j.Warnings) > 0 })
-	return onlyWatches || warns || len(n.down) > 0 || n.Frame.Notice != ""
+	return n.onlyWatches() || warns || len(n.down) > 0 || n.Frame.Notice != ""
 }

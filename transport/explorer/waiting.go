@@ -159,10 +159,11 @@ func (n *nowView) readDisputes(v *visit, markets []api.Market) {
 		if !n.personal() && progress[m.Market].OpenDisputes == 0 {
 			continue
 		}
-		var list api.Disputes
-		if len(n.Jobs) < mostJobs {
-			list = allowed(v, api.GetDisputes, stale("market", m.Market, "limit", decimalText(listedJobs)))
+		if len(n.Jobs) >= mostJobs {
+			n.addMoreDisputes("More disputes may wait", "/markets")
+			return
 		}
+		list := allowed(v, api.GetDisputes, stale("market", m.Market, "limit", decimalText(listedJobs)))
 		if len(list.Disputes) > singleDisputes && !f.ShowsGateways() {
 			n.manyDisputes = true
 			continue
@@ -171,9 +172,16 @@ func (n *nowView) readDisputes(v *visit, markets []api.Market) {
 			n.addUnlessPosted(n.disputeJob(d, m.Unit), api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))
 		}
 		if list.Next != "" {
-			n.Jobs.add(f.adminsJob("More disputes wait in market "+m.Market, f.Link("/markets/"+m.Market)))
+			n.addMoreDisputes("More disputes wait in market "+m.Market, "/markets/"+m.Market)
 		}
 	}
+}
+
+// addMoreDisputes adds a row for the disputes that have none. A member may have to answer them.
+func (n *nowView) addMoreDisputes(title, path string) {
+	j := n.Frame.adminsJob(title, n.Frame.Link(path))
+	j.Mine, n.moreDisputes = j.Mine || n.personal(), true
+	n.Jobs.add(j)
 }
 
 // disputeJob is the admins' decision, or the answer of a party who has not agreed.
