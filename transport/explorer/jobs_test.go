@@ -146,6 +146,8 @@ func TestADisputeWaitsForEachPartyThatHasNotAgreed(t *testing.T) {
 	}
 }
 
+var fell = api.Condition{Condition: api.MeterNotCounting, Object: "roof", Market: "energy", Actor: waiting.Admins, Sentence: "It fell."}
+
 // restarted is a meter whose counter fell to 9.3 kWh.
 func restarted() api.Meter {
 	return api.Meter{
@@ -192,6 +194,7 @@ func TestAMemberSeesHerMonthAndWhatIsUnpaid(t *testing.T) {
 			{Meter: "roof", Status: "receivable", Delta: new(api.Uint64(30))},
 		},
 	}
+	a["/v1/conditions"] = conditionsOf(fell)
 	page := signedIn(aProvider, a, nil)
 	contains(t, wordsOf(page), "Delivered 14.5 kWh Earned 3.80 EUR", "count GBh: 7 GBh for 0.08 EUR",
 		"is held. 300 kWh", "new device. up to 9.3 kWh", "raise it. 2.5 kWh 0.70 EUR", "next deposit. 4.5 kWh 1.20 EUR")

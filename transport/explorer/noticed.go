@@ -87,7 +87,7 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 		row.Line = f.Named(c.Sentence) // it also has the fine and the deadline
 	case kind == api.KindDisbursement && row != nil && (row.Mine || !j.Mine || row.Posted != nil):
 		row.Warnings = append(row.Warnings, f.Named(c.Sentence))
-	case c.Condition == api.MeterNotCounting && c.Actor == waiting.Admins:
+	case reportsFall(c):
 		v.describeRestart(f, &j, c.Object)
 		n.addUnlessPosted(j, kind, c.Object)
 	default:
@@ -114,6 +114,11 @@ func (f frame) conditionJob(c concern, mine bool) job {
 		j.Runbook = f.Runbook(c.Runbook)
 	}
 	return j
+}
+
+// reportsFall reports whether a condition is about a counter that has stayed below its base for too long to be a glitch.
+func reportsFall(c api.Condition) bool {
+	return c.Condition == api.MeterNotCounting && c.Actor == waiting.Admins
 }
 
 // describeRestart gives short words to the job of a meter whose counter fell.

@@ -42,7 +42,7 @@ func nowPage(v *visit) any {
 	conditions := read(v, api.GetConditions, nil).Conditions
 	markets := allowed(v, api.GetMarkets, stale()).Markets
 	if out.personal() {
-		out.Own = v.own(out.Frame)
+		out.Own = v.own(out.Frame, conditions)
 	} else {
 		out.nodes, out.status = v.committee()
 		out.readPosted(v)

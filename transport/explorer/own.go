@@ -14,13 +14,14 @@ import (
 
 // ownView is the part of the first page about the reader's own account.
 type ownView struct {
-	Frame     frame
-	Link      string // her page
-	Energy    energy
-	Earnings  *earnings // of a provider
-	Unpaid    []unpaid
-	Payer     *api.PayerPosition
-	payerOwes string // for lost payouts and debits
+	Frame      frame
+	Link       string // her page
+	Energy     energy
+	Earnings   *earnings // of a provider
+	Unpaid     []unpaid
+	Payer      *api.PayerPosition
+	payerOwes  string // for lost payouts and debits
+	conditions []api.Condition
 }
 
 // unpaid are units for which a provider has got nothing.
@@ -30,9 +31,9 @@ type unpaid struct {
 	Link            string
 }
 
-func (v *visit) own(f frame) *ownView {
+func (v *visit) own(f frame, conditions []api.Condition) *ownView {
 	name := f.Reader.Principal
-	out := &ownView{Frame: f, Link: f.object(f.Reader.Role, name)}
+	out := &ownView{Frame: f, Link: f.object(f.Reader.Role, name), conditions: conditions}
 	if f.ShowsGateways() {
 		out.Energy = v.energy(f, f.Reader.Role, name)
 		slices.SortStableFunc(out.Energy.Series, func(a, b energySeries) int { return cmp.Compare(turnover(b), turnover(a)) })
@@ -91,12 +92,21 @@ func (o *ownView) addMeter(m api.Meter) {
 			Units: f.Units(m.Waiting, m.Decimals, m.Unit), Worth: f.Amount(m.WaitingGross),
 		})
 	}
+	isReported := slices.ContainsFunc(o.conditions, func(c api.Condition) bool { return c.Object == m.Meter && reportsFall(c) })
 	switch {
-	case hasRestarted(m):
+	case isReported && hasRestarted(m):
 		o.Unpaid = append(o.Unpaid, unpaid{
 			Cause: "Meter " + m.Meter + " started again", Prospect: "It earns nothing until the admins record the new device.", Link: link,
 			Units: "up to " + f.Units(*m.Closed.Register, m.Decimals, m.Unit),
 		})
+	case isUncredited(m) && *m.Closed.Register < m.Base.Register:
+		prospect := "It counts again above " + f.counter(m.Base.Register, m.Decimals, m.Unit) + ". "
+		if isReported {
+			prospect += "The admins see it on their first page."
+		} else {
+			prospect += "A low value can be a glitch."
+		}
+		o.Unpaid = append(o.Unpaid, unpaid{Cause: "The last reading of meter " + m.Meter + " was too low", Prospect: prospect, Link: link})
 	case isUncredited(m) && *m.Closed.Register > m.Base.Register+m.Waiting:
 		o.Unpaid = append(o.Unpaid, unpaid{
 			Cause: "The last reading of meter " + m.Meter + " did not count", Prospect: sentence.Of(m.Closed.Cause), Link: link,
@@ -110,8 +120,8 @@ func isUncredited(m api.Meter) bool {
 	return m.Closed != nil && m.Closed.Register != nil && m.Base != nil && m.Closed.MeasuredAt > m.Base.MeasuredAt
 }
 
-// hasRestarted reports whether that reading is lower than the last one that counts.
-func hasRestarted(m api.Meter) bool { return isUncredited(m) && *m.Closed.Register < m.Base.Register }
+// hasRestarted reports whether that reading is nearer to zero than to the last one that counts.
+func hasRestarted(m api.Meter) bool { return isUncredited(m) && *m.Closed.Register < m.Base.Register/2 }
 
 // receivableUnits writes the units of the settlements that wait for a deposit, or "" if they are not all known.
 func (v *visit) receivableUnits(f frame, meters []api.Meter) string {

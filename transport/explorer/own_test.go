@@ -19,3 +19,19 @@ func TestUnpaidUnitsAreThoseThatAreStillOwed(t *testing.T) {
 	lines[0].RefundedUnits = 0 // as an older node answers
 	contains(t, wordsOf(signedIn(aProvider, a, nil)), "next deposit. 5.32 EUR")
 }
+
+func TestALowReadingIsNoNewDeviceYet(t *testing.T) {
+	a, m := quietCluster(), restarted()
+	a["/v1/meters"] = api.Meters{Meters: []api.Meter{m}}
+	page := signedIn(aProvider, a, nil)
+	contains(t, page, "was too low", "can be a glitch")
+	lacks(t, page, "started again", "up to")
+
+	a["/v1/conditions"] = conditionsOf(fell)
+	*m.Closed.Register = m.Base.Register - 150
+	for _, reader := range []api.Reader{aProvider, anAdmin} {
+		page = signedIn(reader, a, nil)
+		contains(t, page, "It fell")
+		lacks(t, page, "started again", "up to", "glitch")
+	}
+}
