@@ -96,9 +96,6 @@ func (e earnings) Due() (list []due) {
 	return list
 }
 
-// Paid is the money that left the provider's account and is not on its way to the bank.
-func (e earnings) Paid() string { return difference(e.Position.Totals.PaidOut, e.Leaving) }
-
 // Available reports whether there is money to withdraw.
 func (e earnings) Available() bool {
 	return e.Position.Totals.Available != "0" && !e.Frame.Some(e.Owes)

@@ -84,8 +84,8 @@ func TestADayThatIsSettledInPartSaysSo(t *testing.T) {
 func TestMonthsHaveEachUnitApart(t *testing.T) {
 	text, _ := energyPage(t, "/providers/energy", "UTC", oneDay("kWh"), oneDay("GJ"))
 	contains(t, text, "In 30 days 9.27 kWh Earned 1.10 EUR", "In of-GJ Delivered today so far 9.27 GJ",
-		"November 2026 9.27 kWh of-kWh 9.27 GJ of-GJ", "October 2026 314 kWh of-kWh 314 GJ of-GJ",
-		"Money is in the month of its booking, in UTC")
+		"November 2026 9.27 kWh of-kWh 9.27 GJ of-GJ 2.20 EUR 0.00 EUR", "October 2026 314 kWh of-kWh 314 GJ of-GJ",
+		"in the month of booking, in UTC")
 }
 
 func TestListsOfMetersHaveTheSameCount(t *testing.T) {

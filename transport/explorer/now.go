@@ -43,6 +43,7 @@ func nowPage(v *visit) any {
 	markets := allowed(v, api.GetMarkets, stale()).Markets
 	if out.personal() {
 		out.Own = v.own(out.Frame, conditions)
+		out.readReturns(v)
 	} else {
 		out.nodes, out.status = v.committee()
 		out.readPosted(v)

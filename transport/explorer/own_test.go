@@ -35,3 +35,21 @@ func TestALowReadingIsNoNewDeviceYet(t *testing.T) {
 		lacks(t, page, "started again", "up to", "glitch")
 	}
 }
+
+func TestPaidOutIsWhatReachedTheBank(t *testing.T) {
+	a := quietCluster()
+	a["/v1/meters"] = api.Meters{}
+	a["/v1/providers/sunny/position"] = api.Position{Totals: api.PositionTotals{Available: "41250", PaidOut: "45110", Fined: "360"}}
+	recorded := api.Moment{At: pageTime}
+	list := []api.Withdrawal{
+		{ID: "7a", State: "paid", Amount: "41250", Changed: recorded, Returned: &api.Return{Amount: "41250", At: pageTime + 1}},
+		{ID: "7b", State: "paid", Amount: "3000", Changed: recorded},
+		{ID: "7c", State: "paid", Amount: "500", Changed: recorded, Debit: true},
+	}
+	a["/v1/treasury/withdrawals"] = api.Withdrawals{Withdrawals: list}
+	contains(t, wordsOf(pageFor(aProvider, a, "/providers/sunny")), "Paid out 30.00 EUR", "Fines were 3.60 EUR", "October 2025 0.00 EUR 30.00 EUR")
+	contains(t, signedIn(aProvider, a, nil), "One thing waits for you.", "A transfer to you came back", `href="/transfers/7a"`)
+
+	a["/v1/treasury/withdrawals"] = api.Withdrawals{Withdrawals: append([]api.Withdrawal{{Requested: api.Moment{At: pageTime + 2}}}, list...)}
+	lacks(t, signedIn(aProvider, a, nil), "came back")
+}

@@ -37,13 +37,13 @@ func payerPage(v *visit) any {
 		return out
 	}
 	out.Delivered.energy = v.energy(out.Frame, api.KindPayer, name)
-	out.Months = months(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
-		m.Amount = difference(m.Amount, earned(s))
+	out.Months = monthsOf(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
+		m.Booked = difference(m.Booked, earned(s))
 		if s.Reason == "deposit" {
 			m.Out = total(m.Out, s.In)
 		}
-	})
-	out.Chart = out.Frame.bars(out.Months, "Spent each month. The table below has the figures.")
+	}).newest()
+	out.Chart = out.Frame.bars(out.Months, "The cost of each month. The table below has the figures.")
 	out.Meters, out.MoreMeters = v.metersOf(out.Frame, api.KindPayer, name)
 	out.Conditions = v.conditionsFor(name)
 	return out

@@ -9,12 +9,15 @@ import (
 
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 type providerView struct {
 	earnings
 	ID         string
-	Earned     string // since the beginning, or "" if the statement could not be read
+	Booked     string // for settlements since the beginning, or "" if the statement could not be read
+	Paid       string // what has reached the bank
+	PaidIsPart bool   // it lacks the oldest transfers
 	Fund       *fund
 	Deals      deals
 	Delivered  delivery
@@ -31,12 +34,13 @@ const shownMonths = 12
 
 // month is one row of the months of a provider or payer.
 type month struct {
-	Name, From, Until string // the first day, and that of the next month
-	Amount            string // earned from readings by a provider, or spent by a payer
-	Out               string // withdrawn by a provider, or paid in by a payer
-	Granted           string // paid to a provider by the treasury
-	Debited           string
-	Units             []monthUnits // measured in it, one for each unit
+	Name    string
+	Units   []monthUnits // measured in it, one for each unit
+	Worth   string       // of these units, or "" if there are none
+	Booked  string       // for settlements, less refunds
+	Out     string       // paid out to a provider, or paid in by a payer
+	Granted string       // paid to a provider by the treasury
+	Debited string
 }
 
 type monthUnits struct{ Units, Markets string }
@@ -55,20 +59,34 @@ func providerPage(v *visit) any {
 	out.Conditions = v.conditionsFor(name)
 	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
 	if statement.Account != "" {
-		out.Earned = earned(statement.Sums...)
+		out.Booked = earned(statement.Sums...)
 	}
 	out.Delivered.energy = v.energy(out.Frame, api.KindProvider, name)
-	out.Months = months(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
-		m.Amount = total(m.Amount, earned(s))
-		switch s.Reason {
-		case "disbursement":
+	months := monthsOf(statement, out.Delivered.energy, func(m *month, s api.StatementSum) {
+		m.Booked = total(m.Booked, earned(s))
+		if s.Reason == "disbursement" {
 			m.Granted = total(m.Granted, difference(s.In, s.Out))
-		case "withdrawal":
-			m.Out = total(m.Out, difference(s.Out, s.In))
 		}
 	})
+	out.readPaid(v, months)
+	out.Months = months.newest()
 	out.Chart = out.Frame.bars(out.Months, "Earned each month. The table below has the figures.")
 	return out
+}
+
+// readPaid adds up the transfers that have reached the provider's bank. The ledger's total also has fines, debits and
+// transfers that came back.
+func (p *providerView) readPaid(v *visit, months monthTable) {
+	const most = 1_000
+	query := stale("account", api.KindProvider+"/"+p.ID, "state", treasury.Paid.String(), "limit", decimalText(most))
+	list := allowed(v, api.GetWithdrawals, query).Withdrawals
+	p.Paid, p.PaidIsPart = "0", len(list) == most
+	for _, w := range list {
+		if !w.Debit && w.Returned == nil {
+			m := months.at(time.UnixMilli(w.Changed.At).UTC().Format(monthLayout))
+			p.Paid, m.Out = total(p.Paid, w.Amount), total(m.Out, w.Amount)
+		}
+	}
 }
 
 // earned is [api.Earned] for a page.
@@ -101,46 +119,58 @@ func (v *visit) statementFrom(account, from string) api.Statement {
 	return allowed(v, api.GetStatement.Of(account), stale("from", from, "limit", "1"))
 }
 
-// months returns the newest months in which money was booked or units were measured. add adds a sum to its month.
-func months(s api.Statement, count energy, add func(*month, api.StatementSum)) (out []month) {
-	sums := map[string][]api.StatementSum{}
+// monthTable has the months in which something was measured, booked or paid out.
+type monthTable map[string]*month
+
+// monthsOf begins a table with a count and a statement. add adds a sum of the statement to its month.
+func monthsOf(s api.Statement, count energy, add func(*month, api.StatementSum)) monthTable {
+	t := monthTable{}
 	for _, series := range count.Series {
 		for _, measured := range series.Months {
-			sums[measured.Period] = nil
+			m := t.at(measured.Period)
+			m.Units = append(m.Units, monthUnits{series.figure(measured).Units, series.Name})
+			m.Worth = total(m.Worth, series.money(measured))
 		}
 	}
 	for _, stated := range s.Months {
-		sums[stated.Period] = stated.Sums
-	}
-	for _, period := range slices.Backward(slices.Sorted(maps.Keys(sums))) {
-		first, err := time.Parse(monthLayout, period)
-		if err != nil {
-			continue
-		}
-		m := month{Name: first.Format("January 2006"), From: first.Format(time.DateOnly), Until: first.AddDate(0, 1, 0).Format(time.DateOnly), Amount: "0", Out: "0", Granted: "0"}
-		for _, sum := range sums[period] {
-			if add(&m, sum); sum.Reason == "debit" {
+		m := t.at(stated.Period)
+		for _, sum := range stated.Sums {
+			if add(m, sum); sum.Reason == "debit" {
 				m.Debited = total(m.Debited, difference(sum.Out, sum.In))
 			}
 		}
-		for _, series := range count.Series {
-			if shown := series.month(first); shown.Some {
-				m.Units = append(m.Units, monthUnits{shown.Units, series.Name})
-			}
+	}
+	return t
+}
+
+func (t monthTable) at(period string) *month {
+	if t[period] == nil {
+		t[period] = &month{Booked: "0", Out: "0", Granted: "0"}
+	}
+	return t[period]
+}
+
+// newest returns the rows that a page shows.
+func (t monthTable) newest() (out []month) {
+	for _, period := range slices.Backward(slices.Sorted(maps.Keys(t))) {
+		if first, err := time.Parse(monthLayout, period); err == nil {
+			t[period].Name = first.Format("January 2006")
+			out = append(out, *t[period])
 		}
-		out = append(out, m)
 	}
 	return out[:min(len(out), shownMonths)]
 }
 
-// bars draws months.
+// bars draws what the units of months were worth.
 func (f frame) bars(list []month, label string) template.HTML {
-	if len(list) < 2 {
-		return "" // one bar says less than its figure
-	}
 	var out []bar
 	for _, m := range slices.Backward(list) {
-		out = append(out, bar{name: m.Name[:3], title: m.Name + ": " + f.Amount(m.Amount), class: "s4", value: float(m.Amount)})
+		if m.Worth != "" {
+			out = append(out, bar{name: m.Name[:3], title: m.Name + ": " + f.Amount(m.Worth), class: "s4", value: float(m.Worth)})
+		}
+	}
+	if len(out) < 2 {
+		return "" // one bar says less than its figure
 	}
 	return bars(out, 150, label, f.axis)
 }
